@@ -24,13 +24,8 @@ type Clock interface {
 
 // Timer is an event that has not happened yet.
 type Timer struct {
-	loop    *Loop
-	at      time.Duration // since the loop began
-	seq     uint64
-	life    Life // on which f runs; the zero Life for the loop itself
-	f       func()
-	index   int // among the loop's events; -1 when it is not one of them
-	stopped bool
+	event
+	loop *Loop
 }
 
 // Stop keeps the event from happening. Stopping a nil timer, or one that has
@@ -53,24 +48,6 @@ func (t *Timer) Reset(d time.Duration) {
 	}
 	t.stopped = false
 	t.loop.ask(t, d)
-}
-
-// run is the event's moment.
-func (t *Timer) run() {
-	switch h := t.life.host; {
-	case h == nil:
-		t.f()
-	case t.life.ended():
-	case h.paused:
-		asked := t.seq
-		h.Run(func() {
-			if !t.stopped && t.seq == asked {
-				t.f()
-			}
-		})
-	default:
-		t.f()
-	}
 }
 
 // Loop runs the events of one cluster. Post may be called from any goroutine;
@@ -133,10 +110,10 @@ func (l *Loop) elapsed() time.Duration {
 }
 
 // After implements Clock. It belongs to events.
-func (l *Loop) After(d time.Duration, f func()) *Timer { return l.after(d, Life{}, f) }
+func (l *Loop) After(d time.Duration, f func()) *Timer { return l.after(d, nil, 0, f) }
 
-func (l *Loop) after(d time.Duration, on Life, f func()) *Timer {
-	t := &Timer{loop: l, life: on, f: f}
+func (l *Loop) after(d time.Duration, on *process, epoch uint64, f func()) *Timer {
+	t := &Timer{event{on: on, epoch: epoch, f: f}, l}
 	l.ask(t, d)
 	return t
 }
@@ -144,7 +121,7 @@ func (l *Loop) after(d time.Duration, on Life, f func()) *Timer {
 func (l *Loop) ask(t *Timer, d time.Duration) {
 	l.seq++
 	t.at, t.seq = l.elapsed()+max(d, 0), l.seq
-	l.events.add(t)
+	l.events.add(&t.event)
 }
 
 // Post runs f as an event of its own, as soon as possible. On a simulated
@@ -233,7 +210,7 @@ func (l *Loop) advanceTo(limit time.Duration, done func() bool) bool {
 func (l *Loop) moveTo(at time.Duration) { l.moved += max(0, at-l.elapsed()) }
 
 // next is the earliest event, nil if there is none.
-func (l *Loop) next() *Timer {
+func (l *Loop) next() *event {
 	if len(l.events) == 0 {
 		return nil
 	}

@@ -1,15 +1,46 @@
 package clock
 
+import "time"
+
+// event is something that is to happen.
+type event struct {
+	at      time.Duration // since the loop began
+	seq     uint64
+	on      *process // that runs f; nil for the loop itself
+	epoch   uint64   // of the life of that process
+	f       func()
+	index   int // among the loop's events; -1 when it is not one of them
+	stopped bool
+}
+
+func (e *event) before(o *event) bool { return e.at < o.at || e.at == o.at && e.seq < o.seq }
+
+// run is the event's moment.
+func (e *event) run() {
+	switch {
+	case e.on == nil:
+		e.f()
+	case e.on.epoch != e.epoch:
+	case e.on.paused:
+		asked := e.seq
+		e.on.Run(func() {
+			if !e.stopped && e.seq == asked {
+				e.f()
+			}
+		})
+	default:
+		e.f()
+	}
+}
+
 // events is a heap of what has not happened yet, by time and then by the order
 // of asking. A node has four children, as most events are added at the end and
 // stay there.
-type events []*Timer
+type events []*event
 
 const children = 4
 
-func (t *Timer) before(o *Timer) bool { return t.at < o.at || t.at == o.at && t.seq < o.seq }
-
-func (e *events) add(t *Timer) {
+func (e *events) add(t *event) {
 	*e = append(*e, t)
 	e.rise(t, len(*e)-1)
 }
@@ -32,7 +63,7 @@ func (e *events) remove(i int) {
 }
 
 // rise puts an event where it belongs between the root and the free index i.
-func (e events) rise(t *Timer, i int) {
+func (e events) rise(t *event, i int) {
 	for i > 0 {
 		parent := (i - 1) / children
 		if !t.before(e[parent]) {
@@ -45,7 +76,7 @@ func (e events) rise(t *Timer, i int) {
 }
 
 // sink puts an event where it belongs from the free index i on.
-func (e events) sink(t *Timer, i int) {
+func (e events) sink(t *event, i int) {
 	for {
 		least := i*children + 1
 		if least >= len(e) {
@@ -65,4 +96,4 @@ func (e events) sink(t *Timer, i int) {
 	e.put(t, i)
 }
 
-func (e events) put(t *Timer, i int) { e[i], t.index = t, i }
+func (e events) put(t *event, i int) { e[i], t.index = t, i }
