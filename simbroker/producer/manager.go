@@ -19,43 +19,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Origin says who appends, and so which checks apply.
-type Origin int
-
-const (
-	// Client batches meet every check.
-	Client Origin = iota
-	// Coordinator batches (transactional offsets, markers) have no sequences
-	// to check, but epochs and a guard.
-	Coordinator
-	// Replication replays what a leader has accepted: no check applies.
-	Replication
-)
-
-// Batch is what the manager needs to know of a data batch that has a producer
-// id.
-type Batch struct {
-	Producer        kafka.Producer
-	Transactional   bool
-	FirstSequence   int32
-	LastSequence    int32
-	FirstOffset     kafka.Offset
-	LastOffset      kafka.Offset
-	LastTimestampMs int64 // the batch's greatest timestamp
-}
-
-// Marker is the end of a transaction, as it stands in the log.
-type Marker struct {
-	Producer         kafka.Producer
-	Commit           bool
-	CoordinatorEpoch kafka.CoordinatorEpoch
-	Offset           kafka.Offset
-	TimestampMs      int64
-	// TransactionVersion is that of the request: 2 and above demand a higher
-	// epoch than the data's (rule C7).
-	TransactionVersion int8
-}
-
 // CompletedTxn is a transaction that a marker has ended.
 type CompletedTxn struct {
 	ProducerID  kafka.ProducerID
@@ -77,16 +40,6 @@ type State struct {
 	CurrentTxnStartOffset kafka.Offset // -1 without an open transaction
 }
 
-// Guard is the right to begin a transaction in a partition, given by a
-// verification and lost when a marker or a transactional batch lands meanwhile
-// (rule G11, KIP-890). The zero Guard gives no right; an open transaction
-// needs none.
-type Guard struct{ id uint64 }
-
-// Needed says whether a verification has to be asked for: the zero Guard
-// stands for a transaction that is already open in the partition.
-func (g Guard) Needed() bool { return g.id != 0 }
-
 // txn is a transaction with data in the partition. lastOffset is that of its
 // marker, NoOffset while it is open.
 type txn struct {
@@ -103,8 +56,7 @@ type Manager struct {
 	ongoing      []txn
 	unreplicated []txn
 
-	verifications map[kafka.ProducerID]*verification
-	guards        uint64 // given so far
+	verifications verifications
 
 	snapshots []snapshot // sorted by offset
 	mapEnd    kafka.Offset
@@ -141,6 +93,17 @@ func (m *Manager) Duplicate(b Batch) (original Batch, found bool) {
 	return Batch{}, false
 }
 
+// StartVerification gives the guard for a transaction that a batch with this
+// first sequence is about to open, or the zero Guard if the producer has one
+// open in this epoch. epochBump says that the client speaks transaction
+// protocol 2. The guard of a pending verification is shared.
+func (m *Manager) StartVerification(p kafka.Producer, firstSequence int32, epochBump bool, nowMs int64) Guard {
+	if m.HasOngoing(p) {
+		return Guard{}
+	}
+	return m.verifications.start(p, firstSequence, epochBump, nowMs)
+}
+
 // Append takes a data batch into account, or refuses it in the order of rule
 // C1 (after the look for duplicates, which is the caller's). With verify set,
 // a transactional batch that opens a transaction must bring the guard of its
@@ -159,7 +122,7 @@ func (m *Manager) Append(b Batch, origin Origin, guard Guard, verify bool) error
 	}
 	e.add(b)
 	if b.Transactional {
-		delete(m.verifications, b.Producer.ID)
+		delete(m.verifications.pending, b.Producer.ID)
 		if e.txnStart == kafka.NoOffset {
 			e.txnStart = b.FirstOffset
 			m.ongoing = insert(m.ongoing, txn{b.Producer.ID, b.FirstOffset, kafka.NoOffset})
@@ -174,7 +137,7 @@ func (m *Manager) check(e *entry, b Batch, origin Origin, guard Guard, verify bo
 		if e != nil && b.Producer.Epoch < e.epoch {
 			return kafka.ErrInvalidProducerEpoch
 		}
-		if verify && !m.HasOngoing(b.Producer) && !m.holds(b.Producer.ID, guard) {
+		if verify && !m.HasOngoing(b.Producer) && !m.verifications.holds(b.Producer.ID, guard) {
 			return kafka.ErrInvalidTxnState
 		}
 	}
@@ -194,7 +157,7 @@ func (m *Manager) check(e *entry, b Batch, origin Origin, guard Guard, verify bo
 
 // checkSequence is rules C3 and C4.
 func (m *Manager) checkSequence(e *entry, b Batch) error {
-	if v := m.verifications[b.Producer.ID]; v != nil {
+	if v := m.verifications.pending[b.Producer.ID]; v != nil {
 		if v.epochBump && b.FirstSequence != 0 && e == nil {
 			return kafka.ErrOutOfOrderSequenceNumber
 		}
@@ -238,7 +201,7 @@ func (m *Manager) End(mk Marker, origin Origin) (completed CompletedTxn, ok bool
 		completed, ok = m.complete(e, mk), true
 	}
 	e.end(mk)
-	delete(m.verifications, mk.Producer.ID)
+	delete(m.verifications.pending, mk.Producer.ID)
 	m.mapEnd = mk.Offset + 1
 	return completed, ok, nil
 }
@@ -308,9 +271,9 @@ func (m *Manager) Expire(nowMs, expirationMs int64) {
 			delete(m.entries, id)
 		}
 	}
-	for id, v := range m.verifications {
+	for id, v := range m.verifications.pending {
 		if nowMs-v.timestampMs >= expirationMs {
-			delete(m.verifications, id)
+			delete(m.verifications.pending, id)
 		}
 	}
 }

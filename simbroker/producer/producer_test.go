@@ -270,7 +270,7 @@ func TestC11Expiry(t *testing.T) {
 	h.expect("[(1,0) seq 0 ce -1 start -1; (2,0) seq 0 ce -1 start 1] ongoing [2:1--1] unreplicated []")
 	h.Expire(101, 100)
 	h.expect("[(2,0) seq 0 ce -1 start 1] ongoing [2:1--1] unreplicated []")
-	if len(h.verifications) != 0 {
+	if len(h.verifications.pending) != 0 {
 		t.Fatal("an old verification stays")
 	}
 }

@@ -2,6 +2,16 @@ package producer
 
 import "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 
+// Guard is the right to begin a transaction in a partition, given by a
+// verification and lost when a marker or a transactional batch lands meanwhile
+// (rule G11, KIP-890). The zero Guard gives no right; an open transaction
+// needs none.
+type Guard struct{ id uint64 }
+
+// Needed says whether a verification has to be asked for: the zero Guard
+// stands for a transaction that is already open in the partition.
+func (g Guard) Needed() bool { return g.id != 0 }
+
 // verification is the state of a producer that is to be verified: the guard,
 // and the lowest sequence seen meanwhile, so that of batches in flight none
 // can be appended before the first (rule C4).
@@ -13,25 +23,25 @@ type verification struct {
 	epochBump      bool // the client bumps its epoch with every transaction
 }
 
-// StartVerification gives the guard for a transaction that a batch with this
-// first sequence is about to open, or the zero Guard if the producer has one
-// open in this epoch. epochBump says that the client speaks transaction
-// protocol 2. The guard of a pending verification is shared.
-func (m *Manager) StartVerification(p kafka.Producer, firstSequence int32, epochBump bool, nowMs int64) Guard {
-	if m.HasOngoing(p) {
-		return Guard{}
-	}
-	v := m.verifications[p.ID]
+// verifications are those that are under way in a partition.
+type verifications struct {
+	pending map[kafka.ProducerID]*verification // nil until there is one
+	guards  uint64                             // given so far
+}
+
+// start begins the verification of a producer, or joins the one that is pending.
+func (vs *verifications) start(p kafka.Producer, firstSequence int32, epochBump bool, nowMs int64) Guard {
+	v := vs.pending[p.ID]
 	if v == nil {
-		m.guards++
+		vs.guards++
 		v = &verification{
-			guard: Guard{m.guards}, timestampMs: nowMs,
+			guard: Guard{vs.guards}, timestampMs: nowMs,
 			epoch: p.Epoch, lowestSequence: firstSequence, epochBump: epochBump,
 		}
-		if m.verifications == nil {
-			m.verifications = make(map[kafka.ProducerID]*verification)
+		if vs.pending == nil {
+			vs.pending = make(map[kafka.ProducerID]*verification)
 		}
-		m.verifications[p.ID] = v
+		vs.pending[p.ID] = v
 	}
 	if p.Epoch > v.epoch {
 		v.epoch, v.lowestSequence = p.Epoch, firstSequence
@@ -43,7 +53,7 @@ func (m *Manager) StartVerification(p kafka.Producer, firstSequence int32, epoch
 }
 
 // holds says whether the guard is still that of the producer's verification.
-func (m *Manager) holds(id kafka.ProducerID, guard Guard) bool {
-	v := m.verifications[id]
+func (vs *verifications) holds(id kafka.ProducerID, guard Guard) bool {
+	v := vs.pending[id]
 	return v != nil && guard.Needed() && v.guard == guard
 }
