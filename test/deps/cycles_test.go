@@ -17,10 +17,6 @@ import (
 	"testing"
 )
 
-// fewFiles is how many files a room has at least for its cycles to be judged: a
-// quarter of fewer is a file, or none.
-const fewFiles = 8
-
 // A file uses another if something in it names what the other declares: a function, a
 // type, a field, a method. Files that use each other in a circle can only be read
 // together.
@@ -28,9 +24,6 @@ func TestFilesOfRoomsCanBeReadAlone(t *testing.T) {
 	packages, exports := listed(t, "./simbroker/...")
 	for _, p := range packages {
 		room := strings.TrimPrefix(p.ImportPath, module+"/")
-		if len(p.GoFiles) < fewFiles {
-			continue
-		}
 		cycle := largestCycle(p.GoFiles, p.uses(t, exports))
 		if len(cycle) > 1 && 4*len(cycle) > len(p.GoFiles) {
 			t.Errorf("%s: %d of %d files can only be read together, more than a quarter: %v", room, len(cycle), len(p.GoFiles), cycle)
