@@ -196,6 +196,7 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 		return ""
 	}
 	unmoved, moved := r.unmoved(g.Name, t.Topic, row)
+	watched, _ := r.watchedCommit(g.Name, t.Topic, row.Partition)
 	waits := r.waits(g, t, row, p)
 	lagging := !r.readAll(g.Name, t, row)
 	switch {
@@ -204,7 +205,7 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 	case beyond(row, p):
 		return KindUndetermined
 	case row.State == lag.StateLost && !moved:
-		return r.lostKind(g)
+		return r.lostKind(g, watched)
 	case row.State == lag.StateInactive && r.watched() >= r.StillAfter:
 		return KindInactive
 	case waits && r.isHeld(t.Topic, p):
@@ -239,11 +240,11 @@ func beyond(row *lag.GroupPartitionView, p *lag.PartitionView) bool {
 
 // lostKind is what is to be said of a group whose commit lies below the beginning
 // of the log and has not moved. One that has no members has nobody who lost it.
-func (r *reporter) lostKind(g *lag.GroupView) Kind {
+func (r *reporter) lostKind(g *lag.GroupView, watched time.Duration) Kind {
 	switch members, known := g.Members.Get(); {
 	case known && members == 0:
 		return KindInactive
-	case r.watched() >= r.StillAfter:
+	case watched >= r.StillAfter:
 		return KindLost
 	}
 	return KindUndetermined
@@ -330,7 +331,10 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 		f.waiting, f.beyond = true, true
 	}
 	members, known := f.view.Members.Get()
-	if f.Kind == KindUndetermined && !moved && r.watched() < r.StillAfter && !(known && members == 0 && r.Watch.sweeps > 1) {
+	watched, twice := r.watchedCommit(f.Group, t.Topic, row.Partition)
+	switch {
+	case moved || f.Kind != KindUndetermined && f.Kind != KindInactive:
+	case !twice, watched < r.StillAfter && !(known && members == 0):
 		f.waiting = true
 	}
 }

@@ -149,12 +149,12 @@ func (r *reporter) lacksGroup(group string) bool {
 
 // elsewhere says whether the subject of a miss is a topic or group that the
 // report is not about.
-func (r *reporter) elsewhere(subject string) bool {
+func (o *Options) elsewhere(subject string) bool {
 	switch kind, object, _ := strings.Cut(subject, " "); kind {
 	case "topic":
-		return !picked(r.Topics, object)
+		return !picked(o.Topics, object)
 	case "group":
-		return !picked(r.Groups, object)
+		return !picked(o.Groups, object)
 	}
 	return false
 }

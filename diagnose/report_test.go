@@ -623,6 +623,41 @@ func TestNamesThatDoNotPrint(t *testing.T) {
 	}
 }
 
+// A group that the first sweep missed is watched for as long as any other.
+func TestGroupThatIsSeenLate(t *testing.T) {
+	for _, state := range []lag.GroupState{lag.StateStopped, lag.StateLost} {
+		for seenFor, want := range map[time.Duration]Status{58 * time.Second: Unknown, time.Minute: HeldBack} {
+			w := scene{sweeps: []time.Duration{seenFor + 2*time.Second, seenFor, 0}, change: func(v *lag.View, n int) {
+				if n > 0 {
+					group(v, "billing", "orders", 3, 9123, state)
+				}
+			}}.watch()
+			if got, pending := w.Report().Status, w.Pending(); got != want || (len(pending) > 0) != (want == Unknown) {
+				t.Errorf("%s for %v: %s, pending %q; want %s", state, seenFor, got, pending, want)
+			}
+		}
+	}
+}
+
+// What is not read is waited for from when it began to lack, and not for ever.
+func TestPatienceWithWhatLacks(t *testing.T) {
+	for name, lack := range map[string]func(*lag.View){
+		"a broker":    func(v *lag.View) { v.Missed = []lag.Miss{{Kind: lag.MissUnreachable, Subject: "broker 2", Count: 1}} },
+		"the cluster": func(v *lag.View) { *v = lag.View{Ended: v.Ended, Failure: "connection refused"} },
+	} {
+		for since, want := range map[time.Duration]string{9 * time.Second: "what could not be read", 10 * time.Second: ""} {
+			w := scene{sweeps: []time.Duration{time.Minute, since, 0}, change: func(v *lag.View, n int) {
+				if n > 0 {
+					lack(v)
+				}
+			}}.watch()
+			if got := strings.Join(w.Pending(), ", "); got != want {
+				t.Errorf("%s has lacked for %v: pending %q, want %q", name, since, got, want)
+			}
+		}
+	}
+}
+
 // The same views give the same report, and a report changes no view.
 func TestReportsAgain(t *testing.T) {
 	for name, s := range verdicts {

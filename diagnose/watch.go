@@ -23,6 +23,12 @@ type Watch struct {
 	sweeps  int
 	audit   *lag.Audit
 
+	// reached says that a broker has answered in some sweep.
+	reached bool
+	// lacking is since when every sweep has failed, or missed what another one may
+	// well read; zero where the last one has not.
+	lacking time.Time
+
 	// completing is since when a partition waits for an end marker.
 	completing map[place]time.Time
 	commits    map[commitKey]*commitMemory
@@ -47,8 +53,11 @@ type commitKey struct {
 type commitMemory struct {
 	first, last lag.Offset
 	firstAt     time.Time
-	unreadSince time.Time // since when it has not moved and something was to be read; zero: it is not so
-	seenAt      time.Time // of an unending watch: the last view that has it
+	// looks counts the sweeps in a row that saw it and its partition, up to the one
+	// with the number sweep.
+	looks, sweep int
+	unreadSince  time.Time // since when it has not moved and something was to be read; zero: it is not so
+	seenAt       time.Time // of an unending watch: the last view that has it
 }
 
 // NewWatch returns a watch that has seen nothing yet.
@@ -67,6 +76,13 @@ func (w *Watch) See(view *lag.View) {
 	}
 	w.last = view
 	w.sweeps++
+	w.reached = w.reached || view.Failure == ""
+	switch {
+	case !w.lacks(view):
+		w.lacking = time.Time{}
+	case w.lacking.IsZero():
+		w.lacking = view.Ended
+	}
 	for i := range view.Topics {
 		for j := range view.Topics[i].Partitions {
 			p := &view.Topics[i].Partitions[j]
@@ -104,7 +120,7 @@ func (w *Watch) See(view *lag.View) {
 // seeCommit takes in one commit.
 func (w *Watch) seeCommit(group string, topic *lag.GroupTopicView, row *lag.GroupPartitionView, view *lag.View) {
 	committed, known := row.Committed.Get()
-	if !known {
+	if !known || row.State == "" {
 		return
 	}
 	key := commitKey{group, place{topic.Topic, row.Partition}}
@@ -119,7 +135,10 @@ func (w *Watch) seeCommit(group string, topic *lag.GroupTopicView, row *lag.Grou
 	case m.last != committed || m.unreadSince.IsZero():
 		m.unreadSince = view.Ended
 	}
-	m.last = committed
+	if m.sweep != w.sweeps-1 {
+		m.looks = 0
+	}
+	m.last, m.looks, m.sweep = committed, m.looks+1, w.sweeps
 }
 
 // seeStopped takes in one commit, if its group has stopped there: of those alone
@@ -186,6 +205,16 @@ func (w *Watch) watched() time.Duration {
 	return watched
 }
 
+// watchedCommit is watched for one commit, which earlier sweeps may have missed, and
+// whether the last two saw it: only then were the records behind it looked for.
+func (w *Watch) watchedCommit(group, topic string, partition int32) (watched time.Duration, twice bool) {
+	m := w.commits[commitKey{group, place{topic, partition}}]
+	if m == nil || w.options.Unending {
+		return w.watched(), w.sweeps > 1
+	}
+	return w.last.Ended.Sub(m.firstAt), m.looks > 1
+}
+
 // completingFor is for how long a partition has been seen to wait for an end
 // marker.
 func (w *Watch) completingFor(topic string, partition int32) time.Duration {
@@ -225,12 +254,24 @@ var transient = []lag.MissKind{
 	lag.MissUnreachable, lag.MissTimeout, lag.MissSuspended,
 }
 
+// retryFor is for how long what lacks is tried again. It takes several sweeps: a
+// broker that has not answered a question is spared it in the next two.
+const retryFor = 10 * time.Second
+
+// lacks says whether a view is without something of the report that the next one may
+// have. A cluster that has never answered is not expected to.
+func (w *Watch) lacks(view *lag.View) bool {
+	if view.Failure != "" {
+		return w.reached
+	}
+	return slices.ContainsFunc(view.Missed, func(m lag.Miss) bool {
+		return slices.Contains(transient, m.Kind) && !w.options.elsewhere(m.Subject)
+	})
+}
+
 // Pending says what another sweep could settle, in a few words each; nothing if
 // there is none such.
 func (w *Watch) Pending() []string {
-	if w.last.Failure != "" {
-		return nil
-	}
 	r := w.reporter()
 	r.transactions()
 	r.groups()
@@ -256,7 +297,7 @@ func (w *Watch) Pending() []string {
 	if len(groups) > 0 {
 		pending = append(pending, "whether "+count(len(groups), "group")+" moves on")
 	}
-	if w.watched() < w.options.HeldAfter && slices.ContainsFunc(w.last.Missed, func(m lag.Miss) bool { return slices.Contains(transient, m.Kind) && !r.elsewhere(m.Subject) }) {
+	if !w.lacking.IsZero() && w.last.Ended.Sub(w.lacking) < retryFor {
 		pending = append(pending, "what could not be read")
 	}
 	return pending

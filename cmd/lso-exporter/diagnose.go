@@ -124,10 +124,7 @@ func (p *program) watch(watch *diagnose.Watch, kafka *collector.Kafka, c config.
 			return n > 1
 		}
 		watch.See(view)
-		if view.Failure != "" {
-			return true
-		}
-		if n == 1 && !slices.Contains(options.Disabled, collector.Audits) {
+		if n == 1 && view.Failure == "" && !slices.Contains(options.Disabled, collector.Audits) {
 			progress.show("looking at how it is set up")
 			if a := p.auditOnce(kafka, options); a != nil {
 				watch.Audited(a)

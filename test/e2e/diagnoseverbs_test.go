@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -23,6 +24,7 @@ func (s *stage) diagnoseVerbs() []scenario.Verb {
 		{Name: "diagnose", Usage: "diagnose TOPIC|GROUP|ID…", Parse: s.diagnose},
 		{Name: "abort", Usage: "abort PARTITION", Parse: s.abort},
 		{Name: "meanwhile", Usage: "meanwhile GROUP PARTITION OFFSET", Parse: s.setMeanwhile},
+		{Name: "patience", Usage: "patience DURATION", Parse: s.setPatience},
 	}
 }
 
@@ -37,11 +39,15 @@ const (
 // returns what there is to say.
 func (s *stage) lookAround(ctx context.Context, o diagnose.Options) (*diagnose.Report, error) {
 	o.Bootstrap, o.Principal = "BOOTSTRAP", func() string { return "User:ANONYMOUS" }
-	o.HeldAfter, o.StillAfter = diagnoseHeldAfter, diagnoseStillAfter
+	o.HeldAfter, o.StillAfter = diagnoseHeldAfter, cmp.Or(s.patience, diagnoseStillAfter)
 	options := collector.Options{
 		Period: period, LookUpAfter: time.Nanosecond, StillAfter: time.Nanosecond, Now: s.exporter.now, Serial: s.sim != nil,
 	}
-	runner := collector.NewRunner(s.exporter.client, options)
+	client := s.exporter.client
+	if s.hamper != nil {
+		client = s.hamper(client)
+	}
+	runner := collector.NewRunner(client, options)
 	watch := diagnose.NewWatch(o)
 	audit := collector.NewAuditor(s.exporter.client, options).Audit(ctx)
 	watch.Audited(audit.Judge())
@@ -62,6 +68,16 @@ func (s *stage) lookAround(ctx context.Context, o diagnose.Options) (*diagnose.R
 		}
 	}
 	return watch.Report(), nil
+}
+
+// setPatience says for how long the reports to come must watch a group before it has
+// stopped, or is inactive and waits for no transaction.
+func (s *stage) setPatience(words []string) (scenario.Action, error) {
+	patience, err := time.ParseDuration(strings.Join(words, " "))
+	return func(context.Context, *scenario.Play) (string, error) {
+		s.patience = patience
+		return "", nil
+	}, err
 }
 
 // setMeanwhile has the member of a group commit between the first look of the

@@ -97,19 +97,26 @@ func playOnSimulator(t *testing.T, features map[string]int16, folders ...string)
 			text := all[name]
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				brokers, properties := given(t, name, text)
-				w := newWorldOf(t, brokers, properties, features)
-				s := newStage()
-				s.cluster, s.witness, s.sim = w, w.witness, w.sim
-				s.restart = func() *exporter {
-					e, _ := w.exporter(s.options, s.pages, s.seeds...)
-					return e
-				}
-				s.exporter = s.restart()
-				play(t, folder, name, text, s, scenario.Options{Given: w.properties}, *update && folder == "simulated")
+				s, opts := simulatedStage(t, name, text, features)
+				play(t, folder, name, text, s, opts, *update && folder == "simulated")
 			})
 		}
 	}
+}
+
+// simulatedStage is a simulated cluster as a text needs it, with an exporter.
+func simulatedStage(t *testing.T, name, text string, features map[string]int16) (*stage, scenario.Options) {
+	t.Helper()
+	brokers, properties := given(t, name, text)
+	w := newWorldOf(t, brokers, properties, features)
+	s := newStage()
+	s.cluster, s.witness, s.sim = w, w.witness, w.sim
+	s.restart = func() *exporter {
+		e, _ := w.exporter(s.options, s.pages, s.seeds...)
+		return e
+	}
+	s.exporter = s.restart()
+	return s, scenario.Options{Given: w.properties}
 }
 
 // given are how many brokers a text needs, and with which properties.

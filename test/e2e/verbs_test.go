@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
@@ -44,6 +45,10 @@ type stage struct {
 	seeds    []int32   // the only bootstrap broker of the next exporter; nil: all
 	// meanwhile is done between the first two looks of the next report.
 	meanwhile func(context.Context) error
+	// patience is groups.still_after of reports; 0 for diagnoseStillAfter.
+	patience time.Duration
+	// hamper, if set, makes the client by which the sweeps of one report ask.
+	hamper func(collector.Client) collector.Client
 }
 
 // newStage returns a stage without a cluster, on which texts can be parsed.

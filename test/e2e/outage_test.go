@@ -1,0 +1,63 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector"
+)
+
+// outage breaks connections from one request on.
+type outage struct {
+	collector.Client
+	now   func() time.Time
+	after int           // requests that are answered before it
+	lasts time.Duration // 0: it costs one request
+	asked int
+	over  time.Time // zero before it has begun
+}
+
+// Request implements collector.Client.
+func (o *outage) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+	if o.asked++; o.asked-1 == o.after {
+		o.over = o.now().Add(o.lasts)
+		return nil, io.ErrUnexpectedEOF
+	}
+	if o.now().Before(o.over) {
+		return nil, io.ErrUnexpectedEOF
+	}
+	return o.Client.Request(ctx, broker, req)
+}
+
+// Whichever request after the first meets a broken connection, alone or with all
+// others into the next sweep, the report is the same.
+func TestDiagnosisOutlastsAnOutage(t *testing.T) {
+	const name = "diagnose-hanging"
+	text := texts(t, "both")[name]
+	// playWith returns the most requests that a report has made.
+	playWith := func(t *testing.T, after int, lasts time.Duration) (most int) {
+		s, opts := simulatedStage(t, name, text, nil)
+		var all []*outage
+		s.hamper = func(c collector.Client) collector.Client {
+			all = append(all, &outage{Client: c, now: s.sim.Now, after: after, lasts: lasts})
+			return all[len(all)-1]
+		}
+		play(t, "both", name, text, s, opts, false)
+		for _, o := range all {
+			most = max(most, o.asked)
+		}
+		return most
+	}
+	requests := playWith(t, math.MaxInt, 0)
+	for _, lasts := range []time.Duration{0, 1500 * time.Millisecond} {
+		for after := 1; after < requests; after++ {
+			t.Run(fmt.Sprintf("for %v after %d requests", lasts, after), func(t *testing.T) { playWith(t, after, lasts) })
+		}
+	}
+}
