@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -148,7 +149,12 @@ func (f *clusterFlags) ownProperties() (property.Values, error) {
 		}
 		settings = append(settings, setting)
 	}
-	return property.Collect(settings...)
+	values, err := property.Collect(settings...)
+	var wrong *property.SettingError
+	if errors.As(err, &wrong) && wrong.Setting.File == "" && slices.Contains(settings, wrong.Setting) {
+		err = fmt.Errorf("command line: --property %w", err)
+	}
+	return values, err
 }
 
 // play plays a scenario on a running cluster and prints its text with the

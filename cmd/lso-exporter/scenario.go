@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/simbroker/property"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
 )
@@ -38,6 +40,7 @@ func scenarioCommand(app *kingpin.Application, p *program) {
 		if err := flags.checkTexts(texts); err != nil {
 			return &mistake{err}
 		}
+		p.tellUnknownProperties(texts, flags.existing)
 		return p.runScenarios(texts, flags)
 	})
 
@@ -121,6 +124,24 @@ func (f *scenarioFlags) checkTexts(texts []text) error {
 		}
 	}
 	return nil
+}
+
+// tellUnknownProperties names the properties of flags and texts that Kafka does not
+// know. They are no mistake, as a broker starts with them.
+func (p *program) tellUnknownProperties(texts []text, given map[string]string) {
+	tell := func(at, name string) {
+		if !property.Known(name) {
+			fmt.Fprintf(p.stderr, "%s: property %s is not known to Kafka and has no effect\n", at, name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		tell("command line", name)
+	}
+	for _, t := range texts {
+		for _, own := range t.Properties {
+			tell(fmt.Sprintf("%s:%d", t.file, t.LineOf("property", own.Name)), own.Name)
+		}
+	}
 }
 
 // text is a scenario with the file that it came from.

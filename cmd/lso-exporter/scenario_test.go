@@ -41,7 +41,10 @@ func writeTexts(t *testing.T, texts map[string]string) {
 }
 
 func TestScenarioRun(t *testing.T) {
-	writeTexts(t, map[string]string{"good.txt": goodText, "wrong.txt": wrongText, "demanding.txt": demandingText, "none.txt": "topic T1\nnonsense\n"})
+	writeTexts(t, map[string]string{
+		"good.txt": goodText, "wrong.txt": wrongText, "demanding.txt": demandingText, "none.txt": "topic T1\nnonsense\n",
+		"misspelt.txt": "property num.partition=3\n" + goodText,
+	})
 	cluster, err := simbroker.Start(simbroker.Config{Brokers: 3, ListenAddress: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
@@ -66,6 +69,9 @@ func TestScenarioRun(t *testing.T) {
 			"wrong.txt:5: T1-0 LEO/HWM/LSO\n  want 2/2/2\n  got  3/3/3\n"},
 		{"what the cluster lacks", "demanding.txt", exitFailed, "# 0 of 1 scenarios gave their outputs\n",
 			"demanding.txt:2: requires Produce v99: not offered by this cluster: Produce 99\n"},
+		{"properties that Kafka has not", "--property=log.retention=1 misspelt.txt", exitOK, "# 1 of 1 scenarios gave their outputs\n",
+			"command line: property log.retention is not known to Kafka and has no effect\n" +
+				"misspelt.txt:1: property num.partition is not known to Kafka and has no effect\n"},
 		{"no scenario", "none.txt", exitUsage, "", `none.txt:2: unknown command nonsense: "nonsense"` + "\n"},
 		{"no file", "missing.txt", exitUsage, "", "missing.txt: cannot be read (no such file or directory); create it, or name one that is there\n"},
 		{"nothing", "", exitUsage, "", `command line: "scenario run" needs words after it; write at least one FILE; see lso-exporter scenario run --help` + "\n"},
@@ -86,6 +92,7 @@ func TestScenarioRunMistakes(t *testing.T) {
 	for _, tt := range []struct{ name, text, flags, complaint string }{
 		{"a property of a topic", "topic T1 retention.ms=x\n", "", `text.txt:1: Invalid value x for configuration retention.ms`},
 		{"a property", "\nproperty log.retention.ms=abc\n", "", "text.txt:2: log.retention.ms=abc: Not a number of type LONG"},
+		{"a property on the command line", "topic T1\n", "--property=log.retention.ms=abc", "command line: --property log.retention.ms=abc: Not a number of type LONG"},
 		{"a replica", "topic T1 replicas=A,Z\n", "", "text.txt:1: no broker Z"},
 		{"a broker", "topic T1\nkill Q\n", "", "text.txt:2: no broker Q"},
 		{"a fault", "topic T1\nfault nope T1 => F1\n", "", `text.txt:2: not the description of a fault: fault "nope" is none; expected one of cut_answers`},
