@@ -240,7 +240,7 @@ func (h handler) advance(w http.ResponseWriter, r *http.Request) {
 	decoder := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxDocument))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&document); err != nil {
-		http.Error(w, fmt.Sprintf(`%v; expected {"by": "10m"}`, err), http.StatusBadRequest)
+		http.Error(w, `no time to advance by; expected a JSON object with nothing but a duration in quotes, such as {"by": "10m"}`, http.StatusBadRequest)
 		return
 	}
 	by, err := time.ParseDuration(document.By)

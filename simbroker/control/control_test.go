@@ -149,7 +149,8 @@ func TestClock(t *testing.T) {
 		{"POST", "/clock/advance", `{"by": "-1h"}`, 400, `by "-1h" is no time to advance by; expected a duration such as 10m, up to 480h0m0s, not negative` + "\n"},
 		{"POST", "/clock/advance", `{"by": "soon"}`, 400, `by "soon" is no time to advance by; expected a duration such as 10m, up to 480h0m0s, not negative` + "\n"},
 		{"POST", "/clock/advance", `{"by": "481h"}`, 400, `by "481h" is no time to advance by; expected a duration such as 10m, up to 480h0m0s, not negative` + "\n"},
-		{"POST", "/clock/advance", `{"to": "noon"}`, 400, `json: unknown field "to"; expected {"by": "10m"}` + "\n"},
+		{"POST", "/clock/advance", `{"to": "noon"}`, 400, `no time to advance by; expected a JSON object with nothing but a duration in quotes, such as {"by": "10m"}` + "\n"},
+		{"POST", "/clock/advance", `{"by": 10}`, 400, `no time to advance by; expected a JSON object with nothing but a duration in quotes, such as {"by": "10m"}` + "\n"},
 	} {
 		s.play(t, h)
 	}
