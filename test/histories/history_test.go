@@ -36,7 +36,7 @@ func everyday() int {
 	if n, err := strconv.Atoi(os.Getenv("LSO_HISTORIES")); err == nil {
 		return n
 	}
-	return 4
+	return 5
 }
 
 // temper is how rough a history is, and with it what is promised in it.
@@ -165,7 +165,8 @@ func (p *play) noLeader(at partition) {
 	}
 }
 
-// TestHistories plays histories of seeds 1, 2, …; they end without a complaint.
+// TestHistories plays histories of seeds 1, 2, …; they end without a complaint, and
+// when they are played again every request, answer and page is the same.
 func TestHistories(t *testing.T) {
 	first := *firstSeed
 	last := first + uint64(*count) - 1
@@ -174,38 +175,34 @@ func TestHistories(t *testing.T) {
 	}
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+			var told []byte
 			synctest.Test(t, func(t *testing.T) {
 				h := playHistory(t, seed)
+				told = h.transcript.Bytes()
 				h.judge()
 				h.write(t)
 				if t.Failed() {
 					t.Logf("the end of the history:\n%s\n%s", tail(h.transcript.Bytes(), 40), h.again())
 				}
 			})
+			synctest.Test(t, func(t *testing.T) { sameStory(t, told, playHistory(t, seed).transcript.Bytes()) })
 		})
 	}
 }
 
-// TestHistoriesReplay plays a few histories twice: every request, answer and page
-// is the same.
-func TestHistoriesReplay(t *testing.T) {
-	for _, seed := range []uint64{2, 5} {
-		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			var told [2][]byte
-			for i := range told {
-				synctest.Test(t, func(t *testing.T) { told[i] = playHistory(t, seed).transcript.Bytes() })
-			}
-			if !bytes.Equal(told[0], told[1]) {
-				first, second := strings.Split(string(told[0]), "\n"), strings.Split(string(told[1]), "\n")
-				for i := range min(len(first), len(second)) {
-					if first[i] != second[i] {
-						t.Fatalf("line %d was\n%s\nand is\n%s", i+1, first[i], second[i])
-					}
-				}
-				t.Fatalf("%d lines, and then %d", len(first), len(second))
-			}
-		})
+// sameStory demands that two transcripts are the same, and tells where they part.
+func sameStory(t *testing.T, one, other []byte) {
+	t.Helper()
+	if bytes.Equal(one, other) {
+		return
 	}
+	first, second := strings.Split(string(one), "\n"), strings.Split(string(other), "\n")
+	for i := range min(len(first), len(second)) {
+		if first[i] != second[i] {
+			t.Fatalf("played again, line %d was\n%s\nand is\n%s", i+1, first[i], second[i])
+		}
+	}
+	t.Fatalf("%d lines, and played again %d", len(first), len(second))
 }
 
 // again says how to play the history again.
