@@ -32,8 +32,18 @@ func dockerStandIn(args []string) int {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 	}
+	if slices.Contains(args, "exec") {
+		os.Stdout.Close()
+		os.Stderr.Close()
+		time.Sleep(linger)
+	}
 	return status
 }
+
+// linger is for how long the stand-in outlives the output of a tool. The tests close
+// its pipes as soon as it has ended, and fail if their own readers had not come to the
+// end of them by then.
+const linger = 250 * time.Millisecond
 
 func dockerCompose(args []string) (int, error) {
 	if len(args) > 3 && args[1] == "--profile" { // for versions that need ZooKeeper
