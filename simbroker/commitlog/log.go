@@ -112,9 +112,13 @@ func (l *Log) Batches(from kafka.Offset) iter.Seq[Batch] {
 func (l *Log) Producers() []producer.State { return l.producers.States() }
 
 // StartVerification gives the guard under which a transaction may be opened
-// (rule G10); see producer.Manager.
-func (l *Log) StartVerification(p kafka.Producer, firstSequence int32, epochBump bool, nowMs int64) producer.Guard {
-	return l.producers.StartVerification(p, firstSequence, epochBump, nowMs)
+// (rule G10); see producer.Manager. Errors: INVALID_PRODUCER_EPOCH if the log has
+// a later epoch, of which no coordinator need be asked.
+func (l *Log) StartVerification(p kafka.Producer, firstSequence int32, epochBump bool, nowMs int64) (producer.Guard, error) {
+	if l.producers.Fenced(p) {
+		return producer.Guard{}, kafka.ErrInvalidProducerEpoch
+	}
+	return l.producers.StartVerification(p, firstSequence, epochBump, nowMs), nil
 }
 
 // ExpireProducers forgets idle producers (rule C11).

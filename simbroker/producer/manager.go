@@ -93,6 +93,12 @@ func (m *Manager) Duplicate(b Batch) (original Batch, found bool) {
 	return Batch{}, false
 }
 
+// Fenced says whether the partition has seen a later epoch of the producer.
+func (m *Manager) Fenced(p kafka.Producer) bool {
+	e := m.entries[p.ID]
+	return e != nil && p.Epoch < e.epoch
+}
+
 // StartVerification gives the guard for a transaction that a batch with this
 // first sequence is about to open, or the zero Guard if the producer has one
 // open in this epoch. epochBump says that the client speaks transaction
@@ -133,16 +139,11 @@ func (m *Manager) Append(b Batch, origin Origin, guard Guard, verify bool) error
 }
 
 func (m *Manager) check(e *entry, b Batch, origin Origin, guard Guard, verify bool) error {
-	if b.Transactional {
-		if e != nil && b.Producer.Epoch < e.epoch {
-			return kafka.ErrInvalidProducerEpoch
-		}
-		if verify && !m.HasOngoing(b.Producer) && !m.verifications.holds(b.Producer.ID, guard) {
-			return kafka.ErrInvalidTxnState
-		}
-	}
-	if e != nil && b.Producer.Epoch < e.epoch {
+	if m.Fenced(b.Producer) {
 		return kafka.ErrInvalidProducerEpoch
+	}
+	if b.Transactional && verify && !m.HasOngoing(b.Producer) && !m.verifications.holds(b.Producer.ID, guard) {
+		return kafka.ErrInvalidTxnState
 	}
 	if origin == Client {
 		if err := m.checkSequence(e, b); err != nil {

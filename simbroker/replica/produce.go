@@ -1,6 +1,9 @@
 package replica
 
 import (
+	"slices"
+	"time"
+
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
@@ -39,7 +42,7 @@ func (b *Broker) Produce(req ProduceRequest, done func(ProduceResult)) {
 		done(r.result)
 		return
 	}
-	r.verify(func() {
+	r.verify(b.deps.Clock.Now().Add(b.cfg.AddPartitionsToTxnRetryBackoffMax), func() {
 		r.waiting = 1 // the loop over partitions
 		r.append()
 		r.finish()
@@ -63,23 +66,15 @@ func (r *produce) refuse(err error) {
 // parse looks at the batches' headers (rule A5). It reports false if the whole
 // request is refused.
 func (r *produce) parse() bool {
-	transactional := false
 	for i := range r.req.Partitions {
 		batch, err := onlyBatch(r.req.Partitions[i].Records)
 		r.batches[i] = batch
-		transactional = transactional || batch.Attributes.IsTransactional()
 		switch _, missing := r.broker.lookup(r.req.Partitions[i].Partition); {
 		case missing == kafka.ErrUnknownTopicOrPartition:
 			r.fail(i, missing)
 		case err != nil:
 			r.fail(i, err)
 		}
-	}
-	if transactional && r.req.TransactionalID == "" {
-		for i := range r.result.Partitions {
-			r.fail(i, kafka.ErrTransactionalIDAuthorizationFailed)
-		}
-		return false
 	}
 	if r.severalProducers() {
 		r.refuse(kafka.ErrInvalidProducerIDMapping)
@@ -134,14 +129,39 @@ func (r *produce) severalProducers() bool {
 
 // verify asks the coordinator about the partitions in which the producer has no
 // transaction open (rule G10), and goes on when it has answered.
-func (r *produce) verify(next func()) {
-	add := r.req.Support == AddPartition
-	if r.req.TransactionalID == "" || !add && !r.broker.cfg.TransactionPartitionVerification {
+//
+// While partitions are to be added and the coordinator answers
+// CONCURRENT_TRANSACTIONS, because the transaction before is still being completed,
+// it begins anew until giveUp, sparing the client the retry (KIP-890): the marker
+// that ends that transaction takes the guards of before with it (rule G11).
+func (r *produce) verify(giveUp time.Time, next func()) {
+	req, asked := r.guard()
+	if len(asked) == 0 {
 		next()
 		return
 	}
-	req := VerifyRequest{TransactionalID: r.req.TransactionalID, Add: add}
-	var asked []int
+	clk := r.broker.deps.Clock
+	r.broker.deps.Verifier.Verify(req, func(errs []error) {
+		if req.Add && slices.Contains(errs, error(kafka.ErrConcurrentTransactions)) && clk.Now().Before(giveUp) {
+			clk.After(r.broker.cfg.AddPartitionsToTxnRetryBackoff, func() { r.verify(giveUp, next) })
+			return
+		}
+		for j, i := range asked {
+			if err := verificationError(errs[j], r.req.Support); err != nil {
+				r.fail(i, err)
+			}
+		}
+		next()
+	})
+}
+
+// guard begins the verification in the partitions that need one. It returns what to
+// ask the coordinator, and the places of those partitions in the request.
+func (r *produce) guard() (req VerifyRequest, asked []int) {
+	req = VerifyRequest{TransactionalID: r.req.TransactionalID, Add: r.req.Support == AddPartition}
+	if !req.Add && !r.broker.cfg.TransactionPartitionVerification {
+		return req, nil
+	}
 	for i := range r.batches {
 		if !r.verifiable(i) {
 			continue
@@ -152,35 +172,16 @@ func (r *produce) verify(next func()) {
 			continue
 		}
 		b := &r.batches[i]
-		r.guards[i] = p.log.StartVerification(b.Producer, b.BaseSequence, add, r.broker.nowMs())
-		if r.guards[i].Needed() {
+		switch r.guards[i], err = p.log.StartVerification(b.Producer, b.BaseSequence, req.Add, r.broker.nowMs()); {
+		case err != nil:
+			r.fail(i, err)
+		case r.guards[i].Needed():
 			req.Producer = b.Producer
 			req.Partitions = append(req.Partitions, p.state.Partition)
 			asked = append(asked, i)
 		}
 	}
-	if len(asked) == 0 {
-		next()
-		return
-	}
-	r.broker.ask(req, func() { r.guard(asked) }, func(errs []error) {
-		for j, i := range asked {
-			if err := verificationError(errs[j], r.req.Support); err != nil {
-				r.fail(i, err)
-			}
-		}
-		next()
-	})
-}
-
-// guard begins the verification of partitions anew.
-func (r *produce) guard(asked []int) {
-	for _, i := range asked {
-		if p, err := r.broker.lookupLeader(r.req.Partitions[i].Partition); err == nil {
-			b := &r.batches[i]
-			r.guards[i] = p.log.StartVerification(b.Producer, b.BaseSequence, r.req.Support == AddPartition, r.broker.nowMs())
-		}
-	}
+	return req, asked
 }
 
 // append writes the batches that are not refused yet.

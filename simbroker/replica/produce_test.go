@@ -62,9 +62,6 @@ func TestA5RefusedRequests(t *testing.T) {
 	r := request(tp, T(-1, -1, -1, 1))
 	c.expect("transactional batch without a producer id", "ok @0", c.send(r))
 	c.offsets(tp, "1/1/1")
-	r = request(tp, T(1, 0, 0, 1))
-	r.TransactionalID = ""
-	c.expect("transactional batch without a transactional id", "TRANSACTIONAL_ID_AUTHORIZATION_FAILED", c.send(r))
 	r = request(tp, N(1))
 	r.Acks = 2
 	c.expect("acks=2", "INVALID_REQUIRED_ACKS", c.send(r))

@@ -1,35 +1,9 @@
 package replica
 
 import (
-	"slices"
-
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
-
-// ask puts a request to the Verifier. While partitions are to be added and the
-// coordinator answers CONCURRENT_TRANSACTIONS, because the transaction before
-// is still being completed, it asks again for a while, sparing the client the
-// retry (KIP-890). Each time again is called first: the marker that ends that
-// transaction takes the guards of before with it (rule G11).
-func (b *Broker) ask(req VerifyRequest, again func(), done func([]error)) {
-	giveUp := b.deps.Clock.Now().Add(b.cfg.AddPartitionsToTxnRetryBackoffMax)
-	var try func()
-	try = func() {
-		b.deps.Verifier.Verify(req, func(errs []error) {
-			retry := req.Add && slices.Contains(errs, error(kafka.ErrConcurrentTransactions)) && b.deps.Clock.Now().Before(giveUp)
-			if !retry {
-				done(errs)
-				return
-			}
-			b.deps.Clock.After(b.cfg.AddPartitionsToTxnRetryBackoff, func() {
-				again()
-				try()
-			})
-		})
-	}
-	try()
-}
 
 // verificationError is what a client of that protocol version is told of the
 // coordinator's refusal (rule G10).
@@ -76,9 +50,9 @@ func (b *Broker) Verify(tp kafka.TopicPartition, transactionalID string, p kafka
 		done(producer.Guard{}, err)
 		return
 	}
-	guard := part.log.StartVerification(p, kafka.NoSequence, add, b.nowMs())
-	if !guard.Needed() {
-		done(guard, nil)
+	guard, err := part.log.StartVerification(p, kafka.NoSequence, add, b.nowMs())
+	if err != nil || !guard.Needed() {
+		done(guard, err)
 		return
 	}
 	req := VerifyRequest{TransactionalID: transactionalID, Producer: p, Partitions: []kafka.TopicPartition{tp}, Add: add}
