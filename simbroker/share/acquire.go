@@ -187,7 +187,7 @@ func (p *partition) acquireFresh(a acquisition, l *lock, first, last kafka.Offse
 	begin := first
 	if !a.exact && int(last-first)+1 > a.batchSize {
 		for _, b := range logged {
-			if b.BaseOffset <= last && int(b.BaseOffset-begin) >= a.batchSize {
+			if begin < b.BaseOffset && b.BaseOffset <= last && int(b.BaseOffset-begin) >= a.batchSize {
 				p.fly(begin, b.BaseOffset-1)
 				runs, begin = append(runs, Run{begin, b.BaseOffset - 1, 1}), b.BaseOffset
 			}

@@ -170,7 +170,6 @@ func (b *Broker) find(k Key, tp kafka.TopicPartition) (*partition, error) {
 	case status.Role != replica.Leader:
 		return nil, kafka.ErrNotLeaderOrFollower
 	case p != nil && p.epoch == status.State.LeaderEpoch:
-		p.raise(status.LogStartOffset)
 		return p, nil
 	case p != nil:
 		b.drop(p)
@@ -193,7 +192,6 @@ func (b *Broker) load(k Key, tp kafka.TopicPartition, status replica.PartitionSt
 		}
 	}
 	p.restore(state)
-	p.raise(status.LogStartOffset)
 	b.partitions[k] = p
 	return p, nil
 }

@@ -218,7 +218,9 @@ func (f *fetch) take(got []FetchedPartition, read []reading, ask replica.FetchRe
 			to.Err, enough = err, true
 		case p != r.partition: // it was lost and won again while this waited
 		case errors.Is(from.Err, kafka.ErrOffsetOutOfRange):
-			enough = true // find raises the start offset for the next fetch
+			status, _ := f.broker.env.Replicas.Status(r.name) // it was found
+			p.raise(status.LogStartOffset)
+			enough = true
 		case from.Err != nil:
 			to.Err, enough = from.Err, true
 		default:

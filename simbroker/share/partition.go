@@ -120,13 +120,12 @@ func (p *partition) advance() {
 }
 
 // raise moves the start offset to the log's, below which there is nothing to
-// deliver any more.
+// deliver any more. As in Kafka, it is a fetch out of range that finds that out.
 func (p *partition) raise(logStart kafka.Offset) {
 	if logStart <= p.start {
 		return
 	}
-	gone := min(int(logStart-p.start), len(p.inFlight))
-	p.inFlight = p.inFlight[gone:]
+	p.inFlight = p.inFlight[min(logStart, p.next())-p.start:]
 	p.start = logStart
 }
 

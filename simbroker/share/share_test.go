@@ -2,6 +2,7 @@ package share
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -368,7 +369,7 @@ func TestLeaderLostWhileWaiting(t *testing.T) {
 	w.fetch("m").is("Read operation on uninitialized share partition not allowed.")
 }
 
-// Where the log begins later, so does the group.
+// Where the log begins later, so does the group, once a fetch has found that out.
 func TestLogStart(t *testing.T) {
 	w := newWorld(t)
 	w.produce(5)
@@ -377,13 +378,27 @@ func TestLogStart(t *testing.T) {
 		w.replicas.DeleteRecords([]replica.DeleteRecordsPartition{{Partition: jobs, Offset: 3}}, 0, func([]replica.DeletedRecords) {})
 	})
 	w.is(w.ack("m", all(0, 3, Accept)), "ok")
-	w.written(3, 1)
+	w.written(0, 4)
 	w.is(w.inFlight(), "4:A")
+	w.is(w.ack("m", all(4, 4, Release)), "ok")
 	w.loop.Do(func() {
 		w.replicas.DeleteRecords([]replica.DeleteRecordsPartition{{Partition: jobs, Offset: 5}}, 0, func([]replica.DeletedRecords) {})
 	})
 	w.produce(1)
+	w.fetch("m").is("nothing")
 	w.fetch("m").is("5-5*1")
+}
+
+// No size of batches makes a run of nothing, or one that begins before the group does.
+func TestBatchSizeOfNothing(t *testing.T) {
+	for _, size := range []int{-1, 0} {
+		w := newWorld(t)
+		w.produce(3)
+		if err := w.store.Initialize(key, 4, kafka.Offset(-size)); err != nil {
+			t.Fatal(err)
+		}
+		w.fetch("m", func(r *FetchRequest) { r.BatchSize = size }).is(fmt.Sprint(-size, "-2*1"))
+	}
 }
 
 // Groups that read what is committed wait for the last stable offset, and do not
