@@ -49,7 +49,11 @@ func (p Protocol) upgradedMember(g *classic.Group, m *classic.Member) (*member, 
 	malformed := group.Refuse(kafka.ErrGroupIDNotFound, "Cannot upgrade classic group %s to consumer group because the embedded consumer protocol is malformed.", g.ID)
 	metadata := m.Protocols[0].Metadata
 	if g.Protocol != nil {
-		metadata = *m.Metadata(*g.Protocol)
+		chosen := m.Metadata(*g.Protocol)
+		if chosen == nil { // it joins with other protocols, over which Kafka stumbles
+			return nil, kafka.ErrUnknownServerError
+		}
+		metadata = *chosen
 	}
 	sub, err := embedded.DecodeSubscription(metadata)
 	if err != nil {

@@ -264,6 +264,23 @@ func TestUpgradeRefusals(t *testing.T) {
 	}
 }
 
+// A group is not upgraded while a member waits to join that lacks the protocol of its
+// generation, as when the assignor is changed member by member.
+func TestUpgradeDuringAChangeOfProtocol(t *testing.T) {
+	cl := newCluster(t)
+	cl.topic("orders", 1)
+	c := cl.consumers("G1", 2)
+	first, second := c.request(0), c.request(1)
+	first.RequireKnownMemberID, second.RequireKnownMemberID = false, false
+	second.Protocols[0].Name = "roundrobin"
+	first.Protocols = append(first.Protocols, second.Protocols...)
+	c.send(first)
+	cl.pass(5 * time.Second)
+	c.send(second)
+	expectErr(t, "upgrade", cl.beater("G1", "x", "orders").beat(), kafka.ErrUnknownServerError)
+	cl.expectState("after it", "G1", group.PreparingRebalance)
+}
+
 // A classic member that is told to rejoin and does not is out after its
 // rebalance timeout, and so is one that rejoins and does not sync.
 func TestMixedTimeouts(t *testing.T) {
