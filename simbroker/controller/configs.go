@@ -25,13 +25,10 @@ func (c *configControl) AlterConfigs(alterations []ConfigAlteration, validateOnl
 }
 
 func (c *configControl) alterConfigs(a ConfigAlteration, validateOnly bool) error {
-	if a.Resource.Type == property.Topic {
-		if _, ok := c.image.topics[a.Resource.Name]; !ok {
-			if a.Replace {
-				return refuse(kafka.ErrUnknownTopicOrPartition, "The topic '%s' does not exist.", a.Resource.Name)
-			}
-			return kafka.ErrUnknownTopicOrPartition
-		}
+	_, exists := c.image.topics[a.Resource.Name]
+	missing := a.Resource.Type == property.Topic && !exists
+	if missing && !a.Replace {
+		return kafka.ErrUnknownTopicOrPartition
 	}
 	if a.Resource.Type == property.Broker {
 		if err := checkDynamic(a); err != nil {
@@ -48,6 +45,9 @@ func (c *configControl) alterConfigs(a ConfigAlteration, validateOnly bool) erro
 	}
 	if err := c.checkTogether(a.Resource.Type, values); err != nil {
 		return err
+	}
+	if missing {
+		return refuse(kafka.ErrUnknownTopicOrPartition, "The topic '%s' does not exist.", a.Resource.Name)
 	}
 	if err := c.checkMinISR(a); err != nil {
 		return err
@@ -156,13 +156,13 @@ func changeConfigs(r property.Resource, values property.Values, changes []Config
 func applyChange(r property.Resource, values property.Values, change ConfigChange) error {
 	d, known := property.Lookup(r, change.Name)
 	switch {
+	case change.Op == DeleteConfig:
+		delete(values, change.Name)
+		return nil
 	case !known && r == property.Topic:
 		return refuse(kafka.ErrInvalidConfig, "Unknown topic config name: %s", change.Name)
 	case !known && r == property.Group:
 		return refuse(kafka.ErrInvalidConfig, "Unknown group config name: %s", change.Name)
-	case change.Op == DeleteConfig:
-		delete(values, change.Name)
-		return nil
 	case change.Null && r == property.Topic:
 		return refuse(kafka.ErrInvalidConfig, "Null value not supported for topic configs: %s", change.Name)
 	case change.Null:

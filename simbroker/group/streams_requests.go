@@ -37,6 +37,8 @@ type StreamsHeartbeatRequest struct {
 	RebalanceTimeout time.Duration
 	// Topology is what the application does, told when the member joins.
 	Topology *Topology
+	// Whether it tells where its tasks are in their changelogs, and where those end.
+	TaskOffsets, TaskEndOffsets bool
 	// The tasks that the member has.
 	Active, Standby, Warmup []TaskIDs
 	ProcessID               *string

@@ -43,6 +43,9 @@ func (c *call) alterPartitionReassignments(req *kmsg.AlterPartitionAssignmentsRe
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}
+	if len(req.Topics) > 0 && c.timedOut(req.TimeoutMillis) {
+		return
+	}
 	c.cluster().Reassign(reassignments, func(results []controller.PartitionResult) {
 		for i, r := range results {
 			asked[i].ErrorCode, asked[i].ErrorMessage = codeOf(r.Err), messageOf(r.Err)

@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
 // call is one request being answered. It belongs to events.
@@ -57,3 +58,12 @@ func (c *call) refuse(err error) {
 func (c *call) cluster() Cluster { return c.broker.Cluster }
 
 func (c *call) image() *controller.Image { return c.broker.Cluster.Image() }
+
+// timedOut refuses a request that leaves the controller no time, and reports whether it
+// did. Kafka's controller drops what is past its deadline before it begins with it.
+func (c *call) timedOut(timeoutMs int32) bool {
+	if timeoutMs <= 0 {
+		c.refuse(kafka.ErrRequestTimedOut)
+	}
+	return timeoutMs <= 0
+}

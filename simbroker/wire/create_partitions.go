@@ -29,6 +29,9 @@ func (c *call) createPartitions(req *kmsg.CreatePartitionsRequest) {
 			topics = append(topics, morePartitions(t))
 		}
 	}
+	if len(topics) > 0 && c.timedOut(req.TimeoutMillis) {
+		return
+	}
 	c.cluster().CreatePartitions(topics, req.ValidateOnly, func(results []controller.TopicResult) {
 		for i, r := range results {
 			resp.Topics = append(resp.Topics, morePartitionsResult(topics[i].Topic, r.Err))

@@ -45,6 +45,9 @@ func (c *call) createTopics(req *kmsg.CreateTopicsRequest) {
 			topics = append(topics, topic)
 		}
 	}
+	if len(topics) > 0 && c.timedOut(req.TimeoutMillis) {
+		return
+	}
 	c.cluster().CreateTopics(topics, req.ValidateOnly, func(created []controller.CreatedTopic) {
 		answers := make([]kmsg.CreateTopicsResponseTopic, 0, len(req.Topics))
 		for i, t := range created {

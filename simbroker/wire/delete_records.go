@@ -11,10 +11,13 @@ import (
 // deleteRecords serves DeleteRecords (rules B8 and B9), each partition with its
 // own error. The answer comes when every live replica has followed.
 func (c *call) deleteRecords(req *kmsg.DeleteRecordsRequest) {
-	resp := refuseDeleteRecords(req, 0).(*kmsg.DeleteRecordsResponse)
+	topics := lastOfEach(req.Topics, func(t *kmsg.DeleteRecordsRequestTopic) (topicKey, *[]kmsg.DeleteRecordsRequestTopicPartition) {
+		return topicKey{name: t.Topic}, &t.Partitions
+	}, func(p *kmsg.DeleteRecordsRequestTopicPartition) int32 { return p.Partition })
+	resp := refuseDeleteRecords(&kmsg.DeleteRecordsRequest{Topics: topics}, 0).(*kmsg.DeleteRecordsResponse)
 	var partitions []replica.DeleteRecordsPartition
 	var asked []place
-	for i, t := range req.Topics {
+	for i, t := range topics {
 		for j, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
 			if err := c.checkPartition(acl.Delete, tp); err != nil {

@@ -31,6 +31,9 @@ func (c *call) deleteTopics(req *kmsg.DeleteTopicsRequest) {
 			topics = append(topics, t.target())
 		}
 	}
+	if len(topics) > 0 && c.timedOut(req.TimeoutMillis) {
+		return
+	}
 	c.cluster().DeleteTopics(topics, func(results []controller.TopicResult) {
 		for _, r := range results {
 			name := &r.Name
@@ -83,19 +86,19 @@ func (d *deletion) shown() *string {
 // and makes it an error: which was meant?
 func (c *call) distinctDeletions(topics []kmsg.DeleteTopicsRequestTopic) []*deletion {
 	var distinct []*deletion
-	first := make(map[string]*deletion)
+	first := make(map[topicKey]*deletion)
 	for _, t := range topics {
 		d := &deletion{asked: t}
 		d.name, d.err = c.deletableTopic(t)
+		key := topicKey{name: d.name}
 		if d.err != nil {
-			distinct = append(distinct, d)
-			continue
+			key = topicKey{stringOf(t.Topic), t.TopicID}
 		}
-		if before := first[d.name]; before != nil {
+		if before := first[key]; before != nil && domainError(d.err) != kafka.ErrInvalidRequest {
 			before.err = duplicateDeletion(before.asked, t)
 			continue
 		}
-		first[d.name] = d
+		first[key] = d
 		distinct = append(distinct, d)
 	}
 	return distinct

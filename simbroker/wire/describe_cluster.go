@@ -1,12 +1,16 @@
 package wire
 
 import (
+	"fmt"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// brokerEndpoints is the only type of endpoint that a broker tells of, by
-// Kafka's number.
-const brokerEndpoints = 1
+// The types of endpoints, by Kafka's numbers. A broker tells of the first only.
+const (
+	brokerEndpoints     = 1
+	controllerEndpoints = 2
+)
 
 // describeCluster serves DescribeCluster, from the broker's image.
 //
@@ -16,6 +20,9 @@ func (c *call) describeCluster(req *kmsg.DescribeClusterRequest) {
 	if req.Version >= 1 && req.EndpointType != brokerEndpoints {
 		resp := refuseDescribeCluster(req, codeOf(errMismatchedEndpointType)).(*kmsg.DescribeClusterResponse)
 		message := "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER"
+		if req.EndpointType != controllerEndpoints {
+			resp.ErrorCode, message = codeOf(errUnsupportedEndpointType), fmt.Sprint("Unsupported endpoint type ", req.EndpointType)
+		}
 		resp.ErrorMessage = &message
 		c.send(resp)
 		return

@@ -44,6 +44,9 @@ func (c *call) electLeaders(req *kmsg.ElectLeadersRequest) {
 			partitions = append(partitions, kafka.TopicPartition{Topic: t.Topic, Partition: number})
 		}
 	}
+	if (req.Topics == nil || len(req.Topics) > 0) && c.timedOut(req.TimeoutMillis) {
+		return
+	}
 	c.cluster().ElectLeaders(kind, partitions, func(results []controller.PartitionResult) {
 		resp := kmsg.NewPtrElectLeadersResponse()
 		if req.Topics == nil { // Kafka names them all, with what was elected in them

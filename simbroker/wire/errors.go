@@ -12,6 +12,7 @@ const (
 	errTopicDeletionDisabled      kafka.Error = "TOPIC_DELETION_DISABLED"
 	errUnsupportedCompressionType kafka.Error = "UNSUPPORTED_COMPRESSION_TYPE"
 	errMismatchedEndpointType     kafka.Error = "MISMATCHED_ENDPOINT_TYPE"
+	errUnsupportedEndpointType    kafka.Error = "UNSUPPORTED_ENDPOINT_TYPE"
 	errTokenAuthDisabled          kafka.Error = "DELEGATION_TOKEN_AUTH_DISABLED"
 	errTokenRequestNotAllowed     kafka.Error = "DELEGATION_TOKEN_REQUEST_NOT_ALLOWED"
 	errIllegalSASLState           kafka.Error = "ILLEGAL_SASL_STATE"
@@ -112,6 +113,7 @@ var codes = map[kafka.Error]int16{
 	kafka.ErrUnsupportedAssignor:                112,
 	kafka.ErrStaleMemberEpoch:                   113,
 	errMismatchedEndpointType:                   114,
+	errUnsupportedEndpointType:                  115,
 	kafka.ErrTransactionAbortable:               120,
 	kafka.ErrInvalidRecordState:                 121,
 	kafka.ErrShareSessionNotFound:               122,

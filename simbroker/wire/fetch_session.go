@@ -68,10 +68,13 @@ type fetchContext struct {
 func (s *fetchSessions) open(req *kmsg.FetchRequest, now time.Time, slots func() int64) (fetchContext, []kmsg.FetchRequestTopic, error) {
 	if req.SessionEpoch == firstFetchEpoch || req.SessionEpoch == finalFetchEpoch {
 		delete(s.byID, req.SessionID)
+		topics := lastOfEach(req.Topics, func(t *kmsg.FetchRequestTopic) (topicKey, *[]kmsg.FetchRequestTopicPartition) {
+			return topicKey{t.Topic, t.TopicID}, &t.Partitions
+		}, func(p *kmsg.FetchRequestTopicPartition) int32 { return p.Partition })
 		if req.SessionEpoch == finalFetchEpoch {
-			return fetchContext{}, req.Topics, nil
+			return fetchContext{}, topics, nil
 		}
-		return fetchContext{session: s.add(req, now, slots())}, req.Topics, nil
+		return fetchContext{session: s.add(req, now, slots())}, topics, nil
 	}
 	session := s.byID[req.SessionID]
 	switch {

@@ -63,15 +63,11 @@ func (c *call) metadata(req *kmsg.MetadataRequest) {
 
 // distinctTopics drops topics that were asked for before: Kafka answers a set.
 func distinctTopics(topics []kmsg.MetadataRequestTopic) []kmsg.MetadataRequestTopic {
-	type identity struct {
-		name string
-		id   [16]byte
-	}
-	seen := make(map[identity]bool, len(topics))
+	seen := make(map[topicKey]bool, len(topics))
 	var distinct []kmsg.MetadataRequestTopic
 	for _, t := range topics {
-		key := identity{id: t.TopicID}
-		if t.Topic != nil {
+		key := topicKey{id: t.TopicID}
+		if t.Topic != nil && t.TopicID == [16]byte{} {
 			key.name = *t.Topic
 		}
 		if !seen[key] {

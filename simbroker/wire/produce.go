@@ -73,37 +73,10 @@ func (c *call) produce(req *kmsg.ProduceRequest) {
 // distinctPartitions is the request with each topic and each partition in it
 // once.
 func distinctPartitions(req *kmsg.ProduceRequest) *kmsg.ProduceRequest {
-	if len(req.Topics) == 1 && len(req.Topics[0].Partitions) == 1 {
-		return req
-	}
-	type topicKey struct {
-		name string
-		id   [16]byte
-	}
 	distinct := *req
-	distinct.Topics = nil
-	topics := make(map[topicKey]int)
-	places := make(map[place]int) // by the topic's index and the partition's number
-	for i := range req.Topics {
-		t := &req.Topics[i]
-		key := topicKey{t.Topic, t.TopicID}
-		at, known := topics[key]
-		if !known && len(t.Partitions) > 0 {
-			at = len(distinct.Topics)
-			topics[key] = at
-			distinct.Topics = append(distinct.Topics, kmsg.ProduceRequestTopic{Topic: t.Topic, TopicID: t.TopicID})
-		}
-		for _, p := range t.Partitions {
-			into := &distinct.Topics[at].Partitions
-			numbered := place{at, int(p.Partition)}
-			if j, twice := places[numbered]; twice {
-				(*into)[j] = p
-				continue
-			}
-			places[numbered] = len(*into)
-			*into = append(*into, p)
-		}
-	}
+	distinct.Topics = lastOfEach(req.Topics, func(t *kmsg.ProduceRequestTopic) (topicKey, *[]kmsg.ProduceRequestTopicPartition) {
+		return topicKey{t.Topic, t.TopicID}, &t.Partitions
+	}, func(p *kmsg.ProduceRequestTopicPartition) int32 { return p.Partition })
 	return &distinct
 }
 

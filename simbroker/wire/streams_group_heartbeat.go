@@ -44,6 +44,8 @@ func (c *call) streamsGroupHeartbeat(req *kmsg.StreamsGroupHeartbeatRequest) {
 		Active:           taskIDs(req.ActiveTasks),
 		Standby:          taskIDs(req.StandbyTasks),
 		Warmup:           taskIDs(req.WarmupTasks),
+		TaskOffsets:      req.TaskOffsets != nil,
+		TaskEndOffsets:   req.TaskEndOffsets != nil,
 		ProcessID:        req.ProcessID,
 		EndpointEpoch:    req.EndpointInformationEpoch,
 	}

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -102,14 +101,19 @@ func offsetsMarker(m *kmsg.WriteTxnMarkersRequestMarker, timeout time.Duration) 
 	}
 }
 
+// markerTopics are a marker's topics, with each partition once.
+func markerTopics(m *kmsg.WriteTxnMarkersRequestMarker) []kmsg.WriteTxnMarkersRequestMarkerTopic {
+	return lastOfEach(m.Topics, func(t *kmsg.WriteTxnMarkersRequestMarkerTopic) (topicKey, *[]int32) {
+		return topicKey{name: t.Topic}, &t.Partitions
+	}, func(number *int32) int32 { return *number })
+}
+
 // markerPartitions lists a marker's partitions, each once.
 func markerPartitions(m *kmsg.WriteTxnMarkersRequestMarker) []kafka.TopicPartition {
 	var partitions []kafka.TopicPartition
-	for _, t := range m.Topics {
+	for _, t := range markerTopics(m) {
 		for _, number := range t.Partitions {
-			if tp := (kafka.TopicPartition{Topic: t.Topic, Partition: number}); !slices.Contains(partitions, tp) {
-				partitions = append(partitions, tp)
-			}
+			partitions = append(partitions, kafka.TopicPartition{Topic: t.Topic, Partition: number})
 		}
 	}
 	return partitions
@@ -120,7 +124,7 @@ func writeTxnMarkersResponse(req *kmsg.WriteTxnMarkersRequest, results []markerR
 	for i, m := range req.Markers {
 		marker := kmsg.NewWriteTxnMarkersResponseMarker()
 		marker.ProducerID = m.ProducerID
-		for _, t := range m.Topics {
+		for _, t := range markerTopics(&m) {
 			topic := kmsg.NewWriteTxnMarkersResponseMarkerTopic()
 			topic.Topic = t.Topic
 			for _, number := range t.Partitions {

@@ -30,7 +30,7 @@ func (c *Coordinator) ConsumerHeartbeat(req group.ConsumerHeartbeatRequest, done
 func (c *Coordinator) DescribeConsumers(groupIDs []string) []group.ConsumerDescription {
 	descriptions := make([]group.ConsumerDescription, len(groupIDs))
 	for i, id := range groupIDs {
-		s, err := c.find(id)
+		s, err := c.findNamed(id)
 		if err != nil {
 			descriptions[i] = group.ConsumerDescription{GroupID: id, Err: err}
 			continue

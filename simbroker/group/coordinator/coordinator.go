@@ -55,6 +55,15 @@ func (c *Coordinator) sortedShards() []*shard.Shard {
 	return slices.SortedFunc(maps.Values(c.shards), func(a, b *shard.Shard) int { return cmp.Compare(a.Partition, b.Partition) })
 }
 
+// findNamed is find for kinds of groups that cannot have the empty id, as a classic
+// one can.
+func (c *Coordinator) findNamed(groupID string) (*shard.Shard, error) {
+	if groupID == "" {
+		return nil, kafka.ErrInvalidGroupID
+	}
+	return c.find(groupID)
+}
+
 // find is the shard of a group.
 func (c *Coordinator) find(groupID string) (*shard.Shard, error) {
 	s := c.shards[c.PartitionFor(groupID)]

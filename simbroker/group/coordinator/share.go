@@ -28,7 +28,7 @@ func (c *Coordinator) ShareHeartbeat(req group.ShareHeartbeatRequest, done func(
 func (c *Coordinator) DescribeShares(groupIDs []string) []group.ShareDescription {
 	descriptions := make([]group.ShareDescription, len(groupIDs))
 	for i, id := range groupIDs {
-		s, err := c.find(id)
+		s, err := c.findNamed(id)
 		if err != nil {
 			descriptions[i] = group.ShareDescription{GroupID: id, Err: err}
 			continue

@@ -28,7 +28,7 @@ func (c *Coordinator) StreamsHeartbeat(req group.StreamsHeartbeatRequest, done f
 func (c *Coordinator) DescribeStreams(groupIDs []string) []group.StreamsDescription {
 	descriptions := make([]group.StreamsDescription, len(groupIDs))
 	for i, id := range groupIDs {
-		s, err := c.find(id)
+		s, err := c.findNamed(id)
 		if err != nil {
 			descriptions[i] = group.StreamsDescription{GroupID: id, Err: err}
 			continue

@@ -48,6 +48,10 @@ func Validate(req group.StreamsHeartbeatRequest) error {
 	switch {
 	case req.InstanceID != nil:
 		return invalid("Static membership is not yet supported.")
+	case req.TaskOffsets:
+		return invalid("TaskOffsets are not supported yet.")
+	case req.TaskEndOffsets:
+		return invalid("TaskEndOffsets are not supported yet.")
 	case len(req.Warmup) > 0:
 		return invalid("WarmupTasks are not supported yet.")
 	case req.Topology != nil && slices.ContainsFunc(req.Topology.Subtopologies, func(s group.Subtopology) bool { return len(s.SourceRegexes) > 0 }):
