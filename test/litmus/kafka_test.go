@@ -50,6 +50,12 @@ func TestOnKafka(t *testing.T) {
 	var own []*scenario.Scenario
 	t.Run("shared", func(t *testing.T) {
 		network := startKafka(t, version, Properties())
+		t.Run("odd requests", func(t *testing.T) {
+			if !strings.HasPrefix(version, "4.3.") {
+				t.Skip("not run: the answers are those of Kafka 4.3")
+			}
+			askOddly(t, network)
+		})
 		for _, s := range scenarios(t) {
 			if does := later[s.Name]; does != "" && strings.HasPrefix(version, "4.4.") {
 				t.Run(s.Name, func(t *testing.T) { t.Skipf("not run: Kafka %s differs: %s", version, does) })
