@@ -432,6 +432,11 @@ func TestProblems(t *testing.T) {
 			want: []string{"exporter.yml:3: groups.exclude = \")(\" is not a regular expression (unexpected ): `)(`); mend it by the RE2 syntax, https://github.com/google/re2/wiki/Syntax"},
 		},
 		{
+			name: "a quotation without an end",
+			file: brokers + "topics:\n  include: '\\Qa.b'\n",
+			want: []string{`exporter.yml:3: topics.include = "\\Qa.b" cannot be held to whole names; end a \Q with \E, or nest less deeply`},
+		},
+		{
 			name: "empty include",
 			file: brokers + "topics: {include: \"\"}\n",
 			want: []string{`exporter.yml:2: topics.include = "" is empty and would match nothing; write .* for all, or remove it`},

@@ -460,7 +460,11 @@ func wholeName(text string) (*regexp.Regexp, error) {
 		fault := cut(strings.TrimPrefix(err.Error(), "error parsing regexp: "))
 		return nil, fmt.Errorf("is not a regular expression (%s); mend it by the RE2 syntax, https://github.com/google/re2/wiki/Syntax", fault)
 	}
-	return regexp.MustCompile("^(?s:" + text + ")$"), nil
+	whole, err := regexp.Compile("^(?s:" + text + ")$")
+	if err != nil {
+		return nil, errors.New(`cannot be held to whole names; end a \Q with \E, or nest less deeply`)
+	}
+	return whole, nil
 }
 
 // bare is the text of which wholeName made an expression.
