@@ -78,7 +78,7 @@ func (c *Coordinator) filter(req ListRequest) (selects func(*transaction) bool, 
 	}
 	var pattern *regexp.Regexp
 	if req.Pattern != "" {
-		if pattern, err = regexp.Compile(`\A(?:` + req.Pattern + `)\z`); err != nil {
+		if pattern, err = kafka.WholePattern(req.Pattern); err != nil {
 			return nil, nil, kafka.ErrInvalidRegularExpression
 		}
 	}

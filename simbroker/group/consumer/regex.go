@@ -28,10 +28,11 @@ const (
 // compileRegex reads a subscription's regular expression, which is RE2's, as
 // Go's are.
 func compileRegex(regex string) (*regexp.Regexp, error) {
-	if _, err := regexp.Compile(regex); err != nil {
+	whole, err := kafka.WholePattern(regex)
+	if err != nil {
 		return nil, group.Refuse(kafka.ErrInvalidRegularExpression, "SubscribedTopicRegex `%s` is not a valid regular expression: %s.", regex, err)
 	}
-	return regexp.MustCompile("^(?:" + regex + ")$"), nil
+	return whole, nil
 }
 
 // updateRegex takes a member's change of its regular expression in and has the
