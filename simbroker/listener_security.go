@@ -34,6 +34,12 @@ func (l *listenerSetting) secure(config *property.Config) error {
 	if l.protocol == plaintext || l.protocol == ssl {
 		return nil
 	}
+	const size = "sasl.server.max.receive.size"
+	n, err := strconv.ParseInt(own.text(size), 10, 32)
+	if err != nil {
+		return fmt.Errorf("listener %s: %s=%s; expected a number of bytes", l.name, size, own.text(size))
+	}
+	l.loginSize = int32(n)
 	l.sessions = make(map[sasl.Mechanism]time.Duration)
 	for _, text := range strings.Split(own.text("sasl.enabled.mechanisms"), ",") {
 		m := sasl.Mechanism(strings.TrimSpace(text))
@@ -53,7 +59,7 @@ func (l *listenerSetting) encrypt(own own) error {
 	stores := wire.Stores{
 		KeyStore: own.text("ssl.keystore.location"), Key: own.text("ssl.keystore.key"), Chain: own.text("ssl.keystore.certificate.chain"),
 		TrustStore: own.text("ssl.truststore.location"), Authorities: own.text("ssl.truststore.certificates"),
-		ClientAuth: own.text("ssl.client.auth"),
+		ClientAuth: own.text("ssl.client.auth"), Protocols: own.text("ssl.enabled.protocols"),
 	}
 	if l.protocol == saslSSL {
 		// Kafka takes the certificates of those who log in only where the listener
@@ -105,7 +111,8 @@ func (l *listenerSetting) enable(m sasl.Mechanism, own own) error {
 
 // tokenValidator judges tokens as Kafka does by default, or by keys.
 func tokenValidator(own own, prefix string, options map[string]string) (sasl.TokenValidator, error) {
-	switch class := own.mechanismText(prefix, callbackHandlerProperty); class {
+	text := func(name string) string { return own.mechanismText(prefix, name) }
+	switch class := text(callbackHandlerProperty); class {
 	case "":
 		return sasl.NewUnsecured(options)
 	case tokenHandler, tokenHandlerBefore:
@@ -113,19 +120,19 @@ func tokenValidator(own own, prefix string, options map[string]string) (sasl.Tok
 		return nil, fmt.Errorf("%s=%s: there is no such handler; expected %s", callbackHandlerProperty, class, tokenHandler)
 	}
 	const address = "sasl.oauthbearer.jwks.endpoint.url"
-	keys, err := wire.ReadKeys(own.text(address))
+	keys, err := wire.ReadKeys(text(address))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", address, err)
 	}
-	skew, err := strconv.Atoi(own.text("sasl.oauthbearer.clock.skew.seconds"))
+	skew, err := strconv.Atoi(text("sasl.oauthbearer.clock.skew.seconds"))
 	if err != nil {
 		return nil, fmt.Errorf("sasl.oauthbearer.clock.skew.seconds: %w", err)
 	}
 	validator := sasl.Signed{
-		Keys: keys, SubjectClaim: own.text("sasl.oauthbearer.sub.claim.name"),
-		Issuer: own.text("sasl.oauthbearer.expected.issuer"), Skew: time.Duration(skew) * time.Second,
+		Keys: keys, SubjectClaim: text("sasl.oauthbearer.sub.claim.name"),
+		Issuer: text("sasl.oauthbearer.expected.issuer"), Skew: time.Duration(skew) * time.Second,
 	}
-	for _, audience := range strings.Split(own.text("sasl.oauthbearer.expected.audience"), ",") {
+	for _, audience := range strings.Split(text("sasl.oauthbearer.expected.audience"), ",") {
 		if audience = strings.TrimSpace(audience); audience != "" {
 			validator.Audience = append(validator.Audience, audience)
 		}

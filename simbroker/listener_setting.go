@@ -20,6 +20,7 @@ type listenerSetting struct {
 	protocol   string
 	mechanisms []sasl.Mechanism // none without SASL
 	sessions   map[sasl.Mechanism]time.Duration
+	loginSize  int32
 	passwords  map[string]string
 	tokens     sasl.TokenValidator // nil without OAUTHBEARER
 	tls        *tls.Config         // nil in clear

@@ -12,6 +12,7 @@ func (n *node) listener(l listenerSetting, chance chance) wire.Listener {
 		TLS:        l.tls,
 		Principals: l.principals,
 		Mechanisms: l.mechanisms,
+		LoginSize:  l.loginSize,
 		Sessions:   l.sessions,
 		Users: func(m sasl.Mechanism) sasl.Users {
 			return sasl.Users{

@@ -89,21 +89,19 @@ func coordinate(curve elliptic.Curve, text string) []byte {
 }
 
 // algorithms are those of RFC 7518, section 3.1, that have a public key.
-var algorithms = map[string]struct {
-	hash     crypto.Hash
-	elliptic bool
-}{
-	"RS256": {crypto.SHA256, false}, "RS384": {crypto.SHA384, false}, "RS512": {crypto.SHA512, false},
-	"ES256": {crypto.SHA256, true}, "ES384": {crypto.SHA384, true}, "ES512": {crypto.SHA512, true},
+var algorithms = map[string]crypto.Hash{
+	"RS256": crypto.SHA256, "RS384": crypto.SHA384, "RS512": crypto.SHA512,
+	"PS256": crypto.SHA256, "PS384": crypto.SHA384, "PS512": crypto.SHA512,
+	"ES256": crypto.SHA256, "ES384": crypto.SHA384, "ES512": crypto.SHA512,
 }
 
 // verify says whether one of the keys has signed a text.
 func (k *Keys) verify(header tokenHeader, signed string, signature []byte) bool {
-	algorithm, ok := algorithms[header.Algorithm]
+	hash, ok := algorithms[header.Algorithm]
 	if !ok {
 		return false
 	}
-	h := algorithm.hash.New()
+	family, h := header.Algorithm[:2], hash.New()
 	h.Write([]byte(signed))
 	sum := h.Sum(nil)
 	for _, each := range k.keys {
@@ -112,13 +110,14 @@ func (k *Keys) verify(header tokenHeader, signed string, signature []byte) bool 
 		}
 		switch public := each.public.(type) {
 		case *rsa.PublicKey:
-			if !algorithm.elliptic && rsa.VerifyPKCS1v15(public, algorithm.hash, sum, signature) == nil {
+			if family == "RS" && rsa.VerifyPKCS1v15(public, hash, sum, signature) == nil ||
+				family == "PS" && rsa.VerifyPSS(public, hash, sum, signature, nil) == nil {
 				return true
 			}
 		case *ecdsa.PublicKey:
 			half := len(signature) / 2
 			r, s := new(big.Int).SetBytes(signature[:half]), new(big.Int).SetBytes(signature[half:])
-			if algorithm.elliptic && ecdsa.Verify(public, sum, r, s) {
+			if family == "ES" && ecdsa.Verify(public, sum, r, s) {
 				return true
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -133,12 +134,20 @@ func TestSignedTokens(t *testing.T) {
 			return signed + "." + text(append(r.FillBytes(make([]byte, 32)), s.FillBytes(make([]byte, 32))...))
 		}
 		signature, err := rsa.SignPKCS1v15(rand.Reader, key, crypto.SHA256, sum[:])
+		if header["alg"] == "PS256" {
+			signature, err = rsa.SignPSS(rand.Reader, key, crypto.SHA256, sum[:], nil)
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
 		return signed + "." + text(signature)
 	}
 	good := object{"sub": "alice", "exp": at(60), "iat": at(0), "iss": "sso", "aud": []string{"kafka"}}
+	with := func(claim string, value any) string {
+		c := maps.Clone(good)
+		c[claim] = value
+		return sign(object{"alg": "RS256"}, c)
+	}
 	token := sign(object{"alg": "RS256", "kid": "r"}, good)
 	validator := Signed{Keys: keys, SubjectClaim: "sub", Issuer: "sso", Audience: []string{"other", "kafka"}}
 	for _, test := range []struct {
@@ -153,6 +162,11 @@ func TestSignedTokens(t *testing.T) {
 		{"another kind of key", sign(object{"alg": "RS256", "kid": "e"}, good), "signature"},
 		{"changed", strings.Replace(token, segment(t, good), segment(t, object{"sub": "bob", "exp": at(60), "iat": at(0)}), 1), "signature"},
 		{"unsigned", unsigned(t, good), "signature"},
+		{"RSA with PSS", sign(object{"alg": "PS256"}, good), ""},
+		{"an audience of two words", with("aud", "other kafka"), "audience"},
+		{"issued in the future", with("iat", at(300)), ""},
+		{"not yet", with("nbf", at(300)), "future"},
+		{"not before a word", with("nbf", "x"), "no number"},
 		{"another issuer", sign(object{"alg": "RS256"}, object{"sub": "alice", "exp": at(60), "iat": at(0), "iss": "x", "aud": "kafka"}), "issued by"},
 		{"another audience", sign(object{"alg": "RS256"}, object{"sub": "alice", "exp": at(60), "iat": at(0), "iss": "sso", "aud": "x"}), "audience"},
 		{"never issued", sign(object{"alg": "RS256"}, object{"sub": "alice", "exp": at(60)}), "iat"},

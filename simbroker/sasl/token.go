@@ -86,7 +86,7 @@ func (u Unsecured) Validate(token string, now time.Time) (Token, *TokenError) {
 	case header.Algorithm != "none" || !strings.HasSuffix(token, "."):
 		return Token{}, badToken("unsecured tokens have the algorithm none, and no signature")
 	}
-	accepted, bad := claims.judge(u.PrincipalClaim, u.Skew, now)
+	accepted, bad := claims.judge(u.PrincipalClaim, "iat", u.Skew, now)
 	if bad != nil {
 		return Token{}, bad
 	}
@@ -129,10 +129,13 @@ func (s Signed) Validate(token string, now time.Time) (Token, *TokenError) {
 		return Token{}, badToken("issued by %v, not %s", claims["iss"], s.Issuer)
 	}
 	audience := claims.texts("aud")
+	if one, ok := claims["aud"].(string); ok { // blanks part scopes, not audiences
+		audience = []string{one}
+	}
 	if len(s.Audience) > 0 && !slices.ContainsFunc(s.Audience, func(a string) bool { return slices.Contains(audience, a) }) {
 		return Token{}, badToken("for the audience %v, not %v", audience, s.Audience)
 	}
-	return claims.judge(s.SubjectClaim, s.Skew, now)
+	return claims.judge(s.SubjectClaim, "nbf", s.Skew, now)
 }
 
 type tokenHeader struct {
@@ -162,8 +165,9 @@ func parseToken(token string) (header tokenHeader, c claims, signature []byte, b
 	return header, c, decoded[2], nil
 }
 
-// judge checks whom the token is for, and its times.
-func (c claims) judge(principal string, skew time.Duration, now time.Time) (Token, *TokenError) {
+// judge checks whom the token is for, and its times: its end, and its beginning by the
+// claim that a validator takes for it.
+func (c claims) judge(principal, beginning string, skew time.Duration, now time.Time) (Token, *TokenError) {
 	name, ok := c[principal].(string)
 	if !ok || strings.TrimSpace(name) == "" {
 		return Token{}, badToken("no claim %s with a name", principal)
@@ -176,8 +180,11 @@ func (c claims) judge(principal string, skew time.Duration, now time.Time) (Toke
 	if !now.Add(-skew).Before(end) {
 		return Token{}, badToken("expired at %v", end)
 	}
-	if issued, ok := c["iat"].(float64); ok && time.UnixMilli(int64(issued*1000)).After(now.Add(skew)) {
-		return Token{}, badToken("issued in the future")
+	switch begins, ok := c[beginning].(float64); {
+	case !ok && c[beginning] != nil:
+		return Token{}, badToken("claim %s is no number", beginning)
+	case time.UnixMilli(int64(begins * 1000)).After(now.Add(skew)):
+		return Token{}, badToken("claim %s lies in the future", beginning)
 	}
 	return Token{Principal: name, Expires: end}, nil
 }

@@ -25,6 +25,9 @@ type Listener struct {
 	// Sessions are how long sessions last at most, by mechanism
 	// (connections.max.reauth.ms, KIP-368); 0 for ever.
 	Sessions map[sasl.Mechanism]time.Duration
+	// LoginSize is how many bytes a frame of a login may have
+	// (sasl.server.max.receive.size); 0 for Kafka's default.
+	LoginSize int32
 	// Users are those who may log in with a mechanism. It is called in events.
 	Users func(sasl.Mechanism) sasl.Users
 }

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"strings"
@@ -59,7 +60,7 @@ func (c *connection) logIn(from *bufio.Reader) bool {
 		case <-c.closed:
 			return false
 		}
-		content, err := readFrame(from, maxLoginSize)
+		content, err := readFrame(from, cmp.Or(c.listener.LoginSize, maxLoginSize))
 		if err != nil {
 			c.post(c.hangUp)
 			return false

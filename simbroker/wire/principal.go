@@ -2,13 +2,14 @@ package wire
 
 import (
 	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
 // PrincipalRules are the rules by which the name of a certificate becomes that of
@@ -38,10 +39,10 @@ func ParsePrincipalRules(text string) (PrincipalRules, error) {
 		rule := principalRule{substitution: substitution{replacement: m[3]}, fold: m[4]}
 		if m[1] == "" {
 			var err error
-			if rule.pattern, err = regexp.Compile(m[2]); err != nil {
+			if rule.whole, err = kafka.WholePattern(m[2]); err != nil {
 				return nil, fmt.Errorf("invalid rule: %w; patterns are RE2's, without lookaround, back references and possessive repetition", err)
 			}
-			rule.whole = regexp.MustCompile(`\A(?:` + m[2] + `)\z`)
+			rule.pattern = regexp.MustCompile(m[2])
 		}
 		rules = append(rules, rule)
 	}
@@ -84,11 +85,18 @@ var attributeNames = map[string]string{
 	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
 }
 
+// attributeSET is a part of a name, with its values as they are encoded. The end of
+// the type's name tells package asn1 that it is a set.
+type attributeSET []struct {
+	Type  asn1.ObjectIdentifier
+	Value asn1.RawValue
+}
+
 // distinguishedName writes a name as RFC 2253 has it and Java's
 // X500Principal.getName() writes it: the last part first, attributes without a
 // name by number.
 func distinguishedName(der []byte) (string, error) {
-	var parts pkix.RDNSequence
+	var parts []attributeSET
 	if _, err := asn1.Unmarshal(der, &parts); err != nil {
 		return "", fmt.Errorf("name of a certificate: %w", err)
 	}
@@ -96,16 +104,13 @@ func distinguishedName(der []byte) (string, error) {
 	for i := len(parts) - 1; i >= 0; i-- {
 		var attributes []string
 		for _, a := range parts[i] {
-			text, isText := a.Value.(string)
-			if name := attributeNames[a.Type.String()]; name != "" && isText {
+			var text string
+			_, err := asn1.Unmarshal(a.Value.FullBytes, &text)
+			if name := attributeNames[a.Type.String()]; name != "" && err == nil {
 				attributes = append(attributes, name+"="+escapeValue(text))
 				continue
 			}
-			value, err := asn1.Marshal(a.Value)
-			if err != nil {
-				return "", fmt.Errorf("name of a certificate: %w", err)
-			}
-			attributes = append(attributes, a.Type.String()+"=#"+hex.EncodeToString(value))
+			attributes = append(attributes, a.Type.String()+"=#"+hex.EncodeToString(a.Value.FullBytes))
 		}
 		written = append(written, strings.Join(attributes, "+"))
 	}

@@ -32,6 +32,11 @@ func commonName(text string) pkix.AttributeTypeAndValue   { return attribute(tex
 
 // Names are written as Java's X500Principal.getName() writes them.
 func TestDistinguishedName(t *testing.T) {
+	mail := attribute("", 1, 2, 840, 113549, 1, 9, 1)
+	mail.Value = asn1.RawValue{Tag: asn1.TagIA5String, Bytes: []byte("a@b.c")}
+	if got, err := distinguishedName(named(t, commonName("bob"), mail).RawSubject); got != "1.2.840.113549.1.9.1=#16056140622e63,CN=bob" {
+		t.Errorf("a value keeps the type of its string: %s, %v", got, err)
+	}
 	for _, test := range []struct {
 		attributes []pkix.AttributeTypeAndValue
 		want       string

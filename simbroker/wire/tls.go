@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
@@ -26,6 +27,9 @@ type Stores struct {
 	TrustStore, Authorities string
 	// ClientAuth is none, requested or required, as in ssl.client.auth.
 	ClientAuth string
+	// Protocols are the versions of TLS, as in ssl.enabled.protocols; empty for both
+	// that there are, 1.2 and 1.3.
+	Protocols string
 }
 
 // clientAuth are the values of ssl.client.auth.
@@ -58,6 +62,15 @@ func NewTLS(s Stores) (*tls.Config, error) {
 		return nil, fmt.Errorf("ssl.client.auth=%s; expected none, requested or required", s.ClientAuth)
 	}
 	config := &tls.Config{Certificates: []tls.Certificate{certificate}, ClientAuth: mode, MinVersion: tls.VersionTLS12}
+	switch older, newer := strings.Contains(s.Protocols, "TLSv1.2"), strings.Contains(s.Protocols, "TLSv1.3"); {
+	case s.Protocols == "", older && newer:
+	case older:
+		config.MaxVersion = tls.VersionTLS12
+	case newer:
+		config.MinVersion = tls.VersionTLS13
+	default:
+		return nil, fmt.Errorf("ssl.enabled.protocols=%s; expected TLSv1.2, TLSv1.3 or both", s.Protocols)
+	}
 	if mode == tls.NoClientCert || s.TrustStore == "" && s.Authorities == "" {
 		return config, nil // without a store, the system's authorities count
 	}

@@ -158,9 +158,9 @@ func (w *world) properties(keysURL string) map[string]string {
 	of("BRIEF", "connections.max.reauth.ms", "3000")
 	of("LOGIN", "oauthbearer.sasl.jaas.config", oauthModule+";")
 	of("LOGIN", "oauthbearer.sasl.server.callback.handler.class", w.tokenHandler)
-	of("LOGIN", "sasl.oauthbearer.jwks.endpoint.url", keysURL)
+	of("LOGIN", "oauthbearer.sasl.oauthbearer.jwks.endpoint.url", keysURL)
 	of("LOGIN", "sasl.oauthbearer.expected.issuer", "https://sso.example")
-	of("LOGIN", "sasl.oauthbearer.expected.audience", "kafka")
+	of("LOGIN", "oauthbearer.sasl.oauthbearer.expected.audience", "kafka")
 	of("UNSIGNED", "sasl.enabled.mechanisms", "OAUTHBEARER")
 	of("UNSIGNED", "oauthbearer.sasl.jaas.config", oauthModule+`unsecuredLoginStringClaim_sub="broker";`)
 	return all
