@@ -25,6 +25,7 @@ func replicaConfig(c *property.Config) replica.Config {
 		ReplicaFetchMaxBytes:              int(c.Int("replica.fetch.max.bytes")),
 		ReplicaFetchResponseMaxBytes:      int(c.Int("replica.fetch.response.max.bytes")),
 		ReplicaSocketTimeout:              c.Duration("replica.socket.timeout.ms"),
+		LogStartCheckpoint:                c.Duration("log.flush.start.offset.checkpoint.interval.ms"),
 		HighWatermarkCheckpoint:           c.Duration("replica.high.watermark.checkpoint.interval.ms"),
 		FetchMaxBytes:                     int(c.Int("fetch.max.bytes")),
 		LogRetentionCheckInterval:         c.Duration("log.retention.check.interval.ms"),

@@ -45,6 +45,7 @@ type Log struct {
 	unstable      kafka.Offset // the first unstable offset; NoOffset if there is none
 
 	checkpoint kafka.Offset // the high watermark as it was last written to disk
+	savedStart kafka.Offset // the log start offset, likewise
 	cleaned    kafka.Offset // up to where the cleaner has been
 }
 

@@ -457,6 +457,7 @@ func TestC12Recovery(t *testing.T) {
 				l := newLog(t)
 				test.history(l)
 				l.Checkpoint()
+				l.CheckpointStart()
 				l.Recover(clean, now)
 				want := test.killed
 				if clean {

@@ -97,6 +97,9 @@ func (s *segment) positionOf(offset kafka.Offset) int64 { return s.position(s.fi
 // (rule D5).
 func (s *segment) upperBound(position int64) (kafka.Offset, bool) {
 	i := sort.Search(len(s.index), func(i int) bool { return s.index[i].position >= position })
+	if i == 0 && len(s.index) > 0 && s.index[0].position == position {
+		i++ // Kafka's bisection never finds the first entry equal
+	}
 	if i == len(s.index) {
 		return 0, false
 	}

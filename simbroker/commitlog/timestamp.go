@@ -11,7 +11,8 @@ type TimestampOffset struct {
 
 // OffsetForTimestamp finds the first record in the log's order, at or after
 // the log start, whose timestamp is the target or later. Markers and aborted
-// records count (rule E8).
+// records count (rule E8). Only the first segment that has such a timestamp is
+// searched, even if it has it below the log start alone.
 func (l *Log) OffsetForTimestamp(targetMs int64) (TimestampOffset, bool, error) {
 	for _, s := range l.segments {
 		if s.maxTimestampMs < targetMs {
@@ -26,6 +27,7 @@ func (l *Log) OffsetForTimestamp(targetMs int64) (TimestampOffset, bool, error) 
 				return found, ok, err
 			}
 		}
+		break
 	}
 	return TimestampOffset{}, false, nil
 }

@@ -82,17 +82,24 @@ func (l *Log) rebuild(from kafka.Offset, replay bool) {
 // seconds (replication-offset-checkpoint).
 func (l *Log) Checkpoint() { l.checkpoint = l.highWatermark }
 
+// CheckpointStart writes the log start offset to disk, as brokers do every minute
+// (log-start-offset-checkpoint).
+func (l *Log) CheckpointStart() { l.savedStart = l.logStart }
+
 // Recover makes the log what a new process finds on disk (rule C12). A clean
 // stop has written the checkpoint and a snapshot of the producers; after a kill
 // the last segment is replayed whole, even below the log start. That a marker
 // was not replicated yet is forgotten either way, so that the last stable
-// offset may jump forward.
+// offset may jump forward. What was deleted since the last checkpoint of the log
+// start is back after a kill, as far as its segments are there.
 func (l *Log) Recover(clean bool, nowMs int64) {
 	if clean {
 		l.Checkpoint()
+		l.CheckpointStart()
 		l.producers.AdvanceTo(l.logEnd)
 		l.producers.TakeSnapshot()
 	} else {
+		l.logStart = min(l.logStart, max(l.savedStart, l.segments[0].base))
 		l.recoverSegment(nowMs)
 	}
 	if clean && !l.producers.HasSnapshots() {

@@ -56,13 +56,14 @@ func (b *Broker) schedule() {
 	for _, t := range b.tasks {
 		t.Stop()
 	}
-	b.tasks = make([]*clock.Timer, 5)
+	b.tasks = make([]*clock.Timer, 6)
 	// Kafka looks for laggards twice in replica.lag.time.max.ms (rule F4).
 	b.regularly(0, b.cfg.ReplicaLagTimeMax/2, b.shrinkISRs)
 	b.regularly(1, b.cfg.HighWatermarkCheckpoint, b.checkpoint)
 	b.every(2, b.cfg.LogRetentionCheckInterval, func(p *partition) { p.retain() })
 	b.every(3, b.cfg.ProducerIDExpirationCheck, func(p *partition) { p.log.ExpireProducers(b.nowMs()) })
 	b.every(4, b.cfg.LogCleanerBackoff, func(p *partition) { p.compact() })
+	b.every(5, b.cfg.LogStartCheckpoint, func(p *partition) { p.log.CheckpointStart() })
 }
 
 // every visits all partitions in order, again and again. A visit must not change

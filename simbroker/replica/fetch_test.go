@@ -207,6 +207,26 @@ func TestB8DeleteRecordsRefusals(t *testing.T) {
 	c.rc(tp, 1, "OFFSET_OUT_OF_RANGE")
 }
 
+// Deleted records are back after a kill, unless the log start was written down since
+// (rule C12).
+func TestC12LogStartCheckpoint(t *testing.T) {
+	for _, test := range []struct {
+		clean bool
+		after time.Duration
+		want  string
+	}{{false, 30 * time.Second, "0"}, {false, time.Minute, "2"}, {true, 0, "2"}} {
+		c := newCluster(t, 1)
+		tp := c.topic("T1", one(0))
+		c.produce(tp, N(4), "ok @0")
+		c.delete(tp, 2, "low 2")
+		c.loop.Advance(test.after)
+		c.kill(0)
+		c.nodes[0].down = false
+		c.nodes[0].Restart(test.clean)
+		c.expect(fmt.Sprintf("%+v", test), test.want, fmt.Sprint(c.nodes[0].Log(tp).LogStartOffset()))
+	}
+}
+
 // A killed broker finds the high watermark of its last checkpoint, one that was
 // stopped the last it had (rule C12).
 func TestC12HighWatermarkCheckpoint(t *testing.T) {

@@ -45,6 +45,7 @@ type Config struct {
 	ReplicaFetchResponseMaxBytes int           // replica.fetch.response.max.bytes
 	ReplicaSocketTimeout         time.Duration // replica.socket.timeout.ms
 	HighWatermarkCheckpoint      time.Duration // replica.high.watermark.checkpoint.interval.ms
+	LogStartCheckpoint           time.Duration // log.flush.start.offset.checkpoint.interval.ms
 	FetchMaxBytes                int           // fetch.max.bytes
 	LogRetentionCheckInterval    time.Duration // log.retention.check.interval.ms
 	LogCleanerBackoff            time.Duration // log.cleaner.backoff.ms; 0 without a cleaner
@@ -73,6 +74,7 @@ func DefaultConfig() Config {
 		ReplicaFetchMaxBytes:              1 << 20,
 		ReplicaFetchResponseMaxBytes:      10 << 20,
 		ReplicaSocketTimeout:              30 * time.Second,
+		LogStartCheckpoint:                time.Minute,
 		HighWatermarkCheckpoint:           5 * time.Second,
 		FetchMaxBytes:                     55 << 20,
 		LogRetentionCheckInterval:         5 * time.Minute,
