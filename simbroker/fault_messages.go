@@ -33,7 +33,7 @@ func (f *faults) markers(from *clock.Host, m txn.Marker, done func([]error, erro
 		case len(rest.Partitions) > 0:
 			f.markers(from, rest, timedOut(m, met, done), send)
 		case hold:
-			i.held = append(i.held, from.Bind(func() { send(m, done) }))
+			i.held = append(i.held, from.Bind(func() { f.markers(from, m, done, send) }))
 		default: // lost, as with a connection that breaks
 			from.After(f.latency, func() { done(nil, kafka.ErrBrokerNotAvailable) })
 		}

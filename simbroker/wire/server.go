@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/simbroker/clock"
 )
 
 // Server serves one broker's clients. A Server without a listener serves
@@ -39,9 +41,38 @@ func (s *Server) Versions() Versions { return s.dispatcher.broker.offered() }
 // reply is called from this or a later event with the response, its version
 // set, or with nil where Kafka sends none (acks=0); where Kafka falls silent
 // (rule A5), and when the broker dies, it is never called. Neither side may
-// change request or response afterwards.
+// change request or response afterwards. An answer that Broker.Shape cuts is nil,
+// and one that it trickles comes when its last byte would.
 func (s *Server) Handle(conn ConnInfo, req kmsg.Request, reply func(kmsg.Response)) {
-	s.dispatcher.handle(&call{conn: conn, reply: reply, hangUp: func() { reply(nil) }}, req)
+	c := &call{conn: conn, hangUp: func() { reply(nil) }}
+	c.reply = func(resp kmsg.Response) {
+		var shape Shape
+		if resp != nil && c.broker.Shape != nil {
+			shape = c.broker.Shape(req)
+		}
+		if shape == (Shape{}) {
+			reply(resp)
+			return
+		}
+		switch size := len(appendResponse(nil, 0, resp)); {
+		case size <= shape.Bytes:
+			reply(resp)
+		case shape.Cut:
+			reply(nil)
+		default:
+			trickle(c.broker.Host, shape, size, func() { reply(resp) })
+		}
+	}
+	s.dispatcher.handle(c, req)
+}
+
+// trickle calls arrived when the last of so many bytes would have come over a connection.
+func trickle(clk clock.Clock, shape Shape, left int, arrived func()) {
+	if left <= shape.Bytes {
+		arrived()
+		return
+	}
+	clk.After(shape.Every, func() { trickle(clk, shape, left-shape.Bytes, arrived) })
 }
 
 // Listen opens a listener on a TCP address (host:port, port 0 lets the system
