@@ -106,6 +106,13 @@ func (x exchange) joinGroup(req *kmsg.JoinGroupRequest, resp *kmsg.JoinGroupResp
 	if resp == nil || resp.ErrorCode != 0 && resp.ErrorCode != memberIDRequired {
 		return
 	}
+	if req.InstanceID != nil { // a static member takes the place of the one before (KIP-345)
+		place := instance{req.Group, *req.InstanceID}
+		if before, held := x.static[place]; held && before != resp.MemberID {
+			x.record(oracle.Act{Kind: oracle.LeaveGroup, Group: req.Group, Member: before})
+		}
+		x.static[place] = resp.MemberID
+	}
 	act := oracle.Act{Kind: oracle.JoinGroup, Group: req.Group, Member: resp.MemberID}
 	for _, p := range req.Protocols {
 		var meta kmsg.ConsumerMemberMetadata
@@ -133,6 +140,9 @@ func (x exchange) leaveGroup(req *kmsg.LeaveGroupRequest, resp *kmsg.LeaveGroupR
 			continue
 		}
 		x.record(oracle.Act{Kind: oracle.LeaveGroup, Group: req.Group, Member: m.MemberID})
+		if m.InstanceID != nil {
+			delete(x.static, instance{req.Group, *m.InstanceID})
+		}
 	}
 }
 

@@ -34,7 +34,11 @@ type Witness struct {
 	partCount map[string]int           // partitions that a topic's record has
 	starts    map[topicPartition]start // log starts as last seen at a leader
 	highest   map[topicPartition]int64 // log starts as seen anywhere
+	static    map[instance]string      // the member ids of static members
 }
+
+// instance is a static member's place in a classic group.
+type instance struct{ group, id string }
 
 type topicPartition struct {
 	topic     string
@@ -66,7 +70,8 @@ type batchKey struct {
 func New(brokers []int32, timing oracle.Timing, since time.Time) *Witness {
 	w := &Witness{
 		names: map[[16]byte]string{}, unplaced: map[string][]oracle.Act{}, producers: map[string]int64{},
-		open: map[int64]*transaction{}, batches: map[batchKey]int{}, partCount: map[string]int{}, starts: map[topicPartition]start{}, highest: map[topicPartition]int64{},
+		open: map[int64]*transaction{}, batches: map[batchKey]int{}, partCount: map[string]int{}, starts: map[topicPartition]start{}, static: map[instance]string{},
+		highest: map[topicPartition]int64{},
 	}
 	w.Add(oracle.Act{Kind: oracle.Cluster, Sent: since, Answered: since, Brokers: brokers, Timing: &timing})
 	return w
