@@ -206,7 +206,7 @@ func (k applicationKind) parse(words []string) (Action, error) {
 				return "", err
 			}
 		}
-		return p.live(ctx, application.Start(performer{p}, k.app(a)), stop)
+		return p.live(ctx, application.Start(performer{p, p.user}, k.app(a)), stop)
 	}, nil
 }
 
@@ -421,7 +421,7 @@ func (p *Play) keysOf(ctx context.Context, word string, of func(*application.Sto
 		if err != nil {
 			return nil, err
 		}
-		return application.Records(ctx, performer{p}, application.Partition{Topic: log.topic, Number: log.partition})
+		return application.Records(ctx, performer{p, p.user}, application.Partition{Topic: log.topic, Number: log.partition})
 	}
 	i := slices.IndexFunc(p.topics, func(t Topic) bool { return t.Symbol == word })
 	if i < 0 {
@@ -429,7 +429,7 @@ func (p *Play) keysOf(ctx context.Context, word string, of func(*application.Sto
 	}
 	var all []string
 	for n := range p.topics[i].Partitions {
-		keys, err := application.Records(ctx, performer{p}, application.Partition{Topic: p.topicName(word), Number: n})
+		keys, err := application.Records(ctx, performer{p, p.user}, application.Partition{Topic: p.topicName(word), Number: n})
 		if err != nil {
 			return nil, err
 		}
@@ -440,11 +440,16 @@ func (p *Play) keysOf(ctx context.Context, word string, of func(*application.Sto
 
 // performer is the cluster as applications see it: what they ask is traced like
 // everything else.
-type performer struct{ p *Play }
+type performer struct {
+	p    *Play
+	user string // who has started it, whoever wakes it
+}
 
 func (c performer) Brokers() []int32 { return c.p.brokers }
 
 func (c performer) Request(ctx context.Context, broker int32, client string, req kmsg.Request) (kmsg.Response, error) {
+	defer func(user string) { c.p.user = user }(c.p.user)
+	c.p.user = c.user
 	return c.p.askAs(ctx, broker, client, req)
 }
 

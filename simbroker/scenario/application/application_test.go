@@ -114,8 +114,33 @@ func crashing(t *testing.T, cluster application.Cluster, app application.App, at
 	}
 }
 
-// Whatever its moments of dying, what is exactly once loses nothing and doubles
-// nothing, by either transaction protocol.
+// waking pauses an instance at its nth moment, and wakes it when its successor, which
+// is of another process, has crashed at the next one. A third does what is left.
+func waking(t *testing.T, cluster application.Cluster, app application.App, at application.Moment, n int, next application.Moment) {
+	t.Helper()
+	zombie := application.Start(cluster, app)
+	if _, err := zombie.Until(t.Context(), at, n); err != nil {
+		t.Fatal(err)
+	}
+	if streams, ok := app.(application.Streams); ok {
+		streams.Process = "other"
+		app = streams
+	}
+	successor := application.Start(cluster, app)
+	_, err := successor.Until(t.Context(), next, 1)
+	if successor.Crash(); err != nil {
+		t.Fatal(err)
+	}
+	if err := zombie.Finish(t.Context()); err != nil && !application.Fenced(err) {
+		t.Logf("the zombie ended with %v", err)
+	}
+	if _, err := application.Run(t.Context(), cluster, app); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Whatever its moments of dying or waking, what is exactly once loses nothing and
+// doubles nothing, by either transaction protocol.
 func TestExactlyOnceWhereverItCrashes(t *testing.T) {
 	const rows = 10
 	type build func(from, to application.Partition, state *application.Store) application.App
@@ -152,6 +177,15 @@ func TestExactlyOnceWhereverItCrashes(t *testing.T) {
 							t.Errorf("%v", got)
 						}
 					})
+					for _, next := range append([]application.Moment{"its end"}, tt.moments...) {
+						t.Run(fmt.Sprintf("%s/%s/%s:%d/woken at %s", name, protocol, moment, n, next), func(t *testing.T) {
+							cluster, from, to, sent := start(t, level, rows)
+							waking(t, cluster, tt.app(from, to, &application.Store{}), moment, n, next)
+							if got := application.Count(sent, arrived(t, cluster, to)); got != (application.Tally{Once: rows}) {
+								t.Errorf("%v", got)
+							}
+						})
+					}
 				}
 			}
 		}

@@ -18,9 +18,9 @@ const (
 )
 
 // newest are the versions in which requests are sent, if the cluster has them:
-// the last ones that name topics, not their ids.
+// the last ones that name topics, not their ids, and one group, not many.
 var newest = map[kmsg.Key]int16{
-	kmsg.Produce: 12, kmsg.Fetch: 12, kmsg.Metadata: 12, kmsg.OffsetCommit: 9, kmsg.OffsetFetch: 9,
+	kmsg.Produce: 12, kmsg.Fetch: 12, kmsg.Metadata: 12, kmsg.OffsetCommit: 9, kmsg.OffsetFetch: 7,
 	kmsg.TxnOffsetCommit: 5, kmsg.AddPartitionsToTxn: 3,
 }
 

@@ -57,11 +57,10 @@ func (a Consumer) handle(l *Life, keys []string, next int64) {
 }
 
 func (a Consumer) commit(l *Life, next int64) error {
-	if a.Group == "" {
-		return nil
-	}
-	if err := l.client.commit(a.Group, a.From, next); err != nil {
-		return err
+	if a.Group != "" {
+		if err := l.client.commit(a.Group, a.From, next); err != nil {
+			return err
+		}
 	}
 	return l.reach("committed")
 }

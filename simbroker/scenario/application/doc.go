@@ -14,9 +14,10 @@
 // Cluster: on the simulator in process they live in simulated time, and the same
 // history gives the same counts each time; over TCP they run on any Kafka. They
 // use transaction protocol 2 where the cluster has it and protocol 1 elsewhere
-// (KIP-890). They are not members of groups: each reads the partitions that it
-// is given, as a consumer does that assigns them to itself. Those that run by
-// themselves as load, with ordinary clients, are in package workload.
+// (KIP-890). But for Streams they are not members of groups: each reads the
+// partitions that it is given, as a consumer does that assigns them to itself.
+// Those that run by themselves as load, with ordinary clients, are in package
+// workload.
 package application
 
 import (

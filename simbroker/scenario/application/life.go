@@ -24,6 +24,9 @@ type App interface {
 // errStopped is what a moment returns to an application that is not to go on.
 var errStopped = errors.New("stopped")
 
+// errReplaced is a Store's refusal of an instance that has a successor.
+var errReplaced = errors.New("another instance has the checkpoints")
+
 // Life is an instance of an application, from its start to its end. It is used
 // from one goroutine, and must have ended when it is let go: by itself, or by
 // Crash.
@@ -96,10 +99,10 @@ func Run(ctx context.Context, cluster Cluster, app App) (Counts, error) {
 	return l.Counts, err
 }
 
-// Fenced says whether an error means that another instance has taken over, which
-// is how Kafka ends zombies.
+// Fenced says whether an error means that another instance has taken over: the
+// transactional id, the place in the group, or the checkpoints.
 func Fenced(err error) bool {
-	for _, fatal := range []error{kerr.InvalidProducerEpoch, kerr.ProducerFenced} {
+	for _, fatal := range []error{kerr.InvalidProducerEpoch, kerr.ProducerFenced, kerr.FencedInstanceID, kerr.UnknownMemberID, kerr.IllegalGeneration, errReplaced} {
 		if errors.Is(err, fatal) {
 			return true
 		}

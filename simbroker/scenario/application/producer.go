@@ -103,6 +103,7 @@ func (a Outbox) live(l *Life) error {
 		if len(rows) == 0 {
 			return nil
 		}
+		end := a.From.relayed + len(rows)
 		if err := p.send(a.To, rows); err != nil {
 			return err
 		}
@@ -110,7 +111,7 @@ func (a Outbox) live(l *Life) error {
 		if err := l.reach("sent"); err != nil {
 			return err
 		}
-		a.From.relayed += len(rows)
+		a.From.relayed = max(a.From.relayed, end) // another instance may be further
 		if err := l.reach("marked"); err != nil {
 			return err
 		}

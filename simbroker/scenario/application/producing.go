@@ -131,19 +131,19 @@ func (p *producer) add(to Partition) error {
 }
 
 // sendOffset commits an offset of a group as a part of the transaction.
-func (p *producer) sendOffset(group string, of Partition, offset int64) error {
-	if err := p.addGroup(group); err != nil {
+func (p *producer) sendOffset(by member, of Partition, offset int64) error {
+	if err := p.addGroup(by.group); err != nil {
 		return err
 	}
 	req := kmsg.NewPtrTxnOffsetCommitRequest()
 	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch = p.version(req.Key()), p.transactionalID, p.producerID, p.epoch
-	req.Group, req.Generation = group, -1
+	req.Group, req.Generation, req.MemberID, req.InstanceID = by.group, by.generation, by.id, by.instanceID
 	topic, part := kmsg.NewTxnOffsetCommitRequestTopic(), kmsg.NewTxnOffsetCommitRequestTopicPartition()
 	part.Partition, part.Offset = of.Number, offset
 	topic.Topic, topic.Partitions = of.Topic, append(topic.Partitions, part)
 	req.Topics = append(req.Topics, topic)
 	return p.retried("TxnOffsetCommit", func() (int16, error) {
-		answer, err := p.toCoordinator(ofGroup, group, req)
+		answer, err := p.toCoordinator(ofGroup, by.group, req)
 		if err != nil {
 			return 0, err
 		}

@@ -2,8 +2,8 @@ package application
 
 import (
 	"context"
-	"fmt"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -67,6 +67,9 @@ func (r *reader) fetch() (end bool, err error) {
 			return resp.ErrorCode, nil
 		}
 		part := resp.Topics[0].Partitions[0]
+		if part.ErrorCode == kerr.OffsetOutOfRange.Code {
+			return r.reset()
+		}
 		if part.ErrorCode != 0 {
 			return part.ErrorCode, nil
 		}
@@ -84,6 +87,24 @@ func (r *reader) fetch() (end bool, err error) {
 	return end, err
 }
 
+// reset moves the position to the log start, as auto.offset.reset=earliest has it.
+func (r *reader) reset() (int16, error) {
+	req := kmsg.NewPtrListOffsetsRequest()
+	req.Version, req.ReplicaID = r.version(req.Key()), -1
+	earliest := kmsg.NewListOffsetsRequestTopicPartition()
+	earliest.Partition, earliest.Timestamp = r.from.Number, -2
+	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: r.from.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{earliest}}}
+	answer, err := r.toLeader(r.from, req)
+	if err != nil {
+		return 0, err
+	}
+	part := answer.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0]
+	if part.ErrorCode == 0 {
+		r.position = part.Offset
+	}
+	return part.ErrorCode, nil
+}
+
 // begin finds where a group has committed that it goes on, which waits for open
 // transactions with its offsets (KIP-447); 0 if it has committed nothing.
 func (r *reader) begin(group string) error {
@@ -93,18 +114,12 @@ func (r *reader) begin(group string) error {
 			return 0, err
 		}
 		req.Version, req.RequireStable = r.version(req.Key()), true
-		if req.Version < 8 {
-			return 0, fmt.Errorf("the cluster has OffsetFetch up to v%d, v8 is wanted", req.Version)
-		}
-		g, topic := kmsg.NewOffsetFetchRequestGroup(), kmsg.NewOffsetFetchRequestGroupTopic()
-		topic.Topic, topic.Partitions = r.from.Topic, []int32{r.from.Number}
-		g.Group, g.MemberEpoch, g.Topics = group, -1, append(g.Topics, topic)
-		req.Groups = []kmsg.OffsetFetchRequestGroup{g}
+		req.Group, req.Topics = group, []kmsg.OffsetFetchRequestTopic{{Topic: r.from.Topic, Partitions: []int32{r.from.Number}}}
 		answer, err := r.toCoordinator(ofGroup, group, req)
 		if err != nil {
 			return 0, err
 		}
-		resp := answer.(*kmsg.OffsetFetchResponse).Groups[0]
+		resp := answer.(*kmsg.OffsetFetchResponse)
 		if resp.ErrorCode != 0 {
 			return resp.ErrorCode, nil
 		}

@@ -14,7 +14,8 @@ import (
 // keeps the position and the transaction in the Store; only then is it committed.
 // An instance that starts commits the transaction of the last checkpoint, if
 // that was not done, and aborts those that are newer: it initializes one id after
-// the other until it finds one that nobody had.
+// the other until it finds one that nobody had. The Store takes no checkpoint from an
+// instance before it any more, as Flink's job manager does not.
 //
 // A transaction that has timed out before it is committed is lost with what is in
 // it, as the position is behind it.
@@ -32,6 +33,7 @@ type Sink struct {
 func (a Sink) id(number int) string { return fmt.Sprintf("%s-0-%d", a.Prefix, number) }
 
 func (a Sink) live(l *Life) error {
+	a.State.sink = l
 	if err := a.restore(l); err != nil {
 		return err
 	}
@@ -53,12 +55,18 @@ func (a Sink) live(l *Life) error {
 		if err := l.reach("written"); err != nil {
 			return err
 		}
+		if a.State.sink != l {
+			return errReplaced
+		}
 		a.State.checkpoint = checkpoint{number, next, p}
 		if err := l.reach("checkpointed"); err != nil {
 			return err
 		}
 		if err := p.commit(l); err != nil {
 			return err
+		}
+		if a.State.sink != l {
+			return errReplaced
 		}
 		a.State.checkpoint.pending = nil
 	}

@@ -19,6 +19,7 @@ type Store struct {
 	relayed    int                 // rows that are marked as such, from the first
 	positions  map[Partition]int64 // where to go on reading
 	checkpoint checkpoint          // of a Sink
+	sink       *Life               // the instance that has started last, whose checkpoints count
 }
 
 // checkpoint is the state of a Sink. The zero one is that of a sink that never

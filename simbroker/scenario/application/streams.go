@@ -11,6 +11,9 @@ import (
 // producer of its own with the transactional id ID-PROCESS-1, ID-PROCESS-2 and so
 // on. A thread commits what all its tasks wrote and read in one transaction.
 //
+// The instance that has started last is the only member of the group, until its work is
+// done. One before it, of whatever process, can commit no offsets any more (KIP-447).
+//
 // Its moments: "started", when every thread has its producer; of each thread in
 // turn "written" and "committed".
 type Streams struct {
@@ -26,7 +29,8 @@ type Streams struct {
 // thread is a producer with its tasks.
 type thread struct {
 	*producer
-	tasks []*reader
+	member member
+	tasks  []*reader
 }
 
 func (a Streams) live(l *Life) error {
@@ -54,10 +58,10 @@ func (a Streams) live(l *Life) error {
 			busy = busy || wrote
 		}
 	}
-	return nil
+	return l.client.leave(threads[0].member)
 }
 
-// start initializes the producers and deals out the tasks.
+// start joins the group, initializes the producers and deals out the tasks.
 func (a Streams) start(l *Life) ([]*thread, error) {
 	partitions := 0
 	err := l.client.retried("Metadata", func() (int16, error) {
@@ -68,13 +72,21 @@ func (a Streams) start(l *Life) ([]*thread, error) {
 	if err != nil {
 		return nil, err
 	}
+	numbers := make([]int32, partitions)
+	for n := range numbers {
+		numbers[n] = int32(n)
+	}
+	m, err := l.client.join(a.Group, a.From, numbers)
+	if err != nil {
+		return nil, err
+	}
 	threads := make([]*thread, max(a.Threads, 1))
 	for i := range threads {
 		p, err := l.client.transactionalProducer(fmt.Sprintf("%s-%s-%d", a.ID, a.Process, i+1), timeoutOf(a.Timeout))
 		if err != nil {
 			return nil, err
 		}
-		threads[i] = &thread{producer: p}
+		threads[i] = &thread{producer: p, member: m}
 		l.Counts.Started++
 	}
 	for n := range partitions {
@@ -98,7 +110,10 @@ func (a Streams) round(l *Life, t *thread) (wrote bool, err error) {
 			return false, err
 		}
 		l.Counts.Written += len(keys)
-		if err := t.sendOffset(a.Group, task.from, next); err != nil {
+		if err := t.sendOffset(t.member, task.from, next); err != nil {
+			if Fenced(err) && t.end(false) == nil { // the id may be its own still
+				l.Counts.Aborted++
+			}
 			return false, err
 		}
 		wrote = true

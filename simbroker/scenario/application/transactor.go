@@ -1,6 +1,7 @@
 package application
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 )
@@ -71,7 +72,7 @@ type Storm struct {
 }
 
 func (a Storm) live(l *Life) error {
-	instances := make([]*producer, max(a.Instances, 2))
+	instances := make([]*producer, max(cmp.Or(a.Instances, 2), 1))
 	start := func(i int) (err error) {
 		l.Counts.Started++
 		instances[i], err = l.client.transactionalProducer(a.TransactionalID, timeoutOf(a.Timeout))

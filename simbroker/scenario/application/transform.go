@@ -53,7 +53,7 @@ func (a Transform) live(l *Life) error {
 		if err := l.reach("written"); err != nil {
 			return err
 		}
-		if err := p.sendOffset(a.Group, a.From, next); err != nil {
+		if err := p.sendOffset(outsider(a.Group), a.From, next); err != nil {
 			return err
 		}
 		if err := l.reach("offsets"); err != nil {

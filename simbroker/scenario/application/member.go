@@ -1,0 +1,68 @@
+package application
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// member is who commits offsets of a group.
+type member struct {
+	group      string
+	generation int32
+	id         string
+	instanceID *string
+}
+
+// outsider commits offsets of a group without being a member of it.
+func outsider(group string) member { return member{group: group, generation: -1} }
+
+// session is how long a member stays one without a word. It sends no heartbeats, and
+// asks for as much as brokers allow by default.
+const session = 30 * time.Minute
+
+// join makes the client the only member of a group, a static one (KIP-345) that has
+// these partitions of a topic. Who was it before is fenced by that.
+func (c *client) join(group, topic string, partitions []int32) (member, error) {
+	m := member{group: group, instanceID: new(clientID)}
+	join := kmsg.NewPtrJoinGroupRequest()
+	join.Version, join.Group, join.InstanceID, join.ProtocolType = c.version(join.Key()), group, m.instanceID, "consumer"
+	join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = int32(session.Milliseconds()), int32(patience.Milliseconds())
+	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{topic}}
+	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.AppendTo(nil)}}
+	err := c.retried("JoinGroup", func() (int16, error) {
+		answer, err := c.toCoordinator(ofGroup, group, join)
+		if err != nil {
+			return 0, err
+		}
+		joined := answer.(*kmsg.JoinGroupResponse)
+		if joined.ErrorCode != 0 {
+			return joined.ErrorCode, nil
+		}
+		m.id, m.generation = joined.MemberID, joined.Generation
+		sync := kmsg.NewPtrSyncGroupRequest()
+		sync.Version, sync.Group, sync.Generation, sync.MemberID, sync.InstanceID = c.version(sync.Key()), group, m.generation, m.id, m.instanceID
+		sync.ProtocolType, sync.Protocol = joined.ProtocolType, joined.Protocol
+		all := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: topic, Partitions: partitions}}}
+		sync.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{{MemberID: m.id, MemberAssignment: all.AppendTo(nil)}}
+		if answer, err = c.toCoordinator(ofGroup, group, sync); err != nil {
+			return 0, err
+		}
+		return answer.(*kmsg.SyncGroupResponse).ErrorCode, nil
+	})
+	return m, err
+}
+
+// leave takes a member out of its group, if it is one still.
+func (c *client) leave(m member) error {
+	req := kmsg.NewPtrLeaveGroupRequest()
+	req.Version, req.Group, req.MemberID = c.version(req.Key()), m.group, m.id
+	req.Members = []kmsg.LeaveGroupRequestMember{{MemberID: m.id, InstanceID: m.instanceID}}
+	return c.retried("LeaveGroup", func() (int16, error) {
+		answer, err := c.toCoordinator(ofGroup, m.group, req)
+		if err != nil {
+			return 0, err
+		}
+		return answer.(*kmsg.LeaveGroupResponse).ErrorCode, nil
+	})
+}
