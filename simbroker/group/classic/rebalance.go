@@ -78,7 +78,8 @@ func (p Protocol) completeJoin(g *Group) {
 		}
 	}
 	if !g.electJoined() && len(g.Members) > 0 {
-		p.joinWithin(g, g.rebalanceTimeout())
+		// Time must pass for their sessions to end, whatever timeout they have named.
+		p.joinWithin(g, max(g.rebalanceTimeout(), time.Millisecond))
 		return
 	}
 	g.next(p.Now())
