@@ -154,6 +154,8 @@ func TestIdleConnections(t *testing.T) {
 	cluster.Advance(59 * time.Second)
 	request(t, busy)
 	readFrame(t, busy)
-	cluster.Advance(time.Minute)
+	// The broker may not have noted yet that the last answer was taken, and then gives
+	// the client more time for it, twice at most.
+	cluster.Advance(3 * time.Minute)
 	ends(t, busy)
 }
