@@ -35,7 +35,7 @@ func BenchmarkLargeCluster(b *testing.B) {
 	sim, err := simbroker.Start(simbroker.Config{Brokers: brokers, ListenAddress: "127.0.0.1:0"})
 	must(b, err)
 	b.Cleanup(func() { sim.Close() })
-	fillLarge(b, sim)
+	fillLarge(b, sim, largePartitions, largeGroups, 100)
 	tcp, err := collector.NewKafka(kgo.SeedBrokers(sim.Bootstrap()...))
 	must(b, err)
 	b.Cleanup(tcp.Close)
@@ -79,22 +79,23 @@ func page(exposition http.Handler, encoding string) int {
 	return w.Body.Len()
 }
 
-// fillLarge gives the cluster its topics, and its groups their commits.
-func fillLarge(b *testing.B, sim *simbroker.Cluster) {
+// fillLarge gives the cluster its topics, of so many partitions each, and groups with
+// so many commits each.
+func fillLarge(b *testing.B, sim *simbroker.Cluster, partitions int32, groups int, commits int32) {
 	b.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(sim.Bootstrap()...))
 	must(b, err)
 	defer client.Close()
 	admin, ctx := kadm.NewClient(client), context.Background()
 	for t := range largeTopics {
-		created, err := admin.CreateTopic(ctx, largePartitions, 1, nil, fmt.Sprint("topic-", t))
+		created, err := admin.CreateTopic(ctx, partitions, 1, nil, fmt.Sprint("topic-", t))
 		must(b, err)
 		must(b, created.Err)
 	}
-	for g := range largeGroups {
+	for g := range groups {
 		var offsets kadm.Offsets
-		for n := range int32(100) {
-			offsets.Add(kadm.Offset{Topic: fmt.Sprint("topic-", g%largeTopics), Partition: int32(g/largeTopics)*100 + n, At: 0, LeaderEpoch: -1})
+		for n := range commits {
+			offsets.Add(kadm.Offset{Topic: fmt.Sprint("topic-", g%largeTopics), Partition: int32(g/largeTopics)*commits + n, At: 0, LeaderEpoch: -1})
 		}
 		must(b, admin.CommitAllOffsets(ctx, fmt.Sprintf("group-%04d", g), offsets))
 	}

@@ -68,7 +68,8 @@ func steady(t *testing.T, brokers int, s size) map[string]int {
 
 // A sweep makes the same requests for 20 and for 2,000 partitions, for 1 and for
 // 100 groups, at most 2 + 8 B of them; a scrape makes none. A broker that
-// coordinates no group is not asked about groups that it has not.
+// coordinates no group is not asked about groups that it has not. (Field report F19,
+// whose time and memory BenchmarkManyGroups of test/bench measures.)
 func TestRequestsOfASweep(t *testing.T) {
 	each := func(brokers, coordinators int) map[string]int {
 		return map[string]int{"Metadata": 1, "ListGroups": brokers, "ListOffsets": 4 * brokers,

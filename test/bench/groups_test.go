@@ -1,0 +1,81 @@
+package bench
+
+import (
+	"io"
+	"net"
+	"net/http"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/simbroker"
+)
+
+// BenchmarkManyGroups is field report F19: the program itself watches 5,000 groups with
+// 4 commits each and 20,000 partitions, on brokers that take 10 ms for a request. It
+// reports the mean time of a sweep, and the most that it saw of resident memory and of
+// the time of /healthz. The report wants 5 s, 256 MiB and 1 s at most.
+func BenchmarkManyGroups(b *testing.B) {
+	sim, _ := start(b)
+	fillLarge(b, sim, 20_000/largeTopics, 5000, 4)
+	sim.Install(simbroker.DelayRequests{Delay: 10 * time.Millisecond})
+	url := serve(b, "--kafka.brokers="+strings.Join(sim.Bootstrap(), ","))
+	var page string
+	var sweeps, resident float64
+	var health time.Duration
+	for b.Loop() {
+		for before := sweeps; sweeps == before; sweeps = value(page, "lso_exporter_sweep_duration_seconds_count") {
+			time.Sleep(500 * time.Millisecond)
+			asked := time.Now()
+			get(b, url+"/healthz")
+			health = max(health, time.Since(asked))
+			page = get(b, url+"/metrics")
+			resident = max(resident, value(page, "process_resident_memory_bytes"))
+		}
+	}
+	if n := strings.Count(page, "\nkafka_group_members{"); n != 5000 || value(page, "lso_exporter_last_sweep_success") != 1 {
+		b.Errorf("the last sweep, of %d groups, is not complete", n)
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(value(page, "lso_exporter_sweep_duration_seconds_sum")/sweeps, "sweep-s")
+	b.ReportMetric(resident/(1<<20), "MiB-resident")
+	b.ReportMetric(health.Seconds(), "healthz-s")
+}
+
+// serve builds and starts the program, and returns its URL once it listens.
+func serve(b *testing.B, arguments ...string) string {
+	program := filepath.Join(b.TempDir(), "lso-exporter")
+	must(b, exec.Command("go", "build", "-o", program, "../../cmd/lso-exporter").Run())
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	must(b, err)
+	must(b, free.Close())
+	address := free.Addr().String()
+	cmd := exec.CommandContext(b.Context(), program, append(arguments, "--web.listen-address="+address)...)
+	must(b, cmd.Start())
+	b.Cleanup(func() { _ = cmd.Wait() }) // its context has killed it
+	until(b, func() bool {
+		conn, err := net.Dial("tcp", address)
+		return err == nil && conn.Close() == nil
+	})
+	return "http://" + address
+}
+
+func get(b *testing.B, url string) string {
+	resp, err := http.Get(url)
+	must(b, err)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	must(b, err)
+	return string(body)
+}
+
+// value is that of a metric without labels; 0 where the page lacks it.
+func value(page, metric string) float64 {
+	_, rest, _ := strings.Cut(page, "\n"+metric+" ")
+	text, _, _ := strings.Cut(rest, "\n")
+	v, _ := strconv.ParseFloat(text, 64)
+	return v
+}
