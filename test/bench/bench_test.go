@@ -51,15 +51,13 @@ func inTurn(b *testing.B, ours func(), others ...side) {
 		s.do()
 	}
 	took := make([]time.Duration, len(sides))
-	b.ResetTimer()
-	for range b.N {
+	for b.Loop() {
 		for i, s := range sides {
 			t := time.Now()
 			s.do()
 			took[i] += time.Since(t)
 		}
 	}
-	b.StopTimer()
 	perRun := func(d time.Duration) float64 { return float64(d.Microseconds()) / float64(b.N) / 1000 }
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(perRun(took[0]), "ms")

@@ -25,46 +25,66 @@ type cluster struct {
 }
 
 // BenchmarkClusters is franz-go at work on the simulator, beside the same on
-// kfake and, where LSO_KAFKA names a version, on a real Kafka of three brokers.
+// kfake and, where LSO_KAFKA names a version, on a real Kafka of as many brokers.
 func BenchmarkClusters(b *testing.B) {
-	var real []string
-	b.Run("start", func(b *testing.B) { startClusters(b) })
-	if version := os.Getenv(kafka.VersionVariable); version == "" {
-		b.Logf("not run beside a real Kafka, which is asked for by %s=4.3.1", kafka.VersionVariable)
-	} else {
-		begun := time.Now()
-		k := kafka.StartFor(b, kafka.Config{Version: version, Brokers: brokers, Properties: map[string]string{
-			"transaction.state.log.replication.factor": "3", "offsets.topic.replication.factor": "3",
+	b.Run("start", startClusters)
+	b.Run("brokers=3", func(b *testing.B) {
+		f := newField(b, kafka.Config{Brokers: brokers})
+		b.Run("produce", f.produce)
+		b.Run("fetch", f.fetch)
+		b.Run("transactions", f.transactions)
+	})
+	// A real broker keeps a file open and two mapped for each partition. With an
+	// eighth of them it stays within 16,384 files and Linux's 65,530 mappings.
+	b.Run("brokers=8", func(b *testing.B) {
+		f := newField(b, kafka.Config{Brokers: 8, JVM: []string{"-Xmx1g"}, Parent: kafka.InMemory(), Properties: map[string]string{
+			"log.index.size.max.bytes":  "4096",
+			"broker.session.timeout.ms": "120000", // nobody is fenced for being busy with making them
 		}})
-		b.Logf("a real Kafka took %v to start", time.Since(begun).Round(time.Millisecond))
-		real = k.Bootstrap()
+		b.Run("offsets", f.offsets)
+	})
+}
+
+// field is where clusters of one size meet.
+type field struct {
+	brokers int
+	real    []string // the addresses of the real Kafka; nil if there is none
+}
+
+// newField starts the real Kafka, if one is asked for.
+func newField(b *testing.B, config kafka.Config) field {
+	b.Helper()
+	f := field{brokers: config.Brokers}
+	if config.Version = os.Getenv(kafka.VersionVariable); config.Version == "" {
+		b.Logf("not run beside a real Kafka, which is asked for by %s=4.3.1", kafka.VersionVariable)
+		return f
 	}
-	b.Run("produce", func(b *testing.B) { produceClusters(b, real) })
-	b.Run("fetch", func(b *testing.B) { fetchClusters(b, real) })
-	b.Run("transactions", func(b *testing.B) { transactionClusters(b, real) })
-	b.Run("offsets", func(b *testing.B) { offsetClusters(b, real) })
+	begun := time.Now()
+	f.real = kafka.StartFor(b, config).Bootstrap()
+	b.Logf("a real Kafka took %v to start", time.Since(begun).Round(time.Millisecond))
+	return f
 }
 
 // clusters are a new simulator, a new kfake and the real Kafka, if there is one,
 // each with the topics, which have so many partitions and replicas (but for
 // kfake, which knows no replicas).
-func clusters(b *testing.B, real []string, partitions, replicas int, topics ...string) []cluster {
+func (f field) clusters(b *testing.B, partitions, replicas int, topics ...string) []cluster {
 	b.Helper()
-	sim, err := simbroker.Start(simbroker.Config{Brokers: brokers, ListenAddress: "127.0.0.1:0"})
+	sim, err := simbroker.Start(simbroker.Config{Brokers: f.brokers, ListenAddress: "127.0.0.1:0"})
 	must(b, err)
 	b.Cleanup(func() { sim.Close() })
-	fake, err := kfake.NewCluster(kfake.NumBrokers(brokers), kfake.SeedTopics(int32(partitions), topics...))
+	fake, err := kfake.NewCluster(kfake.NumBrokers(f.brokers), kfake.SeedTopics(int32(partitions), topics...))
 	must(b, err)
 	b.Cleanup(fake.Close)
 	all := []cluster{{"", sim.Bootstrap()}, {"kfake", fake.ListenAddrs()}}
-	if real != nil {
-		all = append(all, cluster{"kafka", real})
+	if f.real != nil {
+		all = append(all, cluster{"kafka", f.real})
 	}
 	for _, c := range all {
 		if c.name == "kfake" {
 			continue
 		}
-		cl := client(b, c)
+		cl := client(b, c, kgo.MetadataMinAge(100*time.Millisecond))
 		admin := kadm.NewClient(cl)
 		for _, topic := range topics {
 			_, err := admin.DeleteTopics(context.Background(), topic) // of another benchmark
@@ -73,6 +93,8 @@ func clusters(b *testing.B, real []string, partitions, replicas int, topics ...s
 				created, err := admin.CreateTopic(context.Background(), int32(partitions), int16(replicas), nil, topic)
 				return err == nil && created.Err == nil
 			})
+			// A real Kafka names leaders before they serve.
+			until(b, func() bool { return listAll(cl, []string{topic}, partitions) == nil })
 		}
 	}
 	return all
@@ -119,16 +141,16 @@ func startClusters(b *testing.B) {
 	})
 }
 
-// produceClusters is 10,000 records of 100 bytes: plainly, with three replicas,
+// produce is 10,000 records of 100 bytes: plainly, with three replicas,
 // and in one transaction.
-func produceClusters(b *testing.B, real []string) {
+func (f field) produce(b *testing.B) {
 	for _, tt := range []struct {
 		name        string
 		replicas    int
 		transaction bool
 	}{{"plain", 1, false}, {"three replicas", 3, false}, {"in one transaction", 1, true}} {
 		b.Run(tt.name, func(b *testing.B) {
-			compare(b, clusters(b, real, 3, tt.replicas, "t"), func(c cluster) func() { return producing(b, c, 10_000, tt.transaction) })
+			compare(b, f.clusters(b, 3, tt.replicas, "t"), func(c cluster) func() { return producing(b, c, 10_000, tt.transaction) })
 		})
 	}
 }
@@ -161,17 +183,17 @@ func producing(b *testing.B, c cluster, records int, transaction bool) func() {
 	}
 }
 
-// fetchClusters is a consumer that begins at the start and reads 100,000 records
+// fetch is a consumer that begins at the start and reads 100,000 records
 // of 100 bytes: those that were written plainly, and read_committed those of
 // transactions of 10,000 records.
-func fetchClusters(b *testing.B, real []string) {
+func (f field) fetch(b *testing.B) {
 	const records = 100_000
 	for _, tt := range []struct {
 		name      string
 		committed bool
 	}{{"plain", false}, {"committed", true}} {
 		b.Run(tt.name, func(b *testing.B) {
-			all := clusters(b, real, 3, 1, "t")
+			all := f.clusters(b, 3, 1, "t")
 			for _, c := range all {
 				produce := producing(b, c, 10_000, tt.committed)
 				for range records / 10_000 {
@@ -203,13 +225,13 @@ func consume(b *testing.B, records int, opts []kgo.Opt) {
 	}
 }
 
-// transactionClusters is 1,000 transactions, of a record each: one after the
+// transactions is 1,000 transactions, of a record each: one after the
 // other, and in ten producers at the same time.
-func transactionClusters(b *testing.B, real []string) {
+func (f field) transactions(b *testing.B) {
 	const transactions = 1000
 	for _, producers := range []int{1, 10} {
 		b.Run(fmt.Sprintf("producers=%d", producers), func(b *testing.B) {
-			compare(b, clusters(b, real, 3, 1, "t"), func(c cluster) func() {
+			compare(b, f.clusters(b, 3, 1, "t"), func(c cluster) func() {
 				var writers []func()
 				for p := range producers {
 					cl := client(b, c, kgo.TransactionalID(fmt.Sprint("x", p)), kgo.DefaultProduceTopic("t"), kgo.ProducerLinger(0))
@@ -245,26 +267,17 @@ func transact(b *testing.B, cl *kgo.Client) {
 	}
 }
 
-// offsetClusters is the high watermark of every partition: of 100,000, and of
-// 3,000 beside a real Kafka, which keeps files for each.
-func offsetClusters(b *testing.B, real []string) {
-	for _, tt := range []struct {
-		topics, partitions int
-		real               []string
-	}{{1, 3000, real}, {10, 10_000, nil}} {
-		b.Run(fmt.Sprintf("partitions=%d", tt.topics*tt.partitions), func(b *testing.B) {
-			var topics []string
-			for n := range tt.topics {
-				topics = append(topics, fmt.Sprint("offsets-", n))
-			}
-			compare(b, clusters(b, tt.real, tt.partitions, 1, topics...), func(c cluster) func() {
-				cl := client(b, c, kgo.MetadataMinAge(time.Minute))
-				// A real Kafka names leaders before they serve so many partitions.
-				until(b, func() bool { return listAll(cl, topics, tt.partitions) == nil })
-				return func() { must(b, listAll(cl, topics, tt.partitions)) }
-			})
-		})
+// offsets is the high watermark of each of 100,000 partitions.
+func (f field) offsets(b *testing.B) {
+	const partitions = 5000
+	var topics []string
+	for n := range 100_000 / partitions {
+		topics = append(topics, fmt.Sprint("offsets-", n))
 	}
+	compare(b, f.clusters(b, partitions, 1, topics...), func(c cluster) func() {
+		cl := client(b, c, kgo.MetadataMinAge(time.Hour), kgo.MetadataMaxAge(time.Hour))
+		return func() { must(b, listAll(cl, topics, partitions)) }
+	})
 }
 
 // listAll asks for the high watermarks of all partitions, each at its leader.

@@ -35,6 +35,17 @@ func Long(t testing.TB) {
 	}
 }
 
+// InMemory is a Config.Parent whose files are in memory; empty where there is none.
+// Kafka flushes files for each replica that it makes: on a slow disk its brokers tell
+// of partitions long before they lead them.
+func InMemory() string {
+	const folder = "/dev/shm"
+	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
+		return ""
+	}
+	return folder
+}
+
 // StartFor starts a cluster that ends with the test. If the machine lacks what
 // it takes, the test is skipped, and says what.
 func StartFor(t testing.TB, config Config) *Cluster {

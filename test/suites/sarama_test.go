@@ -46,7 +46,9 @@ func TestSarama(t *testing.T) {
 		advertised[id+1] = makeProxy(t, proxies, id+1)
 		own[id+1] = map[string]string{"broker.rack": fmt.Sprint(id + 1)}
 	}
-	on(t, setting{brokers: saramaBrokers, advertised: advertised, own: own, parent: memory(), properties: map[string]string{
+	// Each test makes topics anew, goes on when one broker tells of them, and ends at
+	// the first NOT_LEADER_OR_FOLLOWER.
+	on(t, setting{brokers: saramaBrokers, advertised: advertised, own: own, parent: kafka.InMemory(), properties: map[string]string{
 		// As sarama's own cluster has it, except for fewer partitions of internal topics.
 		"default.replication.factor":               "2",
 		"offsets.topic.replication.factor":         "2",
@@ -80,19 +82,6 @@ func TestSarama(t *testing.T) {
 			})
 		}
 	})
-}
-
-// memory is a folder whose files are in memory; empty where there is none. Each
-// test makes topics anew and goes on when one broker tells of them. Kafka flushes
-// files for each replica that it makes: on a slow disk its brokers tell of
-// partitions for a second before they lead them, and tests end at the first
-// NOT_LEADER_OR_FOLLOWER.
-func memory() string {
-	const folder = "/dev/shm"
-	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
-		return ""
-	}
-	return folder
 }
 
 // of are the exceptions that are about tests that ran.
