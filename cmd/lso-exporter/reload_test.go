@@ -113,7 +113,7 @@ const (
 	fingerprint      = "lso_exporter_config_info"
 )
 
-const reloadBase = "kafka: {brokers: BROKERS}\nreload: {interval: 0s}\nsweep: {interval: 200ms}\n"
+const reloadBase = "kafka: {brokers: BROKERS}\nreload: {interval: 0s}\nsweep: {interval: 1s}\n"
 
 // What was counted and remembered outlasts a reload, and pages are served all
 // the time.
