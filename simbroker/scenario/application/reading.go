@@ -99,10 +99,14 @@ func (r *reader) reset() (int16, error) {
 		return 0, err
 	}
 	part := answer.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0]
-	if part.ErrorCode == 0 {
-		r.position = part.Offset
+	switch {
+	case part.ErrorCode != 0:
+		return part.ErrorCode, nil
+	case part.Offset == r.position: // asking again would never end
+		return kerr.OffsetOutOfRange.Code, nil
 	}
-	return part.ErrorCode, nil
+	r.position = part.Offset
+	return 0, nil
 }
 
 // begin finds where a group has committed that it goes on, which waits for open
