@@ -40,7 +40,7 @@ func scenarioCommand(app *kingpin.Application, p *program) {
 		if err := flags.checkTexts(texts); err != nil {
 			return &mistake{err}
 		}
-		p.tellUnknownProperties(texts, flags.existing)
+		p.tellUnknownProperties(texts, flags)
 		return p.runScenarios(texts, flags)
 	})
 
@@ -128,14 +128,21 @@ func (f *scenarioFlags) checkTexts(texts []text) error {
 
 // tellUnknownProperties names the properties of flags and texts that Kafka does not
 // know. They are no mistake, as a broker starts with them.
-func (p *program) tellUnknownProperties(texts []text, given map[string]string) {
+func (p *program) tellUnknownProperties(texts []text, f *scenarioFlags) {
 	tell := func(at, name string) {
 		if !property.Known(name) {
 			fmt.Fprintf(p.stderr, "%s: property %s is not known to Kafka and has no effect\n", at, name)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(given)) {
-		tell("command line", name)
+	for _, name := range slices.Sorted(maps.Keys(f.existing)) {
+		at := f.cluster.file
+		if slices.ContainsFunc(f.cluster.properties, func(text string) bool {
+			setting, _ := property.ParseAssignment(text) // check has read it
+			return setting.Name == name
+		}) {
+			at = "command line"
+		}
+		tell(at, name)
 	}
 	for _, t := range texts {
 		for _, own := range t.Properties {

@@ -43,7 +43,7 @@ func writeTexts(t *testing.T, texts map[string]string) {
 func TestScenarioRun(t *testing.T) {
 	writeTexts(t, map[string]string{
 		"good.txt": goodText, "wrong.txt": wrongText, "demanding.txt": demandingText, "none.txt": "topic T1\nnonsense\n",
-		"misspelt.txt": "property num.partition=3\n" + goodText,
+		"misspelt.txt": "property num.partition=3\n" + goodText, "server.properties": "log.rolls=1\n",
 	})
 	cluster, err := simbroker.Start(simbroker.Config{Brokers: 3, ListenAddress: "127.0.0.1:0"})
 	if err != nil {
@@ -69,8 +69,9 @@ func TestScenarioRun(t *testing.T) {
 			"wrong.txt:5: T1-0 LEO/HWM/LSO\n  want 2/2/2\n  got  3/3/3\n"},
 		{"what the cluster lacks", "demanding.txt", exitFailed, "# 0 of 1 scenarios gave their outputs\n",
 			"demanding.txt:2: requires Produce v99: not offered by this cluster: Produce 99\n"},
-		{"properties that Kafka has not", "--property=log.retention=1 misspelt.txt", exitOK, "# 1 of 1 scenarios gave their outputs\n",
+		{"properties that Kafka has not", "--property=log.retention=1 --server.properties=server.properties misspelt.txt", exitOK, "# 1 of 1 scenarios gave their outputs\n",
 			"command line: property log.retention is not known to Kafka and has no effect\n" +
+				"server.properties: property log.rolls is not known to Kafka and has no effect\n" +
 				"misspelt.txt:1: property num.partition is not known to Kafka and has no effect\n"},
 		{"no scenario", "none.txt", exitUsage, "", `none.txt:2: unknown command nonsense: "nonsense"` + "\n"},
 		{"no file", "missing.txt", exitUsage, "", "missing.txt: cannot be read (no such file or directory); create it, or name one that is there\n"},
