@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/prometheus/exporter-toolkit/web"
@@ -236,25 +235,8 @@ func (l *Loaded) validated(reachesCluster bool) (Config, error) {
 	if reachesCluster && len(c.Kafka.Brokers) == 0 {
 		complain("kafka.brokers", "is empty; list at least one host:port there, in --kafka.brokers or in LSO_EXPORTER_KAFKA_BROKERS")
 	}
-	if c.Sweep.Timeout == 0 {
-		c.Sweep.Timeout = c.Sweep.Interval * 3 / 4
-	}
-	if c.Sweep.Timeout > c.Sweep.Interval {
-		complain("sweep.timeout", fmt.Sprintf("is longer than sweep.interval (%s), when the next sweep is due; shorten it or lengthen the interval", brief(c.Sweep.Interval)))
-	}
-	if c.Kafka.RequestTimeout == 0 {
-		tenth := min(max(c.Sweep.Interval/10, 250*time.Millisecond), 2*time.Second)
-		c.Kafka.RequestTimeout = min(tenth, c.Sweep.Timeout/4)
-	}
-	if c.Kafka.RequestTimeout > c.Sweep.Timeout {
-		complain("kafka.request_timeout", fmt.Sprintf("is longer than sweep.timeout (%s), when nobody waits for an answer; shorten it or lengthen that", brief(c.Sweep.Timeout)))
-	}
-	if c.Alerts.ExporterStale == 0 {
-		c.Alerts.ExporterStale = 3*c.Sweep.Interval + 2*time.Minute
-	}
-	if least := 3 * c.Sweep.Interval; c.Alerts.ExporterStale < least {
-		complain("alerts.exporter_stale", fmt.Sprintf("is shorter than three times sweep.interval (%s), and views of that age are served; lengthen it", brief(least)))
-	}
+	c.resolveTimeouts(complain)
+	c.resolveAlerts(complain)
 	c.checkSecurity(complain, reachesCluster)
 	c.checkScope(complain)
 	for _, s := range settings {
@@ -284,41 +266,6 @@ func checkWebConfigFile(name string) error {
 	}
 	f.Close()
 	return web.Validate(name)
-}
-
-// checkScope complains of a scope that is not told, or told without effect, or
-// that other settings contradict.
-func (c *Config) checkScope(complain func(key, fault string)) {
-	members, ids := c.Scope.Host != "" || c.Scope.ClientID != nil, c.Scope.TransactionalIDs != nil
-	switch c.Scope.Kind {
-	case ScopeAll:
-		if members {
-			complain("scope.kind", fmt.Sprintf("leaves scope.host and scope.client_id without effect; write %s, or remove them", ScopeAssigned))
-		}
-		if ids {
-			complain("scope.kind", fmt.Sprintf("leaves scope.transactional_ids without effect; write %s, or remove it", ScopeTransactionalID))
-		}
-	case ScopeAssigned:
-		switch {
-		case !members:
-			complain("scope.kind", "needs to be told the members; set scope.host, scope.client_id or both")
-		case ids:
-			complain("scope.kind", "leaves scope.transactional_ids without effect; remove it")
-		case c.Granularity != GranularityPartition:
-			complain("granularity", fmt.Sprintf("does not go with scope.kind %s, which shows nothing but partitions; write %s", ScopeAssigned, GranularityPartition))
-		case !c.Collectors.Groups:
-			complain("collectors.groups", fmt.Sprintf("does not go with scope.kind %s, which groups tell; write true", ScopeAssigned))
-		}
-	case ScopeTransactionalID:
-		switch {
-		case !ids:
-			complain("scope.kind", "needs to be told the ids; set scope.transactional_ids")
-		case members:
-			complain("scope.kind", "leaves scope.host and scope.client_id without effect; remove them")
-		case !c.Collectors.Transactions:
-			complain("collectors.transactions", fmt.Sprintf("does not go with scope.kind %s, which coordinators tell; write true", ScopeTransactionalID))
-		}
-	}
 }
 
 // problem is a problem with the value that a setting has, wherever that came

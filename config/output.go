@@ -1,0 +1,34 @@
+package config
+
+// Granularity is the finest level at which a group has series of its own.
+type Granularity string
+
+const (
+	// GranularityPartition gives a group series per partition, per topic and
+	// per group.
+	GranularityPartition Granularity = "partition"
+	// GranularityTopic gives a group series per topic and per group.
+	GranularityTopic Granularity = "topic"
+	// GranularityGroup gives a group only the series that have no topic.
+	GranularityGroup Granularity = "group"
+)
+
+// Compatibility says which metrics are served under the names of other
+// exporters.
+type Compatibility struct {
+	// KafkaExporter adds those of kafka_exporter.
+	KafkaExporter bool
+}
+
+var generalSettings = []setting{
+	text("cluster", "cluster", "Value of the label `cluster` on every metric. Without it there is no such label.",
+		func(c *Config) *string { return &c.Cluster }, oneLine),
+	choice("granularity", "granularity", "Finest level at which a consumer group has series of its own.",
+		func(c *Config) *string { return (*string)(&c.Granularity) },
+		string(GranularityPartition), string(GranularityTopic), string(GranularityGroup)),
+}
+
+var compatibilitySettings = []setting{
+	boolean("compatibility.kafka_exporter", "compatibility.kafka-exporter", "Also serve what kafka_exporter serves, under its names and labels (docs/migrating.md), so that its dashboards and rules go on. Doubles the series of partitions and groups.",
+		func(c *Config) *bool { return &c.Compatibility.KafkaExporter }),
+}
