@@ -4,13 +4,14 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/dashboards"
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
 // dashboardCommand adds the command that prints the dashboard.
-func dashboardCommand(app *kingpin.Application, p *program) {
+func dashboardCommand(app *kingpin.Application, p *cli.Process) {
 	app.Command("dashboard", "Print the dashboard for Grafana, a JSON file to import or provision; start nothing.").
 		Action(func(*kingpin.ParseContext) error {
-			_, err := p.stdout.Write(dashboards.LSOExporter)
-			return failed(err)
+			_, err := p.Stdout.Write(dashboards.LSOExporter)
+			return cli.Failed(err)
 		})
 }

@@ -3,6 +3,8 @@ package main
 import (
 	"os"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
 // What is printed is the file that the repository holds.
@@ -11,7 +13,7 @@ func TestDashboard(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if status, stdout, stderr := execute(t, "dashboard"); status != exitOK || stdout != string(want) || stderr != "" {
+	if status, stdout, stderr := execute(t, "dashboard"); status != cli.ExitOK || stdout != string(want) || stderr != "" {
 		t.Errorf("status %d, %q, and %d bytes, want %d", status, stderr, len(stdout), len(want))
 	}
 }

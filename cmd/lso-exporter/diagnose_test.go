@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
@@ -96,12 +97,12 @@ func (s *site) diagnose(arguments ...string) diagnosis {
 // diagnoseAt runs the command against some brokers.
 func diagnoseAt(brokers string, arguments ...string) diagnosis {
 	var out, errs bytes.Buffer
-	p := &program{stop: context.Background(), stdout: &out, stderr: &errs, environment: []string{
+	p := &cli.Process{Stop: context.Background(), Stdout: &out, Stderr: &errs, Environment: []string{
 		"LSO_EXPORTER_KAFKA_BROKERS=" + brokers,
 		"LSO_EXPORTER_TRANSACTIONS_LOOK_UP_AFTER=1s",
 		"LSO_EXPORTER_SWEEP_INTERVAL=1s", "LSO_EXPORTER_SWEEP_TIMEOUT=1s", "LSO_EXPORTER_KAFKA_REQUEST_TIMEOUT=1s",
 	}}
-	status := p.run(append([]string{"diagnose"}, arguments...))
+	status := runProgram(p, append([]string{"diagnose"}, arguments...))
 	return diagnosis{status, out.String(), errs.String()}
 }
 
@@ -408,8 +409,8 @@ func TestDiagnoseInterrupted(t *testing.T) {
 	stop, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 	defer cancel()
 	var out, errs bytes.Buffer
-	p := &program{stop: stop, stdout: &out, stderr: &errs}
-	status := p.run([]string{"diagnose", "--kafka.brokers=" + strings.Join(s.cluster.Bootstrap(), ",")})
+	p := &cli.Process{Stop: stop, Stdout: &out, Stderr: &errs}
+	status := runProgram(p, []string{"diagnose", "--kafka.brokers=" + strings.Join(s.cluster.Bootstrap(), ",")})
 	if status != 2 || !strings.Contains(out.String(), "group billing on orders-0 may be stopped") {
 		t.Errorf("status %d, report\n%s%s", status, &out, &errs)
 	}

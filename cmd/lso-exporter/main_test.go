@@ -14,10 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/lso-exporter/lso-exporter/collector"
-	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
@@ -26,8 +24,8 @@ import (
 func execute(t *testing.T, arguments ...string) (status int, stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	p := &program{stop: context.Background(), stdout: &out, stderr: &errs}
-	status = p.run(arguments)
+	p := &cli.Process{Stop: context.Background(), Stdout: &out, Stderr: &errs}
+	status = runProgram(p, arguments)
 	return status, out.String(), errs.String()
 }
 
@@ -53,23 +51,23 @@ bad.yml:4: log.level = "loud" is not one of trace, debug, info, warn, error; cho
 		status    int
 		stderr    string
 	}{
-		{"config check --config.file=good.yml", exitOK, ""},
-		{"config check --config.file=bad.yml", exitUsage, bad},
-		{"config print --config.file=bad.yml", exitUsage, bad},
-		{"serve --config.file=bad.yml", exitUsage, bad},
-		{"--config.file=bad.yml", exitUsage, bad},
-		{"--config.file=missing.yml", exitUsage, "missing.yml: cannot be read (no such file or directory); create it, or name one that is there\n"},
-		{"config check", exitUsage, `configuration: kafka.brokers = "" is empty; list at least one host:port there, in --kafka.brokers or in LSO_EXPORTER_KAFKA_BROKERS` + "\n"},
-		{"config print", exitOK, ""},
-		{"config schema", exitOK, ""},
-		{"version", exitOK, ""},
-		{"--version", exitOK, ""},
-		{"--help", exitOK, ""},
-		{"serve --help", exitOK, ""},
-		{"help", exitOK, ""},
-		{"help config print", exitOK, ""},
-		{"--sweep.intervall=3s", exitUsage, `command line: --sweep.intervall = "3s" is an unknown flag; remove it; did you mean --sweep.interval?` + "\n"},
-		{"--kafka.brokers=127.0.0.1:1 --web.listen-address=" + address, exitFailed,
+		{"config check --config.file=good.yml", cli.ExitOK, ""},
+		{"config check --config.file=bad.yml", cli.ExitUsage, bad},
+		{"config print --config.file=bad.yml", cli.ExitUsage, bad},
+		{"serve --config.file=bad.yml", cli.ExitUsage, bad},
+		{"--config.file=bad.yml", cli.ExitUsage, bad},
+		{"--config.file=missing.yml", cli.ExitUsage, "missing.yml: cannot be read (no such file or directory); create it, or name one that is there\n"},
+		{"config check", cli.ExitUsage, `configuration: kafka.brokers = "" is empty; list at least one host:port there, in --kafka.brokers or in LSO_EXPORTER_KAFKA_BROKERS` + "\n"},
+		{"config print", cli.ExitOK, ""},
+		{"config schema", cli.ExitOK, ""},
+		{"version", cli.ExitOK, ""},
+		{"--version", cli.ExitOK, ""},
+		{"--help", cli.ExitOK, ""},
+		{"serve --help", cli.ExitOK, ""},
+		{"help", cli.ExitOK, ""},
+		{"help config print", cli.ExitOK, ""},
+		{"--sweep.intervall=3s", cli.ExitUsage, `command line: --sweep.intervall = "3s" is an unknown flag; remove it; did you mean --sweep.interval?` + "\n"},
+		{"--kafka.brokers=127.0.0.1:1 --web.listen-address=" + address, cli.ExitFailed,
 			"lso-exporter: listen on " + address + ": listen tcp " + address + ": bind: address already in use\n"},
 	}
 	for _, test := range tests {
@@ -78,7 +76,7 @@ bad.yml:4: log.level = "loud" is not one of trace, debug, info, warn, error; cho
 			if status != test.status || stderr != test.stderr {
 				t.Errorf("status %d, %q; want %d, %q", status, stderr, test.status, test.stderr)
 			}
-			if (status == exitOK) != (stdout != "") {
+			if (status == cli.ExitOK) != (stdout != "") {
 				t.Errorf("status %d and %q on standard output", status, stdout)
 			}
 		})
@@ -129,7 +127,7 @@ func TestCommandLineMistakes(t *testing.T) {
 			words = []string{""}
 		}
 		status, stdout, stderr := execute(t, words...)
-		if status != exitUsage || stdout != "" || !strings.HasPrefix(stderr, "command line: "+want) || strings.Count(stderr, "\n") != 1 {
+		if status != cli.ExitUsage || stdout != "" || !strings.HasPrefix(stderr, "command line: "+want) || strings.Count(stderr, "\n") != 1 {
 			t.Errorf("%s: status %d, %q, %q; want command line: %s", arguments, status, stdout, stderr, want)
 		}
 	}
@@ -138,11 +136,11 @@ func TestCommandLineMistakes(t *testing.T) {
 // The variables that serve reads are those of the process, and a flag wins.
 func TestEnvironment(t *testing.T) {
 	var out, errs bytes.Buffer
-	p := &program{
-		stop: context.Background(), stdout: &out, stderr: &errs,
-		environment: []string{"LSO_EXPORTER_KAFKA_BROKERS=kafka-1:9092", "LSO_EXPORTER_CLUSTER=blue"},
+	p := &cli.Process{
+		Stop: context.Background(), Stdout: &out, Stderr: &errs,
+		Environment: []string{"LSO_EXPORTER_KAFKA_BROKERS=kafka-1:9092", "LSO_EXPORTER_CLUSTER=blue"},
 	}
-	if status := p.run([]string{"config", "print", "--cluster=green"}); status != exitOK {
+	if status := runProgram(p, []string{"config", "print", "--cluster=green"}); status != cli.ExitOK {
 		t.Fatalf("status %d: %s", status, &errs)
 	}
 	for _, want := range []string{`brokers: ["kafka-1:9092"]`, `cluster: "green"`, "LSO_EXPORTER_KAFKA_BROKERS; here: environment\n", "LSO_EXPORTER_CLUSTER; here: command line\n"} {
@@ -165,10 +163,10 @@ func TestServeWithoutKafka(t *testing.T) {
 	stop, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	reader, writer := io.Pipe()
-	p := &program{stop: stop, stdout: io.Discard, stderr: writer}
+	p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer}
 	status := make(chan int, 1)
 	go func() {
-		status <- p.run([]string{"--kafka.brokers=" + address, "--web.listen-address=127.0.0.1:0", "--sweep.interval=500ms", "--log.format=json"})
+		status <- runProgram(p, []string{"--kafka.brokers=" + address, "--web.listen-address=127.0.0.1:0", "--sweep.interval=500ms", "--log.format=json"})
 		writer.Close()
 	}()
 	log := &journal{lines: logLines(reader)}
@@ -203,7 +201,7 @@ func TestServeWithoutKafka(t *testing.T) {
 	if n := log.count("no broker reachable"); n != 1 {
 		t.Errorf("the reason was logged %d times", n)
 	}
-	if got := <-status; got != exitOK {
+	if got := <-status; got != cli.ExitOK {
 		t.Errorf("status %d after a stop, want 0", got)
 	}
 }
@@ -280,32 +278,6 @@ func get(t *testing.T, url string) (status int, body string) {
 		t.Fatal(err)
 	}
 	return response.StatusCode, string(content)
-}
-
-// How sweeps fare is logged when it changes.
-func TestSweepLog(t *testing.T) {
-	var out bytes.Buffer
-	l := &sweepLog{logger: zerolog.New(&out)}
-	complete := &lag.View{Topics: []lag.TopicView{{Partitions: make([]lag.PartitionView, 3)}}, Groups: make([]lag.GroupView, 2)}
-	hung := &lag.View{Missed: []lag.Miss{{Kind: lag.MissTimeout, Subject: "broker 2", Count: 1, Detail: "no answer"}}}
-	hungAgain := &lag.View{Missed: []lag.Miss{{Kind: lag.MissTimeout, Subject: "broker 2", Count: 7}}}
-	suspended := &lag.View{Missed: []lag.Miss{{Kind: lag.MissSuspended, Subject: "broker 2", Count: 1}}}
-	dead := &lag.View{Failure: "connection refused", Missed: suspended.Missed}
-	deadAgain := &lag.View{Failure: "connection reset"}
-	refused := &lag.View{Failure: "login refused", Missed: []lag.Miss{{Kind: lag.MissAuthentication, Subject: "broker 2", Count: 1}}}
-	for _, view := range []*lag.View{complete, complete, hung, hungAgain, suspended, dead, deadAgain, refused, refused, complete} {
-		l.observe(view)
-	}
-	want := `{"level":"info","topics":1,"partitions":3,"groups":2,"took":"0s","message":"the cluster is read completely"}
-{"level":"warn","missed":["broker 2: timeout (no answer)"],"misses":1,"message":"the cluster is read in part"}
-{"level":"warn","missed":["broker 2: suspended"],"misses":1,"message":"the cluster is read in part"}
-{"level":"error","reason":"connection refused","message":"no broker reachable"}
-{"level":"error","reason":"login refused","message":"no broker reachable"}
-{"level":"info","topics":1,"partitions":3,"groups":2,"took":"0s","message":"the cluster is read completely"}
-`
-	if out.String() != want {
-		t.Errorf("got\n%s\nwant\n%s", &out, want)
-	}
 }
 
 // The exporter's own metrics name results as the collector does.

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
 // Where all pages ask for a password, probes have an address of their own, on
@@ -22,10 +24,10 @@ func TestProbesNeedNoPassword(t *testing.T) {
 	stop, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	reader, writer := io.Pipe()
-	p := &program{stop: stop, stdout: io.Discard, stderr: writer}
+	p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer}
 	status := make(chan int, 1)
 	go func() {
-		status <- p.run([]string{
+		status <- runProgram(p, []string{
 			"--kafka.brokers=127.0.0.1:1", "--web.listen-address=127.0.0.1:0", "--web.config.file=" + webConfig,
 			"--web.health-listen-address=127.0.0.1:0", "--log.format=json",
 		})
@@ -57,7 +59,7 @@ func TestProbesNeedNoPassword(t *testing.T) {
 	}
 	cancel()
 	log.count("")
-	if got := <-status; got != exitOK {
+	if got := <-status; got != cli.ExitOK {
 		t.Errorf("status %d after a stop", got)
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
@@ -41,17 +40,17 @@ func newReloading(t *testing.T, cluster *simbroker.Cluster, content string) *rel
 	stop, cancel := context.WithCancel(context.Background())
 	reader, writer := io.Pipe()
 	hangUps := make(chan chan<- os.Signal, 1)
-	p := &program{stop: stop, stdout: io.Discard, stderr: writer, notifyHangUp: func(c chan<- os.Signal) { hangUps <- c }}
+	p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer, NotifyHangUp: func(c chan<- os.Signal) { hangUps <- c }}
 	done := make(chan int, 1)
 	go func() {
-		done <- p.run([]string{"--config.file=exporter.yml", "--web.listen-address=127.0.0.1:0", "--log.format=json"})
+		done <- runProgram(p, []string{"--config.file=exporter.yml", "--web.listen-address=127.0.0.1:0", "--log.format=json"})
 		writer.Close()
 	}()
 	r.log = &journal{lines: logLines(reader)}
 	t.Cleanup(func() {
 		cancel()
 		r.log.count("")
-		if status := <-done; status != exitOK {
+		if status := <-done; status != cli.ExitOK {
 			t.Errorf("serve ended with status %d", status)
 		}
 	})
@@ -277,30 +276,4 @@ func TestReloadOfChangedFiles(t *testing.T) {
 	r.next(unchanged) // a setting: the secret stands in the same file
 	secret("")
 	r.next(notReloaded)
-}
-
-func TestInOneLine(t *testing.T) {
-	for lines, want := range map[int]string{1: "a", 3: "a; a; a", 20: strings.Repeat("a; ", 19) + "a", 22: strings.Repeat("a; ", 20) + "and 2 more"} {
-		err := errors.New(strings.TrimSuffix(strings.Repeat("a\n", lines), "\n"))
-		if got := inOneLine(err); got != want {
-			t.Errorf("%d lines: %s", lines, got)
-		}
-	}
-}
-
-// Log lines follow the configuration.
-func TestLogOutput(t *testing.T) {
-	var out strings.Builder
-	o := newLogOutput(&out, config.Log{Level: "warn", Format: "json"})
-	logger := o.logger()
-	logger.Info().Msg("one")
-	o.use(config.Log{Level: "debug", Format: "text"})
-	logger.Debug().Msg("two")
-	o.use(config.Log{Level: "error", Format: "json"})
-	logger.Warn().Msg("three")
-	logger.Error().Msg("four")
-	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
-	if len(lines) != 2 || !strings.HasSuffix(lines[0], "DBG two") || !strings.Contains(lines[1], `"message":"four"`) {
-		t.Errorf("logged %q", lines)
-	}
 }

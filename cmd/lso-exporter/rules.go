@@ -9,6 +9,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
 // The forms in which alert rules are printed.
@@ -34,19 +35,19 @@ var (
 )
 
 // rulesCommand adds the command that prints alert rules.
-func rulesCommand(app *kingpin.Application, p *program) {
+func rulesCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("rules", "Print alert rules with the thresholds of the configuration; start nothing.")
 	flags := &rulesFlags{format: formatPrometheus, name: defaultName, labels: map[string]string{}}
-	choiceFlag(command, "format", "prometheus for a file of rules, prometheusrule for a resource of the Prometheus operator. Default: "+formatPrometheus+".",
+	cli.ChoiceFlag(command, "format", "prometheus for a file of rules, prometheusrule for a resource of the Prometheus operator. Default: "+formatPrometheus+".",
 		&flags.format, formatPrometheus, formatPrometheusRule)
 	command.Flag("name", "Name of the resource. Default: "+defaultName+".").PlaceHolder("NAME").StringVar(&flags.name)
 	command.Flag("namespace", "Namespace of the resource.").PlaceHolder("NAME").StringVar(&flags.namespace)
 	command.Flag("label", "A label of the resource, such as the one by which Prometheus picks rules. May be repeated.").
-		PlaceHolder("NAME=VALUE").SetValue(checked{flag: "label", set: flags.label, many: true})
+		PlaceHolder("NAME=VALUE").SetValue(cli.Checked{Flag: "label", Parse: flags.label, Repeatable: true})
 	configuration := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
-		loaded, err := config.LoadContext(p.stop, config.Sources{
-			File: configuration.File, Environment: p.environment, Flags: configuration, Offline: true,
+		loaded, err := config.LoadContext(p.Stop, config.Sources{
+			File: configuration.File, Environment: p.Environment, Flags: configuration, Offline: true,
 		})
 		if err != nil {
 			return err
@@ -59,8 +60,8 @@ func rulesCommand(app *kingpin.Application, p *program) {
 		if err != nil {
 			return err
 		}
-		_, err = p.stdout.Write(rules)
-		return failed(err)
+		_, err = p.Stdout.Write(rules)
+		return cli.Failed(err)
 	})
 }
 
@@ -78,15 +79,15 @@ func (f *rulesFlags) label(text string) error {
 func (f *rulesFlags) rules(groups []alerting.Group) ([]byte, error) {
 	if f.format == formatPrometheus {
 		if f.name != defaultName || f.namespace != "" || len(f.labels) > 0 {
-			return nil, &mistake{errors.New("command line: --name, --namespace and --label are for a resource; add --format=" + formatPrometheusRule)}
+			return nil, cli.Usage(errors.New("command line: --name, --namespace and --label are for a resource; add --format=" + formatPrometheusRule))
 		}
 		return alerting.PrometheusRules(groups), nil
 	}
 	if !resourceName.MatchString(f.name) {
-		return nil, &mistake{config.OnCommandLine("--name", f.name, "is no name of a resource; write letters a to z, digits, dots and dashes")}
+		return nil, cli.Usage(config.OnCommandLine("--name", f.name, "is no name of a resource; write letters a to z, digits, dots and dashes"))
 	}
 	if f.namespace != "" && !namespaceName.MatchString(f.namespace) {
-		return nil, &mistake{config.OnCommandLine("--namespace", f.namespace, "is no name of a namespace; write letters a to z, digits and dashes")}
+		return nil, cli.Usage(config.OnCommandLine("--namespace", f.namespace, "is no name of a namespace; write letters a to z, digits and dashes"))
 	}
 	return alerting.PrometheusRule(groups, f.name, f.namespace, f.labels), nil
 }

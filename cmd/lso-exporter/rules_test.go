@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
 // The rules without a configuration are those that the repository holds.
@@ -13,7 +15,7 @@ func TestRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, arguments := range []string{"rules", "rules --format=prometheus"} {
-		if status, stdout, stderr := execute(t, strings.Fields(arguments)...); status != exitOK || stdout != string(want) || stderr != "" {
+		if status, stdout, stderr := execute(t, strings.Fields(arguments)...); status != cli.ExitOK || stdout != string(want) || stderr != "" {
 			t.Errorf("%s: status %d, %q, and %d bytes of rules, want %d", arguments, status, stderr, len(stdout), len(want))
 		}
 	}
@@ -23,7 +25,7 @@ func TestRules(t *testing.T) {
 func TestRulesOfAConfiguration(t *testing.T) {
 	status, stdout, stderr := execute(t, "rules", "--format=prometheusrule", "--name=alerts", "--namespace=monitoring", "--label=release=kps",
 		"--cluster=payments", "--alerts.stalled=42s", "--alerts.runbooks=https://wiki.example/")
-	if status != exitOK {
+	if status != cli.ExitOK {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
 	for _, want := range []string{
@@ -46,7 +48,7 @@ func TestRulesMistakes(t *testing.T) {
 		"rules --format=prometheusrule --label=team":        "command line: --label = \"team\" is no label; write NAME=VALUE\n",
 		"rules --alerts.stalled=0s":                         "command line: --alerts.stalled = \"0s\" is too short; write at least 1s\n",
 	} {
-		if status, stdout, stderr := execute(t, strings.Fields(arguments)...); status != exitUsage || stdout != "" || stderr != want {
+		if status, stdout, stderr := execute(t, strings.Fields(arguments)...); status != cli.ExitUsage || stdout != "" || stderr != want {
 			t.Errorf("%s: status %d, %q, %q; want %q", arguments, status, stdout, stderr, want)
 		}
 	}

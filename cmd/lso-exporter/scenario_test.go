@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/control"
 )
@@ -59,24 +60,24 @@ func TestScenarioRun(t *testing.T) {
 		status           int
 		ends, complaints string
 	}{
-		{"in simulated time", "good.txt", exitOK, "T1-0 LEO/HWM/LSO => 2/2/2\n# 1 of 1 scenarios gave their outputs\n", ""},
-		{"over TCP", "--tcp good.txt", exitOK, "# 1 of 1 scenarios gave their outputs\n", ""},
-		{"on a cluster that runs", running + " --control.url=" + surface.URL + " good.txt", exitOK, "# 1 of 1 scenarios gave their outputs\n", ""},
-		{"the same once more", running + " --control.url=" + surface.URL + " good.txt", exitOK, "# 1 of 1 scenarios gave their outputs\n", ""},
-		{"without its control surface", running + " good.txt", exitFailed, "# 0 of 1 scenarios gave their outputs\n",
+		{"in simulated time", "good.txt", cli.ExitOK, "T1-0 LEO/HWM/LSO => 2/2/2\n# 1 of 1 scenarios gave their outputs\n", ""},
+		{"over TCP", "--tcp good.txt", cli.ExitOK, "# 1 of 1 scenarios gave their outputs\n", ""},
+		{"on a cluster that runs", running + " --control.url=" + surface.URL + " good.txt", cli.ExitOK, "# 1 of 1 scenarios gave their outputs\n", ""},
+		{"the same once more", running + " --control.url=" + surface.URL + " good.txt", cli.ExitOK, "# 1 of 1 scenarios gave their outputs\n", ""},
+		{"without its control surface", running + " good.txt", cli.ExitFailed, "# 0 of 1 scenarios gave their outputs\n",
 			"good.txt:5: stop B: this cluster's processes cannot be controlled\n"},
-		{"another output", "wrong.txt good.txt", exitFailed, "# 1 of 2 scenarios gave their outputs\n",
+		{"another output", "wrong.txt good.txt", cli.ExitFailed, "# 1 of 2 scenarios gave their outputs\n",
 			"wrong.txt:5: T1-0 LEO/HWM/LSO\n  want 2/2/2\n  got  3/3/3\n"},
-		{"what the cluster lacks", "demanding.txt", exitFailed, "# 0 of 1 scenarios gave their outputs\n",
+		{"what the cluster lacks", "demanding.txt", cli.ExitFailed, "# 0 of 1 scenarios gave their outputs\n",
 			"demanding.txt:2: requires Produce v99: not offered by this cluster: Produce 99\n"},
-		{"properties that Kafka has not", "--property=log.retention=1 --server.properties=server.properties misspelt.txt", exitOK, "# 1 of 1 scenarios gave their outputs\n",
+		{"properties that Kafka has not", "--property=log.retention=1 --server.properties=server.properties misspelt.txt", cli.ExitOK, "# 1 of 1 scenarios gave their outputs\n",
 			"command line: property log.retention is not known to Kafka and has no effect\n" +
 				"server.properties: property log.rolls is not known to Kafka and has no effect\n" +
 				"misspelt.txt:1: property num.partition is not known to Kafka and has no effect\n"},
-		{"no scenario", "none.txt", exitUsage, "", `none.txt:2: unknown command nonsense: "nonsense"` + "\n"},
-		{"no file", "missing.txt", exitUsage, "", "missing.txt: cannot be read (no such file or directory); create it, or name one that is there\n"},
-		{"nothing", "", exitUsage, "", `command line: "scenario run" needs words after it; write at least one FILE; see lso-exporter scenario run --help` + "\n"},
-		{"two clusters", "--tcp " + running + " good.txt", exitUsage, "",
+		{"no scenario", "none.txt", cli.ExitUsage, "", `none.txt:2: unknown command nonsense: "nonsense"` + "\n"},
+		{"no file", "missing.txt", cli.ExitUsage, "", "missing.txt: cannot be read (no such file or directory); create it, or name one that is there\n"},
+		{"nothing", "", cli.ExitUsage, "", `command line: "scenario run" needs words after it; write at least one FILE; see lso-exporter scenario run --help` + "\n"},
+		{"two clusters", "--tcp " + running + " good.txt", cli.ExitUsage, "",
 			"command line: --tcp is for a simulated cluster; leave out it or --kafka.brokers\n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -110,7 +111,7 @@ func TestScenarioRunMistakes(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			writeTexts(t, map[string]string{"good.txt": goodText, "text.txt": tt.text})
 			status, stdout, stderr := execute(t, append([]string{"scenario", "run", "good.txt", "text.txt"}, strings.Fields(tt.flags)...)...)
-			if status != exitUsage || stdout != "" || !strings.HasPrefix(stderr, tt.complaint) {
+			if status != cli.ExitUsage || stdout != "" || !strings.HasPrefix(stderr, tt.complaint) {
 				t.Errorf("status %d, output %q, errors %q; want %s…", status, stdout, stderr, tt.complaint)
 			}
 		})
@@ -138,18 +139,18 @@ ConsumerGroupHeartbeat G1 M1 join T1 => UNSUPPORTED_VERSION(35)
 		status    int
 		complaint string
 	}{
-		{"none.txt", exitOK, ""},
-		{"--tcp none.txt", exitOK, ""},
-		{"one.txt", exitFailed, joined},
-		{"--feature=group.version=0 one.txt", exitOK, ""},
-		{"--feature=group.version=1 none.txt", exitFailed, joined},
-		{"--property=transaction.max.timeout.ms=10000 none.txt", exitFailed, "got  INVALID_TRANSACTION_TIMEOUT(50)\n"},
-		{"--vendor=kafka-4.2 none.txt", exitOK, ""},
-		{"older.txt", exitFailed, "older.txt:4: EndTxn/v5 X1 COMMIT (P1,0): not offered by this cluster: EndTxn in version 5\n"},
-		{"--vendor=redpanda older.txt", exitFailed, "not offered by this cluster"},
-		{"--tcp --vendor=kafka-2.8 plain.txt", exitOK, ""},
-		{"--tcp --vendor=redpanda plain.txt", exitOK, ""},
-		{"--tcp --vendor=event-hubs plain.txt", exitOK, ""},
+		{"none.txt", cli.ExitOK, ""},
+		{"--tcp none.txt", cli.ExitOK, ""},
+		{"one.txt", cli.ExitFailed, joined},
+		{"--feature=group.version=0 one.txt", cli.ExitOK, ""},
+		{"--feature=group.version=1 none.txt", cli.ExitFailed, joined},
+		{"--property=transaction.max.timeout.ms=10000 none.txt", cli.ExitFailed, "got  INVALID_TRANSACTION_TIMEOUT(50)\n"},
+		{"--vendor=kafka-4.2 none.txt", cli.ExitOK, ""},
+		{"older.txt", cli.ExitFailed, "older.txt:4: EndTxn/v5 X1 COMMIT (P1,0): not offered by this cluster: EndTxn in version 5\n"},
+		{"--vendor=redpanda older.txt", cli.ExitFailed, "not offered by this cluster"},
+		{"--tcp --vendor=kafka-2.8 plain.txt", cli.ExitOK, ""},
+		{"--tcp --vendor=redpanda plain.txt", cli.ExitOK, ""},
+		{"--tcp --vendor=event-hubs plain.txt", cli.ExitOK, ""},
 	} {
 		t.Run(tt.arguments, func(t *testing.T) {
 			status, _, stderr := execute(t, append([]string{"scenario", "run"}, strings.Fields(tt.arguments)...)...)
@@ -163,7 +164,7 @@ ConsumerGroupHeartbeat G1 M1 join T1 => UNSUPPORTED_VERSION(35)
 // The text gets the outputs that came.
 func TestScenarioRunUpdates(t *testing.T) {
 	writeTexts(t, map[string]string{"text.txt": strings.ReplaceAll(wrongText, " => 2/2/2", "")})
-	if status, _, stderr := execute(t, "scenario", "run", "--update", "text.txt"); status != exitOK {
+	if status, _, stderr := execute(t, "scenario", "run", "--update", "text.txt"); status != cli.ExitOK {
 		t.Fatalf("status %d, %s", status, stderr)
 	}
 	written, err := os.ReadFile("text.txt")
@@ -181,10 +182,10 @@ func TestScenarioFormat(t *testing.T) {
 		stdout, stderr  string
 		file            string // spaced.txt afterwards
 	}{
-		{"check", "--check good.txt spaced.txt", exitFailed, "spaced.txt\n", "", spaced},
-		{"write", "good.txt spaced.txt", exitOK, "spaced.txt\n", "", goodText},
-		{"check again", "--check good.txt spaced.txt", exitOK, "", "", goodText},
-		{"no scenario", "none.txt", exitUsage, "", `none.txt:1: output without a command; each line of it begins with two spaces, | and one space, below a command and a lone =>: "  | output"` + "\n", goodText},
+		{"check", "--check good.txt spaced.txt", cli.ExitFailed, "spaced.txt\n", "", spaced},
+		{"write", "good.txt spaced.txt", cli.ExitOK, "spaced.txt\n", "", goodText},
+		{"check again", "--check good.txt spaced.txt", cli.ExitOK, "", "", goodText},
+		{"no scenario", "none.txt", cli.ExitUsage, "", `none.txt:1: output without a command; each line of it begins with two spaces, | and one space, below a command and a lone =>: "  | output"` + "\n", goodText},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			status, stdout, stderr := execute(t, append([]string{"scenario", "fmt"}, strings.Fields(tt.arguments)...)...)
@@ -203,8 +204,8 @@ func TestScenarioRunStops(t *testing.T) {
 	writeTexts(t, map[string]string{"good.txt": goodText})
 	stopped, stop := context.WithCancel(context.Background())
 	stop()
-	p := &program{stop: stopped, stdout: &strings.Builder{}, stderr: &strings.Builder{}}
-	if status := p.run([]string{"scenario", "run", "--tcp", "good.txt"}); status != exitFailed {
+	p := &cli.Process{Stop: stopped, Stdout: &strings.Builder{}, Stderr: &strings.Builder{}}
+	if status := runProgram(p, []string{"scenario", "run", "--tcp", "good.txt"}); status != cli.ExitFailed {
 		t.Errorf("status %d", status)
 	}
 }

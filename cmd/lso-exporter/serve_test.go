@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
@@ -62,21 +63,21 @@ func newSite(t *testing.T, cluster *simbroker.Cluster, interval time.Duration, a
 	t.Cleanup(client.Close)
 	stop, cancel := context.WithCancel(context.Background())
 	reader, writer := io.Pipe()
-	p := &program{stop: stop, stdout: io.Discard, stderr: writer}
+	p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer}
 	done := make(chan int, 1)
 	arguments = append([]string{
 		"serve", "--kafka.brokers=" + strings.Join(cluster.Bootstrap(), ","), "--web.listen-address=127.0.0.1:0",
 		"--sweep.interval=" + interval.String(), "--log.format=json",
 	}, arguments...)
 	go func() {
-		done <- p.run(arguments)
+		done <- runProgram(p, arguments)
 		writer.Close()
 	}()
 	log := &journal{lines: logLines(reader)}
 	t.Cleanup(func() {
 		cancel()
 		log.count("")
-		if status := <-done; status != exitOK {
+		if status := <-done; status != cli.ExitOK {
 			t.Errorf("serve ended with status %d", status)
 		}
 	})

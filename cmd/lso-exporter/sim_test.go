@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
 const securedProperties = `
@@ -36,10 +38,10 @@ func TestSim(t *testing.T) {
 	defer cancel()
 	stop, end := context.WithCancel(ctx)
 	output, stdout := io.Pipe()
-	p := &program{stop: stop, stdout: stdout, stderr: io.Discard}
+	p := &cli.Process{Stop: stop, Stdout: stdout, Stderr: io.Discard}
 	status := make(chan int)
 	go func() {
-		status <- p.run([]string{
+		status <- runProgram(p, []string{
 			"sim", "--brokers=1", "--server.properties=" + file, "--control.listen-address=127.0.0.1:0",
 			"--add-scram=SCRAM-SHA-256=[name=alice,password=secret]",
 		})
@@ -87,7 +89,7 @@ func TestSim(t *testing.T) {
 		}
 	}
 	end()
-	if got := <-status; got != exitOK {
+	if got := <-status; got != cli.ExitOK {
 		t.Errorf("exit status %d", got)
 	}
 }
@@ -100,10 +102,10 @@ func TestSimIsAClusterOfItsOwn(t *testing.T) {
 	clusterID := func() string {
 		stop, end := context.WithCancel(ctx)
 		output, stdout := io.Pipe()
-		p := &program{stop: stop, stdout: stdout, stderr: io.Discard}
+		p := &cli.Process{Stop: stop, Stdout: stdout, Stderr: io.Discard}
 		status := make(chan int)
 		go func() {
-			status <- p.run([]string{"sim", "--brokers=1"})
+			status <- runProgram(p, []string{"sim", "--brokers=1"})
 			stdout.Close()
 		}()
 		addresses, err := bufio.NewReader(output).ReadString('\n')
@@ -121,7 +123,7 @@ func TestSimIsAClusterOfItsOwn(t *testing.T) {
 		}
 		end()
 		go io.Copy(io.Discard, output)
-		if got := <-status; got != exitOK {
+		if got := <-status; got != cli.ExitOK {
 			t.Errorf("exit status %d", got)
 		}
 		return *metadata.ClusterID
@@ -138,7 +140,7 @@ func TestSimMistakes(t *testing.T) {
 		"--control.listen-address=0.0.0.0:0":                      "not a loopback address",
 	} {
 		status, _, stderr := execute(t, "sim", argument)
-		if status == exitOK || !strings.Contains(stderr, want) {
+		if status == cli.ExitOK || !strings.Contains(stderr, want) {
 			t.Errorf("%s: status %d, %q, want %s", argument, status, stderr, want)
 		}
 	}

@@ -5,71 +5,12 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
 )
-
-// A checked is a flag whose mistakes are told in the words that configuration
-// has for its own.
-type checked struct {
-	flag string
-	set  func(text string) error // its error words fault and remedy
-	many bool                    // the flag may be repeated
-}
-
-// Set implements kingpin.Value.
-func (c checked) Set(text string) error {
-	if err := c.set(text); err != nil {
-		return &mistake{config.OnCommandLine("--"+c.flag, text, err.Error())}
-	}
-	return nil
-}
-
-// String is what kingpin shows as the value; the help text has the default.
-func (c checked) String() string { return "" }
-
-// IsCumulative makes kingpin accept the flag several times.
-func (c checked) IsCumulative() bool { return c.many }
-
-func numberFlag(command *kingpin.CmdClause, flag, help string, value *int, least, most int) {
-	command.Flag(flag, help).PlaceHolder("NUMBER").SetValue(checked{flag: flag, set: func(text string) error {
-		n, err := strconv.Atoi(text)
-		if err != nil || n < least || n > most {
-			return fmt.Errorf("is no number from %d to %d; write one", least, most)
-		}
-		*value = n
-		return nil
-	}})
-}
-
-func durationFlag(command *kingpin.CmdClause, flag, help string, value *time.Duration, least, most time.Duration) *kingpin.FlagClause {
-	clause := command.Flag(flag, help).PlaceHolder("DURATION")
-	clause.SetValue(checked{flag: flag, set: func(text string) (err error) {
-		*value, err = config.ParseDuration(text, least, most)
-		return err
-	}})
-	return clause
-}
-
-func choiceFlag(command *kingpin.CmdClause, flag, help string, value *string, options ...string) {
-	command.Flag(flag, help).PlaceHolder(strings.ToUpper(flag)).SetValue(checked{flag: flag, set: func(text string) error {
-		*value = text
-		return config.CheckChoice(text, options...)
-	}})
-}
-
-// addressFlag adds a flag for an address to listen on.
-func addressFlag(command *kingpin.CmdClause, flag, help string, value *string) {
-	command.Flag(flag, help).PlaceHolder("HOST:PORT").SetValue(checked{flag: flag, set: func(text string) error {
-		*value = text
-		return config.CheckListenAddress(text)
-	}})
-}
 
 // What kingpin says of command lines that it cannot read.
 var (

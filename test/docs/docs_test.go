@@ -133,7 +133,7 @@ var logLine = regexp.MustCompile(`(?m)^\s*(?:ERR|WRN|INF) (.+?)(?: [a-z_]+=.*)?$
 
 // What pages quote of the log is what the program logs.
 func TestLogLines(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(root, "cmd/lso-exporter/*.go"))
+	files, err := filepath.Glob(filepath.Join(root, "internal/*/*.go"))
 	if err != nil {
 		t.Fatal(err)
 	}

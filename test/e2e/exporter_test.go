@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
@@ -27,8 +28,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
-// exporter is the exporter's packages put together as the command serve does,
-// but for the clock: it sweeps when it is told to.
+// exporter is the pipeline of the serve command on a test's clock. It sweeps on demand.
 type exporter struct {
 	t       testing.TB
 	name    string
@@ -46,17 +46,6 @@ type exporter struct {
 // sweepTime is when a sweep began and ended.
 type sweepTime struct{ began, ended time.Time }
 
-// observer is as in the command serve.
-type observer struct{ *metrics.Self }
-
-func (o observer) Collector(name collector.Collector, success bool, took time.Duration) {
-	o.Self.Collector(string(name), success, took)
-}
-
-func (o observer) Sweep(result collector.Result, took time.Duration) {
-	o.Self.Sweep(string(result), took)
-}
-
 // period is the time between two sweeps unless a test says otherwise.
 const period = 10 * time.Second
 
@@ -68,17 +57,15 @@ func newExporter(t testing.TB, name string, client collector.Client, now func() 
 	page.Now, options.Now = now, now
 	page.Fingerprint = "fingerprint"
 	page.Build = metrics.Build{Version: "v0", Revision: "r", GoVersion: "go"}
-	exposition := metrics.NewExposition(page)
-	options.Observer = observer{exposition.Self}
-	e := &exporter{t: t, name: name, period: options.Period, now: now, client: client, runner: collector.NewRunner(client, options), judged: true, sweeps: map[int64]sweepTime{}}
+	pipeline := monitor.NewPipeline(client, options, page)
+	e := &exporter{t: t, name: name, period: options.Period, now: now, client: client, runner: pipeline.Runner, judged: true, sweeps: map[int64]sweepTime{}}
 	e.runner.Subscribe(func(v *lag.View) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		e.sweeps[v.Ended.UnixMilli()] = sweepTime{v.Started, v.Ended}
 	})
-	e.runner.Subscribe(exposition.Publish)
 	e.server = httptest.NewServer(web.NewHandler(web.Options{
-		Metrics: exposition, TelemetryPath: "/metrics", View: e.runner.View, Status: http.NotFoundHandler(), Now: now}))
+		Metrics: pipeline.Exposition(), TelemetryPath: "/metrics", View: e.runner.View, Status: http.NotFoundHandler(), Now: now}))
 	t.Cleanup(e.server.Close)
 	return e
 }

@@ -10,12 +10,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/simbroker"
-	"github.com/lso-exporter/lso-exporter/simbroker/scenario/storyline"
-	"github.com/lso-exporter/lso-exporter/simbroker/scenario/workload"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/simbroker/scenario/storyline"
+	"github.com/lso-exporter/lso-exporter/simbroker/scenario/workload"
 )
 
 // Play tells the storyline on a cluster until ctx is done. What goes wrong at

@@ -1,4 +1,4 @@
-package main
+package simcmd
 
 import (
 	"cmp"
@@ -16,39 +16,40 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
 )
 
-// scenarioCommand adds the commands for texts in the language of
+// Scenario adds the commands for texts in the language of
 // docs/scenarios.md.
-func scenarioCommand(app *kingpin.Application, p *program) {
-	parent := app.Command("scenario", "Play or format scenarios, texts of what happens to a cluster (docs/scenarios.md).")
+func Scenario(root *kingpin.Application, p *cli.Process) {
+	parent := root.Command("scenario", "Play or format scenarios, texts of what happens to a cluster (docs/scenarios.md).")
 
 	run := parent.Command("run", "Play scenarios and compare; exit status 1 if an output is another one. Each on a simulated cluster of its own, or all on one that runs.")
 	flags := addScenarioFlags(run)
 	run.Action(func(*kingpin.ParseContext) error {
 		if err := flags.check(); err != nil {
-			return &mistake{err}
+			return cli.Usage(err)
 		}
 		texts, err := readTexts(flags.files)
 		if err != nil {
 			return err
 		}
 		if err := flags.checkTexts(texts); err != nil {
-			return &mistake{err}
+			return cli.Usage(err)
 		}
-		p.tellUnknownProperties(texts, flags)
-		return p.runScenarios(texts, flags)
+		warnUnknownProperties(p, texts, flags)
+		return runScenarios(p, texts, flags)
 	})
 
 	format := parent.Command("fmt", "Write scenarios in their canonical form.")
 	check := format.Flag("check", "Write nothing; name the files that are in another form, with exit status 1.").Bool()
 	files := format.Arg("file", "Scenarios.").Required().Strings()
 	format.Action(func(*kingpin.ParseContext) error {
-		return p.formatScenarios(*files, *check)
+		return formatScenarios(p, *files, *check)
 	})
 }
 
@@ -71,12 +72,12 @@ const settleFor = time.Second
 func addScenarioFlags(command *kingpin.CmdClause) *scenarioFlags {
 	f := &scenarioFlags{cluster: &clusterFlags{brokers: 1, listen: "127.0.0.1:0"}}
 	command.Arg("file", "Scenarios.").Required().StringsVar(&f.files)
-	numberFlag(command, "brokers", "Number of brokers of a simulated cluster, 1 to 26, if the scenario wants no more. Default: what it wants.", &f.cluster.brokers, 1, maxBrokers)
+	cli.NumberFlag(command, "brokers", "Number of brokers of a simulated cluster, 1 to 26, if the scenario wants no more. Default: what it wants.", &f.cluster.brokers, 1, maxBrokers)
 	addPropertyFlags(command, f.cluster)
 	addOfferFlags(command, f.cluster)
 	command.Flag("tcp", "Play on the simulator over TCP and in real time, not in process and in simulated time.").BoolVar(&f.overTCP)
 	command.Flag("kafka.brokers", "Addresses of a cluster that runs, to play there; it was started with the properties given. Its listener must want no login.").
-		PlaceHolder("HOST:PORT,...").SetValue(checked{flag: "kafka.brokers", many: true, set: func(text string) error {
+		PlaceHolder("HOST:PORT,...").SetValue(cli.Checked{Flag: "kafka.brokers", Repeatable: true, Parse: func(text string) error {
 		for address := range strings.SplitSeq(text, ",") {
 			if err := config.CheckBroker(address); err != nil {
 				return err
@@ -126,12 +127,12 @@ func (f *scenarioFlags) checkTexts(texts []text) error {
 	return nil
 }
 
-// tellUnknownProperties names the properties of flags and texts that Kafka does not
+// warnUnknownProperties names the properties of flags and texts that Kafka does not
 // know. They are no mistake, as a broker starts with them.
-func (p *program) tellUnknownProperties(texts []text, f *scenarioFlags) {
+func warnUnknownProperties(p *cli.Process, texts []text, f *scenarioFlags) {
 	tell := func(at, name string) {
 		if !property.Known(name) {
-			fmt.Fprintf(p.stderr, "%s: property %s is not known to Kafka and has no effect\n", at, name)
+			fmt.Fprintf(p.Stderr, "%s: property %s is not known to Kafka and has no effect\n", at, name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.existing)) {
@@ -166,7 +167,7 @@ func readTexts(files []string) (texts []text, err error) {
 		name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 		s, err := scenario.Parse(name, content)
 		if err != nil {
-			return nil, &mistake{inFile(file, err)}
+			return nil, cli.Usage(inFile(file, err))
 		}
 		s.File = file
 		texts = append(texts, text{file, s})
@@ -177,7 +178,7 @@ func readTexts(files []string) (texts []text, err error) {
 func readText(file string) (string, error) {
 	content, err := os.ReadFile(file)
 	if err != nil {
-		return "", &mistake{fmt.Errorf("%s: %s", file, config.Unreadable(err))}
+		return "", cli.Usage(fmt.Errorf("%s: %s", file, config.Unreadable(err)))
 	}
 	return string(content), nil
 }
@@ -194,24 +195,24 @@ func inFile(file string, err error) error {
 
 // runScenarios plays each text and says at the end how many gave their outputs.
 // What differs, and why a text could not be played, is told as it comes.
-func (p *program) runScenarios(texts []text, f *scenarioFlags) error {
-	stage, release, err := f.running(p.stop)
+func runScenarios(p *cli.Process, texts []text, f *scenarioFlags) error {
+	stage, release, err := f.running(p.Stop)
 	if err != nil {
-		return failed(err)
+		return cli.Failed(err)
 	}
 	defer release()
 	good := 0
 	for _, t := range texts {
-		fmt.Fprintf(p.stdout, "# %s: %s\n", t.file, t.Title)
-		if err := p.runScenario(t, stage, f); err != nil {
-			fmt.Fprintln(p.stderr, err)
+		fmt.Fprintf(p.Stdout, "# %s: %s\n", t.file, t.Title)
+		if err := runScenario(p, t, stage, f); err != nil {
+			fmt.Fprintln(p.Stderr, err)
 			continue
 		}
 		good++
 	}
-	fmt.Fprintf(p.stdout, "# %d of %d scenarios gave their outputs\n", good, len(texts))
+	fmt.Fprintf(p.Stdout, "# %d of %d scenarios gave their outputs\n", good, len(texts))
 	if good < len(texts) {
-		return outcome(exitFailed)
+		return cli.ExitStatus(cli.ExitFailed)
 	}
 	return nil
 }
@@ -233,7 +234,7 @@ func (f *scenarioFlags) running(ctx context.Context) (stage scenario.Cluster, re
 }
 
 // runScenario plays one text, on a cluster of its own if there is none yet.
-func (p *program) runScenario(t text, stage scenario.Cluster, f *scenarioFlags) (err error) {
+func runScenario(p *cli.Process, t text, stage scenario.Cluster, f *scenarioFlags) (err error) {
 	opts := scenario.Options{Given: f.existing, Features: f.features}
 	if f.update {
 		opts.Settle = settleFor
@@ -247,7 +248,7 @@ func (p *program) runScenario(t text, stage scenario.Cluster, f *scenarioFlags) 
 		stage = simulated.New(cluster)
 		if f.overTCP {
 			var release func()
-			if stage, release, err = overTCP(p.stop, cluster); err != nil {
+			if stage, release, err = overTCP(p.Stop, cluster); err != nil {
 				return err
 			}
 			defer release()
@@ -256,7 +257,7 @@ func (p *program) runScenario(t text, stage scenario.Cluster, f *scenarioFlags) 
 	} else {
 		opts.Namespace = fmt.Sprintf("run-%x-", time.Now().UnixNano())
 	}
-	result, err := p.playOn(p.stop, t.Scenario, stage, opts)
+	result, err := playOn(p.Stop, p, t.Scenario, stage, opts)
 	if result != nil && f.update {
 		return os.WriteFile(t.file, []byte(t.Update(result)), filePermissions(t.file))
 	}
@@ -287,7 +288,7 @@ var simulatedStart = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // formatScenarios writes each file in its canonical form and names those that
 // were in another one; with check it names them only.
-func (p *program) formatScenarios(files []string, check bool) error {
+func formatScenarios(p *cli.Process, files []string, check bool) error {
 	different := false
 	for _, file := range files {
 		before, err := readText(file)
@@ -297,21 +298,21 @@ func (p *program) formatScenarios(files []string, check bool) error {
 		after, err := scenario.Format(file, before)
 		switch {
 		case err != nil:
-			return &mistake{err}
+			return cli.Usage(err)
 		case after == before:
 			continue
 		}
 		different = true
-		fmt.Fprintln(p.stdout, file)
+		fmt.Fprintln(p.Stdout, file)
 		if check {
 			continue
 		}
 		if err := os.WriteFile(file, []byte(after), filePermissions(file)); err != nil {
-			return failed(err)
+			return cli.Failed(err)
 		}
 	}
 	if check && different {
-		return outcome(exitFailed)
+		return cli.ExitStatus(cli.ExitFailed)
 	}
 	return nil
 }

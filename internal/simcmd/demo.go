@@ -1,4 +1,4 @@
-package main
+package simcmd
 
 import (
 	"context"
@@ -17,6 +17,8 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/demo"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/app"
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/storyline"
@@ -33,16 +35,16 @@ type demoFlags struct {
 // chooses if another program is there.
 const demoAddress = "127.0.0.1:10308"
 
-// demoCommand adds the exporter on a simulated cluster with a storyline.
-func demoCommand(app *kingpin.Application, p *program) {
-	command := app.Command("demo", "Watch a simulated cluster on which everything happens that the exporter tells apart; needs nothing else.")
+// Demo adds the exporter on a simulated cluster with a storyline.
+func Demo(root *kingpin.Application, p *cli.Process) {
+	command := root.Command("demo", "Watch a simulated cluster on which everything happens that the exporter tells apart; needs nothing else.")
 	cluster := addClusterFlags(command)
 	flags := &demoFlags{}
 	flags.settings = config.AddFlagsOf(command, map[string]string{
 		"web.listen_address": "Addresses for the metrics. Default: " + demoAddress + ", or another port if that one is taken.",
 		"sweep.interval":     "Time from one sweep to the next. Default: 1s.",
 	})
-	durationFlag(command, "for", "How long to run. Default: until told to stop.", &flags.length, 0, 24*time.Hour)
+	cli.DurationFlag(command, "for", "How long to run. Default: until told to stop.", &flags.length, 0, 24*time.Hour)
 	command.Action(func(*kingpin.ParseContext) error {
 		s, err := cluster.settings(storyline.Properties(cluster.brokers))
 		if err != nil {
@@ -52,7 +54,7 @@ func demoCommand(app *kingpin.Application, p *program) {
 		if err != nil {
 			return err
 		}
-		return failed(p.demo(s, c, flags))
+		return cli.Failed(runDemo(p, s, c, flags))
 	})
 }
 
@@ -78,10 +80,10 @@ func (f *demoFlags) config() (config.Config, error) {
 	return c, err
 }
 
-// demo runs cluster, storyline and exporter until the process is told to stop
+// runDemo runs cluster, storyline and exporter until the process is told to stop
 // or the time is over.
-func (p *program) demo(s clusterSettings, c config.Config, flags *demoFlags) (err error) {
-	ctx := p.stop
+func runDemo(p *cli.Process, s clusterSettings, c config.Config, flags *demoFlags) (err error) {
+	ctx := p.Stop
 	if flags.length > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, flags.length)
@@ -98,20 +100,19 @@ func (p *program) demo(s clusterSettings, c config.Config, flags *demoFlags) (er
 	defer func() { err = errors.Join(err, cluster.Close()) }()
 
 	c.Kafka.Brokers = cluster.Bootstrap()
-	e, err := newExporter(c, nil, newLogger(p.stderr, c.Log))
+	header := demoHeader(listeners[0].Addr(), cluster.Bootstrap(), s.scenario == nil)
+	size := terminalSize(p.Stdout)
+	if size == nil {
+		for _, line := range append(append(header.Where, ""), header.Story...) {
+			fmt.Fprintln(p.Stdout, line)
+		}
+	}
+	table := demo.NewTable(p.Stdout, size, header)
+	var unshown error
+	e, err := app.NewExporter(c, nil, app.NewLogger(p.Stderr, c.Log), func(v *lag.View) { unshown = errors.Join(unshown, table.Show(v)) })
 	if err != nil {
 		return err
 	}
-	header := demoHeader(listeners[0].Addr(), cluster.Bootstrap(), s.scenario == nil)
-	size := terminalSize(p.stdout)
-	if size == nil {
-		for _, line := range append(append(header.Where, ""), header.Story...) {
-			fmt.Fprintln(p.stdout, line)
-		}
-	}
-	table := demo.NewTable(p.stdout, size, header)
-	var unshown error
-	e.seen = func(v *lag.View) { unshown = errors.Join(unshown, table.Show(v)) }
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -124,16 +125,16 @@ func (p *program) demo(s clusterSettings, c config.Config, flags *demoFlags) (er
 			}
 		}()
 		if s.scenario != nil {
-			untold = p.play(ctx, s.scenario, cluster, s.cluster.Features)
+			untold = play(ctx, p, s.scenario, cluster, s.cluster.Features)
 			return
 		}
 		untold = demo.Play(ctx, cluster)
 	})
-	err = e.run(ctx, listeners, nil)
+	err = e.Run(ctx, listeners, nil)
 	cancel()
 	running.Wait()
 	if size != nil {
-		fmt.Fprintln(p.stdout) // after the terminal's own ^C
+		fmt.Fprintln(p.Stdout) // after the terminal's own ^C
 	}
 	return errors.Join(err, untold, unshown)
 }
@@ -165,7 +166,7 @@ func demoHeader(pages net.Addr, bootstrap []string, told bool) demo.Header {
 // terminalSize returns what tells the size of a terminal, 0 where it is not
 // known; nil if w is none.
 func terminalSize(w io.Writer) func() (width, height int) {
-	if !isTerminal(w) {
+	if !cli.IsTerminal(w) {
 		return nil
 	}
 	descriptor := int(w.(*os.File).Fd())

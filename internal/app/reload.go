@@ -1,4 +1,4 @@
-package main
+package app
 
 import (
 	"context"
@@ -14,12 +14,12 @@ import (
 // the files has changed, and on SIGHUP. What is bad is logged once, and the
 // configuration before stays in effect as a whole.
 type reloader struct {
-	program  *program
-	flags    *config.Flags
-	exporter *exporter
-	output   *logOutput
-	loaded   *config.Loaded // what is in effect
-	hangUps  <-chan os.Signal
+	environment []string
+	flags       *config.Flags
+	exporter    *Exporter
+	output      *logOutput
+	loaded      *config.Loaded // what is in effect
+	hangUps     <-chan os.Signal
 }
 
 // readTimeout is how long the configuration file may take to come, which is a
@@ -33,7 +33,7 @@ func (r *reloader) run(ctx context.Context) {
 	for {
 		files := r.loaded.Files()
 		var look <-chan time.Time
-		if interval := r.exporter.present.config.Reload.Interval; interval > 0 {
+		if interval := r.exporter.monitor.Config().Reload.Interval; interval > 0 {
 			look = time.After(interval)
 		}
 		select {
@@ -54,12 +54,12 @@ func (r *reloader) run(ctx context.Context) {
 
 // reload reads everything anew and has it in effect, or says that it is bad.
 func (r *reloader) reload(ctx context.Context) (good bool) {
-	before, logger := r.exporter.present.config, r.exporter.logger
+	before, logger := r.exporter.monitor.Config(), r.exporter.logger
 	loaded, c, err := r.read(ctx, before)
 	if err == nil {
-		err = r.exporter.replace(ctx, c, loaded.Print)
+		err = r.exporter.reconfigure(ctx, c, loaded.Print)
 	}
-	r.exporter.present.exposition.Self.Reloaded(time.Now(), err == nil)
+	r.exporter.monitor.Reloaded(err == nil)
 	if err != nil {
 		logger.Error().Str("reason", inOneLine(err)).
 			Msg("the configuration was not reloaded, and the one before stays in effect")
@@ -91,7 +91,7 @@ func inOneLine(err error) string {
 func (r *reloader) read(ctx context.Context, inEffect config.Config) (*config.Loaded, config.Config, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	loaded, err := config.LoadContext(ctx, config.Sources{File: r.flags.File, Environment: r.program.environment, Flags: r.flags})
+	loaded, err := config.LoadContext(ctx, config.Sources{File: r.flags.File, Environment: r.environment, Flags: r.flags})
 	if err != nil {
 		return nil, config.Config{}, err
 	}

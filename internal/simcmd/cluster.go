@@ -1,4 +1,4 @@
-package main
+package simcmd
 
 import (
 	"cmp"
@@ -17,6 +17,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
@@ -40,8 +41,8 @@ const maxBrokers = 26
 
 func addClusterFlags(command *kingpin.CmdClause) *clusterFlags {
 	f := &clusterFlags{brokers: 3, listen: "127.0.0.1:0"}
-	numberFlag(command, "brokers", "Number of brokers, 1 to 26. Default: 3.", &f.brokers, 1, maxBrokers)
-	addressFlag(command, "kafka.listen-address", "Address of the first broker; the others listen on the ports after it. Port 0 lets the system choose. Default: "+f.listen+".", &f.listen)
+	cli.NumberFlag(command, "brokers", "Number of brokers, 1 to 26. Default: 3.", &f.brokers, 1, maxBrokers)
+	cli.AddressFlag(command, "kafka.listen-address", "Address of the first broker; the others listen on the ports after it. Port 0 lets the system choose. Default: "+f.listen+".", &f.listen)
 	command.Flag("scenario", "Scenario to play, a text in the language of docs/scenarios.md.").PlaceHolder("FILE").StringVar(&f.scenario)
 	addPropertyFlags(command, f)
 	return f
@@ -56,7 +57,7 @@ func addPropertyFlags(command *kingpin.CmdClause, f *clusterFlags) {
 // has none of it: its story needs what some of these lack.
 func addOfferFlags(command *kingpin.CmdClause, f *clusterFlags) {
 	command.Flag("feature", "A feature and the level at which it is finalised, 0 for none, such as transaction.version=1. May be repeated.").PlaceHolder("NAME=LEVEL").StringsVar(&f.features)
-	choiceFlag(command, "vendor", "Whose brokers they are, by the versions of the protocol that they offer: "+strings.Join(simbroker.Vendors(), ", ")+". Default: those of Kafka 4.3.", &f.vendor, simbroker.Vendors()...)
+	cli.ChoiceFlag(command, "vendor", "Whose brokers they are, by the versions of the protocol that they offer: "+strings.Join(simbroker.Vendors(), ", ")+". Default: those of Kafka 4.3.", &f.vendor, simbroker.Vendors()...)
 }
 
 // ownFeatures are those of the flags.
@@ -93,33 +94,33 @@ func (f *clusterFlags) settings(defaults map[string]string) (clusterSettings, er
 	if f.scenario != "" {
 		text, err := os.ReadFile(f.scenario)
 		if err != nil {
-			return s, &mistake{config.OnCommandLine("--scenario", f.scenario, config.Unreadable(err))}
+			return s, cli.Usage(config.OnCommandLine("--scenario", f.scenario, config.Unreadable(err)))
 		}
 		name := strings.TrimSuffix(filepath.Base(f.scenario), filepath.Ext(f.scenario))
 		if s.scenario, err = scenario.Parse(name, string(text)); err != nil {
-			return s, &mistake{inFile(f.scenario, err)}
+			return s, cli.Usage(inFile(f.scenario, err))
 		}
 		s.scenario.File = f.scenario
 		if cluster, err = simulated.Config(s.scenario); err != nil {
-			return s, &mistake{inFile(f.scenario, err)}
+			return s, cli.Usage(inFile(f.scenario, err))
 		}
 		f.brokers = max(f.brokers, s.scenario.Brokers)
 		maps.Copy(properties, cluster.Properties)
 	}
 	if _, port, _ := net.SplitHostPort(f.listen); port != "0" {
 		if n, _ := strconv.Atoi(port); n+f.brokers-1 > 65535 {
-			return s, &mistake{config.OnCommandLine("--kafka.listen-address", f.listen,
-				fmt.Sprintf("leaves too few ports for %d brokers; write a lower one", f.brokers))}
+			return s, cli.Usage(config.OnCommandLine("--kafka.listen-address", f.listen,
+				fmt.Sprintf("leaves too few ports for %d brokers; write a lower one", f.brokers)))
 		}
 	}
 	own, err := f.ownProperties()
 	if err != nil {
-		return s, &mistake{err}
+		return s, cli.Usage(err)
 	}
 	maps.Copy(properties, own)
 	features, err := f.ownFeatures()
 	if err != nil {
-		return s, &mistake{err}
+		return s, cli.Usage(err)
 	}
 	maps.Copy(cluster.Features, features)
 	cluster.Brokers, cluster.Properties, cluster.ListenAddress = f.brokers, properties, f.listen
@@ -160,13 +161,13 @@ func (f *clusterFlags) ownProperties() (property.Values, error) {
 // play plays a scenario on a running cluster and prints its text with the
 // outputs that came, step by step. That an output is not the expected one is an
 // error, once all is played.
-func (p *program) play(ctx context.Context, s *scenario.Scenario, cluster *simbroker.Cluster, features map[string]int16) error {
+func play(ctx context.Context, p *cli.Process, s *scenario.Scenario, cluster *simbroker.Cluster, features map[string]int16) error {
 	stage, release, err := overTCP(ctx, cluster)
 	if err != nil {
 		return err
 	}
 	defer release()
-	_, err = p.playOn(ctx, s, stage, scenario.Options{Given: propertiesOf(s), Features: features})
+	_, err = playOn(ctx, p, s, stage, scenario.Options{Given: propertiesOf(s), Features: features})
 	return err
 }
 
@@ -198,8 +199,8 @@ func overTCP(ctx context.Context, cluster *simbroker.Cluster) (stage scenario.Cl
 }
 
 // playOn plays a scenario on a cluster, as play does.
-func (p *program) playOn(ctx context.Context, s *scenario.Scenario, stage scenario.Cluster, opts scenario.Options) (*scenario.Result, error) {
-	opts.Observe = func(r scenario.StepResult) { fmt.Fprintln(p.stdout, r) }
+func playOn(ctx context.Context, p *cli.Process, s *scenario.Scenario, stage scenario.Cluster, opts scenario.Options) (*scenario.Result, error) {
+	opts.Observe = func(r scenario.StepResult) { fmt.Fprintln(p.Stdout, r) }
 	result, err := s.Run(ctx, stage, opts)
 	if err != nil {
 		return nil, err

@@ -1,8 +1,12 @@
-package main
+package monitor
 
 import (
+	"fmt"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/collector/security"
 	"github.com/lso-exporter/lso-exporter/config"
 )
@@ -37,4 +41,18 @@ func extensions(entries []string) map[string]string {
 		byName[name] = value
 	}
 	return byName
+}
+
+// NewKafka returns a client of the configured cluster. It does not connect. What
+// an operator should know of how it does goes to warn.
+func NewKafka(c config.Config, warn func(message string)) (*collector.Kafka, error) {
+	connector, err := newConnector(c, warn)
+	if err != nil {
+		return nil, err
+	}
+	kafka, err := collector.NewSecuredKafka(connector, kgo.SeedBrokers(c.Kafka.Brokers...), kgo.ClientID(c.Kafka.ClientID))
+	if err != nil {
+		return nil, fmt.Errorf("set up the Kafka client: %w", err)
+	}
+	return kafka, nil
 }

@@ -1,0 +1,60 @@
+package app
+
+import (
+	"io"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/cli"
+)
+
+// NewLogger returns the logger that c describes, writing to w.
+func NewLogger(w io.Writer, c config.Log) zerolog.Logger { return newLogOutput(w, c).logger() }
+
+// A logOutput is where log lines go. Which of them, and in what form, can change
+// while it is used.
+type logOutput struct {
+	out     io.Writer
+	present atomic.Pointer[logForm]
+}
+
+// logForm is what a configuration says about log lines.
+type logForm struct {
+	level  zerolog.Level
+	writer io.Writer
+}
+
+func newLogOutput(w io.Writer, c config.Log) *logOutput {
+	o := &logOutput{out: w}
+	o.use(c)
+	return o
+}
+
+// use goes on as c describes.
+func (o *logOutput) use(c config.Log) {
+	level, err := zerolog.ParseLevel(c.Level)
+	if err != nil {
+		panic("lso-exporter: a validated configuration has the log level " + c.Level)
+	}
+	form := &logForm{level, o.out}
+	if c.Format == "text" {
+		form.writer = zerolog.ConsoleWriter{Out: o.out, NoColor: !cli.IsTerminal(o.out), TimeFormat: time.RFC3339}
+	}
+	o.present.Store(form)
+}
+
+func (o *logOutput) logger() zerolog.Logger { return zerolog.New(o).With().Timestamp().Logger() }
+
+// Write implements io.Writer.
+func (o *logOutput) Write(line []byte) (int, error) { return o.present.Load().writer.Write(line) }
+
+// WriteLevel implements zerolog.LevelWriter.
+func (o *logOutput) WriteLevel(level zerolog.Level, line []byte) (int, error) {
+	if level < o.present.Load().level {
+		return len(line), nil
+	}
+	return o.Write(line)
+}

@@ -1,0 +1,118 @@
+package monitor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// A Diagnosis is a one-off examination of a cluster.
+type Diagnosis struct {
+	// Groups, Topics and TransactionalIDs restrict the report. Empty means all.
+	Groups, Topics, TransactionalIDs []string
+	// Wait limits how long sweeps are repeated for a pending verdict.
+	Wait time.Duration
+	// Progress receives a description of each step, and Warn connection warnings.
+	Progress, Warn func(text string)
+}
+
+// Between two sweeps of a diagnosis.
+const (
+	// diagnosePause is the time from the end of a sweep to the next one, or that
+	// of sweep.interval if it is shorter.
+	diagnosePause = 2 * time.Second
+	// atOnce has everything looked up that has not moved since the sweep before.
+	atOnce = time.Nanosecond
+)
+
+// Run sweeps the cluster until no verdict is pending and returns the report.
+func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, error) {
+	kafka, err := NewKafka(c, d.Warn)
+	if err != nil {
+		return nil, err
+	}
+	defer kafka.Close()
+	about := diagnoseOptions(c, kafka)
+	about.Groups, about.Topics, about.TransactionalIDs = d.Groups, d.Topics, d.TransactionalIDs
+	watch := diagnose.NewWatch(about)
+	if !d.watch(ctx, watch, kafka, c) {
+		return nil, errors.New("interrupted before the cluster was seen")
+	}
+	return watch.Report(), nil
+}
+
+// watch sweeps the cluster, and audits it once, until nothing is pending, the
+// time is over, or the process is told to stop. It returns whether a sweep has
+// ended.
+func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *collector.Kafka, c config.Config) bool {
+	options := d.options(c)
+	runner := collector.NewRunner(kafka, options)
+	begun := time.Now()
+	for n := 1; ; n++ {
+		d.Progress("looking at the cluster")
+		runner.Sweep(ctx)
+		view := runner.View()
+		if ctx.Err() != nil || view == nil {
+			return n > 1
+		}
+		watch.See(view)
+		if n == 1 && view.Failure == "" && !slices.Contains(options.Disabled, collector.Audits) {
+			d.Progress("looking at how it is set up")
+			if a := auditOnce(ctx, kafka, options); a != nil {
+				watch.Audited(a)
+			}
+		}
+		pending := watch.Pending()
+		spent := time.Since(begun)
+		pause := min(diagnosePause, c.Sweep.Interval)
+		if len(pending) == 0 || spent+pause > d.Wait {
+			return true
+		}
+		d.Progress(fmt.Sprintf("watching for %v, at most %v: %s", spent.Round(time.Second), d.Wait, strings.Join(pending, ", ")))
+		timer := time.NewTimer(pause)
+		select {
+		case <-ctx.Done():
+			timer.Stop()
+			return true
+		case <-timer.C:
+		}
+	}
+}
+
+// auditOnce audits the cluster; nil if the process was told to stop.
+func auditOnce(ctx context.Context, kafka *collector.Kafka, options collector.Options) *lag.Audit {
+	sample := collector.NewAuditor(kafka, options).Audit(ctx)
+	if ctx.Err() != nil {
+		return nil
+	}
+	return sample.Judge()
+}
+
+// options are those of the configuration, for what is asked about. A topic that
+// is asked about takes the one that keeps commits with it, as a commit in a
+// transaction that has not ended shows there.
+func (d Diagnosis) options(c config.Config) collector.Options {
+	options := collectorOptions(c)
+	options.LookUpAfter, options.StillAfter = atOnce, atOnce
+	options.Groups = among(d.Groups, options.Groups)
+	if len(d.Topics) > 0 {
+		options.Topics = among(append([]string{"__consumer_offsets"}, d.Topics...), options.Topics)
+	}
+	return options
+}
+
+// among narrows a filter to some names, if there are any.
+func among(names []string, filter func(string) bool) func(string) bool {
+	if len(names) == 0 {
+		return filter
+	}
+	return func(name string) bool { return slices.Contains(names, name) && (filter == nil || filter(name)) }
+}

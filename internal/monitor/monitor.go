@@ -1,0 +1,128 @@
+// Package monitor watches one Kafka cluster. It turns a configuration into a
+// client, a collector, metrics and reports.
+package monitor
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/version"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/web"
+)
+
+// A Monitor watches one cluster. Its methods are not safe for concurrent use; the
+// handlers that it returns are.
+type Monitor struct {
+	logger   zerolog.Logger
+	sweepLog *sweepLog
+	onView   func(*lag.View)
+
+	config   config.Config
+	kafka    *collector.Kafka
+	pipeline *Pipeline
+	reports  *reports
+
+	sweeps     sync.WaitGroup
+	stopSweeps context.CancelFunc
+}
+
+// New returns a monitor without connecting to the cluster. If onView is not nil,
+// it is called with every view.
+func New(c config.Config, logger zerolog.Logger, onView func(*lag.View)) (*Monitor, error) {
+	m := &Monitor{logger: logger, sweepLog: &sweepLog{logger: logger}, onView: onView, config: c}
+	var err error
+	if m.kafka, err = NewKafka(c, m.warn); err != nil {
+		return nil, err
+	}
+	m.pipeline = NewPipeline(m.kafka, collectorOptions(c), expositionOptions(c))
+	m.subscribe()
+	return m, nil
+}
+
+func (m *Monitor) warn(message string) { m.logger.Warn().Msg(message) }
+
+// subscribe feeds the current runner's views to new reports and to the log.
+func (m *Monitor) subscribe() {
+	runner := m.pipeline.Runner
+	m.reports = newReports(m.config, m.kafka)
+	if view := runner.View(); view != nil {
+		m.reports.see(view)
+	}
+	runner.Subscribe(m.reports.see)
+	runner.Subscribe(m.sweepLog.observe)
+	if m.onView != nil {
+		runner.Subscribe(m.onView)
+	}
+}
+
+// Config returns the configuration in effect.
+func (m *Monitor) Config() config.Config { return m.config }
+
+// Start sweeps in the background until ctx is done or Stop is called.
+func (m *Monitor) Start(ctx context.Context) {
+	ctx, m.stopSweeps = context.WithCancel(ctx)
+	runner := m.pipeline.Runner
+	m.sweeps.Go(func() { runner.Run(ctx) })
+}
+
+// Stop ends the sweeps of a started monitor and closes its connections.
+func (m *Monitor) Stop() {
+	m.stopSweeps()
+	m.sweeps.Wait()
+	m.kafka.Close()
+}
+
+// Reconfigure applies a new configuration to a started monitor. Counters and
+// history are kept unless the new brokers may belong to another cluster. After an
+// error nothing has changed. After success, call Handler again.
+func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
+	if m.config.SweepsLike(c) {
+		m.config = c
+		m.pipeline.reconfigure(expositionOptions(c))
+		return nil
+	}
+	kafka, err := NewKafka(c, m.warn)
+	if err != nil {
+		return err
+	}
+	m.Stop()
+	m.pipeline.reconfigure(expositionOptions(c))
+	newRunner := m.pipeline.Runner.Succeed
+	if !slices.ContainsFunc(c.Kafka.Brokers, func(address string) bool { return slices.Contains(m.config.Kafka.Brokers, address) }) {
+		newRunner = collector.NewRunner
+		m.pipeline.Exposition().Withdraw()
+	}
+	m.config, m.kafka = c, kafka
+	m.pipeline.connect(newRunner, kafka, collectorOptions(c))
+	m.subscribe()
+	m.Start(ctx)
+	return nil
+}
+
+// Reloaded records the result of a configuration reload in the metrics.
+func (m *Monitor) Reloaded(success bool) { m.pipeline.Exposition().Self.Reloaded(time.Now(), success) }
+
+// Handler returns the HTTP routes for the configuration in effect. printConfig
+// writes that configuration without secrets; nil disables its page.
+func (m *Monitor) Handler(printConfig func(io.Writer) error) http.Handler {
+	c, view := m.config, m.pipeline.Runner.View
+	return web.NewHandler(web.Options{
+		Metrics:       m.pipeline.Exposition(),
+		TelemetryPath: c.Web.TelemetryPath,
+		View:          view,
+		Status: web.NewStatus(web.Status{
+			Cluster: c.Cluster, Brokers: c.Kafka.Brokers, Version: version.Text(),
+			View: view, Report: m.reports.report, Activity: m.pipeline.Activity,
+			TelemetryPath: c.Web.TelemetryPath, Configuration: printConfig,
+		}),
+	})
+}

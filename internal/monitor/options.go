@@ -1,0 +1,126 @@
+package monitor
+
+import (
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/version"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/metrics"
+)
+
+// collectorOptions are what the configuration says about reading the cluster.
+func collectorOptions(c config.Config) collector.Options {
+	options := collector.Options{
+		Period:         c.Sweep.Interval,
+		Deadline:       c.Sweep.Timeout,
+		BrokerTimeout:  c.Kafka.RequestTimeout,
+		LookUpAfter:    c.Transactions.LookUpAfter,
+		CensusPeriod:   c.Transactions.CensusInterval,
+		TransactionLog: c.Collectors.TransactionLog,
+		Application:    c.Transactions.Applications.Of,
+		AuditPeriod:    c.Audit.Interval,
+		StillAfter:     c.GroupStates.StillAfter,
+		Topics:         matcher(c.Topics),
+		Groups:         matcher(c.Groups),
+		SightTopic:     c.Topics.Example(),
+		SightGroup:     c.Groups.Example(),
+
+		NoReadableLag:    !c.GroupStates.ReadableLag,
+		NoTimeIndex:      !c.GroupStates.TimeIndex,
+		NoPendingCommits: !c.GroupStates.PendingCommits,
+	}
+	if re := c.GroupStates.ReadUncommitted; re != nil {
+		options.ReadUncommitted = re.MatchString
+	}
+	for _, each := range []struct {
+		name    collector.Collector
+		enabled bool
+	}{
+		{collector.Offsets, c.Collectors.Offsets},
+		{collector.Groups, c.Collectors.Groups},
+		{collector.Transactions, c.Collectors.Transactions},
+		{collector.Replicas, c.Collectors.Replicas},
+		{collector.Audits, c.Collectors.Audit},
+	} {
+		if !each.enabled {
+			options.Disabled = append(options.Disabled, each.name)
+		}
+	}
+	// What is said of the whole cluster is for others to say.
+	others := []collector.Collector{collector.Audits}
+	switch c.Scope.Kind {
+	case config.ScopeAll:
+		return options
+	case config.ScopeAssigned:
+		options.Assigned = assigned(c.Scope)
+		options.CensusPeriod = 0
+	case config.ScopeTransactionalID:
+		options.TransactionalIDs = c.Scope.TransactionalIDs
+		options.SightID = config.Filter{Include: c.Scope.TransactionalIDs}.Example()
+		others = append(others, collector.Groups)
+	}
+	options.TransactionLog = false
+	for _, name := range others {
+		if !slices.Contains(options.Disabled, name) {
+			options.Disabled = append(options.Disabled, name)
+		}
+	}
+	return options
+}
+
+// assigned says which members a scope tells. Brokers show where a member
+// connects from with a slash before it, and IPv6 addresses in their long form.
+func assigned(s config.Scope) func(lag.Member) bool {
+	host := net.ParseIP(s.Host)
+	return func(m lag.Member) bool {
+		from, _, _ := strings.Cut(m.Host[strings.LastIndexByte(m.Host, '/')+1:], "%")
+		return (host == nil || host.Equal(net.ParseIP(from))) && (s.ClientID == nil || s.ClientID.MatchString(m.ClientID))
+	}
+}
+
+// matcher is a filter as the collector takes it: nil for one that picks all,
+// which then need not be asked.
+func matcher(f config.Filter) func(string) bool {
+	if f.All() {
+		return nil
+	}
+	return f.Match
+}
+
+// expositionOptions are what the configuration says about the page.
+func expositionOptions(c config.Config) metrics.Options {
+	options := collectorOptions(c)
+	var without []string
+	for _, each := range options.Disabled {
+		without = append(without, string(each))
+	}
+	if !options.TransactionLog {
+		without = append(without, string(collector.TransactionLog))
+	}
+	return metrics.Options{
+		Cluster:     c.Cluster,
+		Granularity: metrics.Granularity(c.Granularity),
+		Without:     without,
+		Build:       version.Build(),
+		Fingerprint: c.Fingerprint(),
+		Process:     metrics.Process(),
+
+		Scoped:        c.Scope.Kind != config.ScopeAll,
+		OwnIDs:        c.Scope.Kind == config.ScopeTransactionalID,
+		KafkaExporter: c.Compatibility.KafkaExporter,
+	}
+}
+
+// diagnoseOptions are what the configuration, and who the client is, say of
+// reports.
+func diagnoseOptions(c config.Config, kafka *collector.Kafka) diagnose.Options {
+	return diagnose.Options{
+		Bootstrap: strings.Join(c.Kafka.Brokers, ","), Principal: kafka.Principal,
+		HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter, ReadUncommitted: collectorOptions(c).ReadUncommitted,
+	}
+}

@@ -1,0 +1,36 @@
+package monitor
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/rs/zerolog"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// How sweeps fare is logged when it changes.
+func TestSweepLog(t *testing.T) {
+	var out bytes.Buffer
+	l := &sweepLog{logger: zerolog.New(&out)}
+	complete := &lag.View{Topics: []lag.TopicView{{Partitions: make([]lag.PartitionView, 3)}}, Groups: make([]lag.GroupView, 2)}
+	hung := &lag.View{Missed: []lag.Miss{{Kind: lag.MissTimeout, Subject: "broker 2", Count: 1, Detail: "no answer"}}}
+	hungAgain := &lag.View{Missed: []lag.Miss{{Kind: lag.MissTimeout, Subject: "broker 2", Count: 7}}}
+	suspended := &lag.View{Missed: []lag.Miss{{Kind: lag.MissSuspended, Subject: "broker 2", Count: 1}}}
+	dead := &lag.View{Failure: "connection refused", Missed: suspended.Missed}
+	deadAgain := &lag.View{Failure: "connection reset"}
+	refused := &lag.View{Failure: "login refused", Missed: []lag.Miss{{Kind: lag.MissAuthentication, Subject: "broker 2", Count: 1}}}
+	for _, view := range []*lag.View{complete, complete, hung, hungAgain, suspended, dead, deadAgain, refused, refused, complete} {
+		l.observe(view)
+	}
+	want := `{"level":"info","topics":1,"partitions":3,"groups":2,"took":"0s","message":"the cluster is read completely"}
+{"level":"warn","missed":["broker 2: timeout (no answer)"],"misses":1,"message":"the cluster is read in part"}
+{"level":"warn","missed":["broker 2: suspended"],"misses":1,"message":"the cluster is read in part"}
+{"level":"error","reason":"connection refused","message":"no broker reachable"}
+{"level":"error","reason":"login refused","message":"no broker reachable"}
+{"level":"info","topics":1,"partitions":3,"groups":2,"took":"0s","message":"the cluster is read completely"}
+`
+	if out.String() != want {
+		t.Errorf("got\n%s\nwant\n%s", &out, want)
+	}
+}

@@ -1,0 +1,40 @@
+// Package version describes the running build.
+package version
+
+import (
+	"fmt"
+	"runtime"
+	"runtime/debug"
+
+	"github.com/lso-exporter/lso-exporter/metrics"
+)
+
+// Build returns what the Go tool recorded of this build: the module's version (a
+// tag, or a pseudo-version from the commit) and the commit.
+func Build() metrics.Build {
+	build := metrics.Build{GoVersion: runtime.Version()}
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return build
+	}
+	build.Version = info.Main.Version
+	for _, s := range info.Settings {
+		switch {
+		case s.Key == "vcs.revision":
+			build.Revision = s.Value + build.Revision
+		case s.Key == "vcs.modified" && s.Value == "true":
+			build.Revision += "-modified"
+		}
+	}
+	return build
+}
+
+// Text returns the line that --version prints.
+func Text() string {
+	b := Build()
+	text := "lso-exporter " + b.Version
+	if b.Revision != "" {
+		text += " (" + b.Revision + ")"
+	}
+	return fmt.Sprintf("%s, %s, %s/%s", text, b.GoVersion, runtime.GOOS, runtime.GOARCH)
+}
