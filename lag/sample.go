@@ -48,6 +48,9 @@ type Sample struct {
 	// Offsetless is why no offset of any partition could be read, though they
 	// were asked for, a line for each leader; empty otherwise.
 	Offsetless string
+
+	// Unmatched lists the filters and scopes that selected nothing.
+	Unmatched []Unmatched
 }
 
 // Cluster is the cluster as Metadata describes it.

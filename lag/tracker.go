@@ -74,6 +74,15 @@ type Settings struct {
 	// a partition; default all. A partition that another one holds has no
 	// Blocker. One that no id is known to hold has.
 	TellsTransaction func(id string) bool
+
+	// Application returns the application of a transactional ID. Default: the ID.
+	Application func(id string) string
+
+	// Assigned reports whether the committed offsets of a member's partitions are
+	// read. Default: those of all members.
+	Assigned func(Member) bool
+
+	Policy Policy
 }
 
 // NewTracker returns a tracker without history, with default settings, for
@@ -96,6 +105,13 @@ func (s Settings) NewTracker() *Tracker {
 	if s.TellsTransaction == nil {
 		s.TellsTransaction = func(string) bool { return true }
 	}
+	if s.Application == nil {
+		s.Application = func(id string) string { return id }
+	}
+	if s.Assigned == nil {
+		s.Assigned = func(Member) bool { return true }
+	}
+	s.Policy = s.Policy.withDefaults(s.StalledAfter)
 	if s.Period <= 0 || s.StillAfter < 0 || s.StalledAfter < 0 {
 		panic(fmt.Sprintf("lag: period %v, still after %v, stalled after %v: want them above 0", s.Period, s.StillAfter, s.StalledAfter))
 	}
@@ -122,6 +138,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	view := &View{
 		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
 		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
+		Unmatched: s.Unmatched,
 	}
 	t.observeTopics(view, s)
 	t.observeCensus(view, s.Census)

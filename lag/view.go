@@ -44,6 +44,9 @@ type View struct {
 	// were asked for, a line for each leader; empty otherwise.
 	Offsetless string
 
+	// Unmatched lists the filters and scopes that selected nothing.
+	Unmatched []Unmatched
+
 	// Skewed counts the answers of the sweep that dated a record later than it
 	// was seen: the clock of who dated it is ahead of the exporter's.
 	Skewed int

@@ -23,6 +23,10 @@ type WantedFetch struct {
 	Partition int32
 	From      Offset // below the last stable offset of the sample
 	Large     bool   // an answer of the usual size was too short before
+
+	// Uncommitted requests a read_uncommitted Fetch. From is then at or above the
+	// last stable offset, and Fetch.All counts records below the high watermark.
+	Uncommitted bool
 }
 
 // WantDates returns what to ask time indexes, so that a view after the sample
@@ -64,7 +68,7 @@ func (t *Tracker) WantFetches(s *Sample) []WantedFetch {
 		}
 		if m := u.fetched; m.wanted(u.position, u.view.LastStable.value, u.readUncommitted, t.sweeps+1) {
 			large := m.large && m.from == u.position
-			candidates = append(candidates, candidate{WantedFetch{u.topic, u.partition.Number, u.position, large}, m.asked})
+			candidates = append(candidates, candidate{WantedFetch{u.topic, u.partition.Number, u.position, large, false}, m.asked})
 		}
 	})
 	slices.SortStableFunc(candidates, func(a, b candidate) int {

@@ -1,0 +1,56 @@
+package lag
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// Selection is a section of the configuration that limits what is monitored.
+type Selection string
+
+// The selections.
+const (
+	SelectTopics Selection = "topics"
+	SelectGroups Selection = "groups"
+	SelectScope  Selection = "scope"
+)
+
+// Unmatched is a filter or scope that selected nothing. A filter is unmatched
+// only if the cluster has names that it rejected.
+type Unmatched struct {
+	Selection Selection
+	// Examples are a few of the rejected values, sorted: topic names, group names,
+	// transactional IDs, or members as "client-id@host".
+	Examples []string
+}
+
+// String describes the problem in one line and names the settings to check.
+func (u Unmatched) String() string {
+	text := "the scope selects no partition: check scope.host, scope.client_id or scope.transactional_ids"
+	if u.Selection != SelectScope {
+		text = fmt.Sprintf("%[1]s.include and %[1]s.exclude select none of the %[1]s: "+
+			"each is one regular expression that must match the whole name", u.Selection)
+	}
+	if len(u.Examples) == 0 {
+		return text
+	}
+	quoted := make([]string, len(u.Examples))
+	for i, example := range u.Examples {
+		quoted[i] = strconv.Quote(example)
+	}
+	return text + " (not selected: " + strings.Join(quoted, ", ") + ")"
+}
+
+// PartitionsRead counts the partitions whose last stable offset the sweep read.
+func (v *View) PartitionsRead() int {
+	n := 0
+	for i := range v.Topics {
+		for j := range v.Topics[i].Partitions {
+			if v.Topics[i].Partitions[j].LastStable.known {
+				n++
+			}
+		}
+	}
+	return n
+}

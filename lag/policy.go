@@ -1,0 +1,47 @@
+package lag
+
+import (
+	"cmp"
+	"time"
+)
+
+// Policy holds what the operator knows about applications. The zero value of each
+// field selects its default.
+type Policy struct {
+	// CommitInterval returns the configured commit interval of a group, and
+	// TransactionDuration the configured transaction duration of an application.
+	// With 0, the default, the tracker learns the value.
+	CommitInterval, TransactionDuration func(name string) time.Duration
+
+	// Ephemeral reports whether a group may leave for good, as a console consumer
+	// does. Default: none.
+	Ephemeral func(group string) bool
+
+	// ActiveFor is how long a group is expected to run after it last had a member
+	// or committed. Default: 24 hours.
+	ActiveFor time.Duration
+
+	// HeldAfter replaces Settings.StalledAfter as the time after which a
+	// transaction blocks groups. It lets a short run start its lookups earlier.
+	HeldAfter time.Duration
+
+	// FetchEarly looks for records as soon as a committed offset is unchanged in
+	// two sweeps, instead of after Settings.StillAfter.
+	FetchEarly bool
+}
+
+func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
+	learned := func(string) time.Duration { return 0 }
+	if p.CommitInterval == nil {
+		p.CommitInterval = learned
+	}
+	if p.TransactionDuration == nil {
+		p.TransactionDuration = learned
+	}
+	if p.Ephemeral == nil {
+		p.Ephemeral = func(string) bool { return false }
+	}
+	p.ActiveFor = cmp.Or(p.ActiveFor, 24*time.Hour)
+	p.HeldAfter = cmp.Or(p.HeldAfter, stalledAfter)
+	return p
+}
