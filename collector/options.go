@@ -62,6 +62,13 @@ type Options struct {
 	// nil means none.
 	ReadUncommitted func(group string) bool
 
+	// Policy holds the per-group and per-application thresholds.
+	Policy lag.Policy
+
+	// ExternalAuthorization reports that access is controlled outside Kafka's ACLs.
+	// No transaction is then called ownerless.
+	ExternalAuthorization bool
+
 	// NoReadableLag leaves out the Fetches that tell whether anything is
 	// readable for groups that stand still; they need the right to read topics.
 	// NoTimeIndex leaves out the questions to time indexes: ages are told only

@@ -54,6 +54,7 @@ func (r *Runner) Succeed(client Client, options Options) *Runner {
 func (o *Options) tracking() lag.Settings {
 	return lag.Settings{
 		Period: o.Period, StillAfter: o.StillAfter, StalledAfter: o.LookUpAfter, ReadUncommitted: o.ReadUncommitted, TellsTransaction: o.tells,
+		Policy: o.Policy, Application: o.Application, Assigned: o.Assigned,
 	}
 }
 

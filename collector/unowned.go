@@ -117,6 +117,10 @@ func unusedIDs(beginning string, n int) []string {
 // readPatterns returns one id of each kind that the cluster's ACLs treat
 // otherwise than an unused one. The request is of the sweep's budget.
 func (u *lookUp) readPatterns(ctx context.Context) []string {
+	if u.options.ExternalAuthorization {
+		u.unowned.untold = lag.ReasonAPIMissing
+		return nil
+	}
 	broker := int32(-1)
 	for _, id := range u.brokers {
 		if b := u.backOffs[id]; !u.down[id] && (b == nil || b.wait <= 0) {
