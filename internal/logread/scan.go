@@ -1,0 +1,83 @@
+package logread
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+)
+
+// Budget is the number of bytes that scans may still read.
+type Budget int64
+
+// ErrBudget ends a scan that has used up its Budget.
+var ErrBudget = errors.New("read limit reached")
+
+// Batches yields the batches that overlap the offsets [from, to), in log order.
+// An error is the last element.
+func (p *Partition) Batches(ctx context.Context, from, to int64, budget *Budget) iter.Seq2[*Batch, error] {
+	return func(yield func(*Batch, error) bool) {
+		for next := from; next < to; {
+			batches, err := p.batchesAt(ctx, next)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for _, b := range batches {
+				if b.FirstOffset >= to {
+					return
+				}
+				if *budget <= 0 {
+					yield(nil, p.wrap(ErrBudget))
+					return
+				}
+				*budget -= Budget(b.Size())
+				if !yield(b, nil) {
+					return
+				}
+				next = b.LastOffset() + 1
+			}
+		}
+	}
+}
+
+// batchesAt fetches at least one batch that ends at or after an offset.
+func (p *Partition) batchesAt(ctx context.Context, offset int64) ([]*Batch, error) {
+	fetched, err := p.fetch(ctx, offset)
+	if err != nil {
+		return nil, err
+	}
+	batches, err := splitBatches(fetched.RecordBatches)
+	if err == nil && (len(batches) == 0 || batches[len(batches)-1].LastOffset() < offset) {
+		err = fmt.Errorf("the leader returned no batch at offset %d", offset)
+	}
+	return batches, p.wrap(err)
+}
+
+// BatchesBefore yields the batches that end before an offset, newest first.
+// Fetch only reads forward, so it reads windows that grow until one holds a few
+// responses. An error is the last element.
+func (p *Partition) BatchesBefore(ctx context.Context, offset int64, budget *Budget) iter.Seq2[*Batch, error] {
+	return func(yield func(*Batch, error) bool) {
+		for to, width := offset, int64(16); to > p.LogStart; {
+			from, before := max(p.LogStart, to-width), *budget
+			var window []*Batch
+			for b, err := range p.Batches(ctx, from, to, budget) {
+				if err != nil {
+					yield(nil, err)
+					return
+				}
+				window = append(window, b)
+				from = min(from, b.FirstOffset)
+			}
+			for i := len(window) - 1; i >= 0; i-- {
+				if window[i].LastOffset() < to && !yield(window[i], nil) {
+					return
+				}
+			}
+			if to = from; before-*budget < fetchBytes {
+				width *= 4
+			}
+		}
+	}
+}

@@ -1,0 +1,44 @@
+package lag
+
+// Outcome is the coordinator's decision on a transaction that is still open in
+// a partition.
+type Outcome string
+
+// The outcomes.
+const (
+	OutcomeCommitted Outcome = "committed"
+	OutcomeAborted   Outcome = "aborted"
+	OutcomeUnknown   Outcome = "unknown"
+)
+
+// Evidence is what is known about the records that a hanging transaction left
+// open in one partition. They can belong to several transactions, because a
+// producer's next transaction in the partition merges with the open one. The
+// zero value means that nothing is known.
+type Evidence struct {
+	// Committed and Aborted report whether a transaction with that outcome is
+	// among those left open.
+	Committed, Aborted bool
+	// Incomplete reports whether some open records have no known outcome.
+	Incomplete bool
+	// Facts are the supporting observations, as sentences.
+	Facts []string
+}
+
+// Merged reports whether committed and aborted transactions are open together.
+// No single marker is correct for them.
+func (e Evidence) Merged() bool { return e.Committed && e.Aborted }
+
+// Outcome returns the outcome that all open records share.
+func (e Evidence) Outcome() Outcome {
+	switch {
+	case e.Incomplete || e.Committed == e.Aborted:
+		return OutcomeUnknown
+	case e.Committed:
+		return OutcomeCommitted
+	}
+	return OutcomeAborted
+}
+
+// NeedsRepair reports whether no coordinator will ever end the transaction.
+func (v Verdict) NeedsRepair() bool { return v == Hanging || v == Ownerless }
