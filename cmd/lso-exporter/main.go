@@ -26,6 +26,8 @@ import (
 var subcommands = []subcommand{
 	serveCommand,
 	diagnoseCommand,
+	inspectCommand,
+	repairCommand,
 	simcmd.Demo,
 	simcmd.Sim,
 	simcmd.Scenario,

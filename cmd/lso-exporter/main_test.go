@@ -89,8 +89,8 @@ func TestCommandLineMistakes(t *testing.T) {
 	for arguments, want := range map[string]string{
 		"":                                  `" " is an empty word; remove it, or give a variable in it a value; see lso-exporter serve --help`,
 		"servee":                            `"servee" is no command; did you mean serve?`,
-		"help me":                           `"me" is no command; write one of serve, diagnose, demo, sim, `,
-		"frobnicate":                        `"frobnicate" is no command; write one of serve, diagnose, demo, sim, `,
+		"help me":                           `"me" is no command; write one of serve, diagnose, inspect, repair, demo, sim, `,
+		"frobnicate":                        `"frobnicate" is no command; write one of serve, diagnose, inspect, repair, demo, sim, `,
 		"config":                            `"config" needs a command after it; write one of check, schema, print`,
 		"config chekc":                      `"chekc" is no command; did you mean check?`,
 		"serve now":                         `"now" belongs to no flag; remove it, or write it as --FLAG=VALUE; see lso-exporter serve --help`,

@@ -143,6 +143,9 @@ func (d desk) check(t *testing.T, folder, text string) {
 	if strings.Contains(text, "lso-exporter diagnose") && !strings.HasSuffix(text, "--help") {
 		want = 1 // the cluster of the desk has something that is held back
 	}
+	if strings.Contains(text, "lso-exporter repair") && strings.Contains(text, "--execute --backup") {
+		want = 1 // the transaction is live, so repair must refuse
+	}
 	if status != want {
 		t.Errorf("%s\nended with status %d, want %d:\n%s", text, status, want, output)
 	}

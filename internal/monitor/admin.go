@@ -1,0 +1,28 @@
+package monitor
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/config"
+)
+
+// NewAdmin returns an admin client and a function that closes it. Only repair
+// uses it: the client from NewKafka cannot send requests that write.
+func NewAdmin(c config.Config, warn func(message string)) (*kadm.Client, func(), error) {
+	connector, err := newConnector(c, warn)
+	if err != nil {
+		return nil, nil, err
+	}
+	admin, err := kadm.NewOptClient(append(connector.Options(),
+		kgo.SeedBrokers(c.Kafka.Brokers...), kgo.ClientID(c.Kafka.ClientID), kgo.DisableClientMetrics(),
+		kgo.RequestRetries(0), // a retry would send a marker long after its checks
+	)...)
+	if err != nil {
+		connector.Close()
+		return nil, nil, fmt.Errorf("set up the Kafka admin client: %w", err)
+	}
+	return admin, func() { admin.Close(); connector.Close() }, nil
+}
