@@ -48,91 +48,95 @@ func (r *reporter) explain(t *Transaction) {
 		r.explainCompleting(t)
 	case lag.Hanging:
 		t.Runbook = hangingRunbook
-		r.explainHanging(t)
+		t.meaning("The transaction is open in the partition, but its coordinator no longer tracks it there. It will never time out. The coordinator's state describes the ID's latest transaction, which may be a different one.")
+		r.explainOutcome(t)
 	case lag.Ownerless:
 		t.Runbook = ownerlessRunbook
-		r.explainOwnerless(t)
+		t.meaning("No coordinator knows the producer: its transactional ID expired, was reassigned or was lost. The transaction will never time out.")
+		r.explainOutcome(t)
 	default:
 		t.Runbook = unknownRunbook
 		r.explainUnknown(t)
 	}
 	if slices.ContainsFunc(t.Partitions, func(p HeldPartition) bool { return p.Topic == offsetsTopic }) {
-		t.meaning("%s", "It holds a partition of "+offsetsTopic+": consumers that require stable offsets do not start in groups that have a commit in it, and compaction of the partition stops. There, records are commits"+t.keeping()+".")
+		t.meaning("It blocks a partition of %s%s. Consumers that require stable offsets cannot start while their offsets are pending, and compaction of the partition stops.", offsetsTopic, t.storedGroups())
 	}
 }
 
-// keeping says whose commits its partitions of __consumer_offsets keep; empty if
-// no such group is seen.
-func (t *Transaction) keeping() string {
+// storedGroups is a clause that names the groups whose offsets the blocked
+// partitions of __consumer_offsets store. It is empty if none is known.
+func (t *Transaction) storedGroups() string {
 	var groups []string
 	for _, p := range t.Partitions {
 		for _, group := range p.Keeps {
 			groups = append(groups, name(group))
 		}
 	}
-	switch slices.Sort(groups); len(groups) {
-	case 0:
+	if len(groups) == 0 {
 		return ""
-	case 1:
-		return ", those of group " + groups[0]
 	}
-	return ", those of groups " + enumerate(groups)
+	slices.Sort(groups)
+	return ", which stores the offsets of " + enumerate(groups)
 }
 
-// meaning adds a paragraph on what it is.
+// meaning adds a paragraph of explanation.
 func (t *Transaction) meaning(format string, a ...any) {
 	t.Meaning = append(t.Meaning, fmt.Sprintf(format, a...))
 }
 
-// remedy adds a paragraph on what to do.
+// remedy adds a step for the operator.
 func (t *Transaction) remedy(format string, a ...any) {
 	t.Remedy = append(t.Remedy, fmt.Sprintf(format, a...))
 }
 
-// owner is the application in a sentence.
+// owner names the application in a sentence.
 func (t *Transaction) owner() string {
 	if t.TransactionalID == "" {
-		return "the application that writes here"
+		return "the application that wrote the records"
 	}
-	return "the application that owns " + name(t.TransactionalID)
+	return "the application that uses " + name(t.TransactionalID)
 }
 
-// coordinator is who coordinates it, in a sentence.
-func (t *Transaction) coordinator() string {
-	if t.Coordinator == nil {
-		return "its coordinator"
-	}
-	return fmt.Sprintf("broker %d, its coordinator,", *t.Coordinator)
-}
+// twoPhaseWarning precedes all advice to abort, wait or shorten the timeout. It
+// is unconditional because a transactional ID does not identify the framework.
+const twoPhaseWarning = "If the producer is a two-phase sink such as Flink and is down, restore it from its checkpoint before the deadline. " +
+	"The restore commits a checkpointed transaction. An abort or a timeout loses its records, because the job does not write them again."
+
+// twoPhaseTooLate replaces twoPhaseWarning once the deadline has passed.
+const twoPhaseTooLate = "If the producer is a two-phase sink such as Flink, it had to be restored from its checkpoint before the deadline. " +
+	"Restore it now and check its output: the abort loses checkpointed records unless you replay them from the source."
 
 func (r *reporter) explainOngoing(t *Transaction) {
+	const impact = "read_committed consumers cannot read past it until it ends."
 	switch {
 	case t.Deadline == nil:
-		t.meaning("It is open. Until it ends, nothing behind it can be read under read_committed.")
+		t.meaning("The transaction is open. " + impact)
 	case t.Deadline.After(r.view.Ended):
-		t.meaning("It is open and within its timeout. Its coordinator aborts it soon after %s, if it has not ended by then; until it ends, nothing behind it can be read under read_committed.", clock(*t.Deadline))
+		t.meaning("The transaction is open and within its timeout. Its deadline is %s. "+impact, clock(*t.Deadline))
 	default:
-		t.meaning("Its timeout has just ended, at %s. Its coordinator looks every few seconds, and aborts it.", clock(*t.Deadline))
+		t.meaning("The transaction reached its deadline at %s. The coordinator will abort it within seconds.", clock(*t.Deadline))
+		t.remedy(twoPhaseTooLate)
 		return
 	}
-	t.remedy("Nothing, if it is meant to take this long. Otherwise %s is stuck, or was killed in the middle. Start it again with the same transactional id, which aborts what was left open; and give its producers a shorter transaction.timeout.ms.", t.owner())
+	t.remedy(twoPhaseWarning)
+	t.remedy("Otherwise check %s. If it is meant to take this long, do nothing. If it is stuck or dead, restart it with the same transactional ID, which aborts the transaction.", t.owner())
 	if t.TransactionalID != "" {
-		t.remedy("If it will not come back, abort the transaction at its coordinator, in all its partitions (Kafka 4.0 and above; a producer that still lives is fenced):")
-		t.Commands = append(t.Commands, fmt.Sprintf("kafka-transactions.sh --bootstrap-server %s forceTerminateTransaction %s", shell(r.Bootstrap), option("--transactionalId", t.TransactionalID)))
+		t.remedy("Only if the application and its checkpoint are given up, abort the transaction. This discards its records in every partition and fences the producer. It needs the tools of Kafka 4.1 or later:")
+		t.Commands = append(t.Commands, fmt.Sprintf("%s forceTerminateTransaction %s", r.tool("kafka-transactions.sh"), option("--transactionalId", t.TransactionalID)))
 	}
 }
 
 func (r *reporter) explainOverdue(t *Transaction) {
-	t.meaning("Its timeout is over, and %s has not aborted it although it looks every few seconds: it hangs, or cannot write to its partition of %s.", t.coordinator(), stateTopic)
+	t.meaning("The transaction is past its deadline, but the coordinator has not aborted it. The coordinator is stuck or cannot write to %s.", stateTopic)
 	if weak := r.outOfSync(stateTopic); len(weak) > 0 {
-		t.meaning("Not fully in sync: %s.", enumerate(weak))
+		t.meaning("Under-replicated: %s.", enumerate(weak))
 	}
-	t.remedy("Bring back the replicas of %s, of which min.insync.replicas must be in sync, and look at the log of that broker. Once it can write, it aborts the transaction by itself.", stateTopic)
-	t.remedy("Do not abort it by hand: that ends it in one partition only, its coordinator goes on, and a commit that comes later makes half a transaction visible.")
+	t.remedy(twoPhaseTooLate)
+	t.remedy("Bring %s back to min.insync.replicas and check the coordinator's log. The coordinator aborts the transaction as soon as it can write.", stateTopic)
+	t.remedy("Do not abort it manually. That affects one partition only, so a later commit would expose part of the transaction.")
 }
 
-// outOfSync lists the partitions of a topic of which not all replicas are in
-// sync.
+// outOfSync lists a topic's leaderless and under-replicated partitions.
 func (r *reporter) outOfSync(topic string) []string {
 	var list []string
 	if t := r.topics[topic]; t != nil {
@@ -149,23 +153,22 @@ func (r *reporter) outOfSync(topic string) []string {
 }
 
 func (r *reporter) explainCompleting(t *Transaction) {
-	outcome := "over"
+	outcome := "decided"
 	switch t.State {
 	case lag.PrepareCommit:
 		outcome = "committed"
 	case lag.PrepareAbort:
 		outcome = "aborted"
 	}
-	written := slices.ContainsFunc(t.Partitions, func(p HeldPartition) bool { return p.StartOffset == nil })
-	what := "written"
-	if written {
-		what = "replicated"
-	}
 	if !t.HeldBack {
-		t.meaning("It is %s, and its end marker is on its way: every transaction takes this moment.", outcome)
+		t.meaning("The transaction is %s and its marker is in flight. This is normal for a moment.", outcome)
 		return
 	}
-	t.meaning("It is %s, and that is decided. Its end marker is not %s here, and until it is, nothing behind the transaction can be read under read_committed.", outcome, what)
+	missing, fix := "written", "Bring the replicas back: the leader accepts the marker only with min.insync.replicas in sync, and the coordinator keeps retrying. Lowering min.insync.replicas also works, but data can be lost if the remaining replica fails."
+	if slices.ContainsFunc(t.Partitions, func(p HeldPartition) bool { return p.StartOffset == nil }) {
+		missing, fix = "replicated", "Check the follower brokers: they are not fetching. The LSO advances once they have the marker, or once they leave the ISR and enough replicas remain."
+	}
+	t.meaning("The transaction is %s, but its marker is not %s. read_committed consumers cannot read past it until then.", outcome, missing)
 	var weak []string
 	for _, p := range t.Partitions {
 		if p.InSync < p.Replicas || p.Replicas == 1 {
@@ -173,58 +176,13 @@ func (r *reporter) explainCompleting(t *Transaction) {
 		}
 	}
 	if len(weak) > 0 {
-		t.meaning("Replicas in sync: %s.", enumerate(weak))
+		t.meaning("In-sync replicas: %s.", enumerate(weak))
 	}
 	if t.Reason == lag.ReasonAmbiguous {
-		t.meaning("Several transactions wait for their end markers here; this is the one that started first.")
+		t.meaning("Several transactions are waiting for their markers. This one started first.")
 	}
-	if written {
-		t.remedy("The followers do not fetch: look at the brokers that hold replicas of these partitions. As soon as they have the marker, or are out of sync and enough others are in sync, the partition goes on.")
-	} else {
-		t.remedy("The leader takes the marker only when min.insync.replicas are in sync: bring the replicas back, or lower min.insync.replicas of the topic until they are. The coordinator sends the marker again and again.")
-	}
+	t.remedy("%s", fix)
 	if t.State != lag.PrepareAbort {
-		t.remedy("Do not abort it by hand: an abort marker in one partition of a committed transaction drops its records there, and nowhere else.")
+		t.remedy("Do not abort it manually. That would lose committed records in this partition.")
 	}
-}
-
-// joins says what ends a hanging transaction besides an abort by hand.
-func (t *Transaction) joins() string {
-	if t.TransactionalID == "" {
-		return "The next transaction of the same producer in that partition ends it too, and commits or aborts its records with its own."
-	}
-	return fmt.Sprintf("The next transaction of %s in that partition ends it too, and commits or aborts these records with its own.", name(t.TransactionalID))
-}
-
-func (r *reporter) explainHanging(t *Transaction) {
-	id := name(t.TransactionalID)
-	switch t.State {
-	case lag.CompleteCommit:
-		t.meaning("Its coordinator has finished it as committed, but here its end marker never came. Most often the partition had no leader when the marker was due: then the coordinator passes it over.")
-		t.meaning("These records were acknowledged as committed: their application, and the other partitions of the transaction, count on them. %s If that aborts, by a failure or a timeout, they are dropped for ever.", t.joins())
-		t.remedy("First stop every application that uses %s, so that none of its next transactions aborts here. Then save the records (the command below), and choose:", id)
-		t.remedy("To keep them: commit one transaction with the id %s that writes to each of these partitions, a record that its readers ignore. Its commit covers the records that hang.", id)
-		t.remedy("To drop them: abort by hand (the command below), and if they are needed write them again.")
-	case lag.CompleteAbort:
-		t.meaning("Its coordinator has finished it as aborted. Here its end marker never came, or these records came after it and opened the transaction again.")
-		t.meaning("%s If that commits, records of an aborted transaction become visible.", t.joins())
-		t.remedy("Stop every application that uses %s, so that none of its next transactions commits here, and abort by hand (the command below): they were to be aborted.", id)
-	case lag.Empty:
-		t.meaning("Its coordinator never heard of it: its producer wrote without having registered the partition. Nobody has committed these records, and nobody will.")
-		t.meaning("%s", t.joins())
-		t.remedy("Stop every application that uses %s, find out whether its records are needed (the command below shows them), and abort by hand. Producers that do this are older than KIP-890, or verification is off.", id)
-	case lag.Ongoing, lag.PrepareCommit, lag.PrepareAbort:
-		t.meaning("%s is in another transaction by now, in which this partition has no part. How the one that hangs here ended is not known: it may have been acknowledged as committed.", id)
-		t.meaning("%s", t.joins())
-		t.remedy("Stop every application that uses %s, so that its next transaction does not end this one with its own outcome. Find out whether the records were acknowledged as committed; save them (the command below), and abort by hand.", id)
-	default:
-		t.meaning("Its coordinator has contradicted the partition on two sweeps, and cannot be asked now. How it ended is not known: it may have been acknowledged as committed.")
-		t.meaning("%s", t.joins())
-		t.remedy("Stop every application that may use its transactional id. Find out whether the records were acknowledged as committed; save them (the command below), and abort by hand.")
-	}
-}
-
-func (r *reporter) explainOwnerless(t *Transaction) {
-	t.meaning("All coordinators were asked, twice, and none knows its producer: its transactional id has expired, was given to another producer, or its record was lost. How it ended is not known: it may have been acknowledged as committed.")
-	t.remedy("Find out which application wrote these records (the command below shows them), and whether it took them for committed; if it did, save them and write them again. Stop it, if it still runs. Then abort by hand.")
 }

@@ -29,6 +29,8 @@ type Options struct {
 
 	// Bootstrap is the value of --bootstrap-server in commands.
 	Bootstrap string
+	// CommandConfig is the value of --command-config in commands. Empty omits the flag.
+	CommandConfig string
 	// Principal tells whom a missing right is granted, "User:exporter". It may know
 	// better once the cluster was seen.
 	Principal func() string

@@ -21,10 +21,11 @@ var noon = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 
 // scene is what some sweeps saw. Its views are made before the report is.
 type scene struct {
-	options Options
-	sweeps  []time.Duration // before noon
-	change  func(v *lag.View, n int)
-	audit   *lag.Audit
+	options  Options
+	sweeps   []time.Duration // before noon
+	change   func(v *lag.View, n int)
+	audit    *lag.Audit
+	evidence *lag.Evidence // on orders-3
 }
 
 // once is a scene of one sweep.
@@ -59,6 +60,11 @@ func (s scene) watch() *Watch {
 		v := aView(noon.Add(-before))
 		s.change(v, n)
 		w.See(v)
+	}
+	if s.evidence != nil {
+		w.Investigate(func(v *lag.View) map[*lag.Blocker]lag.Evidence {
+			return map[*lag.Blocker]lag.Evidence{partition(v, "orders", 3).Blocker: *s.evidence}
+		})
 	}
 	if s.audit != nil {
 		w.Audited(s.audit)

@@ -160,7 +160,7 @@ func (t *text) held(r *Report) {
 // transactions writes entries of transactions.
 func (t *text) transactions(list []Transaction) {
 	t.entries(len(list), func(i int) { t.transaction(&list[i]) }, func(i int) { t.headlines(&list[i]) },
-		func(i int) bool { return len(list[i].Commands) > 0 || slices.ContainsFunc(list[i].Partitions, aborted) })
+		func(i int) bool { return len(list[i].Commands) > 0 })
 }
 
 // headlines writes the headlines of the partitions that a transaction holds.
@@ -175,42 +175,28 @@ func (t *text) headlines(x *Transaction) {
 	}
 }
 
-// aborted says whether there is a command that ends what holds a partition.
-func aborted(p HeldPartition) bool { return p.Abort != nil }
-
 // transaction writes an entry in full.
 func (t *text) transaction(x *Transaction) {
 	t.headlines(x)
 	for _, s := range x.Meaning {
 		t.prose("", s)
 	}
+	for _, s := range x.Evidence {
+		t.prose("Evidence:", s)
+	}
 	label := "What to do:"
 	for _, s := range x.Remedy {
 		t.prose(label, s)
 		label = ""
 	}
-	if len(x.Commands) > 0 {
-		for _, c := range x.Commands {
-			t.command(c)
-		}
+	for _, c := range x.Commands[:min(len(x.Commands), mostHeadlines)] {
+		t.command(c)
 	}
-	aborts := x.Partitions[:min(len(x.Partitions), mostHeadlines)]
-	if slices.ContainsFunc(aborts, aborted) {
-		t.prose("To see and save the records,", "with those that others wrote between:")
-		for _, p := range aborts {
-			if p.Abort != nil {
-				t.command(p.Abort.SaveCommand)
-			}
-		}
-		for _, p := range aborts {
-			if p.Abort == nil {
-				continue
-			}
-			t.prose(t.paint(red, "Abort by hand"), fmt.Sprintf("discards, for ever, %s:", p.Abort.Discards))
-			t.command(p.Abort.Command)
-			t.prose("On brokers before Kafka 3.0:", "")
-			t.command(p.Abort.OlderCommand)
-		}
+	for _, a := range x.Aborts() {
+		t.prose("", "With Kafka's own tools instead, first save the records (this includes other producers'):")
+		t.command(a.SaveCommand)
+		t.prose(t.paint(red, "Aborting"), fmt.Sprintf("permanently discards %s:", a.Discards))
+		t.command(a.Command)
 	}
 	t.prose("More:", x.Runbook)
 }

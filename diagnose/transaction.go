@@ -29,6 +29,13 @@ type Transaction struct {
 	// Deadline is when its coordinator may abort it.
 	Deadline *time.Time `json:"deadline,omitempty"`
 
+	// Outcome is set for the verdicts hanging and ownerless. Evidence lists the
+	// observations behind it.
+	Outcome  lag.Outcome `json:"transaction_outcome,omitempty"`
+	Evidence []string    `json:"outcome_evidence,omitempty"`
+	// Merged reports that committed and aborted records are open together.
+	Merged bool `json:"merged,omitempty"`
+
 	// HeldBack says that it counts for the answer: it does not only if it may
 	// still turn out to be everyday life.
 	HeldBack bool `json:"held_back"`
@@ -91,6 +98,8 @@ type transactionKey struct {
 	producer    lag.ProducerID // −1: not known
 	state       lag.TransactionState
 	coordinator lag.BrokerID
+	outcome     lag.Outcome
+	merged      bool
 }
 
 // transactions fills in what holds partitions back.
@@ -104,7 +113,7 @@ func (r *reporter) transactions() {
 			if p.Blocker == nil || !r.wants(topic.Name, p) {
 				continue
 			}
-			key := keyOf(p.Blocker)
+			key := keyOf(p.Blocker, r.evidence[p.Blocker])
 			at, known := places[key]
 			if !known {
 				at = len(list)
@@ -158,8 +167,8 @@ func (r *reporter) reads(topic string, partition int32) bool {
 
 // keyOf is the key of what holds a partition. Of what is unknown, partitions are
 // told apart by no more than is known.
-func keyOf(b *lag.Blocker) transactionKey {
-	key := transactionKey{b.Verdict, b.Reason, b.TransactionalID, -1, b.State, b.Coordinator}
+func keyOf(b *lag.Blocker, e lag.Evidence) transactionKey {
+	key := transactionKey{b.Verdict, b.Reason, b.TransactionalID, -1, b.State, b.Coordinator, e.Outcome(), e.Merged()}
 	if p, known := b.Producer.Get(); known {
 		key.producer = p.ID
 	}
@@ -206,6 +215,7 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 	if topic == offsetsTopic {
 		held.Keeps = b.Groups
 	}
+	r.addEvidence(t, b)
 	held.Abort = r.abortOf(b, &held)
 	held.Headline = r.headline(t, &held, b)
 	t.Partitions = append(t.Partitions, held)

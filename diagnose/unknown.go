@@ -7,8 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// explainUnknown says why it could not be told what holds partitions back, and
-// what to do about that.
+// explainUnknown explains why the blocker is unknown and how to identify it.
 func (r *reporter) explainUnknown(t *Transaction) {
 	e, ok := unknownReasons[t.Reason]
 	if !ok {
@@ -17,7 +16,7 @@ func (r *reporter) explainUnknown(t *Transaction) {
 	t.meaning("%s", e.meaning)
 	switch {
 	case t.Reason == lag.ReasonNoDescribeOnTransactionalID && r.someIDsDenied():
-		t.remedy("Take back what is denied to it (see the rights that were missed), and look again.")
+		t.remedy("Remove this principal's Deny ACLs on transactional IDs, then run diagnose again.")
 	case e.remedy != "":
 		t.remedy("%s", e.remedy)
 	}
@@ -34,7 +33,7 @@ func (r *reporter) explainUnknown(t *Transaction) {
 		whose = " by its producer's clock, which may be that of a backfill"
 	}
 	t.meaning("It has stood for %s%s. What is not confirmed is that it stands still: that was seen for %s, and takes %s.", span(age), whose, span(t.stalled()), span(r.HeldAfter))
-	t.remedy("Look again, for longer (--wait), to confirm that.")
+	t.remedy("Run diagnose again with a longer --wait.")
 }
 
 // nearly is up to how many times the age from which on a transaction holds
@@ -51,74 +50,82 @@ func (t *Transaction) stalled() time.Duration {
 	return time.Duration(seconds * float64(time.Second))
 }
 
-// explanation is what a reason means and what to do.
+// explanation is the meaning of a reason and the advice for it.
 type explanation struct{ meaning, remedy string }
 
-// unknownReasons has a sentence for every reason.
+const (
+	runAgain = "Run diagnose again."
+	grantACL = "Grant the missing ACL listed below, then run diagnose again."
+)
+
+// unknownReasons explains every reason for an unknown verdict.
 var unknownReasons = map[lag.Reason]explanation{
-	lag.ReasonNone: {"What holds it could not be told.", ""},
+	lag.ReasonNone: {
+		"The blocking transaction could not be identified.",
+		"",
+	},
 	lag.ReasonNotYetConfirmed: {
-		"Everything says that nobody will end it; the proof needs a second look, and more than half of the brokers to say who leads.",
-		"Look again, for longer.",
+		"The transaction appears to be hanging. Confirmation needs a second sweep, and a majority of the brokers must agree on the leaders.",
+		"Run diagnose again with a longer --wait.",
 	},
 	lag.ReasonStaleAnswer: {
-		"The producers that the leader described are not those of its offsets.",
-		"Look again. If it stays, report it.",
+		"The leader's producer state does not match its offsets.",
+		"Run diagnose again. If this persists, report a bug.",
 	},
 	lag.ReasonAmbiguous: {
-		"Several transactions wait for their end markers here.",
-		"Look again.",
+		"Several transactions are waiting for their markers.",
+		runAgain,
 	},
 	lag.ReasonUnexpectedState: {
-		"The coordinator is just fencing an old producer, or forgetting the id.",
-		"Look again. If it stays, read the coordinator's log.",
+		"The coordinator is fencing an old producer or expiring the ID.",
+		"Run diagnose again. If this persists, check the coordinator's log.",
 	},
 	lag.ReasonNoReadOnTopic: {
-		"Which producer holds it is hidden from this principal: DescribeProducers needs READ on the topic, though it reads no records.",
-		"Grant it (see the rights that were missed), and look again.",
+		"The producer is unknown because DescribeProducers needs the Read ACL on the topic.",
+		grantACL,
 	},
 	lag.ReasonNoDescribeOnTransactionalID: {
-		"Which transactional id holds it may be hidden from this principal: Kafka leaves out ids that it may not DESCRIBE, without an error. So nobody can tell a transaction that nobody owns from one that is hidden.",
-		"Grant it (see the rights that were missed), and look again.",
+		"Kafka silently omits transactional IDs without a Describe ACL, so a hidden ID looks the same as an ownerless transaction.",
+		grantACL,
 	},
 	lag.ReasonNoTransactionState: {
-		"The cluster does not show " + stateTopic + " to this principal, so that nobody can tell whether all coordinators were asked.",
-		"Grant it (see the rights that were missed), and look again.",
+		"This principal cannot describe " + stateTopic + ", so the list of coordinators may be incomplete.",
+		grantACL,
 	},
 	lag.ReasonNoDescribeOnCluster: {
-		"No coordinator lists it. Whether single transactional ids are denied to this principal, so that it would be left out without an error, stands in the cluster's ACLs, which this principal may not DESCRIBE.",
-		"Grant DESCRIBE on the cluster (see the rights that were missed), and look again.",
+		"No coordinator lists the producer. A Deny ACL could be hiding its ID, and checking that needs the Describe ACL on the cluster.",
+		grantACL,
 	},
 	lag.ReasonLeaderChanged: {
-		"The partition's leader changed while it was looked up, or another broker knows of a newer one.",
-		"Look again.",
+		"The partition's leader changed during the lookup, or another broker reports a newer leader.",
+		runAgain,
 	},
 	lag.ReasonLeaderUnreachable: {
-		"The partition's leader did not answer the look-up.",
-		"Look at that broker, and look again.",
+		"The partition's leader did not respond to the lookup.",
+		"Check that broker, then run diagnose again.",
 	},
 	lag.ReasonCoordinatorLoading: {
-		"A transaction coordinator still loads its part of " + stateTopic + ", after a failover or a restart.",
-		"It passes; look again.",
+		"A transaction coordinator is still loading " + stateTopic + " after a failover or restart.",
+		runAgain,
 	},
 	lag.ReasonCoordinatorUnreachable: {
-		"A transaction coordinator did not answer.",
-		"Look at the brokers that did not answer, and look again.",
+		"A transaction coordinator did not respond.",
+		"Check the unreachable brokers, then run diagnose again.",
 	},
 	lag.ReasonCoordinatorUnavailable: {
-		"A partition of " + stateTopic + " has no leader, or has just got another one, of which not all brokers know.",
-		"Bring back the replicas of " + stateTopic + ", and look again.",
+		"A partition of " + stateTopic + " has no leader, or the brokers do not yet agree on its new leader.",
+		"Bring back the replicas of " + stateTopic + ", then run diagnose again.",
 	},
 	lag.ReasonAPIMissing: {
-		"A broker does not speak DescribeProducers, ListTransactions or DescribeTransactions: it is older than Kafka 3.0, or not Kafka.",
-		"On brokers before Kafka 3.0, find the producer id, its epoch and the coordinator epoch with kafka-dump-log.sh in the partition's log and producer snapshot; kafka-transactions.sh abort takes them as --producer-id, --producer-epoch and --coordinator-epoch.",
+		"A broker does not support DescribeProducers, ListTransactions or DescribeTransactions. It is older than Kafka 3.0, or it is not Apache Kafka.",
+		twoPhaseWarning + " To abort a transaction that you have confirmed as hanging, find its producer ID, producer epoch and coordinator epoch with kafka-dump-log.sh and pass them to kafka-transactions.sh abort.",
 	},
 	lag.ReasonBudget: {
-		"There was no time left to look it up, or more partitions stand still than are looked up at a time.",
-		"Look again, with a longer --sweep.timeout, or at fewer topics with --topic.",
+		"The sweep ran out of time, or more partitions are stalled than one sweep looks up.",
+		"Run diagnose again with a longer --sweep.timeout, or select topics with --topic.",
 	},
 	lag.ReasonError: {
-		"A broker answered another error; it stands under what could not be read.",
-		"Look again.",
+		"A broker returned an error, which is listed below.",
+		runAgain,
 	},
 }

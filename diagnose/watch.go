@@ -23,6 +23,8 @@ type Watch struct {
 	sweeps  int
 	audit   *lag.Audit
 
+	evidence map[*lag.Blocker]lag.Evidence // on blockers of the last view
+
 	// reached says that a broker has answered in some sweep.
 	reached bool
 	// lacking is since when every sweep has failed, or missed what another one may

@@ -182,8 +182,7 @@ func TestDiagnoseOngoing(t *testing.T) {
 
 // A partition is without a leader when the end marker is due: the coordinator
 // passes it over, and the transaction hangs there, although its commit was
-// acknowledged. The report gives the exact command that aborts it, and warns of
-// what that discards, and of what the next transaction of the id does.
+// acknowledged. The report gives the outcome and the repair command.
 func TestDiagnoseHanging(t *testing.T) {
 	t.Parallel()
 	s := newPatient(t, nil)
@@ -205,13 +204,10 @@ func TestDiagnoseHanging(t *testing.T) {
 	}
 	d := s.awaitDiagnosis("1 hanging transaction")
 	brokers := regexp.QuoteMeta(strings.Join(s.cluster.Bootstrap(), ","))
-	abort := `^    kafka-transactions.sh --bootstrap-server ` + brokers + ` abort --topic orders --partition 0 `
 	d.mustSay(t, 1,
 		`^group billing on orders-0 is blocked: transaction `+id+` \(producer \d+ epoch \d+\).* at offset 5 on broker 2, coordinator \d says CompleteCommit: it hangs here, and no timeout ends it$`,
-		`acknowledged as committed`, `^  What to do: First stop every application that uses `+id,
-		`^    kafka-console-consumer.sh --bootstrap-server `+brokers+` --topic orders --partition 0 --offset 5 --max-messages 3 `,
-		`^  Abort by hand discards, for ever, every record of producer \d+ in orders-0 from offset 5 on`,
-		abort+`--start-offset 5$`, abort+`--producer-id \d+ --producer-epoch \d+ --coordinator-epoch \d+$`,
+		`The transaction was committed`, `__transaction_state-\d has PrepareCommit`, `Stop the application that uses `+id,
+		`^ +lso-exporter repair --kafka.brokers `+brokers+` --topic orders --partition 0 --start-offset 5$`,
 		`docs/runbooks/hanging-transaction\.md$`)
 
 	// The same as JSON.
@@ -225,7 +221,7 @@ func TestDiagnoseHanging(t *testing.T) {
 		t.Errorf("status %d, report %s", d.status, d.stdout)
 	}
 
-	// What the report says first keeps the records: a commit of the same id.
+	// The ID's next commit in the partition also commits the hanging records.
 	s.begin(cl, "orders", 0, 1)
 	s.end(cl, kgo.TryCommit)
 	s.awaitDiagnosis("HEALTHY").mustSay(t, 0)

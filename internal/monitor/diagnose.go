@@ -11,6 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/evidence"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -33,6 +34,9 @@ const (
 	atOnce = time.Nanosecond
 )
 
+// evidenceTimeout limits the reads that determine transaction outcomes.
+const evidenceTimeout = 30 * time.Second
+
 // Run sweeps the cluster until no verdict is pending and returns the report.
 func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, error) {
 	kafka, err := NewKafka(c, d.Warn)
@@ -46,6 +50,12 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	if !d.watch(ctx, watch, kafka, c) {
 		return nil, errors.New("interrupted before the cluster was seen")
 	}
+	watch.Investigate(func(view *lag.View) map[*lag.Blocker]lag.Evidence {
+		// An interrupt ends the wait for verdicts, but the report still needs outcomes.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), evidenceTimeout)
+		defer cancel()
+		return evidence.ForView(ctx, kafka, view)
+	})
 	return watch.Report(), nil
 }
 

@@ -1,0 +1,64 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Investigate calls gather with the last view and uses the result in reports on
+// that view. Without it, every transaction outcome is unknown.
+func (w *Watch) Investigate(gather func(*lag.View) map[*lag.Blocker]lag.Evidence) {
+	w.evidence = gather(w.last)
+}
+
+// addEvidence adds the evidence from one of the transaction's partitions.
+func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
+	if !b.Verdict.NeedsRepair() {
+		return
+	}
+	e, gathered := r.evidence[b]
+	if !gathered {
+		e.Facts = []string{"Not read. The diagnose and repair commands look for it in " + stateTopic + "."}
+	}
+	t.Outcome, t.Merged = e.Outcome(), e.Merged()
+	for _, fact := range e.Facts {
+		if fact = printable(fact); !slices.Contains(t.Evidence, fact) {
+			t.Evidence = append(t.Evidence, fact)
+		}
+	}
+}
+
+// explainOutcome gives the advice for a hanging or ownerless transaction.
+func (r *reporter) explainOutcome(t *Transaction) {
+	if t.Verdict == lag.Hanging {
+		t.remedy("Stop %s. Its next transaction in the partition would commit or abort these records along with its own.", t.owner())
+	} else {
+		t.remedy("Stop %s, if it is still running.", t.owner())
+	}
+	t.remedy("If it is a two-phase sink such as Flink, stop it with a savepoint, or restore it from its checkpoint before the deadline of its other open transactions. Otherwise their records are lost.")
+	const dryRun = "This command prints the plan and changes nothing until you add --execute --backup FILE:"
+	command, flags := "repair", "--start-offset"
+	switch {
+	case t.Merged:
+		t.meaning("Committed and aborted transactions have merged in the partition. A COMMIT marker would expose aborted records, and an ABORT marker would lose committed ones.")
+		t.remedy("Save the records, abort with Kafka's tool, then produce the committed records again. This command lists them with their epochs:")
+		command, flags = "inspect", "--records --output json --from"
+	case t.Outcome == lag.OutcomeCommitted:
+		t.meaning("The transaction was committed, but its marker is missing here. Do not abort it: that loses records that were acknowledged as committed.")
+		t.remedy("Write the missing COMMIT marker. " + dryRun)
+	case t.Outcome == lag.OutcomeAborted:
+		t.meaning("The transaction was aborted. Its marker is missing here, or the records arrived after it.")
+		t.remedy("Write the missing ABORT marker. " + dryRun)
+	default:
+		t.meaning("The outcome is unknown. The records may have been acknowledged as committed, in which case an abort loses them.")
+		t.remedy("Write the missing marker. If repair cannot prove the outcome, check the application's log and the transaction's other partitions, then pass --commit or --abort. " + dryRun)
+	}
+	for _, p := range t.Partitions {
+		if p.StartOffset != nil {
+			t.Commands = append(t.Commands, fmt.Sprintf("lso-exporter %s --kafka.brokers %s%s %s %s %d",
+				command, shell(r.Bootstrap), r.clientConfig("--command-config"), p.flags(), flags, *p.StartOffset))
+		}
+	}
+}
