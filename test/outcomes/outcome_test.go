@@ -1,0 +1,134 @@
+package outcomes
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/evidence"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// histories runs check on seeded histories that end with a hanging transaction,
+// and counts the labels it returns: 60 histories, or 1,000 with LSO_LONG=1.
+func histories(t *testing.T, check func(*world) string) map[string]int {
+	n := uint64(60)
+	if os.Getenv("LSO_LONG") != "" {
+		n = 1000
+	}
+	counts := make(map[string]int)
+	for seed := range n {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			r := rand.New(rand.NewPCG(seed, 0))
+			s := settings{version2: seed%2 == 0, oldBroker: seed%4 == 1, compacted: r.IntN(4) == 0, denied: r.IntN(8) == 0}
+			if r.IntN(3) == 0 {
+				s.skew = time.Duration(r.IntN(41)-20) * time.Second
+			}
+			w := newWorld(t, seed, s)
+			for left := r.IntN(12); left > 0 || len(w.open) == 0; left-- {
+				w.step()
+			}
+			if w.oneIn(5) {
+				w.write(elsewhere)
+			}
+			counts[check(w)]++
+		})
+	}
+	for _, label := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("%4d %s", counts[label], label)
+	}
+	return counts
+}
+
+// sweepOptions have timeouts that a slow machine cannot reach.
+func (w *world) sweepOptions() collector.Options {
+	return collector.Options{Period: time.Hour, BrokerTimeout: time.Minute, LookUpAfter: time.Nanosecond, Now: w.sim.Now, Serial: true}
+}
+
+// diagnose returns the report's entry for the hanging transaction.
+func (w *world) diagnose() diagnose.Transaction {
+	runner := collector.NewRunner(w, w.sweepOptions())
+	watch := diagnose.NewWatch(diagnose.Options{Topics: []string{target}})
+	for range 3 {
+		runner.Sweep(w.t.Context())
+		watch.See(runner.View())
+		w.settle()
+	}
+	watch.Investigate(func(v *lag.View) map[*lag.Blocker]lag.Evidence { return evidence.ForView(w.t.Context(), w, v) })
+	found := watch.Report().Transactions
+	if len(found) != 1 || found[0].Verdict != lag.Hanging || len(found[0].Evidence) == 0 {
+		w.t.Fatalf("want one hanging transaction with evidence, got %+v", found)
+	}
+	return found[0]
+}
+
+func TestOutcomeIsNeverWrong(t *testing.T) {
+	counts := histories(t, func(w *world) string {
+		got, want := w.diagnose(), w.truth()
+		if got.Outcome != lag.OutcomeUnknown && got.Outcome != want {
+			w.t.Errorf("outcome %s, want %s: %q", got.Outcome, want, got.Evidence)
+		}
+		class := "version 1"
+		switch {
+		case want == lag.OutcomeUnknown:
+			class = "mixed records"
+		case w.denied:
+			class = "log denied"
+		case w.compacted:
+			class = "log compacted"
+		case w.version2:
+			class = "version 2"
+		}
+		if got.Merged && want != lag.OutcomeUnknown && w.skew == 0 { // skew may cause a needless refusal
+			w.t.Errorf("reported as merged, but all records are %s: %q", want, got.Evidence)
+		}
+		return fmt.Sprintf("%s: %s", class, got.Outcome)
+	})
+	for _, label := range []string{"version 1: committed", "version 1: aborted", "version 2: committed", "version 2: aborted", "log compacted: unknown"} {
+		if counts[label] == 0 {
+			t.Errorf("no history had %q", label)
+		}
+	}
+}
+
+// hang leaves a transaction open in the target after end has decided it.
+func (w *world) hang(end func()) {
+	w.write(target)
+	w.leaderless(end)
+}
+
+func TestOutcomes(t *testing.T) {
+	const committed, aborted, unknown = lag.OutcomeCommitted, lag.OutcomeAborted, lag.OutcomeUnknown
+	for name, c := range map[string]struct {
+		play   func(*world)
+		v1, v2 lag.Outcome
+	}{
+		"committed, then an abort elsewhere": {func(w *world) { w.hang(w.commit); w.write(elsewhere); w.abort() }, committed, committed},
+		"committed, then a restart":          {func(w *world) { w.hang(w.commit); w.restart() }, committed, committed},
+		"aborted, then restart and commit":   {func(w *world) { w.hang(w.abort); w.restart(); w.write(elsewhere); w.commit() }, aborted, aborted},
+		"fenced":                             {func(w *world) { w.hang(w.restart) }, aborted, aborted},
+		"timed out":                          {func(w *world) { w.hang(func() { w.sim.Advance(16 * time.Minute) }) }, aborted, aborted},
+		"committed after a commit":           {func(w *world) { w.write(target); w.commit(); w.hang(w.commit) }, committed, committed},
+		"aborted after a commit":             {func(w *world) { w.write(target); w.commit(); w.hang(w.abort) }, aborted, aborted},
+		"committed after an abort":           {func(w *world) { w.write(target); w.abort(); w.hang(w.commit) }, unknown, committed},
+		"merged":                             {func(w *world) { w.hang(w.commit); w.hang(w.abort) }, unknown, unknown},
+		"log denied, conclusive epochs":      {func(w *world) { w.write(target); w.commit(); w.hang(w.commit); w.denied = true }, unknown, committed},
+		"log denied, misleading epochs":      {func(w *world) { w.hang(w.abort); w.restart(); w.write(elsewhere); w.commit(); w.denied = true }, unknown, unknown},
+	} {
+		for i, want := range []lag.Outcome{c.v1, c.v2} {
+			t.Run(fmt.Sprintf("%s/version %d", name, i+1), func(t *testing.T) {
+				w := newWorld(t, 0, settings{version2: i == 1})
+				c.play(w)
+				if got := w.diagnose(); got.Outcome != want || got.Merged != (name == "merged") {
+					t.Errorf("outcome %s (merged %t), want %s: %q", got.Outcome, got.Merged, want, got.Evidence)
+				}
+			})
+		}
+	}
+}
