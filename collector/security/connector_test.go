@@ -131,18 +131,22 @@ func TestBrokersCertificate(t *testing.T) {
 	}{
 		{"good", ca.Issue(t, certificates.Request{Names: local}), TLS{CAFile: trusted}, ""},
 		{"another authority", other.Issue(t, certificates.Request{Names: local}), TLS{CAFile: trusted},
-			`^the certificate of ADDRESS is not signed by an authority that is trusted \(it names CN=other\); name the file with the authority's certificate in kafka.tls.ca_file$`},
+			`^the certificate of ADDRESS is signed by an untrusted CA \(CN=other\); add that CA to kafka.tls.ca_file$`},
 		{"unknown to the system", ca.Issue(t, certificates.Request{Names: local}), TLS{},
-			`^the certificate of ADDRESS is not signed by an authority that is trusted \(it names CN=good\); name the file`},
+			`^the certificate of ADDRESS is signed by an untrusted CA \(CN=good\); add that CA`},
 		{"expired", ca.Issue(t, certificates.Request{Names: local, NotAfter: expired}), TLS{CAFile: trusted},
-			`^the certificate of ADDRESS is valid from .* to .*, and not at present; renew it, or set the clock right$`},
+			`^the certificate of ADDRESS is only valid from .* to .*; renew it, or check the clock$`},
 		{"not yet valid", ca.Issue(t, certificates.Request{Names: local, NotBefore: time.Now().Add(time.Hour)}), TLS{CAFile: trusted},
-			`^the certificate of ADDRESS is valid from .* to .*, and not at present`},
+			`^the certificate of ADDRESS is only valid from .* to .*`},
 		{"another host", ca.Issue(t, certificates.Request{Names: []string{"kafka-2", "10.0.0.2"}}), TLS{CAFile: trusted},
-			`^the certificate of ADDRESS is not for the name 127.0.0.1, but for kafka-2, 10.0.0.2; connect by a name that it is for, or set kafka.tls.server_name to one$`},
+			`^the certificate of ADDRESS is valid for kafka-2, 10.0.0.2, not 127.0.0.1; connect with one of those names, or set kafka.tls.server_name$`},
 		{"the name that is expected", ca.Issue(t, certificates.Request{Names: []string{"kafka-2"}}), TLS{CAFile: trusted, ServerName: "kafka-2"}, ""},
 		{"another than is expected", ca.Issue(t, certificates.Request{Names: local}), TLS{CAFile: trusted, ServerName: "kafka-2"},
-			`^the certificate of ADDRESS is not for the name kafka-2, but for kafka-1, 127.0.0.1;`},
+			`^the certificate of ADDRESS is valid for kafka-1, 127.0.0.1, not kafka-2;`},
+		{"common name only", ca.Issue(t, certificates.Request{}), TLS{CAFile: trusted}, `has no subject alternative name; .* kafka.tls.skip_hostname_verification$`},
+		{"chain only", ca.Issue(t, certificates.Request{}), TLS{CAFile: trusted, SkipHostname: true}, ""},
+		{"chain only, untrusted", other.Issue(t, certificates.Request{}), TLS{CAFile: trusted, SkipHostname: true}, `untrusted CA`},
+		{"chain only, expired", ca.Issue(t, certificates.Request{NotAfter: expired}), TLS{CAFile: trusted, SkipHostname: true}, `is only valid from`},
 		{"anything", other.Issue(t, certificates.Request{NotAfter: expired}), TLS{Insecure: true}, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -179,7 +183,7 @@ func TestPortWithoutTLS(t *testing.T) {
 		}()
 		err = connect(newConnector(t, Settings{TLS: &TLS{}}), listener.Addr().String())
 		var explained *Error
-		if !errors.As(err, &explained) || explained.Kind != KindTLS || !strings.HasSuffix(explained.Text, "name the port of a listener with TLS, or switch TLS off") {
+		if !errors.As(err, &explained) || explained.Kind != KindTLS || !strings.HasSuffix(explained.Text, "connect to a TLS listener, or disable TLS") {
 			t.Errorf("a port that answers %q: %v", answers, err)
 		}
 		listener.Close()
@@ -224,7 +228,7 @@ func TestCertificatesAreRenewed(t *testing.T) {
 	os.Remove(filepath.Join(dir, "ca.crt"))
 	shows("no authority", "second")
 	shows("no authority", "second")
-	if len(warnings) != 2 || !strings.Contains(warnings[0], "what it held before stays in use") {
+	if len(warnings) != 2 || !strings.Contains(warnings[0], "the previous certificates stay in use") {
 		t.Errorf("warned of %q, want one warning a fault", warnings)
 	}
 
@@ -246,7 +250,7 @@ func TestExpiredClientCertificate(t *testing.T) {
 	certificate, key := ca.Issue(t, certificates.Request{NotAfter: time.Now().Add(-time.Minute)}).Write(t, dir, "client")
 	c := newConnector(t, Settings{TLS: &TLS{CAFile: certificates.WriteFile(t, dir, "ca.crt", ca.PEM), CertFile: certificate, KeyFile: key}})
 	err := connect(c, p.address)
-	if err == nil || !strings.HasPrefix(err.Error(), "the client certificate "+certificate+" is valid from ") {
+	if err == nil || !strings.HasPrefix(err.Error(), "the client certificate "+certificate+" is only valid from ") {
 		t.Errorf("got %v", err)
 	}
 	if shown := p.lastShown(); shown != "nobody came" {
@@ -263,10 +267,10 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 		settings TLS
 		want     string
 	}{
-		{TLS{CAFile: filepath.Join(dir, "missing")}, "authorities " + filepath.Join(dir, "missing") + ": no such file or directory"},
-		{TLS{CAFile: key}, "authorities " + key + ": there is no certificate in PEM in it"},
-		{TLS{CertFile: certificate, KeyFile: certificate}, "client certificate " + certificate + " with key " + certificate + ": tls: found a certificate rather than a key in the PEM for the private key"},
-		{TLS{CertFile: certificate, KeyFile: otherKey}, "client certificate " + certificate + " with key " + otherKey + ": tls: private key does not match public key"},
+		{TLS{CAFile: filepath.Join(dir, "missing")}, "CA bundle " + filepath.Join(dir, "missing") + " cannot be read (no such file or directory); check the path and its permissions"},
+		{TLS{CAFile: key}, "CA bundle " + key + " contains no certificate; use a PEM, DER, PKCS#12 or JKS file"},
+		{TLS{CertFile: certificate, KeyFile: certificate}, "client key " + certificate + " contains no private key; specify the key of the client certificate"},
+		{TLS{CertFile: certificate, KeyFile: otherKey}, "client key " + otherKey + " does not match the client certificate; specify a certificate and its own key"},
 	} {
 		if _, err := New(Settings{TLS: &test.settings}); err == nil || err.Error() != test.want {
 			t.Errorf("%+v: %v, want %s", test.settings, err, test.want)
@@ -288,7 +292,7 @@ func TestWarnings(t *testing.T) {
 		{Settings{TLS: &TLS{Insecure: true}}, []string{"INSECURE: kafka.tls.insecure_skip_verify"}},
 		{Settings{Login: &Login{Mechanism: Plain}}, []string{"kafka.sasl.mechanism PLAIN without kafka.tls.enabled"}},
 		{Settings{Login: &Login{Mechanism: OAuthBearer}}, []string{"kafka.sasl.mechanism OAUTHBEARER without kafka.tls.enabled"}},
-		{asking("http://sso.example/token"), []string{"kafka.sasl.oauth.token_url with http sends the client secret in clear"}},
+		{asking("http://sso.example/token"), []string{"kafka.sasl.oauth.token_url with http sends the client secret and the token in plaintext"}},
 		{asking("http://10.0.0.1:8080/token"), []string{"kafka.sasl.oauth.token_url with http"}},
 		{asking("https://sso.example/token"), nil},
 		{asking("http://localhost/token"), nil},
@@ -322,7 +326,7 @@ func TestBrokersWordsAreNotTrusted(t *testing.T) {
 		"":                               "",
 	} {
 		err := errors.New("SASL_AUTHENTICATION_FAILED: SASL Authentication failed.: " + message)
-		if got := c.said(err); got != want {
+		if got := c.brokerMessage(err); got != want {
 			t.Errorf("of %q is told %q, want %q", message, got, want)
 		}
 	}
@@ -342,15 +346,15 @@ func TestPrincipal(t *testing.T) {
 		{Settings{TLS: &TLS{}}, "User:ANONYMOUS"},
 		{Settings{TLS: &TLS{CertFile: certificate, KeyFile: key}}, "User:CN=exporter,O=Ops"},
 		{Settings{TLS: &TLS{CertFile: certificate, KeyFile: key}, Login: &Login{Mechanism: ScramSHA512, User: "alice"}}, "User:alice"},
-		{Settings{Login: &Login{Mechanism: OAuthBearer, OAuth: a.settings}}, "User:exporter"},
+		{Settings{Login: &Login{Mechanism: OAuthBearer, OAuth: a.settings.Login.OAuth}}, "User:exporter"},
 	} {
 		if got := newConnector(t, test.settings).Principal(); got != test.want {
 			t.Errorf("%+v is %s, want %s", test.settings, got, test.want)
 		}
 	}
 	a.issuer.Claims = map[string]any{"sub": "f00-42"}
-	c := newConnector(t, Settings{Login: &Login{Mechanism: OAuthBearer, OAuth: a.settings}})
-	if _, err := c.tokens.get(context.Background()); err != nil {
+	c := newConnector(t, Settings{Login: &Login{Mechanism: OAuthBearer, OAuth: a.settings.Login.OAuth}})
+	if _, err := c.auth.cache.get(context.Background()); err != nil {
 		t.Fatal(err)
 	}
 	if got := c.Principal(); got != "User:f00-42" {

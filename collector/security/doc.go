@@ -1,24 +1,19 @@
-// Package security secures the connections to a cluster's brokers: TLS, client
-// certificates, and logins by SASL PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and
-// OAUTHBEARER with the client credentials of an OAuth 2.0 client (RFC 6749,
-// section 4.4).
+// Package security opens broker connections with TLS, client certificates and
+// SASL: PLAIN, SCRAM, OAUTHBEARER, AWS_MSK_IAM and GSSAPI.
 //
-// What it guarantees:
+//   - Files and secrets are checked for each connection, so a rotation applies to
+//     the next one. While a TLS file is invalid, the previous one stays in use.
+//   - A broker at which TLS or authentication failed is in exponential backoff
+//     (see gate). Other brokers are not affected. New credentials end the backoff.
+//   - Tokens and temporary keys are shared by all connections and renewed before
+//     they expire (see cache).
+//   - The package contacts only the endpoints in its [Settings]. It has no default
+//     endpoint and does not search for credentials.
+//   - An [Error] states the cause and the fix, and holds no secret.
 //
-//   - Files and secrets are read for each connection. A certificate, a key, an
-//     authority or a password that was replaced counts from the next connection
-//     on; a file that is bad meanwhile leaves what was read before in use.
-//   - A broker that refuses the certificate or the login, or whose own
-//     certificate is refused, is left alone for a while that grows: see gate. No
-//     other broker is. New files or secrets end the wait.
-//   - A token is asked for by one request at a time, is used by all connections,
-//     and is renewed before it expires: see tokens.
-//   - Errors are [Error]s, in words for those who look after the exporter. They
-//     hold no secret.
+// A connection passes through these stages:
 //
-// franz-go speaks the mechanisms; Kerberos is left out.
-//
-//	kgo ─dial─▶ gate ─▶ tokens ─▶ TCP ─▶ TLS ─▶ kgo: ApiVersions, SaslHandshake, SaslAuthenticate
-//	             ▲                                │
-//	             └────────── how it went ─────────┘
+//	kgo ─dial─▶ gate ─▶ cache ─▶ TCP ─▶ TLS ─▶ kgo: ApiVersions, SaslHandshake, SaslAuthenticate
+//	             ▲                               │
+//	             └──────────── result ───────────┘
 package security

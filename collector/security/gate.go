@@ -1,19 +1,15 @@
 package security
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
 )
 
-// gate keeps connections from being tried again at once where TLS or a login
-// has failed: after the first failure at an address for firstWait, and after
-// each further one twice as long, up to longWait. An account is not locked, nor
-// a log filled, by an exporter with an old password. Other files or secrets open
-// the gate, since they may be right. An address at which connections only end
-// is left alone when that has gone on for settle: a broker may be restarting.
+// gate applies exponential backoff to addresses at which TLS or authentication
+// failed records a failure. Without hold it keeps only the explanation and starts
+// no backoff.
 type gate struct {
 	now func() time.Time
 
@@ -21,26 +17,24 @@ type gate struct {
 	closed map[string]*closure // by address
 }
 
-// closure is an address at which the last connection failed.
+// closure is the failure state of one address.
 type closure struct {
 	failures    int
 	since       time.Time
 	until       time.Time
-	raw         error // as franz-go has it
+	raw         error // as reported by franz-go
 	err         *Error
-	credentials [sha256.Size]byte // that failed
+	credentials revision // that failed
 }
 
-// settle is how long connections must have ended for that to be no accident.
+// settle is how long transient failures are tolerated.
 const settle = 5 * time.Second
 
-// ErrHeld is matched by the errors of connections that were not tried: no broker
-// has heard of them.
+// ErrHeld matches the errors of connections that were not attempted.
 var ErrHeld = errors.New("not tried again yet")
 
-// check returns why an address is not to be connected to at present; nil if it
-// is.
-func (g *gate) check(address string, credentials func() [sha256.Size]byte) error {
+// check returns an error while the address is in backoff.
+func (g *gate) check(address string, credentials func() revision) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	c := g.closed[address]
@@ -62,7 +56,7 @@ func times(n int) string {
 
 // failed closes the gate of an address. Without hold it stays open, and only
 // the explanation is kept.
-func (g *gate) failed(address string, raw error, err *Error, credentials [sha256.Size]byte, hold bool) {
+func (g *gate) failed(address string, raw error, err *Error, credentials revision, hold bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	c := g.closed[address]
@@ -72,20 +66,20 @@ func (g *gate) failed(address string, raw error, err *Error, credentials [sha256
 	}
 	c.raw, c.err = raw, err
 	c.until = g.now()
-	if hold && (!err.unsure || c.until.Sub(c.since) >= settle) {
+	if hold && (!err.transient || c.until.Sub(c.since) >= settle) {
 		c.failures++
 		c.until = c.until.Add(wait(c.failures, firstWait, longWait))
 	}
 }
 
-// succeeded opens the gate of an address.
+// succeeded ends the backoff of an address.
 func (g *gate) succeeded(address string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	delete(g.closed, address)
 }
 
-// explanation is what is known of an error that franz-go told of before.
+// explanation returns the recorded explanation of a connection error, or nil.
 func (g *gate) explanation(address string, err error) *Error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -93,4 +87,20 @@ func (g *gate) explanation(address string, err error) *Error {
 		return c.err
 	}
 	return nil
+}
+
+// The backoff for a broker.
+const (
+	firstWait = 10 * time.Second
+	longWait  = 5 * time.Minute
+)
+
+// wait returns the backoff after consecutive failures.
+func wait(failures int, first, most time.Duration) time.Duration {
+	for range failures - 1 {
+		if first *= 2; first >= most {
+			return most
+		}
+	}
+	return first
 }

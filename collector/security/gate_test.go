@@ -35,7 +35,7 @@ func TestGate(t *testing.T) {
 	present := func() [sha256.Size]byte { return credentials }
 	open := func(address string) bool { return g.check(address, present) == nil }
 	refused := errors.New("refused")
-	fail := func() { g.failed("a:1", refused, loginError(refused, "a:1 refused the login"), credentials, true) }
+	fail := func() { g.failed("a:1", refused, authError(refused, "a:1 refused the login"), credentials, true) }
 
 	if !open("a:1") {
 		t.Fatal("closed before anything has failed")
@@ -80,7 +80,7 @@ func TestGateIsNotSure(t *testing.T) {
 	g := gate{now: h.now, closed: make(map[string]*closure)}
 	present := func() [sha256.Size]byte { return [sha256.Size]byte{} }
 	raw := errors.New("EOF")
-	fail := func() { g.failed("a:1", raw, unsure(raw, "a:1 closed the connection"), present(), true) }
+	fail := func() { g.failed("a:1", raw, transient(tlsError(raw, "a:1 closed the connection")), present(), true) }
 	for range 5 {
 		fail()
 		if err := g.check("a:1", present); err != nil {

@@ -1,118 +1,82 @@
 package security
 
 import (
-	"crypto/sha256"
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"sync"
-	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/keystore"
 )
 
-// material is what TLS needs of files, read anew for each connection. A file
-// that is bad leaves what was read before in use: whoever renews a certificate
-// and its key cannot replace both at the same moment.
+// material holds the decoded TLS files and reloads them when they change. An
+// invalid file leaves the previous version in use, because a certificate and its
+// key cannot be replaced atomically.
 type material struct {
 	settings TLS
 	warn     func(format string, args ...any)
 
-	mu   sync.Mutex
-	last *loaded // of the last time that all was good
+	mu       sync.Mutex
+	last     *keys
+	revision revision // of last; decrypting a keystore is too slow for each connection
 }
 
-// loaded is what files held.
-type loaded struct {
-	authorities *x509.CertPool // nil stands for the system's
-	certificate *tls.Certificate
+type keys struct {
+	roots       *x509.CertPool   // nil for the system trust store
+	certificate *tls.Certificate // nil without a client certificate
 }
 
-// read returns what the files hold, or what they held when they were last good.
-func (m *material) read() (*loaded, error) {
+// read returns the latest valid keys. It fails only if there never were any.
+func (m *material) read() (*keys, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	current := m.settings.revision()
+	if current == m.revision {
+		return m.last, nil
+	}
 	fresh, err := m.settings.load()
 	switch {
 	case err == nil:
-		m.last = fresh
+		m.last, m.revision = fresh, current
 	case m.last == nil:
 		return nil, err
 	default:
-		m.warn("%v; what it held before stays in use", err)
+		m.warn("%v; the previous certificates stay in use", err)
 	}
 	return m.last, nil
 }
 
-// load reads the files.
-func (s TLS) load() (*loaded, error) {
-	l := &loaded{}
-	var err error
-	if l.authorities, err = authorities(s.CAFile); err != nil {
-		return nil, err
+func (t *TLS) load() (*keys, error) {
+	var r secretReader
+	password, keyPassword := r.read("kafka.tls.keystore_password", t.KeystorePassword), r.read("kafka.tls.key_password", t.KeyPassword)
+	ca := keystore.Source{Path: t.CAFile, PEM: r.read("kafka.tls.ca_pem", t.CAPEM), Password: r.read("kafka.tls.ca_password", t.CAPassword)}
+	cert := keystore.Source{Path: t.CertFile, PEM: r.read("kafka.tls.cert_pem", t.CertPEM), Password: password, KeyPassword: keyPassword}
+	key := keystore.Source{Path: t.KeyFile, PEM: r.read("kafka.tls.key_pem", t.KeyPEM), Password: password, KeyPassword: keyPassword}
+	if r.err != nil {
+		return nil, r.err
 	}
-	if s.CertFile == "" {
-		return l, nil
+	roots, err := loadCAs(ca)
+	if err != nil || cert.Path == "" && cert.PEM == "" {
+		return &keys{roots: roots}, err
 	}
-	certificate, err := tls.LoadX509KeyPair(s.CertFile, s.KeyFile)
+	chain, err := keystore.Certificates(cert)
 	if err != nil {
-		return nil, fmt.Errorf("client certificate %s with key %s: %w", s.CertFile, s.KeyFile, bare(err))
+		return nil, fmt.Errorf("client certificate %s %w", t.certificateName(), err)
 	}
-	l.certificate = &certificate
-	return l, nil
-}
-
-// authorities are the certificates of a file; nil for the system's.
-func authorities(file string) (*x509.CertPool, error) {
-	if file == "" {
-		return nil, nil
-	}
-	content, err := os.ReadFile(file)
+	pair, err := keystore.KeyPair(key, chain)
 	if err != nil {
-		return nil, fmt.Errorf("authorities %s: %w", file, bare(err))
+		return nil, fmt.Errorf("client key %s %w", cmp.Or(t.KeyFile, "kafka.tls.key_pem"), err)
 	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(content) {
-		return nil, fmt.Errorf("authorities %s: %w", file, errNoCertificate)
-	}
-	return pool, nil
+	return &keys{roots, pair}, nil
 }
 
-var errNoCertificate = errors.New("there is no certificate in PEM in it")
+func (t *TLS) certificateName() string { return cmp.Or(t.CertFile, "kafka.tls.cert_pem") }
 
-// bare is an error without the path of its file, which is named already.
-func bare(err error) error {
-	var path *fs.PathError
-	if errors.As(err, &path) {
-		return path.Err
+func loadCAs(source keystore.Source) (*x509.CertPool, error) {
+	roots, err := keystore.CAs(source)
+	if err != nil {
+		return nil, tlsError(err, "CA bundle %s %v", cmp.Or(source.Path, "kafka.tls.ca_pem"), err)
 	}
-	return err
-}
-
-// expired says that a client certificate cannot be used at a time. A broker
-// would refuse it, in words that do not say why.
-func (l *loaded) expired(now time.Time, file string) *Error {
-	if l.certificate == nil || l.certificate.Leaf == nil {
-		return nil
-	}
-	leaf := l.certificate.Leaf
-	if now.After(leaf.NotAfter) || now.Before(leaf.NotBefore) {
-		return tlsError(nil, "the client certificate %s is valid from %s to %s, and not at present; renew it, or set the clock right", file, date(leaf.NotBefore), date(leaf.NotAfter))
-	}
-	return nil
-}
-
-// fingerprint changes when one of the files does. It tells nothing of them.
-func (s TLS) fingerprint() [sha256.Size]byte {
-	hash := sha256.New()
-	for _, file := range []string{s.CAFile, s.CertFile, s.KeyFile} {
-		if file == "" {
-			continue
-		}
-		content, err := os.ReadFile(file)
-		fmt.Fprintf(hash, "%s %t %d ", file, err == nil, len(content))
-		hash.Write(content)
-	}
-	return [sha256.Size]byte(hash.Sum(nil))
+	return roots, nil
 }

@@ -1,58 +1,71 @@
 package security
 
 import (
-	"context"
-	"net/netip"
-	"net/url"
+	"crypto/sha256"
+	"fmt"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/input"
 )
 
-// Settings say how connections are secured. The zero value is for connections
-// in clear, without a login.
+// Settings configure a Connector. The zero value selects plaintext without
+// authentication.
 type Settings struct {
-	// TLS is nil for connections in clear.
+	// TLS is nil for plaintext.
 	TLS *TLS
-	// Login is nil for connections without a login.
+	// Login is nil for connections without SASL.
 	Login *Login
 
-	// Warn is told what an operator should know and what fails nothing, a
-	// sentence each time, and the same only once; nil drops it. It must be safe
+	// Warn receives each distinct warning once. It may be nil, and must be safe
 	// for concurrent use.
 	Warn func(message string)
-	// Now is the clock by which certificates and tokens are judged and waits are
-	// counted; nil stands for time.Now.
+	// Now is the clock for certificates, tokens and backoff. Default: time.Now.
 	Now func() time.Time
+	// ConnectTimeout limits a dial with its TLS handshake, and each request for
+	// credentials. Default: 5s.
+	ConnectTimeout time.Duration
 }
 
-// TLS says whom the exporter trusts and what it shows of itself. All files are
-// PEM.
+// TLS holds the trusted CAs and the client certificate. Files may be PEM, DER,
+// PKCS#12 or JKS.
 type TLS struct {
-	// CAFile holds the authorities that may have signed brokers' certificates;
-	// empty stands for those of the system.
+	// CAFile is a file or directory of CA certificates. Default: the system trust
+	// store.
 	CAFile string
-	// CertFile and KeyFile are the client certificate, with those of the
-	// authorities between it and a root if there are any, and its key; both
-	// empty for none.
+	// CertFile and KeyFile hold the client certificate chain and its key. For a
+	// keystore, both name the same file.
 	CertFile, KeyFile string
-	// ServerName is what brokers' certificates must be for; empty stands for
-	// the host that was connected to.
+	// ServerName is the name expected in broker certificates. Default: the host
+	// that is dialed.
 	ServerName string
 	// Insecure accepts any certificate.
 	Insecure bool
+
+	// SkipHostname verifies the certificate chain but not the name.
+	SkipHostname bool
+	// MinVersion is as in tls.Config.
+	MinVersion uint16
+	// CAPEM, CertPEM and KeyPEM are inline alternatives to the files.
+	CAPEM, CertPEM, KeyPEM Secret
+	// CAPassword opens CAFile, KeystorePassword opens CertFile and KeyFile, and
+	// KeyPassword decrypts the key.
+	CAPassword, KeystorePassword, KeyPassword Secret
 }
 
-// Mechanism is a way to log in, by its registered name.
+// Mechanism is the name of a SASL mechanism.
 type Mechanism string
 
-// The mechanisms.
+// The supported mechanisms.
 const (
 	Plain       Mechanism = "PLAIN"
 	ScramSHA256 Mechanism = "SCRAM-SHA-256"
 	ScramSHA512 Mechanism = "SCRAM-SHA-512"
 	OAuthBearer Mechanism = "OAUTHBEARER"
+	AWSMSKIAM   Mechanism = "AWS_MSK_IAM"
+	GSSAPI      Mechanism = "GSSAPI"
 )
 
-// Login says who the exporter is.
+// Login holds the SASL credentials.
 type Login struct {
 	Mechanism Mechanism
 	// User and Password are for PLAIN and SCRAM.
@@ -60,68 +73,62 @@ type Login struct {
 	Password Secret
 	// OAuth is for OAUTHBEARER.
 	OAuth OAuth
+	// AWS is for AWS_MSK_IAM.
+	AWS AWS
+	// Kerberos is for GSSAPI.
+	Kerberos Kerberos
 }
 
-// OAuth says where tokens come from.
-type OAuth struct {
-	// TokenURL is the token endpoint, with the scheme http or https and without
-	// a user.
-	TokenURL string
-	// ClientID and ClientSecret go to the endpoint in a header, as HTTP's basic
-	// authentication (RFC 6749, section 2.3.1).
-	ClientID     string
-	ClientSecret Secret
-	// Scopes are what is asked for; none for what the endpoint gives by itself.
-	Scopes []string
-	// Extensions are told to brokers with the token (KIP-342).
-	Extensions map[string]string
-	// CAFile holds the authorities that may have signed the endpoint's
-	// certificate; empty stands for those of the system.
-	CAFile string
-}
-
-// inClear says whether the endpoint is asked without TLS over a network.
-func (o OAuth) inClear() bool {
-	u, err := url.Parse(o.TokenURL)
-	if err != nil || u.Scheme != "http" {
-		return false
-	}
-	ip, err := netip.ParseAddr(u.Hostname())
-	return u.Hostname() != "localhost" && (err != nil || !ip.IsLoopback())
-}
-
-// Secret is a text as it is at present. Its error tells nothing of the text.
+// Secret returns the current value of a secret. Its error does not reveal it.
 type Secret interface{ Value() (string, error) }
 
-// value is a secret's text; empty for none.
-func value(s Secret) (string, error) {
+// A secretReader reads optional secrets and keeps the first error.
+type secretReader struct{ err error }
+
+func (r *secretReader) read(setting string, s Secret) string {
 	if s == nil {
-		return "", nil
+		return ""
 	}
-	return s.Value()
+	text, err := s.Value()
+	if err != nil && r.err == nil {
+		r.err = authError(err, "%s %v", setting, err)
+	}
+	return text
 }
 
-// Between two attempts that fail.
-const (
-	firstWait = 10 * time.Second
-	longWait  = 5 * time.Minute
-)
-
-// wait is how long to wait after so many failures in a row.
-func wait(failures int, first, most time.Duration) time.Duration {
-	for range failures - 1 {
-		if first *= 2; first >= most {
-			return most
+// secretValues returns the secrets that are set and readable.
+func secretValues(secrets ...Secret) (values []string) {
+	var r secretReader
+	for _, s := range secrets {
+		if text := r.read("", s); text != "" {
+			values = append(values, text)
 		}
 	}
-	return first
+	return values
 }
 
-// connectTimeout is how long a connection may take to open, and one that is
-// secured, to agree on how.
-const connectTimeout = 5 * time.Second
+// A revision is a hash that changes when credentials are rotated.
+type revision = [sha256.Size]byte
 
-// withTimeout bounds a part of opening a connection.
-func withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(ctx, connectTimeout)
+func revisionOf(secrets []string, files ...string) revision {
+	return sha256.Sum256(fmt.Appendf(nil, "%q %x", secrets, input.Digest(files...)))
+}
+
+func (t *TLS) revision() revision {
+	if t == nil {
+		return revision{}
+	}
+	return revisionOf(secretValues(t.CAPEM, t.CertPEM, t.KeyPEM, t.CAPassword, t.KeystorePassword, t.KeyPassword), t.CAFile, t.CertFile, t.KeyFile)
+}
+
+func (l *Login) secrets() []string {
+	return secretValues(l.Password, l.OAuth.ClientSecret, l.AWS.AccessKeyID, l.AWS.SecretAccessKey, l.AWS.SessionToken)
+}
+
+func (l *Login) revision() revision {
+	if l == nil {
+		return revision{}
+	}
+	return revisionOf(l.secrets(), l.OAuth.TokenFile, l.OAuth.AssertionFile,
+		l.AWS.TokenFile, l.AWS.CredentialsFile, l.AWS.ConfigFile, l.Kerberos.KeytabFile, l.Kerberos.ConfigFile)
 }

@@ -34,7 +34,7 @@ func (s *text) set(content string) {
 
 // asker asks a token endpoint, on a clock that is moved by hand.
 type asker struct {
-	*tokens
+	*cache
 	*hands
 	t      *testing.T
 	issuer *oauthserver.Issuer
@@ -55,8 +55,9 @@ func newAsker(t *testing.T) *asker {
 }
 
 // unattended are tokens that are renewed only when they are asked for.
-func unattended(settings OAuth, now func() time.Time) *tokens {
-	t := newTokens(settings, now)
+func unattended(settings OAuth, now func() time.Time) *cache {
+	login := &Login{OAuth: settings}
+	t := newCache(login.OAuth.source(), Settings{Login: login, Now: now, ConnectTimeout: time.Minute})
 	t.after = func(time.Duration, func()) func() bool { return func() bool { return true } }
 	return t
 }
@@ -99,13 +100,7 @@ func TestTokenIsRenewedUnasked(t *testing.T) {
 		before := a.issuer.Requests()
 		a.advance(timer.next() + time.Millisecond)
 		timer.f()
-		a.mu.Lock()
-		asking := a.asking
-		a.mu.Unlock()
-		if asking != nil {
-			<-asking
-			a.last() // waits until what came of it is kept
-		}
+		a.settle()
 		return a.issuer.Requests() - before
 	}
 	first, _, err := a.requests()
@@ -120,7 +115,7 @@ func TestTokenIsRenewedUnasked(t *testing.T) {
 	}
 	a.issuer.Fail(0, "")
 	a.issuer.Claims = map[string]any{"sub": "second"}
-	if n := goesOff(); n != 1 || a.last() == first || timer.next() != 80*time.Second {
+	if n := goesOff(); n != 1 || a.last().token == first || timer.next() != 80*time.Second {
 		t.Errorf("%d requests as the endpoint works again, and the next after %v", n, timer.next())
 	}
 	if token, n, err := a.requests(); token == first || n != 0 || err != nil {
@@ -149,8 +144,9 @@ func TestTokenIsRenewedUnasked(t *testing.T) {
 func (a *asker) requests() (token string, n int, err error) {
 	a.t.Helper()
 	before := a.issuer.Requests()
-	token, err = a.get(context.Background())
-	return token, a.issuer.Requests() - before, err
+	c, err := a.get(context.Background())
+	a.settle()
+	return c.token, a.issuer.Requests() - before, err
 }
 
 // One token serves all who want one, until it is renewed before its end.
@@ -158,7 +154,7 @@ func TestTokenIsKeptAndRenewed(t *testing.T) {
 	a := newAsker(t)
 	a.issuer.Lifetime = 100 * time.Second
 	var wanted sync.WaitGroup
-	got := make([]string, 20)
+	got := make([]credential, 20)
 	for i := range got {
 		wanted.Go(func() {
 			var err error
@@ -169,7 +165,7 @@ func TestTokenIsKeptAndRenewed(t *testing.T) {
 	}
 	wanted.Wait()
 	for _, token := range got {
-		if token == "" || token != got[0] {
+		if token.token == "" || token != got[0] {
 			t.Fatal("those who ask at once get different tokens")
 		}
 	}
@@ -187,7 +183,7 @@ func TestTokenIsKeptAndRenewed(t *testing.T) {
 	if _, n, err := a.requests(); n != 1 || err != nil {
 		t.Errorf("%d requests after 81 of 100 s, %v", n, err)
 	}
-	a.drop()
+	a.invalidate()
 	if _, n, err := a.requests(); n != 1 || err != nil {
 		t.Errorf("%d requests after a broker refused the token, %v", n, err)
 	}
@@ -249,7 +245,7 @@ func TestTokenSecret(t *testing.T) {
 		if n != want {
 			t.Errorf("attempt %d: %d requests, want %d", i, n, want)
 		}
-		text := "the token endpoint " + a.settings.TokenURL + " refused the client exporter (401 Unauthorized, invalid_client)"
+		text := "the token endpoint " + a.settings.Login.OAuth.TokenURL + " rejected the request (401 Unauthorized, invalid_client); check the credentials and the URL"
 		var explained *Error
 		if !errors.As(err, &explained) || explained.Kind != KindAuthentication || explained.Text != text {
 			t.Errorf("got %v, want %s", err, text)
@@ -274,8 +270,8 @@ func TestTokenEndpointIsNotTrusted(t *testing.T) {
 		{400, `{"error": "` + clientSecret + `"}`, "(400 Bad Request)"},
 		{500, clientSecret, "(500 Internal Server Error)"},
 		{307, "", "(307 Temporary Redirect)"},
-		{200, `{"hello": "` + clientSecret + `"}`, "gave an answer without a token"},
-		{200, clientSecret, "gave an answer without a token"},
+		{200, `{"hello": "` + clientSecret + `"}`, "returned no access token"},
+		{200, clientSecret, "returned no access token"},
 	} {
 		a.issuer.Fail(test.status, test.body)
 		_, n, err := a.requests()
@@ -284,7 +280,7 @@ func TestTokenEndpointIsNotTrusted(t *testing.T) {
 		}
 		a.advance(time.Minute)
 	}
-	a.settings.TokenURL = "http://127.0.0.1:1/token"
+	a.settings.Login.OAuth.TokenURL = "http://127.0.0.1:1/token"
 	if _, _, err := a.requests(); err == nil || !strings.HasPrefix(err.Error(), "the token endpoint http://127.0.0.1:1/token cannot be reached (dial tcp 127.0.0.1:1: ") {
 		t.Errorf("nobody there: %v", err)
 	}
@@ -304,17 +300,13 @@ func TestTokenEndpointHangs(t *testing.T) {
 	}
 }
 
-// Messages about an endpoint's certificate name what was connected to.
-func TestTokenEndpointsAddress(t *testing.T) {
-	for url, want := range map[string]string{
-		"https://sso.example/realms/a/token": "sso.example:443",
-		"http://sso.example/token":           "sso.example:80",
-		"https://127.0.0.1:19425/t":          "127.0.0.1:19425",
-		"https://[::1]/t":                    "[::1]:443",
-	} {
-		if got := (OAuth{TokenURL: url}).address(); got != want {
-			t.Errorf("%s is at %s, want %s", url, got, want)
-		}
+// settle waits for a background request to end.
+func (c *cache) settle() {
+	c.mu.Lock()
+	done := c.inFlight
+	c.mu.Unlock()
+	if done != nil {
+		<-done
 	}
 }
 

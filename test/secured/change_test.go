@@ -185,7 +185,7 @@ func TestOneBadCertificate(t *testing.T) {
 	if status, body := s.get("/readyz"); status != http.StatusOK {
 		t.Errorf("/readyz: %d %s", status, body)
 	}
-	want := "the certificate of " + cluster.BootstrapOf("TLS")[1] + " is valid from "
+	want := "the certificate of " + cluster.BootstrapOf("TLS")[1] + " is only valid from "
 	if !strings.Contains(s.log.String(), want) {
 		t.Errorf("the log does not say %q\n%s", want, s.log)
 	}

@@ -1,0 +1,177 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// A tlsClient performs TLS handshakes with brokers.
+type tlsClient struct {
+	material
+	now func() time.Time
+	// requested holds the addresses that requested a client certificate in their
+	// last handshake. TLS 1.3 reports a rejection only with the first response.
+	requested sync.Map
+}
+
+func (c *tlsClient) handshake(ctx context.Context, conn net.Conn, address string) (net.Conn, error) {
+	k, err := c.read()
+	if err != nil {
+		return nil, tlsError(err, "%v", err)
+	}
+	// A broker would close the connection without giving the reason.
+	if own, now := k.certificate, c.now(); own != nil && (now.After(own.Leaf.NotAfter) || now.Before(own.Leaf.NotBefore)) {
+		return nil, expiredError(nil, "the client certificate "+c.settings.certificateName(), own.Leaf)
+	}
+	host, _, _ := net.SplitHostPort(address)
+	config, requested := c.config(host, k.roots), false
+	// The callback presents the certificate even if the broker does not list its
+	// CA, so that the broker logs a rejected certificate and not a missing one.
+	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		requested = true
+		return cmp.Or(k.certificate, &tls.Certificate{}), nil
+	}
+	secured := tls.Client(conn, config)
+	err = secured.HandshakeContext(ctx)
+	c.requested.Store(address, requested)
+	switch {
+	case err == nil:
+		return secured, nil
+	case ctx.Err() != nil:
+		return nil, err
+	}
+	if explained := c.clientCertificateError(err, address); explained != nil {
+		return nil, explained
+	}
+	return nil, handshakeError(err, address, "kafka.tls.ca_file", true)
+}
+
+// config separates SNI from the name that is verified, which crypto/tls couples.
+// Ingresses select the broker by SNI, so it stays the dialed host unless that is
+// an IP address or a local tunnel.
+func (c *tlsClient) config(host string, roots *x509.CertPool) *tls.Config {
+	name := cmp.Or(c.settings.ServerName, host)
+	config := &tls.Config{RootCAs: roots, ServerName: host, MinVersion: c.settings.MinVersion, Time: c.now, InsecureSkipVerify: c.settings.Insecure}
+	if host == "localhost" || net.ParseIP(host) != nil {
+		config.ServerName = name
+	}
+	if c.settings.SkipHostname {
+		name = ""
+	}
+	if c.settings.Insecure || name == config.ServerName {
+		return config
+	}
+	config.InsecureSkipVerify = true // replaced by the verification below
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		options := x509.VerifyOptions{DNSName: name, Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: c.now()}
+		for _, certificate := range state.PeerCertificates[1:] {
+			options.Intermediates.AddCert(certificate)
+		}
+		_, err := state.PeerCertificates[0].Verify(options)
+		return err
+	}
+	return config
+}
+
+// clientCertificate returns nil without TLS or without a client certificate.
+func (c *tlsClient) clientCertificate() *x509.Certificate {
+	if c != nil {
+		if k, err := c.read(); err == nil && k.certificate != nil {
+			return k.certificate.Leaf
+		}
+	}
+	return nil
+}
+
+// clientCertificateError explains a connection that ended after the broker
+// requested a client certificate. It returns nil for other errors.
+func (c *tlsClient) clientCertificateError(err error, address string) *Error {
+	if requested, _ := c.requested.Load(address); requested != true || !closedByPeer(err) && alert(err) == "" {
+		return nil
+	}
+	e := tlsError(err, "%s requires a client certificate; set kafka.tls.cert_file and kafka.tls.key_file, or kafka.tls.keystore_file", address)
+	if c.clientCertificate() != nil {
+		e = tlsError(err, "%s rejected the client certificate %s; add its CA to the brokers' truststore", address, c.settings.certificateName())
+	}
+	e.transient = closedByPeer(err)
+	return e
+}
+
+// handshakeError explains a failed handshake with a broker or an HTTPS endpoint.
+// Errors that are unrelated to TLS are returned unchanged.
+func handshakeError(err error, address, caSetting string, broker bool) error {
+	var (
+		unknown x509.UnknownAuthorityError
+		host    x509.HostnameError
+		invalid x509.CertificateInvalidError
+		record  tls.RecordHeaderError
+	)
+	switch {
+	case errors.As(err, &unknown):
+		return tlsError(err, "the certificate of %s is signed by an untrusted CA%s; add that CA to %s", address, issuer(unknown.Cert), caSetting)
+	case errors.As(err, &host):
+		return hostnameError(host, address, broker)
+	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
+		return expiredError(err, "the certificate of "+address, invalid.Cert)
+	case errors.As(err, &invalid):
+		return tlsError(err, "the certificate of %s is not valid: %v", address, invalid)
+	case errors.As(err, &record):
+		return tlsError(err, "the listener at %s does not use TLS; connect to a TLS listener, or disable TLS", address)
+	case broker && closedByPeer(err):
+		return transient(tlsError(err, "%s closed the connection during the TLS handshake and may not use TLS; connect to a TLS listener, or disable TLS", address))
+	case alert(err) != "":
+		return tlsError(err, "%s rejected the TLS handshake (%s); enable TLS 1.3 there, or TLS 1.2 with an ECDHE cipher suite", address, alert(err))
+	}
+	return err
+}
+
+func hostnameError(err x509.HostnameError, address string, broker bool) *Error {
+	names := slices.Clone(err.Certificate.DNSNames)
+	for _, ip := range err.Certificate.IPAddresses {
+		names = append(names, ip.String())
+	}
+	text, setting := fmt.Sprintf("is valid for %s, not %s; connect with one of those names", strings.Join(names, ", "), err.Host), "server_name"
+	if len(names) == 0 {
+		text, setting = "has no subject alternative name; reissue it with one", "skip_hostname_verification"
+	}
+	if broker {
+		text += ", or set kafka.tls." + setting
+	}
+	return tlsError(err, "the certificate of %s %s", address, text)
+}
+
+func expiredError(cause error, subject string, c *x509.Certificate) *Error {
+	const layout = "2006-01-02 15:04 MST"
+	return tlsError(cause, "%s is only valid from %s to %s; renew it, or check the clock", subject, c.NotBefore.UTC().Format(layout), c.NotAfter.UTC().Format(layout))
+}
+
+func issuer(c *x509.Certificate) string {
+	if c == nil || c.Issuer.String() == "" {
+		return ""
+	}
+	return " (" + c.Issuer.String() + ")"
+}
+
+func closedByPeer(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+}
+
+// alert returns the TLS alert that the peer sent, if any. crypto/tls exports no
+// type for received alerts.
+func alert(err error) string {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" {
+		return strings.TrimPrefix(op.Err.Error(), "tls: ")
+	}
+	return ""
+}
