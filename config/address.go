@@ -10,48 +10,49 @@ import (
 	"strings"
 )
 
-// CheckBroker says what is wrong with the address of a broker, host:port, and
-// how to mend it; nil for nothing.
+// CheckBroker validates the host:port address of a broker.
 func CheckBroker(address string) error {
 	host, port, err := splitAddress(address, "kafka-1:9092 or [::1]:9092", 1)
 	switch {
 	case err != nil:
 		return err
 	case host == "":
-		return errors.New("has no host; write such as kafka-1:9092")
+		return errors.New("has no host; write, for example, kafka-1:9092")
 	case port == 0:
-		return errors.New("has the port 0, on which nobody listens; write a number from 1 to 65535")
+		return errors.New("has the port 0; write a number from 1 to 65535")
 	}
 	return nil
 }
 
-// CheckListenAddress says what is wrong with an address to listen on, host:port,
-// and how to mend it; nil for nothing. No host stands for all interfaces, port
-// 0 for one that the system chooses.
+// CheckListenAddress validates a host:port address to listen on. An empty host
+// means all interfaces, and port 0 any free port.
 func CheckListenAddress(address string) error {
 	_, _, err := splitAddress(address, ":10308 or 127.0.0.1:10308", 0)
 	return err
 }
 
-// hostName matches the names that a resolver knows.
+// hostName matches DNS names.
 var hostName = regexp.MustCompile(`^[A-Za-z0-9_](?:[A-Za-z0-9_.-]*[A-Za-z0-9_.])?$`)
 
-// numbers matches what can only be meant for an IPv4 address.
+// numbers matches text that can only be meant as an IPv4 address.
 var numbers = regexp.MustCompile(`^[0-9.]+$`)
 
-// errHasUser quotes nothing: a user may have a password.
-var errHasUser = errors.New("has an @, as a user has before a host; write host:port alone")
+// errHasUser quotes nothing, because the address may contain a password.
+var errHasUser = errors.New("contains credentials before an @; write only host:port")
 
 func splitAddress(address, example string, leastPort int) (host string, port uint16, err error) {
 	if strings.Contains(address, "@") {
 		return "", 0, errHasUser
 	}
 	if scheme, _, ok := strings.Cut(address, "://"); ok {
-		return "", 0, fmt.Errorf("begins with %s://; write host:port alone, such as %s", cut(scheme), example)
+		return "", 0, fmt.Errorf("begins with %s://; write only host:port, such as %s", cut(scheme), example)
+	}
+	if hostName.MatchString(address) && strings.Trim(address, "0123456789") != "" || strings.HasSuffix(address, "]") {
+		return "", 0, fmt.Errorf("is not host:port (the port is missing); write, for example, %s", example)
 	}
 	host, digits, err := net.SplitHostPort(address)
 	if err != nil {
-		return "", 0, fmt.Errorf("is not host:port; write such as %s", example)
+		return "", 0, fmt.Errorf("is not host:port; write, for example, %s", example)
 	}
 	n, err := strconv.ParseUint(digits, 10, 16)
 	if err != nil || strconv.FormatUint(n, 10) != digits {
@@ -63,10 +64,7 @@ func splitAddress(address, example string, leastPort int) (host string, port uin
 	return host, uint16(n), nil
 }
 
-// sameBroker says whether two addresses name one broker in different spelling.
-func sameBroker(a, b string) bool { return strings.EqualFold(a, b) }
-
-// sameListener says whether one process cannot listen on both addresses.
+// sameListener reports whether the two addresses conflict.
 func sameListener(a, b string) bool {
 	hostA, portA, _ := net.SplitHostPort(a)
 	hostB, portB, _ := net.SplitHostPort(b)

@@ -1,23 +1,14 @@
-// Package config turns a YAML file, environment variables and command-line
-// flags into one validated [Config].
+// Package config merges flags, environment variables, a YAML file and a Kafka
+// client properties file, in that order of precedence, into a validated [Config].
 //
-// Every setting is declared once, in the table of table.go: its key in the
-// file, its flag, its environment variable, its meaning, its kind and its
-// default. The file reader, the flags, "config print" and
-// docs/configuration.md are all made from that table.
+// Each setting is declared once, in the file of its section, and listed in
+// table.go. Flags, variables, the JSON Schema, "config print" and the reference
+// page are all derived from that table.
 //
-// What the package guarantees:
-//
-//   - A flag wins over an environment variable, that over the file, and the
-//     file over the default; setting by setting.
-//   - Nothing is ignored. An unknown key, a value of the wrong type or a value
-//     out of bounds is a [Problem]: one line that names where it stands, the
-//     key, the value and the remedy.
-//   - A [Config] that was handed out is complete and consistent. Whoever gets
-//     one needs no checks and no defaults of its own.
-//
-// It leaves out everything that needs the network: whether a broker answers is
-// not a question of configuration.
+// An unknown key or an invalid value is a [Problem]: one line with the location,
+// the cause and the fix. A validated Config is complete and consistent, so its
+// users need no checks or defaults of their own. Validation reads files but never
+// uses the network.
 package config
 
 import (
@@ -26,8 +17,8 @@ import (
 	"fmt"
 )
 
-// Config is what the exporter was told to do. It is a value: nothing in it is
-// changed after [Loaded.Validated] returned it.
+// Config is the exporter's configuration. It does not change after
+// [Loaded.Validated] has returned it.
 type Config struct {
 	// Cluster is the value of the label "cluster" on every metric of the
 	// cluster; empty for no such label.
@@ -42,17 +33,16 @@ type Config struct {
 	Audit        Audit
 	Alerts       Alerts
 
-	// Granularity is how finely the metrics of a group are cut.
+	// Granularity is the finest level of group series.
 	Granularity Granularity
 
-	// Topics and Groups say which of them are read at all.
+	// Topics and Groups select what is monitored.
 	Topics Filter
 	Groups Filter
 
 	Compatibility Compatibility
 
-	// Scope limits what is read of them to a part of which no other exporter
-	// shows anything.
+	// Scope narrows that selection to this exporter's share.
 	Scope Scope
 
 	Web    Web
@@ -60,8 +50,8 @@ type Config struct {
 	Log    Log
 }
 
-// Fingerprint is equal for equal configurations and different for others; it
-// tells nothing of what they hold.
+// Fingerprint identifies a configuration without revealing it. Secrets do not
+// contribute.
 func (c Config) Fingerprint() string {
 	hash := sha256.New()
 	for _, s := range settings {

@@ -24,9 +24,8 @@ func (f Filter) Match(name string) bool {
 	return f.Include.MatchString(name) && (f.Exclude == nil || !f.Exclude.MatchString(name))
 }
 
-// Example returns a name of the kind that the filter picks, which nobody is likely
-// to use: what all that Include matches begins with, and something behind it; or
-// the one name that it matches. It is empty where names have nothing in common.
+// Example returns a name that Include would match and that is unlikely to exist,
+// or the only name it matches. It is empty if the matches share no prefix.
 func (f Filter) Example() string {
 	prefix, whole := regexp.MustCompile(bare(f.Include)).LiteralPrefix()
 	if prefix == "" || whole {
@@ -36,12 +35,12 @@ func (f Filter) Example() string {
 }
 
 var filterSettings = []setting{
-	expression("topics.include", "topics.include", "Topics to read. Kafka's internal topics are topics like any other.",
+	expression("topics.include", "topics.include", "Topics to monitor. Internal topics are matched like any other.",
 		func(c *Config) **regexp.Regexp { return &c.Topics.Include }, true),
-	expression("topics.exclude", "topics.exclude", "Topics not to read, although included.",
+	expression("topics.exclude", "topics.exclude", "Topics to skip, even if included.",
 		func(c *Config) **regexp.Regexp { return &c.Topics.Exclude }, false),
-	expression("groups.include", "groups.include", "Groups to read.",
+	expression("groups.include", "groups.include", "Consumer groups to monitor.",
 		func(c *Config) **regexp.Regexp { return &c.Groups.Include }, true),
-	expression("groups.exclude", "groups.exclude", "Groups not to read, although included.",
+	expression("groups.exclude", "groups.exclude", "Consumer groups to skip, even if included.",
 		func(c *Config) **regexp.Regexp { return &c.Groups.Exclude }, false),
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -24,8 +25,8 @@ func AddFlags(command *kingpin.CmdClause) *Flags {
 	c := defaults()
 	for _, s := range settings {
 		help := s.help
-		// What stands for something else is explained already.
-		if text := inline(s.get(&c)); text != "" && !strings.Contains(help, "`"+text+"` stands for") {
+		// The help text explains a default that has a special meaning.
+		if text := inline(s.get(&c)); text != "" && !strings.Contains(help, "`"+text+"`") {
 			help += " Default: " + text + "."
 		}
 		flags.add(command, s, help)
@@ -37,19 +38,26 @@ func AddFlags(command *kingpin.CmdClause) *Flags {
 // texts of its own. It panics if there is no such setting.
 func AddFlagsOf(command *kingpin.CmdClause, help map[string]string) *Flags {
 	flags := &Flags{}
-	for key, text := range help {
-		at := slices.IndexFunc(settings, func(s setting) bool { return s.key == key })
-		if at < 0 {
+	for _, key := range slices.Sorted(maps.Keys(help)) {
+		s, ok := lookUp(key)
+		if !ok {
 			panic("config: no setting has the key " + key)
 		}
-		flags.add(command, settings[at], text)
+		flags.add(command, s, help[key])
 	}
 	return flags
 }
 
 func (f *Flags) add(command *kingpin.CmdClause, s setting, help string) {
-	command.Flag(s.flag, help).PlaceHolder(placeholder(s.kind)).SetValue(&flagValue{flags: f, setting: s})
+	command.Flag(s.flag, help).PlaceHolder(placeholder(s.kind)).SetValue(&flagValue{f, s, s.flag})
+	for _, alias := range s.aliases {
+		name := strings.ReplaceAll(alias, "_", "-")
+		command.Flag(name, "").Hidden().SetValue(&flagValue{f, s, name})
+	}
 }
+
+// Given reports whether any setting was given on the command line.
+func (f *Flags) Given() bool { return len(f.assignments) > 0 }
 
 func placeholder(k kind) string {
 	switch k {
@@ -57,6 +65,8 @@ func placeholder(k kind) string {
 		return "DURATION"
 	case secretKind:
 		return "file:PATH"
+	case pathKind:
+		return "FILE"
 	case regexpKind:
 		return "REGEXP"
 	case addressList:
@@ -69,32 +79,26 @@ func placeholder(k kind) string {
 	return "TEXT"
 }
 
-// flagValue records what kingpin reads; whether the value is any good is told
-// by Load, in the same words as for the other sources.
+// flagValue records a flag's text. Load validates it, as it does for all sources.
 type flagValue struct {
 	flags   *Flags
 	setting setting
-	at      int // its assignment in flags, plus one; 0 until it is given
+	name    string
 }
 
-// Set records a value. A list's flag may be given several times.
+// Set implements kingpin.Value. Repeated flags accumulate.
 func (v *flagValue) Set(text string) error {
-	texts := []string{text}
-	if v.setting.kind.list {
-		texts = splitList(text)
+	at := slices.IndexFunc(v.flags.assignments, func(a assignment) bool { return a.setting.key == v.setting.key })
+	if at < 0 {
+		at = len(v.flags.assignments)
+		v.flags.assignments = append(v.flags.assignments, assignment{setting: v.setting, origin: Origin{Source: fromCommandLine, Key: "--" + v.name}})
 	}
-	if v.at == 0 {
-		v.flags.assignments = append(v.flags.assignments, assignment{
-			setting: v.setting,
-			origin:  Origin{Source: fromCommandLine, Key: "--" + v.setting.flag},
-		})
-		v.at = len(v.flags.assignments)
+	a := &v.flags.assignments[at]
+	if !v.setting.repeatable() {
+		a.texts = nil
 	}
-	a := &v.flags.assignments[v.at-1]
-	if v.setting.kind.list {
-		texts = append(a.texts, texts...)
-	}
-	a.texts, a.shown = texts, v.setting.shown(inline(texts))
+	a.texts = append(a.texts, v.setting.entries(text)...)
+	a.shown = v.setting.shown(inline(a.texts))
 	return nil
 }
 
@@ -105,4 +109,4 @@ func (v *flagValue) String() string { return "" }
 func (v *flagValue) IsBoolFlag() bool { return v.setting.kind == boolKind }
 
 // IsCumulative makes kingpin accept the flag of a list several times.
-func (v *flagValue) IsCumulative() bool { return v.setting.kind.list }
+func (v *flagValue) IsCumulative() bool { return v.setting.repeatable() }

@@ -1,8 +1,14 @@
 package config
 
-import "time"
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
 
-// Kafka is how the cluster is reached.
+// Kafka configures the connection to the cluster.
 type Kafka struct {
 	// Brokers are the bootstrap addresses, host:port each; at least one.
 	Brokers []string
@@ -14,11 +20,80 @@ type Kafka struct {
 
 	TLS  TLS
 	SASL SASL
+
+	// CommandConfig is the client properties file that was merged in; empty for none.
+	CommandConfig string
+	// Authorization is acls, external or empty; see ExternalAuthorization.
+	Authorization string
 }
 
 var kafkaSettings = []setting{
-	required(addresses("kafka.brokers", "kafka.brokers", "Bootstrap brokers, host:port each. One that answers is enough to start with. Required.",
-		func(c *Config) *[]string { return &c.Kafka.Brokers }, CheckBroker, sameBroker), "kafka-1:9092"),
-	text("kafka.client_id", "kafka.client-id", "Client id in every request, as seen in the brokers' logs and quotas.",
+	brokersSetting(),
+	filePath(commandConfigKey, "command-config", "Java or librdkafka client properties file, as Kafka's tools and kcat read it. It supplies bootstrap servers, TLS and SASL; every other source overrides it.",
+		func(c *Config) *string { return &c.Kafka.CommandConfig }),
+	text("kafka.client_id", "kafka.client-id", "Client ID, as it appears in the brokers' logs and quotas.",
 		func(c *Config) *string { return &c.Kafka.ClientID }, notEmpty),
+	optionalChoice("kafka.authorization", "kafka.authorization", "What authorizes requests. With external (IAM, RBAC, OPA, Ranger), ACLs cannot prove that all transactional IDs are visible, so no transaction is reported as ownerless. Default: external for cloud identities and known hosted services.",
+		func(c *Config) *string { return &c.Kafka.Authorization }, "acls", "external"),
+}
+
+const commandConfigKey = "kafka.command_config"
+
+// hostedService matches services that have their own authorization.
+var hostedService = regexp.MustCompile(`(?i)\.(?:confluent\.cloud|servicebus\.windows\.net|cloud\.goog)\.?:`)
+
+// ExternalAuthorization reports whether something other than Kafka ACLs may hide
+// resources from the exporter.
+func (k Kafka) ExternalAuthorization() bool {
+	if k.Authorization != "" {
+		return k.Authorization == "external"
+	}
+	source := k.SASL.OAuth.Source
+	return k.SASL.Mechanism == awsMechanism || source == sourceAzure || source == sourceGoogle || slices.ContainsFunc(k.Brokers, hostedService.MatchString)
+}
+
+// protocolPrefix matches the security protocol in front of a listener's address.
+var protocolPrefix = regexp.MustCompile(`(?i)^(?:SASL_)?(?:PLAINTEXT|SSL)://`)
+
+func brokersSetting() setting {
+	withoutProtocol := func(address string) string { return protocolPrefix.ReplaceAllString(address, "") }
+	s := addresses("kafka.brokers", "kafka.brokers", "Bootstrap servers, as host:port. Required. Aliases: `--bootstrap-server` and `kafka.bootstrap_servers`.",
+		func(c *Config) *[]string { return &c.Kafka.Brokers },
+		func(address string) error { return CheckBroker(withoutProtocol(address)) },
+		func(a, b string) bool { return strings.EqualFold(withoutProtocol(a), withoutProtocol(b)) })
+	s.aliases = []string{"bootstrap_server", "bootstrap_servers"}
+	return required(s, "kafka-1:9092")
+}
+
+// resolveBrokers strips protocol prefixes. It returns a fault if one names a
+// security layer that is not configured.
+func (k *Kafka) resolveBrokers() (fault string) {
+	k.Brokers = slices.Clone(k.Brokers)
+	for i, address := range k.Brokers {
+		prefix := protocolPrefix.FindString(address)
+		k.Brokers[i], prefix = address[len(prefix):], strings.ToUpper(prefix)
+		var missing []string
+		if strings.HasSuffix(prefix, "SSL://") && !k.TLS.Enabled {
+			missing = append(missing, "kafka.tls.enabled")
+		}
+		if strings.HasPrefix(prefix, "SASL_") && k.SASL.Mechanism == noMechanism {
+			missing = append(missing, "kafka.sasl.mechanism")
+		}
+		if len(missing) > 0 {
+			fault = fmt.Sprintf("names a %s listener; set %s, or use --command-config", strings.TrimSuffix(prefix, "://"), strings.Join(missing, " and "))
+		}
+	}
+	return fault
+}
+
+// resolveConnection validates the connection settings and the files they name.
+func (c *Config) resolveConnection(complain func(key, fault string), environment map[string]string) {
+	if len(c.Kafka.Brokers) == 0 {
+		complain("kafka.brokers", "is required; set it, --bootstrap-server, --kafka.brokers or LSO_EXPORTER_KAFKA_BROKERS to host:port")
+	}
+	if fault := c.Kafka.resolveBrokers(); fault != "" {
+		complain("kafka.brokers", fault)
+	}
+	c.checkTLS(complain)
+	c.resolveSASL(complain, environment)
 }

@@ -1,29 +1,26 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/prometheus/exporter-toolkit/web"
 )
 
 // Sources are the places that settings come from.
 type Sources struct {
-	// File is the configuration file; empty to look at the environment
-	// variable LSO_EXPORTER_CONFIG_FILE, and without that to read no file.
+	// File is the configuration file. Default: LSO_EXPORTER_CONFIG_FILE, else none.
 	File string
 	// Environment holds NAME=VALUE entries, as os.Environ gives them.
 	Environment []string
 	// Flags are the flags that were given; nil for none.
 	Flags *Flags
-	// Offline is for commands that reach no cluster: the variable that a secret
-	// of the file refers to need not be set. The secret is of no use then.
+	// Offline is for commands that do not connect. Secrets may then refer to unset
+	// variables, and kafka.command_config is not read.
 	Offline bool
 }
 
@@ -56,18 +53,21 @@ type assignment struct {
 	written []string // texts before ${NAME} was replaced; nil outside a file
 	shown   string   // the value as a Problem names it
 	origin  Origin
+	// literal marks a value from a client properties file, in which file: has no
+	// special meaning.
+	literal bool
 }
 
-// Loaded is what the sources said, each value by itself known to be good.
-// [Loaded.Validated] makes a [Config] of it.
+// Loaded holds values that are each valid on their own. [Loaded.Validated] checks
+// them together and returns a [Config].
 type Loaded struct {
-	config  Config
-	file    string
-	digest  string // of all files, as they were read
-	origins map[string]Origin
-	// written holds the texts of settings whose value came from a ${NAME},
-	// which is shown in its place: what was kept out of the file stays out of
-	// what is printed.
+	config      Config
+	file        string
+	environment map[string]string
+	digests     digests // of all files, as they were read
+	origins     map[string]Origin
+	// written holds the unexpanded texts of settings with a ${NAME} reference. They
+	// are printed instead of the values.
 	written map[string][]string
 }
 
@@ -76,7 +76,7 @@ const (
 	fromCommandLine = "command line"
 )
 
-// OnCommandLine is a problem with a flag, or with a word that is none if key is
+// OnCommandLine returns a problem with a flag, or with an argument if key is
 // empty.
 func OnCommandLine(key, value, fault string) Problem {
 	return Problem{Source: fromCommandLine, Key: key, Value: value, Fault: fault}
@@ -85,12 +85,10 @@ func OnCommandLine(key, value, fault string) Problem {
 // configFileVariable names the file when no flag does.
 const configFileVariable = environmentPrefix + "CONFIG_FILE"
 
-// Load reads all sources. Its error is [Problems], with every value that is
-// wrong in itself.
+// Load reads all sources. Its error is [Problems].
 func Load(sources Sources) (*Loaded, error) { return LoadContext(context.Background(), sources) }
 
-// LoadContext is Load for who may be told to stop while the file, which may be
-// a pipe, is waited for.
+// LoadContext is Load, but stops waiting for a pipe when ctx is done.
 func LoadContext(ctx context.Context, sources Sources) (*Loaded, error) {
 	environment := make(map[string]string)
 	for _, entry := range sources.Environment {
@@ -98,84 +96,60 @@ func LoadContext(ctx context.Context, sources Sources) (*Loaded, error) {
 		environment[name] = value
 	}
 	loaded := &Loaded{
-		config: defaults(), file: sources.File,
-		origins: make(map[string]Origin), written: make(map[string][]string),
+		config: defaults(), file: cmp.Or(sources.File, environment[configFileVariable]), environment: environment,
+		origins: make(map[string]Origin), written: make(map[string][]string), digests: digests{},
 	}
-	if loaded.file == "" {
-		loaded.file = environment[configFileVariable]
-	}
-	var assignments []assignment
-	var content []byte
-	var problems Problems
-	if loaded.file != "" {
-		assignments, content, problems = readFile(ctx, loaded.file, environment, sources.Offline)
-	}
-	fromVariables, unknown := readEnvironment(environment)
-	assignments = append(assignments, fromVariables...)
-	problems = append(problems, unknown...)
-	if sources.Flags != nil {
-		assignments = append(assignments, sources.Flags.assignments...)
-	}
+	assignments, problems := loaded.read(ctx, sources)
 	for _, a := range assignments { // later ones win
 		if problem := loaded.assign(a); problem != nil {
 			problems = append(problems, *problem)
 		}
 	}
 	if len(problems) > 0 {
-		// Problems of one file come from two passes.
+		order := []string{loaded.file, fromEnvironment, fromCommandLine}
 		slices.SortStableFunc(problems, func(a, b Problem) int {
-			if a.Source != b.Source {
-				return 0
-			}
-			return a.Line - b.Line
+			return cmp.Or(slices.Index(order, a.Source)-slices.Index(order, b.Source), a.Line-b.Line)
 		})
 		return nil, problems
 	}
-	loaded.digest = digest(loaded.Files(), map[string][]byte{loaded.file: content})
+	loaded.digests.add(loaded.Files()...)
 	return loaded, nil
 }
 
-// readEnvironment finds the variables that hold settings.
-func readEnvironment(environment map[string]string) ([]assignment, Problems) {
-	var assignments []assignment
-	variables := []string{strings.TrimPrefix(configFileVariable, environmentPrefix)}
-	for _, s := range settings {
-		name := s.environment()
-		variables = append(variables, strings.TrimPrefix(name, environmentPrefix))
-		text, set := environment[name]
-		if !set {
-			continue
-		}
-		texts := []string{text}
-		if s.kind.list {
-			texts = splitList(text)
-		}
-		assignments = append(assignments, assignment{
-			setting: s, texts: texts, shown: s.shown(text),
-			origin: Origin{Source: fromEnvironment, Key: name},
-		})
+// read returns the assignments of all sources, lowest precedence first. A file is
+// hashed before it is read, so that a concurrent write triggers a reload.
+func (l *Loaded) read(ctx context.Context, sources Sources) (assignments []assignment, problems Problems) {
+	if l.file != "" {
+		l.digests.add(l.file)
+		assignments, problems = readFile(ctx, l.file, l.environment, sources.Offline)
 	}
-	var problems Problems
-	for name, value := range environment {
-		if !strings.HasPrefix(name, environmentPrefix) || slices.Contains(variables, strings.TrimPrefix(name, environmentPrefix)) || serviceLink.MatchString(name) {
-			continue
-		}
-		meant := Suggestion(strings.TrimPrefix(name, environmentPrefix), variables, environmentPrefix)
-		problems = append(problems, Problem{
-			Source: fromEnvironment, Key: name, Value: Shown(name+meant, value),
-			Fault: "is an unknown variable; remove it" + meant,
-		})
+	assignments = append(assignments, readEnvironment(l.environment)...)
+	problems = append(problems, unknownVariables(l.environment)...)
+	if sources.Flags != nil {
+		assignments = append(assignments, sources.Flags.assignments...)
 	}
-	slices.SortFunc(problems, func(a, b Problem) int { return strings.Compare(a.Key, b.Key) })
-	return assignments, problems
+	client := ""
+	for _, a := range assignments {
+		if a.setting.key == commandConfigKey {
+			client = a.texts[0]
+		}
+	}
+	if client == "" || sources.Offline {
+		return assignments, problems
+	}
+	if strings.Contains(client, "\n") || propertyLine.MatchString(client) {
+		return assignments, append(problems, Problem{Source: "configuration", Key: commandConfigKey, Fault: "holds properties, not a path; save them in a file"})
+	}
+	l.digests.add(client)
+	base, invalid := readClientFile(ctx, client)
+	base = slices.DeleteFunc(base, func(b assignment) bool { // an overridden placeholder need not be valid
+		return slices.ContainsFunc(assignments, func(a assignment) bool { return a.setting.key == b.setting.key })
+	})
+	return append(base, assignments...), append(problems, invalid...)
 }
 
-// serviceLink matches the variables with which Kubernetes tells every pod about
-// a Service whose name begins with lso-exporter. They are not ours to judge.
-var serviceLink = regexp.MustCompile(`^LSO_EXPORTER_(?:.*_)?(?:SERVICE_HOST|SERVICE_PORT(?:_.*)?|PORT(?:_.*)?)$`)
-
-// quoted matches what a fault quotes of a value. Where the value came from a
-// ${NAME}, it is left out: it may be a secret.
+// quoted matches the parts of a fault that quote the value. They are removed where
+// the value may be a secret.
 var quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|` + "`[^`]*`")
 
 func (l *Loaded) assign(a assignment) *Problem {
@@ -184,15 +158,21 @@ func (l *Loaded) assign(a assignment) *Problem {
 	if err == nil && len(a.texts) > 1 && slices.Contains(a.texts, "") {
 		err = errors.New("has an empty entry; remove it, with its comma")
 	}
-	if err == nil {
+	switch {
+	case err != nil:
+	case len(a.texts) > maxEntries:
+		err = fmt.Errorf("has more than %d entries; shorten the list", maxEntries)
+	case a.literal && a.setting.secret != nil:
+		*a.setting.secret(&l.config) = NewSecret(a.texts[0])
+	default:
 		err = a.setting.set(&l.config, a.texts)
 	}
 	if err == nil && a.setting.kind.secret && a.origin.Source == fromCommandLine && a.shown == shownSecret {
-		err = fmt.Errorf("stands where every user of this machine can read it; write the file that holds it, such as file:/run/secrets/password, or set %s", a.setting.environment())
+		err = fmt.Errorf("would be visible in the process list; pass a file, such as file:/run/secrets/password, or set %s", a.setting.environment())
 	}
 	if err != nil {
 		fault := err.Error()
-		if referred {
+		if referred || a.literal {
 			fault = quoted.ReplaceAllLiteralString(fault, "…")
 		}
 		return &Problem{
@@ -208,7 +188,7 @@ func (l *Loaded) assign(a assignment) *Problem {
 	return nil
 }
 
-// areText complains of what a file cannot hold, and variables and flags can.
+// areText rejects bytes that a variable or flag can hold but a YAML file cannot.
 func areText(texts []string) error {
 	for _, text := range texts {
 		if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
@@ -218,29 +198,34 @@ func areText(texts []string) error {
 	return nil
 }
 
-// Validated checks what no setting can tell by itself: that what is required
-// is there, that settings agree with each other, and that files they name can
-// be read. Its error is [Problems].
+// Validated checks that required settings are present, that settings agree with
+// each other, and that their files are readable. Its error is [Problems].
 func (l *Loaded) Validated() (Config, error) { return l.validated(true) }
 
-// ValidatedOffline is Validated for commands that reach no cluster: it does not
-// require brokers.
+// ValidatedOffline is Validated without the connection settings.
 func (l *Loaded) ValidatedOffline() (Config, error) { return l.validated(false) }
 
-func (l *Loaded) validated(reachesCluster bool) (Config, error) {
+func (l *Loaded) validated(connects bool) (Config, error) {
 	c := l.config
 	var problems Problems
-	complain := func(key, fault string) { problems = append(problems, l.problem(key, fault)) }
+	complain := func(key, fault string) {
+		p := l.problem(key, fault)
+		if s, _ := lookUp(key); p.Value == "" {
+			p.Value = inline(s.get(&c)) // a default that was derived meanwhile
+		}
+		problems = append(problems, p)
+	}
 
-	if reachesCluster && len(c.Kafka.Brokers) == 0 {
-		complain("kafka.brokers", "is empty; list at least one host:port there, in --kafka.brokers or in LSO_EXPORTER_KAFKA_BROKERS")
+	if connects {
+		c.resolveConnection(complain, l.environment)
+	} else {
+		c.Kafka.resolveBrokers()
 	}
 	c.resolveTimeouts(complain)
 	c.resolveAlerts(complain)
-	c.checkSecurity(complain, reachesCluster)
 	c.checkScope(complain)
 	for _, s := range settings {
-		if s.verify != nil && reachesCluster {
+		if s.verify != nil && connects {
 			if err := s.verify(&c); err != nil {
 				complain(s.key, err.Error())
 			}
@@ -248,7 +233,7 @@ func (l *Loaded) validated(reachesCluster bool) (Config, error) {
 	}
 	if c.Web.ConfigFile != "" {
 		if err := checkWebConfigFile(c.Web.ConfigFile); err != nil {
-			complain("web.config_file", fmt.Sprintf("is no good web configuration file (%s); mend that file, or name another", strings.Join(strings.Fields(err.Error()), " ")))
+			complain("web.config_file", fmt.Sprintf("is not a valid web configuration file (%s); fix the file or the path", strings.Join(strings.Fields(err.Error()), " ")))
 		}
 	}
 	if len(problems) > 0 {
@@ -257,21 +242,9 @@ func (l *Loaded) validated(reachesCluster bool) (Config, error) {
 	return c, nil
 }
 
-// checkWebConfigFile opens the file first, as the toolkit's own complaint about
-// a missing file names the path once more.
-func checkWebConfigFile(name string) error {
-	f, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	f.Close()
-	return web.Validate(name)
-}
-
-// problem is a problem with the value that a setting has, wherever that came
-// from.
+// problem locates a fault at the source of a setting's value.
 func (l *Loaded) problem(key, fault string) Problem {
-	at := slices.IndexFunc(settings, func(s setting) bool { return s.key == key })
+	s, _ := lookUp(key)
 	origin := l.origins[key]
 	if origin.Source == "" {
 		origin.Source, origin.Key = "configuration", key
@@ -281,7 +254,7 @@ func (l *Loaded) problem(key, fault string) Problem {
 	}
 	return Problem{
 		Source: origin.Source, Line: origin.Line, Key: origin.Key,
-		Value: strings.Join(l.texts(settings[at]), ","), Fault: fault,
+		Value: strings.Join(l.texts(s), ","), Fault: fault,
 	}
 }
 

@@ -88,76 +88,115 @@ func TestDefaults(t *testing.T) {
 // Every setting, from every source, lands in its own field.
 func TestEverySettingFromEverySource(t *testing.T) {
 	values := map[string]struct{ text, yaml string }{
-		"cluster":                        {text: "blue"},
-		"granularity":                    {text: "topic"},
-		"kafka.brokers":                  {text: "a:1,b:2", yaml: "[a:1, b:2]"},
-		"kafka.client_id":                {text: "me"},
-		"kafka.request_timeout":          {text: "3s"},
-		"kafka.tls.enabled":              {text: "true"},
-		"kafka.tls.ca_file":              {text: "ca.pem"},
-		"kafka.tls.cert_file":            {text: "client.crt"},
-		"kafka.tls.key_file":             {text: "client.key"},
-		"kafka.tls.server_name":          {text: "kafka"},
-		"kafka.tls.insecure_skip_verify": {text: "true"},
-		"kafka.sasl.mechanism":           {text: "SCRAM-SHA-256"},
-		"kafka.sasl.username":            {text: "alice"},
-		"kafka.sasl.password":            {text: "file:password"},
-		"kafka.sasl.oauth.token_url":     {text: "https://sso.example/token"},
-		"kafka.sasl.oauth.client_id":     {text: "exporter"},
-		"kafka.sasl.oauth.client_secret": {text: "file:secret"},
-		"kafka.sasl.oauth.scopes":        {text: "kafka,read", yaml: "[kafka, read]"},
-		"kafka.sasl.oauth.extensions":    {text: "a=1,b=2", yaml: "[a=1, b=2]"},
-		"kafka.sasl.oauth.ca_file":       {text: "sso.pem"},
-		"sweep.interval":                 {text: "20s"},
-		"sweep.timeout":                  {text: "15s"},
-		"collectors.offsets":             {text: "false"},
-		"collectors.groups":              {text: "false"},
-		"collectors.transactions":        {text: "false"},
-		"collectors.replicas":            {text: "false"},
-		"collectors.txnlog":              {text: "true"},
-		"collectors.audit":               {text: "false"},
-		"transactions.look_up_after":     {text: "30s"},
-		"transactions.census_interval":   {text: "2m"},
-		"transactions.applications":      {text: "streams,team-(.*)-x", yaml: "[streams, team-(.*)-x]"},
-		"alerts.coordinator_completing":  {text: "2m"},
-		"audit.interval":                 {text: "1m", yaml: "1m"},
-		"alerts.stalled":                 {text: "3m"},
-		"alerts.overdue":                 {text: "2m"},
-		"alerts.completing":              {text: "2m"},
-		"alerts.pending_commit":          {text: "2m"},
-		"alerts.group_blocked":           {text: "2m"},
-		"alerts.group_stopped":           {text: "2m"},
-		"alerts.group_lag":               {text: "billing-.* 1000 1m30s,batch - 1h,.* 5 -", yaml: `["billing-.* 1000 1m30s", "batch  - 60m", .* 5 -]`},
-		"alerts.group_lag_for":           {text: "2m"},
-		"alerts.commits":                 {text: "2m"},
-		"alerts.group_seen":              {text: "48h"},
-		"alerts.exporter_down":           {text: "2m"},
-		"alerts.exporter_stale":          {text: "2m"},
-		"alerts.exporter_incomplete":     {text: "2m"},
-		"alerts.exporter_reload":         {text: "2m"},
-		"alerts.keep_firing":             {text: "0s"},
-		"alerts.runbooks":                {text: "https://wiki.example/"},
-		"topics.include":                 {text: "orders-.*"},
-		"topics.exclude":                 {text: "orders-old"},
-		"groups.include":                 {text: "g.*"},
-		"groups.exclude":                 {text: "gone"},
-		"groups.still_after":             {text: "2m"},
-		"groups.read_uncommitted":        {text: "dirty-.*"},
-		"groups.readable_lag":            {text: "false"},
-		"groups.time_index":              {text: "false"},
-		"groups.pending_commits":         {text: "false"},
-		"compatibility.kafka_exporter":   {text: "true"},
-		"scope.kind":                     {text: "assigned"},
-		"scope.host":                     {text: "10.1.2.3"},
-		"scope.client_id":                {text: "app-.*"},
-		"scope.transactional_ids":        {text: "app-.*"},
-		"web.listen_address":             {text: "127.0.0.1:0,[::1]:0", yaml: `["127.0.0.1:0", "[::1]:0"]`},
-		"web.config_file":                {text: "web.yml"},
-		"web.health_listen_address":      {text: "127.0.0.1:0"},
-		"web.telemetry_path":             {text: "/m"},
-		"reload.interval":                {text: "1m"},
-		"log.level":                      {text: "debug"},
-		"log.format":                     {text: "json"},
+		"cluster":                              {text: "blue"},
+		"granularity":                          {text: "topic"},
+		"kafka.brokers":                        {text: "a:1,b:2", yaml: "[a:1, b:2]"},
+		"kafka.client_id":                      {text: "me"},
+		"kafka.request_timeout":                {text: "3s"},
+		"kafka.command_config":                 {text: "/dev/null"},
+		"kafka.authorization":                  {text: "external"},
+		"kafka.tls.ca_password":                {text: "file:secret"},
+		"kafka.tls.key_password":               {text: "file:secret"},
+		"kafka.tls.keystore_password":          {text: "file:secret"},
+		"kafka.tls.ca_pem":                     {text: "file:secret"},
+		"kafka.tls.cert_pem":                   {text: "file:secret"},
+		"kafka.tls.key_pem":                    {text: "file:secret"},
+		"kafka.sasl.oauth.ca_password":         {text: "file:secret"},
+		"kafka.sasl.aws.access_key_id":         {text: "file:secret"},
+		"kafka.sasl.aws.secret_access_key":     {text: "file:secret"},
+		"kafka.sasl.aws.session_token":         {text: "file:secret"},
+		"kafka.tls.skip_hostname_verification": {text: "true"},
+		"kafka.tls.require_tls13":              {text: "true"},
+		"kafka.sasl.oauth.source":              {text: "azure"},
+		"kafka.sasl.oauth.client_auth":         {text: "body"},
+		"kafka.sasl.oauth.parameters":          {text: "audience=kafka"},
+		"kafka.sasl.aws.credentials":           {text: "profile"},
+		"kafka.sasl.oauth.metadata_url":        {text: "http://127.0.0.1:1"},
+		"kafka.sasl.aws.credentials_url":       {text: "http://127.0.0.1:1"},
+		"kafka.sasl.aws.sts_url":               {text: "http://127.0.0.1:1"},
+		"kafka.tls.keystore_file":              {text: "x"},
+		"kafka.sasl.oauth.assertion_file":      {text: "x"},
+		"kafka.sasl.oauth.token_file":          {text: "x"},
+		"kafka.sasl.oauth.principal":           {text: "x"},
+		"kafka.sasl.aws.region":                {text: "x"},
+		"kafka.sasl.aws.profile":               {text: "x"},
+		"kafka.sasl.aws.credentials_file":      {text: "x"},
+		"kafka.sasl.aws.config_file":           {text: "x"},
+		"kafka.sasl.aws.web_identity_role_arn": {text: "x"},
+		"kafka.sasl.aws.token_file":            {text: "x"},
+		"kafka.sasl.aws.role_arn":              {text: "x"},
+		"kafka.sasl.aws.external_id":           {text: "x"},
+		"kafka.sasl.aws.session_name":          {text: "x"},
+		"kafka.sasl.aws.sts_region":            {text: "x"},
+		"kafka.sasl.kerberos.principal":        {text: "x"},
+		"kafka.sasl.kerberos.keytab_file":      {text: "x"},
+		"kafka.sasl.kerberos.config_file":      {text: "x"},
+		"kafka.sasl.kerberos.service_name":     {text: "x"},
+		"kafka.tls.enabled":                    {text: "true"},
+		"kafka.tls.ca_file":                    {text: "ca.pem"},
+		"kafka.tls.cert_file":                  {text: "client.crt"},
+		"kafka.tls.key_file":                   {text: "client.key"},
+		"kafka.tls.server_name":                {text: "kafka"},
+		"kafka.tls.insecure_skip_verify":       {text: "true"},
+		"kafka.sasl.mechanism":                 {text: "SCRAM-SHA-256"},
+		"kafka.sasl.username":                  {text: "alice"},
+		"kafka.sasl.password":                  {text: "file:password"},
+		"kafka.sasl.oauth.token_url":           {text: "https://sso.example/token"},
+		"kafka.sasl.oauth.client_id":           {text: "exporter"},
+		"kafka.sasl.oauth.client_secret":       {text: "file:secret"},
+		"kafka.sasl.oauth.scopes":              {text: "kafka,read", yaml: "[kafka, read]"},
+		"kafka.sasl.oauth.extensions":          {text: "a=1,b=2", yaml: "[a=1, b=2]"},
+		"kafka.sasl.oauth.ca_file":             {text: "sso.pem"},
+		"sweep.interval":                       {text: "20s"},
+		"sweep.timeout":                        {text: "15s"},
+		"collectors.offsets":                   {text: "false"},
+		"collectors.groups":                    {text: "false"},
+		"collectors.transactions":              {text: "false"},
+		"collectors.replicas":                  {text: "false"},
+		"collectors.txnlog":                    {text: "true"},
+		"collectors.audit":                     {text: "false"},
+		"transactions.look_up_after":           {text: "30s"},
+		"transactions.census_interval":         {text: "2m"},
+		"transactions.applications":            {text: "streams,team-(.*)-x", yaml: "[streams, team-(.*)-x]"},
+		"alerts.coordinator_completing":        {text: "2m"},
+		"audit.interval":                       {text: "1m", yaml: "1m"},
+		"alerts.stalled":                       {text: "3m"},
+		"alerts.overdue":                       {text: "2m"},
+		"alerts.completing":                    {text: "2m"},
+		"alerts.pending_commit":                {text: "2m"},
+		"alerts.group_blocked":                 {text: "2m"},
+		"alerts.group_stopped":                 {text: "2m"},
+		"alerts.group_lag":                     {text: "billing-.* 1000 1m30s,batch - 1h,.* 5 -", yaml: `["billing-.* 1000 1m30s", "batch  - 60m", .* 5 -]`},
+		"alerts.group_lag_for":                 {text: "2m"},
+		"alerts.commits":                       {text: "2m"},
+		"alerts.group_seen":                    {text: "48h"},
+		"alerts.exporter_down":                 {text: "2m"},
+		"alerts.exporter_stale":                {text: "2m"},
+		"alerts.exporter_incomplete":           {text: "2m"},
+		"alerts.exporter_reload":               {text: "2m"},
+		"alerts.keep_firing":                   {text: "0s"},
+		"alerts.runbooks":                      {text: "https://wiki.example/"},
+		"topics.include":                       {text: "orders-.*"},
+		"topics.exclude":                       {text: "orders-old"},
+		"groups.include":                       {text: "g.*"},
+		"groups.exclude":                       {text: "gone"},
+		"groups.still_after":                   {text: "2m"},
+		"groups.read_uncommitted":              {text: "dirty-.*"},
+		"groups.readable_lag":                  {text: "false"},
+		"groups.time_index":                    {text: "false"},
+		"groups.pending_commits":               {text: "false"},
+		"compatibility.kafka_exporter":         {text: "true"},
+		"scope.kind":                           {text: "assigned"},
+		"scope.host":                           {text: "10.1.2.3"},
+		"scope.client_id":                      {text: "app-.*"},
+		"scope.transactional_ids":              {text: "app-.*"},
+		"web.listen_address":                   {text: "127.0.0.1:0,[::1]:0", yaml: `["127.0.0.1:0", "[::1]:0"]`},
+		"web.config_file":                      {text: "web.yml"},
+		"web.health_listen_address":            {text: "127.0.0.1:0"},
+		"web.telemetry_path":                   {text: "/m"},
+		"reload.interval":                      {text: "1m"},
+		"log.level":                            {text: "debug"},
+		"log.format":                           {text: "json"},
 	}
 	if len(values) != len(settings) {
 		t.Errorf("%d settings are declared and %d tried", len(settings), len(values))
@@ -242,27 +281,27 @@ func TestProblems(t *testing.T) {
 		{
 			name: "unknown key, near to a known one",
 			file: brokers + "sweep:\n  intervall: 10s\n",
-			want: []string{`exporter.yml:3: sweep.intervall = "10s" is an unknown key; remove it; did you mean sweep.interval?`},
+			want: []string{`exporter.yml:3: sweep.intervall is an unknown key; remove it; did you mean sweep.interval?`},
 		},
 		{
 			name: "known key in the wrong section",
 			file: brokers + "sweep:\n  level: debug\n",
-			want: []string{`exporter.yml:3: sweep.level = "debug" is an unknown key; remove it; did you mean log.level?`},
+			want: []string{`exporter.yml:3: sweep.level is an unknown key; remove it; did you mean log.level?`},
 		},
 		{
 			name: "unknown section",
 			file: brokers + "kafak: {brokers: [a:1]}\n",
-			want: []string{`exporter.yml:2: kafak = "{brokers: [a:1]}" is an unknown key; remove it; did you mean kafka?`},
+			want: []string{`exporter.yml:2: kafak is an unknown key; remove it; did you mean kafka?`},
 		},
 		{
 			name: "unknown key, near to nothing",
 			file: brokers + "colour: red\n",
-			want: []string{`exporter.yml:2: colour = "red" is an unknown key; remove it`},
+			want: []string{`exporter.yml:2: colour is an unknown key; remove it`},
 		},
 		{
 			name: "same key twice",
 			file: brokers + "cluster: a\ncluster: b\n",
-			want: []string{`exporter.yml:3: cluster = "b" stands in line 2 already; remove one of the two`},
+			want: []string{`exporter.yml:3: cluster is already set in line 2; remove one of the two`},
 		},
 		{
 			name: "objective without its age",
@@ -273,7 +312,7 @@ func TestProblems(t *testing.T) {
 			name: "objectives that are none",
 			file: brokers,
 			args: []string{"--alerts.group-lag=( 1 1s"},
-			want: []string{`command line: --alerts.group-lag = "( 1 1s" has the entry "( 1 1s", which is not a regular expression (missing closing ): ` + "`(`" + `); mend it by the RE2 syntax, https://github.com/google/re2/wiki/Syntax`},
+			want: []string{`command line: --alerts.group-lag = "( 1 1s" has the entry "( 1 1s", which is not a regular expression (missing closing ): ` + "`(`" + `); use RE2 syntax, https://github.com/google/re2/wiki/Syntax`},
 		},
 		{
 			name: "objective of no offsets",
@@ -301,47 +340,47 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a scope of members that nothing tells",
 			file: brokers + "scope: {kind: assigned}\n",
-			want: []string{`exporter.yml:2: scope.kind = "assigned" needs to be told the members; set scope.host, scope.client_id or both`},
+			want: []string{`exporter.yml:2: scope.kind = "assigned" needs a member selector; set scope.host, scope.client_id or both`},
 		},
 		{
 			name: "members, and no scope of them",
 			file: brokers + "scope: {host: 10.1.2.3}\n",
-			want: []string{`exporter.yml: scope.kind = "all" leaves scope.host and scope.client_id without effect; write assigned, or remove them`},
+			want: []string{`exporter.yml: scope.kind = "all" ignores scope.host and scope.client_id; write assigned, or remove them`},
 		},
 		{
 			name: "ids, and no scope of them",
 			file: brokers + "scope: {transactional_ids: 'app-.*'}\n",
-			want: []string{`exporter.yml: scope.kind = "all" leaves scope.transactional_ids without effect; write transactional-id, or remove it`},
+			want: []string{`exporter.yml: scope.kind = "all" ignores scope.transactional_ids; write transactional-id, or remove it`},
 		},
 		{
 			name: "ids, and a scope of members",
 			file: brokers + "scope: {kind: assigned, host: 10.1.2.3, transactional_ids: 'app-.*'}\n",
-			want: []string{`exporter.yml:2: scope.kind = "assigned" leaves scope.transactional_ids without effect; remove it`},
+			want: []string{`exporter.yml:2: scope.kind = "assigned" ignores scope.transactional_ids; remove it`},
 		},
 		{
 			name: "a scope of ids that nothing tells",
 			file: brokers + "scope: {kind: transactional-id}\n",
-			want: []string{`exporter.yml:2: scope.kind = "transactional-id" needs to be told the ids; set scope.transactional_ids`},
+			want: []string{`exporter.yml:2: scope.kind = "transactional-id" needs transactional IDs; set scope.transactional_ids`},
 		},
 		{
 			name: "members, and a scope of ids",
 			file: brokers + "scope: {kind: transactional-id, transactional_ids: 'app-.*', client_id: app}\n",
-			want: []string{`exporter.yml:2: scope.kind = "transactional-id" leaves scope.host and scope.client_id without effect; remove them`},
+			want: []string{`exporter.yml:2: scope.kind = "transactional-id" ignores scope.host and scope.client_id; remove them`},
 		},
 		{
 			name: "a scope of ids, and none asked for",
 			file: brokers + "scope: {kind: transactional-id, transactional_ids: 'app-.*'}\ncollectors: {transactions: false}\n",
-			want: []string{`exporter.yml:3: collectors.transactions = "false" does not go with scope.kind transactional-id, which coordinators tell; write true`},
+			want: []string{`exporter.yml:3: collectors.transactions = "false" conflicts with scope.kind transactional-id, which needs transaction lookups; write true`},
 		},
 		{
 			name: "a scope by a host name",
 			file: brokers + "scope: {kind: assigned, host: pod-1}\n",
-			want: []string{`exporter.yml:2: scope.host = "pod-1" is no IP address; write such as 10.1.2.3`},
+			want: []string{`exporter.yml:2: scope.host = "pod-1" is not an IP address; write, for example, 10.1.2.3`},
 		},
 		{
 			name: "a scope of what is not shown",
 			file: brokers + "scope: {kind: assigned, host: 10.1.2.3}\ngranularity: topic\n",
-			want: []string{`exporter.yml:3: granularity = "topic" does not go with scope.kind assigned, which shows nothing but partitions; write partition`},
+			want: []string{`exporter.yml:3: granularity = "topic" conflicts with scope.kind assigned, which exports only partition series; write partition`},
 		},
 		{
 			name: "runbooks behind a login",
@@ -355,48 +394,48 @@ func TestProblems(t *testing.T) {
 		},
 		{
 			name: "number for text",
-			file: brokers + "cluster: 12\n",
-			want: []string{`exporter.yml:2: cluster = "12" is read as int by YAML, not as text; put it in quotes`},
+			file: brokers + "cluster: 1.10\n",
+			want: []string{`exporter.yml:2: cluster = "1.10" is read as float by YAML, not as text; put it in quotes`},
 		},
 		{
 			name: "text for true or false",
 			file: brokers + "collectors:\n  groups: off please\n",
-			want: []string{`exporter.yml:3: collectors.groups = "off please" is neither true nor false; write one of them, without quotes`},
+			want: []string{`exporter.yml:3: collectors.groups = "off please" is not a boolean; write true or false`},
 		},
 		{
 			name: "list for a duration",
 			file: brokers + "sweep:\n  interval: [10s]\n",
-			want: []string{`exporter.yml:3: sweep.interval = "[10s]" is a list where a duration belongs; write one value`},
+			want: []string{`exporter.yml:3: sweep.interval = "[10s]" is a list, not a duration; write one value`},
 		},
 		{
 			name: "mapping for a duration",
 			file: brokers + "sweep:\n  interval:\n    seconds: 10\n",
-			want: []string{`exporter.yml:4: sweep.interval = "{seconds: 10}" is a section where a duration belongs; write the value on the key's own line`},
+			want: []string{`exporter.yml:4: sweep.interval = "{…}" is a section, not a duration; write the value on the same line as the key`},
 		},
 		{
 			name: "text for a section",
 			file: brokers + "sweep: 10s\n",
-			want: []string{`exporter.yml:2: sweep = "10s" is no section; sweep holds keys, each on a line of its own`},
+			want: []string{`exporter.yml:2: sweep is a section; write its keys on indented lines below it`},
 		},
 		{
 			name: "a file that is a list",
 			file: "- kafka\n",
-			want: []string{`exporter.yml:1: "[kafka]" is no key with a value; write keys, each on a line of its own, such as cluster: blue`},
+			want: []string{`exporter.yml:1: is not YAML with keys; write lines such as cluster: blue, or pass a properties file with --command-config`},
 		},
 		{
 			name: "no value",
 			file: brokers + "cluster:\n",
-			want: []string{`exporter.yml:2: cluster = "" has no value; write one, or remove the key for the default`},
+			want: []string{`exporter.yml:2: cluster has no value; write one, or remove the key for the default`},
 		},
 		{
 			name: "duration without a unit",
 			file: brokers + "sweep:\n  interval: 10\n",
-			want: []string{`exporter.yml:3: sweep.interval = "10" is not a duration; write a number with its unit (ms, s, m or h), such as 10s or 1m30s`},
+			want: []string{`exporter.yml:3: sweep.interval = "10" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`},
 		},
 		{
 			name: "duration with an unknown unit",
 			file: brokers + "sweep:\n  interval: 10 sec\n",
-			want: []string{`exporter.yml:3: sweep.interval = "10 sec" is not a duration; write a number with its unit (ms, s, m or h), such as 10s or 1m30s`},
+			want: []string{`exporter.yml:3: sweep.interval = "10 sec" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`},
 		},
 		{
 			name: "duration out of bounds",
@@ -424,22 +463,22 @@ func TestProblems(t *testing.T) {
 		{
 			name: "bad regular expression",
 			file: brokers + "topics:\n  include: \"orders-(\"\n",
-			want: []string{"exporter.yml:3: topics.include = \"orders-(\" is not a regular expression (missing closing ): `orders-(`); mend it by the RE2 syntax, https://github.com/google/re2/wiki/Syntax"},
+			want: []string{"exporter.yml:3: topics.include = \"orders-(\" is not a regular expression (missing closing ): `orders-(`); use RE2 syntax, https://github.com/google/re2/wiki/Syntax"},
 		},
 		{
 			name: "regular expression that only the anchors would close",
 			file: brokers + "groups:\n  exclude: \")(\"\n",
-			want: []string{"exporter.yml:3: groups.exclude = \")(\" is not a regular expression (unexpected ): `)(`); mend it by the RE2 syntax, https://github.com/google/re2/wiki/Syntax"},
+			want: []string{"exporter.yml:3: groups.exclude = \")(\" is not a regular expression (unexpected ): `)(`); use RE2 syntax, https://github.com/google/re2/wiki/Syntax"},
 		},
 		{
 			name: "a quotation without an end",
 			file: brokers + "topics:\n  include: '\\Qa.b'\n",
-			want: []string{`exporter.yml:3: topics.include = "\\Qa.b" cannot be held to whole names; end a \Q with \E, or nest less deeply`},
+			want: []string{`exporter.yml:3: topics.include = "\\Qa.b" cannot be anchored to whole names; end a \Q with \E, or nest less deeply`},
 		},
 		{
 			name: "empty include",
 			file: brokers + "topics: {include: \"\"}\n",
-			want: []string{`exporter.yml:2: topics.include = "" is empty and would match nothing; write .* for all, or remove it`},
+			want: []string{`exporter.yml:2: topics.include is empty and would match nothing; write .* for all, or remove it`},
 		},
 		{
 			name: "empty broker list",
@@ -449,12 +488,12 @@ func TestProblems(t *testing.T) {
 		{
 			name: "no broker list",
 			file: "cluster: a\n",
-			want: []string{`exporter.yml: kafka.brokers = "" is empty; list at least one host:port there, in --kafka.brokers or in LSO_EXPORTER_KAFKA_BROKERS`},
+			want: []string{`exporter.yml: kafka.brokers is required; set it, --bootstrap-server, --kafka.brokers or LSO_EXPORTER_KAFKA_BROKERS to host:port`},
 		},
 		{
 			name: "broker without a port",
 			file: "kafka:\n  brokers:\n    - kafka-1:9092\n    - kafka-2\n",
-			want: []string{`exporter.yml:2: kafka.brokers = "[kafka-1:9092, kafka-2]" has the entry "kafka-2", which is not host:port; write such as kafka-1:9092 or [::1]:9092`},
+			want: []string{`exporter.yml:2: kafka.brokers = "[kafka-1:9092, kafka-2]" has the entry "kafka-2", which is not host:port (the port is missing); write, for example, kafka-1:9092 or [::1]:9092`},
 		},
 		{
 			name: "broker with a bad port",
@@ -464,7 +503,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "broker without a host",
 			file: "kafka: {brokers: [\":9092\"]}\n",
-			want: []string{`exporter.yml:1: kafka.brokers = "[:9092]" has the entry ":9092", which has no host; write such as kafka-1:9092`},
+			want: []string{`exporter.yml:1: kafka.brokers = "[:9092]" has the entry ":9092", which has no host; write, for example, kafka-1:9092`},
 		},
 		{
 			name: "not one of the options",
@@ -474,22 +513,22 @@ func TestProblems(t *testing.T) {
 		{
 			name: "telemetry path that is taken",
 			file: brokers + "web: {telemetry_path: /healthz}\n",
-			want: []string{`exporter.yml:2: web.telemetry_path = "/healthz" is a page of its own; choose another path, such as /metrics`},
+			want: []string{`exporter.yml:2: web.telemetry_path = "/healthz" is already a route of the exporter; choose another path, such as /metrics`},
 		},
 		{
 			name: "telemetry path of the report",
 			file: brokers + "web: {telemetry_path: /api/report}\n",
-			want: []string{`exporter.yml:2: web.telemetry_path = "/api/report" is a page of its own; choose another path, such as /metrics`},
+			want: []string{`exporter.yml:2: web.telemetry_path = "/api/report" is already a route of the exporter; choose another path, such as /metrics`},
 		},
 		{
 			name: "telemetry path without a slash",
 			file: brokers + "web: {telemetry_path: metrics}\n",
-			want: []string{`exporter.yml:2: web.telemetry_path = "metrics" does not start with a slash; write such as /metrics`},
+			want: []string{`exporter.yml:2: web.telemetry_path = "metrics" does not start with a slash; write, for example, /metrics`},
 		},
 		{
 			name: "web configuration file that is missing",
 			file: brokers + "web: {config_file: missing.yml}\n",
-			want: []string{`exporter.yml:2: web.config_file = "missing.yml" is no good web configuration file (open missing.yml: no such file or directory); mend that file, or name another`},
+			want: []string{`exporter.yml:2: web.config_file = "missing.yml" is not a valid web configuration file (no such file or directory); fix the file or the path`},
 		},
 		{
 			name: "reference to a variable that is not set",
@@ -499,60 +538,60 @@ func TestProblems(t *testing.T) {
 		{
 			name: "reference that is none",
 			file: brokers + "cluster: ${CLUSTER\n",
-			want: []string{`exporter.yml:2: cluster = "${CLUSTER" has ${CLUSTER, which is no reference; write ${NAME} for an environment variable, or $${ for the characters themselves`},
+			want: []string{`exporter.yml:2: cluster = "${CLUSTER" has ${CLUSTER, which is not a valid reference; write ${NAME} for an environment variable, or $${ for a literal ${`},
 		},
 		{
 			name: "what a reference stands for is not shown",
 			file: brokers + "sweep: {interval: \"${SECRET}\"}\n",
 			env:  []string{"SECRET=hunter2"},
-			want: []string{`exporter.yml:2: sweep.interval = "${SECRET}" is not a duration; write a number with its unit (ms, s, m or h), such as 10s or 1m30s`},
+			want: []string{`exporter.yml:2: sweep.interval = "${SECRET}" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`},
 		},
 		{
 			name: "not YAML",
 			file: brokers + "cluster: a\n  level: b\n",
-			want: []string{`exporter.yml:3: "level: b" is not YAML (mapping values are not allowed in this context); mend indentation and quotes here or in the line before`},
+			want: []string{`exporter.yml:3: is not YAML (mapping values are not allowed in this context); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "tab",
 			file: "kafka:\n\tbrokers: [a:1]\n",
-			want: []string{`exporter.yml:2: "brokers: [a:1]" is indented with a tab; use spaces`},
+			want: []string{`exporter.yml:2: is indented with a tab; use spaces`},
 		},
 		{
 			name: "the entry of a list, from a reference",
 			file: "kafka: {brokers: [\"${SECRET}\"]}\n",
 			env:  []string{"SECRET=hunter2"},
-			want: []string{`exporter.yml:1: kafka.brokers = "[${SECRET}]" has the entry …, which is not host:port; write such as kafka-1:9092 or [::1]:9092`},
+			want: []string{`exporter.yml:1: kafka.brokers = "[${SECRET}]" has the entry …, which is not host:port (the port is missing); write, for example, kafka-1:9092 or [::1]:9092`},
 		},
 		{
 			name: "an expression of two lines",
 			file: brokers + "topics: {include: \"(\\n\"}\n",
-			want: []string{`exporter.yml:2: topics.include = "(\n" is not a regular expression (missing closing ): ` + "`(\\n`" + `); mend it by the RE2 syntax, https://github.com/google/re2/wiki/Syntax`},
+			want: []string{`exporter.yml:2: topics.include = "(\n" is not a regular expression (missing closing ): ` + "`(\\n`" + `); use RE2 syntax, https://github.com/google/re2/wiki/Syntax`},
 		},
 		{
 			name: "alias of itself",
 			file: "a: &a [*a]\n",
-			want: []string{`exporter.yml:1: "*a" is an alias; write in its place what it stands for`},
+			want: []string{`exporter.yml:1: has a YAML alias; write out its value, or quote a value that starts with * (a regular expression needs .*)`},
 		},
 		{
 			name: "alias",
 			file: brokers + "cluster: &a x\nlog: {level: *a}\n",
-			want: []string{`exporter.yml:3: "*a" is an alias; write in its place what it stands for`},
+			want: []string{`exporter.yml:3: has a YAML alias; write out its value, or quote a value that starts with * (a regular expression needs .*)`},
 		},
 		{
 			name: "larger than any configuration",
 			file: strings.Repeat("#\n", 1<<19) + "#",
-			want: []string{`exporter.yml: cannot be read (it is larger than 1048576 bytes); name the file that is meant`},
+			want: []string{`exporter.yml: cannot be read (larger than the limit of 1 MiB); check the path`},
 		},
 		{
 			name: "second document",
 			file: brokers + "---\ncluster: a\n",
-			want: []string{`exporter.yml:3: "{cluster: a}" is in a second document; keep one, without a line of three dashes after it`},
+			want: []string{`exporter.yml:3: starts a second YAML document; remove the --- line`},
 		},
 		// What is no YAML, or more than keys and values.
 		{
 			name: "a file that is one value",
 			file: "kafka-1:9092\n",
-			want: []string{`exporter.yml:1: "kafka-1:9092" is no key with a value; write keys, each on a line of its own, such as cluster: blue`},
+			want: []string{`exporter.yml:1: is not YAML with keys; write lines such as cluster: blue, or pass a properties file with --command-config`},
 		},
 		{
 			name: "a NUL byte",
@@ -572,12 +611,12 @@ func TestProblems(t *testing.T) {
 		{
 			name: "UTF-16, little endian",
 			file: "\xff\xfek\x00a\x00",
-			want: []string{`exporter.yml:1: is UTF-16; save the file as UTF-8`},
+			want: []string{`exporter.yml:1: is not YAML with keys; write lines such as cluster: blue, or pass a properties file with --command-config`},
 		},
 		{
 			name: "UTF-16, big endian",
 			file: "\xfe\xff\x00k\x00a",
-			want: []string{`exporter.yml:1: is UTF-16; save the file as UTF-8`},
+			want: []string{`exporter.yml:1: is not YAML with keys; write lines such as cluster: blue, or pass a properties file with --command-config`},
 		},
 		{
 			name: "UTF-16 without a mark",
@@ -597,52 +636,52 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a tab in a deeper line",
 			file: brokers + "sweep:\n  interval: 10s\n\ttimeout: 5s\n",
-			want: []string{`exporter.yml:4: "timeout: 5s" is indented with a tab; use spaces`},
+			want: []string{`exporter.yml:4: is indented with a tab; use spaces`},
 		},
 		{
 			name: "a quote that is not closed",
 			file: brokers + "cluster: \"blue\nlog:\n  level: warn\n",
-			want: []string{`exporter.yml:2: "cluster: \"blue" is not YAML (found unexpected end of stream); mend indentation and quotes here or in the line before`},
+			want: []string{`exporter.yml:2: is not YAML (found unexpected end of stream); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "a bracket that is not closed",
 			file: "kafka:\n  brokers: [a:1\ncluster: blue\n",
-			want: []string{`exporter.yml:2: "brokers: [a:1" is not YAML (did not find expected ',' or ']'); mend indentation and quotes here or in the line before`},
+			want: []string{`exporter.yml:2: is not YAML (did not find expected ',' or ']'); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "an indentation that nothing has, far below where the section begins",
 			file: brokers + "sweep:\n  interval: 10s\n\n\n # a comment\n timeout: 5s\n",
-			want: []string{`exporter.yml:7: "timeout: 5s" is not YAML (did not find expected key); mend indentation and quotes here or in the line before`},
+			want: []string{`exporter.yml:7: is not YAML (did not find expected key); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "a key without a colon",
 			file: brokers + "cluster\nlog: {level: warn}\n",
-			want: []string{`exporter.yml:2: "cluster" is not YAML (could not find expected ':'); mend indentation and quotes here or in the line before`},
+			want: []string{`exporter.yml:2: is not YAML (could not find expected ':'); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "no space after the colon",
 			file: brokers + "cluster:blue\n",
-			want: []string{`exporter.yml:2: "cluster:blue" is not YAML (could not find expected ':'); mend indentation and quotes here or in the line before`},
+			want: []string{`exporter.yml:2: is not YAML (could not find expected ':'); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "a template that nobody filled in",
 			file: brokers + "cluster: {{ .Values.cluster }}\n",
-			want: []string{`exporter.yml:2: "{.Values.cluster: }" is no key; write a name, and put a value that begins with a brace or bracket in quotes`},
+			want: []string{`exporter.yml:2: has a key that is not a name; quote a value that starts with a brace or bracket`},
 		},
 		{
 			name: "a list as a key",
 			file: brokers + "? [a, b]\n: c\n",
-			want: []string{`exporter.yml:2: "[a, b]" is no key; write a name, and put a value that begins with a brace or bracket in quotes`},
+			want: []string{`exporter.yml:2: has a key that is not a name; quote a value that starts with a brace or bracket`},
 		},
 		{
 			name: "an empty key",
 			file: brokers + "\"\": blue\n",
-			want: []string{`exporter.yml:2: "blue" has no key; write one before the colon`},
+			want: []string{`exporter.yml:2: has an unknown key; remove it, or quote a value that contains a comma or colon`},
 		},
 		{
 			name: "an empty key in a section",
 			file: brokers + "sweep:\n  '': 10s\n",
-			want: []string{`exporter.yml:3: sweep. = "10s" has no key; write one before the colon`},
+			want: []string{`exporter.yml:3: has an unknown key; remove it, or quote a value that contains a comma or colon`},
 		},
 		{
 			name: "keys with a dot",
@@ -655,20 +694,20 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a key in capitals",
 			file: brokers + "Cluster: blue\n",
-			want: []string{`exporter.yml:2: Cluster = "blue" is an unknown key; remove it; did you mean cluster?`},
+			want: []string{`exporter.yml:2: Cluster is an unknown key; remove it; did you mean cluster?`},
 		},
 		{
 			name: "a flag's name as a key",
 			file: brokers + "collector: {groups: false}\nsweep: {look-up-after: 1m}\n",
 			want: []string{
-				`exporter.yml:2: collector = "{groups: false}" is an unknown key; remove it; did you mean collectors?`,
-				`exporter.yml:3: sweep.look-up-after = "1m" is an unknown key; remove it; did you mean transactions.look_up_after?`,
+				`exporter.yml:2: collector is an unknown key; remove it; did you mean collectors?`,
+				`exporter.yml:3: sweep.look-up-after is an unknown key; remove it; did you mean transactions.look_up_after?`,
 			},
 		},
 		{
 			name: "a key of several lines",
 			file: brokers + "\"a\\nb\\e[31m\": c\n",
-			want: []string{`exporter.yml:2: a\nb\x1b[31m = "c" is an unknown key; remove it`},
+			want: []string{`exporter.yml:2: has an unknown key; remove it, or quote a value that contains a comma or colon`},
 		},
 		{
 			name: "a key that fills the screen",
@@ -678,65 +717,65 @@ func TestProblems(t *testing.T) {
 		{
 			name: "an alias of nothing",
 			file: brokers + "topics:\n  include: *all\n",
-			want: []string{`exporter.yml:3: "*all" is an alias; write in its place what it stands for, or put it in quotes`},
+			want: []string{`exporter.yml:3: has a YAML alias; write out its value, or quote a value that starts with * (a regular expression needs .*)`},
 		},
 		{
 			name: "a glob",
 			file: brokers + "topics:\n  include: *\n",
-			want: []string{`exporter.yml:3: "include: *" is not YAML (did not find expected alphabetic or numeric character); mend indentation and quotes here or in the line before`},
+			want: []string{`exporter.yml:3: is not YAML (did not find expected alphabetic or numeric character); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "an alias as a key",
 			file: "cluster: &a log\n*a : {level: warn}\n",
-			want: []string{`exporter.yml:2: "*a" is an alias; write in its place what it stands for`},
+			want: []string{`exporter.yml:2: has a YAML alias; write out its value, or quote a value that starts with * (a regular expression needs .*)`},
 		},
 		{
 			name: "a bomb of aliases",
 			file: "a: &a [x, x]\nb: &b [*a, *a]\nc: &c [*b, *b]\n",
 			want: []string{
-				`exporter.yml:2: "*a" is an alias; write in its place what it stands for`,
-				`exporter.yml:2: "*a" is an alias; write in its place what it stands for`,
-				`exporter.yml:3: "*b" is an alias; write in its place what it stands for`,
-				`exporter.yml:3: "*b" is an alias; write in its place what it stands for`,
+				`exporter.yml:2: has a YAML alias; write out its value, or quote a value that starts with * (a regular expression needs .*)`,
+				`exporter.yml:2: has a YAML alias; write out its value, or quote a value that starts with * (a regular expression needs .*)`,
+				`exporter.yml:3: has a YAML alias; write out its value, or quote a value that starts with * (a regular expression needs .*)`,
+				`exporter.yml:3: has a YAML alias; write out its value, or quote a value that starts with * (a regular expression needs .*)`,
 			},
 		},
 		{
 			name: "a merge key",
 			file: brokers + "log:\n  <<: {level: warn}\n",
-			want: []string{`exporter.yml:3: "<<" is a merge key; write out the keys that it stands for`},
+			want: []string{`exporter.yml:3: has a YAML merge key; write out the keys`},
 		},
 		{
 			name: "a tag",
 			file: brokers + "cluster: !env CLUSTER\nlog: !!omap {level: warn}\n",
 			want: []string{
-				`exporter.yml:2: "!env" is a tag, which has no meaning here; remove it`,
-				`exporter.yml:3: "!!omap" is a tag, which has no meaning here; remove it`,
+				`exporter.yml:2: has a YAML tag; remove it, or quote a value that starts with !`,
+				`exporter.yml:3: has a YAML tag; remove it, or quote a value that starts with !`,
 			},
 		},
 		{
 			name: "binary",
 			file: brokers + "cluster: !!binary aGk=\n",
-			want: []string{`exporter.yml:2: "!!binary" is a tag, which has no meaning here; remove it`},
+			want: []string{`exporter.yml:2: has a YAML tag; remove it, or quote a value that starts with !`},
 		},
 		{
 			name: "a section twice",
 			file: brokers + "log: {level: warn}\nlog: {format: json}\n",
-			want: []string{`exporter.yml:3: log = "{format: json}" stands in line 2 already; remove one of the two`},
+			want: []string{`exporter.yml:3: log is already set in line 2; remove one of the two`},
 		},
 		{
 			name: "a key twice, once in quotes",
 			file: brokers + "cluster: a\n'cluster': a\n",
-			want: []string{`exporter.yml:3: cluster = "a" stands in line 2 already; remove one of the two`},
+			want: []string{`exporter.yml:3: cluster is already set in line 2; remove one of the two`},
 		},
 		{
 			name: "a third document",
 			file: "---\n" + brokers + "---\n---\ncluster: a\n",
-			want: []string{`exporter.yml:4: is in a second document; keep one, without a line of three dashes after it`},
+			want: []string{`exporter.yml:5: starts a second YAML document; remove the --- line`},
 		},
 		{
 			name: "a version of YAML that there is not",
 			file: "%YAML 9.9\n---\n" + brokers,
-			want: []string{`exporter.yml:1: "%YAML 9.9" is not YAML (found incompatible YAML document); mend indentation and quotes here or in the line before`},
+			want: []string{`exporter.yml:1: is not YAML (found incompatible YAML document); check the indentation and quotes in this line and the one before`},
 		},
 		// Values of the wrong type.
 		{
@@ -762,12 +801,12 @@ func TestProblems(t *testing.T) {
 		{
 			name: "entries of the wrong type",
 			file: "kafka:\n  brokers:\n    - kafka-1: 9092\n",
-			want: []string{`exporter.yml:3: kafka.brokers = "[{kafka-1: 9092}]" has an entry that is a section; put the entry in quotes`},
+			want: []string{`exporter.yml:3: kafka.brokers = "[{…}]" has an entry that is a section; put the entry in quotes`},
 		},
 		{
 			name: "a number as an entry",
 			file: "kafka: {brokers: [9092]}\n",
-			want: []string{`exporter.yml:1: kafka.brokers = "[9092]" has the entry 9092, which is read as int by YAML, not as text; put it in quotes`},
+			want: []string{`exporter.yml:1: kafka.brokers = "[9092]" has the entry "9092", which is not host:port; write, for example, kafka-1:9092 or [::1]:9092`},
 		},
 		{
 			name: "a list as an entry",
@@ -782,27 +821,27 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a section for a list",
 			file: "kafka:\n  brokers: {kafka-1:9092}\n",
-			want: []string{`exporter.yml:2: kafka.brokers = "{kafka-1:9092: }" is a section where a list of addresses belongs; write the value on the key's own line`},
+			want: []string{`exporter.yml:2: kafka.brokers = "{…}" is a section, not a list of addresses; write the value on the same line as the key`},
 		},
 		// Values out of bounds.
 		{
 			name: "durations that look like ones",
 			file: brokers + "sweep: {interval: 1d, timeout: 10 s}\naudit: {interval: 99999999999999h}\n",
 			want: []string{
-				`exporter.yml:2: sweep.interval = "1d" is not a duration; write a number with its unit (ms, s, m or h), such as 10s or 1m30s`,
-				`exporter.yml:2: sweep.timeout = "10 s" is not a duration; write a number with its unit (ms, s, m or h), such as 10s or 1m30s`,
+				`exporter.yml:2: sweep.interval = "1d" is too long; write at most 1h`,
+				`exporter.yml:2: sweep.timeout = "10 s" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`,
 				`exporter.yml:3: audit.interval = "99999999999999h" is too long; write at most 24h`,
 			},
 		},
 		{
 			name: "broker with port 0",
 			file: "kafka: {brokers: [\"kafka-1:0\"]}\n",
-			want: []string{`exporter.yml:1: kafka.brokers = "[kafka-1:0]" has the entry "kafka-1:0", which has the port 0, on which nobody listens; write a number from 1 to 65535`},
+			want: []string{`exporter.yml:1: kafka.brokers = "[kafka-1:0]" has the entry "kafka-1:0", which has the port 0; write a number from 1 to 65535`},
 		},
 		{
 			name: "broker with a protocol",
 			file: "kafka: {brokers: [\"PLAINTEXT://kafka-1:9092\"]}\n",
-			want: []string{`exporter.yml:1: kafka.brokers = "[PLAINTEXT://kafka-1:9092]" has the entry "PLAINTEXT://kafka-1:9092", which begins with PLAINTEXT://; write host:port alone, such as kafka-1:9092 or [::1]:9092`},
+			want: []string{`exporter.yml:1: kafka.brokers = "[PLAINTEXT://kafka-1:9092]" has the entry "PLAINTEXT://kafka-1:9092", which begins with PLAINTEXT://; write only host:port, such as kafka-1:9092 or [::1]:9092`},
 		},
 		{
 			name: "broker whose host is no name",
@@ -817,7 +856,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "IPv6 without brackets",
 			file: "kafka: {brokers: [\"::1:9092\"]}\n",
-			want: []string{`exporter.yml:1: kafka.brokers = "[::1:9092]" has the entry "::1:9092", which is not host:port; write such as kafka-1:9092 or [::1]:9092`},
+			want: []string{`exporter.yml:1: kafka.brokers = "[::1:9092]" has the entry "::1:9092", which is not host:port; write, for example, kafka-1:9092 or [::1]:9092`},
 		},
 		{
 			name: "broker twice",
@@ -842,22 +881,22 @@ func TestProblems(t *testing.T) {
 		{
 			name: "listen address without a colon",
 			file: brokers + "web: {listen_address: \"10308\"}\n",
-			want: []string{`exporter.yml:2: web.listen_address = "10308" has the entry "10308", which is not host:port; write such as :10308 or 127.0.0.1:10308`},
+			want: []string{`exporter.yml:2: web.listen_address = "10308" has the entry "10308", which is not host:port; write, for example, :10308 or 127.0.0.1:10308`},
 		},
 		{
 			name: "telemetry paths that cannot be served",
 			file: brokers + "web:\n  telemetry_path: /a//b\n",
-			want: []string{`exporter.yml:3: web.telemetry_path = "/a//b" is not a plain path; write such as /metrics`},
+			want: []string{`exporter.yml:3: web.telemetry_path = "/a//b" is not a plain path; write, for example, /metrics`},
 		},
 		{
 			name: "telemetry path with an escape",
 			args: []string{"--kafka.brokers=a:1", "--web.telemetry-path=/a%zz"},
-			want: []string{`command line: --web.telemetry-path = "/a%zz" is not a plain path; write such as /metrics`},
+			want: []string{`command line: --web.telemetry-path = "/a%zz" is not a plain path; write, for example, /metrics`},
 		},
 		{
 			name: "telemetry path that leads elsewhere",
 			args: []string{"--kafka.brokers=a:1", "--web.telemetry-path=/a/../b"},
-			want: []string{`command line: --web.telemetry-path = "/a/../b" is not a plain path; write such as /metrics`},
+			want: []string{`command line: --web.telemetry-path = "/a/../b" is not a plain path; write, for example, /metrics`},
 		},
 		{
 			name: "texts that do not fit in a line",
@@ -872,7 +911,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a client id of spaces",
 			file: "kafka: {brokers: [a:1], client_id: \"  \"}\n",
-			want: []string{`exporter.yml:1: kafka.client_id = "  " is empty; write a text, or remove it for the default`},
+			want: []string{`exporter.yml:1: kafka.client_id = "  " is empty; write a value, or remove it for the default`},
 		},
 		{
 			name: "environment: not UTF-8",
@@ -893,7 +932,7 @@ func TestProblems(t *testing.T) {
 			name: "environment: bad value",
 			file: brokers,
 			env:  []string{"LSO_EXPORTER_SWEEP_INTERVAL=soon"},
-			want: []string{`environment: LSO_EXPORTER_SWEEP_INTERVAL = "soon" is not a duration; write a number with its unit (ms, s, m or h), such as 10s or 1m30s`},
+			want: []string{`environment: LSO_EXPORTER_SWEEP_INTERVAL = "soon" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`},
 		},
 		{
 			name: "environment: unknown variable",
@@ -909,7 +948,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "environment: empty broker list",
 			env:  []string{"LSO_EXPORTER_KAFKA_BROKERS="},
-			want: []string{`environment: LSO_EXPORTER_KAFKA_BROKERS = "" is empty; list at least one host:port`},
+			want: []string{`environment: LSO_EXPORTER_KAFKA_BROKERS is empty; list at least one host:port`},
 		},
 		{
 			name: "flag: bad value",
@@ -919,7 +958,7 @@ func TestProblems(t *testing.T) {
 		},
 		{
 			name: "nothing at all",
-			want: []string{`configuration: kafka.brokers = "" is empty; list at least one host:port there, in --kafka.brokers or in LSO_EXPORTER_KAFKA_BROKERS`},
+			want: []string{`configuration: kafka.brokers is required; set it, --bootstrap-server, --kafka.brokers or LSO_EXPORTER_KAFKA_BROKERS to host:port`},
 		},
 		{
 			name: "a value with line breaks stays on one line and is cut",
@@ -956,8 +995,8 @@ func TestProblems(t *testing.T) {
 func TestUnreadableFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, want := range map[string]string{
-		"missing.yml": "missing.yml: cannot be read (no such file or directory); create it, or name one that is there",
-		".":           ".: cannot be read (is a directory); name a file in it",
+		"missing.yml": "missing.yml: cannot be read (no such file or directory); check the path",
+		".":           ".: cannot be read (is a directory); specify a file in it",
 	} {
 		_, err := Load(Sources{File: name})
 		var problems Problems
@@ -981,7 +1020,7 @@ func TestFilesThatSetNothing(t *testing.T) {
 			if want := defaults(); !reflect.DeepEqual(loaded.config, want) {
 				t.Errorf("got %+v\nwant %+v", loaded.config, want)
 			}
-			if _, err := loaded.Validated(); err == nil || !strings.HasPrefix(err.Error(), "exporter.yml: kafka.brokers = ") {
+			if _, err := loaded.Validated(); err == nil || !strings.HasPrefix(err.Error(), "exporter.yml: kafka.brokers is required") {
 				t.Errorf("the problem %v does not name the file", err)
 			}
 		})
@@ -1000,7 +1039,7 @@ func TestPipe(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	const want = "pipe: cannot be read (context canceled); the exporter was told to stop before it came"
+	const want = "pipe: cannot be read (context canceled); the exporter was stopped while it waited for the file"
 	if _, err := LoadContext(ctx, Sources{File: "pipe"}); err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
@@ -1184,7 +1223,7 @@ func TestOfflineWithoutSecrets(t *testing.T) {
 		{login, true, ""},
 		{login, false, "PW, which is not set"},
 		{login + "cluster: ${PW}\n", true, `cluster = "${PW}" refers to the environment variable PW, which is not set`},
-		{"kafka: {sasl: {password: 'a${PW}'}}\n", true, "has a ${ that is no reference"},
+		{"kafka: {sasl: {password: 'a${PW}'}}\n", true, "has a ${ that does not refer"},
 	} {
 		loaded, err := Load(Sources{File: inFile(t, test.content), Offline: test.offline})
 		if err == nil {

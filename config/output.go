@@ -21,14 +21,14 @@ type Compatibility struct {
 }
 
 var generalSettings = []setting{
-	text("cluster", "cluster", "Value of the label `cluster` on every metric. Without it there is no such label.",
+	text("cluster", "cluster", "Value of the `cluster` label on every metric. If empty, the label is omitted.",
 		func(c *Config) *string { return &c.Cluster }, oneLine),
-	choice("granularity", "granularity", "Finest level at which a consumer group has series of its own.",
+	choice("granularity", "granularity", "Finest level of consumer group series.",
 		func(c *Config) *string { return (*string)(&c.Granularity) },
 		string(GranularityPartition), string(GranularityTopic), string(GranularityGroup)),
 }
 
 var compatibilitySettings = []setting{
-	boolean("compatibility.kafka_exporter", "compatibility.kafka-exporter", "Also serve what kafka_exporter serves, under its names and labels (docs/migrating.md), so that its dashboards and rules go on. Doubles the series of partitions and groups.",
+	boolean("compatibility.kafka_exporter", "compatibility.kafka-exporter", "Also export kafka_exporter's metrics, so that its dashboards and rules keep working. This doubles the partition and group series.",
 		func(c *Config) *bool { return &c.Compatibility.KafkaExporter }),
 }

@@ -3,18 +3,18 @@ package config
 import (
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 )
 
-// Print writes every setting with its meaning, its value and where that comes
-// from, as a file that can be loaded again. What is required and was not given
-// stands there as a comment. A value that came from a ${NAME}
-// is printed as that reference.
+// Print writes every setting with its help, value and source, as a file that can
+// be loaded again. A missing required setting is a comment, and a ${NAME}
+// reference stays unexpanded.
 func (l *Loaded) Print(w io.Writer) error {
 	var b strings.Builder
 	b.WriteString("# Configuration of lso-exporter, with all defaults.\n")
-	b.WriteString("# A flag wins over an environment variable, that over this file.\n")
+	b.WriteString("# Flags override environment variables, which override this file.\n")
 	last := ""
 	for _, s := range settings {
 		b.WriteString("\n")
@@ -30,7 +30,7 @@ func (l *Loaded) Print(w io.Writer) error {
 		}
 		indent := strings.Repeat("  ", strings.Count(s.key, "."))
 		comment(&b, indent, s.help)
-		comment(&b, indent, fmt.Sprintf("--%s, %s; here: %s", s.flag, s.environment(), l.origins[s.key]))
+		comment(&b, indent, fmt.Sprintf("--%s, %s; source: %s", s.flag, s.environment(), l.origins[s.key]))
 		_, isReference := l.written[s.key]
 		texts := l.texts(s)
 		if s.example != "" && len(texts) == 0 {
@@ -38,13 +38,16 @@ func (l *Loaded) Print(w io.Writer) error {
 			fmt.Fprintf(&b, "%s# %s: %s\n", indent, s.name(), yamlValue(s, []string{s.example}, false))
 			continue
 		}
+		if source := l.origins[s.key].Source; source != "" && source == l.config.Kafka.CommandConfig {
+			indent += "# " // the properties file keeps supplying it
+		}
 		fmt.Fprintf(&b, "%s%s: %s\n", indent, s.name(), yamlValue(s, texts, isReference))
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-// within says whether a section is the other one or part of it.
+// within reports whether section is other or nested in it.
 func within(section, other string) bool {
 	return section == other || strings.HasPrefix(section, other+".")
 }
@@ -74,7 +77,7 @@ func yamlValue(s setting, texts []string, references bool) string {
 		}
 		quoted[i] = text
 		if s.kind != boolKind && s.kind != durationKind || references {
-			quoted[i] = yamlQuote(text)
+			quoted[i] = strconv.Quote(text) // YAML has all of Go's escapes
 		}
 	}
 	if s.kind.list {
@@ -83,26 +86,5 @@ func yamlValue(s setting, texts []string, references bool) string {
 	return quoted[0]
 }
 
-// yamlQuote writes text as a double-quoted YAML scalar.
-func yamlQuote(text string) string {
-	var b strings.Builder
-	b.WriteByte('"')
-	for _, r := range text {
-		switch {
-		case r == '"' || r == '\\':
-			b.WriteByte('\\')
-			b.WriteRune(r)
-		case r == '\n':
-			b.WriteString(`\n`)
-		case r < ' ' || r == 0x7f:
-			fmt.Fprintf(&b, `\x%02x`, r)
-		default:
-			b.WriteRune(r)
-		}
-	}
-	b.WriteByte('"')
-	return b.String()
-}
-
-// inline is a value as prose shows it; empty for a value that says nothing.
+// inline joins the entries of a value with commas.
 func inline(texts []string) string { return strings.Join(texts, ",") }

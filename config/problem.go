@@ -1,13 +1,19 @@
 package config
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"strconv"
 	"strings"
+	"syscall"
 	"unicode/utf8"
+
+	"github.com/lso-exporter/lso-exporter/internal/input"
 )
 
-// A Problem is one mistake in the configuration.
+// A Problem is one error in the configuration.
 type Problem struct {
 	// Source is where the value comes from: the file's name, "environment" or
 	// "command line"; "configuration" where something is missing altogether.
@@ -17,9 +23,9 @@ type Problem struct {
 	// Key names the setting the way Source does: a key of the file, a variable
 	// or a flag. Empty where the problem is with the file as a whole.
 	Key string
-	// Value is what was found there, empty where there is none.
+	// Value is the offending value; empty if there is none or it may be a secret.
 	Value string
-	// Fault says what is wrong and, after a semicolon, how to mend it.
+	// Fault is the cause and, after a semicolon, the fix.
 	Fault string
 }
 
@@ -31,18 +37,19 @@ func (p Problem) Error() string {
 		fmt.Fprintf(&b, ":%d", p.Line)
 	}
 	b.WriteString(": ")
-	if p.Key != "" {
-		fmt.Fprintf(&b, "%s = ", cut(p.Key))
-	}
-	if p.Key != "" || p.Value != "" {
+	switch {
+	case p.Key != "" && p.Value != "":
+		fmt.Fprintf(&b, "%s = %s ", cut(p.Key), quote(p.Value))
+	case p.Key != "":
+		b.WriteString(cut(p.Key) + " ")
+	case p.Value != "":
 		b.WriteString(quote(p.Value) + " ")
 	}
 	b.WriteString(p.Fault)
 	return printable(b.String())
 }
 
-// printable writes what would break a line, or could not be seen in it, as an
-// escape of Go's.
+// printable escapes line breaks and invisible characters.
 func printable(text string) string {
 	var b strings.Builder
 	for rest := text; rest != ""; {
@@ -61,7 +68,7 @@ func printable(text string) string {
 // shownLength is how many characters of a value a Problem shows.
 const shownLength = 80
 
-// cut is text as far as a Problem shows it.
+// cut shortens text to shownLength.
 func cut(text string) string {
 	n := 0
 	for i := range text {
@@ -76,15 +83,36 @@ func cut(text string) string {
 // quote is a value as a Problem shows it.
 func quote(value string) string { return strconv.Quote(cut(value)) }
 
-// Problems are all mistakes that were found, in the order file, environment,
-// command line, and within the file by line.
+// Problems are all errors found, by source and then by line.
 type Problems []Problem
 
-// Error has one line for each problem.
+// maxProblems is how many problems are listed.
+const maxProblems = 20
+
+// Error lists the first problems, one per line, and counts the rest.
 func (ps Problems) Error() string {
-	lines := make([]string, len(ps))
-	for i, p := range ps {
-		lines[i] = p.Error()
+	var lines []string
+	for _, p := range ps[:min(len(ps), maxProblems)] {
+		lines = append(lines, p.Error())
+	}
+	if more := len(ps) - maxProblems; more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
 	return strings.Join(lines, "\n")
+}
+
+// Unreadable returns the cause and the fix for a file that could not be read.
+func Unreadable(err error) string {
+	fix := "check the path"
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		fix = "give this user read permission"
+	case errors.Is(err, syscall.EISDIR):
+		fix = "specify a file in it"
+	case errors.Is(err, context.Canceled):
+		fix = "the exporter was stopped while it waited for the file"
+	case errors.Is(err, context.DeadlineExceeded):
+		fix = "write to that pipe, or specify a regular file"
+	}
+	return fmt.Sprintf("cannot be read (%v); %s", input.WithoutPath(err), fix)
 }

@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// Web is how the exporter is reached.
+// Web configures the HTTP server.
 type Web struct {
 	// ListenAddresses are the addresses to listen on, host:port each; at least
 	// one.
 	ListenAddresses []string
-	// HealthListenAddress is an address on which only health and readiness are
-	// served, in clear and to everybody; empty for none.
+	// HealthListenAddress serves only health and readiness, without TLS or
+	// authentication; empty for none.
 	HealthListenAddress string
 	// ConfigFile is a web configuration file of Prometheus' exporter toolkit
 	// (TLS, basic authentication); empty for plain HTTP.
@@ -25,13 +25,13 @@ type Web struct {
 	TelemetryPath string
 }
 
-// Reload is how changes of the configuration are found while the exporter runs.
+// Reload configures the detection of configuration changes.
 type Reload struct {
-	// Interval is the time from one look at the files to the next; 0 for none.
+	// Interval is the time between checks of the files; 0 disables them.
 	Interval time.Duration
 }
 
-// Log is what the exporter writes to standard error.
+// Log configures logging to standard error.
 type Log struct {
 	// Level is the lowest level written: trace, debug, info, warn or error.
 	Level string
@@ -40,21 +40,21 @@ type Log struct {
 }
 
 var processSettings = []setting{
-	fixed(addresses("web.listen_address", "web.listen-address", "Addresses to listen on, host:port each; no host means all interfaces.",
+	fixed(addresses("web.listen_address", "web.listen-address", "Addresses to listen on, as host:port. An empty host means all interfaces.",
 		func(c *Config) *[]string { return &c.Web.ListenAddresses }, CheckListenAddress, sameListener)),
-	fixed(namesHost(text("web.health_listen_address", "web.health-listen-address", "A further address, host:port, on which `/healthz` and `/readyz` alone are served, without TLS and authentication, for probes that have neither (a kubelet). Without it, they are where all pages are, under the web configuration file.",
+	fixed(namesHost(text("web.health_listen_address", "web.health-listen-address", "Additional host:port that serves only `/healthz` and `/readyz`, without TLS or authentication, for kubelet probes.",
 		func(c *Config) *string { return &c.Web.HealthListenAddress }, noneOr(CheckListenAddress)))),
-	fixed(namesFile(text("web.config_file", "web.config.file", "Web configuration file of Prometheus' exporter toolkit, for TLS and basic authentication. Without it, plain HTTP.",
-		func(c *Config) *string { return &c.Web.ConfigFile }, anyText))),
+	fixed(filePath("web.config_file", "web.config.file", "Prometheus exporter toolkit file that enables TLS and basic authentication.",
+		func(c *Config) *string { return &c.Web.ConfigFile })),
 	text("web.telemetry_path", "web.telemetry-path", "Path under which metrics are served.",
 		func(c *Config) *string { return &c.Web.TelemetryPath }, path),
 
-	duration("reload.interval", "reload.interval", "Time from one look whether the configuration file, or a file that it names, has changed to the next; what has changed is in effect after the second. `0s` looks only on the signal SIGHUP.",
+	duration("reload.interval", "reload.interval", "How often to check the configuration and referenced files for changes. A change applies after two checks. With `0s`, reload only on SIGHUP.",
 		func(c *Config) *time.Duration { return &c.Reload.Interval }, 0, time.Hour),
 
-	choice("log.level", "log.level", "Lowest level that is logged.",
+	choice("log.level", "log.level", "Minimum log level.",
 		func(c *Config) *string { return &c.Log.Level }, "trace", "debug", "info", "warn", "error"),
-	choice("log.format", "log.format", "Form of a log line.",
+	choice("log.format", "log.format", "Log format.",
 		func(c *Config) *string { return &c.Log.Format }, "text", "json"),
 }
 
@@ -64,15 +64,15 @@ var plainPath = regexp.MustCompile(`^(?:/[A-Za-z0-9._~-]+)+$`)
 // ownPages are the exporter's own pages.
 var ownPages = []string{"/", "/healthz", "/readyz", "/config", "/api/report"}
 
-// path accepts what net/http can serve beside the exporter's own pages.
+// path accepts a route that does not collide with the exporter's own.
 func path(text string) error {
 	switch {
 	case !strings.HasPrefix(text, "/"):
-		return errors.New("does not start with a slash; write such as /metrics")
+		return errors.New("does not start with a slash; write, for example, /metrics")
 	case slices.Contains(ownPages, text):
-		return errors.New("is a page of its own; choose another path, such as /metrics")
+		return errors.New("is already a route of the exporter; choose another path, such as /metrics")
 	case !plainPath.MatchString(text) || slices.ContainsFunc(strings.Split(text, "/"), func(part string) bool { return part == "." || part == ".." }):
-		return errors.New("is not a plain path; write such as /metrics")
+		return errors.New("is not a plain path; write, for example, /metrics")
 	case len(text) > longestText:
 		return fmt.Errorf("has more than %d characters; shorten it", longestText)
 	}

@@ -3,82 +3,110 @@ package config
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"strings"
+	"unicode"
 )
 
-// Schema is the form of the file as a JSON schema (draft 7, which editors know),
-// made from the table of settings. What it accepts may still be a mistake: that
-// a duration is out of bounds or that settings disagree is told by Load.
+// Schema returns the JSON Schema (draft 7) of the configuration file. It checks
+// keys and types; bounds and conflicts between settings are left to Load.
 func Schema() []byte {
 	c := defaults()
-	root := newObject("Configuration of lso-exporter.")
-	objects := map[string]*schemaObject{"": root}
+	root := newObject("Configuration of lso-exporter.", "object")
+	root.Schema = "http://json-schema.org/draft-07/schema#"
+	objects := map[string]*schemaNode{"": root}
 	for _, s := range sections {
 		parent, name := split(s.key)
-		object := newObject(s.help)
-		object.Type = []string{"object", "null"} // all of its keys may be commented out
-		objects[s.key] = object
-		objects[parent].Properties[name] = object
+		objects[s.key] = newObject(s.help, "object", "null") // all its keys may be commented out
+		objects[parent].Properties[name] = objects[s.key]
 	}
 	for _, s := range settings {
 		value := s.schema()
-		value["description"] = strings.ReplaceAll(s.help, "`", "")
-		if texts := s.get(&c); s.kind.list {
-			value["default"] = texts
-		} else if s.kind == boolKind {
-			value["default"] = texts[0] == "true"
-		} else {
-			value["default"] = texts[0]
+		value.Description = strings.ReplaceAll(s.help, "`", "")
+		switch texts := s.get(&c); {
+		case s.kind.list:
+			value.Default = encode(append([]string{}, texts...))
+		case s.kind == boolKind:
+			value.Default = json.RawMessage(texts[0])
+		default:
+			value.Default = encode(texts[0])
 		}
-		objects[s.section()].Properties[s.name()] = value
+		for _, name := range append([]string{s.name()}, s.aliases...) {
+			objects[s.section()].Properties[name] = value
+		}
 	}
-	root.Schema = "http://json-schema.org/draft-07/schema#"
+	return encode(root)
+}
+
+func encode[T string | []string | *schemaNode](value T) json.RawMessage {
 	var b bytes.Buffer
 	encoder := json.NewEncoder(&b)
 	encoder.SetEscapeHTML(false)
 	encoder.SetIndent("", "  ")
-	if err := encoder.Encode(root); err != nil {
-		panic("config: schema: " + err.Error()) // it is made of texts
+	if err := encoder.Encode(value); err != nil {
+		panic("config: schema: " + err.Error()) // these types always encode
 	}
 	return b.Bytes()
 }
 
-// schemaObject is the schema of the file or of a section.
-type schemaObject struct {
-	Schema      string         `json:"$schema,omitempty"`
-	Description string         `json:"description"`
-	Type        any            `json:"type"`
-	Properties  map[string]any `json:"properties"`
-	// Additional is false: an unknown key is a mistake.
-	Additional bool `json:"additionalProperties"`
+// A schemaNode is the schema of the file, a section or a value.
+type schemaNode struct {
+	Schema      string                 `json:"$schema,omitempty"`
+	Description string                 `json:"description,omitempty"`
+	Type        []string               `json:"type,omitempty"`
+	Default     json.RawMessage        `json:"default,omitempty"`
+	Enum        json.RawMessage        `json:"enum,omitempty"`
+	Pattern     string                 `json:"pattern,omitempty"`
+	Items       *schemaNode            `json:"items,omitempty"`
+	AnyOf       []*schemaNode          `json:"anyOf,omitempty"`
+	Properties  map[string]*schemaNode `json:"properties,omitempty"`
+	Additional  *bool                  `json:"additionalProperties,omitempty"`
 }
 
-func newObject(help string) *schemaObject {
-	return &schemaObject{Description: strings.ReplaceAll(help, "`", ""), Type: "object", Properties: map[string]any{}}
+func newObject(help string, types ...string) *schemaNode {
+	return &schemaNode{Description: strings.ReplaceAll(help, "`", ""), Type: types, Properties: map[string]*schemaNode{}, Additional: new(false)}
 }
 
-// Expressions of a schema, as JavaScript has them.
-const (
-	referencePattern = `\$\{`
-	durationPattern  = `^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|ms|s|m|h))+$|^0$|` + referencePattern
-)
+// referencePattern matches a value that is known only after ${NAME} expansion.
+const referencePattern = `\$\{`
 
-// schema is what the setting's value looks like. Any value may be a reference to
-// the environment, or be made of some.
-func (s setting) schema() map[string]any {
-	str := map[string]any{"type": "string"}
-	reference := map[string]any{"type": "string", "pattern": referencePattern}
-	anyOf := func(options ...map[string]any) map[string]any { return map[string]any{"anyOf": options} }
-	switch {
-	case s.kind.list:
-		// One text has the entries with commas between them.
-		return anyOf(map[string]any{"type": "array", "items": str}, str)
-	case len(s.options) > 0:
-		return anyOf(map[string]any{"enum": s.options}, reference)
-	case s.kind == boolKind:
-		return anyOf(map[string]any{"type": "boolean"}, reference)
-	case s.kind == durationKind:
-		return map[string]any{"type": "string", "pattern": durationPattern}
+// schema returns the forms of the setting's value.
+func (s setting) schema() *schemaNode {
+	matching := func(pattern string) *schemaNode {
+		return &schemaNode{Type: []string{"string"}, Pattern: `^\s*(` + pattern + `)\s*$|` + referencePattern}
 	}
-	return str
+	scalar := &schemaNode{Type: []string{"string", "integer"}}
+	switch {
+	case s.repeatable():
+		if s.kind.list {
+			scalar.Type = []string{"string"}
+		}
+		return &schemaNode{Type: append([]string{"array"}, scalar.Type...), Items: scalar}
+	case len(s.options) > 0:
+		return &schemaNode{AnyOf: []*schemaNode{{Enum: encode(s.options)}, matching(anySpelling(s.options...))}}
+	case s.kind == boolKind:
+		return &schemaNode{AnyOf: []*schemaNode{{Enum: json.RawMessage(`[true, false, 1, 0]`)}, matching(anySpelling("true", "false", "yes", "no", "on", "off", "1", "0"))}}
+	case s.kind == durationKind:
+		return &schemaNode{AnyOf: []*schemaNode{matching(durationSyntax), {Enum: json.RawMessage(`[0]`)}}}
+	}
+	return scalar
+}
+
+// anySpelling returns a pattern for the spellings of options. JSON Schema has no
+// case-insensitive flag.
+func anySpelling(options ...string) string {
+	var b strings.Builder
+	for _, option := range options {
+		for _, r := range "|" + strings.Join(spellings(option), "|") {
+			switch {
+			case unicode.IsLetter(r):
+				fmt.Fprintf(&b, "[%c%c]", unicode.ToLower(r), unicode.ToUpper(r))
+			case r == '-' || r == '_':
+				b.WriteString("[-_]?")
+			default:
+				b.WriteRune(r)
+			}
+		}
+	}
+	return b.String()[1:]
 }

@@ -7,12 +7,11 @@ import (
 	"regexp"
 )
 
-// Scope is which part of the cluster the exporter shows.
+// Scope selects the part of the cluster that the exporter reports.
 type Scope struct {
 	Kind ScopeKind
-	// Host and ClientID tell the members that count under ScopeAssigned: by the
-	// address from which they connect, without Kafka's slash, and by client id.
-	// Empty and nil for any; not both.
+	// Host and ClientID select the members for ScopeAssigned, by IP address (without
+	// Kafka's leading slash) and by client ID. At least one is set.
 	Host     string
 	ClientID *regexp.Regexp
 	// TransactionalIDs matches the ids that count under ScopeTransactionalID; it
@@ -20,7 +19,7 @@ type Scope struct {
 	TransactionalIDs *regexp.Regexp
 }
 
-// ScopeKind is how a scope is told.
+// ScopeKind is the way a scope selects partitions.
 type ScopeKind string
 
 const (
@@ -33,47 +32,46 @@ const (
 )
 
 var scopeSettings = []setting{
-	choice("scope.kind", "scope.kind", "What is shown: everything; or only the partitions that members of consumer groups are assigned which scope.host and scope.client_id tell, for an exporter beside each consumer; or only the partitions that the producers with scope.transactional_ids write in transactions, for an exporter of a team's own.",
+	choice("scope.kind", "scope.kind", "Partitions to report: all, those assigned to the group members that match scope.host and scope.client_id (a sidecar), or those that scope.transactional_ids write to.",
 		func(c *Config) *string { return (*string)(&c.Scope.Kind) }, string(ScopeAll), string(ScopeAssigned), string(ScopeTransactionalID)),
-	namesHost(text("scope.host", "scope.host", "Address from which the members connect, as Kafka shows it; of a pod, its IP.",
+	namesHost(text("scope.host", "scope.host", "IP address of the group members as brokers see it; in Kubernetes, the pod IP.",
 		func(c *Config) *string { return &c.Scope.Host }, address)),
-	expression("scope.client_id", "scope.client-id", "Client ids of the members. With scope.host, both have to match.",
+	expression("scope.client_id", "scope.client-id", "Client IDs of the group members. If scope.host is also set, both must match.",
 		func(c *Config) **regexp.Regexp { return &c.Scope.ClientID }, false),
-	expression("scope.transactional_ids", "scope.transactional-ids", "Transactional ids of the producers. The expression matches whole ids.",
+	expression("scope.transactional_ids", "scope.transactional-ids", "Transactional IDs of the producers. The expression matches whole IDs.",
 		func(c *Config) **regexp.Regexp { return &c.Scope.TransactionalIDs }, false),
 }
 
-// checkScope complains of a scope that is not told, or told without effect, or
-// that other settings contradict.
+// checkScope reports a scope that is incomplete or conflicts with other settings.
 func (c *Config) checkScope(complain func(key, fault string)) {
 	members, ids := c.Scope.Host != "" || c.Scope.ClientID != nil, c.Scope.TransactionalIDs != nil
 	switch c.Scope.Kind {
 	case ScopeAll:
 		if members {
-			complain("scope.kind", fmt.Sprintf("leaves scope.host and scope.client_id without effect; write %s, or remove them", ScopeAssigned))
+			complain("scope.kind", fmt.Sprintf("ignores scope.host and scope.client_id; write %s, or remove them", ScopeAssigned))
 		}
 		if ids {
-			complain("scope.kind", fmt.Sprintf("leaves scope.transactional_ids without effect; write %s, or remove it", ScopeTransactionalID))
+			complain("scope.kind", fmt.Sprintf("ignores scope.transactional_ids; write %s, or remove it", ScopeTransactionalID))
 		}
 	case ScopeAssigned:
 		switch {
 		case !members:
-			complain("scope.kind", "needs to be told the members; set scope.host, scope.client_id or both")
+			complain("scope.kind", "needs a member selector; set scope.host, scope.client_id or both")
 		case ids:
-			complain("scope.kind", "leaves scope.transactional_ids without effect; remove it")
+			complain("scope.kind", "ignores scope.transactional_ids; remove it")
 		case c.Granularity != GranularityPartition:
-			complain("granularity", fmt.Sprintf("does not go with scope.kind %s, which shows nothing but partitions; write %s", ScopeAssigned, GranularityPartition))
+			complain("granularity", fmt.Sprintf("conflicts with scope.kind %s, which exports only partition series; write %s", ScopeAssigned, GranularityPartition))
 		case !c.Collectors.Groups:
-			complain("collectors.groups", fmt.Sprintf("does not go with scope.kind %s, which groups tell; write true", ScopeAssigned))
+			complain("collectors.groups", fmt.Sprintf("conflicts with scope.kind %s, which needs group assignments; write true", ScopeAssigned))
 		}
 	case ScopeTransactionalID:
 		switch {
 		case !ids:
-			complain("scope.kind", "needs to be told the ids; set scope.transactional_ids")
+			complain("scope.kind", "needs transactional IDs; set scope.transactional_ids")
 		case members:
-			complain("scope.kind", "leaves scope.host and scope.client_id without effect; remove them")
+			complain("scope.kind", "ignores scope.host and scope.client_id; remove them")
 		case !c.Collectors.Transactions:
-			complain("collectors.transactions", fmt.Sprintf("does not go with scope.kind %s, which coordinators tell; write true", ScopeTransactionalID))
+			complain("collectors.transactions", fmt.Sprintf("conflicts with scope.kind %s, which needs transaction lookups; write true", ScopeTransactionalID))
 		}
 	}
 }
@@ -81,7 +79,7 @@ func (c *Config) checkScope(complain func(key, fault string)) {
 // address accepts an IP address, as brokers show where clients connect from.
 func address(text string) error {
 	if text != "" && net.ParseIP(text) == nil {
-		return errors.New("is no IP address; write such as 10.1.2.3")
+		return errors.New("is not an IP address; write, for example, 10.1.2.3")
 	}
 	return nil
 }

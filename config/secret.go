@@ -3,38 +3,36 @@ package config
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"regexp"
 	"strings"
 
-	"gopkg.in/yaml.v3"
+	"github.com/lso-exporter/lso-exporter/internal/input"
 )
 
-// A Secret is a text that must not be shown: a password, a token, a private key.
-// It is held in the configuration itself or in a file, and whatever prints a
-// Secret (fmt, encoding/json, yaml, a log) prints "<secret>". The zero value
-// is a secret that was not given.
+// A Secret is a password, token or private key, given literally or as a file. It
+// prints as "<secret>" with fmt, encoding/json, YAML and loggers. The zero value
+// is an unset secret.
 type Secret struct {
-	// at is a pointer so that a Secret inside a field that fmt may not look
-	// into is shown as an address.
+	// at is a pointer, so that fmt prints only an address for a Secret in an
+	// unexported field.
 	at *secretAt
 }
 
 type secretAt struct {
-	file string // where the secret stands; empty if text is the secret
+	file string // empty for a literal secret
 	text string
 }
 
-// NewSecret returns a secret that is text itself.
+// NewSecret returns a literal secret.
 func NewSecret(text string) Secret { return Secret{&secretAt{text: text}} }
 
-// SecretFile returns a secret that stands in a file.
+// SecretFile returns a secret that is read from a file.
 func SecretFile(name string) Secret { return Secret{&secretAt{file: name}} }
 
-// IsSet says whether a secret was given.
+// IsSet reports whether a secret was given.
 func (s Secret) IsSet() bool { return s.at != nil }
 
-// File is the file in which the secret stands; empty if it stands in none.
+// File returns the secret's file; empty for a literal secret.
 func (s Secret) File() string {
 	if s.at == nil {
 		return ""
@@ -42,10 +40,9 @@ func (s Secret) File() string {
 	return s.at.file
 }
 
-// Value is the secret at present: a file is read each time, as its content may
-// have been replaced. Line breaks at the end of a file do not count. The value
-// of a secret that was not given is empty. An error is worded as fault and
-// remedy, and does not hold the secret.
+// Value returns the current secret, or "" if it is unset. A file is read on each
+// call, without a byte order mark and trailing line breaks. The error does not
+// contain the secret.
 func (s Secret) Value() (string, error) {
 	switch {
 	case s.at == nil:
@@ -53,23 +50,37 @@ func (s Secret) Value() (string, error) {
 	case s.at.file == "":
 		return s.at.text, nil
 	}
-	content, err := readAtMost(s.at.file, maxFileSize)
+	content, err := input.Read(s.at.file)
 	if err != nil {
-		// The path is in the value already.
-		var pathErr *fs.PathError
-		if errors.As(err, &pathErr) {
-			err = pathErr.Err
-		}
-		return "", fmt.Errorf("names a file that cannot be read (%w); name one that this user may read", err)
+		return "", fmt.Errorf("cannot be read (%w); check the path and its permissions", err)
 	}
-	text := strings.TrimRight(string(content), "\r\n")
+	text := strings.TrimRight(string(input.Text(content)), "\r\n")
 	if text == "" {
-		return "", errors.New("names a file that is empty; put the secret into it")
+		return "", errors.New("is an empty file; write the value into it")
 	}
 	return text, nil
 }
 
-// shownSecret is what is shown in the place of a secret.
+// orEmpty returns the value. Validation reports an unreadable file separately.
+func (s Secret) orEmpty() string {
+	text, _ := s.Value()
+	return text
+}
+
+// equal compares literal secrets by value, and files by name.
+func (s Secret) equal(other Secret) bool {
+	return s == other || s.IsSet() && other.IsSet() && *s.at == *other.at
+}
+
+// optionalSecret is NewSecret, but leaves an empty text unset.
+func optionalSecret(text string) Secret {
+	if text == "" {
+		return Secret{}
+	}
+	return NewSecret(text)
+}
+
+// shownSecret replaces a secret in output.
 const shownSecret = "<secret>"
 
 // String is "<secret>", or empty if none was given.
@@ -83,11 +94,10 @@ func (s Secret) String() string {
 // GoString is for the verb %#v of fmt.
 func (s Secret) GoString() string { return fmt.Sprintf("config.Secret(%q)", s.String()) }
 
-// MarshalText implements encoding.TextMarshaler, and by it what encoding/json
-// and yaml show.
+// MarshalText implements encoding.TextMarshaler.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// secretFilePrefix begins the value of a secret that stands in a file.
+// secretFilePrefix starts a reference to a file.
 const secretFilePrefix = "file:"
 
 var secretKind = kind{name: "secret", tag: "!!str", secret: true}
@@ -96,16 +106,16 @@ var secretKind = kind{name: "secret", tag: "!!str", secret: true}
 // an environment variable has been replaced before.
 func secret(key, flag, help string, field func(*Config) *Secret) setting {
 	return setting{
-		key: key, flag: flag, help: help, kind: secretKind,
+		key: key, flag: flag, help: help, kind: secretKind, secret: field,
 		set: func(c *Config, texts []string) error {
 			name, inFile := strings.CutPrefix(texts[0], secretFilePrefix)
 			switch {
 			case texts[0] == "":
 				*field(c) = Secret{}
 			case texts[0] == shownSecret:
-				return errors.New("stands for a secret that was not shown; write a reference such as ${NAME} or file:/path")
+				return errors.New("is the placeholder of a masked secret; write a reference such as ${NAME} or file:/path")
 			case inFile && name == "":
-				return errors.New("names no file; write such as file:/run/secrets/password")
+				return errors.New("names no file; write, for example, file:/run/secrets/password")
 			case inFile:
 				*field(c) = SecretFile(name)
 			default:
@@ -133,11 +143,31 @@ func secret(key, flag, help string, field func(*Config) *Secret) setting {
 	}
 }
 
-// secretReference matches values of a secret that only say where it stands.
+// textOrFile declares a text that validation reads from a file if it has the form
+// file:PATH, so that a user name can come from the same Secret as its password.
+func textOrFile(key, flag, help string, field func(*Config) *string) setting {
+	s := text(key, flag, help, field, anyText)
+	s.files = func(c *Config) []string {
+		if name, ok := strings.CutPrefix(*field(c), secretFilePrefix); ok && name != "" {
+			return []string{name}
+		}
+		return nil
+	}
+	return verified(s, func(c *Config) (err error) {
+		for _, name := range s.files(c) {
+			*field(c), err = SecretFile(name).Value()
+		}
+		return err
+	})
+}
+
+// pemMarker identifies key material that was pasted into the wrong setting.
+const pemMarker = "-----BEGIN"
+
+// secretReference matches references, which are safe to show.
 var secretReference = regexp.MustCompile(`^(?:file:.*|\$\{[A-Za-z_][A-Za-z0-9_]*\})?$`)
 
-// maskSecret is the value of a secret as it may be shown: references as they
-// are.
+// maskSecret hides everything but a reference.
 func maskSecret(text string) string {
 	if secretReference.MatchString(text) {
 		return text
@@ -145,21 +175,10 @@ func maskSecret(text string) string {
 	return shownSecret
 }
 
-// sensitive matches keys, variables and flags that may be meant for a secret,
-// also those that do not exist.
-var sensitive = regexp.MustCompile(`(?i)pas+w|pass|pwd|secret|token|credential|private|sasl|key`)
+// sensitive matches unknown variables and flags that may hold a secret.
+var sensitive = regexp.MustCompile(`(?i)pas+w|pass|pwd|secret|token|credential|private|sasl|jaas|key`)
 
-// isSensitive says whether what stands at a key must not be shown.
-func isSensitive(key string) bool {
-	for _, s := range settings {
-		if s.key == key {
-			return s.kind.secret
-		}
-	}
-	return sensitive.MatchString(key)
-}
-
-// Shown is a value as it may be shown beside a key that is not known.
+// Shown masks the value of an unknown variable or flag if it may be a secret.
 func Shown(key, value string) string {
 	if sensitive.MatchString(key) {
 		return maskSecret(value)
@@ -167,46 +186,9 @@ func Shown(key, value string) string {
 	return maskUser(value) // it may be meant for an address
 }
 
-// beforeAt matches what an address or a URL has before its last @, or a list of
-// them: a user, and perhaps a password, which may have any character in it.
+// beforeAt matches the user information in addresses and URLs. It extends to the
+// last @, because a password may contain any character.
 var beforeAt = regexp.MustCompile(`(?s)^(\[?(?:[A-Za-z][A-Za-z0-9+.-]*://)?).*@`)
 
-// maskUser is an address, a URL or a list of them as it may be shown.
+// maskUser hides the user information in addresses and URLs.
 func maskUser(text string) string { return beforeAt.ReplaceAllString(text, "${1}"+shownSecret+"@") }
-
-// lineUser matches what a line has between its key and its last @.
-var lineUser = regexp.MustCompile(`^(\s*(?:- +)?(?:[\w.-]+: +)?["'\[]*(?:[A-Za-z][A-Za-z0-9+.-]*://)?).*@`)
-
-// maskLine is the last of some lines of a file that is not YAML, as it may be
-// shown. A line without a key of its own may go on with what stands above it.
-func maskLine(lines []string) string {
-	last := lineUser.ReplaceAllString(strings.TrimSpace(lines[len(lines)-1]), "${1}"+shownSecret+"@")
-	for i := len(lines) - 1; i >= 0; i-- {
-		key, _, isKey := strings.Cut(lines[i], ":")
-		switch {
-		case sensitive.MatchString(lines[i]) && isKey && i == len(lines)-1:
-			return strings.TrimSpace(key) + ": " + shownSecret
-		case sensitive.MatchString(lines[i]):
-			return shownSecret
-		case isKey:
-			return last
-		}
-	}
-	return last
-}
-
-// maskNode is the value of node as a Problem may name it, if it stands at key.
-func maskNode(key string, node *yaml.Node) string {
-	if isSensitive(key) {
-		if node.Kind == yaml.ScalarNode {
-			return maskSecret(node.Value)
-		}
-		return shownSecret
-	}
-	for _, s := range settings {
-		if s.key == key {
-			return s.shown(show(node))
-		}
-	}
-	return maskUser(show(node))
-}

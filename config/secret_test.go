@@ -65,7 +65,7 @@ func TestSecretFile(t *testing.T) {
 	for _, step := range []struct{ content, value, fault string }{
 		{"one\n", "one", ""},
 		{" two \r\n\n", " two ", ""},
-		{"\n", "", "names a file that is empty; put the secret into it"},
+		{"\n", "", "is an empty file; write the value into it"},
 	} {
 		if err := os.WriteFile("password", []byte(step.content), 0o600); err != nil {
 			t.Fatal(err)
@@ -148,33 +148,33 @@ func TestSecretProblems(t *testing.T) {
 		env, args  []string
 		want       string
 	}{
-		{"a number", login + "password: 4711\n", nil, nil,
-			`exporter.yml:4: store.login.password = "<secret>" is read as int by YAML, not as text; put it in quotes`},
+		{"a number", login + "password: 47.11\n", nil, nil,
+			`exporter.yml:4: store.login.password = "<secret>" is read as float by YAML, not as text; put it in quotes`},
 		{"a list", login + "password: [hunter2]\n", nil, nil,
-			`exporter.yml:4: store.login.password = "<secret>" is a list where a secret belongs; write one value`},
+			`exporter.yml:4: store.login.password = "<secret>" is a list, not a secret; write one value`},
 		{"twice", login + "password: a\n    password: hunter2\n", nil, nil,
-			`exporter.yml:5: store.login.password = "<secret>" stands in line 4 already; remove one of the two`},
+			`exporter.yml:5: store.login.password is already set in line 4; remove one of the two`},
 		{"an unknown key", login + "pasword: hunter2\n    api_token: hunter2\n", nil, nil,
-			`exporter.yml:4: store.login.pasword = "<secret>" is an unknown key; remove it; did you mean store.login.password?
-exporter.yml:5: store.login.api_token = "<secret>" is an unknown key; remove it`},
+			`exporter.yml:4: store.login.pasword is an unknown key; remove it; did you mean store.login.password?
+exporter.yml:5: store.login.api_token is an unknown key; remove it`},
 		{"an unknown section", brokers + "stor:\n  login: {password: hunter2, user: alice}\n", nil, nil,
-			`exporter.yml:2: stor = "{login: {password: <secret>, user: alice}}" is an unknown key; remove it; did you mean store?`},
+			`exporter.yml:2: stor is an unknown key; remove it; did you mean store?`},
 		{"no YAML", login + "password: \"hunter2\": 5\n", nil, nil,
-			`exporter.yml:4: "password: <secret>" is not YAML (mapping values are not allowed in this context); mend indentation and quotes here or in the line before`},
+			`exporter.yml:4: is not YAML (mapping values are not allowed in this context); check the indentation and quotes in this line and the one before`},
 		{"a broken reference", login + "password: hunter2${hunter\n", nil, nil,
-			`exporter.yml:4: store.login.password = "<secret>" has a ${ that is no reference to a variable that is set; write ${NAME} for one, or $${ for the characters themselves`},
+			`exporter.yml:4: store.login.password = "<secret>" has a ${ that does not refer to a set variable; write ${NAME} for a variable, or $${ for a literal ${`},
 		{"a variable that is not set", login + "password: ${PW}\n", nil, nil,
 			`exporter.yml:4: store.login.password = "${PW}" refers to the environment variable PW, which is not set; set it, or write the value`},
 		{"a variable with what looks like a file", login + "password: ${PW}\n", []string{"PW=file:hunter2"}, nil,
-			`exporter.yml:4: store.login.password = "${PW}" refers to a text that begins with file:, which would be taken for a file's name; write file: before the reference, or put the secret into a file`},
+			`exporter.yml:4: store.login.password = "${PW}" expands to text that starts with file:, which is ambiguous; write file: before the reference, or put the secret in a file`},
 		{"a missing file", login + "password: file:missing\n", nil, nil,
-			`exporter.yml:4: store.login.password = "file:missing" names a file that cannot be read (no such file or directory); name one that this user may read`},
+			`exporter.yml:4: store.login.password = "file:missing" cannot be read (no such file or directory); check the path and its permissions`},
 		{"no file", login + "password: 'file:'\n", nil, nil,
-			`exporter.yml:4: store.login.password = "file:" names no file; write such as file:/run/secrets/password`},
+			`exporter.yml:4: store.login.password = "file:" names no file; write, for example, file:/run/secrets/password`},
 		{"what config print shows", login + "password: <secret>\n", nil, nil,
-			`exporter.yml:4: store.login.password = "<secret>" stands for a secret that was not shown; write a reference such as ${NAME} or file:/path`},
+			`exporter.yml:4: store.login.password = "<secret>" is the placeholder of a masked secret; write a reference such as ${NAME} or file:/path`},
 		{"a flag", brokers, nil, []string{"--store.login.password=hunter2"},
-			`command line: --store.login.password = "<secret>" stands where every user of this machine can read it; write the file that holds it, such as file:/run/secrets/password, or set LSO_EXPORTER_STORE_LOGIN_PASSWORD`},
+			`command line: --store.login.password = "<secret>" would be visible in the process list; pass a file, such as file:/run/secrets/password, or set LSO_EXPORTER_STORE_LOGIN_PASSWORD`},
 		{"an unknown variable", brokers, []string{"LSO_EXPORTER_STORE_PASSWORD=hunter2"}, nil,
 			`environment: LSO_EXPORTER_STORE_PASSWORD = "<secret>" is an unknown variable; remove it`},
 	}
@@ -193,9 +193,9 @@ exporter.yml:5: store.login.api_token = "<secret>" is an unknown key; remove it`
 func TestUsersInAddresses(t *testing.T) {
 	const (
 		hushed = "hush"
-		user   = " has an @, as a user has before a host; write host:port alone"
-		inURL  = " has a user in it; remove it, and set kafka.sasl.oauth.client_id and kafka.sasl.oauth.client_secret"
-		noURL  = " is no URL with http or https; write such as https://sso.example/oauth2/token"
+		user   = " contains credentials before an @; write only host:port"
+		inURL  = " contains credentials; move them to their own settings"
+		noURL  = " is not an HTTP URL; start it with https:// or http://"
 	)
 	token := func(url string) string { return "kafka:\n  sasl:\n    oauth:\n      token_url: '" + url + "'\n" }
 	tests := []struct {
@@ -224,16 +224,16 @@ func TestUsersInAddresses(t *testing.T) {
 		{"runbooks", "alerts: {runbooks: 'https://u:hush@wiki'}\n", nil, nil,
 			`exporter.yml:1: alerts.runbooks = "https://<secret>@wiki" does not end with a slash; write such as https://wiki.example/runbooks/`},
 		{"a section", "kafka: {brokers: {a: 'u:hush@h:9'}}\n", nil, nil,
-			`exporter.yml:1: kafka.brokers = "<secret>@h:9}" is a section where a list of addresses belongs; write the value on the key's own line`},
+			`exporter.yml:1: kafka.brokers = "{…}" is a section, not a list of addresses; write the value on the same line as the key`},
 		{"an unknown key", "kafka: {broker: 'u:hush@h:9'}\n", nil, nil,
-			`exporter.yml:1: kafka.broker = "<secret>@h:9" is an unknown key; remove it; did you mean kafka.brokers?`},
+			`exporter.yml:1: kafka.broker is an unknown key; remove it; did you mean kafka.brokers?`},
 		{"an unknown section", "kafak: {brokers: ['sasl://u:hush@h:9']}\n", nil, nil,
-			`exporter.yml:1: kafak = "<secret>@h:9]}" is an unknown key; remove it; did you mean kafka?`},
+			`exporter.yml:1: kafak is an unknown key; remove it; did you mean kafka?`},
 		{"an unknown variable", "", []string{"LSO_EXPORTER_KAFKA_BROKER=sasl://u:hush@h:9"}, nil,
 			`environment: LSO_EXPORTER_KAFKA_BROKER = "sasl://<secret>@h:9" is an unknown variable; remove it; did you mean LSO_EXPORTER_KAFKA_BROKERS?`},
 		{"no YAML", "kafka:\n  brokers: [sasl://u:hush@h:9\n", nil, nil, ""},
 		{"a second document", brokers + "---\nsasl://u:hush@h:9\n", nil, nil,
-			`exporter.yml:3: "sasl://<secret>@h:9" is in a second document; keep one, without a line of three dashes after it`},
+			`exporter.yml:3: starts a second YAML document; remove the --- line`},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

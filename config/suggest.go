@@ -27,8 +27,7 @@ func Suggestion(text string, options []string, prefix string) string {
 // longestWord is more than any key, variable or flag has, in bytes.
 const longestWord = 100
 
-// near is how many slips of the keyboard a word may be from what was meant: one
-// in a short word, a few in a long one, none in one of a letter or two.
+// near is the number of typos tolerated in a word of this length.
 func near(text string) int {
 	n := utf8.RuneCountInString(text)
 	return min(n/6+1, n/3, 3)

@@ -6,24 +6,28 @@ import (
 	"time"
 )
 
-// sections lists every section in the order in which "config print" shows them; a
-// section within another follows it.
-var sections = slices.Concat([]section{
-	{"kafka", "The cluster to watch."},
-}, securitySections, []section{
-	{"sweep", "The rhythm in which the cluster is read."},
-	{"collectors", "The parts of a sweep; each can be switched off."},
-	{"transactions", "The look-up of transactions that hold partitions, and what is told of all others."},
-	{"audit", "The look at how the cluster is set up."},
-	{"alerts", "The thresholds of the alert rules that `lso-exporter rules` prints. They change nothing in what is read or served."},
-	{"topics", "The topics to read. The expressions match whole names and are applied before requests are made."},
-	{"groups", "The groups to read, and what is asked about them. The expressions match whole names; which groups are read is decided before requests are made."},
+// sections lists every section in the order of "config print". A nested section
+// follows its parent.
+var sections = []section{
+	{"kafka", "The cluster to monitor."},
+	{"kafka.tls", "TLS for broker connections. Rotated files apply to the next connection."},
+	{"kafka.sasl", "SASL authentication. Rotated files apply to the next authentication."},
+	{"kafka.sasl.oauth", "Tokens for the OAUTHBEARER mechanism."},
+	{"kafka.sasl.aws", "Credentials for the AWS_MSK_IAM mechanism."},
+	{"kafka.sasl.kerberos", "Credentials for the GSSAPI mechanism."},
+	{"sweep", "How often the cluster is read."},
+	{"collectors", "The parts of a sweep. Each can be disabled."},
+	{"transactions", "Lookup of blocking transactions, and transactional ID counts."},
+	{"audit", "Checks of the cluster's configuration."},
+	{"alerts", "Thresholds of the alert rules that `lso-exporter rules` prints."},
+	{"topics", "The topics to monitor. Expressions match whole names and apply before requests are sent."},
+	{"groups", "The consumer groups to monitor. Expressions match whole names and apply before requests are sent."},
 	{"compatibility", "Metrics under the names of other exporters."},
-	{"scope", "The part of what the filters pick that this exporter shows, for exporters that share a cluster between them."},
-	{"web", "How the exporter is reached."},
-	{"reload", "The look for changes of the configuration while the exporter runs."},
-	{"log", "What is written to standard error."},
-})
+	{"scope", "The part of the filtered topics and groups that this exporter reports, when several exporters share a cluster."},
+	{"web", "The HTTP server."},
+	{"reload", "Configuration reloads."},
+	{"log", "Logging to standard error."},
+}
 
 // settings declares every setting, in the order in which "config print" and
 // the reference show them.
@@ -31,7 +35,8 @@ var settings = slices.Concat(
 	generalSettings,
 	kafkaSettings,
 	timeoutSettings,
-	securitySettings,
+	tlsSettings,
+	saslSettings,
 	sweepSettings,
 	collectorSettings,
 	transactionSettings,
@@ -63,4 +68,25 @@ func defaults() Config {
 		Reload:       Reload{Interval: 5 * time.Second},
 		Log:          Log{Level: "info", Format: "text"},
 	}
+}
+
+// lookUp returns the setting with a key or an alias.
+func lookUp(key string) (setting, bool) {
+	for _, s := range settings {
+		if s.key == key || s.aliases != nil && slices.Contains(s.keys(), key) {
+			return s, true
+		}
+	}
+	return setting{}, false
+}
+
+// nonDefault returns the keys of the settings that differ from their defaults.
+func (c *Config) nonDefault(among []setting) (keys []string) {
+	fallback := defaults()
+	for _, s := range among {
+		if !slices.Equal(s.get(c), s.get(&fallback)) {
+			keys = append(keys, s.key)
+		}
+	}
+	return keys
 }

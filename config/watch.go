@@ -3,13 +3,14 @@ package config
 import (
 	"crypto/sha256"
 	"fmt"
-	"os"
+	"maps"
 	"slices"
 	"strings"
+
+	"github.com/lso-exporter/lso-exporter/internal/input"
 )
 
-// Files are the files on whose content the configuration depends: the
-// configuration file, and those that settings name.
+// Files returns the configuration file and the files that settings refer to.
 func (l *Loaded) Files() []string {
 	var files []string
 	if l.file != "" {
@@ -23,21 +24,20 @@ func (l *Loaded) Files() []string {
 	return files
 }
 
-// Changes are the keys of the settings by which the configuration differs from
-// another one; nil for none. A secret that was replaced where it stands is no
-// change.
+// Changes returns the keys of the settings that differ from other. New content in
+// a secret's file is not a change, because the file is read on each use.
 func (c Config) Changes(other Config) []string {
 	var keys []string
 	for _, s := range settings {
-		if !slices.Equal(s.get(&c), s.get(&other)) {
+		if !slices.Equal(s.get(&c), s.get(&other)) || s.secret != nil && !s.secret(&c).equal(*s.secret(&other)) {
 			keys = append(keys, s.key)
 		}
 	}
 	return keys
 }
 
-// SweepsLike says whether the cluster is read in the same way and shown under
-// the same label as by another configuration, whatever else is different.
+// SweepsLike reports whether other reads the same cluster in the same way, under
+// the same label.
 func (c Config) SweepsLike(other Config) bool {
 	for _, key := range c.Changes(other) {
 		section, _, _ := strings.Cut(key, ".")
@@ -48,14 +48,13 @@ func (c Config) SweepsLike(other Config) bool {
 	return true
 }
 
-// Follows says which settings differ from those in effect although they cannot
-// change while the exporter runs. Its error is [Problems]; nil for none.
+// Follows returns [Problems] for changed settings that require a restart.
 func (l *Loaded) Follows(inEffect Config) error {
 	var problems Problems
 	for _, s := range settings {
 		if before := s.get(&inEffect); s.fixed && !slices.Equal(s.get(&l.config), before) {
 			problems = append(problems, l.problem(s.key, fmt.Sprintf(
-				"cannot change while the exporter runs (in effect is %s); set it back, or start the exporter anew", quote(inline(before)))))
+				"requires a restart to change (currently %s); revert it, or restart the exporter", quote(inline(before)))))
 		}
 	}
 	if len(problems) > 0 {
@@ -64,55 +63,43 @@ func (l *Loaded) Follows(inEffect Config) error {
 	return nil
 }
 
-// A Watch tells by their content whether files have changed. Links that lead
-// elsewhere, as those of a mounted ConfigMap do, are changes like any other.
+// A Watch detects changes by content, so it also notices the symbolic link swaps
+// of a mounted ConfigMap.
 type Watch struct {
-	known string // digest of what is in effect
-	next  string // digest of what was found instead
+	known digests // of the configuration in effect
+	next  digests // of a change that was seen once
 }
 
-// Know takes what was loaded for what is in effect: the files as they were then,
-// whatever they hold by now.
-func (w *Watch) Know(l *Loaded) { w.known, w.next = l.digest, "" }
+// Know records the files as they were when l was loaded.
+func (w *Watch) Know(l *Loaded) { w.known, w.next = l.digests, nil }
 
-// KnowPresent takes files as they are now for what is in effect, or is found bad
-// in a moment.
-func (w *Watch) KnowPresent(files []string) { w.known, w.next = digest(files, nil), "" }
+// KnowPresent records the files as they are now.
+func (w *Watch) KnowPresent(files []string) { w.known, w.next = digests{}.add(files...), nil }
 
-// Changed says whether files have changed since Know, or since Changed last said
-// so. It waits until it finds the same twice, so that it does not tell of a file
-// that is being written.
+// Changed reports whether the files differ from those recorded, and records them
+// if so. A change must be seen twice, so that a half-written file is not loaded.
 func (w *Watch) Changed(files []string) bool {
-	found := digest(files, nil)
-	switch {
-	case found == w.known:
-		w.next = ""
-		return false
-	case found != w.next:
+	switch found := (digests{}).add(files...); {
+	case maps.Equal(found, w.known):
+		w.next = nil
+	case !maps.Equal(found, w.next):
 		w.next = found
-		return false
+	default:
+		w.known, w.next = found, nil
+		return true
 	}
-	w.known, w.next = found, ""
-	return true
+	return false
 }
 
-// digest is equal for equal contents of files. What was read before is not read
-// again. Pipes and devices cannot be read twice, and count as never changing.
-func digest(files []string, read map[string][]byte) string {
-	var b strings.Builder
+// digests holds content hashes by path.
+type digests map[string][sha256.Size]byte
+
+// add hashes the files that d does not have yet.
+func (d digests) add(files ...string) digests {
 	for _, name := range files {
-		info, err := os.Stat(name)
-		var content []byte
-		if err == nil && info.Mode().IsRegular() {
-			var before bool
-			if content, before = read[name]; !before {
-				content, err = readAtMost(name, maxFileSize)
-			}
+		if _, known := d[name]; !known {
+			d[name] = input.Digest(name)
 		}
-		if err != nil {
-			content = []byte("error " + err.Error())
-		}
-		fmt.Fprintf(&b, "%q %x\n", name, sha256.Sum256(content))
 	}
-	return b.String()
+	return d
 }

@@ -123,7 +123,7 @@ func TestChanges(t *testing.T) {
 	if got, want := c.Changes(before), []string{"cluster", "web.listen_address"}; !reflect.DeepEqual(got, want) {
 		t.Errorf("changes %q, want %q", got, want)
 	}
-	const want = `exporter.yml:5: web.listen_address = ":1" cannot change while the exporter runs (in effect is ":10308"); set it back, or start the exporter anew`
+	const want = `exporter.yml:5: web.listen_address = ":1" requires a restart to change (currently ":10308"); revert it, or restart the exporter`
 	if err := loaded.Follows(before); err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}

@@ -56,7 +56,7 @@ bad.yml:4: log.level = "loud" is not one of trace, debug, info, warn, error; cho
 		{"config print --config.file=bad.yml", cli.ExitUsage, bad},
 		{"serve --config.file=bad.yml", cli.ExitUsage, bad},
 		{"--config.file=bad.yml", cli.ExitUsage, bad},
-		{"--config.file=missing.yml", cli.ExitUsage, "missing.yml: cannot be read (no such file or directory); create it, or name one that is there\n"},
+		{"--config.file=missing.yml", cli.ExitUsage, "missing.yml: cannot be read (no such file or directory); check the path\n"},
 		{"config check", cli.ExitUsage, `configuration: kafka.brokers = "" is empty; list at least one host:port there, in --kafka.brokers or in LSO_EXPORTER_KAFKA_BROKERS` + "\n"},
 		{"config print", cli.ExitOK, ""},
 		{"config schema", cli.ExitOK, ""},
@@ -106,21 +106,21 @@ func TestCommandLineMistakes(t *testing.T) {
 		"--cluster=a --cluster=b":           `--cluster = "" stands there twice; remove one of the two`,
 		"sim --brokers=x":                   `--brokers = "x" is no number from 1 to 26; write one`,
 		"sim --brokers=27":                  `--brokers = "27" is no number from 1 to 26; write one`,
-		"sim --kafka.listen-address=x":      `--kafka.listen-address = "x" is not host:port; write such as :10308 or 127.0.0.1:10308`,
+		"sim --kafka.listen-address=x":      `--kafka.listen-address = "x" is not host:port; write, for example, :10308 or 127.0.0.1:10308`,
 		"sim --kafka.listen-address=:65534": `--kafka.listen-address = ":65534" leaves too few ports for 3 brokers; write a lower one`,
-		"sim --control.listen-address=x":    `--control.listen-address = "x" is not host:port; write such as :10308 or 127.0.0.1:10308`,
+		"sim --control.listen-address=x":    `--control.listen-address = "x" is not host:port; write, for example, :10308 or 127.0.0.1:10308`,
 		"sim --control.listen-address=:1":   `--control.listen-address = ":1" is not a loopback address, and anybody could use what has no authentication; write 127.0.0.1, [::1] or localhost`,
 		"sim --vendor=kafka-39":             `--vendor = "kafka-39" is not one of ` + strings.Join(simbroker.Vendors(), ", ") + `; choose one of them; did you mean kafka-3.9?`,
-		"demo --for=x":                      `--for = "x" is not a duration; write a number with its unit (ms, s, m or h), such as 10s or 1m30s`,
+		"demo --for=x":                      `--for = "x" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`,
 		"demo --for=-1s":                    `--for = "-1s" is too short; write at least 0s`,
 		"demo --sweep.interval=1ms":         `--sweep.interval = "1ms" is too short; write at least 100ms`,
-		"demo --web.listen-address=10308":   `--web.listen-address = "10308" has the entry "10308", which is not host:port; write such as :10308 or 127.0.0.1:10308`,
+		"demo --web.listen-address=10308":   `--web.listen-address = "10308" has the entry "10308", which is not host:port; write, for example, :10308 or 127.0.0.1:10308`,
 		"@missing":                          `"@missing" names a file of arguments that cannot be read (open missing: no such file or directory); name one that can, or leave out the @`,
-		"sim --scenario=missing":            `--scenario = "missing" cannot be read (no such file or directory); create it, or name one that is there`,
-		"sim --server.properties=missing":   `--server.properties = "missing" cannot be read (no such file or directory); create it, or name one that is there`,
+		"sim --scenario=missing":            `--scenario = "missing" cannot be read (no such file or directory); check the path`,
+		"sim --server.properties=missing":   `--server.properties = "missing" cannot be read (no such file or directory); check the path`,
 		"sim --property=x":                  `--property = "x" is no property (`,
 		"diagnose --output=xml":             `--output = "xml" is not one of text, json; choose one of them`,
-		"diagnose --wait=soon":              `--wait = "soon" is not a duration; write a number with its unit (ms, s, m or h), such as 10s or 1m30s`,
+		"diagnose --wait=soon":              `--wait = "soon" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`,
 	} {
 		words := strings.Fields(arguments)
 		if arguments == "" {
@@ -143,7 +143,7 @@ func TestEnvironment(t *testing.T) {
 	if status := runProgram(p, []string{"config", "print", "--cluster=green"}); status != cli.ExitOK {
 		t.Fatalf("status %d: %s", status, &errs)
 	}
-	for _, want := range []string{`brokers: ["kafka-1:9092"]`, `cluster: "green"`, "LSO_EXPORTER_KAFKA_BROKERS; here: environment\n", "LSO_EXPORTER_CLUSTER; here: command line\n"} {
+	for _, want := range []string{`brokers: ["kafka-1:9092"]`, `cluster: "green"`, "LSO_EXPORTER_KAFKA_BROKERS; source: environment\n", "LSO_EXPORTER_CLUSTER; source: command line\n"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %s in\n%s", want, &out)
 		}

@@ -225,7 +225,7 @@ func TestReloadRefuses(t *testing.T) {
 			`exporter.yml:6: log.level = "loud" is not one of trace, debug, info, warn, error; choose one of them; exporter.yml:7: log.colour = "red" is an unknown key; remove it`},
 		{reloadBase + "cluster: blue\nsweep: {interval: 1s}\n", `exporter.yml:5: sweep = "{interval: 1s}" stands in line 3 already; remove one of the two`},
 		{reloadBase + "cluster: blue\nweb: {config_file: /dev/null}\n",
-			`exporter.yml:5: web.config_file = "/dev/null" cannot change while the exporter runs (in effect is ""); set it back, or start the exporter anew`},
+			`exporter.yml:5: web.config_file = "/dev/null" requires a restart to change (currently ""); revert it, or restart the exporter`},
 		{"cluster: blue\n", `exporter.yml: kafka.brokers = "" is empty; list at least one host:port there, in --kafka.brokers or in LSO_EXPORTER_KAFKA_BROKERS`},
 	} {
 		if reason := r.reload(step.content, notReloaded)["reason"]; reason != step.reason {

@@ -23,7 +23,7 @@ import (
 // AWS configures the credentials for AWS_MSK_IAM.
 type AWS struct {
 	Source AWSSource
-	// Region is the region of the cluster and of STS.
+	// Region is the region of the cluster.
 	Region string
 
 	// AccessKeyID, SecretAccessKey and the optional SessionToken are for AWSStatic.
@@ -42,8 +42,8 @@ type AWS struct {
 	// SessionName is part of the principal. It must not vary: MSK rejects
 	// re-authentication as another principal.
 	SessionName string
-	// STSURL is the endpoint at which roles are assumed.
-	STSURL string
+	// STSURL and STSRegion locate the service at which roles are assumed.
+	STSURL, STSRegion string
 }
 
 // AWSSource is a provider of AWS credentials.
@@ -165,7 +165,7 @@ func (a *AWS) assumeRole(ctx context.Context, base aws.Credentials, role, extern
 
 func (a *AWS) stsClient(signer aws.CredentialsProvider) (endpoint, *sts.Client) {
 	e := endpoint{name: "the AWS STS endpoint " + displayURL(a.STSURL)}
-	return e, sts.New(sts.Options{Region: a.Region, BaseEndpoint: &a.STSURL, HTTPClient: e, Retryer: aws.NopRetryer{}, Credentials: signer})
+	return e, sts.New(sts.Options{Region: a.STSRegion, BaseEndpoint: &a.STSURL, HTTPClient: e, Retryer: aws.NopRetryer{}, Credentials: signer})
 }
 
 var awsErrorCode = regexp.MustCompile(`^[A-Z][A-Za-z]{1,38}$`)

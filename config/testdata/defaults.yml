@@ -1,162 +1,369 @@
 # Configuration of lso-exporter, with all defaults.
-# A flag wins over an environment variable, that over this file.
+# Flags override environment variables, which override this file.
 
-# Value of the label `cluster` on every metric. Without it there is no such label.
-# --cluster, LSO_EXPORTER_CLUSTER; here: default
+# Value of the `cluster` label on every metric. If empty, the label is omitted.
+# --cluster, LSO_EXPORTER_CLUSTER; source: default
 cluster: ""
 
-# Finest level at which a consumer group has series of its own. One of partition, topic,
-# group.
-# --granularity, LSO_EXPORTER_GRANULARITY; here: default
+# Finest level of consumer group series. One of partition, topic, group.
+# --granularity, LSO_EXPORTER_GRANULARITY; source: default
 granularity: "partition"
 
-# The cluster to watch.
+# The cluster to monitor.
 kafka:
-  # Bootstrap brokers, host:port each. One that answers is enough to start with. Required.
-  # --kafka.brokers, LSO_EXPORTER_KAFKA_BROKERS; here: default
+  # Bootstrap servers, as host:port. Required. Aliases: `--bootstrap-server` and
+  # `kafka.bootstrap_servers`.
+  # --kafka.brokers, LSO_EXPORTER_KAFKA_BROKERS; source: default
   # brokers: ["kafka-1:9092"]
 
-  # Client id in every request, as seen in the brokers' logs and quotas.
-  # --kafka.client-id, LSO_EXPORTER_KAFKA_CLIENT_ID; here: default
+  # Java or librdkafka client properties file, as Kafka's tools and kcat read it. It
+  # supplies bootstrap servers, TLS and SASL; every other source overrides it.
+  # --command-config, LSO_EXPORTER_KAFKA_COMMAND_CONFIG; source: default
+  command_config: ""
+
+  # Client ID, as it appears in the brokers' logs and quotas.
+  # --kafka.client-id, LSO_EXPORTER_KAFKA_CLIENT_ID; source: default
   client_id: "lso-exporter"
+
+  # What authorizes requests. With external (IAM, RBAC, OPA, Ranger), ACLs cannot prove
+  # that all transactional IDs are visible, so no transaction is reported as ownerless.
+  # Default: external for cloud identities and known hosted services. One of acls,
+  # external.
+  # --kafka.authorization, LSO_EXPORTER_KAFKA_AUTHORIZATION; source: default
+  authorization: ""
 
   # How long a broker may take to answer one request. At most sweep.timeout; `0s` stands
   # for a tenth of sweep.interval, but 250 ms at least and 2 s at most, and never more
   # than a quarter of sweep.timeout.
-  # --kafka.request-timeout, LSO_EXPORTER_KAFKA_REQUEST_TIMEOUT; here: default
+  # --kafka.request-timeout, LSO_EXPORTER_KAFKA_REQUEST_TIMEOUT; source: default
   request_timeout: 0s
 
-  # Encryption of the connections to brokers. Files are read again for each connection, so
-  # that what was renewed is used from the next one on.
+  # TLS for broker connections. Rotated files apply to the next connection.
   tls:
-    # Encrypt connections to brokers.
-    # --kafka.tls.enabled, LSO_EXPORTER_KAFKA_TLS_ENABLED; here: default
+    # Connect to brokers with TLS.
+    # --kafka.tls.enabled, LSO_EXPORTER_KAFKA_TLS_ENABLED; source: default
     enabled: false
 
-    # File (PEM) with the certificates of the authorities that may have signed the
-    # brokers'. Without it, those that the system trusts.
-    # --kafka.tls.ca-file, LSO_EXPORTER_KAFKA_TLS_CA_FILE; here: default
+    # CA certificates that verify brokers: a PEM, DER, PKCS#12 or JKS file, or a
+    # directory. Default: the system trust store.
+    # --kafka.tls.ca-file, LSO_EXPORTER_KAFKA_TLS_CA_FILE; source: default
     ca_file: ""
 
-    # File (PEM) with the client certificate, and those of the authorities between it and
-    # a root if there are any. Needs kafka.tls.key_file.
-    # --kafka.tls.cert-file, LSO_EXPORTER_KAFKA_TLS_CERT_FILE; here: default
+    # Password of a truststore in kafka.tls.ca_file.
+    # --kafka.tls.ca-password, LSO_EXPORTER_KAFKA_TLS_CA_PASSWORD; source: default
+    ca_password: ""
+
+    # PEM file with the client certificate and any intermediate CAs. Requires
+    # kafka.tls.key_file.
+    # --kafka.tls.cert-file, LSO_EXPORTER_KAFKA_TLS_CERT_FILE; source: default
     cert_file: ""
 
-    # File (PEM) with the key of the client certificate, unencrypted.
-    # --kafka.tls.key-file, LSO_EXPORTER_KAFKA_TLS_KEY_FILE; here: default
+    # PEM file with the private key of the client certificate.
+    # --kafka.tls.key-file, LSO_EXPORTER_KAFKA_TLS_KEY_FILE; source: default
     key_file: ""
 
-    # Name that the brokers' certificates must be for. Without it, the host that is
-    # connected to.
-    # --kafka.tls.server-name, LSO_EXPORTER_KAFKA_TLS_SERVER_NAME; here: default
+    # Password of an encrypted private key. Default: kafka.tls.keystore_password.
+    # --kafka.tls.key-password, LSO_EXPORTER_KAFKA_TLS_KEY_PASSWORD; source: default
+    key_password: ""
+
+    # PKCS#12, JKS or PEM file with both the client certificate and its key.
+    # --kafka.tls.keystore-file, LSO_EXPORTER_KAFKA_TLS_KEYSTORE_FILE; source: default
+    keystore_file: ""
+
+    # Password of kafka.tls.keystore_file.
+    # --kafka.tls.keystore-password, LSO_EXPORTER_KAFKA_TLS_KEYSTORE_PASSWORD; source:
+    # default
+    keystore_password: ""
+
+    # PEM text to use instead of kafka.tls.ca_file.
+    # --kafka.tls.ca-pem, LSO_EXPORTER_KAFKA_TLS_CA_PEM; source: default
+    ca_pem: ""
+
+    # PEM text to use instead of kafka.tls.cert_file.
+    # --kafka.tls.cert-pem, LSO_EXPORTER_KAFKA_TLS_CERT_PEM; source: default
+    cert_pem: ""
+
+    # PEM text to use instead of kafka.tls.key_file.
+    # --kafka.tls.key-pem, LSO_EXPORTER_KAFKA_TLS_KEY_PEM; source: default
+    key_pem: ""
+
+    # Name expected in broker certificates. It is sent as SNI only to IP addresses and
+    # localhost. Default: each broker's host.
+    # --kafka.tls.server-name, LSO_EXPORTER_KAFKA_TLS_SERVER_NAME; source: default
     server_name: ""
 
-    # INSECURE: accept any certificate, so that anybody on the way can read and change
-    # everything, logins included.
-    # --kafka.tls.insecure-skip-verify, LSO_EXPORTER_KAFKA_TLS_INSECURE_SKIP_VERIFY; here:
-    # default
+    # Verify the certificate chain but not the name. Any holder of a certificate from a
+    # trusted CA can then pose as a broker.
+    # --kafka.tls.skip-hostname-verification,
+    # LSO_EXPORTER_KAFKA_TLS_SKIP_HOSTNAME_VERIFICATION; source: default
+    skip_hostname_verification: false
+
+    # Accept only TLS 1.3, not TLS 1.2.
+    # --kafka.tls.require-tls13, LSO_EXPORTER_KAFKA_TLS_REQUIRE_TLS13; source: default
+    require_tls13: false
+
+    # INSECURE: accept any certificate. An attacker on the network can then read and
+    # change all traffic, including credentials.
+    # --kafka.tls.insecure-skip-verify, LSO_EXPORTER_KAFKA_TLS_INSECURE_SKIP_VERIFY;
+    # source: default
     insecure_skip_verify: false
 
-  # Login at brokers. A password file is read again for each login.
+  # SASL authentication. Rotated files apply to the next authentication.
   sasl:
-    # How to log in. One of none, PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER.
-    # --kafka.sasl.mechanism, LSO_EXPORTER_KAFKA_SASL_MECHANISM; here: default
+    # SASL mechanism. One of none, PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER,
+    # AWS_MSK_IAM, GSSAPI.
+    # --kafka.sasl.mechanism, LSO_EXPORTER_KAFKA_SASL_MECHANISM; source: default
     mechanism: "none"
 
-    # User of PLAIN and SCRAM.
-    # --kafka.sasl.username, LSO_EXPORTER_KAFKA_SASL_USERNAME; here: default
+    # User name for PLAIN and SCRAM, or `file:/path`.
+    # --kafka.sasl.username, LSO_EXPORTER_KAFKA_SASL_USERNAME; source: default
     username: ""
 
-    # Password of PLAIN and SCRAM, best as a reference: `file:/path` or `${NAME}`.
-    # --kafka.sasl.password, LSO_EXPORTER_KAFKA_SASL_PASSWORD; here: default
+    # Password for PLAIN and SCRAM, preferably as `file:/path` or `${NAME}`.
+    # --kafka.sasl.password, LSO_EXPORTER_KAFKA_SASL_PASSWORD; source: default
     password: ""
 
-    # Where the tokens of the mechanism OAUTHBEARER come from: the client credentials
-    # grant of OAuth 2.0.
+    # Tokens for the OAUTHBEARER mechanism.
     oauth:
-      # URL of the token endpoint.
-      # --kafka.sasl.oauth.token-url, LSO_EXPORTER_KAFKA_SASL_OAUTH_TOKEN_URL; here:
+      # Source of tokens. Default: file if token_file is set, else client_credentials. One
+      # of client_credentials, file, azure, google.
+      # --kafka.sasl.oauth.source, LSO_EXPORTER_KAFKA_SASL_OAUTH_SOURCE; source: default
+      source: ""
+
+      # URL of the token endpoint. Default for azure: from `AZURE_AUTHORITY_HOST` and
+      # `AZURE_TENANT_ID`.
+      # --kafka.sasl.oauth.token-url, LSO_EXPORTER_KAFKA_SASL_OAUTH_TOKEN_URL; source:
       # default
       token_url: ""
 
-      # Id of the OAuth client.
-      # --kafka.sasl.oauth.client-id, LSO_EXPORTER_KAFKA_SASL_OAUTH_CLIENT_ID; here:
+      # OAuth client ID, or `file:/path`. Default for azure: `AZURE_CLIENT_ID`.
+      # --kafka.sasl.oauth.client-id, LSO_EXPORTER_KAFKA_SASL_OAUTH_CLIENT_ID; source:
       # default
       client_id: ""
 
-      # Secret of the OAuth client, best as a reference: `file:/path` or `${NAME}`.
+      # OAuth client secret, preferably as `file:/path` or `${NAME}`.
       # --kafka.sasl.oauth.client-secret, LSO_EXPORTER_KAFKA_SASL_OAUTH_CLIENT_SECRET;
-      # here: default
+      # source: default
       client_secret: ""
 
-      # Scopes to ask for. Without them, those that the endpoint gives by itself.
-      # --kafka.sasl.oauth.scopes, LSO_EXPORTER_KAFKA_SASL_OAUTH_SCOPES; here: default
+      # How the secret is sent: in a percent-encoded header (the default), in a raw header
+      # as Java sends it, or in the body. One of basic, basic_raw, body.
+      # --kafka.sasl.oauth.client-auth, LSO_EXPORTER_KAFKA_SASL_OAUTH_CLIENT_AUTH; source:
+      # default
+      client_auth: ""
+
+      # File with a JWT that replaces the client secret. Default for azure:
+      # `AZURE_FEDERATED_TOKEN_FILE`.
+      # --kafka.sasl.oauth.assertion-file, LSO_EXPORTER_KAFKA_SASL_OAUTH_ASSERTION_FILE;
+      # source: default
+      assertion_file: ""
+
+      # Scopes to request. Default for azure: `https://HOST/.default`, with the first
+      # bootstrap host.
+      # --kafka.sasl.oauth.scopes, LSO_EXPORTER_KAFKA_SASL_OAUTH_SCOPES; source: default
       scopes: []
 
-      # SASL extensions that brokers are told with the token, NAME=VALUE each.
-      # --kafka.sasl.oauth.extensions, LSO_EXPORTER_KAFKA_SASL_OAUTH_EXTENSIONS; here:
+      # Additional NAME=VALUE parameters of the token request, such as `audience`. Not for
+      # secrets.
+      # --kafka.sasl.oauth.parameters, LSO_EXPORTER_KAFKA_SASL_OAUTH_PARAMETERS; source:
+      # default
+      parameters: []
+
+      # SASL extensions sent to brokers, as NAME=VALUE.
+      # --kafka.sasl.oauth.extensions, LSO_EXPORTER_KAFKA_SASL_OAUTH_EXTENSIONS; source:
       # default
       extensions: []
 
-      # File (PEM) with the certificates of the authorities that may have signed the token
-      # endpoint's. Without it, those that the system trusts.
-      # --kafka.sasl.oauth.ca-file, LSO_EXPORTER_KAFKA_SASL_OAUTH_CA_FILE; here: default
+      # CA certificates that verify the token endpoint, in any form of kafka.tls.ca_file.
+      # Default: the system trust store.
+      # --kafka.sasl.oauth.ca-file, LSO_EXPORTER_KAFKA_SASL_OAUTH_CA_FILE; source: default
       ca_file: ""
 
-# The rhythm in which the cluster is read.
+      # Password of a truststore in kafka.sasl.oauth.ca_file.
+      # --kafka.sasl.oauth.ca-password, LSO_EXPORTER_KAFKA_SASL_OAUTH_CA_PASSWORD; source:
+      # default
+      ca_password: ""
+
+      # File with a token that another process renews. It is read for each authentication.
+      # --kafka.sasl.oauth.token-file, LSO_EXPORTER_KAFKA_SASL_OAUTH_TOKEN_FILE; source:
+      # default
+      token_file: ""
+
+      # Metadata server for google. Default: the host in `GCE_METADATA_HOST`, else
+      # `http://metadata.google.internal`.
+      # --kafka.sasl.oauth.metadata-url, LSO_EXPORTER_KAFKA_SASL_OAUTH_METADATA_URL;
+      # source: default
+      metadata_url: ""
+
+      # Principal for google. Default: `GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL`, else the
+      # service account's email address.
+      # --kafka.sasl.oauth.principal, LSO_EXPORTER_KAFKA_SASL_OAUTH_PRINCIPAL; source:
+      # default
+      principal: ""
+
+    # Credentials for the AWS_MSK_IAM mechanism.
+    aws:
+      # Source of AWS credentials; no other is tried. IRSA is web_identity, and an ECS
+      # task role is pod_identity. One of static, profile, web_identity, pod_identity,
+      # instance_role.
+      # --kafka.sasl.aws.credentials, LSO_EXPORTER_KAFKA_SASL_AWS_CREDENTIALS; source:
+      # default
+      credentials: ""
+
+      # Region of the cluster. Default: from the bootstrap host, else `AWS_REGION` or
+      # `AWS_DEFAULT_REGION`.
+      # --kafka.sasl.aws.region, LSO_EXPORTER_KAFKA_SASL_AWS_REGION; source: default
+      region: ""
+
+      # Access key ID for static. Without it and the secret key, `AWS_ACCESS_KEY_ID`,
+      # `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN` apply.
+      # --kafka.sasl.aws.access-key-id, LSO_EXPORTER_KAFKA_SASL_AWS_ACCESS_KEY_ID; source:
+      # default
+      access_key_id: ""
+
+      # Secret access key for static.
+      # --kafka.sasl.aws.secret-access-key, LSO_EXPORTER_KAFKA_SASL_AWS_SECRET_ACCESS_KEY;
+      # source: default
+      secret_access_key: ""
+
+      # Session token for static, if the keys are temporary.
+      # --kafka.sasl.aws.session-token, LSO_EXPORTER_KAFKA_SASL_AWS_SESSION_TOKEN; source:
+      # default
+      session_token: ""
+
+      # Name of the profile. Default: `AWS_PROFILE`, else default.
+      # --kafka.sasl.aws.profile, LSO_EXPORTER_KAFKA_SASL_AWS_PROFILE; source: default
+      profile: ""
+
+      # Credentials file for profile. Default: `AWS_SHARED_CREDENTIALS_FILE`, else
+      # ~/.aws/credentials.
+      # --kafka.sasl.aws.credentials-file, LSO_EXPORTER_KAFKA_SASL_AWS_CREDENTIALS_FILE;
+      # source: default
+      credentials_file: ""
+
+      # Config file for profile. Default: `AWS_CONFIG_FILE`, else ~/.aws/config.
+      # --kafka.sasl.aws.config-file, LSO_EXPORTER_KAFKA_SASL_AWS_CONFIG_FILE; source:
+      # default
+      config_file: ""
+
+      # Role for web_identity. Default: `AWS_ROLE_ARN`.
+      # --kafka.sasl.aws.web-identity-role-arn,
+      # LSO_EXPORTER_KAFKA_SASL_AWS_WEB_IDENTITY_ROLE_ARN; source: default
+      web_identity_role_arn: ""
+
+      # Identity token. Default: `AWS_WEB_IDENTITY_TOKEN_FILE` for web_identity,
+      # `AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE` for pod_identity.
+      # --kafka.sasl.aws.token-file, LSO_EXPORTER_KAFKA_SASL_AWS_TOKEN_FILE; source:
+      # default
+      token_file: ""
+
+      # Credentials endpoint. Default for pod_identity:
+      # `AWS_CONTAINER_CREDENTIALS_FULL_URI` or `_RELATIVE_URI`. Default for
+      # instance_role: `AWS_EC2_METADATA_SERVICE_ENDPOINT`, else `http://169.254.169.254`.
+      # --kafka.sasl.aws.credentials-url, LSO_EXPORTER_KAFKA_SASL_AWS_CREDENTIALS_URL;
+      # source: default
+      credentials_url: ""
+
+      # Role to assume with the credentials of any source.
+      # --kafka.sasl.aws.role-arn, LSO_EXPORTER_KAFKA_SASL_AWS_ROLE_ARN; source: default
+      role_arn: ""
+
+      # External ID for role_arn.
+      # --kafka.sasl.aws.external-id, LSO_EXPORTER_KAFKA_SASL_AWS_EXTERNAL_ID; source:
+      # default
+      external_id: ""
+
+      # Role session name. Default: `AWS_ROLE_SESSION_NAME`, else lso-exporter.
+      # --kafka.sasl.aws.session-name, LSO_EXPORTER_KAFKA_SASL_AWS_SESSION_NAME; source:
+      # default
+      session_name: ""
+
+      # STS endpoint. Default: `AWS_ENDPOINT_URL_STS` or `AWS_ENDPOINT_URL`, else that of
+      # the region.
+      # --kafka.sasl.aws.sts-url, LSO_EXPORTER_KAFKA_SASL_AWS_STS_URL; source: default
+      sts_url: ""
+
+      # Region of STS. Default: that of the cluster.
+      # --kafka.sasl.aws.sts-region, LSO_EXPORTER_KAFKA_SASL_AWS_STS_REGION; source:
+      # default
+      sts_region: ""
+
+    # Credentials for the GSSAPI mechanism.
+    kerberos:
+      # Client principal, such as `lso-exporter@EXAMPLE.COM`.
+      # --kafka.sasl.kerberos.principal, LSO_EXPORTER_KAFKA_SASL_KERBEROS_PRINCIPAL;
+      # source: default
+      principal: ""
+
+      # Keytab with the keys of the principal.
+      # --kafka.sasl.kerberos.keytab-file, LSO_EXPORTER_KAFKA_SASL_KERBEROS_KEYTAB_FILE;
+      # source: default
+      keytab_file: ""
+
+      # Kerberos configuration that names the KDCs. Default: `KRB5_CONFIG`, else
+      # /etc/krb5.conf.
+      # --kafka.sasl.kerberos.config-file, LSO_EXPORTER_KAFKA_SASL_KERBEROS_CONFIG_FILE;
+      # source: default
+      config_file: ""
+
+      # First component of the brokers' principals. Default: kafka.
+      # --kafka.sasl.kerberos.service-name, LSO_EXPORTER_KAFKA_SASL_KERBEROS_SERVICE_NAME;
+      # source: default
+      service_name: ""
+
+# How often the cluster is read.
 sweep:
   # Time from the start of one sweep to the start of the next. Without a sweep that ends
   # for three intervals, all metrics of the cluster expire.
-  # --sweep.interval, LSO_EXPORTER_SWEEP_INTERVAL; here: default
+  # --sweep.interval, LSO_EXPORTER_SWEEP_INTERVAL; source: default
   interval: 10s
 
   # How long a sweep may take; what it has not read by then has no samples. At most
   # sweep.interval; `0s` stands for three quarters of it.
-  # --sweep.timeout, LSO_EXPORTER_SWEEP_TIMEOUT; here: default
+  # --sweep.timeout, LSO_EXPORTER_SWEEP_TIMEOUT; source: default
   timeout: 0s
 
-# The parts of a sweep; each can be switched off.
+# The parts of a sweep. Each can be disabled.
 collectors:
   # Read the log start offset, last stable offset, high watermark and log end offset of
   # each partition. Lags need them.
-  # --collector.offsets, LSO_EXPORTER_COLLECTORS_OFFSETS; here: default
+  # --collector.offsets, LSO_EXPORTER_COLLECTORS_OFFSETS; source: default
   offsets: true
 
   # Read consumer groups, their members and committed offsets.
-  # --collector.groups, LSO_EXPORTER_COLLECTORS_GROUPS; here: default
+  # --collector.groups, LSO_EXPORTER_COLLECTORS_GROUPS; source: default
   groups: true
 
   # Look up which transaction holds the last stable offset of a partition on which it
   # stands still. Sends no request while none does.
-  # --collector.transactions, LSO_EXPORTER_COLLECTORS_TRANSACTIONS; here: default
+  # --collector.transactions, LSO_EXPORTER_COLLECTORS_TRANSACTIONS; source: default
   transactions: true
 
   # Export leader, replicas and in-sync replicas of each partition.
-  # --collector.replicas, LSO_EXPORTER_COLLECTORS_REPLICAS; here: default
+  # --collector.replicas, LSO_EXPORTER_COLLECTORS_REPLICAS; source: default
   replicas: true
 
   # Read the records of `__transaction_state` as they are appended: how many transactions
   # end how, how long they take, and how often producers initialize. Needs the right to
   # read that topic, and costs a Fetch a broker and sweep, eight where much is appended.
-  # --collector.txnlog, LSO_EXPORTER_COLLECTORS_TXNLOG; here: default
+  # --collector.txnlog, LSO_EXPORTER_COLLECTORS_TXNLOG; source: default
   txnlog: false
 
   # Read how the cluster is set up: what makes exactly-once weaker than its users think.
-  # --collector.audit, LSO_EXPORTER_COLLECTORS_AUDIT; here: default
+  # --collector.audit, LSO_EXPORTER_COLLECTORS_AUDIT; source: default
   audit: true
 
-# The look-up of transactions that hold partitions, and what is told of all others.
+# Lookup of blocking transactions, and transactional ID counts.
 transactions:
   # How long the last stable offset of a partition must have stood still below the high
   # watermark before the transaction that holds it is looked up. After a start, all that
   # are below are looked up at once.
-  # --transactions.look-up-after, LSO_EXPORTER_TRANSACTIONS_LOOK_UP_AFTER; here: default
+  # --transactions.look-up-after, LSO_EXPORTER_TRANSACTIONS_LOOK_UP_AFTER; source: default
   look_up_after: 10s
 
   # Least time from one count of the transactional ids that coordinators know to the next.
   # It costs two requests a broker.
-  # --transactions.census-interval, LSO_EXPORTER_TRANSACTIONS_CENSUS_INTERVAL; here:
+  # --transactions.census-interval, LSO_EXPORTER_TRANSACTIONS_CENSUS_INTERVAL; source:
   # default
   census_interval: 1m
 
@@ -165,220 +372,213 @@ transactions:
   # application's name, or one of the ready patterns `streams`, `flink`, `connect`,
   # `spring`, `kubernetes` (the names of pods) and `plain` (an id without a digit is the
   # name). What no entry matches, and what goes beyond 200 names, is `other`.
-  # --transactions.applications, LSO_EXPORTER_TRANSACTIONS_APPLICATIONS; here: default
+  # --transactions.applications, LSO_EXPORTER_TRANSACTIONS_APPLICATIONS; source: default
   applications: ["streams", "flink", "kubernetes", "connect", "spring", "plain"]
 
-# The look at how the cluster is set up.
+# Checks of the cluster's configuration.
 audit:
   # Time from one look at how the cluster is set up to the next. It costs up to 6
   # requests, and 3 a broker.
-  # --audit.interval, LSO_EXPORTER_AUDIT_INTERVAL; here: default
+  # --audit.interval, LSO_EXPORTER_AUDIT_INTERVAL; source: default
   interval: 10m
 
-# The thresholds of the alert rules that `lso-exporter rules` prints. They change nothing
-# in what is read or served.
+# Thresholds of the alert rules that `lso-exporter rules` prints.
 alerts:
   # For how long a transaction may hold the last stable offset of a partition. Longer than
   # the longest transaction that is meant to be.
-  # --alerts.stalled, LSO_EXPORTER_ALERTS_STALLED; here: default
+  # --alerts.stalled, LSO_EXPORTER_ALERTS_STALLED; source: default
   stalled: 10m
 
   # For how long a blocking transaction may have the verdict overdue, which allows for the
   # coordinator's own rhythm already.
-  # --alerts.overdue, LSO_EXPORTER_ALERTS_OVERDUE; here: default
+  # --alerts.overdue, LSO_EXPORTER_ALERTS_OVERDUE; source: default
   overdue: 1m
 
   # For how long a blocking transaction may have the verdict completing.
-  # --alerts.completing, LSO_EXPORTER_ALERTS_COMPLETING; here: default
+  # --alerts.completing, LSO_EXPORTER_ALERTS_COMPLETING; source: default
   completing: 1m
 
   # For how long a coordinator may have decided a transaction and not completed it.
   # Several times transactions.census_interval.
-  # --alerts.coordinator-completing, LSO_EXPORTER_ALERTS_COORDINATOR_COMPLETING; here:
+  # --alerts.coordinator-completing, LSO_EXPORTER_ALERTS_COORDINATOR_COMPLETING; source:
   # default
   coordinator_completing: 5m
 
   # For how long a group's offset commit in a transaction may be pending.
-  # --alerts.pending-commit, LSO_EXPORTER_ALERTS_PENDING_COMMIT; here: default
+  # --alerts.pending-commit, LSO_EXPORTER_ALERTS_PENDING_COMMIT; source: default
   pending_commit: 5m
 
   # For how long a transaction may hold a partition on whose topic a group is blocked.
-  # --alerts.group-blocked, LSO_EXPORTER_ALERTS_GROUP_BLOCKED; here: default
+  # --alerts.group-blocked, LSO_EXPORTER_ALERTS_GROUP_BLOCKED; source: default
   group_blocked: 5m
 
   # For how long a group may stand still, or be gone, with something to read.
-  # --alerts.group-stopped, LSO_EXPORTER_ALERTS_GROUP_STOPPED; here: default
+  # --alerts.group-stopped, LSO_EXPORTER_ALERTS_GROUP_STOPPED; source: default
   group_stopped: 5m
 
   # How far groups may be behind the last stable offset on a topic. Each entry is a
   # regular expression for whole group names, the greatest LSO lag in offsets, and the
   # greatest age of the next unread record, with spaces between them and `-` for no limit;
   # the first entry that matches a group counts.
-  # --alerts.group-lag, LSO_EXPORTER_ALERTS_GROUP_LAG; here: default
+  # --alerts.group-lag, LSO_EXPORTER_ALERTS_GROUP_LAG; source: default
   group_lag: [".* 100000 10m"]
 
   # For how long an objective of alerts.group_lag may be missed.
-  # --alerts.group-lag-for, LSO_EXPORTER_ALERTS_GROUP_LAG_FOR; here: default
+  # --alerts.group-lag-for, LSO_EXPORTER_ALERTS_GROUP_LAG_FOR; source: default
   group_lag_for: 5m
 
   # For how long a commit may be ahead of the high watermark, or lost below the log start.
-  # --alerts.commits, LSO_EXPORTER_ALERTS_COMMITS; here: default
+  # --alerts.commits, LSO_EXPORTER_ALERTS_COMMITS; source: default
   commits: 5m
 
   # How long a group is missed that has no members and does not commit any more. Abandoned
   # groups keep their commits for days.
-  # --alerts.group-seen, LSO_EXPORTER_ALERTS_GROUP_SEEN; here: default
+  # --alerts.group-seen, LSO_EXPORTER_ALERTS_GROUP_SEEN; source: default
   group_seen: 24h
 
   # For how long a cluster may go without an exporter, and an exporter without a login or
   # a right that it needs.
-  # --alerts.exporter-down, LSO_EXPORTER_ALERTS_EXPORTER_DOWN; here: default
+  # --alerts.exporter-down, LSO_EXPORTER_ALERTS_EXPORTER_DOWN; source: default
   exporter_down: 5m
 
   # Age from which on a sweep is stale: an alert says so, and no other alert relies on
   # that exporter. At least three times sweep.interval; `0s` stands for that and two
   # minutes more. It must also exceed sweep.interval plus Prometheus' scrape interval.
-  # --alerts.exporter-stale, LSO_EXPORTER_ALERTS_EXPORTER_STALE; here: default
+  # --alerts.exporter-stale, LSO_EXPORTER_ALERTS_EXPORTER_STALE; source: default
   exporter_stale: 0s
 
   # For how long the sweeps of an exporter may miss something.
-  # --alerts.exporter-incomplete, LSO_EXPORTER_ALERTS_EXPORTER_INCOMPLETE; here: default
+  # --alerts.exporter-incomplete, LSO_EXPORTER_ALERTS_EXPORTER_INCOMPLETE; source: default
   exporter_incomplete: 15m
 
   # For how long an exporter may go on under an earlier configuration because the one that
   # it read last is bad.
-  # --alerts.exporter-reload, LSO_EXPORTER_ALERTS_EXPORTER_RELOAD; here: default
+  # --alerts.exporter-reload, LSO_EXPORTER_ALERTS_EXPORTER_RELOAD; source: default
   exporter_reload: 10m
 
   # How long an alert goes on when its condition is not seen any more, so that a restart
   # of the exporter does not resolve it. `0s` ends it at once, and leaves out what
   # Prometheus before 2.42 does not know.
-  # --alerts.keep-firing, LSO_EXPORTER_ALERTS_KEEP_FIRING; here: default
+  # --alerts.keep-firing, LSO_EXPORTER_ALERTS_KEEP_FIRING; source: default
   keep_firing: 5m
 
   # Address of the folder with the runbooks that alerts link to.
-  # --alerts.runbooks, LSO_EXPORTER_ALERTS_RUNBOOKS; here: default
+  # --alerts.runbooks, LSO_EXPORTER_ALERTS_RUNBOOKS; source: default
   runbooks: "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/"
 
-# The topics to read. The expressions match whole names and are applied before requests
-# are made.
+# The topics to monitor. Expressions match whole names and apply before requests are sent.
 topics:
-  # Topics to read. Kafka's internal topics are topics like any other.
-  # --topics.include, LSO_EXPORTER_TOPICS_INCLUDE; here: default
+  # Topics to monitor. Internal topics are matched like any other.
+  # --topics.include, LSO_EXPORTER_TOPICS_INCLUDE; source: default
   include: ".*"
 
-  # Topics not to read, although included.
-  # --topics.exclude, LSO_EXPORTER_TOPICS_EXCLUDE; here: default
+  # Topics to skip, even if included.
+  # --topics.exclude, LSO_EXPORTER_TOPICS_EXCLUDE; source: default
   exclude: ""
 
-# The groups to read, and what is asked about them. The expressions match whole names;
-# which groups are read is decided before requests are made.
+# The consumer groups to monitor. Expressions match whole names and apply before requests
+# are sent.
 groups:
-  # Groups to read.
-  # --groups.include, LSO_EXPORTER_GROUPS_INCLUDE; here: default
+  # Consumer groups to monitor.
+  # --groups.include, LSO_EXPORTER_GROUPS_INCLUDE; source: default
   include: ".*"
 
-  # Groups not to read, although included.
-  # --groups.exclude, LSO_EXPORTER_GROUPS_EXCLUDE; here: default
+  # Consumer groups to skip, even if included.
+  # --groups.exclude, LSO_EXPORTER_GROUPS_EXCLUDE; source: default
   exclude: ""
 
   # How long a group's commit must not have moved, with something to read all the time,
   # for the group to stand still. Longer than the commit intervals.
-  # --groups.still-after, LSO_EXPORTER_GROUPS_STILL_AFTER; here: default
+  # --groups.still-after, LSO_EXPORTER_GROUPS_STILL_AFTER; source: default
   still_after: 1m
 
   # Groups that are known to read uncommitted: they are judged by the high watermark, and
   # never called blocked. Of others the exporter finds it out when they commit above the
   # last stable offset.
-  # --groups.read-uncommitted, LSO_EXPORTER_GROUPS_READ_UNCOMMITTED; here: default
+  # --groups.read-uncommitted, LSO_EXPORTER_GROUPS_READ_UNCOMMITTED; source: default
   read_uncommitted: ""
 
   # Look whether there is anything to read for groups that stand still, with one Fetch a
   # broker and sweep at most, only while there are such. Needs the right to read the
   # topics. Without it a stopped group is called undetermined.
-  # --groups.readable-lag, LSO_EXPORTER_GROUPS_READABLE_LAG; here: default
+  # --groups.readable-lag, LSO_EXPORTER_GROUPS_READABLE_LAG; source: default
   readable_lag: true
 
   # Ask brokers when records were appended that were there before the exporter, with 4
   # requests a broker and sweep at most, only while that is not known. Without it a lag
   # has no age until a group has read up to where the log ended when the exporter began.
-  # --groups.time-index, LSO_EXPORTER_GROUPS_TIME_INDEX; here: default
+  # --groups.time-index, LSO_EXPORTER_GROUPS_TIME_INDEX; source: default
   time_index: true
 
   # Ask for offset commits in transactions that have not ended, with one request a broker
   # and sweep at most, only while a transaction is open on the partition of
   # `__consumer_offsets` that keeps the group.
-  # --groups.pending-commits, LSO_EXPORTER_GROUPS_PENDING_COMMITS; here: default
+  # --groups.pending-commits, LSO_EXPORTER_GROUPS_PENDING_COMMITS; source: default
   pending_commits: true
 
 # Metrics under the names of other exporters.
 compatibility:
-  # Also serve what kafka_exporter serves, under its names and labels (docs/migrating.md),
-  # so that its dashboards and rules go on. Doubles the series of partitions and groups.
-  # --compatibility.kafka-exporter, LSO_EXPORTER_COMPATIBILITY_KAFKA_EXPORTER; here:
+  # Also export kafka_exporter's metrics, so that its dashboards and rules keep working.
+  # This doubles the partition and group series.
+  # --compatibility.kafka-exporter, LSO_EXPORTER_COMPATIBILITY_KAFKA_EXPORTER; source:
   # default
   kafka_exporter: false
 
-# The part of what the filters pick that this exporter shows, for exporters that share a
-# cluster between them.
+# The part of the filtered topics and groups that this exporter reports, when several
+# exporters share a cluster.
 scope:
-  # What is shown: everything; or only the partitions that members of consumer groups are
-  # assigned which scope.host and scope.client_id tell, for an exporter beside each
-  # consumer; or only the partitions that the producers with scope.transactional_ids write
-  # in transactions, for an exporter of a team's own. One of all, assigned,
-  # transactional-id.
-  # --scope.kind, LSO_EXPORTER_SCOPE_KIND; here: default
+  # Partitions to report: all, those assigned to the group members that match scope.host
+  # and scope.client_id (a sidecar), or those that scope.transactional_ids write to. One
+  # of all, assigned, transactional-id.
+  # --scope.kind, LSO_EXPORTER_SCOPE_KIND; source: default
   kind: "all"
 
-  # Address from which the members connect, as Kafka shows it; of a pod, its IP.
-  # --scope.host, LSO_EXPORTER_SCOPE_HOST; here: default
+  # IP address of the group members as brokers see it; in Kubernetes, the pod IP.
+  # --scope.host, LSO_EXPORTER_SCOPE_HOST; source: default
   host: ""
 
-  # Client ids of the members. With scope.host, both have to match.
-  # --scope.client-id, LSO_EXPORTER_SCOPE_CLIENT_ID; here: default
+  # Client IDs of the group members. If scope.host is also set, both must match.
+  # --scope.client-id, LSO_EXPORTER_SCOPE_CLIENT_ID; source: default
   client_id: ""
 
-  # Transactional ids of the producers. The expression matches whole ids.
-  # --scope.transactional-ids, LSO_EXPORTER_SCOPE_TRANSACTIONAL_IDS; here: default
+  # Transactional IDs of the producers. The expression matches whole IDs.
+  # --scope.transactional-ids, LSO_EXPORTER_SCOPE_TRANSACTIONAL_IDS; source: default
   transactional_ids: ""
 
-# How the exporter is reached.
+# The HTTP server.
 web:
-  # Addresses to listen on, host:port each; no host means all interfaces. Cannot change
-  # while the exporter runs.
-  # --web.listen-address, LSO_EXPORTER_WEB_LISTEN_ADDRESS; here: default
+  # Addresses to listen on, as host:port. An empty host means all interfaces. A change
+  # requires a restart.
+  # --web.listen-address, LSO_EXPORTER_WEB_LISTEN_ADDRESS; source: default
   listen_address: [":10308"]
 
-  # A further address, host:port, on which `/healthz` and `/readyz` alone are served,
-  # without TLS and authentication, for probes that have neither (a kubelet). Without it,
-  # they are where all pages are, under the web configuration file. Cannot change while
-  # the exporter runs.
-  # --web.health-listen-address, LSO_EXPORTER_WEB_HEALTH_LISTEN_ADDRESS; here: default
+  # Additional host:port that serves only `/healthz` and `/readyz`, without TLS or
+  # authentication, for kubelet probes. A change requires a restart.
+  # --web.health-listen-address, LSO_EXPORTER_WEB_HEALTH_LISTEN_ADDRESS; source: default
   health_listen_address: ""
 
-  # Web configuration file of Prometheus' exporter toolkit, for TLS and basic
-  # authentication. Without it, plain HTTP. Cannot change while the exporter runs.
-  # --web.config.file, LSO_EXPORTER_WEB_CONFIG_FILE; here: default
+  # Prometheus exporter toolkit file that enables TLS and basic authentication. A change
+  # requires a restart.
+  # --web.config.file, LSO_EXPORTER_WEB_CONFIG_FILE; source: default
   config_file: ""
 
   # Path under which metrics are served.
-  # --web.telemetry-path, LSO_EXPORTER_WEB_TELEMETRY_PATH; here: default
+  # --web.telemetry-path, LSO_EXPORTER_WEB_TELEMETRY_PATH; source: default
   telemetry_path: "/metrics"
 
-# The look for changes of the configuration while the exporter runs.
+# Configuration reloads.
 reload:
-  # Time from one look whether the configuration file, or a file that it names, has
-  # changed to the next; what has changed is in effect after the second. `0s` looks only
-  # on the signal SIGHUP.
-  # --reload.interval, LSO_EXPORTER_RELOAD_INTERVAL; here: default
+  # How often to check the configuration and referenced files for changes. A change
+  # applies after two checks. With `0s`, reload only on SIGHUP.
+  # --reload.interval, LSO_EXPORTER_RELOAD_INTERVAL; source: default
   interval: 5s
 
-# What is written to standard error.
+# Logging to standard error.
 log:
-  # Lowest level that is logged. One of trace, debug, info, warn, error.
-  # --log.level, LSO_EXPORTER_LOG_LEVEL; here: default
+  # Minimum log level. One of trace, debug, info, warn, error.
+  # --log.level, LSO_EXPORTER_LOG_LEVEL; source: default
   level: "info"
 
-  # Form of a log line. One of text, json.
-  # --log.format, LSO_EXPORTER_LOG_FORMAT; here: default
+  # Log format. One of text, json.
+  # --log.format, LSO_EXPORTER_LOG_FORMAT; source: default
   format: "text"

@@ -10,6 +10,7 @@ import (
 	"encoding/asn1"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +21,9 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/input"
 )
+
+// ErrPassword matches the error of a store that its password does not open.
+var ErrPassword = errors.New("check the store's password")
 
 // decode detects the format. Unknown content has no entries.
 func decode(content []byte, password, keyPassword string) (contents, error) {
@@ -60,7 +64,7 @@ func decodePKCS12(content []byte, password string) (contents, error) {
 		return contents{certificates: certificates}, nil
 	}
 	if errors.Is(err, pkcs12.ErrIncorrectPassword) {
-		return contents{}, errors.New("is a PKCS#12 store with a missing or wrong password; set the store's password")
+		return contents{}, fmt.Errorf("is a PKCS#12 store with a missing or wrong password; %w", ErrPassword)
 	}
 	key, first, others, err := pkcs12.DecodeChain(content, password)
 	if err != nil {
@@ -82,7 +86,7 @@ func decodeJKS(content []byte, password, keyPassword string) (contents, error) {
 	}
 	store := jks.New(jks.WithOrderedAliases(), jks.WithCaseExactAliases())
 	if store.Load(bytes.NewReader(content), latin1(password)) != nil {
-		return contents{}, errors.New("is a JKS store that is damaged or has another password; check the store's password")
+		return contents{}, fmt.Errorf("is a JKS store that is damaged or has another password; %w", ErrPassword)
 	}
 	var c contents
 	for _, alias := range store.Aliases() {

@@ -12,7 +12,7 @@ import (
 // NewAdmin returns an admin client and a function that closes it. Only repair
 // uses it: the client from NewKafka cannot send requests that write.
 func NewAdmin(c config.Config, warn func(message string)) (*kadm.Client, func(), error) {
-	connector, err := newConnector(c, warn)
+	connector, err := NewConnector(c, warn)
 	if err != nil {
 		return nil, nil, err
 	}

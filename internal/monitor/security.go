@@ -1,6 +1,8 @@
 package monitor
 
 import (
+	"cmp"
+	"crypto/tls"
 	"fmt"
 	"strings"
 
@@ -11,42 +13,66 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// newConnector returns what opens the connections to the configured cluster.
-// What an operator should know goes to warn.
-func newConnector(c config.Config, warn func(message string)) (*security.Connector, error) {
-	settings := security.Settings{Warn: warn}
-	if t := c.Kafka.TLS; t.Enabled {
-		settings.TLS = &security.TLS{
-			CAFile: t.CAFile, CertFile: t.CertFile, KeyFile: t.KeyFile,
-			ServerName: t.ServerName, Insecure: t.InsecureSkipVerify,
-		}
-	}
-	if s := c.Kafka.SASL; s.Mechanism != "none" {
-		settings.Login = &security.Login{
-			Mechanism: security.Mechanism(s.Mechanism), User: s.Username, Password: s.Password,
-			OAuth: security.OAuth{
-				TokenURL: s.OAuth.TokenURL, ClientID: s.OAuth.ClientID, ClientSecret: s.OAuth.ClientSecret,
-				Scopes: s.OAuth.Scopes, Extensions: extensions(s.OAuth.Extensions), CAFile: s.OAuth.CAFile,
-			},
-		}
-	}
-	return security.New(settings)
+// NewConnector returns the connector for the configured cluster. It does not
+// connect. warn receives warnings about insecure settings and invalid rotations.
+func NewConnector(c config.Config, warn func(message string)) (*security.Connector, error) {
+	return security.New(security.Settings{TLS: tlsSettings(c.Kafka.TLS), Login: saslSettings(c.Kafka.SASL), Warn: warn})
 }
 
-// extensions are the entries NAME=VALUE of the configuration, by name.
-func extensions(entries []string) map[string]string {
-	byName := make(map[string]string, len(entries))
+func tlsSettings(t config.TLS) *security.TLS {
+	if !t.Enabled {
+		return nil
+	}
+	settings := &security.TLS{
+		CAFile: t.CAFile, CertFile: cmp.Or(t.KeystoreFile, t.CertFile), KeyFile: cmp.Or(t.KeystoreFile, t.KeyFile),
+		CAPEM: t.CAPEM, CertPEM: t.CertPEM, KeyPEM: t.KeyPEM,
+		CAPassword: t.CAPassword, KeystorePassword: t.KeystorePassword, KeyPassword: t.KeyPassword,
+		ServerName: t.ServerName, Insecure: t.InsecureSkipVerify, SkipHostname: t.SkipHostnameVerification,
+	}
+	if t.RequireTLS13 {
+		settings.MinVersion = tls.VersionTLS13
+	}
+	return settings
+}
+
+func saslSettings(s config.SASL) *security.Login {
+	if s.Mechanism == "none" {
+		return nil
+	}
+	o, a := s.OAuth, s.AWS
+	return &security.Login{
+		Mechanism: security.Mechanism(s.Mechanism), User: s.Username, Password: s.Password,
+		OAuth: security.OAuth{
+			TokenURL: o.TokenURL, CAFile: o.CAFile, CAPassword: o.CAPassword,
+			ClientID: o.ClientID, ClientSecret: o.ClientSecret, ClientAuth: security.ClientAuth(o.ClientAuth), AssertionFile: o.AssertionFile,
+			Scopes: o.Scopes, Parameters: byName(o.Parameters), Extensions: byName(o.Extensions),
+			TokenFile: o.TokenFile, GoogleMetadataURL: o.MetadataURL, GooglePrincipal: o.Principal,
+		},
+		AWS: security.AWS{
+			Source: security.AWSSource(a.Credentials), Region: a.Region,
+			AccessKeyID: a.AccessKeyID, SecretAccessKey: a.SecretAccessKey, SessionToken: a.SessionToken,
+			Profile: a.Profile, CredentialsFile: a.CredentialsFile, ConfigFile: a.ConfigFile,
+			WebIdentityRoleARN: a.WebIdentityRoleARN, TokenFile: a.TokenFile, CredentialsURL: a.CredentialsURL,
+			RoleARN: a.RoleARN, ExternalID: a.ExternalID, SessionName: a.SessionName, STSURL: a.STSURL, STSRegion: a.STSRegion,
+		},
+		Kerberos: security.Kerberos(s.Kerberos),
+	}
+}
+
+// byName converts NAME=VALUE entries to a map.
+func byName(entries []string) map[string]string {
+	values := make(map[string]string, len(entries))
 	for _, entry := range entries {
 		name, value, _ := strings.Cut(entry, "=")
-		byName[name] = value
+		values[name] = value
 	}
-	return byName
+	return values
 }
 
 // NewKafka returns a client of the configured cluster. It does not connect. What
 // an operator should know of how it does goes to warn.
 func NewKafka(c config.Config, warn func(message string)) (*collector.Kafka, error) {
-	connector, err := newConnector(c, warn)
+	connector, err := NewConnector(c, warn)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,187 @@
+package config
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/internal/input"
+	"github.com/lso-exporter/lso-exporter/internal/properties"
+)
+
+// A clientFile translates a Java or librdkafka client configuration into
+// assignments. Properties are removed as they are used; the security properties
+// that remain are unsupported. No problem quotes a value.
+type clientFile struct {
+	name        string
+	unused      map[string]properties.Property
+	assignments []assignment
+	problems    Problems
+}
+
+// A clientValue is a property or a JAAS option. The zero value is an absent one.
+type clientValue struct {
+	key, text string
+	line      int
+}
+
+func (v clientValue) present() bool { return v.key != "" }
+
+// is compares without regard to case.
+func (v clientValue) is(texts ...string) bool {
+	return v.present() && slices.ContainsFunc(texts, func(text string) bool { return strings.EqualFold(text, v.text) })
+}
+
+// with returns another text from the same origin.
+func (v clientValue) with(text string) clientValue {
+	v.text = text
+	return v
+}
+
+// readClientFile returns the assignments of the file in kafka.command_config.
+func readClientFile(ctx context.Context, name string) ([]assignment, Problems) {
+	content, err := input.ReadContext(ctx, name)
+	if err != nil {
+		return nil, Problems{{Source: name, Fault: Unreadable(err)}}
+	}
+	all, err := properties.Parse(content)
+	if syntax, ok := errors.AsType[*properties.SyntaxError](err); ok {
+		return nil, Problems{{Source: name, Line: syntax.Line, Fault: syntax.Fault}}
+	}
+	if len(all) > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(all)), clientProperty.MatchString) {
+		return nil, Problems{{Source: name, Fault: "contains no Kafka client property; specify a file with lines such as security.protocol=SSL (YAML belongs in --config.file)"}}
+	}
+	f := &clientFile{name: name, unused: all}
+	f.translate()
+	return f.assignments, f.problems
+}
+
+var clientProperty = regexp.MustCompile(`^(?:[a-z][a-z0-9_-]*(?:\.[a-z0-9_-]+)+|acks|retries|debug)$`)
+
+func (f *clientFile) translate() {
+	f.set("kafka.brokers", f.take("bootstrap.servers", "metadata.broker.list"))
+	protocol := f.take("security.protocol")
+	if protocol.present() && !protocol.is("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL") {
+		f.refuse(protocol, "is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL; choose one, without quotes or a trailing comment")
+		return
+	}
+	// Kafka's clients ignore the settings of a layer that the protocol lacks.
+	if protocol.is("SASL_PLAINTEXT", "SASL_SSL") {
+		f.translateSASL(protocol)
+		f.refuseUnused(unusedSASL)
+	}
+	if protocol.is("SSL", "SASL_SSL") {
+		f.translateTLS(protocol)
+		f.refuseUnused(unusedTLS)
+	}
+	f.refuseUnused(unusedSecurity)
+	for key, p := range f.unused {
+		if !protocol.present() && prefixedProtocol.MatchString(key) {
+			f.refuse(clientValue{key: key, line: p.Line}, "has a framework's prefix; remove the prefix from all keys")
+		}
+	}
+}
+
+var (
+	unusedSASL       = regexp.MustCompile(`^(?:sasl|enable\.sasl|https)\.`)
+	unusedTLS        = regexp.MustCompile(`^ssl\.`)
+	unusedSecurity   = regexp.MustCompile(`^security\.`)
+	prefixedProtocol = regexp.MustCompile(`^(?:[a-z.]*kafka\.)?(?:properties\.)?security\.protocol$`)
+	// tuning matches security properties that affect neither identity nor trust.
+	tuning = regexp.MustCompile(`^(?:sasl\.login\.(?:refresh|retry|connect|read)\.|sasl\.kerberos\.(?:kinit\.cmd|ticket\.renew\.|min\.time\.)|sasl\.oauthbearer\.(?:jwks|expected|clock|(?:scope|sub)\.claim)\.|sasl\.enabled\.mechanisms|sasl\.mechanism\.|security\.inter\.broker\.|ssl\.(?:client\.auth|protocol$|(?:key|trust)manager\.algorithm|secure\.random\.))`)
+	// providerReference matches ${provider:[path:]key}.
+	providerReference = regexp.MustCompile(`\$\{(\w+):[^}]*\}`)
+)
+
+// take removes the properties and returns the first that is present.
+func (f *clientFile) take(keys ...string) (first clientValue) {
+	for _, key := range slices.Backward(keys) {
+		if p, ok := f.unused[key]; ok {
+			first = clientValue{key, p.Value, p.Line}
+			delete(f.unused, key)
+		}
+	}
+	providers := append(splitList(f.unused["config.providers"].Value), "file", "env", "dir")
+	if match := providerReference.FindStringSubmatch(first.text); match != nil && slices.Contains(providers, match[1]) {
+		f.refuse(first, "uses the config provider "+match[1]+", and config.providers is not supported; write the value, or move it to the exporter's own settings")
+	}
+	return first
+}
+
+// set assigns a value unless it is absent or empty.
+func (f *clientFile) set(key string, v clientValue) {
+	if !v.present() || v.text == "" {
+		return
+	}
+	s, _ := lookUp(key)
+	texts := []string{v.text}
+	if s.kind.list { // Kafka's clients tolerate empty and repeated entries
+		texts = nil
+		for _, entry := range s.entries(v.text) {
+			if entry != "" && len(texts) <= maxEntries && !slices.Contains(texts, entry) {
+				texts = append(texts, entry)
+			}
+		}
+	}
+	f.assignments = append(f.assignments, assignment{setting: s, texts: texts, literal: true, origin: Origin{Source: f.name, Line: v.line, Key: v.key}})
+}
+
+func (f *clientFile) refuse(v clientValue, fault string) {
+	f.problems = append(f.problems, Problem{Source: f.name, Line: v.line, Key: v.key, Fault: fault})
+}
+
+// refuseUnused does nothing after a problem, which leaves supported properties
+// unused too.
+func (f *clientFile) refuseUnused(pattern *regexp.Regexp) {
+	if len(f.problems) > 0 {
+		return
+	}
+	for key, p := range f.unused {
+		if pattern.MatchString(key) && !tuning.MatchString(key) && p.Value != "" {
+			f.refuse(clientValue{key: key, line: p.Line}, "is not supported; remove it from a copy of the file if the connection works without it")
+		}
+	}
+}
+
+func (f *clientFile) translateTLS(protocol clientValue) {
+	f.set("kafka.tls.enabled", protocol.with("true"))
+	caFile, caPEM := f.take("ssl.truststore.location", "ssl.ca.location"), f.take("ssl.truststore.certificates", "ssl.ca.pem")
+	if verify := f.take("enable.ssl.certificate.verification"); verify.is("false", "f", "0") {
+		f.set("kafka.tls.insecure_skip_verify", verify.with("true"))
+	} else if !caFile.is("probe") { // librdkafka's name for the system trust store
+		f.set("kafka.tls.ca_file", caFile)
+		f.set("kafka.tls.ca_pem", caPEM)
+	}
+	f.set("kafka.tls.ca_password", f.take("ssl.truststore.password"))
+	f.set("kafka.tls.keystore_file", f.take("ssl.keystore.location"))
+	f.set("kafka.tls.keystore_password", f.take("ssl.keystore.password"))
+	f.set("kafka.tls.cert_file", f.take("ssl.certificate.location"))
+	f.set("kafka.tls.cert_pem", f.take("ssl.keystore.certificate.chain", "ssl.certificate.pem"))
+	f.set("kafka.tls.key_file", f.take("ssl.key.location"))
+	f.set("kafka.tls.key_pem", f.take("ssl.keystore.key", "ssl.key.pem"))
+	f.set("kafka.tls.key_password", f.take("ssl.key.password"))
+	f.expect("ssl.keystore.type", "JKS", "PKCS12", "PEM")
+	f.expect("ssl.truststore.type", "JKS", "PKCS12", "PEM")
+	if check := f.expect("ssl.endpoint.identification.algorithm", "https", "none"); check.is("", "none") {
+		f.set("kafka.tls.skip_hostname_verification", check.with("true"))
+	}
+	switch versions := f.take("ssl.enabled.protocols"); {
+	case versions.text == "" || strings.Contains(versions.text, "TLSv1.2"):
+	case strings.Contains(versions.text, "TLSv1.3"):
+		f.set("kafka.tls.require_tls13", versions.with("true"))
+	default:
+		f.refuse(versions, "allows no supported version; add TLSv1.2 or TLSv1.3")
+	}
+}
+
+// expect takes a property that must be empty or one of the supported values.
+func (f *clientFile) expect(key string, supported ...string) clientValue {
+	v := f.take(key)
+	if v.text != "" && !v.is(supported...) {
+		f.refuse(v, "has an unsupported value; use "+strings.Join(supported, " or "))
+	}
+	return v
+}
