@@ -62,7 +62,8 @@ func readClientFile(ctx context.Context, name string) ([]assignment, Problems) {
 var clientProperty = regexp.MustCompile(`^(?:[a-z][a-z0-9_-]*(?:\.[a-z0-9_-]+)+|acks|retries|debug)$`)
 
 func (f *clientFile) translate() {
-	f.set("kafka.brokers", f.take("bootstrap.servers", "metadata.broker.list"))
+	servers := f.take("bootstrap.servers", "metadata.broker.list")
+	f.set("kafka.brokers", servers.with(withDefaultPort(servers.text)))
 	protocol := f.take("security.protocol")
 	if protocol.present() && !protocol.is("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL") {
 		f.refuse(protocol, "is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL; choose one, without quotes or a trailing comment")
@@ -95,6 +96,17 @@ var (
 	// providerReference matches ${provider:[path:]key}.
 	providerReference = regexp.MustCompile(`\$\{(\w+):[^}]*\}`)
 )
+
+// withDefaultPort completes bare hosts, as librdkafka does.
+func withDefaultPort(servers string) string {
+	entries := splitList(servers)
+	for i, entry := range entries {
+		if hostName.MatchString(entry) {
+			entries[i] += ":9092"
+		}
+	}
+	return inline(entries)
+}
 
 // take removes the properties and returns the first that is present.
 func (f *clientFile) take(keys ...string) (first clientValue) {

@@ -110,3 +110,9 @@ func (v *flagValue) IsBoolFlag() bool { return v.setting.kind == boolKind }
 
 // IsCumulative makes kingpin accept the flag of a list several times.
 func (v *flagValue) IsCumulative() bool { return v.setting.repeatable() }
+
+// IsSetting reports whether a flag's value belongs to a setting.
+func IsSetting(value kingpin.Value) bool {
+	_, ok := value.(*flagValue)
+	return ok
+}

@@ -108,7 +108,7 @@ func syntaxFault(err error, content []byte) (line int, fault string) {
 		return line, notKeysFault
 	case line <= len(lines) && tabIndent.Match(lines[line-1]):
 		return line, "is indented with a tab; use spaces"
-	case strings.Contains(message, "anchor"):
+	case strings.Contains(message, "anchor") || strings.Contains(message, "alphabetic or numeric"):
 		return line, aliasFault
 	}
 	return line, fmt.Sprintf("is not YAML (%s); check the indentation and quotes in this line and the one before", message)

@@ -134,7 +134,7 @@ func TestChanges(t *testing.T) {
 	if loaded, err = Load(Sources{File: inFile(t, brokers)}); err != nil {
 		t.Fatal(err)
 	}
-	if err := loaded.Follows(c); err == nil || !strings.HasPrefix(err.Error(), `exporter.yml: web.listen_address = ":10308" cannot change`) {
+	if err := loaded.Follows(c); err == nil || !strings.HasPrefix(err.Error(), `exporter.yml: web.listen_address = ":10308" requires a restart`) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -12,9 +12,9 @@ import (
 // configCommand adds the commands that look at the configuration and start
 // nothing. They take the sources that serve takes.
 func configCommand(app *kingpin.Application, p *cli.Process) {
-	parent := app.Command("config", "Look at the configuration; start nothing.")
+	parent := app.Command("config", "Check or print the configuration.")
 
-	check := parent.Command("check", "Say whether serve would start with this configuration; exit status 2 if not.")
+	check := parent.Command("check", "Validate the configuration without connecting. Exits with 2 if it is invalid.")
 	checkFlags := config.AddFlags(check)
 	check.Action(func(*kingpin.ParseContext) error {
 		if _, err := validConfig(p, checkFlags); err != nil {
@@ -29,7 +29,7 @@ func configCommand(app *kingpin.Application, p *cli.Process) {
 		return cli.Failed(err)
 	})
 
-	show := parent.Command("print", "Print every setting with its meaning, its value and where that comes from, as a configuration file.")
+	show := parent.Command("print", "Print the effective configuration as YAML, with the source of each value.")
 	showFlags := config.AddFlags(show)
 	show.Action(func(*kingpin.ParseContext) error {
 		loaded, err := loadConfig(p, showFlags)

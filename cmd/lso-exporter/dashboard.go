@@ -9,7 +9,7 @@ import (
 
 // dashboardCommand adds the command that prints the dashboard.
 func dashboardCommand(app *kingpin.Application, p *cli.Process) {
-	app.Command("dashboard", "Print the dashboard for Grafana, a JSON file to import or provision; start nothing.").
+	app.Command("dashboard", "Print the Grafana dashboard as JSON.").
 		Action(func(*kingpin.ParseContext) error {
 			_, err := p.Stdout.Write(dashboards.LSOExporter)
 			return cli.Failed(err)

@@ -29,13 +29,13 @@ type diagnoseFlags struct {
 // diagnoseCommand adds the command that looks at a cluster, says what is held
 // back, and ends.
 func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
-	command := app.Command("diagnose", "Look at a cluster once and say what is held back, by what, and what to do. Exit status 0: nothing; 1: something is; 2: could not tell.")
+	command := app.Command("diagnose", "Report blocked partitions and groups, the cause and the fix. Exits with 0 if healthy, 1 on findings, 2 if unknown.")
 	flags := &diagnoseFlags{output: "text"}
-	cli.ChoiceFlag(command, "output", "Form of the report: text for people, or json (docs/diagnose.md). Default: text.", &flags.output, "text", "json")
-	command.Flag("group", "Tell of this group only. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
-	command.Flag("topic", "Tell of this topic only. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.topics)
-	command.Flag("transactional-id", "Tell of this transactional id only. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)
-	cli.DurationFlag(command, "wait", "How long to go on looking, every 2 s, where a verdict needs it; 0s looks once. Default: groups.still_after, and 15s.", &flags.wait, 0, 24*time.Hour).
+	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/diagnose.md). Default: text.", &flags.output, "text", "json")
+	command.Flag("group", "Report only this group. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
+	command.Flag("topic", "Report only this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.topics)
+	command.Flag("transactional-id", "Report only this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)
+	cli.DurationFlag(command, "wait", "How long to keep polling, every 2s, while a verdict is pending. With 0s, poll once. Default: 75s (groups.still_after + 15s).", &flags.wait, 0, 24*time.Hour).
 		IsSetByUser(&flags.waitGiven)
 	settings := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {

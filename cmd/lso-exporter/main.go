@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"slices"
 	"syscall"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -44,67 +43,80 @@ type subcommand func(app *kingpin.Application, p *cli.Process)
 
 func main() {
 	stop, release := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	// Whoever asks a second time does not want to wait.
+	// A second signal ends the process immediately.
 	context.AfterFunc(stop, release)
 	p := &cli.Process{Stop: stop, Environment: os.Environ(), Stdout: os.Stdout, Stderr: os.Stderr}
 	p.NotifyHangUp = func(signals chan<- os.Signal) { signal.Notify(signals, syscall.SIGHUP) }
 	os.Exit(runProgram(p, os.Args[1:]))
 }
 
-// runProgram executes a command line and returns the exit status.
-func runProgram(p *cli.Process, arguments []string) (status int) {
+func newApplication(p *cli.Process) *kingpin.Application {
 	app := kingpin.New("lso-exporter", "Prometheus exporter for Kafka's last stable offsets, high watermarks, and the lag of consumer groups against both.")
 	app.HelpFlag.Short('h')
 	app.Version(version.Text())
 	app.UsageWriter(p.Stdout)
 	app.ErrorWriter(p.Stderr)
-	app.UsageTemplate(kingpin.DefaultUsageTemplate)
-	// Help and version end the process by themselves; here, they end run.
-	type exit int
-	app.Terminate(func(status int) { panic(exit(status)) })
+	for _, add := range subcommands {
+		add(app, p)
+	}
+	return app
+}
+
+// runProgram executes a command line and returns the exit status.
+func runProgram(p *cli.Process, arguments []string) (status int) {
+	app := newApplication(p)
+	arguments = cli.Normalize(app.Model(), arguments)
+	if help, requested := cli.Help(app.Model(), guides, arguments); requested {
+		fmt.Fprint(p.Stdout, help)
+		return cli.ExitOK
+	}
+	// kingpin exits after flags such as --version. Return instead.
+	app.Terminate(func(status int) { panic(cli.ExitStatus(status)) })
 	defer func() {
 		switch ended := recover().(type) {
 		case nil:
-		case exit:
+		case cli.ExitStatus:
 			status = int(ended)
 		default:
 			panic(ended)
 		}
 	}()
-	for _, add := range subcommands {
-		add(app, p)
-	}
-	if len(arguments) > 0 && arguments[0] == helpCommand {
-		arguments = append(slices.Clone(arguments[1:]), "--help")
-	}
 	parsed, err := app.ParseContext(arguments)
 	if err == nil {
 		_, err = app.Parse(arguments)
-		var problems config.Problems
-		var wrong *cli.UsageError
-		var failure *cli.Failure
-		var ended cli.ExitStatus
-		switch {
-		case err == nil:
-			return cli.ExitOK
-		case errors.As(err, &ended):
-			return int(ended)
-		case errors.As(err, &problems):
-			fmt.Fprintln(p.Stderr, problems)
-			return cli.ExitUsage
-		case errors.As(err, &wrong):
-			fmt.Fprintln(p.Stderr, wrong)
-			return cli.ExitUsage
-		case errors.As(err, &failure):
-			fmt.Fprintf(p.Stderr, "lso-exporter: %v\n", failure)
-			return cli.ExitFailed
+		if status, handled := reportResult(p, err); handled {
+			return status
 		}
 	}
-	// What is left are mistakes in the command line.
 	var command *kingpin.CmdModel
 	if parsed != nil && parsed.SelectedCommand != nil {
 		command = parsed.SelectedCommand.Model()
 	}
-	fmt.Fprintln(p.Stderr, commandLineProblem(app.Model(), command, arguments, err))
+	fmt.Fprintln(p.Stderr, cli.CommandLineProblem(app.Model(), command, arguments, err))
 	return cli.ExitUsage
+}
+
+// reportResult prints a command's error and returns its exit status. It does not
+// handle kingpin's own errors.
+func reportResult(p *cli.Process, err error) (status int, handled bool) {
+	var (
+		problems config.Problems
+		usage    *cli.UsageError
+		failure  *cli.Failure
+		ended    cli.ExitStatus
+	)
+	switch {
+	case err == nil, errors.As(err, &ended):
+		return int(ended), true
+	case errors.As(err, &problems):
+		fmt.Fprintln(p.Stderr, problems)
+		return cli.ExitUsage, true
+	case errors.As(err, &usage):
+		fmt.Fprintln(p.Stderr, usage)
+		return cli.ExitUsage, true
+	case errors.As(err, &failure):
+		fmt.Fprintf(p.Stderr, "lso-exporter: %v\n", failure)
+		return cli.ExitFailed, true
+	}
+	return 0, false
 }

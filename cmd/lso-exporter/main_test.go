@@ -43,7 +43,7 @@ func TestExitStatus(t *testing.T) {
 	}
 	defer taken.Close()
 	address := taken.Addr().String()
-	bad := `bad.yml:2: sweep.intervall = "10s" is an unknown key; remove it; did you mean sweep.interval?
+	bad := `bad.yml:2: sweep.intervall is an unknown key; remove it; did you mean sweep.interval?
 bad.yml:4: log.level = "loud" is not one of trace, debug, info, warn, error; choose one of them
 `
 	tests := []struct {
@@ -57,7 +57,7 @@ bad.yml:4: log.level = "loud" is not one of trace, debug, info, warn, error; cho
 		{"serve --config.file=bad.yml", cli.ExitUsage, bad},
 		{"--config.file=bad.yml", cli.ExitUsage, bad},
 		{"--config.file=missing.yml", cli.ExitUsage, "missing.yml: cannot be read (no such file or directory); check the path\n"},
-		{"config check", cli.ExitUsage, `configuration: kafka.brokers = "" is empty; list at least one host:port there, in --kafka.brokers or in LSO_EXPORTER_KAFKA_BROKERS` + "\n"},
+		{"config check", cli.ExitUsage, `configuration: kafka.brokers is required; set it, --bootstrap-server, --kafka.brokers or LSO_EXPORTER_KAFKA_BROKERS to host:port` + "\n"},
 		{"config print", cli.ExitOK, ""},
 		{"config schema", cli.ExitOK, ""},
 		{"version", cli.ExitOK, ""},
@@ -87,35 +87,35 @@ bad.yml:4: log.level = "loud" is not one of trace, debug, info, warn, error; cho
 func TestCommandLineMistakes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for arguments, want := range map[string]string{
-		"":                                  `" " is an empty word; remove it, or give a variable in it a value; see lso-exporter serve --help`,
-		"servee":                            `"servee" is no command; did you mean serve?`,
-		"help me":                           `"me" is no command; write one of serve, diagnose, inspect, repair, demo, sim, `,
-		"frobnicate":                        `"frobnicate" is no command; write one of serve, diagnose, inspect, repair, demo, sim, `,
-		"config":                            `"config" needs a command after it; write one of check, schema, print`,
-		"config chekc":                      `"chekc" is no command; did you mean check?`,
-		"serve now":                         `"now" belongs to no flag; remove it, or write it as --FLAG=VALUE; see lso-exporter serve --help`,
-		"--log.level=debug config check":    `"config" stands after a flag or another command; write the command first`,
+		"":                                  `" " is an empty argument; remove it, or set the shell variable in it; see lso-exporter serve --help`,
+		"servee":                            `"servee" is not a command; did you mean serve?`,
+		"help me":                           `"me" is not a command; write one of serve, diagnose, inspect, repair, demo, sim, `,
+		"frobnicate":                        `"frobnicate" is not a command; write one of serve, diagnose, inspect, repair, demo, sim, `,
+		"config":                            `"config" needs a subcommand; write one of check, schema, print`,
+		"config chekc":                      `"chekc" is not a command; did you mean check?`,
+		"serve now":                         `"now" is an unexpected argument; remove it, or write it as --FLAG=VALUE; see lso-exporter serve --help`,
+		"--log.level=debug config check":    `"config" comes after a flag or another command; write the command first`,
 		"--kafka.broker=a:1":                `--kafka.broker = "a:1" is an unknown flag; remove it; did you mean --kafka.brokers?`,
 		"-kafka.brokers=a:1":                `-kafka.brokers = "a:1" is an unknown flag; remove it; did you mean --kafka.brokers?`,
 		"--colour=red":                      `--colour = "red" is an unknown flag; remove it; see lso-exporter serve --help`,
 		"--kafka.sasl.passwrd=hunter2":      `--kafka.sasl.passwrd = "<secret>" is an unknown flag; remove it`,
-		"--no-collector.group":              `--no-collector.group = "" is an unknown flag; remove it; did you mean --no-collector.groups?`,
-		"--collector.groups=false":          `--collector.groups = "false" is a switch without a value; write --collector.groups or --no-collector.groups`,
-		"--sweep.interval":                  `--sweep.interval = "" has no value; write --sweep.interval=VALUE`,
-		"--sweep.interval --log.level=x":    `--sweep.interval = "" has no value; write --sweep.interval=VALUE`,
-		"--cluster=a --cluster=b":           `--cluster = "" stands there twice; remove one of the two`,
-		"sim --brokers=x":                   `--brokers = "x" is no number from 1 to 26; write one`,
-		"sim --brokers=27":                  `--brokers = "27" is no number from 1 to 26; write one`,
-		"sim --kafka.listen-address=x":      `--kafka.listen-address = "x" is not host:port; write, for example, :10308 or 127.0.0.1:10308`,
+		"--no-collector.group":              `--no-collector.group is an unknown flag; remove it; did you mean --no-collector.groups?`,
+		"--collector.groups=maybe":          `--collector.groups = "maybe" is not a boolean; write true or false`,
+		"--sweep.interval":                  `--sweep.interval has no value; write --sweep.interval=VALUE`,
+		"--sweep.interval --log.level=x":    `--sweep.interval has no value; write --sweep.interval=VALUE`,
+		"--cluster=a --cluster=b":           `--cluster is given twice; remove one of the two`,
+		"sim --brokers=x":                   `--brokers = "x" must be an integer from 1 to 26`,
+		"sim --brokers=27":                  `--brokers = "27" must be an integer from 1 to 26`,
+		"sim --kafka.listen-address=x":      `--kafka.listen-address = "x" is not host:port (the port is missing); write, for example, :10308 or 127.0.0.1:10308`,
 		"sim --kafka.listen-address=:65534": `--kafka.listen-address = ":65534" leaves too few ports for 3 brokers; write a lower one`,
-		"sim --control.listen-address=x":    `--control.listen-address = "x" is not host:port; write, for example, :10308 or 127.0.0.1:10308`,
+		"sim --control.listen-address=x":    `--control.listen-address = "x" is not host:port (the port is missing); write, for example, :10308 or 127.0.0.1:10308`,
 		"sim --control.listen-address=:1":   `--control.listen-address = ":1" is not a loopback address, and anybody could use what has no authentication; write 127.0.0.1, [::1] or localhost`,
 		"sim --vendor=kafka-39":             `--vendor = "kafka-39" is not one of ` + strings.Join(simbroker.Vendors(), ", ") + `; choose one of them; did you mean kafka-3.9?`,
 		"demo --for=x":                      `--for = "x" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`,
 		"demo --for=-1s":                    `--for = "-1s" is too short; write at least 0s`,
 		"demo --sweep.interval=1ms":         `--sweep.interval = "1ms" is too short; write at least 100ms`,
 		"demo --web.listen-address=10308":   `--web.listen-address = "10308" has the entry "10308", which is not host:port; write, for example, :10308 or 127.0.0.1:10308`,
-		"@missing":                          `"@missing" names a file of arguments that cannot be read (open missing: no such file or directory); name one that can, or leave out the @`,
+		"@missing":                          `"@missing" names a file of arguments that cannot be read (open missing: no such file or directory); check the path, or remove the @`,
 		"sim --scenario=missing":            `--scenario = "missing" cannot be read (no such file or directory); check the path`,
 		"sim --server.properties=missing":   `--server.properties = "missing" cannot be read (no such file or directory); check the path`,
 		"sim --property=x":                  `--property = "x" is no property (`,

@@ -222,11 +222,11 @@ func TestReloadRefuses(t *testing.T) {
 	before, _ := r.scrape().named(t, fingerprint)
 	for _, step := range []struct{ content, reason string }{
 		{reloadBase + "cluster: blue\nlog:\n  level: loud\n  colour: red\n",
-			`exporter.yml:6: log.level = "loud" is not one of trace, debug, info, warn, error; choose one of them; exporter.yml:7: log.colour = "red" is an unknown key; remove it`},
-		{reloadBase + "cluster: blue\nsweep: {interval: 1s}\n", `exporter.yml:5: sweep = "{interval: 1s}" stands in line 3 already; remove one of the two`},
+			`exporter.yml:6: log.level = "loud" is not one of trace, debug, info, warn, error; choose one of them; exporter.yml:7: log.colour is an unknown key; remove it`},
+		{reloadBase + "cluster: blue\nsweep: {interval: 1s}\n", `exporter.yml:5: sweep is already set in line 3; remove one of the two`},
 		{reloadBase + "cluster: blue\nweb: {config_file: /dev/null}\n",
 			`exporter.yml:5: web.config_file = "/dev/null" requires a restart to change (currently ""); revert it, or restart the exporter`},
-		{"cluster: blue\n", `exporter.yml: kafka.brokers = "" is empty; list at least one host:port there, in --kafka.brokers or in LSO_EXPORTER_KAFKA_BROKERS`},
+		{"cluster: blue\n", `exporter.yml: kafka.brokers is required; set it, --bootstrap-server, --kafka.brokers or LSO_EXPORTER_KAFKA_BROKERS to host:port`},
 	} {
 		if reason := r.reload(step.content, notReloaded)["reason"]; reason != step.reason {
 			t.Errorf("refused because %s\nwant %s", reason, step.reason)
@@ -261,7 +261,7 @@ func TestReloadOfChangedFiles(t *testing.T) {
 	}
 	const withPassword = "kafka:\n  brokers: BROKERS\n  sasl: {mechanism: PLAIN, username: alice, password: 'file:password'}\nreload: {interval: 100ms}\n"
 	r.write(withPassword)
-	if reason, _ := r.next(notReloaded)["reason"].(string); !strings.Contains(reason, "names a file that cannot be read") {
+	if reason, _ := r.next(notReloaded)["reason"].(string); !strings.Contains(reason, "cannot be read") {
 		t.Errorf("refused because %s", reason)
 	}
 	secret := func(content string) {

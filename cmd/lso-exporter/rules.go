@@ -36,13 +36,13 @@ var (
 
 // rulesCommand adds the command that prints alert rules.
 func rulesCommand(app *kingpin.Application, p *cli.Process) {
-	command := app.Command("rules", "Print alert rules with the thresholds of the configuration; start nothing.")
+	command := app.Command("rules", "Print Prometheus rules with the configured thresholds.")
 	flags := &rulesFlags{format: formatPrometheus, name: defaultName, labels: map[string]string{}}
-	cli.ChoiceFlag(command, "format", "prometheus for a file of rules, prometheusrule for a resource of the Prometheus operator. Default: "+formatPrometheus+".",
+	cli.ChoiceFlag(command, "format", "Output format: prometheus (a rule file) or prometheusrule (a Prometheus Operator resource). Default: "+formatPrometheus+".",
 		&flags.format, formatPrometheus, formatPrometheusRule)
 	command.Flag("name", "Name of the resource. Default: "+defaultName+".").PlaceHolder("NAME").StringVar(&flags.name)
 	command.Flag("namespace", "Namespace of the resource.").PlaceHolder("NAME").StringVar(&flags.namespace)
-	command.Flag("label", "A label of the resource, such as the one by which Prometheus picks rules. May be repeated.").
+	command.Flag("label", "Label of the resource, for Prometheus' rule selector. May be repeated.").
 		PlaceHolder("NAME=VALUE").SetValue(cli.Checked{Flag: "label", Parse: flags.label, Repeatable: true})
 	configuration := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
@@ -69,7 +69,7 @@ func rulesCommand(app *kingpin.Application, p *cli.Process) {
 func (f *rulesFlags) label(text string) error {
 	name, value, ok := strings.Cut(text, "=")
 	if !ok || name == "" {
-		return errors.New("is no label; write NAME=VALUE")
+		return errors.New("is not a label; write NAME=VALUE")
 	}
 	f.labels[name] = value
 	return nil
@@ -84,10 +84,10 @@ func (f *rulesFlags) rules(groups []alerting.Group) ([]byte, error) {
 		return alerting.PrometheusRules(groups), nil
 	}
 	if !resourceName.MatchString(f.name) {
-		return nil, cli.Usage(config.OnCommandLine("--name", f.name, "is no name of a resource; write letters a to z, digits, dots and dashes"))
+		return nil, cli.Usage(config.OnCommandLine("--name", f.name, "is not a valid resource name; write letters a to z, digits, dots and dashes"))
 	}
 	if f.namespace != "" && !namespaceName.MatchString(f.namespace) {
-		return nil, cli.Usage(config.OnCommandLine("--namespace", f.namespace, "is no name of a namespace; write letters a to z, digits and dashes"))
+		return nil, cli.Usage(config.OnCommandLine("--namespace", f.namespace, "is not a valid namespace; write letters a to z, digits and dashes"))
 	}
 	return alerting.PrometheusRule(groups, f.name, f.namespace, f.labels), nil
 }

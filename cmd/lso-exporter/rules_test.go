@@ -43,9 +43,9 @@ func TestRulesMistakes(t *testing.T) {
 		"rules --format=json":                               "command line: --format = \"json\" is not one of prometheus, prometheusrule; choose one of them\n",
 		"rules --namespace=x":                               "command line: --name, --namespace and --label are for a resource; add --format=prometheusrule\n",
 		"rules --label=a=b":                                 "command line: --name, --namespace and --label are for a resource; add --format=prometheusrule\n",
-		"rules --format=prometheusrule --name=My_Rules":     "command line: --name = \"My_Rules\" is no name of a resource; write letters a to z, digits, dots and dashes\n",
-		"rules --format=prometheusrule --namespace=My.Home": "command line: --namespace = \"My.Home\" is no name of a namespace; write letters a to z, digits and dashes\n",
-		"rules --format=prometheusrule --label=team":        "command line: --label = \"team\" is no label; write NAME=VALUE\n",
+		"rules --format=prometheusrule --name=My_Rules":     "command line: --name = \"My_Rules\" is not a valid resource name; write letters a to z, digits, dots and dashes\n",
+		"rules --format=prometheusrule --namespace=My.Home": "command line: --namespace = \"My.Home\" is not a valid namespace; write letters a to z, digits and dashes\n",
+		"rules --format=prometheusrule --label=team":        "command line: --label = \"team\" is not a label; write NAME=VALUE\n",
 		"rules --alerts.stalled=0s":                         "command line: --alerts.stalled = \"0s\" is too short; write at least 1s\n",
 	} {
 		if status, stdout, stderr := execute(t, strings.Fields(arguments)...); status != cli.ExitUsage || stdout != "" || stderr != want {

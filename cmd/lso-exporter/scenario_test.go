@@ -76,9 +76,9 @@ func TestScenarioRun(t *testing.T) {
 				"misspelt.txt:1: property num.partition is not known to Kafka and has no effect\n"},
 		{"no scenario", "none.txt", cli.ExitUsage, "", `none.txt:2: unknown command nonsense: "nonsense"` + "\n"},
 		{"no file", "missing.txt", cli.ExitUsage, "", "missing.txt: cannot be read (no such file or directory); check the path\n"},
-		{"nothing", "", cli.ExitUsage, "", `command line: "scenario run" needs words after it; write at least one FILE; see lso-exporter scenario run --help` + "\n"},
+		{"nothing", "", cli.ExitUsage, "", `command line: "scenario run" needs arguments; write at least one FILE; see lso-exporter scenario run --help` + "\n"},
 		{"two clusters", "--tcp " + running + " good.txt", cli.ExitUsage, "",
-			"command line: --tcp is for a simulated cluster; leave out it or --kafka.brokers\n"},
+			"command line: --tcp is for a simulated cluster; remove it or --kafka.brokers\n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			status, stdout, stderr := execute(t, append([]string{"scenario", "run"}, strings.Fields(tt.arguments)...)...)

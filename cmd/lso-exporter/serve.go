@@ -8,12 +8,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app"
 	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
 )
 
 // serveCommand adds the default command: watch a cluster and serve its metrics
 // until told to stop.
 func serveCommand(root *kingpin.Application, p *cli.Process) {
-	command := root.Command("serve", "Watch a cluster and serve its metrics (the default command).").Default()
+	command := root.Command("serve", "Monitor a cluster and serve metrics (the default command).").Default()
 	flags := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
 		hangUps := make(chan os.Signal, 1)
@@ -24,7 +25,7 @@ func serveCommand(root *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
-		c, err := loaded.Validated()
+		c, err := monitor.Validate(loaded)
 		if err != nil {
 			return err
 		}
@@ -43,5 +44,5 @@ func validConfig(p *cli.Process, flags *config.Flags) (config.Config, error) {
 	if err != nil {
 		return config.Config{}, err
 	}
-	return loaded.Validated()
+	return monitor.Validate(loaded)
 }

@@ -11,7 +11,7 @@ import (
 
 // versionCommand adds the command that says what was built.
 func versionCommand(app *kingpin.Application, p *cli.Process) {
-	app.Command("version", "Print what was built.").Action(func(*kingpin.ParseContext) error {
+	app.Command("version", "Print the version.").Action(func(*kingpin.ParseContext) error {
 		_, err := fmt.Fprintln(p.Stdout, version.Text())
 		return cli.Failed(err)
 	})

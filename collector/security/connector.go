@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
 )
 
 // Connector opens connections to brokers. The clients of one cluster should share
@@ -96,6 +97,15 @@ func (c *Connector) Options() []kgo.Opt {
 		options = append(options, kgo.SASL(c.auth))
 	}
 	return options
+}
+
+// Transport returns the dialer and the SASL mechanism, which may be nil, for a
+// client other than franz-go.
+func (c *Connector) Transport() (func(ctx context.Context, network, address string) (net.Conn, error), sasl.Mechanism) {
+	if c.auth == nil {
+		return c.dial, nil
+	}
+	return c.dial, c.auth
 }
 
 // Principal returns the exporter's Kafka principal under the brokers' default

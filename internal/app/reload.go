@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"strings"
 	"time"
@@ -75,17 +74,8 @@ func (r *reloader) reload(ctx context.Context) (good bool) {
 	return true
 }
 
-// loggedMistakes is how many mistakes of a configuration are logged.
-const loggedMistakes = 20
-
-// inOneLine is an error of several lines as one.
-func inOneLine(err error) string {
-	lines := strings.Split(err.Error(), "\n")
-	if more := len(lines) - loggedMistakes; more > 0 {
-		lines = append(lines[:loggedMistakes], fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(lines, "; ")
-}
+// inOneLine joins the lines of an error for the log.
+func inOneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
 
 // read loads a configuration that can follow the one in effect.
 func (r *reloader) read(ctx context.Context, inEffect config.Config) (*config.Loaded, config.Config, error) {

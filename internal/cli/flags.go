@@ -11,11 +11,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// A Checked is a flag whose mistakes are told in the words that configuration
-// has for its own.
+// A Checked is a flag whose errors have the same form as configuration problems.
 type Checked struct {
 	Flag       string
-	Parse      func(text string) error // its error words fault and remedy
+	Parse      func(text string) error // its error states the cause and the fix
 	Repeatable bool                    // the flag may be repeated
 }
 
@@ -38,7 +37,7 @@ func NumberFlag(command *kingpin.CmdClause, flag, help string, value *int, least
 	command.Flag(flag, help).PlaceHolder("NUMBER").SetValue(Checked{Flag: flag, Parse: func(text string) error {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < least || n > most {
-			return fmt.Errorf("is no number from %d to %d; write one", least, most)
+			return fmt.Errorf("must be an integer from %d to %d", least, most)
 		}
 		*value = n
 		return nil
@@ -57,9 +56,9 @@ func DurationFlag(command *kingpin.CmdClause, flag, help string, value *time.Dur
 
 // ChoiceFlag adds a flag whose value is one of options.
 func ChoiceFlag(command *kingpin.CmdClause, flag, help string, value *string, options ...string) {
-	command.Flag(flag, help).PlaceHolder(strings.ToUpper(flag)).SetValue(Checked{Flag: flag, Parse: func(text string) error {
-		*value = text
-		return config.CheckChoice(text, options...)
+	command.Flag(flag, help).PlaceHolder(strings.ToUpper(flag)).SetValue(Checked{Flag: flag, Parse: func(text string) (err error) {
+		*value, err = config.ParseChoice(text, options...)
+		return err
 	}})
 }
 

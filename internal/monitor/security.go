@@ -82,3 +82,27 @@ func NewKafka(c config.Config, warn func(message string)) (*collector.Kafka, err
 	}
 	return kafka, nil
 }
+
+// Validate is loaded.Validated, but also decodes the files that only the connector
+// understands, such as keytabs. It does not connect.
+func Validate(loaded *config.Loaded) (config.Config, error) {
+	c, err := loaded.Validated()
+	if err != nil {
+		return c, err
+	}
+	connector, err := NewConnector(c, nil)
+	if err != nil {
+		return c, config.Problems{{Source: "configuration", Fault: err.Error()}}
+	}
+	connector.Close()
+	return c, nil
+}
+
+// commandConfig returns the --command-config file for printed commands. It is a
+// placeholder if the connection is secured by other settings.
+func commandConfig(k config.Kafka) string {
+	if k.CommandConfig == "" && (k.TLS.Enabled || k.SASL.Mechanism != "none") {
+		return "client.properties"
+	}
+	return k.CommandConfig
+}

@@ -1,15 +1,13 @@
 package simcmd
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +16,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/input"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
@@ -43,21 +42,21 @@ func addClusterFlags(command *kingpin.CmdClause) *clusterFlags {
 	f := &clusterFlags{brokers: 3, listen: "127.0.0.1:0"}
 	cli.NumberFlag(command, "brokers", "Number of brokers, 1 to 26. Default: 3.", &f.brokers, 1, maxBrokers)
 	cli.AddressFlag(command, "kafka.listen-address", "Address of the first broker; the others listen on the ports after it. Port 0 lets the system choose. Default: "+f.listen+".", &f.listen)
-	command.Flag("scenario", "Scenario to play, a text in the language of docs/scenarios.md.").PlaceHolder("FILE").StringVar(&f.scenario)
+	command.Flag("scenario", "Scenario file to run (docs/scenarios.md).").PlaceHolder("FILE").StringVar(&f.scenario)
 	addPropertyFlags(command, f)
 	return f
 }
 
 func addPropertyFlags(command *kingpin.CmdClause, f *clusterFlags) {
 	command.Flag("server.properties", "Broker properties in Kafka's own file format.").PlaceHolder("FILE").StringVar(&f.file)
-	command.Flag("property", "A broker property by Kafka's name, over those of the file. May be repeated.").PlaceHolder("NAME=VALUE").StringsVar(&f.properties)
+	command.Flag("property", "Broker property that overrides the file. May be repeated.").PlaceHolder("NAME=VALUE").StringsVar(&f.properties)
 }
 
 // addOfferFlags adds what decides which versions and features clients find. The demo
 // has none of it: its story needs what some of these lack.
 func addOfferFlags(command *kingpin.CmdClause, f *clusterFlags) {
-	command.Flag("feature", "A feature and the level at which it is finalised, 0 for none, such as transaction.version=1. May be repeated.").PlaceHolder("NAME=LEVEL").StringsVar(&f.features)
-	cli.ChoiceFlag(command, "vendor", "Whose brokers they are, by the versions of the protocol that they offer: "+strings.Join(simbroker.Vendors(), ", ")+". Default: those of Kafka 4.3.", &f.vendor, simbroker.Vendors()...)
+	command.Flag("feature", "Finalized feature level, such as transaction.version=1. Level 0 disables the feature. May be repeated.").PlaceHolder("NAME=LEVEL").StringsVar(&f.features)
+	cli.ChoiceFlag(command, "vendor", "Product whose API versions the brokers offer: "+strings.Join(simbroker.Vendors(), ", ")+". Default: those of Kafka 4.3.", &f.vendor, simbroker.Vendors()...)
 }
 
 // ownFeatures are those of the flags.
@@ -92,15 +91,13 @@ func (f *clusterFlags) settings(defaults map[string]string) (clusterSettings, er
 	}
 	cluster := simbroker.Config{Features: map[string]int16{}}
 	if f.scenario != "" {
-		text, err := os.ReadFile(f.scenario)
+		text, err := input.Read(f.scenario)
 		if err != nil {
 			return s, cli.Usage(config.OnCommandLine("--scenario", f.scenario, config.Unreadable(err)))
 		}
-		name := strings.TrimSuffix(filepath.Base(f.scenario), filepath.Ext(f.scenario))
-		if s.scenario, err = scenario.Parse(name, string(text)); err != nil {
-			return s, cli.Usage(inFile(f.scenario, err))
+		if s.scenario, err = parseScenario(f.scenario, string(input.Text(text))); err != nil {
+			return s, err
 		}
-		s.scenario.File = f.scenario
 		if cluster, err = simulated.Config(s.scenario); err != nil {
 			return s, cli.Usage(inFile(f.scenario, err))
 		}
@@ -133,13 +130,11 @@ func (f *clusterFlags) settings(defaults map[string]string) (clusterSettings, er
 func (f *clusterFlags) ownProperties() (property.Values, error) {
 	var settings []property.Setting
 	if f.file != "" {
-		var err error
-		var missing *fs.PathError
-		settings, err = property.ReadFile(f.file)
-		switch {
-		case errors.As(err, &missing):
+		content, err := input.Read(f.file)
+		if err != nil {
 			return nil, config.OnCommandLine("--server.properties", f.file, config.Unreadable(err))
-		case err != nil:
+		}
+		if settings, err = property.Parse(f.file, bytes.NewReader(input.Text(content))); err != nil {
 			return nil, err
 		}
 	}

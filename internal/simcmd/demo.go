@@ -37,14 +37,14 @@ const demoAddress = "127.0.0.1:10308"
 
 // Demo adds the exporter on a simulated cluster with a storyline.
 func Demo(root *kingpin.Application, p *cli.Process) {
-	command := root.Command("demo", "Watch a simulated cluster on which everything happens that the exporter tells apart; needs nothing else.")
+	command := root.Command("demo", "Monitor a built-in simulated cluster with typical incidents. Needs no Kafka.")
 	cluster := addClusterFlags(command)
 	flags := &demoFlags{}
 	flags.settings = config.AddFlagsOf(command, map[string]string{
 		"web.listen_address": "Addresses for the metrics. Default: " + demoAddress + ", or another port if that one is taken.",
 		"sweep.interval":     "Time from one sweep to the next. Default: 1s.",
 	})
-	cli.DurationFlag(command, "for", "How long to run. Default: until told to stop.", &flags.length, 0, 24*time.Hour)
+	cli.DurationFlag(command, "for", "How long to run. Default: until interrupted.", &flags.length, 0, 24*time.Hour)
 	command.Action(func(*kingpin.ParseContext) error {
 		s, err := cluster.settings(storyline.Properties(cluster.brokers))
 		if err != nil {

@@ -2,13 +2,13 @@ package simcmd
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +17,8 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/input"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
@@ -26,9 +28,9 @@ import (
 // Scenario adds the commands for texts in the language of
 // docs/scenarios.md.
 func Scenario(root *kingpin.Application, p *cli.Process) {
-	parent := root.Command("scenario", "Play or format scenarios, texts of what happens to a cluster (docs/scenarios.md).")
+	parent := root.Command("scenario", "Run or format scenario files (docs/scenarios.md).")
 
-	run := parent.Command("run", "Play scenarios and compare; exit status 1 if an output is another one. Each on a simulated cluster of its own, or all on one that runs.")
+	run := parent.Command("run", "Run scenarios on the simulator or a real cluster. Exits with 1 if an output differs from the expected one.")
 	flags := addScenarioFlags(run)
 	run.Action(func(*kingpin.ParseContext) error {
 		if err := flags.check(); err != nil {
@@ -45,8 +47,8 @@ func Scenario(root *kingpin.Application, p *cli.Process) {
 		return runScenarios(p, texts, flags)
 	})
 
-	format := parent.Command("fmt", "Write scenarios in their canonical form.")
-	check := format.Flag("check", "Write nothing; name the files that are in another form, with exit status 1.").Bool()
+	format := parent.Command("fmt", "Format scenario files.")
+	check := format.Flag("check", "Only list unformatted files, and exit with 1 if there are any.").Bool()
 	files := format.Arg("file", "Scenarios.").Required().Strings()
 	format.Action(func(*kingpin.ParseContext) error {
 		return formatScenarios(p, *files, *check)
@@ -55,14 +57,14 @@ func Scenario(root *kingpin.Application, p *cli.Process) {
 
 // scenarioFlags are what can be chosen for playing scenarios.
 type scenarioFlags struct {
-	cluster  *clusterFlags
-	features map[string]int16 // --feature
-	files    []string
-	overTCP  bool
-	address  []string // of a cluster that runs
-	control  string
-	update   bool
-	existing map[string]string // --property and --server.properties
+	cluster    *clusterFlags
+	features   map[string]int16 // --feature
+	files      []string
+	overTCP    bool
+	connection *config.Flags // of a running cluster
+	control    string
+	update     bool
+	existing   map[string]string // --property and --server.properties
 }
 
 // settleFor is how long an output must stay the same to be the one that --update
@@ -72,36 +74,30 @@ const settleFor = time.Second
 func addScenarioFlags(command *kingpin.CmdClause) *scenarioFlags {
 	f := &scenarioFlags{cluster: &clusterFlags{brokers: 1, listen: "127.0.0.1:0"}}
 	command.Arg("file", "Scenarios.").Required().StringsVar(&f.files)
-	cli.NumberFlag(command, "brokers", "Number of brokers of a simulated cluster, 1 to 26, if the scenario wants no more. Default: what it wants.", &f.cluster.brokers, 1, maxBrokers)
+	cli.NumberFlag(command, "brokers", "Minimum number of simulated brokers, 1 to 26. Default: as the scenario requires.", &f.cluster.brokers, 1, maxBrokers)
 	addPropertyFlags(command, f.cluster)
 	addOfferFlags(command, f.cluster)
-	command.Flag("tcp", "Play on the simulator over TCP and in real time, not in process and in simulated time.").BoolVar(&f.overTCP)
-	command.Flag("kafka.brokers", "Addresses of a cluster that runs, to play there; it was started with the properties given. Its listener must want no login.").
-		PlaceHolder("HOST:PORT,...").SetValue(cli.Checked{Flag: "kafka.brokers", Repeatable: true, Parse: func(text string) error {
-		for address := range strings.SplitSeq(text, ",") {
-			if err := config.CheckBroker(address); err != nil {
-				return err
-			}
-			f.address = append(f.address, address)
-		}
-		return nil
-	}})
-	command.Flag("control.url", "Control surface of that cluster, as \"lso-exporter sim\" has it, for scenarios with faults.").PlaceHolder("URL").StringVar(&f.control)
-	command.Flag("update", "Write what was printed into the scenarios.").BoolVar(&f.update)
+	command.Flag("tcp", "Run the simulator over TCP in real time, instead of in process with a simulated clock.").BoolVar(&f.overTCP)
+	f.connection = config.AddFlagsOf(command, map[string]string{
+		"kafka.brokers":        "Bootstrap servers of a running cluster to use instead of the simulator. It must have the given broker properties. Alias: --bootstrap-server.",
+		"kafka.command_config": "Client properties file for that cluster.",
+	})
+	command.Flag("control.url", "Control API of a running \"lso-exporter sim\", for scenarios with faults.").PlaceHolder("URL").StringVar(&f.control)
+	command.Flag("update", "Replace the expected outputs in the files with the actual ones.").BoolVar(&f.update)
 	return f
 }
 
 // check finds flags that exclude each other, and reads the properties.
 func (f *scenarioFlags) check() (err error) {
 	switch {
-	case f.overTCP && f.address != nil:
-		return errors.New("command line: --tcp is for a simulated cluster; leave out it or --kafka.brokers")
-	case f.control != "" && f.address == nil:
+	case f.overTCP && f.connection.Given():
+		return errors.New("command line: --tcp is for a simulated cluster; remove it or --kafka.brokers")
+	case f.control != "" && !f.connection.Given():
 		return config.OnCommandLine("--control.url", f.control, "is for a cluster that runs; write its addresses as --kafka.brokers")
-	case f.address != nil && len(f.cluster.features) > 0:
-		return config.OnCommandLine("--feature", strings.Join(f.cluster.features, " "), "is for a simulated cluster; leave out it or --kafka.brokers")
-	case f.address != nil && f.cluster.vendor != "":
-		return config.OnCommandLine("--vendor", f.cluster.vendor, "is for a simulated cluster; leave out it or --kafka.brokers")
+	case f.connection.Given() && len(f.cluster.features) > 0:
+		return config.OnCommandLine("--feature", strings.Join(f.cluster.features, " "), "is for a simulated cluster; remove it or --kafka.brokers")
+	case f.connection.Given() && f.cluster.vendor != "":
+		return config.OnCommandLine("--vendor", f.cluster.vendor, "is for a simulated cluster; remove it or --kafka.brokers")
 	}
 	if f.existing, err = f.cluster.ownProperties(); err != nil {
 		return err
@@ -115,7 +111,7 @@ func (f *scenarioFlags) check() (err error) {
 func (f *scenarioFlags) checkTexts(texts []text) error {
 	for _, t := range texts {
 		var err error
-		if f.address == nil {
+		if !f.connection.Given() {
 			_, err = simulated.Config(t.Scenario)
 		} else {
 			err = simulated.CheckFaults(t.Scenario)
@@ -164,23 +160,36 @@ func readTexts(files []string) (texts []text, err error) {
 		if err != nil {
 			return nil, err
 		}
-		name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
-		s, err := scenario.Parse(name, content)
+		s, err := parseScenario(file, content)
 		if err != nil {
-			return nil, cli.Usage(inFile(file, err))
+			return nil, err
 		}
-		s.File = file
 		texts = append(texts, text{file, s})
 	}
 	return texts, nil
 }
 
+func parseScenario(file, content string) (*scenario.Scenario, error) {
+	if !statement.MatchString(content) {
+		return nil, cli.Usage(fmt.Errorf("%s: is an empty scenario; add at least one command (docs/scenarios.md)", file))
+	}
+	s, err := scenario.Parse(strings.TrimSuffix(filepath.Base(file), filepath.Ext(file)), content)
+	if err != nil {
+		return nil, cli.Usage(inFile(file, err))
+	}
+	s.File = file
+	return s, nil
+}
+
+// statement matches a line that is neither blank nor a comment.
+var statement = regexp.MustCompile(`(?m)^\s*[^#\s]`)
+
 func readText(file string) (string, error) {
-	content, err := os.ReadFile(file)
+	content, err := input.Read(file)
 	if err != nil {
 		return "", cli.Usage(fmt.Errorf("%s: %s", file, config.Unreadable(err)))
 	}
-	return string(content), nil
+	return string(input.Text(content)), nil
 }
 
 // inFile has a mistake in a text name the whole file.
@@ -196,7 +205,7 @@ func inFile(file string, err error) error {
 // runScenarios plays each text and says at the end how many gave their outputs.
 // What differs, and why a text could not be played, is told as it comes.
 func runScenarios(p *cli.Process, texts []text, f *scenarioFlags) error {
-	stage, release, err := f.running(p.Stop)
+	stage, release, err := f.running(p)
 	if err != nil {
 		return cli.Failed(err)
 	}
@@ -218,19 +227,35 @@ func runScenarios(p *cli.Process, texts []text, f *scenarioFlags) error {
 }
 
 // running is the cluster that the flags name, nil if none.
-func (f *scenarioFlags) running(ctx context.Context) (stage scenario.Cluster, release func(), err error) {
-	if f.address == nil {
+func (f *scenarioFlags) running(p *cli.Process) (stage scenario.Cluster, release func(), err error) {
+	if !f.connection.Given() {
 		return nil, func() {}, nil
 	}
 	var faults scenario.Faults
 	if f.control != "" {
 		faults = scenario.Control{URL: f.control}
 	}
-	network, err := scenario.Dial(ctx, f.address, faults)
+	// Scenarios write to the cluster, so the exporter's own variables do not apply.
+	environment := slices.DeleteFunc(slices.Clone(p.Environment), func(entry string) bool { return strings.HasPrefix(entry, "LSO_EXPORTER_") })
+	loaded, err := config.LoadContext(p.Stop, config.Sources{Environment: environment, Flags: f.connection})
 	if err != nil {
 		return nil, nil, err
 	}
-	return network, network.Close, nil
+	c, err := loaded.Validated()
+	if err != nil {
+		return nil, nil, err
+	}
+	connector, err := monitor.NewConnector(c, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	connect, mechanism := connector.Transport()
+	network, err := scenario.Dialer{Connect: connect, SASL: mechanism}.Dial(p.Stop, c.Kafka.Brokers, faults)
+	if err != nil {
+		connector.Close()
+		return nil, nil, err
+	}
+	return network, func() { network.Close(); connector.Close() }, nil
 }
 
 // runScenario plays one text, on a cluster of its own if there is none yet.

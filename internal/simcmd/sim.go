@@ -23,11 +23,11 @@ import (
 
 // Sim adds the simulated cluster without an exporter, for other clients.
 func Sim(root *kingpin.Application, p *cli.Process) {
-	command := root.Command("sim", "Run a simulated Kafka cluster until told to stop; its first line of output are its bootstrap addresses.")
+	command := root.Command("sim", "Run a simulated Kafka cluster. The first line of output lists its bootstrap servers.")
 	flags := addClusterFlags(command)
 	addOfferFlags(command, flags)
 	var controlAddress string
-	cli.AddressFlag(command, "control.listen-address", "Address of the control surface (brokers, faults, clock, state; see docs/simulator.md); loopback only. Without it there is none.", &controlAddress)
+	cli.AddressFlag(command, "control.listen-address", "Loopback address of the control API (docs/simulator.md). Default: disabled.", &controlAddress)
 	users := command.Flag("add-scram", "A SCRAM user, as kafka-storage.sh takes it. May be repeated.").
 		PlaceHolder("MECHANISM=[name=NAME,password=PASSWORD]").Strings()
 	command.Action(func(*kingpin.ParseContext) error {

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -13,7 +14,10 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
 // Network is a Cluster over TCP: any brokers that speak Kafka's protocol. It
@@ -21,6 +25,7 @@ import (
 // each request once, in the version that is set in it.
 type Network struct {
 	Faults
+	dialer    Dialer
 	addresses map[int32]string
 	conns     map[connKey]*conn
 }
@@ -36,10 +41,23 @@ var ErrNoFaults = errors.New("this cluster's processes cannot be controlled")
 // Dial finds a cluster's brokers through one of the bootstrap addresses,
 // host:port. They must all be registered by then. Faults may be nil.
 func Dial(ctx context.Context, bootstrap []string, faults Faults) (*Network, error) {
+	return Dialer{}.Dial(ctx, bootstrap, faults)
+}
+
+// A Dialer connects to a secured listener. The zero value uses plaintext.
+type Dialer struct {
+	// Connect opens a connection, with TLS if needed.
+	Connect func(ctx context.Context, network, address string) (net.Conn, error)
+	// SASL authenticates the connections that belong to no user of the scenario.
+	SASL sasl.Mechanism
+}
+
+// Dial is the function Dial, with d's connections.
+func (d Dialer) Dial(ctx context.Context, bootstrap []string, faults Faults) (*Network, error) {
 	if faults == nil {
 		faults = noFaults{}
 	}
-	n := &Network{Faults: faults, addresses: map[int32]string{}, conns: map[connKey]*conn{}}
+	n := &Network{Faults: faults, dialer: d, addresses: map[int32]string{}, conns: map[connKey]*conn{}}
 	var errs []error
 	for _, address := range bootstrap {
 		err := n.discover(ctx, address)
@@ -52,7 +70,7 @@ func Dial(ctx context.Context, bootstrap []string, faults Faults) (*Network, err
 }
 
 func (n *Network) discover(ctx context.Context, address string) error {
-	c, err := dial(ctx, address)
+	c, err := n.dialer.open(ctx, address, "")
 	if err != nil {
 		return err
 	}
@@ -124,10 +142,7 @@ func (n *Network) request(ctx context.Context, address string, key connKey, req 
 	c := n.conns[key]
 	if c == nil || c.stale() {
 		var err error
-		if c, err = dial(ctx, address); err == nil && key.user != "" {
-			err = c.logIn(ctx, key.user)
-		}
-		if err != nil {
+		if c, err = n.dialer.open(ctx, address, key.user); err != nil {
 			delete(n.conns, key)
 			return nil, err
 		}
@@ -152,13 +167,57 @@ type conn struct {
 	used        time.Time
 }
 
-func dial(ctx context.Context, address string) (*conn, error) {
-	var d net.Dialer
-	c, err := d.DialContext(ctx, "tcp", address)
+// open connects and authenticates, as a user of the scenario if one is given.
+func (d Dialer) open(ctx context.Context, address, user string) (*conn, error) {
+	if d.Connect == nil {
+		d.Connect = new(net.Dialer).DialContext
+	}
+	if user != "" {
+		d.SASL = scram.Auth{User: user, Pass: Password(user)}.AsSha256Mechanism()
+	}
+	raw, err := d.Connect(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	return &conn{Conn: c, in: bufio.NewReader(c), used: time.Now()}, nil
+	c := &conn{Conn: raw, in: bufio.NewReader(raw), used: time.Now()}
+	if d.SASL != nil {
+		if err := c.authenticate(ctx, d.SASL, address); err != nil {
+			return nil, errors.Join(fmt.Errorf("log in as %s: %w", cmp.Or(user, "the configured user"), err), c.Close())
+		}
+	}
+	return c, nil
+}
+
+func (c *conn) authenticate(ctx context.Context, mechanism sasl.Mechanism, address string) error {
+	hello := kmsg.NewPtrSASLHandshakeRequest()
+	hello.Version, hello.Mechanism = 1, mechanism.Name()
+	resp, err := c.roundTrip(ctx, clientID, hello)
+	if err != nil {
+		return err
+	}
+	if err := kerr.ErrorForCode(resp.(*kmsg.SASLHandshakeResponse).ErrorCode); err != nil {
+		return err
+	}
+	session, token, err := mechanism.Authenticate(ctx, address)
+	if err != nil {
+		return err
+	}
+	for done := false; !done || len(token) > 0; { // GSSAPI has a last message after it is done
+		req := kmsg.NewPtrSASLAuthenticateRequest()
+		req.Version, req.SASLAuthBytes = 2, token
+		resp, err := c.roundTrip(ctx, clientID, req)
+		if err != nil {
+			return err
+		}
+		got := resp.(*kmsg.SASLAuthenticateResponse)
+		if err := kerr.ErrorForCode(got.ErrorCode); err != nil || done {
+			return err
+		}
+		if done, token, err = session.Challenge(got.SASLAuthBytes); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // idle is how long a connection may rest before it is probed for having been

@@ -33,8 +33,9 @@ var boundaries = []boundary{
 		why: "only this package talks to Kafka, and what it hands on is a sample",
 	},
 	{
-		rooms: []string{"collector/security"}, others: []string{"github.com/twmb/franz-go", "golang.org/x/oauth2"},
-		why: "it opens connections, knows nothing of what is asked on them, and takes secrets from whoever has them",
+		rooms: []string{"collector/security"}, own: []string{"internal/input", "internal/keystore"},
+		others: []string{"github.com/twmb/franz-go", "github.com/aws/aws-sdk-go-v2", "github.com/jcmturner/gokrb5/v8"},
+		why:    "it opens connections, knows nothing of what is asked on them, and takes secrets from whoever has them",
 	},
 	{
 		rooms: []string{"metrics"}, own: []string{"lag"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf"},
@@ -61,8 +62,9 @@ var boundaries = []boundary{
 		why: "queries name metrics of the catalogue and the words that their labels take, and colours change at the default thresholds of alerts",
 	},
 	{
-		rooms: []string{"config"}, others: []string{"gopkg.in/yaml.v3", "github.com/alecthomas/kingpin/v2", "github.com/prometheus/exporter-toolkit"},
-		why: "configuration is plain values, so that every room can be used without a file or flags",
+		rooms: []string{"config"}, own: []string{"internal/input", "internal/keystore", "internal/properties"},
+		others: []string{"gopkg.in/yaml.v3", "github.com/prometheus/common/model", "github.com/alecthomas/kingpin/v2", "github.com/prometheus/exporter-toolkit"},
+		why:    "configuration is plain values, so that every room can be used without a file or flags",
 	},
 	{
 		rooms: []string{"simbroker/scenario", "simbroker/scenario/workload"}, own: []string{"simbroker/kafka", "simbroker/scenario", "simbroker/scenario/application"},

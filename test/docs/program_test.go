@@ -81,7 +81,7 @@ func ofTheProgram(c command) (text string, ours bool) {
 		text, _, _ = strings.Cut(c.text, " | ") // to a program that has a judge of its own
 		switch m := bareFlag.FindStringSubmatch(text); {
 		case m != nil && c.block == 0:
-			text = m[1] + " --help | grep -q -e " + m[2]
+			text = m[1] + " --help-long | grep -q -e " + m[2]
 		case !c.complete():
 			text += " --help"
 		}

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"errors"
@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// What kingpin says of command lines that it cannot read.
+// kingpin has no error types, so its messages are matched.
 var (
 	unknownFlag    = regexp.MustCompile(`^unknown (?:long|short) flag '(-.*)'$`)
 	flagAlone      = regexp.MustCompile(`^expected argument for flag '(--.*)'$`)
@@ -23,9 +23,9 @@ var (
 	commandNeeded  = regexp.MustCompile(`^must select a subcommand of '(.*)'$`)
 )
 
-// commandLineProblem words what is wrong with a command line, of which kingpin
-// says err once it had selected command.
-func commandLineProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, arguments []string, err error) error {
+// CommandLineProblem turns kingpin's error into one line with the cause and the
+// fix. command is the selected command, or nil.
+func CommandLineProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, arguments []string, err error) error {
 	if command == nil {
 		command = &kingpin.CmdModel{FlagGroupModel: &kingpin.FlagGroupModel{}, CmdGroupModel: app.CmdGroupModel}
 	}
@@ -39,26 +39,29 @@ func commandLineProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel
 				names = append(names, "no-"+f.Name)
 			}
 		}
-		remedy := config.Suggestion(strings.TrimLeft(flag, "-"), names, "--")
-		if remedy == "" {
-			remedy = see
+		if fix := replacement(strings.TrimLeft(flag, "-"), names); fix != "" {
+			return config.OnCommandLine(flag, config.Shown(flag, value), "is an unknown flag; "+fix)
 		}
-		return config.OnCommandLine(flag, config.Shown(flag+remedy, value), "is an unknown flag; remove it"+remedy)
+		fix := config.Suggestion(strings.TrimLeft(flag, "-"), names, "--")
+		if fix == "" {
+			fix = see
+		}
+		return config.OnCommandLine(flag, config.Shown(flag+fix, value), "is an unknown flag; remove it"+fix)
 	}
 	if m := flagAlone.FindStringSubmatch(text); m != nil {
 		return config.OnCommandLine(m[1], "", fmt.Sprintf("has no value; write %s=VALUE", m[1]))
 	}
 	if m := flagTwice.FindStringSubmatch(text); m != nil {
-		return config.OnCommandLine("--"+m[1], "", "stands there twice; remove one of the two")
+		return config.OnCommandLine("--"+m[1], "", "is given twice; remove one of the two")
 	}
 	if m := argumentsFile.FindStringSubmatch(text); m != nil {
-		return config.OnCommandLine("", "@"+m[1], fmt.Sprintf("names a file of arguments that cannot be read (%s); name one that can, or leave out the @", m[2]))
+		return config.OnCommandLine("", "@"+m[1], fmt.Sprintf("names a file of arguments that cannot be read (%s); check the path, or remove the @", m[2]))
 	}
 	if m := argumentNeeded.FindStringSubmatch(text); m != nil {
-		return config.OnCommandLine("", command.FullCommand, "needs words after it; write at least one "+strings.ToUpper(m[1])+see)
+		return config.OnCommandLine("", command.FullCommand, "needs arguments; write at least one "+strings.ToUpper(m[1])+see)
 	}
 	if m := commandNeeded.FindStringSubmatch(text); m != nil {
-		return config.OnCommandLine("", m[1], "needs a command after it; write one of "+strings.Join(names(command.CmdGroupModel), ", "))
+		return config.OnCommandLine("", m[1], "needs a subcommand; write one of "+strings.Join(names(command.CmdGroupModel), ", "))
 	}
 	if m := unknownWord.FindStringSubmatch(text); m != nil {
 		return wordProblem(app, command, arguments, m[1]+m[2], see)
@@ -66,15 +69,15 @@ func commandLineProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel
 	return errors.New("command line: " + text + see)
 }
 
-// wordProblem words what is wrong with a word that is neither flag nor value.
+// wordProblem explains an argument that is neither a flag nor a value.
 func wordProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, arguments []string, word, see string) error {
 	for _, f := range command.Flags {
 		if _, value := written(arguments, "--"+f.Name); f.IsBoolFlag() && value == word && value != "" {
-			return config.OnCommandLine("--"+f.Name, value, fmt.Sprintf("is a switch without a value; write --%s or --no-%s", f.Name, f.Name))
+			return config.OnCommandLine("--"+f.Name, value, "is not a boolean; write true or false")
 		}
 	}
 	if word == "" {
-		return config.OnCommandLine("", " ", "is an empty word; remove it, or give a variable in it a value"+see)
+		return config.OnCommandLine("", " ", "is an empty argument; remove it, or set the shell variable in it"+see)
 	}
 	commands, at := names(command.CmdGroupModel), 1
 	if len(commands) == 0 || arguments[0] == word {
@@ -82,15 +85,15 @@ func wordProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, argum
 	}
 	switch {
 	case config.CheckChoice(word, commands...) == nil:
-		return config.OnCommandLine("", word, "stands after a flag or another command; write the command first")
+		return config.OnCommandLine("", word, "comes after a flag or another command; write the command first")
 	case slices.Index(arguments, word) == at:
-		remedy := config.Suggestion(word, commands, "")
-		if remedy == "" {
-			remedy = "; write one of " + strings.Join(commands, ", ")
+		fix := config.Suggestion(word, commands, "")
+		if fix == "" {
+			fix = "; write one of " + strings.Join(commands, ", ")
 		}
-		return config.OnCommandLine("", word, "is no command"+remedy)
+		return config.OnCommandLine("", word, "is not a command"+fix)
 	}
-	return config.OnCommandLine("", word, "belongs to no flag; remove it, or write it as --FLAG=VALUE"+see)
+	return config.OnCommandLine("", word, "is an unexpected argument; remove it, or write it as --FLAG=VALUE"+see)
 }
 
 // helpCommand is kingpin's own.
@@ -106,9 +109,8 @@ func names(group *kingpin.CmdGroupModel) (all []string) {
 	return all
 }
 
-// written finds a flag as it stands among the arguments, with its value if that
-// is in the same word. Of a flag with one dash kingpin knows the first letter
-// only.
+// written finds a flag as the user typed it, with its attached value. kingpin
+// reports only the first letter of a flag with a single dash.
 func written(arguments []string, flag string) (name, value string) {
 	for _, argument := range arguments {
 		name, value, _ = strings.Cut(argument, "=")

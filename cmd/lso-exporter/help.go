@@ -1,0 +1,38 @@
+package main
+
+import "github.com/lso-exporter/lso-exporter/internal/cli"
+
+const exampleCluster = " --bootstrap-server kafka-1:9092"
+
+var (
+	connectionFlags = []string{"kafka.brokers", "command-config"}
+	servingFlags    = append([]string{"cluster", "topics.include", "groups.include", "web.listen-address"}, connectionFlags...)
+)
+
+// guides holds the examples and common settings that --help opens with.
+var guides = map[string]cli.Guide{
+	"": {Settings: connectionFlags, Examples: []string{
+		"demo",
+		"serve" + exampleCluster,
+		"diagnose" + exampleCluster + " --command-config client.properties",
+	}},
+	"serve": {Settings: servingFlags, Examples: []string{
+		"serve" + exampleCluster + " --command-config client.properties",
+		"serve --config.file lso-exporter.yml",
+	}},
+	"diagnose": {Settings: connectionFlags, Examples: []string{
+		"diagnose" + exampleCluster + " --command-config client.properties",
+		"diagnose" + exampleCluster + " --group billing --output json",
+	}},
+	"inspect": {Settings: connectionFlags, Examples: []string{"inspect" + exampleCluster + " --topic ledger --partition 0"}},
+	"repair":  {Settings: connectionFlags, Examples: []string{"repair" + exampleCluster + " --topic ledger --partition 0"}},
+	"rules": {Settings: []string{"cluster", "alerts.stalled", "alerts.group-lag"}, Examples: []string{
+		"rules --alerts.stalled 5m",
+		"rules --format prometheusrule --namespace monitoring",
+	}},
+	"config check": {Settings: connectionFlags, Examples: []string{"config check --config.file lso-exporter.yml"}},
+	"config print": {Settings: connectionFlags, Examples: []string{"config print --command-config client.properties"}},
+	"demo":         {Examples: []string{"demo --for 5m"}},
+	"sim":          {Examples: []string{"sim --brokers 1 --kafka.listen-address 127.0.0.1:9092"}},
+	"scenario run": {Examples: []string{"scenario run scenario.txt", "scenario run" + exampleCluster + " scenario.txt"}},
+}

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/lso-exporter/lso-exporter/internal/cli"
+)
+
+func TestHelp(t *testing.T) {
+	for command, guide := range guides {
+		_, short, _ := execute(t, append(strings.Fields(command), "--help")...)
+		_, long, _ := execute(t, append(strings.Fields(command), "--help-long")...)
+		opening, _, _ := strings.Cut(short, "Other flags")
+		if lines := strings.Count(opening, "\n"); lines > 50 || !strings.Contains(opening, "Examples:\n  lso-exporter "+command) {
+			t.Errorf("%q: %d lines:\n%s", command, lines, opening)
+		}
+		for _, flag := range guide.Settings {
+			if !strings.Contains(opening, "--"+flag+"=") || !strings.Contains(long, "--kafka.tls.ca-file=FILE\n") {
+				t.Errorf("%q: --help lacks --%s, or --help-long is incomplete", command, flag)
+			}
+		}
+		for _, example := range guide.Examples {
+			if _, err := newApplication(&cli.Process{}).ParseContext(strings.Fields(example)); err != nil {
+				t.Errorf("%s: %v", example, err)
+			}
+		}
+	}
+}
+
+func TestSwitchesTakeValues(t *testing.T) {
+	for arguments, want := range map[string]string{
+		"--kafka.tls.enabled=true":             "    enabled: true\n",
+		"--kafka.tls.enabled YES --cluster no": "    enabled: true\n",
+		"--collector.audit=false":              "  audit: false\n",
+		"--collector.audit 0":                  "  audit: false\n",
+		"--cluster=false":                      `cluster: "false"`,
+	} {
+		if _, stdout, stderr := execute(t, strings.Fields("config print "+arguments)...); !strings.Contains(stdout, want) {
+			t.Errorf("%s: no %q; %s", arguments, want, stderr)
+		}
+	}
+}
+
+func TestRefusalsNameTheFix(t *testing.T) {
+	for arguments, want := range map[string]string{
+		"--kafka.server=a:1":                                 "use --kafka.brokers",
+		"--topic.filter orders":                              "use --topics.include, which matches whole names",
+		"--tls.enabled":                                      "use --kafka.tls.enabled",
+		"--sasl.password=hunter2":                            `"<secret>" is an unknown flag; use --kafka.sasl.password`,
+		"--server.tls.cert-file=a":                           "use --web.config.file",
+		"--no-offset.show-all":                               "does not need it",
+		"--bootstrap-server a:1 --web.config.file=/dev/zero": "limit of 1 MiB",
+		"--command-config=/dev/zero":                         "limit of 1 MiB",
+		"scenario run /dev/zero":                             "limit of 1 MiB",
+		"scenario fmt /dev/zero":                             "limit of 1 MiB",
+		"sim --scenario=/dev/zero":                           "limit of 1 MiB",
+		"sim --server.properties=/dev/zero":                  "limit of 1 MiB",
+		"scenario run /dev/null":                             "is an empty scenario",
+		"sim --scenario=/dev/null":                           "is an empty scenario",
+	} {
+		if status, _, stderr := execute(t, strings.Fields(arguments)...); status != cli.ExitUsage || !strings.Contains(stderr, want) || strings.Count(stderr, "\n") != 1 {
+			t.Errorf("%s: status %d, %q; want %q", arguments, status, stderr, want)
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package config
+
+import (
+	"strings"
+	"testing"
+)
+
+const (
+	saslSSL     = "security.protocol=SASL_SSL\n"
+	scramClient = saslSSL + "sasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config=" + kafkaSecurity + "scram.ScramLoginModule required "
+	oauthClient = saslSSL + "sasl.mechanism=OAUTHBEARER\nsasl.jaas.config=" + kafkaSecurity + "oauthbearer.OAuthBearerLoginModule required "
+	iamClient   = saslSSL + "sasl.mechanism=AWS_MSK_IAM\nsasl.jaas.config=software.amazon.msk.auth.iam.IAMLoginModule required "
+)
+
+func clientSources(t *testing.T, content string, args ...string) Sources {
+	t.Helper()
+	return Sources{Flags: parsed(t, append(args, "--command-config", inFile(t, content))...)}
+}
+
+func TestClientProperties(t *testing.T) {
+	// Each file maps to all the settings that it changes, without "kafka.".
+	for content, want := range map[string]string{
+		"bootstrap.servers=a:1, b:2,a:1\nacks=all\ngroup.id=g\nclient.id=app\nssl.truststore.location=unused":                                                                                                                                                "brokers=a:1 + b:2",
+		scramClient + "\\\n  username='u' \\\n  password=\"file:${X}\\\\\\\\\";\nsasl.login.refresh.buffer.seconds=1":                                                                                                                                        `tls.enabled=true sasl.mechanism=SCRAM-SHA-512 sasl.username=u sasl.password=file:${X}\`,
+		"security.protocol=SSL\nssl.truststore.location=t\nssl.truststore.password=1\nssl.keystore.type=pkcs12\nssl.keystore.location=k\nssl.keystore.password=2\nssl.key.password=3\nssl.endpoint.identification.algorithm=\nssl.enabled.protocols=TLSv1.3": "tls.enabled=true tls.ca_file=t tls.ca_password=1 tls.key_password=3 tls.keystore_file=k tls.keystore_password=2 tls.skip_hostname_verification=true tls.require_tls13=true",
+		"security.protocol=SSL\nssl.truststore.certificates=a\nssl.keystore.certificate.chain=b\nssl.keystore.key=c":                                                                                                                                         "tls.enabled=true tls.ca_pem=a tls.cert_pem=b tls.key_pem=c",
+		"metadata.broker.list=a,b:2\nsecurity.protocol=sasl_ssl\nsasl.mechanisms=PLAIN\nsasl.username=$ConnectionString\nsasl.password=a\\b=\nssl.ca.location=probe":                                                                                         `brokers=a:9092 + b:2 tls.enabled=true sasl.mechanism=PLAIN sasl.username=$ConnectionString sasl.password=a\b=`,
+		"security.protocol=ssl\nssl.ca.location=c\nenable.ssl.certificate.verification=false\nssl.certificate.location=a\nssl.key.location=b":                                                                                                                "tls.enabled=true tls.cert_file=a tls.key_file=b tls.insecure_skip_verify=true",
+		"security.protocol=SASL_PLAINTEXT\nsasl.kerberos.keytab=k\nsasl.kerberos.principal=p\nsasl.kerberos.kinit.cmd=false":                                                                                                                                 "sasl.mechanism=GSSAPI sasl.kerberos.principal=p sasl.kerberos.keytab_file=k",
+		oauthClient + "clientId=i clientSecret=s scope='a b' extension_x=1 extension_y=2;\nsasl.oauthbearer.token.endpoint.url=https://sso/t":                                                                                                                "tls.enabled=true sasl.mechanism=OAUTHBEARER sasl.oauth.token_url=https://sso/t sasl.oauth.client_id=i sasl.oauth.client_secret=s sasl.oauth.client_auth=basic_raw sasl.oauth.scopes=a + b sasl.oauth.extensions=x=1 + y=2",
+		oauthClient + "oauth.client.id=i oauth.audience=k;\nsasl.login.callback.handler.class=" + strimziClass:                                                                                                                                               "tls.enabled=true sasl.mechanism=OAUTHBEARER sasl.oauth.client_id=i sasl.oauth.parameters=audience=k",
+		oauthClient + ";\nsasl.oauthbearer.token.endpoint.url=file:///run/token":                                                                                                                                                                             "tls.enabled=true sasl.mechanism=OAUTHBEARER sasl.oauth.token_file=/run/token",
+		oauthClient + ";\nsasl.login.callback.handler.class=" + googleClass:                                                                                                                                                                                  "tls.enabled=true sasl.mechanism=OAUTHBEARER sasl.oauth.source=google",
+		oauthClient + ";\nsasl.login.callback.handler.class=" + awsOAuthClass:                                                                                                                                                                                "tls.enabled=true sasl.mechanism=AWS_MSK_IAM",
+		iamClient + "awsProfileName=p awsRoleArn=r;": "tls.enabled=true sasl.mechanism=AWS_MSK_IAM sasl.aws.credentials=profile sasl.aws.profile=p sasl.aws.role_arn=r",
+	} {
+		loaded, err := Load(clientSources(t, content))
+		if err != nil {
+			t.Errorf("%s: %v", content, err)
+			continue
+		}
+		var got []string
+		for _, key := range loaded.config.nonDefault(settings) {
+			if key != commandConfigKey {
+				got = append(got, strings.TrimPrefix(key, "kafka.")+"="+valueOf(loaded.config, key))
+			}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s\ngot  %s\nwant %s", content, got, want)
+		}
+	}
+}
+
+func TestUnsupportedPropertiesAreRefusedByName(t *testing.T) {
+	const valid = scramClient + "username=u password=hunter2;\n"
+	for content, want := range map[string]string{
+		valid + "ssl.crl.location=hunter2":                     ":4: ssl.crl.location is not supported",
+		valid + "ssl.cipher.suites=x":                          "ssl.cipher.suites is not supported",
+		valid + "security.providers=x":                         "security.providers is not supported",
+		valid + "sasl.login.class=x":                           "sasl.login.class is not supported",
+		valid + "ssl.keystore.type=PKCS11":                     "ssl.keystore.type has an unsupported value",
+		valid + "ssl.enabled.protocols=TLSv1":                  "ssl.enabled.protocols allows no supported version",
+		valid + "sasl.login.callback.handler.class=com.acme.H": "sasl.login.callback.handler.class names an unsupported class com.acme.H",
+		valid + "ssl.key.password=${file:/hunter2:k}":          "ssl.key.password uses the config provider file",
+		scramClient + "password=hunter2 tokenauth=true;":       "option tokenauth has an unsupported value",
+		scramClient + "pasword=hunter2;":                       "option pasword is not supported",
+		scramClient + "\npassword=hunter2;":                    "does not end with a semicolon",
+		saslSSL + "sasl.username=u":                            "set sasl.mechanism",
+		iamClient + ";":                                        "kafka.sasl.aws.credentials is required",
+		"security.protocol=TLS":                                "security.protocol is not one of",
+		"spring.kafka.security.protocol=SSL":                   "has a framework's prefix",
+	} {
+		_, err := loadAndValidate(clientSources(t, content, "--bootstrap-server=a:1"))
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), "\n") {
+			t.Errorf("%s\ngot %v, want %s", content, err, want)
+		}
+	}
+}
+
+func TestPropertiesAreOverriddenAndReloaded(t *testing.T) {
+	load := func(password string) Config {
+		c, err := loadAndValidate(clientSources(t, "bootstrap.servers=<BROKER>\n"+scramClient+"username=u password="+password+";", "--bootstrap-server=a:1"))
+		if err != nil || inline(c.Kafka.Brokers) != "a:1" {
+			t.Fatal(c.Kafka.Brokers, err)
+		}
+		return c
+	}
+	if changes := load("old").Changes(load("new")); inline(changes) != "kafka.sasl.password" || !load("old").SweepsLike(load("old")) {
+		t.Errorf("changes: %v", changes)
+	}
+}
+
+// Validation derives endpoints without contacting them.
+func TestCloudDefaults(t *testing.T) {
+	const iam = "--kafka.sasl.mechanism=AWS_MSK_IAM --kafka.sasl.aws.credentials=profile "
+	for _, test := range []struct {
+		args, key, want string
+		external        bool
+	}{
+		{iam + "--kafka.brokers=b-1.c.kafka.us-gov-west-1.amazonaws.com:9098", "kafka.sasl.aws.region", "us-gov-west-1", true},
+		{iam + "--kafka.brokers=a:1", "kafka.sasl.aws.sts_url", "https://sts.cn-north-1.amazonaws.com.cn", true},
+		{iam + "--kafka.brokers=a:1 --kafka.authorization=acls", "kafka.sasl.aws.session_name", "lso-exporter", false},
+		{"--kafka.brokers=pkc-1.confluent.cloud:9092", "kafka.sasl.aws.region", "", true},
+		{"--kafka.brokers=a:1", "kafka.sasl.aws.region", "", false},
+	} {
+		c, err := loadAndValidate(Sources{Flags: parsed(t, strings.Fields(test.args)...), Environment: []string{"AWS_REGION=cn-north-1"}})
+		if err != nil || valueOf(c, test.key) != test.want || c.Kafka.ExternalAuthorization() != test.external {
+			t.Errorf("%s: %+v, %v", test.args, c.Kafka, err)
+		}
+	}
+}
