@@ -10,7 +10,7 @@ import (
 )
 
 // Alerts are the thresholds of the alert rules that "lso-exporter rules" prints.
-// They change nothing in what the exporter reads or serves.
+// Only GroupSeen and EphemeralGroups also affect a running exporter.
 type Alerts struct {
 	// Stalled is for how long a transaction may hold a last stable offset.
 	Stalled time.Duration
@@ -36,6 +36,10 @@ type Alerts struct {
 	// GroupSeen is how long after its last member or commit a group is still
 	// missed.
 	GroupSeen time.Duration
+	// EphemeralGroups matches the groups that may leave for good; nil for none.
+	EphemeralGroups *regexp.Regexp
+	// ProducersFailing is how long an application may keep aborting or fencing.
+	ProducersFailing time.Duration
 
 	// ExporterDown is how long a cluster may go without an exporter, and an
 	// exporter without a login or a right; ExporterIncomplete for how long sweeps
@@ -56,43 +60,55 @@ type Alerts struct {
 	Runbooks string
 }
 
+// EphemeralPattern returns EphemeralGroups as configured, or "" for none.
+func (a Alerts) EphemeralPattern() string {
+	if a.EphemeralGroups == nil {
+		return ""
+	}
+	return bare(a.EphemeralGroups)
+}
+
 // week is the longest threshold of an alert.
 const week = 7 * 24 * time.Hour
 
 var alertSettings = []setting{
-	duration("alerts.stalled", "alerts.stalled", "For how long a transaction may hold the last stable offset of a partition. Longer than the longest transaction that is meant to be.",
+	duration("alerts.stalled", "alerts.stalled", "How long a transaction may hold the last stable offset. Applications with long transactions get more time.",
 		func(c *Config) *time.Duration { return &c.Alerts.Stalled }, time.Second, week),
-	duration("alerts.overdue", "alerts.overdue", "For how long a blocking transaction may have the verdict overdue, which allows for the coordinator's own rhythm already.",
+	duration("alerts.overdue", "alerts.overdue", "How long a transaction may have the verdict overdue.",
 		func(c *Config) *time.Duration { return &c.Alerts.Overdue }, 0, week),
-	duration("alerts.completing", "alerts.completing", "For how long a blocking transaction may have the verdict completing.",
+	duration("alerts.completing", "alerts.completing", "How long a transaction may have the verdict completing.",
 		func(c *Config) *time.Duration { return &c.Alerts.Completing }, 0, week),
-	duration("alerts.coordinator_completing", "alerts.coordinator-completing", "For how long a coordinator may have decided a transaction and not completed it. Several times transactions.census_interval.",
+	duration("alerts.coordinator_completing", "alerts.coordinator-completing", "How long a transaction may stay in PrepareCommit or PrepareAbort. Use several times transactions.census_interval.",
 		func(c *Config) *time.Duration { return &c.Alerts.CoordinatorCompleting }, time.Minute, week),
-	duration("alerts.pending_commit", "alerts.pending-commit", "For how long a group's offset commit in a transaction may be pending.",
+	duration("alerts.pending_commit", "alerts.pending-commit", "How long a transactional offset commit may be pending.",
 		func(c *Config) *time.Duration { return &c.Alerts.PendingCommit }, time.Second, week),
-	duration("alerts.group_blocked", "alerts.group-blocked", "For how long a transaction may hold a partition on whose topic a group is blocked.",
+	duration("alerts.group_blocked", "alerts.group-blocked", "How long a transaction may block a group. Applications with long transactions get more time.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupBlocked }, time.Second, week),
-	duration("alerts.group_stopped", "alerts.group-stopped", "For how long a group may stand still, or be gone, with something to read.",
+	duration("alerts.group_stopped", "alerts.group-stopped", "How long a group may be in the state stopped.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupStopped }, 0, week),
-	objectives("alerts.group_lag", "alerts.group-lag", "How far groups may be behind the last stable offset on a topic. Each entry is a regular expression for whole group names, the greatest LSO lag in offsets, and the greatest age of the next unread record, with spaces between them and `-` for no limit; the first entry that matches a group counts.",
+	objectives("alerts.group_lag", "alerts.group-lag", "Lag objectives per topic. Each entry has a regular expression for group names, the maximum LSO lag in offsets and the maximum age of an unread record, separated by spaces. `-` means no limit. The first matching entry applies.",
 		func(c *Config) *[]LagObjective { return &c.Alerts.GroupLag }),
-	duration("alerts.group_lag_for", "alerts.group-lag-for", "For how long an objective of alerts.group_lag may be missed.",
+	duration("alerts.group_lag_for", "alerts.group-lag-for", "How long a group may exceed its lag objective.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupLagFor }, 0, week),
-	duration("alerts.commits", "alerts.commits", "For how long a commit may be ahead of the high watermark, or lost below the log start.",
+	duration("alerts.commits", "alerts.commits", "How long a committed offset may be above the high watermark or below the log start offset.",
 		func(c *Config) *time.Duration { return &c.Alerts.Commits }, 0, week),
-	duration("alerts.group_seen", "alerts.group-seen", "How long a group is missed that has no members and does not commit any more. Abandoned groups keep their commits for days.",
+	duration("alerts.group_seen", "alerts.group-seen", "How long a group is expected to run after it last had a member or committed. Group states use this too.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupSeen }, time.Minute, 4*week),
-	duration("alerts.exporter_down", "alerts.exporter-down", "For how long a cluster may go without an exporter, and an exporter without a login or a right that it needs.",
+	expression("alerts.ephemeral_groups", "alerts.ephemeral-groups", "Groups that are not expected to run once their members have left. Group states use this too.",
+		func(c *Config) **regexp.Regexp { return &c.Alerts.EphemeralGroups }, false),
+	duration("alerts.producers_failing", "alerts.producers-failing", "How long an application may keep aborting without a commit, or its producers keep fencing each other. Below 5m, a single restart can raise these alerts.",
+		func(c *Config) *time.Duration { return &c.Alerts.ProducersFailing }, 0, week),
+	duration("alerts.exporter_down", "alerts.exporter-down", "How long an exporter may be down, read nothing, fail authentication or lack an ACL.",
 		func(c *Config) *time.Duration { return &c.Alerts.ExporterDown }, 0, week),
-	duration("alerts.exporter_stale", "alerts.exporter-stale", "Age from which on a sweep is stale: an alert says so, and no other alert relies on that exporter. At least three times sweep.interval; `0s` stands for that and two minutes more. It must also exceed sweep.interval plus Prometheus' scrape interval.",
+	duration("alerts.exporter_stale", "alerts.exporter-stale", "Age at which an exporter's data is stale. It must be at least three times sweep.interval, and above sweep.interval plus the scrape interval. `0s` means three times sweep.interval plus 2m.",
 		func(c *Config) *time.Duration { return &c.Alerts.ExporterStale }, 0, week),
-	duration("alerts.exporter_incomplete", "alerts.exporter-incomplete", "For how long the sweeps of an exporter may miss something.",
+	duration("alerts.exporter_incomplete", "alerts.exporter-incomplete", "How long every sweep may have collection errors.",
 		func(c *Config) *time.Duration { return &c.Alerts.ExporterIncomplete }, 0, week),
-	duration("alerts.exporter_reload", "alerts.exporter-reload", "For how long an exporter may go on under an earlier configuration because the one that it read last is bad.",
+	duration("alerts.exporter_reload", "alerts.exporter-reload", "How long an exporter may keep its previous configuration after a failed reload.",
 		func(c *Config) *time.Duration { return &c.Alerts.ExporterReload }, 0, week),
-	duration("alerts.keep_firing", "alerts.keep-firing", "How long an alert goes on when its condition is not seen any more, so that a restart of the exporter does not resolve it. `0s` ends it at once, and leaves out what Prometheus before 2.42 does not know.",
+	duration("alerts.keep_firing", "alerts.keep-firing", "How long an alert keeps firing after its condition was last seen. This covers gaps and exporter restarts. Use `0s` for Prometheus before 2.42.",
 		func(c *Config) *time.Duration { return &c.Alerts.KeepFiring }, 0, week),
-	namesHost(text("alerts.runbooks", "alerts.runbooks", "Address of the folder with the runbooks that alerts link to.",
+	namesHost(text("alerts.runbooks", "alerts.runbooks", "Base URL of the runbooks that alerts link to.",
 		func(c *Config) *string { return &c.Alerts.Runbooks }, folder)),
 }
 
@@ -105,6 +121,7 @@ func defaultAlerts() Alerts {
 		GroupLagFor: 5 * time.Minute,
 		Commits:     5 * time.Minute, GroupSeen: 24 * time.Hour,
 		ExporterDown: 5 * time.Minute, ExporterIncomplete: 15 * time.Minute, ExporterReload: 10 * time.Minute,
+		EphemeralGroups: regexp.MustCompile("^(?s:(console|perf)-consumer-.*)$"), ProducersFailing: 5 * time.Minute,
 		KeepFiring: 5 * time.Minute,
 		Runbooks:   "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/",
 	}

@@ -18,19 +18,23 @@ const (
 	maxApplications = 200
 )
 
+// withUUID matches a name, a random UUID and any counters after it.
+const withUUID = `(.+?)[-._:]?(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})[-._:\d]*`
+
 // readyPatterns are the patterns that go by a name: how clients make
 // transactional ids of the application's name.
 var readyPatterns = map[string][]string{
 	// <application.id>-<random UUID>-<thread>, and with a producer for each task
 	// <application.id>-<subtopology>_<partition>.
-	"streams": {`(.+)-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}-\d+`, `(.+)-\d+_\d+`},
+	"streams": {withUUID, `(.+)-\d+_\d+`},
 	// <prefix>-<subtask>-<checkpoint>, and before that sink
 	// <operators>-<operator id>-<number>.
-	"flink": {`(.+)-[0-9a-f]{32}-\d+`, `(.+)-\d+-\d+`},
+	// Tasks of the default Connect cluster can have the same shape, and are not Flink's.
+	"flink": {`(connect-cluster-.+-\d+)-\d+`, `(.+)-[0-9a-f]{32}-\d+`, `(.+)-\d+-\d+`},
 	// connect-cluster-<group.id> of the leader, <group.id>-<connector>-<task>.
 	"connect": {`(connect-cluster-.+)`, `(.+)-\d+`},
 	// <prefix><number>, <prefix><group>.<topic>.<partition>.
-	"spring": {`(.*[^-._\d])[-._]?\d+`},
+	"spring": {withUUID, `(.*[^-._\d])[-._]?\d+`},
 	// The names of pods: of a Deployment <name>-<hash>-<random>, of a StatefulSet
 	// <name>-<index>; perhaps with a number behind them.
 	"kubernetes": {`(.+)-[bcdf-hj-np-tv-z2456789]{6,10}-[bcdf-hj-np-tv-z2456789]{5}(?:[-._]\d+)?`, `(.+)-\d+(?:[-._]\d+)?`},

@@ -10,6 +10,8 @@ type GroupStates struct {
 	// StillAfter is for how long a commit must not have moved for the group to
 	// stand still.
 	StillAfter time.Duration
+	// CommitIntervals replaces the learned commit interval of matching groups.
+	CommitIntervals Cadences
 	// ReadUncommitted matches the groups that are known to read uncommitted;
 	// nil for none.
 	ReadUncommitted *regexp.Regexp
@@ -23,15 +25,17 @@ type GroupStates struct {
 }
 
 var groupSettings = []setting{
-	duration("groups.still_after", "groups.still-after", "How long a group's commit must not have moved, with something to read all the time, for the group to stand still. Longer than the commit intervals.",
+	duration("groups.still_after", "groups.still-after", "How long a group may have records to read without committing before it is stopped. Groups with a long commit interval get more time.",
 		func(c *Config) *time.Duration { return &c.GroupStates.StillAfter }, time.Second, 24*time.Hour),
-	expression("groups.read_uncommitted", "groups.read-uncommitted", "Groups that are known to read uncommitted: they are judged by the high watermark, and never called blocked. Of others the exporter finds it out when they commit above the last stable offset.",
+	cadences("groups.commit_intervals", "groups.commit-intervals", "Commit intervals that replace the learned ones. Each entry is a regular expression for group names and a duration, such as `flink-.* 10m`. The first matching entry applies. The group is stopped after 1.5 times that duration.",
+		func(c *Config) *Cadences { return &c.GroupStates.CommitIntervals }),
+	expression("groups.read_uncommitted", "groups.read-uncommitted", "Groups known to use read_uncommitted. They are measured against the high watermark and are never blocked. Others are detected when they commit above the last stable offset.",
 		func(c *Config) **regexp.Regexp { return &c.GroupStates.ReadUncommitted }, false),
-	boolean("groups.readable_lag", "groups.readable-lag", "Look whether there is anything to read for groups that stand still, with one Fetch a broker and sweep at most, only while there are such. Needs the right to read the topics. Without it a stopped group is called undetermined.",
+	boolean("groups.readable_lag", "groups.readable-lag", "Fetch records to check whether a waiting group has anything to read. Needs the Read ACL on the topics. Without it, a stopped group is undetermined.",
 		func(c *Config) *bool { return &c.GroupStates.ReadableLag }),
-	boolean("groups.time_index", "groups.time-index", "Ask brokers when records were appended that were there before the exporter, with 4 requests a broker and sweep at most, only while that is not known. Without it a lag has no age until a group has read up to where the log ended when the exporter began.",
+	boolean("groups.time_index", "groups.time-index", "Look up the timestamps of records written before the exporter started. Without it, time lag is absent until a group has read past those records.",
 		func(c *Config) *bool { return &c.GroupStates.TimeIndex }),
-	boolean("groups.pending_commits", "groups.pending-commits", "Ask for offset commits in transactions that have not ended, with one request a broker and sweep at most, only while a transaction is open on the partition of `__consumer_offsets` that keeps the group.",
+	boolean("groups.pending_commits", "groups.pending-commits", "Look for offset commits in open transactions.",
 		func(c *Config) *bool { return &c.GroupStates.PendingCommits }),
 }
 

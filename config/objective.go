@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -60,8 +61,8 @@ func parseObjective(text string) (LagObjective, error) {
 		}
 	}
 	if fields[2] != none {
-		o.Age, err = time.ParseDuration(fields[2])
-		if err != nil || o.Age < time.Second {
+		o.Age, err = ParseDuration(fields[2], time.Second, math.MaxInt64)
+		if err != nil {
 			return o, fmt.Errorf("has %s for an age; write a number with its unit (s, m or h), at least 1s, or - for no limit", quote(fields[2]))
 		}
 	}

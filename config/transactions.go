@@ -12,16 +12,20 @@ type Transactions struct {
 	CensusInterval time.Duration
 	// Applications names the application of a transactional id; never nil.
 	Applications *Applications
+	// Durations replaces the learned transaction duration of matching applications.
+	Durations Cadences
 }
 
 var transactionSettings = []setting{
-	duration("transactions.look_up_after", "transactions.look-up-after", "How long the last stable offset of a partition must have stood still below the high watermark before the transaction that holds it is looked up. After a start, all that are below are looked up at once.",
+	duration("transactions.look_up_after", "transactions.look-up-after", "How long the last stable offset must be stalled before the exporter looks up the transaction. The first sweep looks up all open transactions.",
 		func(c *Config) *time.Duration { return &c.Transactions.LookUpAfter }, time.Second, time.Hour),
 
-	duration("transactions.census_interval", "transactions.census-interval", "Least time from one count of the transactional ids that coordinators know to the next. It costs two requests a broker.",
+	duration("transactions.census_interval", "transactions.census-interval", "Minimum time between two counts of transactional IDs.",
 		func(c *Config) *time.Duration { return &c.Transactions.CensusInterval }, time.Minute, 24*time.Hour),
-	applications("transactions.applications", "transactions.applications", "What makes the label `application` of a transactional id: the first entry that matches the whole id counts. An entry is a regular expression with one group, the application's name, or one of the ready patterns `streams`, `flink`, `connect`, `spring`, `kubernetes` (the names of pods) and `plain` (an id without a digit is the name). What no entry matches, and what goes beyond 200 names, is `other`.",
+	applications("transactions.applications", "transactions.applications", "Patterns that derive the `application` label from a transactional ID. The first match applies. An entry is a regular expression with one capture group, or one of `streams`, `flink`, `connect`, `spring`, `kubernetes` (pod names) and `plain` (IDs without digits). Unmatched IDs, and names beyond the first 200, become `other`.",
 		func(c *Config) **Applications { return &c.Transactions.Applications }),
+	cadences("transactions.durations", "transactions.durations", "Transaction durations that replace the learned ones. Each entry is a regular expression for the `application` label and a duration, such as `sessions 10m`. The first matching entry applies. A transaction may take 1.5 times that duration.",
+		func(c *Config) *Cadences { return &c.Transactions.Durations }),
 }
 
 func defaultTransactions() Transactions {

@@ -39,6 +39,8 @@ type Blocker struct {
 	// or overdue. It is never later than Timeout after the first sweep that heard
 	// of the transaction, however far ahead the coordinator's clock is.
 	Deadline Optional[time.Time]
+	// Timeout is the producer's transaction.timeout.ms. It is known with Deadline.
+	Timeout Optional[time.Duration]
 
 	// Groups are the groups that have read up to the last stable offset and have
 	// nothing to read because of the transaction, by name. Of a partition of
@@ -549,7 +551,7 @@ func (b *blockerMemory) conclude(f finding, e evidence, stalled time.Duration) *
 	if t := f.transaction; v.Verdict == OngoingTransaction && t.Start.known {
 		start, _ := b.startedBy()
 		deadline := start.Add(t.Timeout)
-		v.Deadline = Known(deadline)
+		v.Deadline, v.Timeout = Known(deadline), positive(t.Timeout)
 		if e.at.After(deadline.Add(t.scanPeriod() + overdueGrace)) {
 			v.Verdict = Overdue
 		}

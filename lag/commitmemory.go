@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +21,12 @@ type groupMemory struct {
 	quiet  time.Duration        // for how long it was watched and none of its commits moved
 	topics []topicCommitsMemory // by name
 
-	pending map[topicPartition]pendingMemory // nil while there is none
+	active       time.Time // when it last had a member or committed
+	empty        bool      // it had no members when it was last described
+	selfAssigned bool      // it commits without members
+
+	pending     map[topicPartition]pendingMemory // nil while there is none
+	uncommitted map[topicPartition]*commitMemory // assigned partitions without a committed offset
 }
 
 // topicPartition names a partition.
@@ -40,45 +46,76 @@ type topicCommitsMemory struct {
 	uncommitted time.Time
 }
 
-// commitMemory is what is remembered of one commit.
+// commitMemory is the state of one committed offset.
 type commitMemory struct {
-	partition int32
 	committed Offset
-	read      time.Time     // when it was read the last time; zero: never
-	watched   time.Duration // for how long it was watched not to move
-	waited    time.Duration // for how much of that there was something to read
-	unread    bool          // the sweep before saw something to read
-	works     bool          // it was seen to move, or with nothing to read
+	read      time.Time     // when it was last read; zero: never
+	watched   time.Duration // how long it was observed unchanged
+	waited    time.Duration // the last part of watched in which there was something to read
 	blocked   time.Time     // since when the group is blocked here; zero if it is not
 	fetched   fetchMemory
+	// emptyUntil is the end of a range after committed that is known to hold no record.
+	emptyUntil Offset
+	partition  int32
+	interval   cadence
+	unread     bool // the previous sweep saw something to read
+	cycled     bool // the start of the current cycle was seen
+	works      bool // it was seen to move, or with nothing to read
 }
 
-// see takes in the commit that a sweep read. Only time in which it was watched
-// counts: an interval between two sweeps of more than three periods does not.
-func (m *commitMemory) see(committed Offset, at time.Time, period time.Duration) (moved bool) {
+// see applies the committed offset that a sweep read. Only observed time counts: a
+// gap of more than three periods does not.
+func (m *commitMemory) see(committed Offset, at time.Time, s *Settings) (moved bool) {
+	elapsed := watched(m.read, at, s.Period)
 	switch {
 	case m.read.IsZero():
 	case committed != m.committed:
-		moved, m.works, m.watched, m.waited = true, true, 0, 0
+		if m.cycled { // otherwise the cycle began before the first sweep
+			m.interval.learn(m.cycle(s.StillAfter) + elapsed)
+		}
+		moved, m.works, m.cycled = true, true, true
+		m.watched, m.waited, m.emptyUntil = 0, 0, 0
 	default:
-		d := watched(m.read, at, period)
-		m.watched += d
+		m.watched += elapsed
 		if m.unread {
-			m.waited += d
+			m.waited += elapsed
 		}
 	}
 	m.committed, m.read = committed, at
 	return moved
 }
 
-// judge takes in whether there is something to read. A group that has waited
-// for a record for hours, and has not committed it a moment after it came, does
-// not stand still.
-func (m *commitMemory) judge(unread bool) {
+// cycle returns the length of the commit cycle that ends now. A consumer that
+// commits promptly after a rare record is not slow, so its idle time does not count.
+func (m *commitMemory) cycle(prompt time.Duration) time.Duration {
+	if m.waited >= prompt && m.watched < longestCycle {
+		return m.watched
+	}
+	return m.waited
+}
+
+// setUnread records whether there is something to read.
+func (m *commitMemory) setUnread(unread bool) {
 	m.unread = unread
 	if !unread {
 		m.works, m.waited = true, 0
 	}
+}
+
+// commitInterval returns the usual commit interval of the group's slowest partition,
+// or 0. A single cycle may be an outage, so it counts only while no partition has more.
+func (m *groupMemory) commitInterval() time.Duration {
+	var confirmed, first time.Duration
+	for i := range m.topics {
+		for j := range m.topics[i].partitions {
+			if c := &m.topics[i].partitions[j].interval; c.count > 1 {
+				confirmed = max(confirmed, c.usual())
+			} else {
+				first = max(first, c.usual())
+			}
+		}
+	}
+	return cmp.Or(confirmed, first)
 }
 
 // watched is how much of an interval between two sweeps was watched: all of it,

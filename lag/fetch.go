@@ -1,65 +1,108 @@
 package lag
 
-// Fetch is what one bounded read_committed Fetch found, from a position on.
+// Fetch is the result of one bounded Fetch request.
 type Fetch struct {
 	From Offset
-	// Until is where the answer ends: it holds every record from From up to
-	// there. It is From where the answer holds nothing that can be read.
+	// Until is where the response ends: it holds every record from From up to there.
+	// It equals From if the response holds nothing readable.
 	Until Offset
-	// Committed and All count the records of the answer at or above From and
-	// below the last stable offset of the sample: those that a read_committed
-	// consumer gets, and those of aborted transactions too. Control records
-	// are none.
+	// Committed counts the records that a read_committed consumer gets, from From up
+	// to the sample's last stable offset. All includes aborted records. Control
+	// records count in neither.
 	Committed, All Count
-	// Large says that the answer was too short for the batch at From.
+	// Large means that the response was too small for the batch at From.
 	Large bool
-	// Failed is why there is no answer; empty if there is.
+	// Failed is why there is no response; empty if there is one.
 	Failed MissKind
 }
 
-// fetchRetry is after how many sweeps a commit is asked about again when its
-// records may not be read, or cannot be.
-const fetchRetry = 60
+const (
+	// fetchRetry is the number of sweeps to wait after a Fetch was refused or could
+	// not be decoded.
+	fetchRetry = 60
 
-// fetchMemory is what the last Fetch for a commit found.
+	// maxFollowed is the readable lag beyond which new records are no longer fetched
+	// just to be counted.
+	maxFollowed = 100
+)
+
+// fetchMemory accumulates what consecutive fetches found after a group's position.
 type fetchMemory struct {
-	from, until    Offset
-	lastStable     Offset // of the sample that had it
+	from, until    Offset // the range that was read
 	committed, all Count
-	asked          uint64 // the sweep that asked; 0: never
-	retry          uint64 // not asked before this sweep
+	asked          uint64 // sweep of the last request; 0: never
+	retry          uint64 // no request before this sweep
 	large          bool
+	short          bool // the last response did not reach the end of the range
+	unstable       bool // the range was above the last stable offset
 }
 
-// take keeps what a Fetch found.
-func (m *fetchMemory) take(f *Fetch, lastStable Offset, sweep uint64) {
+// found is what fetches found between a group's position and the end of fetchEnd.
+type found struct {
+	// committed counts the records that a read_committed consumer gets. all includes
+	// those of aborted and open transactions.
+	committed, all Count
+	// whole means that the entire range was read.
+	whole bool
+}
+
+// fetchEnd returns the end of the range to fetch. Only a read_uncommitted group
+// can have something to read at or above the last stable offset.
+func (s *standing) fetchEnd() (end Offset, unstable bool) {
+	if s.readUncommitted && s.position() >= s.lastStable {
+		return s.highWatermark, true
+	}
+	return s.lastStable, false
+}
+
+// covers reports whether the remembered range still applies to the group.
+func (m *fetchMemory) covers(s *standing) bool {
+	end, unstable := s.fetchEnd()
+	return m.from == s.position() && m.from < m.until && m.until <= end && m.unstable == unstable
+}
+
+// next returns the offset at which the next Fetch starts.
+func (m *fetchMemory) next(s *standing) Offset {
+	if m.covers(s) {
+		return m.until
+	}
+	return s.position()
+}
+
+// record applies a Fetch if it starts at the group's position or continues the
+// remembered range.
+func (m *fetchMemory) record(f *Fetch, s *standing, sweep uint64) {
+	end, unstable := s.fetchEnd()
+	if f.From >= end || f.From != s.position() && f.From != m.next(s) {
+		return
+	}
 	switch f.Failed {
 	case "":
-		*m = fetchMemory{
-			from: f.From, until: f.Until, lastStable: lastStable, committed: f.Committed, all: f.All, asked: sweep, large: f.Large,
+		if f.From == s.position() {
+			*m = fetchMemory{from: f.From, unstable: unstable}
 		}
+		m.until, m.short, m.large = min(f.Until, end), f.Until < end, f.Large
+		m.committed += f.Committed
+		m.all += f.All
 	case MissUnauthorized, MissOther:
-		*m = fetchMemory{asked: sweep, retry: sweep + fetchRetry}
-	default:
-		m.asked = sweep
+		m.retry = sweep + fetchRetry
 	}
+	m.asked = sweep
 }
 
-// found is what is known from it for a position and a last stable offset. A
-// record that was seen stays seen while the position stays.
-func (m *fetchMemory) found(position, lastStable Offset) found {
-	if m.asked == 0 || m.from != position || m.until <= position {
+// found returns what is known for the group's current position.
+func (m *fetchMemory) found(s *standing) found {
+	if !m.covers(s) {
 		return found{}
 	}
-	return found{committed: m.committed, all: m.all, whole: m.lastStable == lastStable && m.until >= lastStable}
+	end, _ := s.fetchEnd()
+	return found{committed: m.committed, all: m.all, whole: m.until == end}
 }
 
-// wanted says whether a Fetch may tell more: not when everything up to the last
-// stable offset is known, nor when there is more than one Fetch can tell and a
-// record was seen.
-func (m *fetchMemory) wanted(position, lastStable Offset, readUncommitted bool, sweep uint64) bool {
-	f := m.found(position, lastStable)
-	seen := f.committed > 0 || readUncommitted && f.all > 0
-	short := m.from == position && m.until < m.lastStable
-	return !f.whole && !(seen && short) && sweep >= m.retry
+// wanted reports whether another Fetch would add anything. A large backlog is not
+// counted: one record proves that there is something to read.
+func (m *fetchMemory) wanted(s *standing, sweep uint64) bool {
+	end, unstable := s.fetchEnd()
+	enough := m.covers(s) && s.recordSeen() && (m.short || unstable || m.all > maxFollowed)
+	return m.next(s) < end && !enough && sweep >= m.retry
 }

@@ -45,7 +45,7 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group) GroupView {
 	if tally.certain {
 		v.Uncommitted = Known(tally.uncommitted)
 	}
-	t.judge(view, s, g, &v)
+	t.classify(view, s, g, &v)
 	t.judgePending(view, s, g, &v)
 	return v
 }

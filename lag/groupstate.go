@@ -12,7 +12,7 @@ const (
 	StateAhead GroupState = "ahead"
 	// StateLost: committed below the log start, and still.
 	StateLost GroupState = "lost"
-	// StateInactive: no members, and no commit moved anywhere.
+	// StateInactive: no members and no commits, and nothing is expected of the group.
 	StateInactive GroupState = "inactive"
 	// StateBlocked: everything readable was read, and a transaction that stands
 	// still holds the rest.
@@ -38,87 +38,94 @@ func GroupStates() []GroupState {
 // groupStateOrder is the order of the states.
 var groupStateOrder = GroupStates()
 
-// standing is what the state of a group on one partition depends on.
+// standing holds the inputs of a group's state on one partition.
 type standing struct {
 	committed                           Offset
 	logStart, lastStable, highWatermark Offset
-	ahead                               bool // committed above the high watermark, second sweep
-	still                               bool // the commit was watched not to move for the configured time
-	waited                              bool // for as long there was something to read
-	works                               bool // the commit was seen to move, or with nothing to read
-	inactive                            bool // the whole group
-	stalled                             bool // the last stable offset stands still below the high watermark
-	readUncommitted                     bool // judged with the high watermark in place of the last stable offset
-	found                               found
+
+	ahead   bool // committed above the high watermark in two sweeps
+	still   bool // the committed offset is unchanged for longer than the group may take
+	waited  bool // there was something to read for that long
+	works   bool // the committed offset was seen to move, or with nothing to read
+	stalled bool // a transaction holds the partition for longer than normal
+
+	idle            bool // the group has no members and does not commit
+	expected        bool // the group should be running
+	selfAssigned    bool // the group runs without members, as Flink does
+	readUncommitted bool // the group reads up to the high watermark
+
+	found         found
+	recordAhead   bool // some Fetch found a committed record after the position
+	lostNoRecords bool // no record lay between the committed offset and the log start
 }
 
-// found is what Fetches at the position of a group found up to the last stable
-// offset.
-type found struct {
-	// committed and all count the records that were seen: those that a
-	// read_committed consumer gets, and those of aborted transactions too.
-	committed, all Count
-	// whole says that the range was seen up to the last stable offset.
-	whole bool
+// standingAt returns the offsets of a standing. Those of the partition must be known.
+func standingAt(committed Offset, p *PartitionView) standing {
+	return standing{committed: committed, logStart: p.LogStart.value, lastStable: p.LastStable.value, highWatermark: p.HighWatermark.value}
 }
 
-// position is where the group would read on.
+// position is the next offset that the group would read.
 func (s *standing) position() Offset { return max(s.committed, s.logStart) }
 
-// nothingReadable says whether there is nothing for the group to read for
-// certain.
+// nothingReadable reports whether it is certain that the group has nothing to read.
 func (s *standing) nothingReadable() bool {
 	if s.readUncommitted {
-		return s.position() >= s.highWatermark ||
-			s.found.whole && s.found.all == 0 && s.lastStable == s.highWatermark
+		end, _ := s.fetchEnd()
+		return s.position() >= s.highWatermark || s.found.whole && s.found.all == 0 && end == s.highWatermark
 	}
 	return s.position() >= s.lastStable || s.found.whole && s.found.committed == 0
 }
 
-// recordSeen says whether there is a record for the group to read for certain.
+// recordSeen reports whether it is certain that the group has a record to read.
 func (s *standing) recordSeen() bool {
 	if s.readUncommitted {
-		return s.found.all > 0
+		// An open transaction has its first record at the last stable offset.
+		return s.recordAhead || s.found.all > 0 || s.position() < s.lastStable && s.lastStable < s.highWatermark
 	}
-	return s.found.committed > 0
+	return s.recordAhead || s.found.committed > 0
 }
 
-// state is the first state that holds. Where nothing is readable, the states
-// between blocked and caught_up cannot hold.
+// state returns the first state that applies.
 func (s *standing) state() GroupState {
 	nothing := s.nothingReadable()
+	blocked := nothing && s.stalled && s.lastStable < s.highWatermark && !s.readUncommitted
 	switch {
 	case s.ahead:
 		return StateAhead
-	case s.committed < s.logStart && s.still:
+	case s.committed < s.logStart && s.still && !s.lostNoRecords:
 		return StateLost
-	case s.inactive:
-		return StateInactive
-	case nothing && s.stalled && s.lastStable < s.highWatermark && !s.readUncommitted:
+	case blocked && (!s.idle || s.selfAssigned):
 		return StateBlocked
+	case s.idle && (!s.expected || nothing && !s.selfAssigned):
+		return StateInactive
 	case nothing:
 		return StateCaughtUp
 	case s.waited && s.recordSeen():
 		return StateStopped
-	case s.waited, !s.works:
+	case s.waited, !s.works, s.idle && !s.selfAssigned:
 		return StateUndetermined
 	default:
 		return StateConsuming
 	}
 }
 
-// firstState is the first of the states of a topic's partitions. It is empty if
-// one is unknown that might come before those that are known, unless a known
-// one is trouble in any case.
+// firstState returns the state of a topic: the first of its partitions' states, and
+// inactive only if all are. It is empty if a partition is unknown and no other
+// shows a problem.
 func firstState(rows []GroupPartitionView) GroupState {
-	first, unknown := len(groupStateOrder), false
+	first, unknown, inactive := len(groupStateOrder), false, false
 	for i := range rows {
 		switch at := slices.Index(groupStateOrder, rows[i].State); {
 		case at < 0:
 			unknown = true
+		case rows[i].State == StateInactive:
+			inactive = true
 		case at < first:
 			first = at
 		}
+	}
+	if inactive && first == len(groupStateOrder) && !unknown {
+		return StateInactive
 	}
 	if first == len(groupStateOrder) || unknown && first >= slices.Index(groupStateOrder, StateUndetermined) {
 		return ""

@@ -54,7 +54,7 @@ func TestStateOfPartition(t *testing.T) {
 		{reason: "aborted records are no records to read_committed", committed: 20, lso: 50, hwm: 50, still: true, found: found{all: 29, whole: true}, want: StateCaughtUp},
 		{reason: "aborted records are records to read_uncommitted", committed: 20, lso: 50, hwm: 50, still: true, ru: true, found: found{all: 29, whole: true}, want: StateStopped},
 		{reason: "a read_uncommitted group before a marker, and nothing behind it", committed: 49, lso: 50, hwm: 50, still: true, ru: true, found: none, want: StateCaughtUp},
-		{reason: "a read_uncommitted group before a marker, and something behind it", committed: 49, lso: 50, hwm: 90, still: true, ru: true, found: none, want: StateUndetermined},
+		{reason: "a read_uncommitted group before a marker, and something behind it", committed: 49, lso: 50, hwm: 90, still: true, ru: true, found: none, want: StateStopped},
 
 		{reason: "nobody could look", committed: 20, lso: 50, hwm: 50, still: true, want: StateUndetermined},
 		{reason: "not watched for long enough", committed: 20, lso: 50, hwm: 50, want: StateUndetermined},
@@ -72,7 +72,7 @@ func TestStateOfPartition(t *testing.T) {
 		t.Run(c.reason, func(t *testing.T) {
 			s := standing{
 				committed: c.committed, logStart: 10, lastStable: c.lso, highWatermark: c.hwm,
-				ahead: c.ahead, still: c.still, waited: c.still, works: c.moved, inactive: c.idle, stalled: c.stalled,
+				ahead: c.ahead, still: c.still, waited: c.still, works: c.moved, idle: c.idle, stalled: c.stalled,
 				readUncommitted: c.ru, found: c.found,
 			}
 			if got := s.state(); got != c.want {
@@ -225,14 +225,14 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 30, committed: 5, start: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
 			{seconds: 60, committed: 5, start: 9, lso: 9, hwm: 9, members: 1, want: "lost"},
 		}},
-		{"inactive: no members, and no commit moves", []sight{
+		{"without members: inactive until it commits, then stopped for a day", []sight{
 			{seconds: 0, committed: 5, lso: 9, hwm: 9, want: "undetermined"},
 			{seconds: 30, committed: 5, lso: 9, hwm: 9, want: "undetermined"},
 			{seconds: 60, committed: 5, lso: 9, hwm: 9, want: "inactive"},
 			{seconds: 90, committed: 6, lso: 9, hwm: 9, want: "consuming"},
 			{seconds: 120, committed: 6, lso: 9, hwm: 9, want: "consuming"},
-			{seconds: 150, committed: 6, lso: 9, hwm: 9, want: "inactive"},
-			{seconds: 180, committed: 6, lso: 9, hwm: 9, members: 1, want: "undetermined"},
+			{seconds: 150, committed: 6, lso: 9, hwm: 9, fetched: []Fetch{{From: 6, Until: 7, Committed: 1, All: 1}}, want: "stopped"},
+			{seconds: 86_490, committed: 6, lso: 9, hwm: 9, want: "inactive"},
 		}},
 		{"blocked from the moment on at which the last stable offset counts as stalled", []sight{
 			{seconds: 0, committed: 9, lso: 9, hwm: 12, members: 1, want: "caught_up"},
@@ -289,7 +289,7 @@ func TestConfiguredReadUncommitted(t *testing.T) {
 // of its commits moves, on whatever topic; a commit that appears is a move.
 func TestGroupLivesByItsCommits(t *testing.T) {
 	topics := []Topic{named("a", 1, four(0, 0, 0, 9, 9, 9)), named("b", 2, four(0, 0, 0, 99, 99, 99), four(0, 1, 0, 99, 99, 99))}
-	tracker := NewTracker(30 * time.Second)
+	tracker := Settings{Period: 30 * time.Second, Policy: Policy{ActiveFor: time.Minute}}.NewTracker()
 	for i, b := range []struct {
 		commits []Commit
 		want    GroupState

@@ -21,6 +21,10 @@ type partitionMemory struct {
 
 	// blocker is nil while no transaction was found to hold the partition.
 	blocker *blockerMemory
+	holder  *holder
+
+	// recordFrom is the highest offset from which a Fetch found a committed record.
+	recordFrom Optional[Offset]
 
 	// history is nil until a group has a commit here. readAt is the moment of
 	// which ages are told: when the sweep under way read the last stable offset.
@@ -46,6 +50,7 @@ func (m *partitionMemory) observe(p *Partition, ended time.Time, period time.Dur
 	}
 	at := p.LastStable.Within.Answered
 	m.readAt = at
+	m.recordFetches(p.Fetches, lso)
 	m.closeInterval(at, period)
 	hwm, _ := view.HighWatermark.Get()
 	m.read, m.below = at, lso < hwm
@@ -54,6 +59,23 @@ func (m *partitionMemory) observe(p *Partition, ended time.Time, period time.Dur
 	view.Below, view.BelowFor, view.ObservedFor = m.below, m.belowFor, m.observedFor
 	view.StalledFor = m.stall.Lasted(at)
 	return view, consistent
+}
+
+// recordFetches keeps what one group's Fetch proves for all groups further behind.
+func (m *partitionMemory) recordFetches(fetches []Fetch, lso Offset) {
+	if m.recordFrom.value >= lso {
+		m.recordFrom = Optional[Offset]{} // the log was truncated
+	}
+	for _, f := range fetches {
+		if f.Committed > 0 && f.From < lso {
+			m.recordFrom = Known(max(m.recordFrom.value, f.From))
+		}
+	}
+}
+
+// hasRecordFrom reports whether a committed record was seen at or after an offset.
+func (m *partitionMemory) hasRecordFrom(offset Offset) bool {
+	return m != nil && m.recordFrom.known && offset <= m.recordFrom.value
 }
 
 // setOffsets fills in the offsets as they are reported (measurements.md 2):

@@ -27,11 +27,15 @@ type Tracker struct {
 	settings Settings
 	sweeps   uint64 // how many samples were observed; marks what was seen last
 
-	topics map[string]*topicMemory
-	groups map[string]*groupMemory
-	census censusMemory
-	log    logMemory
-	above  map[groupPartition]struct{} // commits that the last sweep saw above the high watermark
+	complete bool // the previous sweep read everything
+
+	topics       map[string]*topicMemory
+	groups       map[string]*groupMemory
+	census       censusMemory
+	log          logMemory
+	takeovers    takeoverMemory
+	applications map[string]*applicationMemory
+	above        map[groupPartition]struct{} // commits that the last sweep saw above the high watermark
 
 	// Scratch of Observe, kept for its memory.
 	aboveNow  map[groupPartition]struct{}
@@ -116,13 +120,15 @@ func (s Settings) NewTracker() *Tracker {
 		panic(fmt.Sprintf("lag: period %v, still after %v, stalled after %v: want them above 0", s.Period, s.StillAfter, s.StalledAfter))
 	}
 	return &Tracker{
-		settings: s,
-		log:      make(logMemory),
-		topics:   make(map[string]*topicMemory),
-		groups:   make(map[string]*groupMemory),
-		above:    make(map[groupPartition]struct{}),
-		aboveNow: make(map[groupPartition]struct{}),
-		index:    make(map[string]int),
+		settings:     s,
+		applications: make(map[string]*applicationMemory),
+		takeovers:    takeoverMemory{inUse: make(map[string]time.Time), initialized: make(map[string]time.Time)},
+		log:          make(logMemory),
+		topics:       make(map[string]*topicMemory),
+		groups:       make(map[string]*groupMemory),
+		above:        make(map[groupPartition]struct{}),
+		aboveNow:     make(map[groupPartition]struct{}),
+		index:        make(map[string]int),
 	}
 }
 
@@ -146,7 +152,9 @@ func (t *Tracker) Observe(s Sample) *View {
 	t.observeGroups(view, &s)
 	t.dropHistories(&s)
 	t.forgetGroups(s.Ended)
+	t.forgetApplications(view)
 	view.holdGroups()
+	t.complete = view.Complete()
 	return view
 }
 
@@ -177,6 +185,7 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 			if b := p.Blocker; b != nil && b.TransactionalID != "" && !t.settings.TellsTransaction(b.TransactionalID) {
 				p.Blocker = nil
 			}
+			t.observeHolder(&memory.partitions[j], &p)
 			backing = append(backing, p)
 		}
 		t.index[topic.Name] = len(view.Topics)
@@ -237,6 +246,10 @@ func (m *topicMemory) align(partitions []Partition) {
 	m.partitions = aligned
 }
 
+// topicGrace is for how many incomplete sweeps a missing topic keeps its state. A
+// sidecar that fails to read its group has no topics in that sample.
+const topicGrace = 100
+
 // passOver deals with the topics that the sample does not describe: those that
 // are gone are forgotten; of those that may exist all the same, this sweep has
 // read nothing.
@@ -245,7 +258,7 @@ func (t *Tracker) passOver(s Sample) {
 		if memory.seen == t.sweeps {
 			continue
 		}
-		if _, listed := t.index[name]; !listed && s.Cluster.IsKnown() {
+		if _, listed := t.index[name]; !listed && s.Cluster.IsKnown() && (len(s.Missed) == 0 || t.sweeps-memory.seen > topicGrace) {
 			delete(t.topics, name)
 			continue
 		}

@@ -1,6 +1,10 @@
 package lag
 
-import "time"
+import (
+	"maps"
+	"slices"
+	"time"
+)
 
 // TransactionRecord is one record of __transaction_state: a state in which its
 // coordinator has put a transactional id (rule G2).
@@ -58,6 +62,10 @@ type TransactionLog struct {
 	// Initialized are the applications of the transactional ids that a producer
 	// has initialized, once for each time.
 	Initialized []string
+	// TakenOver is like Initialized, for the IDs that another producer was using.
+	TakenOver []string
+	// Applications are the applications of all records, sorted.
+	Applications []string
 }
 
 // logMemory is what is remembered of records between sweeps: in how many
@@ -69,10 +77,13 @@ func (t *Tracker) observeLog(view *View, records []TransactionRecord) {
 	if len(records) == 0 {
 		return
 	}
-	view.TransactionLog = &TransactionLog{}
+	view.TransactionLog = &TransactionLog{TakenOver: t.takeovers.observe(records, view.Ended)}
+	applications := make(map[string]bool)
 	for i := range records {
 		t.log.take(&records[i], view.TransactionLog)
+		applications[records[i].Application] = true
 	}
+	view.TransactionLog.Applications = slices.Sorted(maps.Keys(applications))
 }
 
 // take goes on by one record.

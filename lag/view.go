@@ -131,6 +131,11 @@ type PartitionView struct {
 	// does, or if it was not looked up.
 	Blocker *Blocker
 
+	// Application is the application whose transaction last held the partition, and
+	// UsualTransaction its configured or learned transaction duration.
+	Application      string
+	UsualTransaction Optional[time.Duration]
+
 	// Regressions counts how often each offset went back in a partition that
 	// stayed the same.
 	Regressions Regressions
@@ -177,6 +182,17 @@ type GroupView struct {
 
 	// Topics holds the topics on which the group has commits, by name.
 	Topics []GroupTopicView
+	// UncommittedTopics holds the assigned topics that have records and no committed
+	// offset, by name. Only their Topic, State and Uncommitted are set.
+	UncommittedTopics []GroupTopicView
+
+	// CommitInterval is the configured or learned time between two commits.
+	CommitInterval Optional[time.Duration]
+	// QuietFor is how long all committed offsets have been observed unchanged.
+	QuietFor time.Duration
+	// Abandoned means that the group has no members, does not commit and is not
+	// expected to run.
+	Abandoned bool
 
 	// Pending holds the commits in transactions that have not ended, by topic
 	// and partition.
@@ -206,6 +222,10 @@ type ShareView struct {
 type GroupTopicView struct {
 	Topic      string
 	Partitions []GroupPartitionView // those with a commit, by number
+
+	// Uncommitted holds the assigned partitions that have records and no committed
+	// offset, by number. They have a state but no lag.
+	Uncommitted []GroupPartitionView
 
 	// LSOLag and HWMLag are the sums over Partitions. Each is known only when
 	// all its parts are.
@@ -261,11 +281,20 @@ type GroupPartitionView struct {
 	State      GroupState
 	BlockedFor Optional[time.Duration]
 
+	// WaitingFor is how long the group has had something to read without committing.
+	WaitingFor time.Duration
+
 	// Owner is the member that is assigned the partition; nil if none is, or if
 	// it is not known. Unassigned says that the group has members and none of
 	// them is assigned the partition, nor about to be.
 	Owner      *Member
 	Unassigned bool
+
+	// HasUnread means that the group may have something to read. Without a committed
+	// offset it means that the partition has grown since it was first seen assigned.
+	HasUnread bool
+	// LostNoRecords means that the Lost offsets are known to have held no record.
+	LostNoRecords bool
 
 	// recordless says that there is no record at all between position and high
 	// watermark, but for end markers.

@@ -1,8 +1,8 @@
 package lag
 
 import (
-	"cmp"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 )
@@ -13,20 +13,6 @@ type WantedDate struct {
 	Topic     string
 	Partition int32
 	Timestamp time.Time
-}
-
-// WantedFetch is a question for the log of a partition's leader, which a Fetch
-// answers: what is there to read from a position on, below the last stable
-// offset?
-type WantedFetch struct {
-	Topic     string
-	Partition int32
-	From      Offset // below the last stable offset of the sample
-	Large     bool   // an answer of the usual size was too short before
-
-	// Uncommitted requests a read_uncommitted Fetch. From is then at or above the
-	// last stable offset, and Fetch.All counts records below the high watermark.
-	Uncommitted bool
 }
 
 // WantDates returns what to ask time indexes, so that a view after the sample
@@ -50,36 +36,6 @@ func (t *Tracker) WantDates(s *Sample) []WantedDate {
 			wants = append(wants, WantedDate{u.topic, u.partition.Number, timestamp})
 		}
 	})
-	return wants
-}
-
-// WantFetches returns what to fetch, so that a view after the sample can tell
-// whether anything is readable for groups that stand still or wait for a
-// partition that does: those not asked for longest first. It changes nothing.
-func (t *Tracker) WantFetches(s *Sample) []WantedFetch {
-	type candidate struct {
-		WantedFetch
-		asked uint64
-	}
-	var candidates []candidate
-	t.eachUnread(s, func(u *unread) {
-		if u.position >= u.view.LastStable.value || !u.still && !u.stalled {
-			return
-		}
-		if m := u.fetched; m.wanted(u.position, u.view.LastStable.value, u.readUncommitted, t.sweeps+1) {
-			large := m.large && m.from == u.position
-			candidates = append(candidates, candidate{WantedFetch{u.topic, u.partition.Number, u.position, large, false}, m.asked})
-		}
-	})
-	slices.SortStableFunc(candidates, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(a.asked, b.asked), strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.From, b.From))
-	})
-	wants := make([]WantedFetch, 0, len(candidates))
-	for _, c := range candidates {
-		if n := len(wants); n == 0 || wants[n-1] != c.WantedFetch {
-			wants = append(wants, c.WantedFetch)
-		}
-	}
 	return wants
 }
 
@@ -133,83 +89,85 @@ func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
 	return wants
 }
 
-// unread is a commit of a sample below the high watermark, with what there will
-// be to say about it.
+// unread is a group's position below the high watermark of a sample.
 type unread struct {
 	topic     string
 	partition *Partition
 	memory    *partitionMemory // nil if the partition is new
+	commit    *commitMemory    // before the sample; nil if the committed offset is new
 	view      PartitionView    // its offsets only
-	position  Offset           // below the high watermark
 
-	still, stalled  bool
-	readUncommitted bool
-	fetched         fetchMemory
+	committed, position Offset
+	readUncommitted     bool
+	live                bool // the group has members or was recently active
 }
 
-// at is the moment of which ages are told.
+// locate sets the offsets and reports whether they are known and something is unread.
+func (u *unread) locate(p *Partition, committed Offset) bool {
+	if p == nil || !u.view.setOffsets(p) || !u.view.LastStable.known || !u.view.LogStart.known {
+		return false
+	}
+	u.partition, u.committed, u.position = p, committed, max(committed, u.view.LogStart.value)
+	return u.position < u.view.HighWatermark.value
+}
+
+// at is the time to which ages refer.
 func (u *unread) at() time.Time { return u.partition.LastStable.Within.Answered }
 
-// eachUnread calls f for each commit of a sample that has something unread
-// above it, as far as the offsets are known.
+// eachUnread calls f for each committed offset below the high watermark, those of
+// live groups first. f must not keep its argument.
 func (t *Tracker) eachUnread(s *Sample, f func(*unread)) {
-	for i := range s.Groups {
-		g := &s.Groups[i]
-		if !g.CommitsRead {
-			continue
-		}
-		memory := t.groups[g.Name]
-		for j := range g.Commits {
-			t.eachUnreadOn(s, g, memory, &g.Commits[j], f)
+	for _, live := range []bool{true, false} {
+		u := &unread{live: live}
+		for i := range s.Groups {
+			if g := &s.Groups[i]; g.CommitsRead && t.live(g, s.Ended) == live {
+				for j := range g.Commits {
+					t.eachUnreadOn(s, g, &g.Commits[j], u, f)
+				}
+			}
 		}
 	}
 }
 
-// eachUnreadOn is eachUnread for the commits of one group on one topic.
-func (t *Tracker) eachUnreadOn(s *Sample, g *Group, memory *groupMemory, commits *TopicCommits, f func(*unread)) {
-	i, found := slices.BinarySearchFunc(s.Topics, commits.Topic,
-		func(topic Topic, name string) int { return strings.Compare(topic.Name, name) })
-	if !found {
+// live reports whether a group has members or was recently active.
+func (t *Tracker) live(g *Group, now time.Time) bool {
+	m, policy := t.groups[g.Name], &t.settings.Policy
+	return g.Members.value > 0 || m != nil && now.Sub(m.active) < policy.ActiveFor && !policy.Ephemeral(g.Name)
+}
+
+// eachUnreadOn is eachUnread for one group on one topic.
+func (t *Tracker) eachUnreadOn(s *Sample, g *Group, commits *TopicCommits, u *unread, f func(*unread)) {
+	topic := s.topic(commits.Topic)
+	if topic == nil {
 		return
 	}
-	topic := &s.Topics[i]
 	topicMemory := t.topics[topic.Name]
 	if topicMemory != nil && recreated(topicMemory.id, topic.ID) {
 		topicMemory = nil
 	}
-	var before *topicCommitsMemory
-	if memory != nil {
-		if before = memory.commitsOn(topic.Name); before != nil && recreated(before.id, topic.ID) {
-			before = nil
+	before := &topicCommitsMemory{}
+	if memory := t.groups[g.Name]; memory != nil {
+		if m := memory.commitsOn(topic.Name); m != nil && !recreated(m.id, topic.ID) {
+			before = m
 		}
 	}
+	readUncommitted := t.settings.ReadUncommitted(g.Name) || s.Ended.Sub(before.uncommitted) < evidenceLasts
 	for _, c := range commits.Partitions {
-		committed, known := c.Offset.Get()
-		p := partitionOf(topic, c.Partition)
-		if !known || p == nil {
-			continue
+		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed) {
+			u.topic, u.memory, u.commit = topic.Name, topicMemory.partition(c.Partition), before.commit(c.Partition)
+			u.readUncommitted = readUncommitted || committed > u.view.LastStable.value
+			f(u)
 		}
-		u := unread{topic: topic.Name, partition: p}
-		if consistent := u.view.setOffsets(p); !consistent || !u.view.LastStable.known || !u.view.LogStart.known {
-			continue
-		}
-		u.position = max(committed, u.view.LogStart.value)
-		if u.position >= u.view.HighWatermark.value {
-			continue
-		}
-		u.memory = topicMemory.partition(c.Partition)
-		u.readUncommitted = t.settings.ReadUncommitted(g.Name) || committed > u.view.LastStable.value ||
-			before != nil && u.at().Sub(before.uncommitted) < evidenceLasts
-		u.stalled = u.memory.stalledFor(&u) >= t.settings.StalledAfter
-		if before != nil {
-			if m := before.commit(c.Partition); m != nil {
-				now := *m
-				now.see(committed, s.Ended, t.settings.Period)
-				u.still, u.fetched = now.waited >= t.settings.StillAfter, now.fetched
-			}
-		}
-		f(&u)
 	}
+}
+
+// topic returns a topic of the sample; nil if there is none.
+func (s *Sample) topic(name string) *Topic {
+	i, found := sort.Find(len(s.Topics), func(i int) int { return strings.Compare(name, s.Topics[i].Name) })
+	if !found {
+		return nil
+	}
+	return &s.Topics[i]
 }
 
 // partitionOf returns a partition of a topic; nil if there is none.

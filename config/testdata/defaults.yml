@@ -355,25 +355,28 @@ collectors:
 
 # Lookup of blocking transactions, and transactional ID counts.
 transactions:
-  # How long the last stable offset of a partition must have stood still below the high
-  # watermark before the transaction that holds it is looked up. After a start, all that
-  # are below are looked up at once.
+  # How long the last stable offset must be stalled before the exporter looks up the
+  # transaction. The first sweep looks up all open transactions.
   # --transactions.look-up-after, LSO_EXPORTER_TRANSACTIONS_LOOK_UP_AFTER; source: default
   look_up_after: 10s
 
-  # Least time from one count of the transactional ids that coordinators know to the next.
-  # It costs two requests a broker.
+  # Minimum time between two counts of transactional IDs.
   # --transactions.census-interval, LSO_EXPORTER_TRANSACTIONS_CENSUS_INTERVAL; source:
   # default
   census_interval: 1m
 
-  # What makes the label `application` of a transactional id: the first entry that matches
-  # the whole id counts. An entry is a regular expression with one group, the
-  # application's name, or one of the ready patterns `streams`, `flink`, `connect`,
-  # `spring`, `kubernetes` (the names of pods) and `plain` (an id without a digit is the
-  # name). What no entry matches, and what goes beyond 200 names, is `other`.
+  # Patterns that derive the `application` label from a transactional ID. The first match
+  # applies. An entry is a regular expression with one capture group, or one of `streams`,
+  # `flink`, `connect`, `spring`, `kubernetes` (pod names) and `plain` (IDs without
+  # digits). Unmatched IDs, and names beyond the first 200, become `other`.
   # --transactions.applications, LSO_EXPORTER_TRANSACTIONS_APPLICATIONS; source: default
   applications: ["streams", "flink", "kubernetes", "connect", "spring", "plain"]
+
+  # Transaction durations that replace the learned ones. Each entry is a regular
+  # expression for the `application` label and a duration, such as `sessions 10m`. The
+  # first matching entry applies. A transaction may take 1.5 times that duration.
+  # --transactions.durations, LSO_EXPORTER_TRANSACTIONS_DURATIONS; source: default
+  durations: []
 
 # Checks of the cluster's configuration.
 audit:
@@ -384,85 +387,92 @@ audit:
 
 # Thresholds of the alert rules that `lso-exporter rules` prints.
 alerts:
-  # For how long a transaction may hold the last stable offset of a partition. Longer than
-  # the longest transaction that is meant to be.
+  # How long a transaction may hold the last stable offset. Applications with long
+  # transactions get more time.
   # --alerts.stalled, LSO_EXPORTER_ALERTS_STALLED; source: default
   stalled: 10m
 
-  # For how long a blocking transaction may have the verdict overdue, which allows for the
-  # coordinator's own rhythm already.
+  # How long a transaction may have the verdict overdue.
   # --alerts.overdue, LSO_EXPORTER_ALERTS_OVERDUE; source: default
   overdue: 1m
 
-  # For how long a blocking transaction may have the verdict completing.
+  # How long a transaction may have the verdict completing.
   # --alerts.completing, LSO_EXPORTER_ALERTS_COMPLETING; source: default
   completing: 1m
 
-  # For how long a coordinator may have decided a transaction and not completed it.
-  # Several times transactions.census_interval.
+  # How long a transaction may stay in PrepareCommit or PrepareAbort. Use several times
+  # transactions.census_interval.
   # --alerts.coordinator-completing, LSO_EXPORTER_ALERTS_COORDINATOR_COMPLETING; source:
   # default
   coordinator_completing: 5m
 
-  # For how long a group's offset commit in a transaction may be pending.
+  # How long a transactional offset commit may be pending.
   # --alerts.pending-commit, LSO_EXPORTER_ALERTS_PENDING_COMMIT; source: default
   pending_commit: 5m
 
-  # For how long a transaction may hold a partition on whose topic a group is blocked.
+  # How long a transaction may block a group. Applications with long transactions get more
+  # time.
   # --alerts.group-blocked, LSO_EXPORTER_ALERTS_GROUP_BLOCKED; source: default
   group_blocked: 5m
 
-  # For how long a group may stand still, or be gone, with something to read.
+  # How long a group may be in the state stopped.
   # --alerts.group-stopped, LSO_EXPORTER_ALERTS_GROUP_STOPPED; source: default
   group_stopped: 5m
 
-  # How far groups may be behind the last stable offset on a topic. Each entry is a
-  # regular expression for whole group names, the greatest LSO lag in offsets, and the
-  # greatest age of the next unread record, with spaces between them and `-` for no limit;
-  # the first entry that matches a group counts.
+  # Lag objectives per topic. Each entry has a regular expression for group names, the
+  # maximum LSO lag in offsets and the maximum age of an unread record, separated by
+  # spaces. `-` means no limit. The first matching entry applies.
   # --alerts.group-lag, LSO_EXPORTER_ALERTS_GROUP_LAG; source: default
   group_lag: [".* 100000 10m"]
 
-  # For how long an objective of alerts.group_lag may be missed.
+  # How long a group may exceed its lag objective.
   # --alerts.group-lag-for, LSO_EXPORTER_ALERTS_GROUP_LAG_FOR; source: default
   group_lag_for: 5m
 
-  # For how long a commit may be ahead of the high watermark, or lost below the log start.
+  # How long a committed offset may be above the high watermark or below the log start
+  # offset.
   # --alerts.commits, LSO_EXPORTER_ALERTS_COMMITS; source: default
   commits: 5m
 
-  # How long a group is missed that has no members and does not commit any more. Abandoned
-  # groups keep their commits for days.
+  # How long a group is expected to run after it last had a member or committed. Group
+  # states use this too.
   # --alerts.group-seen, LSO_EXPORTER_ALERTS_GROUP_SEEN; source: default
   group_seen: 24h
 
-  # For how long a cluster may go without an exporter, and an exporter without a login or
-  # a right that it needs.
+  # Groups that are not expected to run once their members have left. Group states use
+  # this too.
+  # --alerts.ephemeral-groups, LSO_EXPORTER_ALERTS_EPHEMERAL_GROUPS; source: default
+  ephemeral_groups: "(console|perf)-consumer-.*"
+
+  # How long an application may keep aborting without a commit, or its producers keep
+  # fencing each other. Below 5m, a single restart can raise these alerts.
+  # --alerts.producers-failing, LSO_EXPORTER_ALERTS_PRODUCERS_FAILING; source: default
+  producers_failing: 5m
+
+  # How long an exporter may be down, read nothing, fail authentication or lack an ACL.
   # --alerts.exporter-down, LSO_EXPORTER_ALERTS_EXPORTER_DOWN; source: default
   exporter_down: 5m
 
-  # Age from which on a sweep is stale: an alert says so, and no other alert relies on
-  # that exporter. At least three times sweep.interval; `0s` stands for that and two
-  # minutes more. It must also exceed sweep.interval plus Prometheus' scrape interval.
+  # Age at which an exporter's data is stale. It must be at least three times
+  # sweep.interval, and above sweep.interval plus the scrape interval. `0s` means three
+  # times sweep.interval plus 2m.
   # --alerts.exporter-stale, LSO_EXPORTER_ALERTS_EXPORTER_STALE; source: default
   exporter_stale: 0s
 
-  # For how long the sweeps of an exporter may miss something.
+  # How long every sweep may have collection errors.
   # --alerts.exporter-incomplete, LSO_EXPORTER_ALERTS_EXPORTER_INCOMPLETE; source: default
   exporter_incomplete: 15m
 
-  # For how long an exporter may go on under an earlier configuration because the one that
-  # it read last is bad.
+  # How long an exporter may keep its previous configuration after a failed reload.
   # --alerts.exporter-reload, LSO_EXPORTER_ALERTS_EXPORTER_RELOAD; source: default
   exporter_reload: 10m
 
-  # How long an alert goes on when its condition is not seen any more, so that a restart
-  # of the exporter does not resolve it. `0s` ends it at once, and leaves out what
-  # Prometheus before 2.42 does not know.
+  # How long an alert keeps firing after its condition was last seen. This covers gaps and
+  # exporter restarts. Use `0s` for Prometheus before 2.42.
   # --alerts.keep-firing, LSO_EXPORTER_ALERTS_KEEP_FIRING; source: default
   keep_firing: 5m
 
-  # Address of the folder with the runbooks that alerts link to.
+  # Base URL of the runbooks that alerts link to.
   # --alerts.runbooks, LSO_EXPORTER_ALERTS_RUNBOOKS; source: default
   runbooks: "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/"
 
@@ -487,32 +497,33 @@ groups:
   # --groups.exclude, LSO_EXPORTER_GROUPS_EXCLUDE; source: default
   exclude: ""
 
-  # How long a group's commit must not have moved, with something to read all the time,
-  # for the group to stand still. Longer than the commit intervals.
+  # How long a group may have records to read without committing before it is stopped.
+  # Groups with a long commit interval get more time.
   # --groups.still-after, LSO_EXPORTER_GROUPS_STILL_AFTER; source: default
   still_after: 1m
 
-  # Groups that are known to read uncommitted: they are judged by the high watermark, and
-  # never called blocked. Of others the exporter finds it out when they commit above the
-  # last stable offset.
+  # Commit intervals that replace the learned ones. Each entry is a regular expression for
+  # group names and a duration, such as `flink-.* 10m`. The first matching entry applies.
+  # The group is stopped after 1.5 times that duration.
+  # --groups.commit-intervals, LSO_EXPORTER_GROUPS_COMMIT_INTERVALS; source: default
+  commit_intervals: []
+
+  # Groups known to use read_uncommitted. They are measured against the high watermark and
+  # are never blocked. Others are detected when they commit above the last stable offset.
   # --groups.read-uncommitted, LSO_EXPORTER_GROUPS_READ_UNCOMMITTED; source: default
   read_uncommitted: ""
 
-  # Look whether there is anything to read for groups that stand still, with one Fetch a
-  # broker and sweep at most, only while there are such. Needs the right to read the
-  # topics. Without it a stopped group is called undetermined.
+  # Fetch records to check whether a waiting group has anything to read. Needs the Read
+  # ACL on the topics. Without it, a stopped group is undetermined.
   # --groups.readable-lag, LSO_EXPORTER_GROUPS_READABLE_LAG; source: default
   readable_lag: true
 
-  # Ask brokers when records were appended that were there before the exporter, with 4
-  # requests a broker and sweep at most, only while that is not known. Without it a lag
-  # has no age until a group has read up to where the log ended when the exporter began.
+  # Look up the timestamps of records written before the exporter started. Without it,
+  # time lag is absent until a group has read past those records.
   # --groups.time-index, LSO_EXPORTER_GROUPS_TIME_INDEX; source: default
   time_index: true
 
-  # Ask for offset commits in transactions that have not ended, with one request a broker
-  # and sweep at most, only while a transaction is open on the partition of
-  # `__consumer_offsets` that keeps the group.
+  # Look for offset commits in open transactions.
   # --groups.pending-commits, LSO_EXPORTER_GROUPS_PENDING_COMMITS; source: default
   pending_commits: true
 

@@ -235,6 +235,14 @@ var rules = map[string]func(*verdict, sample){
 	// Of all transactional ids, as of an earlier sweep: texts demand the values.
 	"kafka_transactional_ids":                   nil,
 	"kafka_transactions_max_completing_seconds": nil,
+	"kafka_group_partition_state":               (*verdict).one1,
+	// Conclusions over many sweeps: scenarios assert the values, and test/alertoracle their effect.
+	"kafka_group_commit_interval_seconds":                  nil,
+	"kafka_group_partition_commit_interval_seconds":        nil,
+	"kafka_group_partition_lost_empty_offsets":             nil,
+	"kafka_partition_usual_transaction_seconds":            nil,
+	"kafka_partition_blocking_transaction_timeout_seconds": nil,
+	"kafka_transactional_id_takeovers_total":               nil,
 	// Of the records of coordinators: texts demand the values.
 	"kafka_transactions_completed_total":           nil,
 	"kafka_transactional_id_initializations_total": nil,

@@ -81,6 +81,9 @@ func (v *verdict) topicState(s sample) {
 	if !v.show(committed) {
 		return
 	}
+	if name := s.labels["state"]; (name == "undetermined" || name == "stopped") && v.uncommittedRecords(s.labels["group"], s.labels["topic"]) {
+		return
+	}
 	holds, any := 0, 0
 	for r := range v.page.byName[committed] {
 		if r.group == s.labels["group"] && r.topic == s.labels["topic"] {
@@ -93,6 +96,21 @@ func (v *verdict) topicState(s sample) {
 	if state.some && holds == 0 || !state.some && holds < any {
 		v.wrong(s, "another state", state.rule)
 	}
+}
+
+// uncommittedRecords reports whether a group with members lacks a committed offset on
+// a partition of the topic that is not empty.
+func (v *verdict) uncommittedRecords(group, topic string) bool {
+	if n, ok := v.page.get(members, ref{group: group}); ok && n == 0 {
+		return false
+	}
+	for r, end := range v.page.byName[lastStable] {
+		start, _ := v.page.get(logStart, r)
+		if r.topic == topic && end.value > start && !v.has(committed, ref{group: group, topic: topic, partition: r.partition}) {
+			return true
+		}
+	}
+	return false
 }
 
 // watched is since when an exporter dates what is appended to a partition by what it
@@ -274,7 +292,7 @@ func (v *verdict) readable(s sample) {
 func (v *verdict) blockedFor(s sample) {
 	r := refOf(s)
 	at := ref{topic: r.topic, partition: r.partition}
-	if still, ok := v.page.get(stalled, at); v.show(stalled) && (!ok || still <= 0) {
+	if still, ok := v.page.get(stalled, at); v.show(stalled) && (!ok || still <= 0 && !v.has("kafka_partition_blocking_transaction_age_seconds", at)) {
 		v.wrong(s, "nothing: the last stable offset does not stand still", "a group is blocked where nothing holds it")
 	}
 	lag, _ := v.page.get(lsoLag, r)

@@ -1,0 +1,71 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// Cadence is the usual cycle of the groups or applications that a pattern matches.
+type Cadence struct {
+	// Names matches whole names; never nil.
+	Names *regexp.Regexp
+	Cycle time.Duration
+}
+
+// Cadences is an ordered list of cadences.
+type Cadences []Cadence
+
+// Of returns the cycle of the first entry that matches name, or 0.
+func (list Cadences) Of(name string) time.Duration {
+	for _, c := range list {
+		if c.Names.MatchString(name) {
+			return c.Cycle
+		}
+	}
+	return 0
+}
+
+// parseCadence parses "PATTERN DURATION". The pattern may contain spaces.
+func parseCadence(text string) (c Cadence, err error) {
+	text = strings.TrimSpace(text)
+	at := strings.LastIndexAny(text, " \t")
+	if at < 0 {
+		return c, errors.New(`needs a regular expression and a duration, such as "flink-.* 10m"`)
+	}
+	if c.Names, err = wholeName(strings.TrimSpace(text[:at])); err != nil {
+		return c, err
+	}
+	if c.Cycle, err = ParseDuration(text[at+1:], time.Second, week); err != nil {
+		return c, errors.New("must end with a duration from 1s to 7d, such as 10m")
+	}
+	return c, nil
+}
+
+// cadences declares a list of cadences, which may be empty.
+func cadences(key, flag, help string, field func(*Config) *Cadences) setting {
+	return setting{
+		key: key, flag: flag, help: help, kind: patternList,
+		set: func(c *Config, texts []string) error {
+			var parsed Cadences
+			for _, text := range texts {
+				entry, err := parseCadence(text)
+				if err != nil {
+					return fmt.Errorf("has the entry %s, which %w", quote(text), err)
+				}
+				parsed = append(parsed, entry)
+			}
+			*field(c) = parsed
+			return nil
+		},
+		get: func(c *Config) []string {
+			texts := []string{}
+			for _, entry := range *field(c) {
+				texts = append(texts, bare(entry.Names)+" "+brief(entry.Cycle))
+			}
+			return texts
+		},
+	}
+}

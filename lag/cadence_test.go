@@ -1,0 +1,124 @@
+package lag
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestCommitIntervalIsLearned(t *testing.T) {
+	for _, c := range []struct {
+		reason string
+		cycles []int // seconds between commits
+		idle   bool  // there is nothing to read between commits
+		want   time.Duration
+	}{
+		{reason: "nothing before a whole cycle"},
+		{reason: "one cycle", cycles: []int{600}, want: 10 * time.Minute},
+		{reason: "an outage", cycles: []int{30, 900}, want: 30 * time.Second},
+		{reason: "four outages in a row", cycles: []int{30, 30, 30, 30, 30, 900, 900, 900, 900}, want: 30 * time.Second},
+		{reason: "cycles beyond the bound", cycles: []int{1800, 1800, 1800}},
+		{reason: "an extra commit at a savepoint", cycles: []int{600, 600, 100}, want: 10 * time.Minute},
+		{reason: "a prompt consumer of rare records", cycles: []int{600, 600}, idle: true, want: tick},
+	} {
+		tracker, now := NewTracker(tick), 0
+		var view *View
+		for offset, cycle := range slices.Concat([]int{10}, c.cycles, []int{10}) {
+			end := Offset(1000)
+			if c.idle {
+				end = Offset(offset)
+			}
+			for until := now + cycle; now < until; now += 10 {
+				view = tracker.Observe(sampled(float64(now), topic(1, four(float64(now), 0, 0, end, end, end)), committed(Offset(offset))))
+			}
+		}
+		if got := view.Groups[0].CommitInterval; got != positive(c.want) {
+			t.Errorf("%s: %v, want %v", c.reason, got.value, c.want)
+		}
+	}
+}
+
+func TestTransactionDurationIsLearned(t *testing.T) {
+	const timeout = 15 * time.Minute
+	for _, c := range []struct {
+		reason            string
+		open, pause, want time.Duration
+	}{
+		{"checkpoints", 8 * time.Minute, tick, 8 * time.Minute},
+		{"a loop of timeouts", timeout, tick, 0},
+		{"outages of a fast application", 8 * time.Minute, 5 * time.Minute, 0},
+	} {
+		tracker, m := NewTracker(tick), &partitionMemory{readAt: start}
+		var p PartitionView
+		for range 4 {
+			deadline := m.readAt.Add(timeout)
+			for age := time.Duration(0); age < c.open+c.pause+tick; age += tick {
+				p = PartitionView{LastStable: Known[Offset](1)}
+				if age > 0 && age <= c.open {
+					p.StalledFor, p.Blocker = age, &Blocker{Verdict: OngoingTransaction, TransactionalID: "sink", Age: age, Deadline: Known(deadline)}
+				}
+				tracker.observeHolder(m, &p)
+				m.readAt = m.readAt.Add(tick)
+			}
+		}
+		if p.UsualTransaction != positive(c.want) {
+			t.Errorf("%s: %v, want %v", c.reason, p.UsualTransaction.value, c.want)
+		}
+	}
+}
+
+func TestPolicyForGroups(t *testing.T) {
+	record := []Fetch{{From: 5, Until: 6, Committed: 1, All: 1}}
+	for name, c := range map[string]struct {
+		policy Policy
+		want   string
+	}{
+		"its member left":    {Policy{}, "stopped"},
+		"a console consumer": {Policy{Ephemeral: func(string) bool { return true }}, "inactive"},
+		"an hourly job":      {Policy{CommitInterval: func(string) time.Duration { return time.Hour }}, "consuming"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			play(t, Settings{Period: time.Minute, Policy: c.policy}.NewTracker(), []sight{
+				{seconds: 0, committed: 5, lso: 5, hwm: 5, members: 1, want: "caught_up"},
+				{seconds: 10, committed: 5, lso: 9, hwm: 9, want: "consuming"},
+				{seconds: 70, committed: 5, lso: 9, hwm: 9, fetched: record, want: c.want},
+			})
+		})
+	}
+}
+
+// A Fetch request can name a partition only once, so each sweep serves one position.
+func TestOtherGroupsDoNotDelayALiveOne(t *testing.T) {
+	for _, othersHaveMembers := range []int{0, 1} {
+		groups := make([]Group, 301)
+		for i := range groups {
+			groups[i] = committed(Offset(i + 1))
+			groups[i].Name, groups[i].Members = fmt.Sprintf("g%03d", i), Known(othersHaveMembers)
+		}
+		groups[150].Members = Known(1)
+		tracker := NewTracker(tick)
+		var view *View
+		for now := 0.0; now <= 60; now += 10 {
+			s := sampled(now, topic(1, four(now, 0, 0, 500, 500, 500)), groups...)
+			if wants := tracker.WantFetches(&s); len(wants) > 0 {
+				if from := wants[0].From; othersHaveMembers == 0 && from != 151 {
+					t.Errorf("first fetch from %d, want the live group's position", from)
+				}
+				s.Topics[0].Partitions[0].Fetches = []Fetch{{From: wants[0].From, Until: wants[0].From + 1, Committed: 1, All: 1}}
+			}
+			view = tracker.Observe(s)
+		}
+		if got := view.Groups[150].Topics[0].State; got != StateStopped {
+			t.Errorf("others with %d members: %s after a minute, want stopped", othersHaveMembers, got)
+		}
+	}
+}
+
+func TestReadableLagResumes(t *testing.T) {
+	play(t, NewTracker(time.Minute), []sight{
+		{seconds: 0, committed: 5, lso: 90, hwm: 90, members: 1, fetched: []Fetch{{From: 5, Until: 50, All: 45}}, want: "undetermined"},
+		{seconds: 60, committed: 5, lso: 90, hwm: 90, members: 1, fetched: []Fetch{{From: 50, Until: 90, Committed: 2, All: 39}}, want: "stopped readable 2"},
+		{seconds: 70, committed: 5, lso: 93, hwm: 93, members: 1, fetched: []Fetch{{From: 90, Until: 93, Committed: 3, All: 3}}, want: "stopped readable 5"},
+	})
+}

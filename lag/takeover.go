@@ -1,0 +1,74 @@
+package lag
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"time"
+)
+
+const (
+	// takeoverWithin is how soon after a transaction the initialization of its ID
+	// counts as a takeover.
+	takeoverWithin = time.Minute
+
+	// coordinatorSkew is the tolerated clock difference between coordinators.
+	coordinatorSkew = 100 * time.Millisecond
+)
+
+// pooledID matches Flink's IDs. An idle pooling sink initializes the same ID at every
+// checkpoint, and only the name tells that from two producers that never get to write.
+var pooledID = regexp.MustCompile(`-\d+-\d+$`)
+
+// takeoverMemory finds initializations of transactional IDs that another producer
+// was using.
+//
+// The transaction log has no record of a fenced producer, only of the InitProducerId
+// request that fenced it. A pooling sink such as Flink's also initializes IDs that
+// it has just used. It differs in that it initializes its next ID while the
+// transaction is still open, and then commits.
+type takeoverMemory struct {
+	inUse       map[string]time.Time // by ID: when it was last seen in use
+	initialized map[string]time.Time // by application: its last initialization
+}
+
+// observe returns the application of each takeover among the records of a sweep.
+func (m *takeoverMemory) observe(records []TransactionRecord, now time.Time) []string {
+	maps.DeleteFunc(m.inUse, func(_ string, at time.Time) bool { return now.Sub(at) > takeoverWithin })
+	// The records of different IDs come from different partitions, in no order.
+	initializations := make(map[string][]*TransactionRecord)
+	for i := range records {
+		if r := &records[i]; r.State == Empty {
+			initializations[r.Application] = append(initializations[r.Application], r)
+		}
+	}
+	var takeovers []string
+	for i := range records {
+		switch r := &records[i]; {
+		case r.State == Empty:
+			if _, used := m.inUse[r.ID]; used {
+				takeovers = append(takeovers, r.Application)
+			}
+			if m.inUse[r.ID] = now; pooledID.MatchString(r.ID) {
+				delete(m.inUse, r.ID)
+			}
+		case r.State == CompleteCommit && m.handedOver(r, initializations[r.Application]):
+			delete(m.inUse, r.ID)
+		case r.State == CompleteCommit, r.State == CompleteAbort:
+			m.inUse[r.ID] = now
+		}
+	}
+	for application, list := range initializations {
+		m.initialized[application] = slices.MaxFunc(list, func(a, b *TransactionRecord) int { return a.Appended.Compare(b.Appended) }).Appended
+	}
+	return takeovers
+}
+
+// handedOver reports whether the application initialized another ID while the
+// completed transaction was open.
+func (m *takeoverMemory) handedOver(completed *TransactionRecord, initializations []*TransactionRecord) bool {
+	return m.initialized[completed.Application].After(completed.Start) ||
+		slices.ContainsFunc(initializations, func(r *TransactionRecord) bool {
+			return r.ID != completed.ID && r.Appended.After(completed.Start) && r.Appended.Sub(completed.Appended) < coordinatorSkew
+		})
+}

@@ -1,0 +1,42 @@
+package lag
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestTakeovers(t *testing.T) {
+	states := map[string]TransactionState{"init": Empty, "begin": Ongoing, "commit": CompleteCommit, "abort": CompleteAbort}
+	for _, c := range []struct {
+		reason, log string
+		want        int
+	}{
+		{"one producer", "init a, begin a, commit a, begin a, abort a", 0},
+		{"twins between transactions", "init a, begin a, commit a, init a, begin a, commit a, init a", 2},
+		{"twins within a transaction", "init f-0-0, begin f-0-0, abort f-0-0, init f-0-0", 1},
+		{"twins that never write", "init a, init a, init a", 2},
+		{"a pooling sink", "init a, begin a, init b, commit a, begin b, init a, commit b, begin a, init b", 0},
+		{"an idle pooling sink", "init f-0-0, init f-0-0, init f-0-0", 0},
+	} {
+		for _, perSweep := range []int{1, 100} {
+			tracker, got, began := NewTracker(tick), 0, map[string]time.Time{}
+			var s Sample
+			events := strings.Split(c.log, ", ")
+			for i, event := range events {
+				verb, id, _ := strings.Cut(event, " ")
+				if s.Ended = start.Add(time.Duration(i) * time.Second); verb == "begin" {
+					began[id] = s.Ended
+				}
+				s.TransactionRecords = append(s.TransactionRecords, TransactionRecord{ID: id, Application: "app", State: states[verb], Appended: s.Ended, Start: began[id]})
+				if len(s.TransactionRecords) == perSweep || i == len(events)-1 {
+					got += len(tracker.Observe(s).TransactionLog.TakenOver)
+					s = Sample{}
+				}
+			}
+			if got != c.want {
+				t.Errorf("%s, %d records per sweep: %d takeovers, want %d", c.reason, perSweep, got, c.want)
+			}
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package lag
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// WantedFetch requests the records of a partition from an offset on. A Fetch is its
+// result.
+type WantedFetch struct {
+	Topic     string
+	Partition int32
+	From      Offset // below the last stable offset of the sample, unless Uncommitted
+	Large     bool   // a response of the usual size was too small before
+
+	// Uncommitted requests a read_uncommitted Fetch. From is then at or above the
+	// last stable offset, and Fetch.All counts records below the high watermark.
+	Uncommitted bool
+}
+
+// fetchCandidate is a wanted fetch with its priority.
+type fetchCandidate struct {
+	WantedFetch
+	urgent bool   // the state of a live group depends on it
+	asked  uint64 // sweep of the last request
+}
+
+// fairSweeps is how often urgent fetches that were served before queue with all
+// others, so that they starve none.
+const fairSweeps = 4
+
+// WantFetches returns the fetches that show whether a waiting group has records to
+// read, most important first. Live groups of unknown state come first, then the
+// fetches that have waited longest. It changes nothing.
+func (t *Tracker) WantFetches(s *Sample) []WantedFetch {
+	var candidates []fetchCandidate
+	consider := func(u *unread) {
+		if c, wanted := t.fetchFor(s, u); wanted {
+			candidates = append(candidates, c)
+		}
+	}
+	t.eachUnread(s, consider)
+	t.eachUncommitted(s, consider)
+	slices.SortFunc(candidates, func(a, b fetchCandidate) int {
+		switch {
+		case a.urgent && !b.urgent:
+			return -1
+		case b.urgent && !a.urgent:
+			return 1
+		}
+		// The highest position goes first: a record there serves all lower positions.
+		return cmp.Or(cmp.Compare(a.asked, b.asked), strings.Compare(a.Topic, b.Topic),
+			cmp.Compare(a.Partition, b.Partition), cmp.Compare(b.From, a.From))
+	})
+	wants := make([]WantedFetch, len(candidates))
+	for i, c := range candidates {
+		wants[i] = c.WantedFetch
+	}
+	return slices.Compact(wants)
+}
+
+// fetchFor returns the fetch that one unread position needs, if any.
+func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted bool) {
+	var m commitMemory
+	if u.commit != nil {
+		m = *u.commit
+		m.see(u.committed, sample.Ended, &t.settings)
+	}
+	waiting := m.waited >= t.settings.StillAfter || t.settings.Policy.FetchEarly && m.waited > 0
+	if !waiting && u.memory.stalledFor(u) < t.settings.StalledAfter {
+		return c, false
+	}
+	s := standingAt(u.committed, &u.view)
+	s.readUncommitted = u.readUncommitted
+	s.found, s.recordAhead = m.fetched.found(&s), u.memory.hasRecordFrom(u.position)
+	if !m.fetched.wanted(&s, t.sweeps+1) {
+		return c, false
+	}
+	c = fetchCandidate{asked: m.fetched.asked, WantedFetch: WantedFetch{
+		Topic: u.topic, Partition: u.partition.Number, From: m.fetched.next(&s), Large: m.fetched.large && m.fetched.from == u.position,
+	}}
+	_, c.Uncommitted = s.fetchEnd()
+	c.urgent = u.live && !s.recordSeen() && (m.fetched.asked == 0 || t.sweeps%fairSweeps != 0)
+	return c, true
+}
+
+// eachUncommitted calls f for each assigned partition without a committed offset on
+// which records have arrived.
+func (t *Tracker) eachUncommitted(s *Sample, f func(*unread)) {
+	for i := range s.Groups {
+		memory := t.groups[s.Groups[i].Name]
+		if memory == nil {
+			continue
+		}
+		for key, m := range memory.uncommitted {
+			topic := s.topic(key.topic)
+			if topic == nil || !m.unread || !m.read.Equal(memory.read) {
+				continue
+			}
+			u := unread{topic: key.topic, live: true, commit: m, memory: t.topics[key.topic].partition(key.partition)}
+			if u.locate(partitionOf(topic, key.partition), m.committed) {
+				f(&u)
+			}
+		}
+	}
+}
