@@ -18,10 +18,10 @@ const MaxBlockingTransactions = 1000
 const blockingTransactionInfo = "kafka_partition_blocking_transaction_info"
 
 // ofBlocked declares a metric of each partition that a transaction holds.
-func ofBlocked(m Metric, samples func(*lag.PartitionView, emit)) source {
+func ofBlocked(m Metric, samples func(*lag.PartitionView, emit), extra ...string) source {
 	m.Collector, m.Section = "transactions", 4
 	m.Sparse = "while a transaction is found to hold the partition's last stable offset"
-	return declare(m, partitionLabels, nil, func(o *objects) []labelled[*lag.PartitionView] { return o.blocked }, samples)
+	return declare(m, partitionLabels, extra, func(o *objects) []labelled[*lag.PartitionView] { return o.blocked }, samples)
 }
 
 // blockerSources are the metrics of transactions that hold partitions.
@@ -59,6 +59,25 @@ var blockerSources = []source{
 			add(float64(at.UnixMilli()) / 1000)
 		}
 	}),
+
+	ofBlocked(Metric{
+		Name: "kafka_partition_blocking_transaction_timeout_seconds", Type: Gauge, Unit: "seconds",
+		Meaning: "Timeout of the transaction that holds the last stable offset, with its application. Only for the verdicts ongoing and overdue.",
+	}, func(p *lag.PartitionView, add emit) {
+		if timeout, ok := p.Blocker.Timeout.Get(); ok {
+			add(timeout.Seconds(), p.Application)
+		}
+	}, "application"),
+
+	ofPartition(Metric{
+		Name: "kafka_partition_usual_transaction_seconds", Type: Gauge, Unit: "seconds", Section: 4, Collector: "transactions",
+		Meaning: "Usual transaction duration of the application that last held the partition: learned, or set by transactions.durations.",
+		Sparse:  "for applications whose transactions regularly outlast transactions.look_up_after",
+	}, func(p *lag.PartitionView, add emit) {
+		if usual, ok := p.UsualTransaction.Get(); ok {
+			add(usual.Seconds(), p.Application)
+		}
+	}, "application"),
 
 	ofBlocked(Metric{
 		Name: "kafka_partition_open_transactions", Type: Gauge, Unit: "transactions",

@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -40,14 +41,31 @@ func TestReferencePage(t *testing.T) {
 	}
 }
 
+// viewWithRareValues is aView with the values that only some clusters have.
+func viewWithRareValues() *lag.View {
+	v := aView()
+	v.Unmatched = []lag.Unmatched{{Selection: lag.SelectGroups}}
+	v.TransactionLog.TakenOver = []string{"billing"}
+	p := &v.Topics[0].Partitions[0]
+	p.UsualTransaction, p.Blocker = lag.Known(time.Minute), &lag.Blocker{Timeout: lag.Known(time.Hour)}
+	v.Groups = append(v.Groups, lag.GroupView{Name: "\U0010FFFF", CommitInterval: lag.Known(time.Minute), Topics: []lag.GroupTopicView{{
+		Topic: "orders", Partitions: []lag.GroupPartitionView{{State: lag.StateCaughtUp, Lost: lag.Known[lag.Count](1), LostNoRecords: true}},
+	}}})
+	return v
+}
+
 // Every metric that is declared can be shown, and every metric that is shown is
 // declared, with the labels, type and help of its declaration.
 func TestCatalogueIsWhatPagesShow(t *testing.T) {
 	e := at(0, Options{Cluster: "blue", KafkaExporter: true})
 	e.Self.Request("Metadata", 1, time.Millisecond, "")
 	e.Self.Collector("offsets", true, time.Millisecond)
-	e.Publish(aView())
-	shown := familiesOf(t, text(t, e))
+	view := viewWithRareValues()
+	e.Publish(view)
+	sidecar := at(0, Options{Cluster: "blue", Scoped: true})
+	sidecar.Publish(view)
+	shown := familiesOf(t, text(t, sidecar))
+	maps.Copy(shown, familiesOf(t, text(t, e)))
 	for _, m := range Catalogue() {
 		family := shown[m.Name]
 		if family == nil {

@@ -58,7 +58,7 @@ func (o Options) shows(s source) bool {
 	switch {
 	case slices.Contains(o.Without, s.Collector), s.kafkaExporter && !o.KafkaExporter:
 		return false
-	case o.Scoped && !slices.Contains(s.Labels, "partition") && !(o.OwnIDs && s.Collector == "transactions"):
+	case o.Scoped && !s.everyScope && !slices.Contains(s.Labels, "partition") && !(o.OwnIDs && s.Collector == "transactions"):
 		return false
 	case s.level == perTopic:
 		return o.Granularity != PerGroup
@@ -151,6 +151,7 @@ func (e *Exposition) Publish(view *lag.View) {
 	if !slices.Contains(e.options.Without, "transactions") {
 		e.Self.seriesCut.WithLabelValues(blockingTransactionInfo).Add(float64(cut))
 	}
+	e.Self.log.announce(view)
 	e.Self.log.add(view.TransactionLog)
 }
 
@@ -160,6 +161,7 @@ func (e *Exposition) show(view *lag.View) (cut int) {
 		view: view, sources: e.sources, objects: objectsOf(view, e.options.Cluster),
 		bodies: make(map[form]*body), asked: make(map[form]bool),
 	}
+	next.objects.setGroupStates(e.options.Scoped)
 	if last := e.page.Load(); last != nil {
 		for _, f := range last.formsAsked() {
 			next.encode(f)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	dto "github.com/prometheus/client_model/go"
 	"google.golang.org/protobuf/proto"
@@ -25,7 +26,9 @@ type source struct {
 	// kafkaExporter says that the metric is only there for those who come from
 	// kafka_exporter.
 	kafkaExporter bool
-	build         func(*objects, *arena) *dto.MetricFamily
+	// everyScope keeps the metric in a scoped exporter, although it has no partition.
+	everyScope bool
+	build      func(*objects, *arena) *dto.MetricFamily
 }
 
 // level is what a granularity keeps or drops.
@@ -39,7 +42,7 @@ const (
 
 // sources holds the metrics of a view, by name.
 var sources = func() []source {
-	all := slices.Concat(clusterSources, auditSources, partitionSources, groupProgressSources, blockerSources, transactionSources, groupSources, kafkaExporterSources)
+	all := slices.Concat(clusterSources, auditSources, partitionSources, groupProgressSources, groupStateSources, coverageSources, blockerSources, transactionSources, groupSources, kafkaExporterSources)
 	slices.SortFunc(all, func(a, b source) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }()
@@ -134,6 +137,7 @@ func (a *arena) add(t Type, labels []*dto.LabelPair, value float64) {
 
 // objects are the things of a view that have samples, each with its labels.
 type objects struct {
+	views           []labelled[*lag.View]
 	clusters        []labelled[*lag.Cluster]
 	brokers         []labelled[*lag.Broker]
 	checks          []labelled[*lag.Check]
@@ -150,6 +154,10 @@ type objects struct {
 	pending         []labelled[*lag.PendingCommit]
 	shares          []labelled[*lag.ShareView]
 
+	uncommittedTopics  []labelled[*lag.GroupTopicView]
+	partitionStates    []labelled[lag.GroupState]
+	partitionIntervals []labelled[time.Duration]
+
 	// altered counts, per label, the values that could not be shown as they are.
 	altered map[string]int
 
@@ -164,6 +172,7 @@ func objectsOf(view *lag.View, cluster string) *objects {
 	if cluster != "" {
 		o.base = []*dto.LabelPair{o.pair("cluster", cluster)}
 	}
+	o.views = []labelled[*lag.View]{{view, o.base}}
 	if c, ok := view.Cluster.Get(); ok {
 		o.clusters = append(o.clusters, labelled[*lag.Cluster]{&c, o.base})
 		for i := range c.Brokers {

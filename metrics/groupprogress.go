@@ -33,15 +33,6 @@ func ofPending(m Metric, samples func(*lag.PendingCommit, emit)) source {
 // lags.
 var groupProgressSources = []source{
 	ofGroupTopic(Metric{
-		Name: "kafka_group_topic_state", Type: Gauge, Section: 5,
-		Meaning: "Always 1, on the state of the group on the topic, which is the first of its partitions' states in this order: ahead, lost, inactive, blocked, stopped, undetermined, consuming, caught_up. No sample while a partition is unknown that might come first.",
-	}, func(t *lag.GroupTopicView, add emit) {
-		if t.State != "" {
-			add(1, string(t.State))
-		}
-	}, "state"),
-
-	ofGroupTopic(Metric{
 		Name: "kafka_group_topic_max_lso_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
 		Meaning: "Greatest kafka_group_partition_lso_lag_seconds of the topic's partitions, without those on which nothing is readable. No sample while one is unknown, or if there is none.",
 	}, func(t *lag.GroupTopicView, add emit) { seconds(t.LSOLagFor, add) }),

@@ -225,6 +225,9 @@ func (s *Self) Collector(name string, success bool, took time.Duration) {
 	if success {
 		value = 1
 	}
+	if name == txnlog {
+		s.log.readable.Store(success)
+	}
 	s.collectorSuccess.WithLabelValues(name).Set(value)
 	s.collectorDuration.WithLabelValues(name).Set(took.Seconds())
 }

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -20,7 +21,9 @@ var (
 	transactionsCompleted = ofLog("kafka_transactions_completed_total", Counter, "transactions",
 		"Transactions that were completed since the exporter started, by result: committed, aborted or timed_out (by its coordinator), and application (transactions.applications). An abort of a producer that had not begun does not count.", "result", "application")
 	idInitializations = ofLog("kafka_transactional_id_initializations_total", Counter, "initializations",
-		"How often producers have initialized transactional ids. A storm of them is two producers with one id, each of which fences the other.", "application")
+		"Total initializations of transactional IDs. A healthy Flink sink makes one per checkpoint.", "application")
+	idTakeovers = ofLog("kafka_transactional_id_takeovers_total", Counter, "initializations",
+		"Total initializations of a transactional ID within a minute of its last use, which fence the previous producer. The reuse of pooled IDs by a two-phase sink does not count.", "application")
 	transactionDuration = ofLog("kafka_transaction_duration_seconds", Histogram, "seconds",
 		"How long transactions took from their start to their completion.", "result", "application")
 	transactionCompletion = ofLog("kafka_transaction_completion_seconds", Histogram, "seconds",
@@ -30,7 +33,7 @@ var (
 )
 
 // logMetrics are the metrics of the transaction log.
-var logMetrics = []Metric{transactionsCompleted, idInitializations, transactionDuration, transactionCompletion, transactionPartitions}
+var logMetrics = []Metric{transactionsCompleted, idInitializations, idTakeovers, transactionDuration, transactionCompletion, transactionPartitions}
 
 // Bounds of the classic buckets: a transaction lasts from milliseconds to the 15
 // minutes that brokers allow by default, its completion rarely more than one, and
@@ -44,21 +47,22 @@ var (
 // logSums counts what the transaction log says.
 type logSums struct {
 	registry *prometheus.Registry
+	readable atomic.Bool // the last sweep read the whole log
 
-	completed, initialized           *prometheus.CounterVec
-	duration, completion, partitions *prometheus.HistogramVec
+	completed, initialized, takenOver *prometheus.CounterVec
+	duration, completion, partitions  *prometheus.HistogramVec
 }
 
 // newLogSums returns sums to which nothing was added.
 func newLogSums(o Options) *logSums {
 	s := &logSums{
 		registry:  prometheus.NewRegistry(),
-		completed: counterVec(o, transactionsCompleted), initialized: counterVec(o, idInitializations),
+		completed: counterVec(o, transactionsCompleted), initialized: counterVec(o, idInitializations), takenOver: counterVec(o, idTakeovers),
 		duration:   bothHistograms(o, transactionDuration, transactionBuckets),
 		completion: bothHistograms(o, transactionCompletion, completionBuckets),
 		partitions: bothHistograms(o, transactionPartitions, partitionBuckets),
 	}
-	s.registry.MustRegister(s.completed, s.initialized, s.duration, s.completion, s.partitions)
+	s.registry.MustRegister(s.completed, s.initialized, s.takenOver, s.duration, s.completion, s.partitions)
 	return s
 }
 
@@ -71,6 +75,29 @@ func bothHistograms(o Options, m Metric, buckets []float64) *prometheus.Histogra
 	}, m.Labels)
 }
 
+// announce starts the counters of the view's applications at 0, so that increase()
+// sees their first event.
+func (s *logSums) announce(view *lag.View) {
+	start := func(application string) {
+		name, _ := LabelValue(application)
+		s.initialized.WithLabelValues(name)
+		s.takenOver.WithLabelValues(name)
+		for _, result := range lag.TransactionResults() {
+			s.completed.WithLabelValues(string(result), name)
+		}
+	}
+	if counts, _ := view.TransactionalIDs.Get(); s.readable.Load() {
+		for _, c := range counts {
+			start(c.Application)
+		}
+	}
+	if log := view.TransactionLog; log != nil {
+		for _, application := range log.Applications {
+			start(application)
+		}
+	}
+}
+
 // add counts what a view says; nil for nothing.
 func (s *logSums) add(log *lag.TransactionLog) {
 	if log == nil {
@@ -79,6 +106,10 @@ func (s *logSums) add(log *lag.TransactionLog) {
 	for _, application := range log.Initialized {
 		name, _ := LabelValue(application)
 		s.initialized.WithLabelValues(name).Inc()
+	}
+	for _, application := range log.TakenOver {
+		name, _ := LabelValue(application)
+		s.takenOver.WithLabelValues(name).Inc()
 	}
 	for i := range log.Ended {
 		e := &log.Ended[i]

@@ -1,0 +1,29 @@
+package metrics
+
+import "github.com/lso-exporter/lso-exporter/lag"
+
+// ofView declares a metric of the view as a whole. Every exporter has it, whatever
+// its scope.
+func ofView(m Metric, samples func(*lag.View, emit), labels ...string) source {
+	s := declare(m, nil, labels, func(o *objects) []labelled[*lag.View] { return o.views }, samples)
+	s.everyScope = true
+	return s
+}
+
+// coverageSources are the metrics that show whether the exporter sees anything.
+var coverageSources = []source{
+	ofView(Metric{
+		Name: "lso_exporter_partitions_read", Type: Gauge, Unit: "partitions", Section: 2,
+		Meaning: "Partitions whose last stable offset the last sweep read.",
+	}, func(v *lag.View, add emit) { add(float64(v.PartitionsRead())) }),
+
+	ofView(Metric{
+		Name: "lso_exporter_selection_empty", Type: Gauge, Section: 2,
+		Meaning: "Always 1. A section of the configuration (topics, groups or scope) selects nothing.",
+		Sparse:  "in that case",
+	}, func(v *lag.View, add emit) {
+		for _, u := range v.Unmatched {
+			add(1, string(u.Selection))
+		}
+	}, "selection"),
+}

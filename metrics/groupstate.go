@@ -1,0 +1,93 @@
+package metrics
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// groupStateSources are the metrics of the group classifier. A sidecar exports no
+// series about a whole group or topic, so it has per-partition forms of them.
+var groupStateSources = []source{
+	atLevel(perTopic, declare(Metric{
+		Name: "kafka_group_topic_state", Type: Gauge, Section: 5, Collector: "groups",
+		Meaning: "Always 1. State of the group on the topic: the first of its partitions' states in the order ahead, lost, blocked, stopped, undetermined, consuming, caught_up, inactive. No sample while a partition is unknown and no other shows a problem.",
+	}, groupTopicLabels, []string{"state"},
+		func(o *objects) []labelled[*lag.GroupTopicView] {
+			return slices.Concat(o.groupTopics, o.uncommittedTopics)
+		},
+		func(t *lag.GroupTopicView, add emit) {
+			if t.State != "" {
+				add(1, string(t.State))
+			}
+		})),
+
+	atLevel(perPartition, declare(Metric{
+		Name: "kafka_group_partition_state", Type: Gauge, Section: 5, Collector: "groups",
+		Meaning: "Always 1. State of the group on the partition, with the values of kafka_group_topic_state.",
+		Sparse:  "for the state stopped, or with scope.kind assigned",
+	}, groupPartitionLabels, []string{"state"},
+		func(o *objects) []labelled[lag.GroupState] { return o.partitionStates },
+		func(state lag.GroupState, add emit) { add(1, string(state)) })),
+
+	ofGroup(Metric{
+		Name: "kafka_group_commit_interval_seconds", Type: Gauge, Unit: "seconds", Section: 5,
+		Meaning: "Usual time between two commits of the group while it has records to read: learned, or set by groups.commit_intervals. A learned value is not below the sweep interval.",
+		Sparse:  "once a whole commit cycle was observed, or if it is configured",
+	}, func(g *lag.GroupView, add emit) { seconds(g.CommitInterval, add) }),
+
+	atLevel(perPartition, declare(Metric{
+		Name: "kafka_group_partition_commit_interval_seconds", Type: Gauge, Unit: "seconds", Section: 5, Collector: "groups",
+		Meaning: "The value of kafka_group_commit_interval_seconds, for each partition of a sidecar.",
+		Sparse:  "with scope.kind assigned",
+	}, groupPartitionLabels, nil,
+		func(o *objects) []labelled[time.Duration] { return o.partitionIntervals },
+		func(interval time.Duration, add emit) { add(interval.Seconds()) })),
+
+	ofGroupPartition(Metric{
+		Name: "kafka_group_partition_lost_empty_offsets", Type: Gauge, Unit: "offsets", Section: 5,
+		Meaning: "The value of kafka_group_partition_lost_offsets, if the exporter saw that these offsets held only transaction markers and aborted records.",
+		Sparse:  "in that case",
+	}, func(p *lag.GroupPartitionView, add emit) {
+		if p.LostNoRecords {
+			nonZero(p.Lost, add)
+		}
+	}),
+}
+
+// atLevel sets the granularity that a source needs.
+func atLevel(l level, s source) source {
+	s.level = l
+	return s
+}
+
+// setGroupStates lists the objects of groupStateSources.
+func (o *objects) setGroupStates(sidecar bool) {
+	for _, group := range o.groups {
+		g := group.object
+		for i := range g.Topics {
+			o.addPartitionStates(g, g.Topics[i].Topic, g.Topics[i].Partitions, sidecar)
+			o.addPartitionStates(g, g.Topics[i].Topic, g.Topics[i].Uncommitted, sidecar)
+		}
+		for i := range g.UncommittedTopics {
+			t := &g.UncommittedTopics[i]
+			o.uncommittedTopics = append(o.uncommittedTopics, labelled[*lag.GroupTopicView]{t, o.labels(o.pair("group", g.Name), o.pair("topic", t.Topic))})
+			o.addPartitionStates(g, t.Topic, t.Uncommitted, sidecar)
+		}
+	}
+}
+
+func (o *objects) addPartitionStates(g *lag.GroupView, topic string, rows []lag.GroupPartitionView, sidecar bool) {
+	for i := range rows {
+		row := &rows[i]
+		if row.State == "" || !sidecar && row.State != lag.StateStopped {
+			continue
+		}
+		labels := o.labels(o.pair("group", g.Name), o.number("partition", row.Partition), o.pair("topic", topic))
+		o.partitionStates = append(o.partitionStates, labelled[lag.GroupState]{row.State, labels})
+		if interval, ok := g.CommitInterval.Get(); ok && sidecar {
+			o.partitionIntervals = append(o.partitionIntervals, labelled[time.Duration]{interval, labels})
+		}
+	}
+}
