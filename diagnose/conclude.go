@@ -23,7 +23,7 @@ func (r *reporter) conclude() {
 		out.Status = Healthy
 		out.Summary = "nothing is held back"
 		if r.narrowed() {
-			out.Summary += " of what was asked about"
+			out.Summary += " in the selection"
 		}
 	}
 }
@@ -59,7 +59,7 @@ func (r *reporter) heldSummary() string {
 		parts = append(parts, summaryOf(held))
 	}
 	if unknown > 0 {
-		parts = append(parts, count(unknown, "partition")+be(unknown)+"held back, by what could not be told")
+		parts = append(parts, count(unknown, "partition")+be(unknown)+"stalled by an unknown transaction")
 	}
 	byKind := make(map[Kind]map[string]bool)
 	for _, g := range r.report.Groups {
@@ -78,7 +78,7 @@ func (r *reporter) heldSummary() string {
 		what   string
 	}{
 		{blocked, "blocked"}, {byKind[KindPending], "waiting for a commit in a transaction"}, {byKind[KindStopped], "stopped"},
-		{byKind[KindLost], "behind the beginning of the log"}, {byKind[KindAhead], "ahead of the end of the log"},
+		{byKind[KindLost], "below the log start offset"}, {byKind[KindAhead], "above the high watermark"},
 	} {
 		if n := len(each.groups); n > 0 {
 			parts = append(parts, count(n, "group")+be(n)+each.what)
@@ -134,15 +134,16 @@ func (r *reporter) untold() string {
 	for _, t := range r.report.Transactions {
 		partitions += len(t.Partitions)
 	}
-	add(partitions, "partition", "with a last stable offset that may stand still")
+	add(partitions, "partition", "with a last stable offset that may be stalled")
 	groups := make(map[string]bool)
 	for _, g := range r.report.Groups {
-		if g.Kind == KindUndetermined {
+		if g.doubtful {
 			groups[g.Group] = true
 		}
 	}
-	add(len(groups), "group", "that may stand still")
-	missing, unread := 0, 0
+	add(len(groups), "group", "that may be stopped")
+	missing := 0
+	var unread []string
 	for _, m := range r.report.Missing {
 		if !m.Harmless {
 			missing++
@@ -150,11 +151,15 @@ func (r *reporter) untold() string {
 	}
 	for _, u := range r.report.Untold {
 		if !u.Harmless {
-			unread += u.Count
+			unread = append(unread, u.Sentence)
 		}
 	}
-	add(missing, "right", "missed")
-	add(unread, "thing", "not read")
+	add(missing, "ACL", "missing")
+	if len(unread) == 1 {
+		parts = append(parts, unread[0])
+	} else {
+		add(len(unread), "check", "not completed")
+	}
 	if len(parts) == 0 && !r.view.Cluster.IsKnown() {
 		parts = append(parts, "the cluster did not describe itself")
 	}

@@ -30,67 +30,99 @@ func lagOf(lag *lag.Count, noun string) string {
 	return count(*lag, noun)
 }
 
-// explainGroup fills in what an entry's kind means and what to do.
+// explainGroup fills in what an entry means and what to do.
 func (r *reporter) explainGroup(f *Group) {
 	who, where := "group "+name(f.Group), f.names()
+	if f.Kind != KindShare && f.Partitions[0].Committed == nil {
+		r.explainUncommitted(f, who, where)
+		return
+	}
 	switch f.Kind {
 	case KindAhead:
 		most := f.most(func(p *GroupPartition) *lag.Count { return p.Ahead })
 		f.Headline = fmt.Sprintf("%s on %s is ahead: it has committed up to %s above the end of the log", who, where, count(most, "offset"))
-		f.meaning("Its consumers find no such offset. They start again where auto.offset.reset says: from the beginning, or from the end, past what comes meanwhile.")
-		f.meaning("That comes of an unclean election or lost data, of a topic that was created anew, or of commits that were copied from another cluster.")
-		f.remedy("Find out which, and set the commits while the group has no members, for example to the end of the log (with --execute in place of --dry-run it is done):")
-		f.Commands = append(f.Commands, fmt.Sprintf("kafka-consumer-groups.sh --bootstrap-server %s --reset-offsets %s %s --to-latest --dry-run", shell(r.Bootstrap), option("--group", f.Group), option("--topic", f.Topic)))
+		f.meaning("Its consumers will start over or skip records, depending on auto.offset.reset.")
+		f.meaning("The cause is an unclean leader election, a re-created topic, or offsets copied from another cluster.")
+		f.remedy("Resetting to the latest offset skips every record that the group has not read. If that is acceptable, stop its members and replace --dry-run with --execute:")
+		f.Commands = append(f.Commands, r.groupsTool(f, "--reset-offsets")+" --to-latest --dry-run")
 	case KindLost:
 		most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost })
 		f.Headline = fmt.Sprintf("%s on %s has lost up to %s: they were removed from the log before it read them", who, where, count(most, "offset"))
-		f.meaning("Its commit lies below the beginning of the log and has not moved for %s. When its consumers fetch next, they start again where auto.offset.reset says.", span(r.watched()))
-		f.remedy("Lengthen the retention of the topic before the rest goes too, and find out why the group stands still.")
+		f.meaning("Its committed offset stays below the log start offset. Its consumers will continue according to auto.offset.reset.")
+		f.remedy("If the group should run, increase the topic's retention before more is lost. Then find out why it stopped.")
 		f.Runbook = stoppedRunbook
 	case KindBlocked:
-		f.Headline = fmt.Sprintf("%s on %s is blocked: it has read all that is readable under read_committed, and a transaction holds back %s behind that", who, where, lagOf(f.HWMLag, "offset"))
-		f.meaning("The group itself is well: it goes on as soon as the last stable offset does.")
-		f.remedy("See what holds the partition.")
+		f.Headline = fmt.Sprintf("%s on %s is blocked: an open transaction holds back %s", who, where, lagOf(f.HWMLag, "offset"))
+		f.meaning("The group continues as soon as the last stable offset moves.")
+		f.remedy("Find the transaction that holds the partition.")
 		f.Runbook = blockedRunbook
 	case KindStopped:
-		f.Headline = fmt.Sprintf("%s on %s is stopped: there are records to read (%s under read_committed), and its commit has not moved for the %s that it was watched",
-			who, where, lagOf(f.LSOLag, "offset"), span(f.longest(func(p *GroupPartition) float64 { return p.UnmovedSeconds })))
-		r.explainOwners(f)
-		f.Runbook = stoppedRunbook
-		nothing := "No transaction holds it back."
-		switch r.explainCommitInside(f) {
-		case 0:
-		case len(f.Partitions):
-			return
-		default:
-			nothing = "On its other partitions no transaction holds it back."
-		}
-		f.remedy("%s Look at these members: one that is stuck in a record, fails and retries, or polls and does not commit.", nothing)
+		r.explainStopped(f, who, where)
 	case KindUndetermined:
 		r.explainUndetermined(f, who, where)
 	case KindSlow, KindConsuming:
 		r.explainConsuming(f, who, where)
 	case KindUnassigned:
-		f.Headline = fmt.Sprintf("%s is not assigned %s any more: its commits there are left over, %s behind", who, where, lagOf(f.LSOLag, "offset"))
-		f.meaning("The group has members, and none of them has these partitions: it has changed its subscription. Nothing is held back.")
-		f.remedy("If it is not to read them again, delete the commits:")
-		f.Commands = append(f.Commands, fmt.Sprintf("kafka-consumer-groups.sh --bootstrap-server %s --delete-offsets %s %s", shell(r.Bootstrap), option("--group", f.Group), option("--topic", f.Topic)))
+		f.Headline = fmt.Sprintf("%s is no longer assigned %s: its committed offsets there are %s behind", who, where, lagOf(f.LSOLag, "offset"))
+		f.meaning("The group has members, but it has changed its subscription.")
+		f.remedy("Deleting the offsets loses the group's position. If it will not read this topic again:")
+		f.Commands = append(f.Commands, r.groupsTool(f, "--delete-offsets"))
 	case KindInactive:
-		f.Headline = fmt.Sprintf("%s on %s is inactive: it has no members, and none of its commits has moved for the %s that it was watched (%s behind)",
-			who, where, span(r.watched()), lagOf(f.LSOLag, "offset"))
-		if lost := f.most(func(p *GroupPartition) *lag.Count { return p.Lost }); lost > 0 {
-			f.meaning("Up to %s were removed from the log before it read them.", count(lost, "offset"))
-		}
-		f.meaning("Nobody reads for it now. Some applications (Flink, Spark) commit without members, as seldom as their checkpoints.")
-		f.remedy("Nothing, if it is not meant to run.")
+		f.Headline = fmt.Sprintf("%s on %s is inactive: no members and no commit for at least %s (%s behind)", who, where, span(f.view.QuietFor), lagOf(f.LSOLag, "offset"))
+		f.meaning("The group is abandoned, its application is down, or it commits rarely. Flink and Spark commit without members, once per checkpoint.")
+		f.remedy("If it should run, check the application. If it commits rarely, set groups.commit_intervals.")
 	case KindEndMarkers:
-		f.Headline = fmt.Sprintf("%s on %s has read everything: its lag of %s is end markers of transactions, or aborted records, and there is nothing to read", who, where, lagOf(f.LSOLag, "offset"))
-		f.meaning("An end marker takes an offset and is no record. A consumer that commits its last record plus one stays this far behind until the next record comes.")
+		f.Headline = fmt.Sprintf("%s on %s has read everything: its lag of %s is transaction markers or aborted records", who, where, lagOf(f.LSOLag, "offset"))
+		f.meaning("A transaction marker takes an offset. A consumer that commits its last record plus one keeps this lag until the next record arrives.")
 	case KindShare:
 		f.Headline = fmt.Sprintf("share %s on %s has %s that it has not acknowledged, by its coordinator's own count", who, where, lagOf(f.HWMLag, "offset"))
-		f.meaning("A share group has no commits, and reads uncommitted records unless it is configured otherwise: what holds a last stable offset need not hold it.")
+		f.meaning("Share groups use read_uncommitted by default. Open transactions then do not block them.")
 	case KindCaughtUp:
 		f.Headline = fmt.Sprintf("%s on %s has read everything", who, where)
+	}
+}
+
+// groupsTool returns a kafka-consumer-groups.sh command for an entry.
+func (r *reporter) groupsTool(f *Group, action string) string {
+	return fmt.Sprintf("%s %s %s %s", r.tool("kafka-consumer-groups.sh"), action, option("--group", f.Group), option("--topic", f.Topic))
+}
+
+// waited is the longest time that the group has had something to read without committing.
+func (f *Group) waited() time.Duration {
+	return f.longest(func(p *GroupPartition) float64 { return p.UnmovedSeconds })
+}
+
+const checkConsumers = "Check that the application is running. Then check its log for a record that fails repeatedly or for failing checkpoints."
+
+func (r *reporter) explainStopped(f *Group, who, where string) {
+	behind, _ := f.unread()
+	f.Headline = fmt.Sprintf("%s on %s is stopped: %s to read and no commit for %s", who, where, lagOf(behind, "offset"), span(f.waited()))
+	r.explainOwners(f)
+	f.Runbook = stoppedRunbook
+	switch r.explainCommitInside(f) {
+	case 0:
+		f.remedy("No transaction blocks it. " + checkConsumers)
+	case len(f.Partitions):
+	default:
+		f.remedy("No transaction blocks its other partitions. " + checkConsumers)
+	}
+}
+
+// explainUncommitted describes assigned partitions without a committed offset.
+func (r *reporter) explainUncommitted(f *Group, who, where string) {
+	r.explainOwners(f)
+	f.Runbook = stoppedRunbook
+	switch {
+	case f.Kind == KindStopped:
+		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited %s for its first commit", who, where, span(f.waited()))
+		f.meaning("The group commits on other partitions. Its member may be stuck on the first record here.")
+		f.remedy("With auto.offset.reset=latest, restarting the member skips these records. Check its log first.")
+	case f.waited() > 0:
+		f.Headline = fmt.Sprintf("%s on %s may be stopped: new offsets have waited %s for its first commit", who, where, span(f.waited()))
+		f.remedy("Check the member's log. If the application stores its offsets outside Kafka, add the group to groups.exclude.")
+	default:
+		f.Headline = fmt.Sprintf("%s has no committed offset on %s, so its lag there is unknown", who, where)
+		f.meaning("No new record was seen. With auto.offset.reset=latest the group skips older records, and this is normal.")
 	}
 }
 
@@ -132,31 +164,26 @@ func (r *reporter) explainOwners(f *Group) {
 // still.
 func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	if f.beyond {
-		f.Headline = fmt.Sprintf("%s on %s may be ahead: its commit lies above the end of the log", who, where)
-		f.meaning("A leader that has just changed can look like that; a second look tells.")
-		f.remedy("Look again, for longer (--wait).")
+		f.Headline = fmt.Sprintf("%s on %s may be ahead: its committed offset is above the high watermark", who, where)
+		f.meaning("A leader change can cause this for one sweep.")
+		f.remedy("Run again with a longer --wait.")
 		return
 	}
-	unmoved := f.longest(func(p *GroupPartition) float64 { return p.UnmovedSeconds })
 	behind, _ := f.unread()
-	f.Headline = fmt.Sprintf("%s on %s may be stopped: it is %s behind, and its commit has not moved for the %s that it was watched",
-		who, where, lagOf(behind, "offset"), span(unmoved))
+	f.Headline = fmt.Sprintf("%s on %s may be stopped: %s behind and no commit for %s", who, where, lagOf(behind, "offset"), span(f.waited()))
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
 	if r.explainCommitInside(f) == len(f.Partitions) {
 		return
 	}
-	switch {
-	case unmoved < r.StillAfter:
-		f.meaning("That is not long: a group stands still when its commit has not moved for %s.", span(r.StillAfter))
-		f.remedy("Look again, for longer (--wait).")
-	case f.uncommitted && f.LSOLag != nil && *f.LSOLag == 0:
-		f.meaning("It reads uncommitted, and what it has not read lies above the last stable offset, where nobody can look from outside: it may be records, or end markers of transactions.")
-		f.remedy("Look again when the transaction that holds the partition has ended.")
-	default:
-		f.meaning("Nobody could look whether there is a record to read: what lies between its commit and the last stable offset may be end markers of transactions. That takes READ on the topic.")
-		f.remedy("Grant it (see the rights that were missed), and look again.")
+	usual, _ := f.view.CommitInterval.Get()
+	if limit := max(r.StillAfter, time.Duration(lag.CadenceTolerance*float64(usual))); f.waited() < limit {
+		f.meaning("This group counts as stopped after %s without a commit.", span(limit))
+		f.remedy("Run again with a longer --wait.")
+		return
 	}
+	f.meaning("The lag may consist only of transaction markers. The records could not be fetched to check.")
+	f.remedy("Grant the Read ACL on the topic, keep groups.readable_lag enabled, and run again.")
 }
 
 // explainCommitInside says of a group that stands still on which of its partitions

@@ -74,6 +74,7 @@ type Group struct {
 	Commands []string `json:"commands,omitempty"`
 	Runbook  string   `json:"runbook,omitempty"`
 
+	doubtful    bool // it keeps the report from being healthy
 	waiting     bool // another sweep may tell more
 	beyond      bool // a commit lies above the high watermark, for the first time
 	uncommitted bool // the group is known to read uncommitted here
@@ -128,7 +129,13 @@ func (r *reporter) groups() {
 		}
 		for j := range g.Topics {
 			if t := &g.Topics[j]; picked(r.Topics, t.Topic) {
-				r.onTopic(g, t)
+				r.addEntries(g, t, t.Partitions)
+				r.addEntries(g, t, t.Uncommitted)
+			}
+		}
+		for j := range g.UncommittedTopics {
+			if t := &g.UncommittedTopics[j]; picked(r.Topics, t.Topic) {
+				r.addEntries(g, t, t.Uncommitted)
 			}
 		}
 		r.pendingOf(g)
@@ -141,11 +148,11 @@ func (r *reporter) groups() {
 	})
 }
 
-// onTopic adds what there is to say of a group on one topic, one entry a kind.
-func (r *reporter) onTopic(g *lag.GroupView, t *lag.GroupTopicView) {
+// addEntries adds one entry for each kind among the rows of a group on a topic.
+func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView) {
 	byKind := make(map[Kind]*Group)
-	for i := range t.Partitions {
-		row := &t.Partitions[i]
+	for i := range rows {
+		row := &rows[i]
 		kind := r.kindOf(g, t, row)
 		if kind == "" {
 			continue
@@ -170,7 +177,7 @@ func (r *reporter) onTopic(g *lag.GroupView, t *lag.GroupTopicView) {
 func newGroup(g *lag.GroupView, topic string, kind Kind) *Group {
 	return &Group{
 		Group: g.Name, Topic: topic, Kind: kind, Type: g.Type, State: g.State, Members: pointer(g.Members),
-		HeldBack: kind.heldBack(), Partitions: []GroupPartition{}, Meaning: []string{}, Remedy: []string{}, view: g,
+		HeldBack: kind.heldBack() && !(kind == KindLost && g.Abandoned), Partitions: []GroupPartition{}, Meaning: []string{}, Remedy: []string{}, view: g,
 	}
 }
 
@@ -188,46 +195,46 @@ func (r *reporter) worthTelling(f *Group) bool {
 	return true
 }
 
-// kindOf is what a group is doing on one partition; empty where that is not
-// known.
+// kindOf returns a row's state, or a remark that refines it; empty if unknown.
 func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView) Kind {
 	p := r.partition(t.Topic, row.Partition)
 	if row.State == "" || p == nil {
 		return ""
 	}
-	unmoved, moved := r.unmoved(g.Name, t.Topic, row)
-	watched, _ := r.watchedCommit(g.Name, t.Topic, row.Partition)
-	waits := r.waits(g, t, row, p)
-	lagging := !r.readAll(g.Name, t, row)
-	switch {
-	case row.State == lag.StateAhead:
-		return KindAhead
-	case beyond(row, p):
-		return KindUndetermined
-	case row.State == lag.StateLost && !moved:
-		return r.lostKind(g, watched)
-	case row.State == lag.StateInactive && r.watched() >= r.StillAfter:
-		return KindInactive
-	case waits && r.isHeld(t.Topic, p):
-		return KindBlocked
-	case row.Unassigned && lagging:
+	behind, _ := row.LSOLag.Get()
+	late, _ := r.lagFor(g.Name, t, row).Get()
+	switch state := row.State; {
+	case state == lag.StateAhead, state == lag.StateLost, state == lag.StateBlocked:
+	case beyond(row, p), state == lag.StateCaughtUp && mayHaveLost(row):
+		return KindUndetermined // the classifier has yet to confirm it
+	case row.Unassigned && row.HasUnread:
 		return KindUnassigned
-	case row.State == lag.StateInactive && lagging:
-		return KindInactive
-	case row.State == lag.StateStopped && unmoved >= r.StillAfter:
-		return KindStopped
-	case lagging && !moved && (row.State == lag.StateStopped || row.State == lag.StateUndetermined):
-		return KindUndetermined
-	case lagging:
-		if late, known := r.lagFor(g.Name, t, row).Get(); known && late >= r.StillAfter {
-			return KindSlow
+	case state == lag.StateStopped && row.WaitingFor < r.StillAfter:
+		// Only a tracker with a shorter StillAfter than the report's gets here.
+		if r.Watch.pace(g.Name, t.Topic, row) > 0 {
+			return KindConsuming
 		}
-		return KindConsuming
-	}
-	if lso, known := row.LSOLag.Get(); known && lso > 0 && !waits {
+		return KindUndetermined
+	case state == lag.StateConsuming && late >= r.StillAfter+usualDelay(g, p):
+		return KindSlow
+	case state == lag.StateCaughtUp && behind > 0 && !p.Below:
 		return KindEndMarkers
 	}
-	return KindCaughtUp
+	return Kind(row.State)
+}
+
+// usualDelay is how long a record normally waits for its producer's commit and then
+// for the group's.
+func usualDelay(g *lag.GroupView, p *lag.PartitionView) time.Duration {
+	commit, _ := g.CommitInterval.Get()
+	transaction, _ := p.UsualTransaction.Get()
+	return commit + transaction
+}
+
+// mayHaveLost reports whether records may have been deleted before they were read.
+func mayHaveLost(row *lag.GroupPartitionView) bool {
+	lost, _ := row.Lost.Get()
+	return lost > 0 && !row.LostNoRecords
 }
 
 // beyond says whether a commit lies above the high watermark; a second look tells
@@ -238,40 +245,12 @@ func beyond(row *lag.GroupPartitionView, p *lag.PartitionView) bool {
 	return known && hwmKnown && committed > hwm
 }
 
-// lostKind is what is to be said of a group whose commit lies below the beginning
-// of the log and has not moved. One that has no members has nobody who lost it.
-func (r *reporter) lostKind(g *lag.GroupView, watched time.Duration) Kind {
-	switch members, known := g.Members.Get(); {
-	case known && members == 0:
-		return KindInactive
-	case watched >= r.StillAfter:
-		return KindLost
-	}
-	return KindUndetermined
-}
-
 // lagFor is how long the next record that a group can read has been there.
 func (r *reporter) lagFor(group string, t *lag.GroupTopicView, row *lag.GroupPartitionView) lag.Optional[time.Duration] {
 	if r.readsUncommitted(group, t) {
 		return row.HWMLagFor
 	}
 	return row.LSOLagFor
-}
-
-// waits says whether a group has read all that is readable under read_committed
-// on a partition, and there is more above the last stable offset.
-func (r *reporter) waits(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) bool {
-	if r.readsUncommitted(g.Name, t) {
-		return false
-	}
-	committed, known := row.Committed.Get()
-	lso, lsoKnown := p.LastStable.Get()
-	return known && lsoKnown && p.Below && committed <= lso && nothingToRead(row)
-}
-
-// isHeld says whether a partition is held back for certain.
-func (r *reporter) isHeld(topic string, p *lag.PartitionView) bool {
-	return p.Blocker != nil && r.holdsBack(topic, p) || p.Below && p.StalledFor >= r.HeldAfter
 }
 
 // waiting lists the groups that have nothing to read because a partition is
@@ -290,8 +269,7 @@ func (r *reporter) waiting(topic string, p *lag.PartitionView) []string {
 			}
 			at, found := slices.BinarySearchFunc(t.Partitions, p.Number,
 				func(row lag.GroupPartitionView, number int32) int { return int(row.Partition) - int(number) })
-			if found && r.waits(g, t, &t.Partitions[at], p) &&
-				!(t.Partitions[at].State == lag.StateInactive && r.watched() >= r.StillAfter) {
+			if found && t.Partitions[at].State == lag.StateBlocked {
 				names = append(names, g.Name)
 			}
 		}
@@ -301,10 +279,9 @@ func (r *reporter) waiting(topic string, p *lag.PartitionView) []string {
 
 // addRow adds a partition to an entry.
 func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartitionView) {
-	unmoved, moved := r.unmoved(f.Group, t.Topic, row)
 	p := GroupPartition{
 		Partition: row.Partition, Committed: pointer(row.Committed), LSOLag: pointer(row.LSOLag), HWMLag: pointer(row.HWMLag),
-		Readable: pointer(row.Readable), UnmovedSeconds: unmoved.Seconds(),
+		Readable: pointer(row.Readable), UnmovedSeconds: row.WaitingFor.Seconds(),
 	}
 	if lost, known := row.Lost.Get(); known && lost > 0 {
 		p.Lost = &lost
@@ -325,17 +302,20 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 	}
 	f.pace += r.Watch.pace(f.Group, t.Topic, row)
 	f.Partitions = append(f.Partitions, p)
-	// A commit that has not moved yet may still; a group without members has
-	// nobody to move it, and is not waited for.
-	if at := r.partition(t.Topic, row.Partition); f.Kind == KindUndetermined && beyond(row, at) {
-		f.waiting, f.beyond = true, true
-	}
-	members, known := f.view.Members.Get()
-	watched, twice := r.watchedCommit(f.Group, t.Topic, row.Partition)
-	switch {
-	case moved || f.Kind != KindUndetermined && f.Kind != KindInactive:
-	case !twice, watched < r.StillAfter && !(known && members == 0):
-		f.waiting = true
+	switch f.Kind {
+	case KindUndetermined:
+		f.beyond = f.beyond || beyond(row, r.partition(t.Topic, row.Partition))
+		// An idle partition without a committed offset is harmless.
+		idle := !row.Committed.IsKnown() && !row.HasUnread
+		observed := row.WaitingFor
+		if idle {
+			observed = r.watched()
+		}
+		f.doubtful = f.doubtful || !idle || observed < r.StillAfter
+		f.waiting = f.waiting || observed < r.StillAfter
+	case KindInactive, KindLost:
+		// Somebody who names a group expects it to run.
+		f.doubtful = f.doubtful || len(r.Groups) > 0 && (row.HasUnread || f.Kind == KindLost)
 	}
 }
 
@@ -373,7 +353,8 @@ func (r *reporter) pendingOf(g *lag.GroupView) {
 // than is everyday life: every transaction with offsets takes a moment.
 func (r *reporter) isPending(g *lag.GroupView, c lag.PendingCommit) bool {
 	log := r.partition(offsetsTopic, r.keeperOf(g.Name))
-	return c.For >= r.HeldAfter || log != nil && r.isHeld(offsetsTopic, log)
+	usual := log != nil && log.UsualTransaction.IsKnown()
+	return c.For >= r.HeldAfter && !usual || log != nil && log.Held(r.HeldAfter)
 }
 
 // pendingAmong lists those of an entry's partitions on which a commit of the

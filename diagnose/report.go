@@ -39,10 +39,13 @@ type Options struct {
 	// uncommitted: no transaction blocks them. Nil is none.
 	ReadUncommitted func(group string) bool
 
-	// Unending is for a watch that goes on for as long as the process. Its views
-	// are those of a tracker that says by itself, with the same times as below,
-	// what stands still: the watch remembers only since when that is so, and tells
-	// nothing of how fast groups read.
+	// Disabled names the disabled collectors among offsets, groups and transactions.
+	Disabled []string
+	// LikelyFilters holds the expressions to suggest if a filter selects nothing.
+	LikelyFilters map[lag.Selection]string
+
+	// Unending marks a watch that lasts as long as the process. Its reports have no
+	// consume rates.
 	Unending bool
 
 	// HeldAfter is from which age on an open transaction, or an end marker on
@@ -178,6 +181,7 @@ func (w *Watch) Report() *Report {
 	r.groups()
 	r.rights()
 	r.misses()
+	r.coverage()
 	r.findings()
 	r.conclude()
 	return r.report

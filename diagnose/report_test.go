@@ -163,7 +163,7 @@ var states = map[string]scene{
 	}),
 	"lost-not-yet": over(2*time.Second, func(v *lag.View) {
 		partition(v, "orders", 3).LogStart = lag.Known[lag.Offset](5000)
-		group(v, "billing", "orders", 3, 880, lag.StateLost)
+		group(v, "billing", "orders", 3, 880, lag.StateUndetermined)
 	}),
 	// Nobody looked up what holds the partition.
 	"blocked": over(12*time.Second, func(v *lag.View) {
@@ -236,6 +236,7 @@ var states = map[string]scene{
 	"lost-without-members": over(2*time.Second, func(v *lag.View) {
 		partition(v, "orders", 3).LogStart = lag.Known[lag.Offset](5000)
 		group(v, "billing", "orders", 3, 880, lag.StateLost).Owner = nil
+		v.Groups[0].Abandoned = true
 		v.Groups[0].Members, v.Groups[0].State = lag.Known(0), "Empty"
 	}),
 	"lost-and-caught-up": stood(func(v *lag.View) {
@@ -623,19 +624,46 @@ func TestNamesThatDoNotPrint(t *testing.T) {
 	}
 }
 
-// A group that the first sweep missed is watched for as long as any other.
-func TestGroupThatIsSeenLate(t *testing.T) {
-	for _, state := range []lag.GroupState{lag.StateStopped, lag.StateLost} {
-		for seenFor, want := range map[time.Duration]Status{58 * time.Second: Unknown, time.Minute: HeldBack} {
-			w := scene{sweeps: []time.Duration{seenFor + 2*time.Second, seenFor, 0}, change: func(v *lag.View, n int) {
-				if n > 0 {
-					group(v, "billing", "orders", 3, 9123, state)
-				}
-			}}.watch()
-			if got, pending := w.Report().Status, w.Pending(); got != want || (len(pending) > 0) != (want == Unknown) {
-				t.Errorf("%s for %v: %s, pending %q; want %s", state, seenFor, got, pending, want)
+// Reports show the classifier's state, whether they run once or for ever.
+func TestReportsAgreeWithTheClassifier(t *testing.T) {
+	for _, state := range lag.GroupStates() {
+		for _, unending := range []bool{false, true} {
+			r := stood(func(v *lag.View) { group(v, "billing", "orders", 3, 10586, state) }).
+				about(func(o *Options) { o.Groups, o.Unending = []string{"billing"}, unending }).watch().Report()
+			if len(r.Groups) != 1 || r.Groups[0].Kind != Kind(state) {
+				t.Errorf("%s, unending %t: %+v", state, unending, r.Groups)
 			}
 		}
+	}
+}
+
+// A backlog that grows without a committed offset is never healthy.
+func TestBacklogWithoutCommittedOffset(t *testing.T) {
+	for want, row := range map[Status]lag.GroupPartitionView{
+		Healthy:  {State: lag.StateUndetermined},
+		Unknown:  {State: lag.StateUndetermined, HasUnread: true, WaitingFor: time.Minute},
+		HeldBack: {State: lag.StateStopped, HasUnread: true, WaitingFor: time.Minute},
+	} {
+		r := stood(func(v *lag.View) {
+			v.Groups = []lag.GroupView{{Name: "billing", UncommittedTopics: []lag.GroupTopicView{{Topic: "orders", Uncommitted: []lag.GroupPartitionView{row}}}}}
+		}).watch().Report()
+		if r.Status != want || r.Groups[0].LSOLag != nil {
+			t.Errorf("%s with lag %v, want %s without lag", r.Status, r.Groups[0].LSOLag, want)
+		}
+	}
+}
+
+// A dead job near its deadline comes before an older transaction that has time left.
+func TestOrderOfOngoingTransactions(t *testing.T) {
+	r := once(func(v *lag.View) {
+		held(v, "orders", 0, ongoing(6*time.Minute))
+		dead := ongoing(4 * time.Minute)
+		dead.TransactionalID, dead.Timeout = "dead", lag.Known(5*time.Minute)
+		held(v, "orders", 1, dead)
+		held(v, "orders", 2, ongoing(7*time.Minute)).UsualTransaction = lag.Known(8 * time.Minute)
+	}).watch().Report()
+	if len(r.Transactions) != 2 || r.Transactions[0].TransactionalID != "dead" || len(r.Transactions[1].Partitions) != 1 {
+		t.Errorf("%+v", r.Transactions)
 	}
 }
 

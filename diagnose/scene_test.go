@@ -59,6 +59,7 @@ func (s scene) watch() *Watch {
 	for n, before := range s.sweeps {
 		v := aView(noon.Add(-before))
 		s.change(v, n)
+		setTimes(v, s.sweeps[0]-before)
 		w.See(v)
 	}
 	if s.evidence != nil {
@@ -70,6 +71,29 @@ func (s scene) watch() *Watch {
 		w.Audited(s.audit)
 	}
 	return w
+}
+
+// setTimes adds the durations that a tracker has counted after some time.
+func setTimes(v *lag.View, watched time.Duration) {
+	for i := range v.Groups {
+		v.Groups[i].QuietFor = watched
+		for _, t := range v.Groups[i].Topics {
+			for k := range t.Partitions {
+				row := &t.Partitions[k]
+				row.HasUnread = row.State != lag.StateCaughtUp && row.State != lag.StateBlocked
+				if row.HasUnread && row.State != lag.StateConsuming {
+					row.WaitingFor = watched
+				}
+			}
+		}
+	}
+	for _, t := range v.Topics {
+		for j := range t.Partitions {
+			if p := &t.Partitions[j]; p.Below {
+				p.StalledFor = max(p.StalledFor, watched)
+			}
+		}
+	}
 }
 
 // aView is a view of a cluster on which all is well.

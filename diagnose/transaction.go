@@ -29,6 +29,11 @@ type Transaction struct {
 	// Deadline is when its coordinator may abort it.
 	Deadline *time.Time `json:"deadline,omitempty"`
 
+	// Application is derived from the transactional ID. UsualSeconds is its configured
+	// or learned transaction duration. Both are absent if unknown.
+	Application  string  `json:"application,omitempty"`
+	UsualSeconds float64 `json:"usual_seconds,omitempty"`
+
 	// Outcome is set for the verdicts hanging and ownerless. Evidence lists the
 	// observations behind it.
 	Outcome  lag.Outcome `json:"transaction_outcome,omitempty"`
@@ -49,6 +54,8 @@ type Transaction struct {
 	Commands []string `json:"commands,omitempty"`
 	// Runbook is the page that tells more.
 	Runbook string `json:"runbook"`
+
+	urgency int
 }
 
 // HeldPartition is a partition whose last stable offset stands still.
@@ -109,8 +116,8 @@ func (r *reporter) transactions() {
 	for i := range r.view.Topics {
 		topic := &r.view.Topics[i]
 		for j := range topic.Partitions {
-			p := &topic.Partitions[j]
-			if p.Blocker == nil || !r.wants(topic.Name, p) {
+			p := r.withBlocker(&topic.Partitions[j])
+			if p == nil || !r.wants(topic.Name, p) {
 				continue
 			}
 			key := keyOf(p.Blocker, r.evidence[p.Blocker])
@@ -124,7 +131,8 @@ func (r *reporter) transactions() {
 		}
 	}
 	slices.SortStableFunc(list, func(a, b Transaction) int {
-		return cmp.Or(cmp.Compare(severity[a.Verdict], severity[b.Verdict]), cmp.Compare(b.AgeSeconds, a.AgeSeconds))
+		return cmp.Or(cmp.Compare(severity[a.Verdict], severity[b.Verdict]), cmp.Compare(b.urgency, a.urgency),
+			byDeadline(a.Deadline, b.Deadline), cmp.Compare(b.AgeSeconds, a.AgeSeconds))
 	})
 	for i := range list {
 		r.explain(&list[i])
@@ -136,7 +144,7 @@ func (r *reporter) transactions() {
 // was asked about, and has been held for longer than every transaction may, or
 // nobody knows.
 func (r *reporter) wants(topic string, p *lag.PartitionView) bool {
-	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || r.holdsBack(topic, p))
+	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || p.Held(r.HeldAfter))
 }
 
 // about says whether a held partition is one that was asked about.
@@ -222,24 +230,36 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 	if age := b.Age.Seconds(); age > t.AgeSeconds {
 		t.AgeSeconds, t.AgeSource = age, b.AgeSource
 	}
-	t.HeldBack = t.HeldBack || r.holdsBack(topic, p)
+	t.urgency, t.Application = max(t.urgency, urgency(p)), p.Application
+	if usual, known := p.UsualTransaction.Get(); known {
+		t.UsualSeconds = usual.Seconds()
+	}
+	t.HeldBack = t.HeldBack || p.Held(r.HeldAfter)
 }
 
-// holdsBack says whether a partition is held back for certain, and not only for
-// the moment that every transaction takes.
-func (r *reporter) holdsBack(topic string, p *lag.PartitionView) bool {
-	b := p.Blocker
-	switch b.Verdict {
-	case lag.Hanging, lag.Ownerless, lag.Overdue:
-		return true
-	case lag.Completing:
-		// Its age counts from its beginning, not from its end.
-		return r.completingFor(topic, p.Number) >= r.HeldAfter
-	case lag.OngoingTransaction:
-		return b.Age >= r.HeldAfter
+// urgency orders transactions with the same verdict: those near their timeout, then
+// those that take longer than usual, then those of unknown cadence.
+func urgency(p *lag.PartitionView) int {
+	switch {
+	case p.NearTimeout():
+		return 2
+	case p.UsualTransaction.IsKnown():
+		return 1
 	}
-	// A client's timestamp may be that of a backfill.
-	return p.StalledFor >= r.HeldAfter || b.AgeSource == lag.AgeByCoordinator && b.Age >= r.HeldAfter
+	return 0
+}
+
+// byDeadline orders transactions by their deadlines, those without one last.
+func byDeadline(a, b *time.Time) int {
+	switch {
+	case a != nil && b != nil:
+		return a.Compare(*b)
+	case a != nil:
+		return -1
+	case b != nil:
+		return 1
+	}
+	return 0
 }
 
 // headline says of a held partition which groups are blocked, by what, since
@@ -247,7 +267,7 @@ func (r *reporter) holdsBack(topic string, p *lag.PartitionView) bool {
 func (r *reporter) headline(t *Transaction, p *HeldPartition, b *lag.Blocker) string {
 	var s strings.Builder
 	switch {
-	case b.Verdict == lag.Unknown && !r.holdsBack(p.Topic, r.partition(p.Topic, p.Partition)):
+	case b.Verdict == lag.Unknown && !r.partition(p.Topic, p.Partition).Held(r.HeldAfter):
 		fmt.Fprintf(&s, "%s may be held back: ", p.name())
 	case len(p.Groups) == 0:
 		fmt.Fprintf(&s, "%s is held back: ", p.name())

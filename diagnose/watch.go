@@ -8,14 +8,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Watch looks at the views of consecutive sweeps, and remembers of those before
-// the last what a single one cannot tell: since when end markers are on their
-// way, and which commits have moved. It is not safe for concurrent use.
+// Watch collects the views of consecutive sweeps for a report. It takes group states
+// from the views as they are. It is not safe for concurrent use.
 //
-// The tracker that makes the views should tell at the second sweep what it is
-// asked for (look-ups and records for whatever has not moved since the first):
-// how long things must have stood still is for the watch to say. With
-// [Options.Unending] that is for the tracker to say.
+// For a quick report, run the tracker with [lag.Policy.FetchEarly].
 type Watch struct {
 	options Options
 	begun   time.Time // when the first sweep ended
@@ -31,40 +27,29 @@ type Watch struct {
 	// well read; zero where the last one has not.
 	lacking time.Time
 
-	// completing is since when a partition waits for an end marker.
-	completing map[place]time.Time
-	commits    map[commitKey]*commitMemory
+	// first holds the first observation of each committed offset, for consume rates.
+	first      map[commitKey]observation
+	missingIDs []Untold
 	// unreadable are the topics of which this principal may not read records:
 	// that is not asked in every sweep.
 	unreadable map[string]bool
 }
 
-// place is a partition.
-type place struct {
-	topic     string
-	partition int32
-}
-
-// commitKey is a commit of a group.
+// commitKey identifies a committed offset.
 type commitKey struct {
-	group string
-	place
+	group, topic string
+	partition    int32
 }
 
-// commitMemory is what was seen of a commit.
-type commitMemory struct {
-	first, last lag.Offset
-	firstAt     time.Time
-	// looks counts the sweeps in a row that saw it and its partition, up to the one
-	// with the number sweep.
-	looks, sweep int
-	unreadSince  time.Time // since when it has not moved and something was to be read; zero: it is not so
-	seenAt       time.Time // of an unending watch: the last view that has it
+// observation is a committed offset at a time.
+type observation struct {
+	offset lag.Offset
+	at     time.Time
 }
 
 // NewWatch returns a watch that has seen nothing yet.
 func NewWatch(o Options) *Watch {
-	return &Watch{options: o, completing: make(map[place]time.Time), commits: make(map[commitKey]*commitMemory), unreadable: make(map[string]bool)}
+	return &Watch{options: o, first: make(map[commitKey]observation), unreadable: make(map[string]bool)}
 }
 
 // Audited takes an audit that was made for the report; without one, the views'
@@ -85,101 +70,28 @@ func (w *Watch) See(view *lag.View) {
 	case w.lacking.IsZero():
 		w.lacking = view.Ended
 	}
-	for i := range view.Topics {
-		for j := range view.Topics[i].Partitions {
-			p := &view.Topics[i].Partitions[j]
-			at := place{view.Topics[i].Name, p.Number}
-			switch _, since := w.completing[at]; {
-			case p.Blocker == nil || p.Blocker.Verdict != lag.Completing:
-				delete(w.completing, at)
-			case !since:
-				w.completing[at] = view.Ended
-			}
-		}
-	}
 	for _, m := range view.Missed {
 		if topic, ok := strings.CutPrefix(m.Subject, "topic "); ok && m.Kind == lag.MissUnauthorized {
 			w.unreadable[topic] = true
 		}
 	}
-	see := w.seeCommit
-	if w.options.Unending {
-		if view.Complete() {
-			defer w.forgetUnseen(view)
+	if !w.options.Unending {
+		for i := range view.Groups {
+			w.recordFirst(&view.Groups[i])
 		}
-		see = w.seeStopped
 	}
-	for i := range view.Groups {
-		g := &view.Groups[i]
-		for j := range g.Topics {
-			for k := range g.Topics[j].Partitions {
-				see(g.Name, &g.Topics[j], &g.Topics[j].Partitions[k], view)
+}
+
+// recordFirst keeps the committed offsets of a group that were not seen before.
+func (w *Watch) recordFirst(g *lag.GroupView) {
+	for _, t := range g.Topics {
+		for _, row := range t.Partitions {
+			key := commitKey{g.Name, t.Topic, row.Partition}
+			if committed, known := row.Committed.Get(); known && w.first[key].at.IsZero() {
+				w.first[key] = observation{committed, w.last.Ended}
 			}
 		}
 	}
-}
-
-// seeCommit takes in one commit.
-func (w *Watch) seeCommit(group string, topic *lag.GroupTopicView, row *lag.GroupPartitionView, view *lag.View) {
-	committed, known := row.Committed.Get()
-	if !known || row.State == "" {
-		return
-	}
-	key := commitKey{group, place{topic.Topic, row.Partition}}
-	m := w.commits[key]
-	if m == nil {
-		m = &commitMemory{first: committed, last: committed, firstAt: view.Ended}
-		w.commits[key] = m
-	}
-	switch {
-	case w.readAll(group, topic, row):
-		m.unreadSince = time.Time{}
-	case m.last != committed || m.unreadSince.IsZero():
-		m.unreadSince = view.Ended
-	}
-	if m.sweep != w.sweeps-1 {
-		m.looks = 0
-	}
-	m.last, m.looks, m.sweep = committed, m.looks+1, w.sweeps
-}
-
-// seeStopped takes in one commit, if its group has stopped there: of those alone
-// an unending watch remembers for how long. That it is not certain in a sweep
-// whether there is something to read does not begin it anew.
-func (w *Watch) seeStopped(group string, topic *lag.GroupTopicView, row *lag.GroupPartitionView, view *lag.View) {
-	committed, known := row.Committed.Get()
-	if !known {
-		return
-	}
-	key := commitKey{group, place{topic.Topic, row.Partition}}
-	m := w.commits[key]
-	moved := m == nil || m.last != committed
-	switch {
-	case row.State == lag.StateStopped && moved:
-		m = &commitMemory{first: committed, last: committed, firstAt: view.Ended, unreadSince: view.Ended.Add(-w.options.StillAfter)}
-		w.commits[key] = m
-	case row.State != lag.StateStopped && (moved || row.State != lag.StateUndetermined):
-		delete(w.commits, key)
-		return
-	}
-	m.seenAt = view.Ended
-}
-
-// forgetUnseen forgets the commits that a complete view does not have.
-func (w *Watch) forgetUnseen(view *lag.View) {
-	for key, m := range w.commits {
-		if !m.seenAt.Equal(view.Ended) {
-			delete(w.commits, key)
-		}
-	}
-}
-
-// nothingToRead says whether there is nothing readable under read_committed for
-// certain.
-func nothingToRead(row *lag.GroupPartitionView) bool {
-	lso, known := row.LSOLag.Get()
-	readable, looked := row.Readable.Get()
-	return known && lso == 0 || looked && readable == 0
 }
 
 // readsUncommitted says whether a group is known to read uncommitted on a topic.
@@ -187,67 +99,17 @@ func (w *Watch) readsUncommitted(group string, topic *lag.GroupTopicView) bool {
 	return topic.ReadUncommitted || w.options.ReadUncommitted != nil && w.options.ReadUncommitted(group)
 }
 
-// readAll says whether a group has nothing to read for certain: up to the last
-// stable offset, or up to the high watermark if it is known to read uncommitted.
-func (w *Watch) readAll(group string, topic *lag.GroupTopicView, row *lag.GroupPartitionView) bool {
-	if !w.readsUncommitted(group, topic) || row.State == lag.StateCaughtUp {
-		return nothingToRead(row)
-	}
-	hwm, known := row.HWMLag.Get()
-	return known && hwm == 0
-}
+// watched is the time from the first sweep to the last.
+func (w *Watch) watched() time.Duration { return w.last.Ended.Sub(w.begun) }
 
-// watched is the time from the first sweep to the last; of an unending watch, as
-// much of it as the tracker needs to say what stands still.
-func (w *Watch) watched() time.Duration {
-	watched := w.last.Ended.Sub(w.begun)
-	if w.options.Unending {
-		watched = min(watched, max(w.options.StillAfter, w.options.HeldAfter))
-	}
-	return watched
-}
-
-// watchedCommit is watched for one commit, which earlier sweeps may have missed, and
-// whether the last two saw it: only then were the records behind it looked for.
-func (w *Watch) watchedCommit(group, topic string, partition int32) (watched time.Duration, twice bool) {
-	m := w.commits[commitKey{group, place{topic, partition}}]
-	if m == nil || w.options.Unending {
-		return w.watched(), w.sweeps > 1
-	}
-	return w.last.Ended.Sub(m.firstAt), m.looks > 1
-}
-
-// completingFor is for how long a partition has been seen to wait for an end
-// marker.
-func (w *Watch) completingFor(topic string, partition int32) time.Duration {
-	since, seen := w.completing[place{topic, partition}]
-	if !seen {
-		return 0
-	}
-	return w.last.Ended.Sub(since)
-}
-
-// unmoved is for how long a group's commit has not moved although there was
-// something to read, and moved whether it has moved at all since it was first
-// seen.
-func (w *Watch) unmoved(group, topic string, row *lag.GroupPartitionView) (unmoved time.Duration, moved bool) {
-	m := w.commits[commitKey{group, place{topic, row.Partition}}]
-	if m == nil {
-		return 0, false
-	}
-	if !m.unreadSince.IsZero() {
-		unmoved = w.last.Ended.Sub(m.unreadSince)
-	}
-	return unmoved, m.last != m.first
-}
-
-// pace is how many offsets a second a group's commit has moved.
+// pace returns how many offsets per second a group has committed; 0 if unknown.
 func (w *Watch) pace(group, topic string, row *lag.GroupPartitionView) float64 {
-	m := w.commits[commitKey{group, place{topic, row.Partition}}]
-	if m == nil || w.options.Unending || !w.last.Ended.After(m.firstAt) {
+	first, seen := w.first[commitKey{group, topic, row.Partition}]
+	committed, known := row.Committed.Get()
+	if !seen || !known || !w.last.Ended.After(first.at) {
 		return 0
 	}
-	return float64(m.last-m.first) / w.last.Ended.Sub(m.firstAt).Seconds()
+	return float64(committed-first.offset) / w.last.Ended.Sub(first.at).Seconds()
 }
 
 // transient are the kinds of misses that another sweep may well not have.
@@ -282,7 +144,7 @@ func (w *Watch) Pending() []string {
 	for i := range w.last.Topics {
 		topic := &w.last.Topics[i]
 		for j := range topic.Partitions {
-			if p := &topic.Partitions[j]; p.Blocker != nil && r.unsettled(topic.Name, p) {
+			if p := r.withBlocker(&topic.Partitions[j]); p != nil && r.unsettled(topic.Name, p) {
 				verdicts++
 			}
 		}
@@ -297,7 +159,7 @@ func (w *Watch) Pending() []string {
 		}
 	}
 	if len(groups) > 0 {
-		pending = append(pending, "whether "+count(len(groups), "group")+" moves on")
+		pending = append(pending, "the next commit of "+count(len(groups), "group"))
 	}
 	if !w.lacking.IsZero() && w.last.Ended.Sub(w.lacking) < retryFor {
 		pending = append(pending, "what could not be read")
@@ -312,10 +174,13 @@ func (r *reporter) unsettled(topic string, p *lag.PartitionView) bool {
 		return false
 	}
 	switch b := p.Blocker; b.Verdict {
+	case lag.OngoingTransaction:
+		// It may be a short checkpoint, which shows by ending.
+		return p.Held(r.HeldAfter) && !p.NearTimeout() && !p.UsualTransaction.IsKnown() && b.Age < min(r.StillAfter, 6*r.HeldAfter)
 	case lag.Completing:
-		return !r.holdsBack(topic, p)
+		return !p.Held(r.HeldAfter)
 	case lag.Unknown:
-		return !r.holdsBack(topic, p) || mayPass[b.Reason] && r.watched() < r.HeldAfter+time.Minute/2
+		return !p.Held(r.HeldAfter) || mayPass[b.Reason] && r.watched() < r.HeldAfter+time.Minute/2
 	}
 	return false
 }

@@ -114,6 +114,18 @@ func NotReady(view *lag.View, now time.Time) string {
 			return "nothing of the cluster may be seen: " + m.Detail
 		}
 	}
+	if view.PartitionsRead() > 0 {
+		return ""
+	}
+	// An empty scope stays ready: a sidecar's consumer may be idle.
+	for _, u := range view.Unmatched {
+		if u.Selection == lag.SelectTopics {
+			return u.String()
+		}
+	}
+	if len(view.Topics) > 0 && !view.Complete() {
+		return fmt.Sprintf("no offset of any partition could be read: %s (%s)", oneLine(view.Missed[0].Subject), view.Missed[0].Kind)
+	}
 	return ""
 }
 

@@ -171,8 +171,11 @@ func TestDiagnoseOngoing(t *testing.T) {
 	for _, filter := range []string{"--group=billing", "--topic=orders", "--transactional-id=billing-7"} {
 		s.diagnose(filter).mustSay(t, 1, headline)
 	}
+	if _, _, err := s.writer("billing-8").ProducerID(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	for _, filter := range []string{"--group=other", "--topic=payments", "--transactional-id=billing-8"} {
-		s.diagnose(filter).mustSay(t, 0, `^HEALTHY: nothing is held back of what was asked about$`)
+		s.diagnose(filter).mustSay(t, 0, `^HEALTHY: nothing is held back in the selection$`)
 	}
 	s.diagnose("--group=nobody").mustSay(t, 2, `^COULD NOT TELL: `, `^  - group nobody is not listed`)
 
@@ -279,8 +282,8 @@ func TestDiagnoseEndMarker(t *testing.T) {
 	s.begin(cl, "orders", 0, 10)
 	s.end(cl, kgo.TryCommit)
 	s.commit("billing", "orders", 0, 10)
-	d := s.awaitDiagnosis("there is nothing to read")
-	d.mustSay(t, 0, `^group billing on orders-0 has read everything: its lag of 1 offset is end markers of transactions, or aborted records, and there is nothing to read$`)
+	d := s.awaitDiagnosis("transaction markers or aborted records")
+	d.mustSay(t, 0, `^group billing on orders-0 has read everything: its lag of 1 offset is transaction markers or aborted records$`)
 }
 
 // A group whose member does not commit, with records to read, is stopped when
@@ -300,10 +303,10 @@ func TestDiagnoseStopped(t *testing.T) {
 	if fetched := member.PollFetches(t.Context()); fetched.Err() != nil {
 		t.Fatal(fetched.Err())
 	}
-	s.diagnose("--wait=0s", "--group=billing").mustSay(t, 2, `^COULD NOT TELL: 1 group that may stand still$`, `^group billing on orders-0 may be stopped: it is 6 offsets behind`)
+	s.diagnose("--wait=0s", "--group=billing").mustSay(t, 2, `^COULD NOT TELL: 1 group that may be stopped$`, `^group billing on orders-0 may be stopped: 6 offsets behind`)
 	s.diagnose("--groups.still-after=2s", "--group=billing").mustSay(t, 1,
 		`^HELD BACK: 1 group is stopped$`,
-		`^group billing on orders-0 is stopped: there are records to read \(6 offsets under read_committed\), and its commit has not moved for the 2 s that it was watched$`,
+		`^group billing on orders-0 is stopped: 6 offsets to read and no commit for 2 s$`,
 		`^  Assigned to worker-1 at \S+\.$`, `docs/runbooks/group-stopped\.md$`)
 }
 
@@ -329,7 +332,7 @@ func TestDiagnoseRights(t *testing.T) {
 		s.allow("User:somebody", resource, kmsg.ACLOperationAll)
 	}
 	const acls = `^    kafka-acls.sh --bootstrap-server \S+ --add --allow-principal User:ANONYMOUS --operation `
-	s.awaitDiagnosis("3 brokers, 0 topics").mustSay(t, 2, `^COULD NOT TELL: 2 rights missed$`, acls+`Describe --topic '\*'$`, acls+`Describe --group '\*'$`)
+	s.awaitDiagnosis("3 brokers, 0 topics").mustSay(t, 2, `^COULD NOT TELL: 2 ACLs missing$`, acls+`Describe --topic '\*'$`, acls+`Describe --group '\*'$`)
 
 	s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTopic, kmsg.ACLOperationDescribe)
 	s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeGroup, kmsg.ACLOperationDescribe)

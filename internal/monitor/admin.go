@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// NewAdmin returns an admin client and a function that closes it. Only repair
-// uses it: the client from NewKafka cannot send requests that write.
+// NewAdmin returns an admin client and a function that closes it. Only one-off
+// commands use it: the client from NewKafka cannot send requests that write.
 func NewAdmin(c config.Config, warn func(message string)) (*kadm.Client, func(), error) {
 	connector, err := NewConnector(c, warn)
 	if err != nil {

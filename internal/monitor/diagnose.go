@@ -50,6 +50,9 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	if !d.watch(ctx, watch, kafka, c) {
 		return nil, errors.New("interrupted before the cluster was seen")
 	}
+	if err := d.checkIDs(ctx, c, watch); err != nil {
+		return nil, err
+	}
 	watch.Investigate(func(view *lag.View) map[*lag.Blocker]lag.Evidence {
 		// An interrupt ends the wait for verdicts, but the report still needs outcomes.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), evidenceTimeout)
@@ -111,7 +114,8 @@ func auditOnce(ctx context.Context, kafka *collector.Kafka, options collector.Op
 // transaction that has not ended shows there.
 func (d Diagnosis) options(c config.Config) collector.Options {
 	options := collectorOptions(c)
-	options.LookUpAfter, options.StillAfter = atOnce, atOnce
+	options.Policy.HeldAfter, options.Policy.FetchEarly = options.LookUpAfter, true
+	options.LookUpAfter = atOnce
 	options.Groups = among(d.Groups, options.Groups)
 	if len(d.Topics) > 0 {
 		options.Topics = among(append([]string{"__consumer_offsets"}, d.Topics...), options.Topics)

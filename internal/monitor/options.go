@@ -34,6 +34,12 @@ func collectorOptions(c config.Config) collector.Options {
 		NoTimeIndex:      !c.GroupStates.TimeIndex,
 		NoPendingCommits: !c.GroupStates.PendingCommits,
 	}
+	options.Policy = lag.Policy{
+		CommitInterval: c.GroupStates.CommitIntervals.Of, TransactionDuration: c.Transactions.Durations.Of, ActiveFor: c.Alerts.GroupSeen,
+	}
+	if re := c.Alerts.EphemeralGroups; re != nil {
+		options.Policy.Ephemeral = re.MatchString
+	}
 	if re := c.GroupStates.ReadUncommitted; re != nil {
 		options.ReadUncommitted = re.MatchString
 	}
@@ -122,5 +128,7 @@ func diagnoseOptions(c config.Config, kafka *collector.Kafka) diagnose.Options {
 	return diagnose.Options{
 		Bootstrap: strings.Join(c.Kafka.Brokers, ","), Principal: kafka.Principal,
 		HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter, ReadUncommitted: collectorOptions(c).ReadUncommitted,
+		Disabled:      disabledCollectors(c.Collectors),
+		LikelyFilters: map[lag.Selection]string{lag.SelectTopics: likelyFilter(c.Topics), lag.SelectGroups: likelyFilter(c.Groups)},
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 	"github.com/lso-exporter/lso-exporter/test/witness"
@@ -24,6 +25,7 @@ func (s *stage) diagnoseVerbs() []scenario.Verb {
 		{Name: "diagnose", Usage: "diagnose TOPIC|GROUP|ID…", Parse: s.diagnose},
 		{Name: "abort", Usage: "abort PARTITION", Parse: s.abort},
 		{Name: "meanwhile", Usage: "meanwhile GROUP PARTITION OFFSET", Parse: s.setMeanwhile},
+		{Name: "observe", Usage: "observe DURATION", Parse: s.observe},
 		{Name: "patience", Usage: "patience DURATION", Parse: s.setPatience},
 	}
 }
@@ -41,7 +43,8 @@ func (s *stage) lookAround(ctx context.Context, o diagnose.Options) (*diagnose.R
 	o.Bootstrap, o.Principal = "BOOTSTRAP", func() string { return "User:ANONYMOUS" }
 	o.HeldAfter, o.StillAfter = diagnoseHeldAfter, cmp.Or(s.patience, diagnoseStillAfter)
 	options := collector.Options{
-		Period: period, LookUpAfter: time.Nanosecond, StillAfter: time.Nanosecond, Now: s.exporter.now, Serial: s.sim != nil,
+		Period: period, LookUpAfter: time.Nanosecond, StillAfter: o.StillAfter, Now: s.exporter.now, Serial: s.sim != nil,
+		Policy: lag.Policy{HeldAfter: o.HeldAfter, FetchEarly: true},
 	}
 	client := s.exporter.client
 	if s.hamper != nil {
@@ -68,6 +71,20 @@ func (s *stage) lookAround(ctx context.Context, o diagnose.Options) (*diagnose.R
 		}
 	}
 	return watch.Report(), nil
+}
+
+// observe lets time pass with a sweep at the end of each period.
+func (s *stage) observe(words []string) (scenario.Action, error) {
+	duration, err := time.ParseDuration(strings.Join(words, " "))
+	return func(ctx context.Context, _ *scenario.Play) (string, error) {
+		for range duration / s.exporter.period {
+			if err := s.cluster.Wait(ctx, s.exporter.period); err != nil {
+				return "", err
+			}
+			s.sweep()
+		}
+		return "", nil
+	}, err
 }
 
 // setPatience says for how long the reports to come must watch a group before it has

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 )
 
@@ -71,6 +72,9 @@ func (s *stage) newExporter(_ context.Context, p *scenario.Play, words []string)
 			}
 			s.pages.KafkaExporter = true
 			continue
+		case "assigned":
+			s.options.Assigned, s.pages.Scoped = func(lag.Member) bool { return true }, true
+			continue
 		case "applications":
 			if value != "default" {
 				return "", fmt.Errorf("no patterns of applications called %s", value)
@@ -107,6 +111,7 @@ func (s *stage) newExporter(_ context.Context, p *scenario.Play, words []string)
 	s.page = page{}
 	if s.restart != nil { // else watch starts it
 		s.exporter = s.restart()
+		s.exporter.judged = !s.pages.Scoped // the oracle expects the whole cluster
 	}
 	return "", nil
 }
