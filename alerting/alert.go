@@ -1,29 +1,20 @@
-// Package alerting holds the conditions under which somebody should be told,
-// and writes them as rules for Prometheus.
+// Package alerting declares the alerts and writes them as Prometheus rules.
 //
-// Each alert is declared once: its condition as a query over the metrics of
-// package metrics, its thresholds taken from the configuration, what it means,
-// what to do next, and its runbook. [All] lists them; the rule files
-// ([PrometheusRules], [PrometheusRule]) and the table in docs/alerts.md
-// ([Reference]) are made from that list.
+// [All] lists the alerts. The rule files ([PrometheusRules], [PrometheusRule]) and
+// the reference table ([Reference]) are generated from that list.
 //
-// What the conditions guarantee:
+// The rules guarantee:
 //
-//   - A stalled last stable offset is told with no transaction known at all,
-//     after a restart of the exporter too, whose own memory of the stall is gone.
-//   - What an exporter says counts only while its sweeps are recent: one that is
-//     frozen shows everything as stalled.
-//   - Two exporters of one cluster make one alert, two clusters two (by the label
-//     cluster), and a metric that is missing none.
-//   - An alert's labels name its subject only. What may change while it lasts,
-//     such as the transaction and its verdict, is in annotations, so that a change
-//     does not start the alert anew.
-//
-// It leaves out the evaluation: Prometheus, or anything that takes its rules,
-// does that.
+//   - A stalled last stable offset alerts even if the transaction is unknown.
+//   - A missed sweep or scrape neither resets a pending alert nor resolves a firing one.
+//   - An exporter restart causes no alert: recording rules keep what it had learned.
+//   - Series from an exporter with stale data raise no alert.
+//   - Two exporters of one cluster raise one alert.
+//   - Labels name only an alert's subject. Values that can change are annotations.
 package alerting
 
 import (
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/config"
@@ -53,6 +44,8 @@ type Alert struct {
 	// Expr is the condition in PromQL, of one series for each thing that is in
 	// trouble.
 	Expr string
+	// Records are the recording rules that must be evaluated before Expr, in order.
+	Records []Record
 	// For is how long the condition must hold, KeepFiring how long the alert goes
 	// on after that; 0 for neither.
 	For, KeepFiring time.Duration
@@ -72,6 +65,15 @@ type Alert struct {
 	Thresholds []Threshold
 }
 
+// by returns the subject as a PromQL label list.
+func (a *Alert) by() string { return strings.Join(a.Subject, ", ") }
+
+// Record is a recording rule.
+type Record struct {
+	Name, Expr string
+	Labels     map[string]string
+}
+
 // Threshold is a setting on which a condition depends.
 type Threshold struct {
 	// Setting is its key in the configuration, Value what it is set to.
@@ -81,16 +83,18 @@ type Threshold struct {
 // A section is what alerts are about, in the order of the reference. Each is a
 // group of rules.
 type section struct {
-	name   string // of the group of rules
-	title  string // in the reference
-	alerts func(scope) []Alert
+	name    string // of the group of rules
+	title   string // in the reference
+	alerts  func(scope) []Alert
+	records func(scope) []Record // may be nil
 }
 
 var sections = []section{
-	{"partitions", "Partitions and the transactions that hold them", partitionAlerts},
-	{"coordinators", "Transaction coordinators", coordinatorAlerts},
-	{"groups", "Consumer groups", groupAlerts},
-	{"exporter", "The exporter itself", exporterAlerts},
+	{"partitions", "Partitions and the transactions that hold them", partitionAlerts, partitionRecords},
+	{"applications", "Transactional applications (with the txnlog collector)", applicationAlerts, nil},
+	{"coordinators", "Transaction coordinators", coordinatorAlerts, nil},
+	{"groups", "Consumer groups", groupAlerts, groupRecords},
+	{"exporter", "The exporter itself", exporterAlerts, memoryRecords},
 }
 
 // Group is alerts about one kind of thing.
@@ -100,6 +104,8 @@ type Group struct {
 	// Title is what its alerts are about.
 	Title  string
 	Alerts []Alert
+	// Records are evaluated before the alerts. Other groups may use them too.
+	Records []Record
 }
 
 // All lists the alerts with the thresholds of a configuration. With a cluster
@@ -109,6 +115,9 @@ func All(cluster string, thresholds config.Alerts) []Group {
 	var groups []Group
 	for _, section := range sections {
 		g := Group{Name: "lso-exporter-" + section.name, Title: section.title, Alerts: section.alerts(s)}
+		if section.records != nil {
+			g.Records = section.records(s)
+		}
 		if cluster != "" {
 			g.Name += "-" + cluster
 		}

@@ -28,6 +28,7 @@ func allAlerts(t *testing.T) []Alert {
 	var alerts []Alert
 	for _, cluster := range []string{"", c.Cluster} {
 		for _, g := range All(cluster, c.Alerts) {
+			g.Alerts[0].Records = slices.Concat(g.Records, g.Alerts[0].Records)
 			alerts = append(alerts, g.Alerts...)
 		}
 	}
@@ -37,9 +38,18 @@ func allAlerts(t *testing.T) []Alert {
 	return alerts
 }
 
+// conditions returns the expressions of an alert and of its recording rules.
+func (a *Alert) conditions() string {
+	all := a.Expr
+	for _, r := range a.Records {
+		all += "\n" + r.Expr
+	}
+	return all
+}
+
 // queries are all queries of an alert: its condition, and those in annotations.
 func (a *Alert) queries() []string {
-	queries := []string{a.Expr}
+	queries := []string{a.conditions()}
 	for _, text := range a.Annotations() {
 		for _, m := range regexp.MustCompile("printf `([^`]*)`").FindAllStringSubmatch(text, -1) {
 			queries = append(queries, strings.ReplaceAll(m[1], "%q", `"x"`))
@@ -133,7 +143,7 @@ func TestRulesOfOneCluster(t *testing.T) {
 			t.Errorf("a group of rules is named %s, as for another cluster", g.Name)
 		}
 		for _, a := range g.Alerts {
-			for _, m := range selector.FindAllStringSubmatch(a.Expr, -1) {
+			for _, m := range selector.FindAllStringSubmatch(a.conditions(), -1) {
 				if ofProcess[m[1]] && strings.Contains(a.Expr, "\nand on (job, instance)\n"+m[1]) {
 					continue
 				}
@@ -154,12 +164,15 @@ func TestConditionsDemandFreshness(t *testing.T) {
 			continue
 		}
 		lines := strings.Split(a.Expr, "\n")
+		if own := a.Records; strings.Contains(a.Expr, "ALERTS") {
+			lines = strings.Split(own[len(own)-1].Expr, "\n") // the condition is recorded
+		}
 		for i, line := range lines {
 			line = strings.TrimSpace(line)
 			if !regexp.MustCompile(`^kafka_[a-z_]+(\{[^}]*\})?$`).MatchString(line) {
 				continue
 			}
-			fresh := i+1 < len(lines) && strings.Contains(lines[i+1], "lso_exporter_last_sweep_timestamp_seconds")
+			fresh := i+1 < len(lines) && strings.Contains(lines[i+1], staleExporter)
 			takesOut := i > 0 && strings.Contains(lines[i-1], "unless on")
 			if !fresh && !takesOut {
 				t.Errorf("%s relies on %s of any age:\n%s", a.Name, line, a.Expr)
@@ -291,7 +304,7 @@ func TestAlertsThatPagesName(t *testing.T) {
 
 // alertName matches what is written like the name of an alert, or like names
 // that begin in the same way.
-var alertName = regexp.MustCompile(`\b(?:Kafka(?:LSO|Transaction|Group)|LSOExporter)(?:[A-Z][A-Za-z]*\b)?(?:\.\*)?`)
+var alertName = regexp.MustCompile(`\b(?:Kafka(?:LSO|Transactions?|Producers|Group)|LSOExporter)(?:[A-Z][A-Za-z]*\b)?(?:\.\*)?`)
 
 // defaults are the thresholds without a configuration.
 func defaults(t *testing.T) config.Alerts {

@@ -13,7 +13,12 @@ const notKnown = "not known"
 
 // notAsked stands for brokers of which no request is counted: where there is nothing to
 // log in with, none is made.
-const notAsked = "not known (without a token or a password, none is asked)"
+const notAsked = "none contacted, because no token or password is available"
+
+// escaped prints a template value, quoted if it contains control characters.
+func escaped(value string) string {
+	return fmt.Sprintf("{{ if match `\\pC` %[1]s }}{{ printf \"%%q\" %[1]s }}{{ else }}{{ %[1]s }}{{ end }}", value)
+}
 
 // A question is a query that Prometheus runs while it makes an annotation, so
 // that what it answers is no label of the alert.
@@ -54,12 +59,12 @@ func (q question) answered(then, otherwise string) string {
 
 // label is a label of the first sample.
 func (q question) label(name string) string {
-	return q.answered("{{ with (first .).Labels."+name+" }}{{ . }}{{ else }}"+notKnown+"{{ end }}", notKnown)
+	return q.answered("{{ with (first .).Labels."+name+" }}"+escaped(".")+"{{ else }}"+notKnown+"{{ end }}", notKnown)
 }
 
 // list is a label of all samples, sorted.
 func (q question) list(name, otherwise string) string {
-	return q.answered("{{ range $i, $sample := sortByLabel `"+name+"` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels."+name+" }}{{ . }}{{ else }}"+notKnown+"{{ end }}{{ end }}", otherwise)
+	return q.answered("{{ range $i, $sample := sortByLabel `"+name+"` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels."+name+" }}"+escaped(".")+"{{ else }}"+notKnown+"{{ end }}{{ end }}", otherwise)
 }
 
 // info is the metric with the transaction that holds a partition.
@@ -79,14 +84,14 @@ func (s scope) blockerOfPartition() question {
 
 // heldBy is a sentence about the transaction that holds the alert's partition.
 func (s scope) heldBy() string {
-	return s.blockerOfPartition().answered(`{{ with first . }}It is `+
-		`{{ with .Labels.transactional_id }}that of transactional id {{ . }}{{ else }}one whose transactional id is not known{{ end }}: `+
+	return s.blockerOfPartition().answered(`{{ with first . }}Transactional ID: `+
+		`{{ with .Labels.transactional_id }}`+escaped(".")+`{{ else }}unknown{{ end }}, `+
 		`verdict {{ .Labels.verdict }}`+
 		`{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}`+
-		`{{ with .Labels.producer_id }}, producer id {{ . }}{{ end }}`+
+		`{{ with .Labels.producer_id }}, producer ID {{ . }}{{ end }}`+
 		`{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}`+
 		`{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}`,
-		"Which one, is not known.")
+		"The transaction is unknown.")
 }
 
 // lastStableOffset is where the alert's partition is held.
@@ -97,13 +102,22 @@ func (s scope) lastStableOffset() string {
 		answered(`{{ first . | value | printf "%.0f" }}`, notKnown)
 }
 
+// deadline is when the transaction on the alert's partition times out.
+func (s scope) deadline() string {
+	s.cluster = ""
+	about := []string{"cluster", "topic", "partition"}
+	return ask("floor("+s.most("topic", "kafka_partition_blocking_transaction_deadline_timestamp_seconds", same(about...)...)+")", about...).
+		answered("{{ first . | value | humanizeTimestamp }}", notKnown)
+}
+
 // blockedGroups are the groups that are blocked on the alert's topic, ten at
 // most.
 func (s scope) blockedGroups() string {
 	s.cluster = ""
 	about := []string{"cluster", "topic"}
-	blocked := s.most("group", "kafka_group_topic_state", append(same(about...), `state="blocked"`)...)
-	return ask("topk(10, "+blocked+")", about...).list("group", "none known")
+	matchers := append(same(about...), `state="blocked"`)
+	blocked := anyOf(s.most("group", topicState, matchers...), s.most("group", partitionState, matchers...))
+	return ask("topk(10, "+blocked+")", append(about, about...)...).list("group", "none known")
 }
 
 // blockersOfGroup asks for the transactions that hold the alert's group back on
@@ -146,9 +160,9 @@ func (s scope) howRefused() string {
 	return ask(fmt.Sprintf("sum by (kind) (increase(%s[10m])) > 0",
 		s.series("lso_exporter_errors_total", append(same(about...), securing("kind"))...)), about...).
 		answered("{{ range $i, $sample := sortByLabel `kind` . }}{{ if $i }} {{ end }}"+
-			"{{ if eq $sample.Labels.kind `tls` }}TLS fails: a certificate is not trusted, has expired or has another name, or the port is none with TLS."+
-			"{{ else }}The login fails: brokers refuse it, or there is nothing to log in with.{{ end }}{{ end }}",
-			"The login fails, or TLS.")
+			"{{ if eq $sample.Labels.kind `tls` }}TLS fails: a certificate is not trusted, has expired or does not match the host name, or the listener does not use TLS."+
+			"{{ else }}SASL authentication fails: the credentials are rejected or unavailable.{{ end }}{{ end }}",
+			"SASL authentication or TLS fails.")
 }
 
 // refusing are the brokers to which the alert's exporter gets no secured

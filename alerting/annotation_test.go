@@ -39,6 +39,18 @@ func golden(t *testing.T, file, got string) {
 // told are stories at whose end alerts are read.
 var told = []story{
 	{
+		name: "a transaction near its timeout, with a line break in its ID", minutes: 12,
+		exporters: []*exporter{watched(clusterOf(blue, []partition{pinned(18, &blocker{id: "billing\n7", verdict: "ongoing", began: 2, timeout: 15})}))},
+	},
+	{
+		name: "failing producers", minutes: 9,
+		exporters: []*exporter{watched(application(steady(0), steady(0), growing(0, 1), growing(0, 40)))},
+	},
+	{
+		name: "a filter that selects nothing", minutes: 6,
+		exporters: []*exporter{{of: clusterOf(blue, nil), instance: "a:10308", selectsNo: "topics"}},
+	},
+	{
 		name: "a stall, and groups behind it", minutes: 14,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{pinned(18, ongoing())},
 			group{name: "billing", topic: "orders", state: inState("blocked"), rows: []row{{committed: steady(1200), blocked: always}}},

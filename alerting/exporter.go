@@ -16,11 +16,20 @@ const (
 	toCluster  = "{{ with $labels.cluster }}cluster {{ . }}{{ else }}the cluster{{ end }}"
 )
 
+// scrapeGap is how long an alert about an exporter outlasts failed scrapes.
+const scrapeGap = 150 * time.Second
+
 func exporterAlerts(s scope) []Alert {
-	return []Alert{
-		s.exporterDown(), s.exporterTargetDown(), s.exporterStale(), s.exporterBlind(), s.exporterIncomplete(),
-		s.exporterAuthenticationFailed(), s.exporterUnauthorized(), s.exporterReloadFailed(),
+	alerts := []Alert{s.exporterDown(), s.exporterTargetDown(), s.exporterBlind(), s.exporterSelectsNothing()}
+	for _, a := range []Alert{
+		s.exporterStale(), s.exporterIncomplete(), s.exporterAuthenticationFailed(), s.exporterUnauthorized(), s.exporterReloadFailed(),
+	} {
+		a.Expr = anyOf(a.Expr, comment("A failed scrape neither resets nor resolves the alert.",
+			fmt.Sprintf("%s\nand on (job, instance) (up == 0 and max_over_time(up[%s]) == 1)",
+				greatest(byTarget, s.series("ALERTS", "alertname="+quote(a.Name))), duration(min(scrapeGap, longestGap(a.For))))))
+		alerts = append(alerts, a)
 	}
+	return alerts
 }
 
 func (s scope) exporterDown() Alert {
@@ -33,11 +42,11 @@ func (s scope) exporterDown() Alert {
 	return Alert{
 		Name: "LSOExporterDown", Severity: Critical, Subject: subject(byCluster),
 		Expr: gone, For: s.ExporterDown,
-		Summary:     "No exporter watches " + toCluster,
-		Description: "Prometheus gets nothing from any lso-exporter of " + toCluster + ", so that no other alert of these rules can fire for it.",
-		NextStep:    "Look at the targets in Prometheus, then at the exporter's process and its log.",
+		Summary:     "No exporter monitors " + toCluster,
+		Description: "Prometheus cannot scrape any lso-exporter of " + toCluster + ". No other alert can fire for it.",
+		NextStep:    "Check the targets in Prometheus, then the exporter's process and log.",
 		Runbook:     "exporter-down",
-		Meaning:     "No exporter of a cluster can be scraped. Without `cluster` in the configuration: of a cluster that was watched within a day, or at all.",
+		Meaning:     "No exporter of a cluster can be scraped. Without the `cluster` setting, this covers every cluster seen in the last day.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }
@@ -48,8 +57,8 @@ func (s scope) exporterTargetDown() Alert {
 		Expr: fmt.Sprintf("%s\nand on (job, instance)\nup == 0", block(s.seen(byTarget, alive, ">= 0", remembered))),
 		For:  s.ExporterDown, KeepFiring: 0,
 		Summary:     "Exporter " + ofExporter + " cannot be scraped",
-		Description: "Prometheus gets no answer from this exporter. Another one may watch the same cluster; what only this one shows is missing.",
-		NextStep:    "Look at the error of the target in Prometheus, then at the exporter's process and its log.",
+		Description: "Its metrics are missing, unless another exporter provides them.",
+		NextStep:    "Check the target's error in Prometheus, then the exporter's process and log.",
 		Runbook:     "exporter-down",
 		Meaning:     "Prometheus cannot scrape an exporter that it has scraped within a day.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
@@ -57,32 +66,54 @@ func (s scope) exporterTargetDown() Alert {
 }
 
 func (s scope) exporterStale() Alert {
-	const ended = "lso_exporter_last_sweep_timestamp_seconds"
 	return Alert{
 		Name: "LSOExporterStale", Severity: Critical, Subject: subject(byTarget), For: time.Minute,
 		Expr: anyOf(
-			fmt.Sprintf("time() - max by (%s) (%s) > %s", byTarget, s.series(ended), seconds(s.ExporterStale)),
-			comment("None has ended since it started.",
-				fmt.Sprintf("max by (%s) (%s)\nunless on (%s)\n%s", byTarget, s.series(alive), byTarget, s.series(ended)))),
-		Summary:     "Exporter " + ofExporter + " can be scraped, and its sweeps do not end",
-		Description: "The last sweep of this exporter ended more than " + duration(s.ExporterStale) + " ago, or none has since it started. No other alert relies on what it shows.",
-		NextStep:    "Compare the clocks of Prometheus and exporter, then look into the exporter's log and at its processor time.",
+			s.series(staleExporter),
+			comment("No sweep has ended since it started.",
+				fmt.Sprintf("max by (%s) (%s)\nunless on (%s)\n%s", byTarget, s.series(alive), byTarget, s.series(lastSweep)))),
+		Summary:     "Exporter " + ofExporter + " has stale data",
+		Description: "No sweep has ended in the last " + duration(s.ExporterStale) + ". Other alerts ignore this exporter.",
+		NextStep:    "Compare the clocks of Prometheus and the exporter. Then check the exporter's log and CPU usage.",
 		Runbook:     "exporter-stale",
-		Meaning:     "An exporter can be scraped, and has ended no sweep for the time: it is frozen, or its clock differs from Prometheus' own.",
+		Meaning:     "An exporter's last sweep is older than the threshold and than three of its sweep intervals.",
 		Thresholds:  []Threshold{{"alerts.exporter_stale", duration(s.ExporterStale)}},
 	}
 }
 
+const (
+	partitionsRead = "lso_exporter_partitions_read"
+	selectionEmpty = "lso_exporter_selection_empty"
+)
+
 func (s scope) exporterBlind() Alert {
+	latest := func(metric string, matchers ...string) string {
+		return greatest(byCluster, s.ofFresh(s.last(metric, scrapeGap, matchers...)))
+	}
 	return Alert{
 		Name: "LSOExporterBlind", Severity: Critical, Subject: subject(byCluster), For: s.ExporterDown,
-		Expr: fmt.Sprintf("%s == 0\nand\n%s == 0",
-			s.most(byCluster, "lso_exporter_partitions"), s.most(byCluster, alive)),
-		Summary:     "No exporter can read anything of " + toCluster,
-		Description: "Exporters of " + toCluster + " can be scraped, and their sweeps fail and show no partition, so that no other alert about partitions and groups can fire for it.",
-		NextStep:    "See whether the brokers are up; then read in the exporter's log, or at its /readyz, why they cannot be reached, or refuse it.",
+		Expr: fmt.Sprintf("%s == 0\nand\n%s", latest(partitionsRead),
+			comment("A cluster without topics is no fault.", block(anyOf(latest(alive)+" == 0", latest(selectionEmpty))))),
+		Summary:     "No exporter reads any offsets of " + toCluster,
+		Description: "Alerts about its partitions and groups cannot fire. The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.",
+		NextStep:    "Check that the brokers are up. The exporter's log and status page name the cause.",
 		Runbook:     "exporter-incomplete",
-		Meaning:     "Exporters of a cluster can be scraped, and none can read a partition: brokers that are away, a login or TLS that fails at all of them, no rights.",
+		Meaning:     "No exporter of a cluster reads the offsets of any partition.",
+		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
+	}
+}
+
+func (s scope) exporterSelectsNothing() Alert {
+	empty := s.last(selectionEmpty, scrapeGap)
+	return Alert{
+		Name: "LSOExporterSelectsNothing", Severity: Warning, Subject: subject(bySelection), For: s.ExporterDown,
+		Expr: fmt.Sprintf("%s\nunless on (cluster, job)\n%s", greatest(bySelection, empty), comment("One idle sidecar among several is normal.",
+			block(fmt.Sprintf("%s > 0 unless on (%s) %s", s.last(partitionsRead, scrapeGap), byTarget, empty)))),
+		Summary:     "The {{ $labels.selection }} settings of job {{ $labels.job }}" + ofCluster + " select nothing",
+		Description: "No exporter of this job monitors what it was configured for, so its alerts cannot fire.",
+		NextStep:    "Compare the settings with the rejected names in the exporter's log.",
+		Runbook:     "exporter-selects-nothing",
+		Meaning:     "The topic filter, group filter or scope selects nothing in every exporter of a job.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }
@@ -91,11 +122,11 @@ func (s scope) exporterIncomplete() Alert {
 	return Alert{
 		Name: "LSOExporterIncomplete", Severity: Warning, Subject: subject(byTarget), For: s.ExporterIncomplete,
 		Expr:        fmt.Sprintf("max by (%s) (%s) == 0", byTarget, s.series(alive)),
-		Summary:     "Exporter " + ofExporter + " cannot read everything",
-		Description: "Every sweep misses something that it should have read; it has no samples, and no alert is raised about it. Kinds of errors: " + s.errors() + ".",
-		NextStep:    "Look up the kind of error in docs/metrics.md; the exporter's log names what was not read.",
+		Summary:     "Exporter " + ofExporter + " has incomplete data",
+		Description: "Every sweep has collection errors. The affected partitions and groups cannot alert. Kinds of errors: " + s.errors() + ".",
+		NextStep:    "Check the exporter's log for the failing broker, topic or group.",
 		Runbook:     "exporter-incomplete",
-		Meaning:     "An exporter's sweeps miss something all the time: a broker that does not answer, a partition without a leader, the whole cluster.",
+		Meaning:     "Every sweep of an exporter has collection errors.",
 		Thresholds:  []Threshold{{"alerts.exporter_incomplete", duration(s.ExporterIncomplete)}},
 	}
 }
@@ -107,13 +138,12 @@ func (s scope) exporterAuthenticationFailed() Alert {
 		// is over when a sweep is complete again.
 		Expr: fmt.Sprintf("max by (%s) (increase(%s[5m])) > 0\nand on (%s)\nmax by (%s) (%s) == 0",
 			byTarget, s.series("lso_exporter_errors_total", securing("kind")), byTarget, byTarget, s.series(alive)),
-		Summary: "Exporter " + ofExporter + " fails to log in, or to set up TLS",
-		Description: s.howRefused() + " Brokers: " + s.refusing() + ". What only they can tell has no samples, and no alert is raised about it; " +
-			"if they are all there are, this exporter sees nothing of the cluster.",
-		NextStep:   "Find what is refused in the exporter's log, or run lso-exporter diagnose with its configuration, and look the sentence up in the runbook.",
-		Runbook:    "exporter-authentication-failed",
-		Meaning:    "A broker refuses the login of an exporter, or the two cannot agree on TLS: a password that has changed, a certificate that has expired or is not trusted.",
-		Thresholds: []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
+		Summary:     "Exporter " + ofExporter + " fails SASL authentication or the TLS handshake",
+		Description: s.howRefused() + " Brokers: " + s.refusing() + ". Their partitions and groups cannot alert.",
+		NextStep:    "Find the error in the exporter's log, or run lso-exporter diagnose with its configuration.",
+		Runbook:     "exporter-authentication-failed",
+		Meaning:     "SASL authentication or the TLS handshake with a broker fails.",
+		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }
 
@@ -124,11 +154,11 @@ func (s scope) exporterUnauthorized() Alert {
 			fmt.Sprintf("max by (%s) (increase(%s[5m])) > 0", byTarget, s.series("lso_exporter_errors_total", `kind="unauthorized"`)),
 			comment("A blocking transaction that it may not look up.",
 				fmt.Sprintf("max by (%s) (%s)", byTarget, s.series(info, `reason=~"no_read_on_topic|no_describe_on_.*"`)))),
-		Summary:     "Exporter " + ofExporter + " lacks a right",
-		Description: "Kafka refuses this exporter's principal something that it needs; what it may not see has no samples, and no alert is raised about it.",
-		NextStep:    "Grant the principal what the runbook lists; the exporter's log names what was refused.",
+		Summary:     "Exporter " + ofExporter + " is missing a Kafka ACL",
+		Description: "Kafka denies requests of the exporter's principal. The affected topics, groups and transactions cannot alert.",
+		NextStep:    "Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.",
 		Runbook:     "exporter-unauthorized",
-		Meaning:     "Kafka refuses an exporter's principal a right that it needs, or one that it needs to name a blocking transaction.",
+		Meaning:     "The exporter's principal is missing an ACL.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }
@@ -136,13 +166,13 @@ func (s scope) exporterUnauthorized() Alert {
 func (s scope) exporterReloadFailed() Alert {
 	return Alert{
 		Name: "LSOExporterReloadFailed", Severity: Warning, Subject: subject(byTarget), For: s.ExporterReload,
-		Expr: comment("What is told of the process has no label cluster, and takes that of the sweeps.",
+		Expr: comment("The reload metric has no cluster label.",
 			fmt.Sprintf("max by (%s) (%s)\nand on (job, instance)\nlso_exporter_config_last_reload_successful == 0", byTarget, s.series(alive))),
 		Summary:     "Exporter " + ofExporter + " could not reload its configuration",
-		Description: "The configuration that this exporter read last is bad. The one before is in effect, and everything is watched as that says. With most mistakes, the exporter would not start again.",
-		NextStep:    "Find the mistakes in the exporter's log, or by lso-exporter config check on its host, and correct them.",
+		Description: "The new configuration is invalid, and the previous one stays in effect. A restart would probably fail.",
+		NextStep:    "Fix the errors in the exporter's log. lso-exporter config check prints them too.",
 		Runbook:     "exporter-reload-failed",
-		Meaning:     "The configuration that an exporter read last is bad, and the one before is in effect.",
+		Meaning:     "An exporter rejected a changed configuration and still uses the previous one.",
 		Thresholds:  []Threshold{{"alerts.exporter_reload", duration(s.ExporterReload)}},
 	}
 }

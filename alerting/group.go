@@ -2,96 +2,72 @@ package alerting
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
+	"slices"
+	"time"
 )
 
-// state is the groups that are in one of the states on a topic.
-func (s scope) state(states ...string) string {
-	matcher := "state=" + quote(states[0])
-	if len(states) > 1 {
-		matcher = "state=~" + quote(strings.Join(states, "|"))
-	}
-	return s.most(byGroupTopic, "kafka_group_topic_state", matcher)
+const (
+	topicState     = "kafka_group_topic_state"
+	partitionState = "kafka_group_partition_state"
+	committed      = "kafka_group_partition_committed_offset"
+	lostOffsets    = "kafka_group_partition_lost_offsets"
+
+	// determined matches the states that are evidence. After a restart the exporter
+	// needs a minute to determine that a group is still stopped.
+	determined = `state!="undetermined"`
+)
+
+// inStates matches states, separated by "|".
+func inStates(states string) string { return "state=~" + quote(states) }
+
+// states selects the series of the given states: per topic from a standalone
+// exporter, per partition from sidecars.
+func (s scope) states(states string) string {
+	return s.ofFresh(block(s.series(topicState, inStates(states)) + " or " + s.series(partitionState, inStates(states))))
 }
 
-// left is the topics that a group with members has left: none of the partitions
-// on which it has commits is assigned.
+// state is states, per group and topic.
+func (s scope) state(states string) string { return greatest(byGroupTopic, s.states(states)) }
+
+// countPartitions counts the partitions of a query per group and topic.
+func countPartitions(query string) string {
+	return fmt.Sprintf("count by (%s) (%s)", byGroupTopic, greatest(byGroupPartition, query))
+}
+
+// sidecarsComplete selects the groups and topics for which no sidecar has a gap.
+func (s scope) sidecarsComplete() string {
+	return countPartitions(s.series(partitionState, determined)) + "\n== " + countPartitions(s.last(partitionState, 3*time.Minute))
+}
+
+// stateKnown selects the groups and topics whose state is known.
+func (s scope) stateKnown() string {
+	return anyOf(s.series(topicState, determined), s.sidecarsComplete())
+}
+
+// left selects the topics that a group with members no longer subscribes to.
 func (s scope) left() string {
-	count := func(metric string) string {
-		return fmt.Sprintf("count by (%s) (max by (%s) (%s))", byGroupTopic, byGroupPartition, s.series(metric))
-	}
-	return count("kafka_group_partition_unassigned") + "\n== " + count("kafka_group_partition_committed_offset")
+	return countPartitions(s.series("kafka_group_partition_unassigned")) + "\n== " + countPartitions(s.series(committed))
 }
 
-// unread is the LSO lag of groups on partitions where there is something to
-// read, as far as is known. An end marker takes an offset and is no record: a
-// lag of 1 counts only when a record was seen, and none where it was looked up
-// and nothing was. Matchers are for the groups.
-func (s scope) unread(matchers ...string) string {
-	lag := s.most(byGroupPartition, "kafka_group_partition_lso_lag", matchers...)
-	readable := s.most(byGroupPartition, "kafka_group_partition_readable_lag", matchers...)
-	return fmt.Sprintf("%s\nunless\n%s == 0",
-		block(fmt.Sprintf("%s > 1\nor\n%s\nand\n%s > 0", lag, lag, readable)), readable)
-}
+// expected selects the groups that should be running.
+func (s scope) expected() string { return s.series(groupActive, "group!~"+quote(s.EphemeralPattern())) }
 
-// perTopic prefers a query over partitions to one over topics, which alone has
-// series at the granularity "topic".
-func (s scope) perTopic(ofPartitions, ofTopics string) string {
-	return anyOf(ofPartitions, fmt.Sprintf("%s\nunless on (%s)\n%s", ofTopics, byGroupTopic, s.series("kafka_group_partition_committed_offset")))
-}
+var onTopic = escaped("$labels.group") + " on {{ $labels.topic }}" + ofCluster
 
-// unreadOffsets is the LSO lag of groups on topics, without what is known to be
-// no record.
-func (s scope) unreadOffsets(matchers ...string) string {
-	return s.perTopic(
-		fmt.Sprintf("sum by (%s) %s", byGroupTopic, block(s.unread(matchers...))),
-		fmt.Sprintf("%s\nunless\n%s", s.most(byGroupTopic, "kafka_group_topic_lso_lag", matchers...), s.state("caught_up")))
-}
-
-// unreadAge is how long ago the next unread record of groups on topics was
-// appended.
-func (s scope) unreadAge(matchers ...string) string {
-	return s.perTopic(
-		greatest(byGroupTopic, fmt.Sprintf("%s\nand\n%s",
-			s.most(byGroupPartition, "kafka_group_partition_lso_lag_seconds", matchers...), block(s.unread(matchers...)))),
-		fmt.Sprintf("%s\nand\n%s",
-			s.most(byGroupTopic, "kafka_group_topic_max_lso_lag_seconds", matchers...), s.state("consuming", "stopped")))
-}
-
-// missed is the groups that somebody would miss: they have had members, or have
-// committed, within the configured time. Others are abandoned, and keep their
-// commits for days.
-func (s scope) missed() string {
-	const committed = "kafka_group_partition_committed_offset"
-	moved := func(ago string) string {
-		return greatest(byGroup, fmt.Sprintf("max by (%[1]s) (%[2]s)\n> max by (%[1]s) (%[2]s offset %[3]s)", byGroupPartition, s.series(committed), ago))
-	}
-	return anyOf(s.seen(byGroup, "kafka_group_members", "> 0", s.GroupSeen),
-		moved(duration(s.GroupSeen/24)), moved(duration(s.GroupSeen)))
-}
-
-const onTopic = "{{ $labels.group }} on {{ $labels.topic }}" + ofCluster
-
-// causesOfGroupAlert is how many alerts in a row may be the cause of an alert about
-// groups: of one that is held back the stall and its transaction, of one that is
-// late that it has stopped, of one that is far behind that it is late, too.
+// causesOfGroupAlert is the length of the chain of alerts that can inhibit an alert.
 var causesOfGroupAlert = map[string]int{
 	"KafkaGroupBlockedByTransaction": 2,
 	"KafkaGroupLSOLagSeconds":        1,
 	"KafkaGroupLSOLagOffsets":        2,
 }
 
+func groupRecords(s scope) []Record { return []Record{s.lagExplainedRecord()} }
+
 func groupAlerts(s scope) []Alert {
-	alerts := []Alert{s.groupBlocked()}
-	alerts = append(alerts, s.groupLag()...)
-	alerts = append(alerts, s.groupStopped(), s.offsetCommitPending(), s.commitsAhead(), s.commitsLost())
+	alerts := slices.Concat([]Alert{s.groupBlocked()}, s.groupLag(),
+		[]Alert{s.groupStopped(), s.offsetCommitPending(), s.commitsAhead(), s.commitsLost()})
 	for i := range alerts {
-		a := &alerts[i]
-		if a.Subject == nil {
-			a.Subject = subject(byGroupTopic)
-		}
-		a.KeepFiring = s.keepFiring(causesOfGroupAlert[a.Name])
+		alerts[i].KeepFiring = s.keepFiring(causesOfGroupAlert[alerts[i].Name])
 	}
 	return alerts
 }
@@ -99,126 +75,116 @@ func groupAlerts(s scope) []Alert {
 func (s scope) groupBlocked() Alert {
 	blockers := s.blockersOfGroup()
 	return Alert{
-		Name: "KafkaGroupBlockedByTransaction", Severity: Warning,
-		Expr:    fmt.Sprintf("%s\nand on (cluster, topic)\n%s", s.state("blocked"), block(s.held(s.GroupBlocked))),
-		Summary: "Group " + onTopic + " is held back by a transaction",
-		Description: "The group has read all that can be read under read_committed, and waits for a transaction of somebody else. " +
-			"Restarting the consumers changes nothing.",
-		NextStep: "Leave the consumers alone, and look at the transaction: transactional_id, verdict, and its own alert.",
+		Name: "KafkaGroupBlockedByTransaction", Severity: Warning, Subject: subject(byGroupTopic),
+		Expr:        fmt.Sprintf("%s\nand on (cluster, topic)\n%s", s.state("blocked"), block(s.held(s.GroupBlocked))),
+		Summary:     "Group " + onTopic + " is blocked by an open transaction",
+		Description: "The group has read everything up to the last stable offset. Restarting its consumers will not help.",
+		NextStep:    runDiagnose,
 		Extra: map[string]string{
 			"transactional_id": blockers.list("transactional_id", notKnown),
 			"verdict":          blockers.list("verdict", notKnown),
 		},
 		Runbook:    "group-blocked",
-		Meaning:    "A group has read everything up to the last stable offset, and a transaction has held that for the time.",
+		Meaning:    "A group waits at the last stable offset for a transaction that is open for too long.",
 		Thresholds: []Threshold{{"alerts.group_blocked", duration(s.GroupBlocked)}},
 	}
 }
 
-// groupLag is up to two alerts for each objective. The label "objective" holds
-// it as it is configured.
-func (s scope) groupLag() []Alert {
-	var alerts []Alert
-	var taken []string // patterns of the objectives before
-	for _, o := range s.GroupLag {
-		var matchers []string
-		if o.Pattern() != ".*" {
-			matchers = append(matchers, "group=~"+quote(o.Pattern()))
-		}
-		for _, pattern := range taken {
-			matchers = append(matchers, "group!~"+quote(pattern))
-		}
-		taken = append(taken, o.Pattern())
-		objective := Alert{
-			Severity: Warning, For: s.GroupLagFor,
-			Labels: map[string]string{"objective": o.String()},
-			Description: "The records can be read under read_committed, and the group has not committed them. " +
-				"No transaction holds them back: the group is slow, or it stands still.",
-			NextStep:   "Compare the group's state and members with what should be; see whether its commits move, then what the consumers spend their time on.",
-			Runbook:    "group-lag",
-			Thresholds: []Threshold{{"alerts.group_lag", o.String()}, {"alerts.group_lag_for", duration(s.GroupLagFor)}},
-		}
-		if o.Offsets > 0 {
-			a := objective
-			a.Name = "KafkaGroupLSOLagOffsets"
-			a.Expr = s.missing(s.unreadOffsets(matchers...), strconv.FormatInt(o.Offsets, 10))
-			a.Summary = fmt.Sprintf("Group %s is {{ $value }} offsets behind the last stable offset; its objective is %d", onTopic, o.Offsets)
-			a.Meaning = "A group is further behind the last stable offset, in offsets, than its objective allows. End markers and topics that the group has left do not count; a group without members is KafkaGroupStopped's."
-			alerts = append(alerts, a)
-		}
-		if o.Age > 0 {
-			a := objective
-			a.Name = "KafkaGroupLSOLagSeconds"
-			a.Expr = s.missing(s.unreadAge(matchers...), seconds(o.Age))
-			a.Summary = fmt.Sprintf("Group %s is {{ $value | humanizeDuration }} behind the last stable offset; its objective is %s", onTopic, duration(o.Age))
-			a.Meaning = "The next record that a group can read is older than its objective allows. End markers and topics that the group has left do not count; a group without members is KafkaGroupStopped's."
-			alerts = append(alerts, a)
-		}
-	}
-	return alerts
-}
+// The recorded series of KafkaGroupStopped. They have the label partition where the
+// exporter provides it.
+const (
+	// stoppedDelay exists while a group looks stopped. Its value is the time to wait
+	// because the exporter did not know the group's commit interval.
+	stoppedDelay = "lso_exporter:group_stopped_delay_seconds"
+	// stoppedSince is when that wait ends. It lasts until the group is seen to work.
+	stoppedSince = "lso_exporter:group_stopped_timestamp_seconds"
+	// looksStopped is the input of both.
+	looksStopped = "lso_exporter:group_looks_stopped"
+)
 
-// missing is the groups whose lag is over a limit, on topics that they have not
-// left.
-func (s scope) missing(lag, limit string) string {
-	return fmt.Sprintf("%s > %s\nunless\n%s\nunless\n%s", block(lag), limit, block(s.left()), s.state("inactive"))
+func (s scope) groupStoppedRecords() []Record {
+	looks, delay, since := s.series(looksStopped), s.series(stoppedDelay), s.series(stoppedSince)
+	return []Record{{
+		Name: looksStopped,
+		Expr: anyOf(
+			comment("Topics that the group no longer subscribes to do not count.",
+				fmt.Sprintf("%s\nunless on (%s)\n%s", greatest(byGroupPartition, s.states("stopped")), byGroupTopic, block(s.left()))),
+			comment("It has no members, and only Prometheus remembers that it ran.",
+				fmt.Sprintf("%s\nand on (%[2]s) %s == 0\nand on (%[2]s) %[4]s\nand\n%s", s.most(byGroupTopic, topicState, inStates("inactive|undetermined")),
+					byGroup, s.series("kafka_group_members"), s.expected(), block(s.unreadOffsets())))),
+	}, {
+		Name: stoppedDelay,
+		Expr: anyOf(
+			comment("An exporter that knows the commit interval has already waited.",
+				fmt.Sprintf("0 * %s and on (%s) %s", looks, byGroupPartition,
+					block(fmt.Sprintf("%s\nand on (%s, group) %s", s.states("stopped"), byTarget, block(s.exportedCommitInterval()))))),
+			fmt.Sprintf("%s * on (%s) group_left () (%s)", looks, byGroup, tolerated(s.series(commitInterval))),
+			"0 * "+looks),
+	}, {
+		Name: stoppedSince,
+		Expr: anyOf(
+			since+" and "+looks,
+			"time() + "+delay,
+			comment("Missing data is no evidence that the group works.",
+				fmt.Sprintf("%s and %s\nunless on (%s) %s\nunless on (%s) %s", since, s.last(looksStopped, 30*time.Minute),
+					byGroupTopic, s.series(topicState, determined), byGroupPartition, s.series(partitionState, determined)))),
+	}}
 }
 
 func (s scope) groupStopped() Alert {
 	return Alert{
-		Name: "KafkaGroupStopped", Severity: Critical, For: s.GroupStopped,
-		Expr: anyOf(
-			comment("It has members, a record to read, and does not move. Topics that it has left do not count.",
-				fmt.Sprintf("%s\nunless\n%s", s.state("stopped"), block(s.left()))),
-			comment("It has no members any more, and something to read. Groups that were abandoned long\nago do not count.",
-				fmt.Sprintf("%s\nand\n%s\nand on (%s)\n%s",
-					s.state("inactive"), block(s.unreadOffsets()), byGroup, block(s.missed())))),
-		Summary: "Group " + onTopic + " has stopped, with records to read",
-		Description: "Records can be read under read_committed, and the group's commits do not move. No transaction holds it back. " +
-			"Members: " + s.members() + ".",
-		NextStep:   "Without members: find out why its application does not run. With members: look into their logs for what they do between polls.",
-		Runbook:    "group-stopped",
-		Meaning:    "A group has records to read and does not commit: its members stand still, or it has none any more.",
-		Thresholds: []Threshold{{"alerts.group_stopped", duration(s.GroupStopped)}, {"alerts.group_seen", duration(s.GroupSeen)}},
+		Name: "KafkaGroupStopped", Severity: Critical, For: s.GroupStopped, Subject: subject(byGroupTopic),
+		Records: s.groupStoppedRecords(),
+		Expr: fmt.Sprintf("group by (%s) %s", byGroupTopic, block(fmt.Sprintf("%s <= time()\nand on (%s) %s", s.series(stoppedSince), byGroupPartition,
+			block(anyOf(s.last(looksStopped, longestGap(s.GroupStopped)), s.states("undetermined")))))),
+		Summary:     "Group " + onTopic + " has stopped with records to read",
+		Description: "The group does not commit offsets, and no transaction blocks it. Members: " + s.members() + ".",
+		NextStep:    "Check that the application is running. Then check its log for a record that fails repeatedly or for failing checkpoints.",
+		Runbook:     "group-stopped",
+		Meaning:     "A group that should be running has records to read and does not commit.",
+		Thresholds:  []Threshold{{"alerts.group_stopped", duration(s.GroupStopped)}, {"alerts.group_seen", duration(s.GroupSeen)}},
 	}
 }
 
 func (s scope) offsetCommitPending() Alert {
+	pending := s.most(byGroupPartition, "kafka_group_partition_pending_offset_commit_seconds")
 	return Alert{
 		Name: "KafkaGroupOffsetCommitPending", Severity: Warning, Subject: subject(byGroupPartition),
-		Expr:    fmt.Sprintf("%s > %s", s.most(byGroupPartition, "kafka_group_partition_pending_offset_commit_seconds"), seconds(s.PendingCommit)),
-		Summary: "Group {{ $labels.group }} on {{ $labels.topic }}-{{ $labels.partition }}" + ofCluster + ": an offset commit has been pending for {{ $value | humanizeDuration }}",
-		Description: "The group has committed an offset in a transaction that has not ended. Consumers that require stable offsets cannot start on this partition. " +
-			"The partition of __consumer_offsets that keeps the group's commits is held by the same transaction.",
-		NextStep:   "Find the transaction that holds a partition of __consumer_offsets, and treat it by its verdict.",
-		Runbook:    "pending-offset-commits",
-		Meaning:    "An offset that a group committed in a transaction is pending for the time, as the transaction has not ended.",
-		Thresholds: []Threshold{{"alerts.pending_commit", duration(s.PendingCommit)}},
+		Expr: fmt.Sprintf("%s > %s\nunless\n%s <= on (%s) group_left () %s",
+			pending, seconds(s.PendingCommit), pending, byGroup, tolerated(s.series(commitInterval))),
+		Summary:     "Group " + escaped("$labels.group") + " on " + onPartition + ": an offset commit has been pending for {{ $value | humanizeDuration }}",
+		Description: "The offset was committed in a transaction that is still open on __consumer_offsets. Consumers that require stable offsets cannot start on this partition.",
+		NextStep:    runDiagnose,
+		Runbook:     "pending-offset-commits",
+		Meaning:     "A transactional offset commit waits too long for its transaction to end.",
+		Thresholds:  []Threshold{{"alerts.pending_commit", duration(s.PendingCommit)}},
 	}
 }
 
 func (s scope) commitsAhead() Alert {
-	return Alert{
-		Name: "KafkaGroupCommitsAhead", Severity: Warning, For: s.Commits,
+	return s.acrossGaps(Alert{
+		Name: "KafkaGroupCommitsAhead", Severity: Warning, For: s.Commits, Subject: subject(byGroupTopic),
 		Expr:        s.state("ahead"),
 		Summary:     "Group " + onTopic + " has committed offsets above the high watermark",
-		Description: "The offsets do not exist on this topic: it was created anew or truncated, or the commits are of another cluster. The group will skip what is written up to them, or start over, by auto.offset.reset.",
-		NextStep:    "Find out which happened, from the offset regressions and the topic's id, before the consumers are restarted.",
+		Description: "The topic was re-created or truncated, or the offsets come from another cluster. The group will skip records or start over, depending on auto.offset.reset.",
+		NextStep:    "Before you restart the consumers, check kafka_partition_offset_regressions_total and the topic ID in kafka_topic_info for the cause.",
 		Runbook:     "commits-ahead",
-		Meaning:     "A group has committed an offset above the high watermark.",
+		Meaning:     "A committed offset is above the high watermark.",
 		Thresholds:  []Threshold{{"alerts.commits", duration(s.Commits)}},
-	}
+	}, "group_ahead", s.stateKnown())
 }
 
 func (s scope) commitsLost() Alert {
-	return Alert{
-		Name: "KafkaGroupCommitsLost", Severity: Critical, For: s.Commits,
-		Expr:        fmt.Sprintf("%s\nand on (%s)\n%s", s.state("lost"), byGroup, block(s.missed())),
-		Summary:     "Group " + onTopic + ": records were removed before it read them",
-		Description: "The group's commit lies below the log start and does not move: retention or DeleteRecords was faster than the group.",
-		NextStep:    "Get the group to run, or lengthen retention.ms before more is lost; what is lost comes back from the source only.",
+	return s.acrossGaps(Alert{
+		Name: "KafkaGroupCommitsLost", Severity: Critical, For: s.Commits, Subject: subject(byGroupTopic),
+		Expr: fmt.Sprintf("%s\nand on (%s) (%s or %s)\nunless\n%s", s.state("lost"), byGroup, s.expected(), s.series(partitionState, inStates("lost")),
+			comment("The deleted offsets are known to have held no record.",
+				countPartitions(s.series(lostEmpty))+"\n== "+countPartitions(s.series(lostOffsets)))),
+		Summary:     "Group " + onTopic + ": records were deleted before it read them",
+		Description: "The committed offset is below the log start offset. Retention or DeleteRecords was faster than the group.",
+		NextStep:    "Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records.",
 		Runbook:     "commits-lost",
-		Meaning:     "A group's commit stands still below the log start: records were removed before it read them.",
+		Meaning:     "A committed offset stays below the log start offset.",
 		Thresholds:  []Threshold{{"alerts.commits", duration(s.Commits)}, {"alerts.group_seen", duration(s.GroupSeen)}},
-	}
+	}, "group_lost", s.stateKnown())
 }

@@ -2,87 +2,135 @@ package alerting
 
 import (
 	"fmt"
+	"maps"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// held is the partitions whose last stable offset a transaction has held for
-// longer than a time. Its values are seconds: as the exporter counted, else the
-// transaction's age, else at least the time.
+const transactionAge = "kafka_partition_blocking_transaction_age_seconds"
+
+// held selects the partitions that a transaction has held for longer than a threshold,
+// and for longer than its application usually does. Its values are seconds.
 func (s scope) held(longer time.Duration) string {
 	const (
 		lso = "kafka_partition_last_stable_offset"
 		hwm = "kafka_partition_high_watermark"
 	)
 	stalled := s.most(byPartition, "kafka_partition_lso_stalled_seconds")
-	// The client dates records: a backfill is as old as it says, so that such an
-	// age counts once the exporter has seen the stall for some time itself.
-	doubtful := fmt.Sprintf("%s\nunless\n%s > %s",
-		s.most(byPartition, info, `age_source="producer_timestamp"`), stalled, seconds(longer/10))
-	return anyOf(
-		comment("As the exporter has seen it.",
+	age := s.most(byPartition, transactionAge)
+	byProducer := s.most(byPartition, info, `age_source="producer_timestamp"`)
+	long := anyOf(
+		comment("As observed by the exporter.",
 			fmt.Sprintf("%s > %s", stalled, seconds(longer))),
-		comment("By the transaction's age, which needs no memory. One that the producer's own\ntimestamps tell counts only when the exporter has seen the stall for a tenth of the time.",
-			block(fmt.Sprintf("%s > %s\nunless\n%s",
-				s.most(byPartition, "kafka_partition_blocking_transaction_age_seconds"), seconds(longer), block(doubtful)))),
-		comment(fmt.Sprintf("From Prometheus' own history, whatever the exporter remembers: what lay below the\nhigh watermark %s ago is not stable yet, and the log was not truncated meanwhile.", duration(longer)),
+		comment("By the transaction's age. A producer's timestamps may be those of a backfill, so\nthey count only after the stall was observed for a tenth of the threshold.",
+			block(fmt.Sprintf("%s > %s\nunless\n%s", age, seconds(longer),
+				block(fmt.Sprintf("%s\nunless\n%s > %s", byProducer, stalled, seconds(longer/10)))))),
+		comment(fmt.Sprintf("From Prometheus' history: offsets below the high watermark of %s ago are still\nunstable, and the log was not truncated.", duration(longer)),
 			fmt.Sprintf("%s + 0 * %s", seconds(longer), block(fmt.Sprintf("%s < %s\nand\n%s >= %s",
 				s.most(byPartition, lso), s.before(byPartition, hwm, longer),
 				s.most(byPartition, lso), s.before(byPartition, lso, longer))))),
 	)
+	return fmt.Sprintf("%s\nunless\n%s", block(long), comment("This duration is normal for the application, and its timeout is not near.",
+		block(fmt.Sprintf("%s <= %s\nunless\n%s", block(anyOf(age+"\nunless\n"+byProducer, stalled)), tolerated(s.usualTransaction()), s.series(abnormal)))))
 }
 
-// verdict is the partitions that are held by a transaction with the verdict.
+// abnormal is a recorded series of the partitions whose transaction is in trouble,
+// whatever its application's usual duration.
+const abnormal = "lso_exporter:transaction_abnormal"
+
+func partitionRecords(s scope) []Record {
+	return []Record{{Name: abnormal, Expr: anyOf(s.most(byPartition, info, `verdict=~"hanging|ownerless|overdue"`), block(s.nearTimeout()))}}
+}
+
+// shortestTimeout is the shortest transaction timeout that leaves time to react.
+const shortestTimeout = 2 * time.Minute
+
+// nearTimeout is lag.PartitionView.NearTimeout with the remembered usual duration.
+// Its values are the used share of the timeout.
+func (s scope) nearTimeout() string {
+	age := s.most(byPartition, transactionAge)
+	used := fmt.Sprintf("%s / %s", age, greatest(byPartition, s.series(timeout)+" >= "+seconds(shortestTimeout)))
+	return anyOf(
+		fmt.Sprintf("%s > %v", used, lag.LastTimeoutShare),
+		fmt.Sprintf("%s > %v\nunless\n%s <= %s + %s", used, lag.NearTimeoutShare, age, seconds(lag.NearTimeoutSlack), s.usualTransaction()))
+}
+
+// verdict selects the partitions that a transaction with the verdict holds.
 func (s scope) verdict(verdict string) string {
-	return s.most(byPartition, "kafka_partition_blocking_transaction_info", "verdict="+quote(verdict))
+	return s.most(byPartition, info, "verdict="+quote(verdict))
 }
 
-const onPartition = "{{ $labels.topic }}-{{ $labels.partition }}" + ofCluster
+// verdictKnown selects the partitions that have a verdict or are not stalled.
+func (s scope) verdictKnown() string {
+	return anyOf(s.series(info, `verdict!="unknown"`), s.series("kafka_partition_lso_stalled_seconds")+" == 0")
+}
+
+const (
+	onPartition = "{{ $labels.topic }}-{{ $labels.partition }}" + ofCluster
+
+	// runDiagnose needs no quoting: topic names have no shell metacharacters.
+	runDiagnose = "Run: lso-exporter diagnose --topic={{ $labels.topic }}"
+
+	restoreFirst = "If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline: an abort or a timeout loses its records. "
+	keepRecords  = "Do not abort it yet: its records may have been acknowledged as committed. "
+)
 
 func partitionAlerts(s scope) []Alert {
 	alerts := []Alert{{
 		Name: "KafkaLSOStalled", Severity: Critical,
 		Expr:        s.held(s.Stalled),
-		Summary:     onPartition + ": the last stable offset has stood still for {{ $value | humanizeDuration }}",
-		Description: "A transaction that has not ended holds the last stable offset. read_committed consumers read nothing that lies behind it, and compaction stops there.",
-		NextStep:    "By the verdict: ongoing, ask who owns the transactional id whether it is meant to take so long; another one, follow its runbook; not known, run lso-exporter diagnose, or look which right the exporter lacks.",
+		Summary:     onPartition + ": the last stable offset has been stalled for {{ $value | humanizeDuration }}",
+		Description: "An open transaction holds the last stable offset. read_committed consumers and log compaction cannot get past it.",
+		NextStep:    restoreFirst + runDiagnose,
 		Runbook:     "lso-stalled",
-		Meaning:     "The last stable offset of a partition has not moved for the time, although there is more below the high watermark. Needs no transaction to be known.",
+		Meaning:     "The last stable offset stays below the high watermark and does not move. The transaction need not be known.",
 		Thresholds:  []Threshold{{"alerts.stalled", duration(s.Stalled)}},
+	}, {
+		Name: "KafkaTransactionNearTimeout", Severity: Critical,
+		Expr:        s.nearTimeout(),
+		Summary:     onPartition + ": an open transaction has used {{ $value | humanizePercentage }} of its timeout",
+		Description: "The coordinator aborts the transaction at its deadline: " + s.deadline() + ".",
+		NextStep:    restoreFirst + runDiagnose,
+		Extra:       map[string]string{"deadline": s.deadline()},
+		Runbook:     "transaction-near-timeout",
+		Meaning: fmt.Sprintf("A transaction has used %v%% of its timeout and is open %s longer than usual, or has used %v%%. Timeouts under %s do not count.",
+			100*lag.NearTimeoutShare, duration(lag.NearTimeoutSlack), 100*lag.LastTimeoutShare, duration(shortestTimeout)),
 	}, {
 		Name: "KafkaTransactionHanging", Severity: Critical,
 		Expr:        s.verdict("hanging"),
 		Summary:     onPartition + ": a hanging transaction holds the last stable offset",
-		Description: "The transaction is open in the partition and over, or elsewhere, for its coordinator. No timeout ends it.",
-		NextStep:    "Stop the application that uses the transactional id, read with read_uncommitted what would be lost, then abort the transaction in this partition by hand.",
+		Description: "A transaction is open on the partition, but its coordinator no longer tracks it there. It will never time out.",
+		NextStep:    keepRecords + runDiagnose,
 		Runbook:     "hanging-transaction",
-		Meaning:     "A transaction is open in the partition and over, or elsewhere, for its coordinator: proven on two sweeps. No timeout ends it.",
+		Meaning:     "A transaction is open on a partition, but its coordinator no longer tracks it there.",
 	}, {
 		Name: "KafkaTransactionOwnerless", Severity: Critical,
 		Expr:        s.verdict("ownerless"),
 		Summary:     onPartition + ": a transaction that no coordinator knows holds the last stable offset",
-		Description: "The transaction is open in the partition, and no coordinator knows its producer id. No timeout ends it.",
-		NextStep:    "Find out from the records, with read_uncommitted, which application wrote them; then abort the transaction in this partition by hand.",
+		Description: "A transaction is open on the partition, but no coordinator knows its producer ID. It will never time out.",
+		NextStep:    keepRecords + runDiagnose,
 		Runbook:     "ownerless-transaction",
-		Meaning:     "A transaction is open in the partition, and no coordinator knows its producer id: proven on two sweeps. No timeout ends it.",
-	}, {
-		Name: "KafkaTransactionOverdue", Severity: Critical,
+		Meaning:     "A transaction is open on a partition, but no coordinator knows its producer ID.",
+	}, s.acrossGaps(Alert{
+		Name: "KafkaTransactionOverdue", Severity: Critical, Subject: subject(byPartition),
 		Expr: s.verdict("overdue"), For: s.Overdue,
 		Summary:     onPartition + ": a transaction past its deadline holds the last stable offset",
-		Description: "The transaction's timeout is over and its coordinator has not aborted it: most often it cannot write to __transaction_state.",
-		NextStep:    "Look at the coordinator, and at the in-sync replicas of __transaction_state. Once it can write there, it aborts the transaction by itself.",
+		Description: "The transaction has timed out, but its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state.",
+		NextStep:    "A two-phase sink such as Flink loses these records in the abort, so restore it from its checkpoint first. Then check the coordinator and the in-sync replicas of __transaction_state.",
 		Runbook:     "overdue-transaction",
-		Meaning:     "The coordinator has not aborted a transaction whose deadline is over.",
+		Meaning:     "A coordinator has not aborted a transaction that is past its deadline.",
 		Thresholds:  []Threshold{{"alerts.overdue", duration(s.Overdue)}},
-	}, {
-		Name: "KafkaTransactionCompleting", Severity: Warning,
+	}, "transaction_overdue", s.verdictKnown()), s.acrossGaps(Alert{
+		Name: "KafkaTransactionCompleting", Severity: Warning, Subject: subject(byPartition),
 		Expr: s.verdict("completing"), For: s.Completing,
-		Summary:     onPartition + ": the end of a transaction does not arrive",
-		Description: "The transaction was committed or aborted, and its end marker is not written to the partition, or not replicated.",
-		NextStep:    "Look at the in-sync replicas of the partition against min.insync.replicas, and at followers that have stopped fetching.",
+		Summary:     onPartition + ": a transaction marker is delayed",
+		Description: "The transaction was committed or aborted, but its marker is not yet written to the partition or not yet replicated.",
+		NextStep:    "Compare the partition's in-sync replicas with min.insync.replicas. Look for followers that have stopped fetching.",
 		Runbook:     "completing-too-long",
-		Meaning:     "A transaction was committed or aborted, and its end marker is not written, or not replicated.",
+		Meaning:     "The marker of a committed or aborted transaction is not written or not replicated.",
 		Thresholds:  []Threshold{{"alerts.completing", duration(s.Completing)}},
-	}}
+	}, "transaction_completing", s.verdictKnown())}
 	blocker := s.blockerOfPartition()
 	for i := range alerts {
 		a := &alerts[i]
@@ -92,13 +140,15 @@ func partitionAlerts(s scope) []Alert {
 		}
 		a.Subject, a.KeepFiring = subject(byPartition), s.keepFiring(causes)
 		a.Description += " " + s.heldBy()
-		a.Extra = map[string]string{
+		extra := map[string]string{
 			"transactional_id": blocker.label("transactional_id"),
 			"verdict":          blocker.label("verdict"),
 			"blocked_groups":   s.blockedGroups(),
 			// What kafka-transactions.sh abort takes as its start offset.
 			"last_stable_offset": s.lastStableOffset(),
 		}
+		maps.Copy(extra, a.Extra)
+		a.Extra = extra
 	}
 	return alerts
 }

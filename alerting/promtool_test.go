@@ -57,6 +57,7 @@ type (
 	testFile struct {
 		RuleFiles          []string   `yaml:"rule_files"`
 		EvaluationInterval string     `yaml:"evaluation_interval"`
+		GroupOrder         []string   `yaml:"group_eval_order"`
 		Tests              []testCase `yaml:"tests"`
 	}
 	testCase struct {
@@ -123,7 +124,12 @@ func (s *story) writeFiles(t *testing.T, folder string, groups []Group, alerts [
 	for _, series := range slices.Sorted(maps.Keys(world.series)) {
 		test.Series = append(test.Series, inputSeries{series, values(world.series[series])})
 	}
-	content, err := yaml.Marshal(testFile{[]string{"rules.yml"}, "1m", []testCase{test}})
+	// Stories are exact to the minute, so the group with the shared records goes first.
+	order := []string{groups[len(groups)-1].Name}
+	for _, g := range groups[:len(groups)-1] {
+		order = append(order, g.Name)
+	}
+	content, err := yaml.Marshal(testFile{[]string{"rules.yml"}, "1m", order, []testCase{test}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,8 @@ const (
 	byGroup          = "cluster, group"
 	byGroupTopic     = "cluster, group, topic"
 	byGroupPartition = "cluster, group, topic, partition"
+	byApplication    = "cluster, application"
+	bySelection      = "cluster, job, selection"
 	byBroker         = "cluster, broker"
 	byTarget         = "cluster, job, instance"
 	byCluster        = "cluster"
@@ -51,10 +53,19 @@ func (s scope) series(metric string, matchers ...string) string {
 	return metric + "{" + strings.Join(matchers, ", ") + "}"
 }
 
-// fresh selects the series of a metric whose exporter has ended a sweep lately.
+// ofFresh drops the series of stale exporters from a query.
+func (s scope) ofFresh(query string) string {
+	return fmt.Sprintf("%s\nunless on (%s) %s", query, byTarget, s.series(staleExporter))
+}
+
+// fresh selects the series of a metric, except those of stale exporters.
 func (s scope) fresh(metric string, matchers ...string) string {
-	return fmt.Sprintf("%s\nand on (%s) (time() - %s < %s)", s.series(metric, matchers...),
-		byTarget, s.series("lso_exporter_last_sweep_timestamp_seconds"), seconds(s.ExporterStale))
+	return s.ofFresh(s.series(metric, matchers...))
+}
+
+// last selects the latest sample of each series within a window.
+func (s scope) last(metric string, window time.Duration, matchers ...string) string {
+	return fmt.Sprintf("last_over_time(%s[%s])", s.series(metric, matchers...), duration(window))
 }
 
 // greatest is one series for each thing, whatever the number of exporters that

@@ -42,7 +42,9 @@ func groupNodes(groups []Group) *yaml.Node {
 	list := &yaml.Node{Kind: yaml.SequenceNode}
 	for _, g := range groups {
 		rules := &yaml.Node{Kind: yaml.SequenceNode}
+		addRecords(rules, g.Records)
 		for i := range g.Alerts {
+			addRecords(rules, g.Alerts[i].Records)
 			rules.Content = append(rules.Content, g.Alerts[i].node())
 		}
 		if len(rules.Content) > 0 {
@@ -50,6 +52,16 @@ func groupNodes(groups []Group) *yaml.Node {
 		}
 	}
 	return list
+}
+
+func addRecords(rules *yaml.Node, records []Record) {
+	for _, r := range records {
+		rule := mapping("record", text(r.Name), "expr", text(r.Expr+"\n"))
+		if len(r.Labels) > 0 {
+			add(rule, "labels", texts(r.Labels))
+		}
+		rules.Content = append(rules.Content, rule)
+	}
 }
 
 // node is the alert as a rule.

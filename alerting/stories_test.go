@@ -1,6 +1,9 @@
 package alerting
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // The clusters of most stories, and what they are about.
 const (
@@ -102,7 +105,9 @@ func markers(n int, readable course) []row {
 	return rows
 }
 
-var stories = []story{
+var stories = slices.Concat(basicStories, gapStories, applicationStories)
+
+var basicStories = []story{
 	{
 		name: "busy healthy transactions", minutes: 40,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{busy(0), busy(1)}, reading("a", "busy")))},
@@ -858,7 +863,7 @@ var stories = []story{
 			return []*exporter{e, {of: e.of, instance: "b:10308"}}
 		}(),
 		firing: []firing{
-			{"LSOExporterReloadFailed", exporterA(), 12, 14},
+			{"LSOExporterReloadFailed", exporterA(), 12, 17},
 			{"LSOExporterTargetDown", exporterA(), 20, 30},
 		},
 	},

@@ -54,6 +54,7 @@ func (p present) not() present { return func(m float64) bool { return !p(m) } }
 type blocker struct {
 	id, verdict, reason, source string
 	began                       float64 // minute
+	timeout                     float64 // minutes; 0 for unknown
 }
 
 // A partition is how the offsets of one go.
@@ -92,6 +93,14 @@ type cluster struct {
 	// completing is for how many seconds the oldest decided transaction of broker
 	// 2 has been seen not to be completed, below 0 for none; nil for none ever.
 	completing course
+	extra      []extra
+}
+
+// extra is any further series of a cluster.
+type extra struct {
+	metric string
+	labels []string
+	value  course
 }
 
 // reloadSuccessful is the one metric of stories that has no cluster's name.
@@ -115,6 +124,8 @@ type exporter struct {
 	sweepless bool
 	// misread is when the configuration that it read last is bad; nil for never.
 	misread present
+	// selectsNo is the section of its configuration that selects nothing.
+	selectsNo string
 
 	held   map[string]memory  // by partition
 	since  map[string]float64 // by what began
@@ -219,8 +230,14 @@ func (e *exporter) page(m float64) map[string]float64 {
 		e.errors++
 	}
 	add(boolean(complete), "lso_exporter_last_sweep_success")
-	add(float64(len(e.of.partitions)), "lso_exporter_partitions")
+	if e.selectsNo != "" {
+		add(1, selectionEmpty, "selection", e.selectsNo)
+	}
+	for _, x := range e.of.extra {
+		add(x.value(m), x.metric, x.labels...)
+	}
 	if !e.sweepless {
+		add(float64(len(e.of.partitions)), partitionsRead)
 		add(m*60, "lso_exporter_last_sweep_timestamp_seconds")
 	}
 	kind := e.kind
@@ -278,6 +295,10 @@ func (e *exporter) partition(m float64, p partition, add func(float64, string, .
 			source = "coordinator"
 		}
 		add(max(stalled, (m-b.began)*60), "kafka_partition_blocking_transaction_age_seconds", at...)
+		if b.timeout > 0 {
+			add(b.timeout*60, timeout, append(slices.Clone(at), "application", "billing")...)
+			add((b.began+b.timeout)*60, "kafka_partition_blocking_transaction_deadline_timestamp_seconds", at...)
+		}
 		add(1, info, append(slices.Clone(at), "transactional_id", b.id, "verdict", b.verdict, "reason", reason,
 			"producer_id", producer, "producer_epoch", "3", "coordinator", coordinator, "age_source", source)...)
 	}

@@ -4,7 +4,7 @@
 route:
   receiver: nobody
   routes:
-    - matchers: [alertname =~ "Kafka(LSO|Transaction|Coordinator|Group).*|LSOExporter.*"]
+    - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers|Coordinator|Group).*|LSOExporter.*"]
       receiver: kafka-tickets
       # One message for all that happens to one topic, or to one exporter: a
       # transaction that hangs often does so in several partitions.

@@ -50,7 +50,7 @@ var boundaries = []boundary{
 		why: "a renderer of views knows nothing of how they were read",
 	},
 	{
-		rooms: []string{"alerting"}, own: []string{"config"}, others: []string{"github.com/prometheus/common", "gopkg.in/yaml.v3"},
+		rooms: []string{"alerting"}, own: []string{"config", "lag"}, others: []string{"github.com/prometheus/common", "gopkg.in/yaml.v3"},
 		why: "conditions are written in Prometheus' language: they know the names of metrics, which a test holds to the catalogue, and thresholds",
 	},
 	{

@@ -88,7 +88,7 @@ func TestRunbooks(t *testing.T) {
 				t.Errorf("%s has no section %s", page, section)
 			}
 		}
-		if !strings.Contains(content, "lost") {
+		if !strings.Contains(content, "lost") && !strings.Contains(content, " lose") {
 			t.Errorf("%s does not say what is lost", page)
 		}
 	}

@@ -3,246 +3,450 @@
 groups:
   - name: lso-exporter-partitions
     rules:
-      - alert: KafkaLSOStalled
+      - record: lso_exporter:transaction_abnormal
         expr: |
-          # As the exporter has seen it.
           max by (cluster, topic, partition) (
-            kafka_partition_lso_stalled_seconds
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
-          ) > 600
+            kafka_partition_blocking_transaction_info{verdict=~"hanging|ownerless|overdue"}
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
+          )
           or
-          # By the transaction's age, which needs no memory. One that the producer's own
-          # timestamps tell counts only when the exporter has seen the stall for a tenth of the time.
           (
             max by (cluster, topic, partition) (
               kafka_partition_blocking_transaction_age_seconds
-              and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
-            ) > 600
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
+            ) / max by (cluster, topic, partition) (kafka_partition_blocking_transaction_timeout_seconds >= 120) > 0.9
+            or
+            max by (cluster, topic, partition) (
+              kafka_partition_blocking_transaction_age_seconds
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
+            ) / max by (cluster, topic, partition) (kafka_partition_blocking_transaction_timeout_seconds >= 120) > 0.6
             unless
+            max by (cluster, topic, partition) (
+              kafka_partition_blocking_transaction_age_seconds
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
+            ) <= 90 + max by (cluster, topic, partition) (
+              last_over_time(lso_exporter:usual_transaction_seconds[1h]) and on (cluster, topic, partition, application) kafka_partition_blocking_transaction_timeout_seconds
+              or
+              last_over_time(lso_exporter:usual_transaction_seconds[1h]) unless on (cluster, topic, partition) kafka_partition_blocking_transaction_timeout_seconds
+            )
+          )
+      - alert: KafkaLSOStalled
+        expr: |
+          (
+            # As observed by the exporter.
+            max by (cluster, topic, partition) (
+              kafka_partition_lso_stalled_seconds
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
+            ) > 600
+            or
+            # By the transaction's age. A producer's timestamps may be those of a backfill, so
+            # they count only after the stall was observed for a tenth of the threshold.
             (
               max by (cluster, topic, partition) (
-                kafka_partition_blocking_transaction_info{age_source="producer_timestamp"}
-                and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                kafka_partition_blocking_transaction_age_seconds
+                unless on (cluster, job, instance) lso_exporter:stale_seconds
+              ) > 600
+              unless
+              (
+                max by (cluster, topic, partition) (
+                  kafka_partition_blocking_transaction_info{age_source="producer_timestamp"}
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
+                )
+                unless
+                max by (cluster, topic, partition) (
+                  kafka_partition_lso_stalled_seconds
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
+                ) > 60
+              )
+            )
+            or
+            # From Prometheus' history: offsets below the high watermark of 10m ago are still
+            # unstable, and the log was not truncated.
+            600 + 0 * (
+              max by (cluster, topic, partition) (
+                kafka_partition_last_stable_offset
+                unless on (cluster, job, instance) lso_exporter:stale_seconds
+              ) < max by (cluster, topic, partition) (last_over_time(kafka_partition_high_watermark[5m] offset 10m))
+              and
+              max by (cluster, topic, partition) (
+                kafka_partition_last_stable_offset
+                unless on (cluster, job, instance) lso_exporter:stale_seconds
+              ) >= max by (cluster, topic, partition) (last_over_time(kafka_partition_last_stable_offset[5m] offset 10m))
+            )
+          )
+          unless
+          # This duration is normal for the application, and its timeout is not near.
+          (
+            (
+              max by (cluster, topic, partition) (
+                kafka_partition_blocking_transaction_age_seconds
+                unless on (cluster, job, instance) lso_exporter:stale_seconds
               )
               unless
               max by (cluster, topic, partition) (
+                kafka_partition_blocking_transaction_info{age_source="producer_timestamp"}
+                unless on (cluster, job, instance) lso_exporter:stale_seconds
+              )
+              or
+              max by (cluster, topic, partition) (
                 kafka_partition_lso_stalled_seconds
-                and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
-              ) > 60
+                unless on (cluster, job, instance) lso_exporter:stale_seconds
+              )
+            ) <= 1.5 * max by (cluster, topic, partition) (
+              last_over_time(lso_exporter:usual_transaction_seconds[1h]) and on (cluster, topic, partition, application) kafka_partition_blocking_transaction_timeout_seconds
+              or
+              last_over_time(lso_exporter:usual_transaction_seconds[1h]) unless on (cluster, topic, partition) kafka_partition_blocking_transaction_timeout_seconds
             )
-          )
-          or
-          # From Prometheus' own history, whatever the exporter remembers: what lay below the
-          # high watermark 10m ago is not stable yet, and the log was not truncated meanwhile.
-          600 + 0 * (
-            max by (cluster, topic, partition) (
-              kafka_partition_last_stable_offset
-              and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
-            ) < max by (cluster, topic, partition) (last_over_time(kafka_partition_high_watermark[5m] offset 10m))
-            and
-            max by (cluster, topic, partition) (
-              kafka_partition_last_stable_offset
-              and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
-            ) >= max by (cluster, topic, partition) (last_over_time(kafka_partition_last_stable_offset[5m] offset 10m))
+            unless
+            lso_exporter:transaction_abnormal
           )
         keep_firing_for: 4m30s
         labels:
           severity: critical
         annotations:
-          blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ . }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
-          description: 'A transaction that has not ended holds the last stable offset. read_committed consumers read nothing that lies behind it, and compaction stops there. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}It is {{ with .Labels.transactional_id }}that of transactional id {{ . }}{{ else }}one whose transactional id is not known{{ end }}: verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer id {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}Which one, is not known.{{ end }}'
-          last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
-          next_step: 'By the verdict: ongoing, ask who owns the transactional id whether it is meant to take so long; another one, follow its runbook; not known, run lso-exporter diagnose, or look which right the exporter lacks.'
+          blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) or max by (group) ( kafka_group_partition_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
+          description: 'An open transaction holds the last stable offset. read_committed consumers and log compaction cannot get past it. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}Transactional ID: {{ with .Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}unknown{{ end }}, verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer ID {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}The transaction is unknown.{{ end }}'
+          last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
+          next_step: 'If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline: an abort or a timeout loses its records. Run: lso-exporter diagnose --topic={{ $labels.topic }}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/lso-stalled.md
-          summary: '{{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: the last stable offset has stood still for {{ $value | humanizeDuration }}'
-          transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ . }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
-          verdict: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.verdict }}{{ . }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+          summary: '{{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: the last stable offset has been stalled for {{ $value | humanizeDuration }}'
+          transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+          verdict: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.verdict }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+      - alert: KafkaTransactionNearTimeout
+        expr: |
+          max by (cluster, topic, partition) (
+            kafka_partition_blocking_transaction_age_seconds
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
+          ) / max by (cluster, topic, partition) (kafka_partition_blocking_transaction_timeout_seconds >= 120) > 0.9
+          or
+          max by (cluster, topic, partition) (
+            kafka_partition_blocking_transaction_age_seconds
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
+          ) / max by (cluster, topic, partition) (kafka_partition_blocking_transaction_timeout_seconds >= 120) > 0.6
+          unless
+          max by (cluster, topic, partition) (
+            kafka_partition_blocking_transaction_age_seconds
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
+          ) <= 90 + max by (cluster, topic, partition) (
+            last_over_time(lso_exporter:usual_transaction_seconds[1h]) and on (cluster, topic, partition, application) kafka_partition_blocking_transaction_timeout_seconds
+            or
+            last_over_time(lso_exporter:usual_transaction_seconds[1h]) unless on (cluster, topic, partition) kafka_partition_blocking_transaction_timeout_seconds
+          )
+        keep_firing_for: 5m
+        labels:
+          severity: critical
+        annotations:
+          blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) or max by (group) ( kafka_group_partition_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
+          deadline: '{{ with printf `floor(max by (topic) ( kafka_partition_blocking_transaction_deadline_timestamp_seconds{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | humanizeTimestamp }}{{ else }}not known{{ end }}'
+          description: 'The coordinator aborts the transaction at its deadline: {{ with printf `floor(max by (topic) ( kafka_partition_blocking_transaction_deadline_timestamp_seconds{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | humanizeTimestamp }}{{ else }}not known{{ end }}. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}Transactional ID: {{ with .Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}unknown{{ end }}, verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer ID {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}The transaction is unknown.{{ end }}'
+          last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
+          next_step: 'If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline: an abort or a timeout loses its records. Run: lso-exporter diagnose --topic={{ $labels.topic }}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transaction-near-timeout.md
+          summary: '{{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: an open transaction has used {{ $value | humanizePercentage }} of its timeout'
+          transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+          verdict: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.verdict }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
       - alert: KafkaTransactionHanging
         expr: |
           max by (cluster, topic, partition) (
             kafka_partition_blocking_transaction_info{verdict="hanging"}
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
           )
         keep_firing_for: 5m
         labels:
           severity: critical
         annotations:
-          blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ . }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
-          description: 'The transaction is open in the partition and over, or elsewhere, for its coordinator. No timeout ends it. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}It is {{ with .Labels.transactional_id }}that of transactional id {{ . }}{{ else }}one whose transactional id is not known{{ end }}: verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer id {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}Which one, is not known.{{ end }}'
-          last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
-          next_step: Stop the application that uses the transactional id, read with read_uncommitted what would be lost, then abort the transaction in this partition by hand.
+          blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) or max by (group) ( kafka_group_partition_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
+          description: 'A transaction is open on the partition, but its coordinator no longer tracks it there. It will never time out. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}Transactional ID: {{ with .Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}unknown{{ end }}, verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer ID {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}The transaction is unknown.{{ end }}'
+          last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
+          next_step: 'Do not abort it yet: its records may have been acknowledged as committed. Run: lso-exporter diagnose --topic={{ $labels.topic }}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/hanging-transaction.md
           summary: '{{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: a hanging transaction holds the last stable offset'
-          transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ . }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
-          verdict: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.verdict }}{{ . }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+          transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+          verdict: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.verdict }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
       - alert: KafkaTransactionOwnerless
         expr: |
           max by (cluster, topic, partition) (
             kafka_partition_blocking_transaction_info{verdict="ownerless"}
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
           )
         keep_firing_for: 5m
         labels:
           severity: critical
         annotations:
-          blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ . }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
-          description: 'The transaction is open in the partition, and no coordinator knows its producer id. No timeout ends it. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}It is {{ with .Labels.transactional_id }}that of transactional id {{ . }}{{ else }}one whose transactional id is not known{{ end }}: verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer id {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}Which one, is not known.{{ end }}'
-          last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
-          next_step: Find out from the records, with read_uncommitted, which application wrote them; then abort the transaction in this partition by hand.
+          blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) or max by (group) ( kafka_group_partition_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
+          description: 'A transaction is open on the partition, but no coordinator knows its producer ID. It will never time out. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}Transactional ID: {{ with .Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}unknown{{ end }}, verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer ID {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}The transaction is unknown.{{ end }}'
+          last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
+          next_step: 'Do not abort it yet: its records may have been acknowledged as committed. Run: lso-exporter diagnose --topic={{ $labels.topic }}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/ownerless-transaction.md
           summary: '{{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: a transaction that no coordinator knows holds the last stable offset'
-          transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ . }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
-          verdict: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.verdict }}{{ . }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
-      - alert: KafkaTransactionOverdue
+          transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+          verdict: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.verdict }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+      - record: lso_exporter:transaction_overdue
         expr: |
           max by (cluster, topic, partition) (
             kafka_partition_blocking_transaction_info{verdict="overdue"}
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
+          )
+      - alert: KafkaTransactionOverdue
+        expr: |
+          lso_exporter:transaction_overdue
+          or
+          # A missed sweep or scrape does not reset the pending alert.
+          last_over_time(lso_exporter:transaction_overdue[36s])
+          and on (cluster, topic, partition) ALERTS{alertname="KafkaTransactionOverdue", alertstate="pending"}
+          unless on (cluster, topic, partition) (
+            kafka_partition_blocking_transaction_info{verdict!="unknown"}
+            or
+            kafka_partition_lso_stalled_seconds == 0
           )
         for: 1m
         keep_firing_for: 5m
         labels:
           severity: critical
         annotations:
-          blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ . }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
-          description: 'The transaction''s timeout is over and its coordinator has not aborted it: most often it cannot write to __transaction_state. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}It is {{ with .Labels.transactional_id }}that of transactional id {{ . }}{{ else }}one whose transactional id is not known{{ end }}: verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer id {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}Which one, is not known.{{ end }}'
-          last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
-          next_step: Look at the coordinator, and at the in-sync replicas of __transaction_state. Once it can write there, it aborts the transaction by itself.
+          blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) or max by (group) ( kafka_group_partition_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
+          description: 'The transaction has timed out, but its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}Transactional ID: {{ with .Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}unknown{{ end }}, verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer ID {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}The transaction is unknown.{{ end }}'
+          last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
+          next_step: A two-phase sink such as Flink loses these records in the abort, so restore it from its checkpoint first. Then check the coordinator and the in-sync replicas of __transaction_state.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/overdue-transaction.md
           summary: '{{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: a transaction past its deadline holds the last stable offset'
-          transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ . }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
-          verdict: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.verdict }}{{ . }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
-      - alert: KafkaTransactionCompleting
+          transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+          verdict: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.verdict }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+      - record: lso_exporter:transaction_completing
         expr: |
           max by (cluster, topic, partition) (
             kafka_partition_blocking_transaction_info{verdict="completing"}
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
+          )
+      - alert: KafkaTransactionCompleting
+        expr: |
+          lso_exporter:transaction_completing
+          or
+          # A missed sweep or scrape does not reset the pending alert.
+          last_over_time(lso_exporter:transaction_completing[36s])
+          and on (cluster, topic, partition) ALERTS{alertname="KafkaTransactionCompleting", alertstate="pending"}
+          unless on (cluster, topic, partition) (
+            kafka_partition_blocking_transaction_info{verdict!="unknown"}
+            or
+            kafka_partition_lso_stalled_seconds == 0
           )
         for: 1m
         keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
-          blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ . }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
-          description: 'The transaction was committed or aborted, and its end marker is not written to the partition, or not replicated. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}It is {{ with .Labels.transactional_id }}that of transactional id {{ . }}{{ else }}one whose transactional id is not known{{ end }}: verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer id {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}Which one, is not known.{{ end }}'
-          last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
-          next_step: Look at the in-sync replicas of the partition against min.insync.replicas, and at followers that have stopped fetching.
+          blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) or max by (group) ( kafka_group_partition_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
+          description: 'The transaction was committed or aborted, but its marker is not yet written to the partition or not yet replicated. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}Transactional ID: {{ with .Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}unknown{{ end }}, verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer ID {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}The transaction is unknown.{{ end }}'
+          last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
+          next_step: Compare the partition's in-sync replicas with min.insync.replicas. Look for followers that have stopped fetching.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/completing-too-long.md
-          summary: '{{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: the end of a transaction does not arrive'
-          transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ . }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
-          verdict: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.verdict }}{{ . }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+          summary: '{{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: a transaction marker is delayed'
+          transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+          verdict: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.verdict }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
+  - name: lso-exporter-applications
+    rules:
+      - alert: KafkaTransactionTimedOut
+        expr: |
+          max by (cluster, application) (increase(kafka_transactions_completed_total{result="timed_out"}[10m])) > 0
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: The coordinator aborted the transaction after transaction.timeout.ms. A two-phase sink such as Flink has lost its records if it was part of a completed checkpoint. Other applications write them again when they restart.
+          next_step: Check that the application is running. For a two-phase sink, check its output for missing records.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transaction-timed-out.md
+          summary: Application {{ printf "%q" $labels.application }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} had a transaction time out
+      - alert: KafkaTransactionsAborting
+        expr: |
+          max by (cluster, application) (increase(kafka_transactions_completed_total{result=~"aborted|timed_out"}[4m])) > 0
+          unless
+          max by (cluster, application) (increase(kafka_transactions_completed_total{result="committed"}[150s])) > 0
+        for: 5m
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: read_committed consumers get no output from it, and they show no lag. The usual causes are a record that always fails and a restart loop.
+          next_step: Look for a repeating exception in the application's log.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transactions-aborting.md
+          summary: Application {{ printf "%q" $labels.application }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} keeps aborting transactions and commits none
+      - alert: KafkaProducersFencing
+        expr: |
+          max by (cluster, application) (increase(kafka_transactional_id_takeovers_total[4m])) > 5
+        for: 5m
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: Transactional IDs that are in use are initialized again and again. Each time, the previous producer is fenced. Two instances share an ID, or one instance keeps replacing its producer.
+          next_step: Search the application's logs for ProducerFencedException. Give each instance its own transactional ID prefix.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/producers-fencing.md
+          summary: Application {{ printf "%q" $labels.application }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has producers that keep fencing each other
   - name: lso-exporter-coordinators
     rules:
       - alert: KafkaCoordinatorCompleting
         expr: |
           max by (cluster, broker) (
             kafka_transactions_max_completing_seconds
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
           ) > 300
         keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
-          description: 'The coordinator has decided a transaction and does not get it completed. Its transactional id cannot begin the next one until it is. Partitions may be held or not: a coordinator can be stuck when all end markers are written.'
-          next_step: 'List what the coordinator completes (kafka-transactions.sh list), and describe it: partitions that are named lack the end marker; if none is, restart the coordinator.'
+          description: A transaction is stuck in PrepareCommit or PrepareAbort. Its producer cannot begin the next one. This can happen even after all markers are written.
+          next_step: Find the transaction with kafka-transactions.sh list, and describe it. The listed partitions lack their marker. If there are none, restart the coordinator.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/coordinator-completing.md
           summary: 'Broker {{ $labels.broker }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: a transaction has been completing for {{ $value | humanizeDuration }}'
   - name: lso-exporter-groups
     rules:
+      - record: lso_exporter:group_lag_explained
+        expr: |
+          (
+            max by (cluster, group, topic) (
+              kafka_group_topic_max_lso_lag_seconds
+              or
+              kafka_group_partition_lso_lag_seconds and on (cluster, group, topic, partition) kafka_group_partition_state
+            )
+            - on (cluster, group) group_left () 1.5 * (lso_exporter:commit_interval_seconds > 60)
+            - on (cluster, topic) group_left () 1.5 * max by (cluster, topic) (last_over_time(lso_exporter:usual_transaction_seconds[1h]) > 60)
+            or
+            max by (cluster, group, topic) (
+              kafka_group_topic_max_lso_lag_seconds
+              or
+              kafka_group_partition_lso_lag_seconds and on (cluster, group, topic, partition) kafka_group_partition_state
+            )
+            - on (cluster, group) group_left () 1.5 * (lso_exporter:commit_interval_seconds > 60)
+            or
+            max by (cluster, group, topic) (
+              kafka_group_topic_max_lso_lag_seconds
+              or
+              kafka_group_partition_lso_lag_seconds and on (cluster, group, topic, partition) kafka_group_partition_state
+            )
+            - on (cluster, topic) group_left () 1.5 * max by (cluster, topic) (last_over_time(lso_exporter:usual_transaction_seconds[1h]) > 60)
+          ) <= 0
       - alert: KafkaGroupBlockedByTransaction
         expr: |
           max by (cluster, group, topic) (
-            kafka_group_topic_state{state="blocked"}
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            (kafka_group_topic_state{state=~"blocked"} or kafka_group_partition_state{state=~"blocked"})
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
           )
           and on (cluster, topic)
           (
-            # As the exporter has seen it.
-            max by (cluster, topic, partition) (
-              kafka_partition_lso_stalled_seconds
-              and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
-            ) > 300
-            or
-            # By the transaction's age, which needs no memory. One that the producer's own
-            # timestamps tell counts only when the exporter has seen the stall for a tenth of the time.
             (
+              # As observed by the exporter.
               max by (cluster, topic, partition) (
-                kafka_partition_blocking_transaction_age_seconds
-                and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                kafka_partition_lso_stalled_seconds
+                unless on (cluster, job, instance) lso_exporter:stale_seconds
               ) > 300
-              unless
+              or
+              # By the transaction's age. A producer's timestamps may be those of a backfill, so
+              # they count only after the stall was observed for a tenth of the threshold.
               (
                 max by (cluster, topic, partition) (
-                  kafka_partition_blocking_transaction_info{age_source="producer_timestamp"}
-                  and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                  kafka_partition_blocking_transaction_age_seconds
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
+                ) > 300
+                unless
+                (
+                  max by (cluster, topic, partition) (
+                    kafka_partition_blocking_transaction_info{age_source="producer_timestamp"}
+                    unless on (cluster, job, instance) lso_exporter:stale_seconds
+                  )
+                  unless
+                  max by (cluster, topic, partition) (
+                    kafka_partition_lso_stalled_seconds
+                    unless on (cluster, job, instance) lso_exporter:stale_seconds
+                  ) > 30
+                )
+              )
+              or
+              # From Prometheus' history: offsets below the high watermark of 5m ago are still
+              # unstable, and the log was not truncated.
+              300 + 0 * (
+                max by (cluster, topic, partition) (
+                  kafka_partition_last_stable_offset
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
+                ) < max by (cluster, topic, partition) (last_over_time(kafka_partition_high_watermark[5m] offset 5m))
+                and
+                max by (cluster, topic, partition) (
+                  kafka_partition_last_stable_offset
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
+                ) >= max by (cluster, topic, partition) (last_over_time(kafka_partition_last_stable_offset[5m] offset 5m))
+              )
+            )
+            unless
+            # This duration is normal for the application, and its timeout is not near.
+            (
+              (
+                max by (cluster, topic, partition) (
+                  kafka_partition_blocking_transaction_age_seconds
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
                 )
                 unless
                 max by (cluster, topic, partition) (
+                  kafka_partition_blocking_transaction_info{age_source="producer_timestamp"}
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
+                )
+                or
+                max by (cluster, topic, partition) (
                   kafka_partition_lso_stalled_seconds
-                  and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
-                ) > 30
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
+                )
+              ) <= 1.5 * max by (cluster, topic, partition) (
+                last_over_time(lso_exporter:usual_transaction_seconds[1h]) and on (cluster, topic, partition, application) kafka_partition_blocking_transaction_timeout_seconds
+                or
+                last_over_time(lso_exporter:usual_transaction_seconds[1h]) unless on (cluster, topic, partition) kafka_partition_blocking_transaction_timeout_seconds
               )
-            )
-            or
-            # From Prometheus' own history, whatever the exporter remembers: what lay below the
-            # high watermark 5m ago is not stable yet, and the log was not truncated meanwhile.
-            300 + 0 * (
-              max by (cluster, topic, partition) (
-                kafka_partition_last_stable_offset
-                and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
-              ) < max by (cluster, topic, partition) (last_over_time(kafka_partition_high_watermark[5m] offset 5m))
-              and
-              max by (cluster, topic, partition) (
-                kafka_partition_last_stable_offset
-                and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
-              ) >= max by (cluster, topic, partition) (last_over_time(kafka_partition_last_stable_offset[5m] offset 5m))
+              unless
+              lso_exporter:transaction_abnormal
             )
           )
         keep_firing_for: 4m
         labels:
           severity: warning
         annotations:
-          description: The group has read all that can be read under read_committed, and waits for a transaction of somebody else. Restarting the consumers changes nothing.
-          next_step: 'Leave the consumers alone, and look at the transaction: transactional_id, verdict, and its own alert.'
+          description: The group has read everything up to the last stable offset. Restarting its consumers will not help.
+          next_step: 'Run: lso-exporter diagnose --topic={{ $labels.topic }}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-blocked.md
-          summary: Group {{ $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is held back by a transaction
-          transactional_id: '{{ with printf `topk(5, max by (transactional_id, verdict) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) and on (cluster, topic, partition) kafka_group_partition_blocked_seconds{cluster=%q, group=%q, topic=%q} or kafka_partition_blocking_transaction_info{cluster=%q, topic=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) unless on (cluster, topic) kafka_group_partition_blocked_seconds{cluster=%q, group=%q, topic=%q} ))` $labels.cluster $labels.topic $labels.cluster $labels.group $labels.topic $labels.cluster $labels.topic $labels.cluster $labels.group $labels.topic | query }}{{ range $i, $sample := sortByLabel `transactional_id` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.transactional_id }}{{ . }}{{ else }}not known{{ end }}{{ end }}{{ else }}not known{{ end }}'
-          verdict: '{{ with printf `topk(5, max by (transactional_id, verdict) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) and on (cluster, topic, partition) kafka_group_partition_blocked_seconds{cluster=%q, group=%q, topic=%q} or kafka_partition_blocking_transaction_info{cluster=%q, topic=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) unless on (cluster, topic) kafka_group_partition_blocked_seconds{cluster=%q, group=%q, topic=%q} ))` $labels.cluster $labels.topic $labels.cluster $labels.group $labels.topic $labels.cluster $labels.topic $labels.cluster $labels.group $labels.topic | query }}{{ range $i, $sample := sortByLabel `verdict` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.verdict }}{{ . }}{{ else }}not known{{ end }}{{ end }}{{ else }}not known{{ end }}'
-      - alert: KafkaGroupLSOLagOffsets
+          summary: Group {{ if match `\pC` $labels.group }}{{ printf "%q" $labels.group }}{{ else }}{{ $labels.group }}{{ end }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is blocked by an open transaction
+          transactional_id: '{{ with printf `topk(5, max by (transactional_id, verdict) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds and on (cluster, topic, partition) kafka_group_partition_blocked_seconds{cluster=%q, group=%q, topic=%q} or kafka_partition_blocking_transaction_info{cluster=%q, topic=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds unless on (cluster, topic) kafka_group_partition_blocked_seconds{cluster=%q, group=%q, topic=%q} ))` $labels.cluster $labels.topic $labels.cluster $labels.group $labels.topic $labels.cluster $labels.topic $labels.cluster $labels.group $labels.topic | query }}{{ range $i, $sample := sortByLabel `transactional_id` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ end }}{{ else }}not known{{ end }}'
+          verdict: '{{ with printf `topk(5, max by (transactional_id, verdict) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds and on (cluster, topic, partition) kafka_group_partition_blocked_seconds{cluster=%q, group=%q, topic=%q} or kafka_partition_blocking_transaction_info{cluster=%q, topic=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds unless on (cluster, topic) kafka_group_partition_blocked_seconds{cluster=%q, group=%q, topic=%q} ))` $labels.cluster $labels.topic $labels.cluster $labels.group $labels.topic $labels.cluster $labels.topic $labels.cluster $labels.group $labels.topic | query }}{{ range $i, $sample := sortByLabel `verdict` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.verdict }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ end }}{{ else }}not known{{ end }}'
+      - record: lso_exporter:group_lag_offsets
         expr: |
           (
             sum by (cluster, group, topic) (
               (
                 max by (cluster, group, topic, partition) (
                   kafka_group_partition_lso_lag
-                  and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
                 ) > 1
                 or
                 max by (cluster, group, topic, partition) (
                   kafka_group_partition_lso_lag
-                  and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
                 )
                 and
                 max by (cluster, group, topic, partition) (
                   kafka_group_partition_readable_lag
-                  and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
                 ) > 0
               )
               unless
               max by (cluster, group, topic, partition) (
                 kafka_group_partition_readable_lag
-                and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                unless on (cluster, job, instance) lso_exporter:stale_seconds
               ) == 0
             )
             or
             max by (cluster, group, topic) (
               kafka_group_topic_lso_lag
-              and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
             )
             unless
             max by (cluster, group, topic) (
-              kafka_group_topic_state{state="caught_up"}
-              and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+              kafka_group_topic_state{state=~"caught_up"}
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
             )
             unless on (cluster, group, topic)
             kafka_group_partition_committed_offset
@@ -254,8 +458,25 @@ groups:
           )
           unless
           max by (cluster, group, topic) (
-            kafka_group_topic_state{state="inactive"}
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            kafka_group_topic_state{state=~"inactive"}
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
+          )
+          unless
+          lso_exporter:group_lag_explained
+        labels:
+          objective: .* 100000 10m
+      - alert: KafkaGroupLSOLagOffsets
+        expr: |
+          lso_exporter:group_lag_offsets{objective=".* 100000 10m"}
+          or
+          # A missed sweep or scrape does not reset the pending alert.
+          last_over_time(lso_exporter:group_lag_offsets{objective=".* 100000 10m"}[3m])
+          and on (cluster, group, topic) ALERTS{alertname="KafkaGroupLSOLagOffsets", alertstate="pending"}
+          unless on (cluster, group, topic) (
+            kafka_group_topic_lso_lag
+            or
+            count by (cluster, group, topic) (max by (cluster, group, topic, partition) (kafka_group_partition_state{state!="undetermined"}))
+            == count by (cluster, group, topic) (max by (cluster, group, topic, partition) (last_over_time(kafka_group_partition_state[3m])))
           )
         for: 5m
         keep_firing_for: 4m
@@ -263,52 +484,52 @@ groups:
           objective: .* 100000 10m
           severity: warning
         annotations:
-          description: 'The records can be read under read_committed, and the group has not committed them. No transaction holds them back: the group is slow, or it stands still.'
-          next_step: Compare the group's state and members with what should be; see whether its commits move, then what the consumers spend their time on.
+          description: The records are readable, and no transaction blocks them. The group is too slow or has stopped.
+          next_step: Compare the group's consume rate with the topic's produce rate. Then check its consumers.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
-          summary: Group {{ $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is {{ $value }} offsets behind the last stable offset; its objective is 100000
-      - alert: KafkaGroupLSOLagSeconds
+          summary: Group {{ if match `\pC` $labels.group }}{{ printf "%q" $labels.group }}{{ else }}{{ $labels.group }}{{ end }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is {{ $value }} offsets behind the last stable offset; its objective is 100000
+      - record: lso_exporter:group_lag_seconds
         expr: |
           (
             max by (cluster, group, topic) (
               max by (cluster, group, topic, partition) (
                 kafka_group_partition_lso_lag_seconds
-                and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                unless on (cluster, job, instance) lso_exporter:stale_seconds
               )
               and
               (
                 (
                   max by (cluster, group, topic, partition) (
                     kafka_group_partition_lso_lag
-                    and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                    unless on (cluster, job, instance) lso_exporter:stale_seconds
                   ) > 1
                   or
                   max by (cluster, group, topic, partition) (
                     kafka_group_partition_lso_lag
-                    and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                    unless on (cluster, job, instance) lso_exporter:stale_seconds
                   )
                   and
                   max by (cluster, group, topic, partition) (
                     kafka_group_partition_readable_lag
-                    and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                    unless on (cluster, job, instance) lso_exporter:stale_seconds
                   ) > 0
                 )
                 unless
                 max by (cluster, group, topic, partition) (
                   kafka_group_partition_readable_lag
-                  and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
                 ) == 0
               )
             )
             or
             max by (cluster, group, topic) (
               kafka_group_topic_max_lso_lag_seconds
-              and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
             )
             and
             max by (cluster, group, topic) (
               kafka_group_topic_state{state=~"consuming|stopped"}
-              and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
             )
             unless on (cluster, group, topic)
             kafka_group_partition_committed_offset
@@ -320,8 +541,28 @@ groups:
           )
           unless
           max by (cluster, group, topic) (
-            kafka_group_topic_state{state="inactive"}
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            kafka_group_topic_state{state=~"inactive"}
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
+          )
+          unless
+          lso_exporter:group_lag_explained
+        labels:
+          objective: .* 100000 10m
+      - alert: KafkaGroupLSOLagSeconds
+        expr: |
+          lso_exporter:group_lag_seconds{objective=".* 100000 10m"}
+          or
+          # A missed sweep or scrape does not reset the pending alert.
+          last_over_time(lso_exporter:group_lag_seconds{objective=".* 100000 10m"}[3m])
+          and on (cluster, group, topic) ALERTS{alertname="KafkaGroupLSOLagSeconds", alertstate="pending"}
+          unless on (cluster, group, topic) (
+            kafka_group_topic_max_lso_lag_seconds
+            or
+            kafka_group_topic_state{state=~"caught_up|blocked|inactive"}
+            or
+            count by (cluster, group, topic) (max by (cluster, group, topic, partition) (kafka_group_partition_state{state!="undetermined"}))
+            == count by (cluster, group, topic) (max by (cluster, group, topic, partition) (last_over_time(kafka_group_partition_state[3m])))
+            unless on (cluster, group, topic) (kafka_group_partition_state{state=~"consuming|stopped"} unless on (cluster, group, topic, partition) kafka_group_partition_lso_lag_seconds)
           )
         for: 5m
         keep_firing_for: 4m30s
@@ -329,81 +570,103 @@ groups:
           objective: .* 100000 10m
           severity: warning
         annotations:
-          description: 'The records can be read under read_committed, and the group has not committed them. No transaction holds them back: the group is slow, or it stands still.'
-          next_step: Compare the group's state and members with what should be; see whether its commits move, then what the consumers spend their time on.
+          description: The records are readable, and no transaction blocks them. The group is too slow or has stopped.
+          next_step: Compare the group's consume rate with the topic's produce rate. Then check its consumers.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
-          summary: Group {{ $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is {{ $value | humanizeDuration }} behind the last stable offset; its objective is 10m
-      - alert: KafkaGroupStopped
+          summary: Group {{ if match `\pC` $labels.group }}{{ printf "%q" $labels.group }}{{ else }}{{ $labels.group }}{{ end }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is {{ $value | humanizeDuration }} behind the last stable offset; its objective is 10m
+      - record: lso_exporter:group_looks_stopped
         expr: |
-          # It has members, a record to read, and does not move. Topics that it has left do not count.
-          max by (cluster, group, topic) (
-            kafka_group_topic_state{state="stopped"}
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+          # Topics that the group no longer subscribes to do not count.
+          max by (cluster, group, topic, partition) (
+            (kafka_group_topic_state{state=~"stopped"} or kafka_group_partition_state{state=~"stopped"})
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
           )
-          unless
+          unless on (cluster, group, topic)
           (
             count by (cluster, group, topic) (max by (cluster, group, topic, partition) (kafka_group_partition_unassigned))
             == count by (cluster, group, topic) (max by (cluster, group, topic, partition) (kafka_group_partition_committed_offset))
           )
           or
-          # It has no members any more, and something to read. Groups that were abandoned long
-          # ago do not count.
+          # It has no members, and only Prometheus remembers that it ran.
           max by (cluster, group, topic) (
-            kafka_group_topic_state{state="inactive"}
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            kafka_group_topic_state{state=~"inactive|undetermined"}
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
           )
+          and on (cluster, group) kafka_group_members == 0
+          and on (cluster, group) lso_exporter:group_active_timestamp_seconds{group!~"(console|perf)-consumer-.*"}
           and
           (
             sum by (cluster, group, topic) (
               (
                 max by (cluster, group, topic, partition) (
                   kafka_group_partition_lso_lag
-                  and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
                 ) > 1
                 or
                 max by (cluster, group, topic, partition) (
                   kafka_group_partition_lso_lag
-                  and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
                 )
                 and
                 max by (cluster, group, topic, partition) (
                   kafka_group_partition_readable_lag
-                  and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                  unless on (cluster, job, instance) lso_exporter:stale_seconds
                 ) > 0
               )
               unless
               max by (cluster, group, topic, partition) (
                 kafka_group_partition_readable_lag
-                and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+                unless on (cluster, job, instance) lso_exporter:stale_seconds
               ) == 0
             )
             or
             max by (cluster, group, topic) (
               kafka_group_topic_lso_lag
-              and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
             )
             unless
             max by (cluster, group, topic) (
-              kafka_group_topic_state{state="caught_up"}
-              and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+              kafka_group_topic_state{state=~"caught_up"}
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
             )
             unless on (cluster, group, topic)
             kafka_group_partition_committed_offset
           )
-          and on (cluster, group)
-          (
-            max_over_time((max by (cluster, group) (kafka_group_members))[1d:10m]) > 0
-            or
-            max by (cluster, group) (max_over_time(kafka_group_members[15m])) > 0
-            or
-            max by (cluster, group) (
-              max by (cluster, group, topic, partition) (kafka_group_partition_committed_offset)
-              > max by (cluster, group, topic, partition) (kafka_group_partition_committed_offset offset 1h)
+      - record: lso_exporter:group_stopped_delay_seconds
+        expr: |
+          # An exporter that knows the commit interval has already waited.
+          0 * lso_exporter:group_looks_stopped and on (cluster, group, topic, partition) (
+            (kafka_group_topic_state{state=~"stopped"} or kafka_group_partition_state{state=~"stopped"})
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
+            and on (cluster, job, instance, group) (
+              kafka_group_commit_interval_seconds
+              or
+              kafka_group_partition_commit_interval_seconds
             )
-            or
-            max by (cluster, group) (
-              max by (cluster, group, topic, partition) (kafka_group_partition_committed_offset)
-              > max by (cluster, group, topic, partition) (kafka_group_partition_committed_offset offset 1d)
+          )
+          or
+          lso_exporter:group_looks_stopped * on (cluster, group) group_left () (1.5 * lso_exporter:commit_interval_seconds)
+          or
+          0 * lso_exporter:group_looks_stopped
+      - record: lso_exporter:group_stopped_timestamp_seconds
+        expr: |
+          lso_exporter:group_stopped_timestamp_seconds and lso_exporter:group_looks_stopped
+          or
+          time() + lso_exporter:group_stopped_delay_seconds
+          or
+          # Missing data is no evidence that the group works.
+          lso_exporter:group_stopped_timestamp_seconds and last_over_time(lso_exporter:group_looks_stopped[30m])
+          unless on (cluster, group, topic) kafka_group_topic_state{state!="undetermined"}
+          unless on (cluster, group, topic, partition) kafka_group_partition_state{state!="undetermined"}
+      - alert: KafkaGroupStopped
+        expr: |
+          group by (cluster, group, topic) (
+            lso_exporter:group_stopped_timestamp_seconds <= time()
+            and on (cluster, group, topic, partition) (
+              last_over_time(lso_exporter:group_looks_stopped[3m])
+              or
+              (kafka_group_topic_state{state=~"undetermined"} or kafka_group_partition_state{state=~"undetermined"})
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
             )
           )
         for: 5m
@@ -411,72 +674,128 @@ groups:
         labels:
           severity: critical
         annotations:
-          description: 'Records can be read under read_committed, and the group''s commits do not move. No transaction holds it back. Members: {{ with printf `max by (group) ( kafka_group_members{cluster=%q, group=%q} and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150) )` $labels.cluster $labels.group | query }}{{ first . | value }}{{ else }}not known{{ end }}.'
-          next_step: 'Without members: find out why its application does not run. With members: look into their logs for what they do between polls.'
+          description: 'The group does not commit offsets, and no transaction blocks it. Members: {{ with printf `max by (group) ( kafka_group_members{cluster=%q, group=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds )` $labels.cluster $labels.group | query }}{{ first . | value }}{{ else }}not known{{ end }}.'
+          next_step: Check that the application is running. Then check its log for a record that fails repeatedly or for failing checkpoints.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-stopped.md
-          summary: Group {{ $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has stopped, with records to read
+          summary: Group {{ if match `\pC` $labels.group }}{{ printf "%q" $labels.group }}{{ else }}{{ $labels.group }}{{ end }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has stopped with records to read
       - alert: KafkaGroupOffsetCommitPending
         expr: |
           max by (cluster, group, topic, partition) (
             kafka_group_partition_pending_offset_commit_seconds
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
           ) > 300
+          unless
+          max by (cluster, group, topic, partition) (
+            kafka_group_partition_pending_offset_commit_seconds
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
+          ) <= on (cluster, group) group_left () 1.5 * lso_exporter:commit_interval_seconds
         keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
-          description: The group has committed an offset in a transaction that has not ended. Consumers that require stable offsets cannot start on this partition. The partition of __consumer_offsets that keeps the group's commits is held by the same transaction.
-          next_step: Find the transaction that holds a partition of __consumer_offsets, and treat it by its verdict.
+          description: The offset was committed in a transaction that is still open on __consumer_offsets. Consumers that require stable offsets cannot start on this partition.
+          next_step: 'Run: lso-exporter diagnose --topic={{ $labels.topic }}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/pending-offset-commits.md
-          summary: 'Group {{ $labels.group }} on {{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: an offset commit has been pending for {{ $value | humanizeDuration }}'
-      - alert: KafkaGroupCommitsAhead
+          summary: 'Group {{ if match `\pC` $labels.group }}{{ printf "%q" $labels.group }}{{ else }}{{ $labels.group }}{{ end }} on {{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: an offset commit has been pending for {{ $value | humanizeDuration }}'
+      - record: lso_exporter:group_ahead
         expr: |
           max by (cluster, group, topic) (
-            kafka_group_topic_state{state="ahead"}
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            (kafka_group_topic_state{state=~"ahead"} or kafka_group_partition_state{state=~"ahead"})
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
+          )
+      - alert: KafkaGroupCommitsAhead
+        expr: |
+          lso_exporter:group_ahead
+          or
+          # A missed sweep or scrape does not reset the pending alert.
+          last_over_time(lso_exporter:group_ahead[3m])
+          and on (cluster, group, topic) ALERTS{alertname="KafkaGroupCommitsAhead", alertstate="pending"}
+          unless on (cluster, group, topic) (
+            kafka_group_topic_state{state!="undetermined"}
+            or
+            count by (cluster, group, topic) (max by (cluster, group, topic, partition) (kafka_group_partition_state{state!="undetermined"}))
+            == count by (cluster, group, topic) (max by (cluster, group, topic, partition) (last_over_time(kafka_group_partition_state[3m])))
           )
         for: 5m
         keep_firing_for: 5m
         labels:
           severity: warning
         annotations:
-          description: 'The offsets do not exist on this topic: it was created anew or truncated, or the commits are of another cluster. The group will skip what is written up to them, or start over, by auto.offset.reset.'
-          next_step: Find out which happened, from the offset regressions and the topic's id, before the consumers are restarted.
+          description: The topic was re-created or truncated, or the offsets come from another cluster. The group will skip records or start over, depending on auto.offset.reset.
+          next_step: Before you restart the consumers, check kafka_partition_offset_regressions_total and the topic ID in kafka_topic_info for the cause.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-ahead.md
-          summary: Group {{ $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has committed offsets above the high watermark
-      - alert: KafkaGroupCommitsLost
+          summary: Group {{ if match `\pC` $labels.group }}{{ printf "%q" $labels.group }}{{ else }}{{ $labels.group }}{{ end }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has committed offsets above the high watermark
+      - record: lso_exporter:group_lost
         expr: |
           max by (cluster, group, topic) (
-            kafka_group_topic_state{state="lost"}
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            (kafka_group_topic_state{state=~"lost"} or kafka_group_partition_state{state=~"lost"})
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
           )
-          and on (cluster, group)
-          (
-            max_over_time((max by (cluster, group) (kafka_group_members))[1d:10m]) > 0
+          and on (cluster, group) (lso_exporter:group_active_timestamp_seconds{group!~"(console|perf)-consumer-.*"} or kafka_group_partition_state{state=~"lost"})
+          unless
+          # The deleted offsets are known to have held no record.
+          count by (cluster, group, topic) (max by (cluster, group, topic, partition) (lso_exporter:lost_empty_offsets))
+          == count by (cluster, group, topic) (max by (cluster, group, topic, partition) (kafka_group_partition_lost_offsets))
+      - alert: KafkaGroupCommitsLost
+        expr: |
+          lso_exporter:group_lost
+          or
+          # A missed sweep or scrape does not reset the pending alert.
+          last_over_time(lso_exporter:group_lost[3m])
+          and on (cluster, group, topic) ALERTS{alertname="KafkaGroupCommitsLost", alertstate="pending"}
+          unless on (cluster, group, topic) (
+            kafka_group_topic_state{state!="undetermined"}
             or
-            max by (cluster, group) (max_over_time(kafka_group_members[15m])) > 0
-            or
-            max by (cluster, group) (
-              max by (cluster, group, topic, partition) (kafka_group_partition_committed_offset)
-              > max by (cluster, group, topic, partition) (kafka_group_partition_committed_offset offset 1h)
-            )
-            or
-            max by (cluster, group) (
-              max by (cluster, group, topic, partition) (kafka_group_partition_committed_offset)
-              > max by (cluster, group, topic, partition) (kafka_group_partition_committed_offset offset 1d)
-            )
+            count by (cluster, group, topic) (max by (cluster, group, topic, partition) (kafka_group_partition_state{state!="undetermined"}))
+            == count by (cluster, group, topic) (max by (cluster, group, topic, partition) (last_over_time(kafka_group_partition_state[3m])))
           )
         for: 5m
         keep_firing_for: 5m
         labels:
           severity: critical
         annotations:
-          description: 'The group''s commit lies below the log start and does not move: retention or DeleteRecords was faster than the group.'
-          next_step: Get the group to run, or lengthen retention.ms before more is lost; what is lost comes back from the source only.
+          description: The committed offset is below the log start offset. Retention or DeleteRecords was faster than the group.
+          next_step: Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-lost.md
-          summary: 'Group {{ $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: records were removed before it read them'
+          summary: 'Group {{ if match `\pC` $labels.group }}{{ printf "%q" $labels.group }}{{ else }}{{ $labels.group }}{{ end }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: records were deleted before it read them'
   - name: lso-exporter-exporter
     rules:
+      - record: lso_exporter:stale_seconds
+        expr: |
+          time() - max by (cluster, job, instance) (lso_exporter_last_sweep_timestamp_seconds) > 150
+          unless
+          # On a slow cluster the exporter sweeps less often.
+          time() - max by (cluster, job, instance) (lso_exporter_last_sweep_timestamp_seconds) <= 3 * max by (cluster, job, instance) (lso_exporter_sweep_interval_seconds)
+      - record: lso_exporter:group_active_timestamp_seconds
+        expr: |
+          time() + 0 * max by (cluster, group) (
+            kafka_group_members > 0
+            or
+            kafka_group_topic_state{state="consuming"}
+            or
+            kafka_group_partition_state{state=~"consuming|caught_up"}
+            or
+            changes(kafka_group_partition_committed_offset[3m]) > 0
+          )
+          or
+          last_over_time(lso_exporter:group_active_timestamp_seconds[1h]) > time() - 86400
+      - record: lso_exporter:commit_interval_seconds
+        expr: |
+          max by (cluster, group) (
+            kafka_group_commit_interval_seconds
+            or
+            kafka_group_partition_commit_interval_seconds
+          )
+          or
+          last_over_time(lso_exporter:commit_interval_seconds[1h]) and lso_exporter:group_active_timestamp_seconds
+      - record: lso_exporter:usual_transaction_seconds
+        expr: |
+          max by (cluster, topic, partition, application) (kafka_partition_usual_transaction_seconds)
+      - record: lso_exporter:lost_empty_offsets
+        expr: |
+          max by (cluster, group, topic, partition) (kafka_group_partition_lost_empty_offsets)
+          or
+          last_over_time(lso_exporter:lost_empty_offsets[1h]) == max by (cluster, group, topic, partition) (kafka_group_partition_lost_offsets)
       - alert: LSOExporterDown
         expr: |
           (
@@ -492,10 +811,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          description: Prometheus gets nothing from any lso-exporter of {{ with $labels.cluster }}cluster {{ . }}{{ else }}the cluster{{ end }}, so that no other alert of these rules can fire for it.
-          next_step: Look at the targets in Prometheus, then at the exporter's process and its log.
+          description: Prometheus cannot scrape any lso-exporter of {{ with $labels.cluster }}cluster {{ . }}{{ else }}the cluster{{ end }}. No other alert can fire for it.
+          next_step: Check the targets in Prometheus, then the exporter's process and log.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-down.md
-          summary: No exporter watches {{ with $labels.cluster }}cluster {{ . }}{{ else }}the cluster{{ end }}
+          summary: No exporter monitors {{ with $labels.cluster }}cluster {{ . }}{{ else }}the cluster{{ end }}
       - alert: LSOExporterTargetDown
         expr: |
           (
@@ -509,94 +828,136 @@ groups:
         labels:
           severity: warning
         annotations:
-          description: Prometheus gets no answer from this exporter. Another one may watch the same cluster; what only this one shows is missing.
-          next_step: Look at the error of the target in Prometheus, then at the exporter's process and its log.
+          description: Its metrics are missing, unless another exporter provides them.
+          next_step: Check the target's error in Prometheus, then the exporter's process and log.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-down.md
           summary: Exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} cannot be scraped
-      - alert: LSOExporterStale
-        expr: |
-          time() - max by (cluster, job, instance) (lso_exporter_last_sweep_timestamp_seconds) > 150
-          or
-          # None has ended since it started.
-          max by (cluster, job, instance) (lso_exporter_last_sweep_success)
-          unless on (cluster, job, instance)
-          lso_exporter_last_sweep_timestamp_seconds
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          description: The last sweep of this exporter ended more than 2m30s ago, or none has since it started. No other alert relies on what it shows.
-          next_step: Compare the clocks of Prometheus and exporter, then look into the exporter's log and at its processor time.
-          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-stale.md
-          summary: Exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} can be scraped, and its sweeps do not end
       - alert: LSOExporterBlind
         expr: |
           max by (cluster) (
-            lso_exporter_partitions
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
+            last_over_time(lso_exporter_partitions_read[2m30s])
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
           ) == 0
           and
-          max by (cluster) (
-            lso_exporter_last_sweep_success
-            and on (cluster, job, instance) (time() - lso_exporter_last_sweep_timestamp_seconds < 150)
-          ) == 0
+          # A cluster without topics is no fault.
+          (
+            max by (cluster) (
+              last_over_time(lso_exporter_last_sweep_success[2m30s])
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
+            ) == 0
+            or
+            max by (cluster) (
+              last_over_time(lso_exporter_selection_empty[2m30s])
+              unless on (cluster, job, instance) lso_exporter:stale_seconds
+            )
+          )
         for: 5m
         labels:
           severity: critical
         annotations:
-          description: Exporters of {{ with $labels.cluster }}cluster {{ . }}{{ else }}the cluster{{ end }} can be scraped, and their sweeps fail and show no partition, so that no other alert about partitions and groups can fire for it.
-          next_step: See whether the brokers are up; then read in the exporter's log, or at its /readyz, why they cannot be reached, or refuse it.
+          description: Alerts about its partitions and groups cannot fire. The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.
+          next_step: Check that the brokers are up. The exporter's log and status page name the cause.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-incomplete.md
-          summary: No exporter can read anything of {{ with $labels.cluster }}cluster {{ . }}{{ else }}the cluster{{ end }}
+          summary: No exporter reads any offsets of {{ with $labels.cluster }}cluster {{ . }}{{ else }}the cluster{{ end }}
+      - alert: LSOExporterSelectsNothing
+        expr: |
+          max by (cluster, job, selection) (last_over_time(lso_exporter_selection_empty[2m30s]))
+          unless on (cluster, job)
+          # One idle sidecar among several is normal.
+          (last_over_time(lso_exporter_partitions_read[2m30s]) > 0 unless on (cluster, job, instance) last_over_time(lso_exporter_selection_empty[2m30s]))
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: No exporter of this job monitors what it was configured for, so its alerts cannot fire.
+          next_step: Compare the settings with the rejected names in the exporter's log.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-selects-nothing.md
+          summary: The {{ $labels.selection }} settings of job {{ $labels.job }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} select nothing
+      - alert: LSOExporterStale
+        expr: |
+          lso_exporter:stale_seconds
+          or
+          # No sweep has ended since it started.
+          max by (cluster, job, instance) (lso_exporter_last_sweep_success)
+          unless on (cluster, job, instance)
+          lso_exporter_last_sweep_timestamp_seconds
+          or
+          # A failed scrape neither resets nor resolves the alert.
+          max by (cluster, job, instance) (ALERTS{alertname="LSOExporterStale"})
+          and on (job, instance) (up == 0 and max_over_time(up[36s]) == 1)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          description: No sweep has ended in the last 2m30s. Other alerts ignore this exporter.
+          next_step: Compare the clocks of Prometheus and the exporter. Then check the exporter's log and CPU usage.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-stale.md
+          summary: Exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has stale data
       - alert: LSOExporterIncomplete
         expr: |
           max by (cluster, job, instance) (lso_exporter_last_sweep_success) == 0
+          or
+          # A failed scrape neither resets nor resolves the alert.
+          max by (cluster, job, instance) (ALERTS{alertname="LSOExporterIncomplete"})
+          and on (job, instance) (up == 0 and max_over_time(up[2m30s]) == 1)
         for: 15m
         labels:
           severity: warning
         annotations:
-          description: 'Every sweep misses something that it should have read; it has no samples, and no alert is raised about it. Kinds of errors: {{ with printf `sum by (kind) (increase(lso_exporter_errors_total{cluster=%q, job=%q, instance=%q}[10m])) > 0` $labels.cluster $labels.job $labels.instance | query }}{{ range $i, $sample := sortByLabel `kind` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.kind }}{{ . }}{{ else }}not known{{ end }}{{ end }}{{ else }}none in the last ten minutes{{ end }}.'
-          next_step: Look up the kind of error in docs/metrics.md; the exporter's log names what was not read.
+          description: 'Every sweep has collection errors. The affected partitions and groups cannot alert. Kinds of errors: {{ with printf `sum by (kind) (increase(lso_exporter_errors_total{cluster=%q, job=%q, instance=%q}[10m])) > 0` $labels.cluster $labels.job $labels.instance | query }}{{ range $i, $sample := sortByLabel `kind` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.kind }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ end }}{{ else }}none in the last ten minutes{{ end }}.'
+          next_step: Check the exporter's log for the failing broker, topic or group.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-incomplete.md
-          summary: Exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} cannot read everything
+          summary: Exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has incomplete data
       - alert: LSOExporterAuthenticationFailed
         expr: |
           max by (cluster, job, instance) (increase(lso_exporter_errors_total{kind=~"authentication|tls"}[5m])) > 0
           and on (cluster, job, instance)
           max by (cluster, job, instance) (lso_exporter_last_sweep_success) == 0
+          or
+          # A failed scrape neither resets nor resolves the alert.
+          max by (cluster, job, instance) (ALERTS{alertname="LSOExporterAuthenticationFailed"})
+          and on (job, instance) (up == 0 and max_over_time(up[2m30s]) == 1)
         for: 5m
         labels:
           severity: warning
         annotations:
-          description: '{{ with printf `sum by (kind) (increase(lso_exporter_errors_total{cluster=%q, job=%q, instance=%q, kind=~"authentication|tls"}[10m])) > 0` $labels.cluster $labels.job $labels.instance | query }}{{ range $i, $sample := sortByLabel `kind` . }}{{ if $i }} {{ end }}{{ if eq $sample.Labels.kind `tls` }}TLS fails: a certificate is not trusted, has expired or has another name, or the port is none with TLS.{{ else }}The login fails: brokers refuse it, or there is nothing to log in with.{{ end }}{{ end }}{{ else }}The login fails, or TLS.{{ end }} Brokers: {{ with printf `topk(10, sum by (broker) (increase(lso_exporter_requests_total{cluster=%q, job=%q, instance=%q, error=~"authentication|tls"}[10m])) > 0)` $labels.cluster $labels.job $labels.instance | query }}{{ range $i, $sample := sortByLabel `broker` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.broker }}{{ . }}{{ else }}not known{{ end }}{{ end }}{{ else }}not known (without a token or a password, none is asked){{ end }}. What only they can tell has no samples, and no alert is raised about it; if they are all there are, this exporter sees nothing of the cluster.'
-          next_step: Find what is refused in the exporter's log, or run lso-exporter diagnose with its configuration, and look the sentence up in the runbook.
+          description: '{{ with printf `sum by (kind) (increase(lso_exporter_errors_total{cluster=%q, job=%q, instance=%q, kind=~"authentication|tls"}[10m])) > 0` $labels.cluster $labels.job $labels.instance | query }}{{ range $i, $sample := sortByLabel `kind` . }}{{ if $i }} {{ end }}{{ if eq $sample.Labels.kind `tls` }}TLS fails: a certificate is not trusted, has expired or does not match the host name, or the listener does not use TLS.{{ else }}SASL authentication fails: the credentials are rejected or unavailable.{{ end }}{{ end }}{{ else }}SASL authentication or TLS fails.{{ end }} Brokers: {{ with printf `topk(10, sum by (broker) (increase(lso_exporter_requests_total{cluster=%q, job=%q, instance=%q, error=~"authentication|tls"}[10m])) > 0)` $labels.cluster $labels.job $labels.instance | query }}{{ range $i, $sample := sortByLabel `broker` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.broker }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ end }}{{ else }}none contacted, because no token or password is available{{ end }}. Their partitions and groups cannot alert.'
+          next_step: Find the error in the exporter's log, or run lso-exporter diagnose with its configuration.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-authentication-failed.md
-          summary: Exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} fails to log in, or to set up TLS
+          summary: Exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} fails SASL authentication or the TLS handshake
       - alert: LSOExporterUnauthorized
         expr: |
           max by (cluster, job, instance) (increase(lso_exporter_errors_total{kind="unauthorized"}[5m])) > 0
           or
           # A blocking transaction that it may not look up.
           max by (cluster, job, instance) (kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"})
+          or
+          # A failed scrape neither resets nor resolves the alert.
+          max by (cluster, job, instance) (ALERTS{alertname="LSOExporterUnauthorized"})
+          and on (job, instance) (up == 0 and max_over_time(up[2m30s]) == 1)
         for: 5m
         labels:
           severity: warning
         annotations:
-          description: Kafka refuses this exporter's principal something that it needs; what it may not see has no samples, and no alert is raised about it.
-          next_step: Grant the principal what the runbook lists; the exporter's log names what was refused.
+          description: Kafka denies requests of the exporter's principal. The affected topics, groups and transactions cannot alert.
+          next_step: Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-unauthorized.md
-          summary: Exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} lacks a right
+          summary: Exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is missing a Kafka ACL
       - alert: LSOExporterReloadFailed
         expr: |
-          # What is told of the process has no label cluster, and takes that of the sweeps.
+          # The reload metric has no cluster label.
           max by (cluster, job, instance) (lso_exporter_last_sweep_success)
           and on (job, instance)
           lso_exporter_config_last_reload_successful == 0
+          or
+          # A failed scrape neither resets nor resolves the alert.
+          max by (cluster, job, instance) (ALERTS{alertname="LSOExporterReloadFailed"})
+          and on (job, instance) (up == 0 and max_over_time(up[2m30s]) == 1)
         for: 10m
         labels:
           severity: warning
         annotations:
-          description: The configuration that this exporter read last is bad. The one before is in effect, and everything is watched as that says. With most mistakes, the exporter would not start again.
-          next_step: Find the mistakes in the exporter's log, or by lso-exporter config check on its host, and correct them.
+          description: The new configuration is invalid, and the previous one stays in effect. A restart would probably fail.
+          next_step: Fix the errors in the exporter's log. lso-exporter config check prints them too.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-reload-failed.md
           summary: Exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} could not reload its configuration

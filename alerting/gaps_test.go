@@ -1,0 +1,92 @@
+package alerting
+
+import "math"
+
+// withGaps is a state that is missing in every third minute.
+func withGaps(state string) func(float64) string {
+	return func(m float64) string {
+		if math.Mod(m, 3) >= 2 {
+			return ""
+		}
+		return state
+	}
+}
+
+// stateUntil changes from one state to another at a minute.
+func stateUntil(first string, minute float64, then string) func(float64) string {
+	return func(m float64) string {
+		if m < minute {
+			return first
+		}
+		return then
+	}
+}
+
+// gapStories cover missing data and what Prometheus remembers for the exporter.
+var gapStories = []story{
+	{
+		name: "gaps do not delay alerts about groups", minutes: 12,
+		exporters: []*exporter{watched(clusterOf(blue, nil,
+			group{name: "billing", topic: "orders", members: steady(1), state: withGaps("stopped")},
+			group{name: "mirrored", topic: "orders", members: steady(1), state: withGaps("ahead")},
+			group{name: "late", topic: "orders", members: steady(1), state: withGaps("lost")}))},
+		firing: []firing{
+			{"KafkaGroupStopped", billing(), 5, 12},
+			{"KafkaGroupCommitsAhead", of("group", "mirrored", "topic", "orders"), 5, 12},
+			{"KafkaGroupCommitsLost", of("group", "late", "topic", "orders"), 5, 12},
+		},
+	},
+	{
+		name: "a group that is deleted while its alert is pending", minutes: 10,
+		exporters: []*exporter{watched(clusterOf(blue, nil, group{name: "billing", topic: "orders", state: stateUntil("stopped", 2, "")}))},
+	},
+	{
+		name: "failed scrapes do not delay alerts about the exporter", minutes: 12,
+		exporters: []*exporter{{
+			of: clusterOf(blue, nil), instance: "a:10308", incomplete: always, misread: always,
+			up: func(m float64) bool { return math.Mod(m, 3) < 2 },
+		}},
+		firing: []firing{{"LSOExporterBlind", of(), 5, 12}, {"LSOExporterReloadFailed", exporterA(), 10, 12}},
+	},
+	{
+		name: "a young job without members dies, and a console consumer leaves", minutes: 80,
+		exporters: []*exporter{watched(clusterOf(blue, nil,
+			group{name: "billing", topic: "orders", members: steady(0), state: stateUntil("caught_up", 2.5, "inactive"),
+				rows: []row{{committed: growing(0, 60).until(1.5, steady(90)), lag: steady(0).until(2, steady(500))}}},
+			group{name: "console-consumer-4711", topic: "orders", members: steady(1).until(1.5, steady(0)), state: stateUntil("caught_up", 2.5, "inactive"),
+				rows: []row{{committed: steady(90), lag: steady(0).until(2, steady(500))}}}))},
+		firing: []firing{{"KafkaGroupStopped", billing(), 8, 80}},
+	},
+	{
+		name: "a restarted exporter does not know that only a marker expired", minutes: 12,
+		exporters: func() []*exporter {
+			c := clusterOf(blue, nil, group{name: "billing", topic: "orders", members: steady(1), state: stateUntil("caught_up", 4, "lost")})
+			at := []string{"group", "billing", "topic", "orders", "partition", "0"}
+			const empty = "kafka_group_partition_lost_empty_offsets"
+			c.extra = []extra{{lostOffsets, at, steady(1)}, {empty, at, steady(1)}}
+			return []*exporter{{of: c, instance: "a:10308", up: between(0, 2)}, {of: c, instance: "a:10308", up: from(3), without: []string{empty}}}
+		}(),
+	},
+	{
+		name: "a filter that selects no topic", minutes: 6,
+		exporters: []*exporter{{of: clusterOf(blue, nil), instance: "a:10308", selectsNo: "topics"}},
+		firing: []firing{
+			{"LSOExporterBlind", of(), 5, 6},
+			{"LSOExporterSelectsNothing", of("job", "lso-exporter", "selection", "topics"), 5, 6},
+		},
+	},
+	{
+		name: "one idle sidecar", minutes: 6,
+		exporters: []*exporter{
+			{of: clusterOf(blue, nil), instance: "a:10308", selectsNo: "scope"},
+			{of: clusterOf(blue, []partition{idle("orders", 0)}), instance: "b:10308"},
+		},
+	},
+	{
+		name: "an exporter that has adapted to a slow cluster is stale later", minutes: 9,
+		exporters: []*exporter{{
+			of: &cluster{name: blue, extra: []extra{{"lso_exporter_sweep_interval_seconds", nil, steady(120)}}}, instance: "a:10308", frozen: always,
+		}},
+		firing: []firing{{"LSOExporterStale", exporterA(), 8, 9}},
+	},
+}
