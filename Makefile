@@ -6,7 +6,7 @@ KAFKA ?= 4.3.1
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint generate kafka suites alerts chart image bench vuln ci judge
+.PHONY: help build test race lint generate kafka suites alerts oracle chart image bench vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -36,7 +36,10 @@ suites: ## Run other clients' own tests, on the simulator and on a real Kafka (h
 	cd test/suites && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
 
 alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanager.
-	LSO_PROMETHEUS=1 go test -timeout 5m ./alerting ./test/alerts
+	LSO_PROMETHEUS=1 go test -timeout 5m ./alerting ./test/alerts ./test/alertoracle
+
+oracle: ## Check the alert rules against 200 seeded histories; needs promtool.
+	LSO_PROMETHEUS=1 go test -timeout 60m ./test/alertoracle -histories 200
 
 chart: ## Judge the charts by Helm and Kubernetes (a quarter of an hour to compile, once).
 	cd test/chart && go test -timeout 60m ./...

@@ -1,0 +1,151 @@
+package alertoracle
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
+	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+)
+
+const (
+	partitions         = 2
+	transactionTimeout = 15 * time.Minute
+)
+
+// client sends the applications' requests to a simulated cluster of one broker.
+type client struct {
+	t   *testing.T
+	sim *simbroker.Cluster
+	id  string
+}
+
+func startCluster(t *testing.T) client {
+	const never = "86400000"
+	sim, err := simbroker.Start(simbroker.Config{Brokers: 1, Clock: simbroker.Simulated(epoch), Seed: 1, Properties: map[string]string{
+		"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1",
+		"transaction.state.log.num.partitions": "1", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
+		"group.consumer.session.timeout.ms": never, "group.consumer.max.session.timeout.ms": never,
+		"transaction.partition.verification.enable": "false", // lets a transaction hang
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := client{t: t, sim: sim}
+	for kind := range int8(2) {
+		send(c, &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorKey: "any", CoordinatorType: kind},
+			func(r *kmsg.FindCoordinatorResponse) int16 { return r.ErrorCode })
+	}
+	return c
+}
+
+// send repeats a request until its response has no error code.
+func send[R kmsg.Response](c client, req kmsg.Request, code func(R) int16) R {
+	for attempt := 0; ; attempt++ {
+		resp, err := c.sim.RequestAs(c.t.Context(), c.id, 1, req)
+		if err == nil {
+			err = kerr.ErrorForCode(code(resp.(R)))
+		}
+		if err == nil {
+			return resp.(R)
+		}
+		if attempt == 100 {
+			c.t.Fatalf("%s: %v", kmsg.NameForKey(req.Key()), err)
+		}
+		c.sim.Advance(20 * time.Millisecond)
+	}
+}
+
+func (c client) createTopic(name string) {
+	send(c, &kmsg.CreateTopicsRequest{Version: 5, TimeoutMillis: 5000,
+		Topics: []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: partitions, ReplicationFactor: 1}}},
+		func(r *kmsg.CreateTopicsResponse) int16 { return r.Topics[0].ErrorCode })
+}
+
+// produce appends one record and returns the offset after it.
+func (c client) produce(topic string, partition int32, as commitlog.Producing, transactionalID *string) int64 {
+	batch := commitlog.Build(as, []commitlog.Record{{TimestampMs: c.sim.Now().UnixMilli(), Value: []byte("v")}})
+	resp := send(c, &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 5000, TransactionID: transactionalID,
+		Topics: []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: batch.Raw}}}}},
+		func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+	return resp.Topics[0].Partitions[0].BaseOffset + 1
+}
+
+// producer is one session of a transactional ID.
+type producer struct {
+	client
+	name string
+	as   commitlog.Producing
+}
+
+func (c client) initProducer(name string) *producer {
+	resp := send(c, &kmsg.InitProducerIDRequest{Version: 2, TransactionalID: &name, ProducerID: -1, ProducerEpoch: -1,
+		TransactionTimeoutMillis: int32(transactionTimeout.Milliseconds())},
+		func(r *kmsg.InitProducerIDResponse) int16 { return r.ErrorCode })
+	return &producer{c, name, commitlog.Producing{Producer: kafka.Producer{ID: kafka.ProducerID(resp.ProducerID), Epoch: kafka.ProducerEpoch(resp.ProducerEpoch)}, Transactional: true}}
+}
+
+func (p *producer) begin(topic string) {
+	send(p.client, &kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: p.name, ProducerID: int64(p.as.Producer.ID), ProducerEpoch: int16(p.as.Producer.Epoch),
+		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topic, Partitions: []int32{0, 1}}}},
+		func(r *kmsg.AddPartitionsToTxnResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+}
+
+// write appends one record to each partition. All partitions have the same offsets.
+func (p *producer) write(topic string) (end int64) {
+	for n := range int32(partitions) {
+		end = p.produce(topic, n, p.as, &p.name)
+	}
+	p.as.BaseSequence++
+	return end
+}
+
+func (p *producer) end(commit bool) {
+	send(p.client, &kmsg.EndTxnRequest{Version: 3, TransactionalID: p.name, ProducerID: int64(p.as.Producer.ID), ProducerEpoch: int16(p.as.Producer.Epoch), Commit: commit},
+		func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
+}
+
+// member commits for a group. noMember is a consumer that assigns partitions itself.
+type member struct {
+	id    string
+	epoch int32
+}
+
+var noMember = member{epoch: -1}
+
+func pod(n int) string { return fmt.Sprint("pod-", n) }
+
+// join gives a group one member per partition and returns the first.
+func (c client) join(group, topic string) member {
+	requests := make([]*kmsg.ConsumerGroupHeartbeatRequest, partitions)
+	for n := range requests {
+		requests[n] = &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: group, MemberID: pod(n), RebalanceTimeoutMillis: 60_000,
+			SubscribedTopicNames: []string{topic}, Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{}}
+	}
+	for range 5 {
+		for n, req := range requests {
+			c.id = pod(n)
+			resp := send(c, req, func(r *kmsg.ConsumerGroupHeartbeatResponse) int16 { return r.ErrorCode })
+			req.MemberEpoch = resp.MemberEpoch
+			if resp.Assignment != nil {
+				req.Topics = req.Topics[:0]
+				for _, t := range resp.Assignment.Topics {
+					req.Topics = append(req.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: t.TopicID, Partitions: t.Partitions})
+				}
+			}
+		}
+		c.sim.Advance(time.Second)
+	}
+	return member{pod(0), requests[0].MemberEpoch}
+}
+
+func (c client) commit(group string, m member, topic string, partition int32, offset int64) {
+	send(c, &kmsg.OffsetCommitRequest{Version: 9, Group: group, MemberID: m.id, Generation: m.epoch,
+		Topics: []kmsg.OffsetCommitRequestTopic{{Topic: topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: partition, Offset: offset, LeaderEpoch: -1}}}}},
+		func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+}

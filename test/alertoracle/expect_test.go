@@ -1,0 +1,123 @@
+package alertoracle
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// The times of the manual, with default settings.
+const (
+	pending    = 5 * time.Minute
+	keepFiring = 5 * time.Minute
+	// latency covers sweeps, scrapes, rule evaluations and gaps.
+	latency = 2 * time.Minute
+)
+
+// allowed is a threshold, extended for a long cycle.
+func allowed(threshold, cycle time.Duration) time.Duration { return max(threshold, cycle*3/2) }
+
+// expectation is an alert that must fire from due to end. It may fire from the start
+// of the incident until keepFiring after over.
+type expectation struct {
+	alert          string
+	due, end, over time.Duration
+	needsLog       bool // sidecars do not read the transaction log
+}
+
+// expectations returns the alerts of a pipeline's incident.
+func (h *history) expectations(p *pipeline) []expectation {
+	commit, checkpoint := p.commits.cycle, p.checkpoints.cycle
+	// A group commits only after its producer has, which can lengthen its interval.
+	interval := commit
+	if commit >= time.Minute && checkpoint > commit {
+		interval += checkpoint
+	}
+	recovered := p.to + commit
+	switch p.incident {
+	case consumerStops, partitionStuck:
+		due := h.after(p.from+checkpoint, allowed(time.Minute, interval)+time.Minute) + pending
+		return []expectation{
+			{alert: "KafkaGroupStopped", due: due, end: p.to, over: recovered},
+			{alert: "KafkaGroupLSOLagSeconds", over: recovered},
+		}
+	case consumerSlow: // it consumes at most a sixth of the records
+		due := h.after(p.from+allowed(10*time.Minute, commit+time.Minute)*6/5, pending)
+		return []expectation{{alert: "KafkaGroupLSOLagSeconds", due: due, end: p.to, over: recovered}}
+	case producerKilled:
+		near, deadline := p.opened+max(transactionTimeout*6/10, checkpoint+90*time.Second), p.opened+transactionTimeout
+		blocked := max(p.opened+commit, min(near, p.opened+allowed(5*time.Minute, checkpoint)))
+		return []expectation{
+			{alert: "KafkaTransactionNearTimeout", due: h.after(near, 0), end: deadline, over: deadline},
+			{alert: "KafkaLSOStalled", due: h.after(max(near, p.opened+10*time.Minute), 0), end: deadline, over: deadline},
+			{alert: "KafkaGroupBlockedByTransaction", due: h.after(blocked, 0), end: deadline, over: deadline},
+			h.timedOut(deadline),
+			// The aborted records look like old unread ones until the group commits past them.
+			{alert: "KafkaGroupLSOLagSeconds", over: recovered + checkpoint},
+		}
+	case lateWrite:
+		return []expectation{
+			{alert: "KafkaTransactionHanging", due: h.after(p.from+checkpoint, 0), end: length, over: length},
+			{alert: "KafkaLSOStalled", due: h.after(p.from+10*time.Minute, time.Minute), end: length, over: length},
+			{alert: "KafkaGroupBlockedByTransaction", due: h.after(p.from+max(5*time.Minute, checkpoint+commit), time.Minute), end: length, over: length},
+		}
+	case abortLoop:
+		return []expectation{
+			{alert: "KafkaTransactionsAborting", due: h.after(p.from, 150*time.Second) + pending, end: p.to, over: p.to, needsLog: true},
+			{alert: "KafkaGroupLSOLagSeconds", over: recovered},
+		}
+	case twinProducers:
+		return []expectation{{alert: "KafkaProducersFencing", due: h.after(p.from, 30*time.Second) + pending, end: p.to, over: p.to + 4*time.Minute, needsLog: true}}
+	}
+	return nil
+}
+
+// timedOut expects the alert for a timeout, unless no exporter ran to count it.
+func (h *history) timedOut(at time.Duration) expectation {
+	e := expectation{alert: "KafkaTransactionTimedOut", over: at + 10*time.Minute, needsLog: true}
+	if h.after(at, 0) == at {
+		e.due, e.end = at, e.over
+	}
+	return e
+}
+
+// after returns when an exporter has observed something for a time. A restart takes
+// up to a minute and begins the observation again.
+func (h *history) after(from, observe time.Duration) time.Duration {
+	for _, restart := range h.restarts {
+		if restart > from-latency && restart < from+observe+latency {
+			from = restart + latency
+		}
+	}
+	return from + observe
+}
+
+// expect stores the expectations as the series learning, may and must. It returns how
+// many alerts must fire.
+func (h *history) expect(db *database, sidecars bool) (required int) {
+	cluster := h.cluster(sidecars)
+	mark := func(series, alert, subject string, from, to time.Duration) {
+		db.fill(fmt.Sprintf("%s{cluster=%q,alertname=%q,subject=%q}", series, cluster, alert, subject), from, to)
+	}
+	watched := slices.DeleteFunc(slices.Clone(h.pipelines), func(p *pipeline) bool { return sidecars && p.member == noMember })
+	if len(watched) == 0 {
+		for _, alert := range []string{"LSOExporterBlind", "LSOExporterSelectsNothing"} {
+			mark("may", alert, "", 0, length)
+		}
+		mark("must", "LSOExporterBlind", "", h.after(0, pending)+latency, length)
+	}
+	for _, p := range watched {
+		mark("learning", "", p.name, 0, p.learned)
+		for _, e := range h.expectations(p) {
+			if sidecars && e.needsLog {
+				continue
+			}
+			mark("may", e.alert, p.name, p.from, h.after(e.over, 0)+keepFiring+latency)
+			if e.due+latency < e.end {
+				mark("must", e.alert, p.name, e.due+latency, e.end)
+				required++
+			}
+		}
+	}
+	return required
+}

@@ -1,0 +1,166 @@
+package alertoracle
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/metrics"
+)
+
+const (
+	length         = 2 * time.Hour
+	sweepInterval  = 10 * time.Second
+	scrapeInterval = 30 * time.Second
+)
+
+var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// history is one seeded run. Its two deployments are two clusters to Prometheus.
+type history struct {
+	client
+	seed      int
+	random    *rand.Rand
+	start     time.Time
+	gaps      float64 // share of sweeps with a failed request
+	pipelines []*pipeline
+	restarts  []time.Duration
+
+	sweeps, incomplete int
+}
+
+func (h *history) cluster(sidecars bool) string {
+	if sidecars {
+		return fmt.Sprint("sidecars-", h.seed)
+	}
+	return fmt.Sprint("standalone-", h.seed)
+}
+
+func (h *history) String() string {
+	text := fmt.Sprintf("seed %d: restarts at %v, %d of %d sweeps incomplete", h.seed, h.restarts, h.incomplete, h.sweeps)
+	for _, p := range h.pipelines {
+		text += "\n  " + p.String()
+	}
+	return text
+}
+
+// run plays the history of a seed and stores its scrapes.
+func run(t *testing.T, seed int, db *database) *history {
+	h := &history{client: startCluster(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 0))}
+	h.gaps = 0.1 * h.random.Float64()
+	h.pipelines = []*pipeline{newPipeline(h.client, "steady", healthy, h.random)}
+	for i, name := range []string{"orders", "ledger"} {
+		h.pipelines = append(h.pipelines, newPipeline(h.client, name, incidents[(2*seed+i)%len(incidents)], h.random))
+	}
+	h.start = h.sim.Now()
+	var exporters []*exporter
+	up, down := time.Duration(0), between(h.random, time.Minute, time.Hour)
+	for now := time.Duration(0); now <= length; now += time.Second {
+		h.sim.Advance(max(0, h.start.Add(now).Sub(h.sim.Now())))
+		switch now {
+		case up:
+			exporters = []*exporter{h.newExporter(""), h.newExporter(pod(0)), h.newExporter(pod(1))}
+		case down:
+			exporters, h.restarts = nil, append(h.restarts, now)
+			up, down = now+between(h.random, time.Second, time.Minute), now+between(h.random, 25*time.Minute, time.Hour)
+		}
+		for _, p := range h.pipelines {
+			if p.step(now); exporters == nil {
+				p.commits.watched, p.checkpoints.watched = false, false
+			}
+		}
+		for _, e := range exporters {
+			if (now-up)%sweepInterval == 0 {
+				e.sweep()
+			}
+			if now%scrapeInterval == 0 {
+				e.scrape(db, now)
+			}
+		}
+	}
+	if err := h.sim.Close(); err != nil {
+		t.Error(err)
+	}
+	return h
+}
+
+// exporter is one process. Each has a new instance name, like a new pod.
+type exporter struct {
+	*history
+	*monitor.Pipeline
+	target  string
+	failing kmsg.Key // the API that fails in this sweep; Produce for none
+}
+
+// newExporter starts the sidecar of a pod, or a standalone exporter for "".
+func (h *history) newExporter(pod string) *exporter {
+	sidecar := pod != ""
+	e := &exporter{history: h, target: fmt.Sprintf(`job=%q,instance="%s:%d"`, h.cluster(sidecar), pod, len(h.restarts))}
+	options := collector.Options{Serial: true, Now: h.sim.Now, Application: func(id string) string { return strings.Split(id, "-")[0] }}
+	if sidecar {
+		options.Assigned = func(m lag.Member) bool { return m.ClientID == pod }
+	} else {
+		options.TransactionLog, options.CensusPeriod = true, time.Minute
+	}
+	e.Pipeline = monitor.NewPipeline(e, options, metrics.Options{Cluster: h.cluster(sidecar), Scoped: sidecar, Now: h.sim.Now})
+	return e
+}
+
+// Seeds implements collector.Client.
+func (e *exporter) Seeds() []int32 { return []int32{1} }
+
+// Request implements collector.Client.
+func (e *exporter) Request(ctx context.Context, _ int32, req kmsg.Request) (kmsg.Response, error) {
+	if req.Key() == e.failing.Int16() {
+		return nil, io.ErrUnexpectedEOF
+	}
+	return e.sim.Request(context.WithoutCancel(ctx), 1, req)
+}
+
+func (e *exporter) sweep() {
+	apis := []kmsg.Key{kmsg.Metadata, kmsg.ListGroups, kmsg.ConsumerGroupDescribe, kmsg.OffsetFetch, kmsg.ListOffsets, kmsg.DescribeProducers, kmsg.Fetch}
+	if e.failing = kmsg.Produce; e.random.Float64() < e.gaps {
+		e.failing = apis[e.random.IntN(len(apis))]
+	}
+	e.Runner.Sweep(e.t.Context())
+	if e.sweeps++; !e.Runner.View().Complete() {
+		e.incomplete++
+	}
+}
+
+func (e *exporter) scrape(db *database, now time.Duration) {
+	if e.random.Float64() < e.gaps/5 {
+		db.add("up{"+e.target+"}", now, 0)
+		return
+	}
+	db.add("up{"+e.target+"}", now, 1)
+	families, _, err := e.Exposition().Gather()
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	for _, family := range families {
+		if !db.queried[family.GetName()] {
+			continue
+		}
+		for _, m := range family.Metric {
+			series := family.GetName() + "{" + e.target
+			for _, l := range m.Label {
+				series += "," + l.GetName() + `="` + l.GetValue() + `"`
+			}
+			value := m.Gauge.GetValue() + m.Counter.GetValue()
+			if strings.HasSuffix(family.GetName(), "_timestamp_seconds") {
+				value -= float64(e.start.Unix()) // promtool's time starts at 0
+			}
+			db.add(series+"}", now, value)
+		}
+	}
+}

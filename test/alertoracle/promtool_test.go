@@ -1,0 +1,133 @@
+package alertoracle
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"gopkg.in/yaml.v3"
+)
+
+// verdictRules compare the firing alerts with the expectations. Their values are the
+// time of the violation.
+const verdictRules = `
+groups:
+  - name: oracle
+    rules:
+      - record: firing
+        expr: group by (cluster, alertname, subject) (label_join(ALERTS{alertstate="firing"}, "subject", "", "topic", "application"))
+      - record: violation
+        labels: {kind: missing}
+        expr: time() * (must unless firing)
+      - record: violation
+        labels: {kind: unexpected}
+        expr: time() * (firing unless may unless on (cluster, subject) learning)
+`
+
+// database holds the input of promtool.
+type database struct {
+	rules   []byte
+	groups  []string
+	queried map[string]bool      // the metrics that the rules use
+	series  map[string][]float64 // one value per scrape interval; NaN for none
+}
+
+// newDatabase loads a rule file without its annotations, which are slow to expand.
+func newDatabase(t *testing.T, path string) *database {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var file struct {
+		Groups []struct {
+			Name  string
+			Rules []map[string]yaml.Node
+		}
+	}
+	if err := yaml.Unmarshal(content, &file); err != nil {
+		t.Fatal(err)
+	}
+	db := &database{queried: map[string]bool{}, series: map[string][]float64{}}
+	for _, g := range file.Groups {
+		db.groups = append(db.groups, g.Name)
+		for _, rule := range g.Rules {
+			delete(rule, "annotations")
+		}
+	}
+	if db.rules, err = yaml.Marshal(file); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range regexp.MustCompile(`(kafka|lso_exporter)_\w+`).FindAllString(string(db.rules), -1) {
+		db.queried[name] = true
+	}
+	return db
+}
+
+func (db *database) add(series string, at time.Duration, value float64) {
+	if db.series[series] == nil {
+		db.series[series] = slices.Repeat([]float64{math.NaN()}, int(length/scrapeInterval)+1)
+	}
+	db.series[series][at/scrapeInterval] = value
+}
+
+// fill sets a series to 1 for a time range.
+func (db *database) fill(series string, from, to time.Duration) {
+	for at := (from + scrapeInterval - 1).Truncate(scrapeInterval); at <= min(to, length); at += scrapeInterval {
+		db.add(series, at, 1)
+	}
+}
+
+// notation writes values for promtool, with a staleness marker where a series ends.
+func notation(values []float64) string {
+	words := make([]string, len(values))
+	for i, v := range values {
+		switch {
+		case !math.IsNaN(v):
+			words[i] = strconv.FormatFloat(v, 'f', -1, 64)
+		case i > 0 && !math.IsNaN(values[i-1]):
+			words[i] = "stale"
+		default:
+			words[i] = "_"
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// violations evaluates the rules and returns each violation with its first time.
+func (db *database) violations(t *testing.T) []string {
+	var test strings.Builder
+	fmt.Fprintf(&test, `
+rule_files: [rules.yml, oracle.yml]
+evaluation_interval: %[1]v
+group_eval_order: [%s, oracle]
+tests:
+  - interval: %[1]v
+    promql_expr_test: [{expr: "min_over_time(violation[1d])", eval_time: %[3]v}]
+    input_series:
+`, scrapeInterval, strings.Join(db.groups, ", "), length)
+	for series, values := range db.series {
+		fmt.Fprintf(&test, "      - {series: '%s', values: '%s'}\n", series, notation(values))
+	}
+	dir := t.ArtifactDir()
+	for name, content := range map[string]string{"rules.yml": string(db.rules), "oracle.yml": verdictRules, "test.yml": test.String()} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	command := exec.Command("promtool", "test", "rules", filepath.Join(dir, "test.yml"))
+	command.Env = append(os.Environ(), "GOGC=800")
+	output, err := command.CombinedOutput()
+	found := regexp.MustCompile(`\{alertname=[^}]*kind=[^}]*\} [0-9.E+]+`).FindAllString(string(output), -1)
+	if err != nil && found == nil {
+		t.Fatalf("promtool: %v\n%s", err, output)
+	}
+	return found
+}
