@@ -11,6 +11,7 @@
 //	GET    /clock                                     the cluster's time
 //	POST   /clock/advance                             {"by": "10m"}
 //	GET    /state                                     everything that brokers and controller keep
+//	GET    /export/TOPIC/PARTITION                    the leader's log files, as a tar archive
 //
 // What a client can do by Kafka's own protocol, such as making ACLs and users
 // or moving leaders, it does there. docs/simulator.md describes the documents.
@@ -114,6 +115,9 @@ func Handler(c Cluster) http.Handler {
 	mux.HandleFunc("GET /clock", h.clock)
 	mux.HandleFunc("POST /clock/advance", h.advance)
 	mux.HandleFunc("GET /state", func(w http.ResponseWriter, _ *http.Request) { show(w, http.StatusOK, c.Snapshot()) })
+	if e, ok := c.(exporter); ok {
+		mux.HandleFunc("GET /export/{topic}/{partition}", exportHandler(e))
+	}
 	return mux
 }
 
