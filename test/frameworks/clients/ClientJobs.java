@@ -1,0 +1,115 @@
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.streams.KafkaStreams;
+import org.apache.kafka.streams.StreamsBuilder;
+import org.apache.kafka.streams.StreamsConfig;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.DefaultTransactionIdSuffixStrategy;
+import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.DefaultAfterRollbackProcessor;
+import org.springframework.kafka.listener.KafkaMessageListenerContainer;
+import org.springframework.kafka.listener.MessageListener;
+import org.springframework.kafka.transaction.KafkaTransactionManager;
+import org.springframework.util.backoff.FixedBackOff;
+
+/**
+ * Runs Kafka Streams and Spring Kafka jobs. The arguments are the bootstrap server and job names.
+ * A job writes to the topic of its name. Faults start when the file "fault" exists.
+ */
+public class ClientJobs {
+    static String bootstrap;
+
+    public static void main(String[] args) throws Exception {
+        bootstrap = args[0];
+        for (int i = 1; i < args.length; i++) {
+            String name = args[i];
+            switch (name) {
+                case "streams-healthy", "streams-frozen" -> streams(name, v -> v);
+                case "streams-poisoned" -> streams(name, ClientJobs::poison);
+                case "listener-healthy" -> listener(name, v -> v);
+                case "listener-poisoned" -> listener(name, ClientJobs::poison);
+                case "sender-healthy" -> sender(name, name + "-" + UUID.randomUUID(), () -> true, v -> v);
+                case "sender-poisoned" -> sender(name, name + "-", () -> true, ClientJobs::poison);
+                case "sender-twins" -> {
+                    sender(name, name + "-", () -> true, v -> v);
+                    sender(name, name + "-", ClientJobs::faulty, v -> v);
+                }
+                default -> throw new IllegalArgumentException("unknown job " + name);
+            }
+        }
+        Thread.currentThread().join();
+    }
+
+    static boolean faulty() {
+        return Files.exists(Path.of("fault"));
+    }
+
+    static String poison(String value) {
+        if (faulty()) {
+            throw new IllegalStateException("injected poison record");
+        }
+        return value;
+    }
+
+    static void streams(String name, UnaryOperator<String> process) {
+        var builder = new StreamsBuilder();
+        builder.<String, String>stream("input").mapValues(v -> process.apply(v)).to(name);
+        new KafkaStreams(builder.build(), new StreamsConfig(Map.of(
+            "bootstrap.servers", bootstrap, "application.id", name, "processing.guarantee", "exactly_once_v2", "state.dir", "state",
+            "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class))).start();
+    }
+
+    static DefaultKafkaProducerFactory<String, String> producers(String prefix) {
+        var factory = new DefaultKafkaProducerFactory<>(
+            Map.<String, Object>of("bootstrap.servers", bootstrap), new StringSerializer(), new StringSerializer());
+        factory.setTransactionIdPrefix(prefix);
+        return factory;
+    }
+
+    static void listener(String name, UnaryOperator<String> process) {
+        var producers = producers(name + "-" + UUID.randomUUID() + "-");
+        var template = new KafkaTemplate<>(producers);
+        var properties = new ContainerProperties("input");
+        properties.setKafkaAwareTransactionManager(new KafkaTransactionManager<>(producers));
+        properties.setMessageListener((MessageListener<String, String>) record -> {
+            template.send(name, record.value()).join();
+            process.apply(record.value());
+        });
+        var consumers = new DefaultKafkaConsumerFactory<>(
+            Map.<String, Object>of("bootstrap.servers", bootstrap, "group.id", name, "isolation.level", "read_committed"),
+            new StringDeserializer(), new StringDeserializer());
+        var container = new KafkaMessageListenerContainer<>(consumers, properties);
+        container.setAfterRollbackProcessor(new DefaultAfterRollbackProcessor<>(new FixedBackOff(2000, FixedBackOff.UNLIMITED_ATTEMPTS)));
+        container.start();
+    }
+
+    static void sender(String topic, String prefix, BooleanSupplier active, UnaryOperator<String> process) {
+        var producers = producers(prefix);
+        // With more suffixes, a fenced twin would move to another ID.
+        producers.setTransactionIdSuffixStrategy(new DefaultTransactionIdSuffixStrategy(1));
+        var template = new KafkaTemplate<>(producers);
+        Executors.newSingleThreadScheduledExecutor().scheduleWithFixedDelay(() -> {
+            try {
+                if (active.getAsBoolean()) {
+                    template.executeInTransaction(t -> {
+                        t.send(topic, "order").join();
+                        return process.apply("order");
+                    });
+                }
+            } catch (RuntimeException e) {
+                System.err.println(topic + ": " + e);
+            }
+        }, 0, 2, TimeUnit.SECONDS);
+    }
+}

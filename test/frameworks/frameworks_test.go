@@ -1,0 +1,117 @@
+//go:build linux
+
+// Package frameworks runs Flink, Kafka Streams, Connect and Spring Kafka beside
+// the exporter on a real Kafka, and checks the alerts that Prometheus raises.
+// Run it with "make frameworks".
+package frameworks
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+)
+
+// The schedule, from the moment every job has written output. The run covers
+// three cycles of the slowest job.
+const (
+	faultAt        = 3 * time.Minute
+	connectFaultAt = 12 * time.Minute
+	restoreAt      = 15 * time.Minute
+	endAt          = 25 * time.Minute
+)
+
+// Arguments of FlinkJobs.java and ClientJobs.java.
+var (
+	survivingFlink = []string{
+		"flink-10s,input,10,900,HEALTHY", "flink-30s,input,30,900,HEALTHY", "flink-3m,input,180,900,HEALTHY",
+		"flink-6m,input,360,900,HEALTHY", "flink-8m,input,480,900,HEALTHY", "flink-declared,input,480,900,HEALTHY",
+		"flink-downstream,flink-restored,10,900,HEALTHY", "flink-looping,input,10,900,CRASH_LOOP",
+	}
+	killedFlink      = []string{"flink-restored,input,30,900,FREEZE", "flink-expired,input,30,120,FREEZE", "flink-abandoned,input,30,900,FREEZE"}
+	restoredFlink    = []string{"flink-restored,input,30,900,RESTORE", "flink-expired,input,30,120,RESTORE"}
+	survivingClients = []string{"streams-healthy", "streams-poisoned", "listener-healthy", "listener-poisoned", "sender-healthy", "sender-poisoned", "sender-twins"}
+)
+
+func names(lists ...[]string) (all []string) {
+	for _, jobs := range lists {
+		for _, job := range jobs {
+			name, _, _ := strings.Cut(job, ",")
+			all = append(all, name)
+		}
+	}
+	return all
+}
+
+func TestFrameworks(t *testing.T) {
+	if os.Getenv("LSO_FRAMEWORKS") == "" {
+		t.Skip("not run: use make frameworks")
+	}
+	s := newSite(t)
+	topics := names(survivingFlink, killedFlink, survivingClients, []string{"streams-frozen", "files"})
+	s.startTraffic(topics)
+	prometheus := s.startMonitoring("--collector.txnlog", "--transactions.durations=flink-declared 8m", "--groups.commit-intervals=flink-declared 8m")
+	s.flink("flink", survivingFlink...)
+	s.clients("clients", survivingClients...)
+	flink, streams, connect := s.flink("flink-killed", killedFlink...), s.clients("streams-frozen", "streams-frozen"), s.connect()
+	s.awaitOutput(topics)
+	l := timeline{start: time.Now()}
+	at := func(offset time.Duration, event string) time.Time {
+		time.Sleep(time.Until(l.start.Add(offset)))
+		t.Logf("%s: %s", time.Now().Format(time.TimeOnly), event)
+		return time.Now()
+	}
+
+	l.fault = at(faultAt, "inject faults")
+	s.write("fault", "")
+	s.must(streams.Signal(syscall.SIGSTOP))
+	for _, job := range names(killedFlink) {
+		s.await("the last checkpoint of "+job, func() bool { _, err := os.Stat(s.path(job + ".checkpointed")); return err == nil })
+	}
+	s.must(flink.Kill())
+
+	l.connectFault = at(connectFaultAt, "kill Connect")
+	s.awaitYoungTransaction("files")
+	s.must(connect.Kill())
+	l.deadline = s.checkAdvice("flink-restored")
+
+	at(restoreAt, "restore Flink")
+	s.flink("flink-restored", restoredFlink...)
+
+	l.end = at(endAt, "check")
+	fired := s.firings(prometheus)
+	l.checkRaised(t, fired)
+	l.checkNoOthers(t, fired)
+	s.checkOutput(int((restoreAt + endAt).Seconds() / 2))
+}
+
+// checkAdvice requires that diagnose first advises a restore, and returns the deadline.
+func (s *site) checkAdvice(topic string) time.Time {
+	// Exit status 1 is expected, and any failure leaves invalid JSON.
+	out, _ := exec.Command(s.path("lso-exporter"), "diagnose", "--kafka.brokers="+s.bootstrap, "--topic="+topic, "--output=json").Output()
+	s.write("diagnose.json", string(out))
+	var report diagnose.Report
+	s.must(json.Unmarshal(out, &report))
+	for _, txn := range report.Transactions {
+		if txn.Deadline != nil && len(txn.Remedy) > 0 && strings.Contains(txn.Remedy[0], "restore it from its checkpoint before the deadline") {
+			return *txn.Deadline
+		}
+	}
+	s.t.Errorf("diagnose does not start by advising a restore:\n%s", out)
+	return time.Time{}
+}
+
+// checkOutput verifies the first n records of the restored jobs. The job that
+// missed its deadline is the control: it shows that the kill put records at risk.
+func (s *site) checkOutput(n int) {
+	inTime, late := s.missing("flink-restored", n), s.missing("flink-expired", n)
+	s.t.Logf("records lost: %d when restored before the deadline, %d after it", inTime, late)
+	if inTime != 0 || late == 0 {
+		s.t.Error("want no loss before the deadline, and some after it")
+	}
+}
