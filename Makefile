@@ -6,7 +6,7 @@ KAFKA ?= 4.3.1
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint generate kafka suites alerts oracle chart image bench vuln ci judge
+.PHONY: help build test race lint generate kafka suites frameworks alerts oracle chart image bench vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -34,6 +34,10 @@ kafka: ## Run the tests that need a real Kafka.
 
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour).
 	cd test/suites && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
+
+frameworks: ## Check the alerts beside real Flink, Streams, Connect and Spring (half an hour; Linux, JDK 17, Maven, Prometheus).
+	mkdir -p dist
+	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 50m -v -artifacts -outputdir $(CURDIR)/dist ./test/frameworks
 
 alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanager.
 	LSO_PROMETHEUS=1 go test -timeout 5m ./alerting ./test/alerts ./test/alertoracle

@@ -31,7 +31,7 @@ var (
 	survivingFlink = []string{
 		"flink-10s,input,10,900,HEALTHY", "flink-30s,input,30,900,HEALTHY", "flink-3m,input,180,900,HEALTHY",
 		"flink-6m,input,360,900,HEALTHY", "flink-8m,input,480,900,HEALTHY", "flink-declared,input,480,900,HEALTHY",
-		"flink-downstream,flink-restored,10,900,HEALTHY", "flink-looping,input,10,900,CRASH_LOOP",
+		"flink-pooled,input,10,900,POOLING", "flink-downstream,flink-restored,10,900,HEALTHY", "flink-looping,input,10,900,CRASH_LOOP",
 	}
 	killedFlink      = []string{"flink-restored,input,30,900,FREEZE", "flink-expired,input,30,120,FREEZE", "flink-abandoned,input,30,900,FREEZE"}
 	restoredFlink    = []string{"flink-restored,input,30,900,RESTORE", "flink-expired,input,30,120,RESTORE"}

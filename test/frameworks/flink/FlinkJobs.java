@@ -11,6 +11,7 @@ import org.apache.flink.configuration.Configuration;
 import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.connector.kafka.sink.KafkaRecordSerializationSchema;
 import org.apache.flink.connector.kafka.sink.KafkaSink;
+import org.apache.flink.connector.kafka.sink.TransactionNamingStrategy;
 import org.apache.flink.connector.kafka.source.KafkaSource;
 import org.apache.flink.runtime.jobgraph.JobGraph;
 import org.apache.flink.runtime.jobgraph.SavepointRestoreSettings;
@@ -28,7 +29,7 @@ import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
  * topic and the transactional ID prefix. Faults start when the file "fault" exists.
  */
 public class FlinkJobs {
-    enum Mode { HEALTHY, CRASH_LOOP, FREEZE, RESTORE }
+    enum Mode { HEALTHY, POOLING, CRASH_LOOP, FREEZE, RESTORE }
 
     public static void main(String[] args) throws Exception {
         var config = Configuration.fromMap(Map.of("rest.bind-port", "0", "rest.bind-address", "127.0.0.1",
@@ -60,6 +61,7 @@ public class FlinkJobs {
             .setProperty("isolation.level", "read_committed").setValueOnlyDeserializer(new SimpleStringSchema()).build();
         var sink = KafkaSink.<String>builder().setBootstrapServers(bootstrap)
             .setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE).setTransactionalIdPrefix(name)
+            .setTransactionNamingStrategy(mode == Mode.POOLING ? TransactionNamingStrategy.POOLING : TransactionNamingStrategy.INCREMENTING)
             .setProperty("transaction.timeout.ms", Long.toString(timeout.toMillis()))
             .setRecordSerializer(KafkaRecordSerializationSchema.builder()
                 .setTopic(name).setValueSerializationSchema(new SimpleStringSchema()).build())
