@@ -44,6 +44,7 @@ func TransactionResults() []TransactionResult {
 
 // EndedTransaction is a transaction whose completion was found in the log.
 type EndedTransaction struct {
+	ID          string
 	Application string
 	Result      TransactionResult
 
@@ -102,7 +103,7 @@ func (m logMemory) take(r *TransactionRecord, log *TransactionLog) {
 			return
 		}
 		e := EndedTransaction{
-			Application: r.Application, Result: r.result(),
+			ID: r.ID, Application: r.Application, Result: r.result(),
 			Duration: since(r.Start, r.Appended), Completion: since(r.LastUpdate, r.Appended),
 		}
 		if prepared {
