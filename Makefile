@@ -6,7 +6,7 @@ KAFKA ?= 4.3.1
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint generate kafka suites frameworks alerts oracle chart image bench vuln ci judge
+.PHONY: help build test race lint generate kafka suites frameworks alerts oracle browser chart image bench vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -44,6 +44,10 @@ alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanag
 
 oracle: ## Check the alert rules against 200 seeded histories; needs promtool.
 	LSO_PROMETHEUS=1 go test -timeout 60m ./test/alertoracle -histories 200
+
+browser: ## Drive the status page in Chromium; needs Debian's chromium and npm.
+	modules=$$(mktemp -d) && trap 'rm -rf "$$modules"' EXIT && npm install --silent --prefix "$$modules" playwright-core@1.66.1 && \
+		NODE_PATH=$$modules/node_modules LSO_BROWSER=1 go test -count=1 -run Chromium ./web
 
 chart: ## Judge the charts by Helm and Kubernetes (a quarter of an hour to compile, once).
 	cd test/chart && go test -timeout 60m ./...

@@ -21,8 +21,8 @@ type Activity struct {
 
 // collectorRun is how a collector fared in the last sweep.
 type collectorRun struct {
-	success bool
-	took    time.Duration
+	Success bool
+	Took    time.Duration
 }
 
 // NewActivity returns one of an exporter that has done nothing yet.
@@ -69,4 +69,17 @@ func sorted[K ~string](counts map[K]int) []counted {
 		}
 	}
 	return list
+}
+
+// activitySummary is a consistent copy of an Activity.
+type activitySummary struct {
+	Sweeps, Errors []counted
+	Took           time.Duration
+	Collectors     map[string]collectorRun
+}
+
+func (a *Activity) summary() activitySummary {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return activitySummary{sorted(a.sweeps), sorted(a.errors), a.took, maps.Clone(a.collectors)}
 }

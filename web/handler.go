@@ -7,6 +7,7 @@
 //	/healthz      200 while the process serves, whatever the cluster does
 //	/readyz       200 while the last view is fresh, else 503 with the reason
 //	/api/report   what the status page says, as JSON
+//	/api/v1/…     the status page's tables, as paged JSON
 //	/config       the configuration in effect, without secrets
 //
 // No request to any page makes a request to Kafka, and none waits for a sweep.

@@ -7,15 +7,18 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/incident"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -62,7 +65,9 @@ func statusOf(view *lag.View) Status {
 	before.Ended = view.Ended.Add(-time.Minute)
 	watch.See(&before)
 	watch.See(view)
-	s.Report = watch.Report
+	var history incident.History
+	history.Observe(view, time.Minute)
+	s.Report, s.Incidents = sync.OnceValue(watch.Report), history.List
 	for range 12 {
 		s.Activity.Sweep("complete", 12*time.Millisecond)
 	}
@@ -100,6 +105,7 @@ func groupOn(group, topic string, state lag.GroupState, lso, hwm lag.Count) lag.
 		Topics: []lag.GroupTopicView{{
 			Topic: topic, State: state, LSOLag: lag.Known(lso), HWMLag: lag.Known(hwm), HWMLagFor: lag.Known(95 * time.Second),
 			Partitions: []lag.GroupPartitionView{{
+				HasUnread: lso > 0, WaitingFor: time.Minute,
 				Partition: 0, Committed: lag.Known(lag.Offset(20500 - hwm)), LSOLag: lag.Known(lso), HWMLag: lag.Known(hwm), State: state,
 				Owner: &lag.Member{ID: "m-1", ClientID: "worker-1", Host: "/10.0.0.5"},
 			}},
@@ -171,7 +177,7 @@ func TestStatusPage(t *testing.T) {
 			if w.Code != http.StatusOK {
 				t.Fatalf("status %d", w.Code)
 			}
-			golden(t, "status-"+name+".html", w.Body.String())
+			golden(t, "status-"+name+".html", strings.Replace(w.Body.String(), statusStyle, "", 1))
 			for _, fault := range harm(w.Body.String()) {
 				t.Error(fault)
 			}
@@ -181,6 +187,7 @@ func TestStatusPage(t *testing.T) {
 
 var (
 	tag       = regexp.MustCompile(`<([a-zA-Z/!][a-zA-Z0-9]*)([^>]*)>`)
+	localLink = regexp.MustCompile(`^(\?|\.?/[^/]|data:,$)`)
 	attribute = regexp.MustCompile(`^\s+([a-z-]+)(?:="([^"<>]*)")?`)
 )
 
@@ -193,7 +200,7 @@ func harm(page string) (faults []string) {
 	if !found {
 		fault("the page has no style")
 	}
-	elements := strings.Fields("!DOCTYPE html head meta title style body header h1 h2 h3 nav a p b span details summary pre ul li table tr th td dl dt dd")
+	elements := strings.Fields("!DOCTYPE html head meta title style body header h1 h2 h3 nav a p b span link form input button main footer article div ol svg rect pre ul li table tr th td dl dt dd")
 	for _, m := range tag.FindAllStringSubmatch(before+after, -1) {
 		if !slices.Contains(elements, strings.TrimPrefix(m[1], "/")) {
 			fault("the page has the element %s", m[0])
@@ -207,10 +214,11 @@ func harm(page string) (faults []string) {
 			attributes = attributes[len(a[0]):]
 			switch a[1] {
 			case "href":
-				if !strings.HasPrefix(a[2], "/") && !strings.HasPrefix(a[2], documents) || strings.HasPrefix(a[2], "//") {
+				if !localLink.MatchString(a[2]) && !strings.HasPrefix(a[2], documents) {
 					fault("the page leads to %s", a[2])
 				}
-			case "class", "lang", "charset", "name", "content", "http-equiv":
+			case "class", "lang", "charset", "name", "content", "rel", "role", "type", "value", "placeholder", "id", "hidden",
+				"aria-label", "aria-sort", "aria-current", "aria-hidden", "data-refresh", "x", "width", "height":
 			default:
 				fault("the page has the attribute %s", a[0])
 			}
@@ -254,33 +262,27 @@ func TestStatusHeaders(t *testing.T) {
 	}
 }
 
-// Long lists are cut, and the page says by how much.
-func TestStatusPageOfALargeCluster(t *testing.T) {
-	v := aView()
-	v.Groups = nil
-	for n := range 1200 {
-		v.Groups = append(v.Groups, groupOn(fmt.Sprintf("group-%04d", n), "orders", lag.StateStopped, lag.Count(n), lag.Count(n)))
-	}
-	page := get(handler(v), http.MethodGet, "/").Body.String()
-	for _, want := range []string{
-		"and 1,180 more, which are less far behind", "<td>group-1199</td>", "<td>group-1180</td>",
-		`and 1,180 more; <a href="/api/report">the report as JSON</a> has all`,
+// Every page stays small on a large cluster, and names stay text.
+func TestStatusPagesOfALargeCluster(t *testing.T) {
+	h := handler(largeView())
+	for query, want := range map[string]string{
+		"": "Show all 400", "view=partitions&page=2": "Page 2 of 100", "view=topics": "shop.orders.039", "view=incidents": "checkout-sink-27",
+		"view=exporter": "12 complete", "transaction=checkout-sink-3": "two-phase sink", "topic=shop.orders.249": "&lt;script&gt;",
+		"group=" + url.QueryEscape(oddNames[1]): "&lt;img", "q=nobody": "Nothing matches",
 	} {
-		if !strings.Contains(page, want) {
-			t.Errorf("the page has no %q", want)
+		page := get(h, http.MethodGet, "/?"+query).Body.String()
+		if !strings.Contains(page, want) || len(page) > 100_000 || harm(page) != nil {
+			t.Errorf("%q: want %q; %d bytes, faults %q", query, want, len(page), harm(page))
 		}
-	}
-	if strings.Contains(page, "<td>group-1179</td>") || len(page) > 100_000 {
-		t.Errorf("the page has %d bytes", len(page))
 	}
 }
 
 func TestStatusPageLoadsAgain(t *testing.T) {
 	for query, want := range map[string]string{
-		"": "", "?refresh=10": `content="10"`, "?refresh=0": "", "?refresh=-1": "", "?refresh=3601": "", "?refresh=1;url=//x": "", "?refresh=x": "",
+		"": "", "?refresh=10": `data-refresh="10"`, "?refresh=0": "", "?refresh=-1": "", "?refresh=3601": "", "?refresh=1;url=//x": "", "?refresh=x": "",
 	} {
 		page := get(handler(aView()), http.MethodGet, "/"+query).Body.String()
-		if got := strings.Contains(page, `http-equiv="refresh"`); got != (want != "") || !strings.Contains(page, want) {
+		if got := strings.Contains(page, "<script>"); got != (want != "") || !strings.Contains(page, want) {
 			t.Errorf("%q: the page loads again: %v", query, got)
 		}
 	}

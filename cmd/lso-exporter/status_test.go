@@ -37,8 +37,8 @@ func (s *site) awaitText(path, text string) string {
 // and so does the report.
 func TestStatusPage(t *testing.T) {
 	s := newSite(t, newCluster(t), 500*time.Millisecond, "--transactions.look-up-after=1s", "--cluster=blue")
-	page := s.awaitText("/", "HEALTHY")
-	for _, want := range []string{"lso-exporter of cluster blue", "3 brokers", "<td>offsets</td><td>read everything</td>"} {
+	page := s.awaitText("/?view=exporter", "HEALTHY")
+	for _, want := range []string{"lso-exporter · blue", "3 brokers", "<dt>Collector offsets</dt><dd>complete"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page does not say %q:\n%s", want, page)
 		}
@@ -49,8 +49,9 @@ func TestStatusPage(t *testing.T) {
 	if err := workload.Hang(context.Background(), s.cluster.Bootstrap(), "ledger", 0, "ledger-import", 4); err != nil {
 		t.Fatal(err)
 	}
-	page = s.awaitText("/", "1 hanging transaction holds back 1 partition")
-	for _, want := range []string{"ledger-0 is held back: transaction ledger-import ", "abort --topic ledger --partition 0 --start-offset"} {
+	s.awaitText("/api/v1/incidents", `"transactional_id":"ledger-import"`)
+	page = s.awaitText("/?transaction=ledger-import", "1 hanging transaction holds back 1 partition")
+	for _, want := range []string{">ledger</a>-0", "lso-exporter repair"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page does not say %q:\n%s", want, page)
 		}

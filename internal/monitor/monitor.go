@@ -14,6 +14,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/incident"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/web"
@@ -26,10 +27,11 @@ type Monitor struct {
 	sweepLog *sweepLog
 	onView   func(*lag.View)
 
-	config   config.Config
-	kafka    *collector.Kafka
-	pipeline *Pipeline
-	reports  *reports
+	config    config.Config
+	kafka     *collector.Kafka
+	pipeline  *Pipeline
+	reports   *reports
+	incidents incident.History
 
 	sweeps     sync.WaitGroup
 	stopSweeps context.CancelFunc
@@ -59,6 +61,8 @@ func (m *Monitor) subscribe() {
 	}
 	runner.Subscribe(m.reports.see)
 	runner.Subscribe(m.sweepLog.observe)
+	threshold := m.config.GroupStates.StillAfter
+	runner.Subscribe(func(view *lag.View) { logIncidents(m.logger, m.incidents.Observe(view, threshold)) })
 	if m.onView != nil {
 		runner.Subscribe(m.onView)
 	}
@@ -121,7 +125,7 @@ func (m *Monitor) Handler(printConfig func(io.Writer) error) http.Handler {
 		View:          view,
 		Status: web.NewStatus(web.Status{
 			Cluster: c.Cluster, Brokers: c.Kafka.Brokers, Version: version.Text(),
-			View: view, Report: m.reports.report, Activity: m.pipeline.Activity,
+			View: view, Report: m.reports.report, Incidents: m.incidents.List, Activity: m.pipeline.Activity,
 			TelemetryPath: c.Web.TelemetryPath, Configuration: printConfig,
 		}),
 	})

@@ -42,7 +42,7 @@ var boundaries = []boundary{
 		why: "a renderer of views knows nothing of how they were read",
 	},
 	{
-		rooms: []string{"web"}, own: []string{"lag", "diagnose"}, others: []string{"github.com/prometheus/exporter-toolkit"},
+		rooms: []string{"web"}, own: []string{"lag", "diagnose", "internal/api", "internal/incident"}, others: []string{"github.com/prometheus/exporter-toolkit"},
 		why: "a renderer of views knows nothing of how they were read; the status page shows a report, and pages of other renderers are handed to it",
 	},
 	{

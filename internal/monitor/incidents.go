@@ -1,0 +1,26 @@
+package monitor
+
+import (
+	"fmt"
+
+	"github.com/rs/zerolog"
+
+	"github.com/lso-exporter/lso-exporter/internal/incident"
+)
+
+// logIncidents writes one line for each incident that started or ended.
+func logIncidents(logger zerolog.Logger, changed []incident.Incident) {
+	for _, i := range changed {
+		partitions := make([]string, len(i.Partitions))
+		for n, p := range i.Partitions {
+			partitions[n] = fmt.Sprintf("%s-%d", p.Topic, p.Partition)
+		}
+		line := logger.With().Int("incident", i.ID).Str("transactional_id", i.TransactionalID).Str("verdict", string(i.Verdict)).
+			Strs("partitions", partitions).Strs("blocked_groups", i.Groups).Time("start", i.Start).Logger()
+		if i.End.IsZero() {
+			line.Warn().Msg("incident started")
+		} else {
+			line.Info().Str("ending", string(i.Ending)).Msg("incident ended")
+		}
+	}
+}

@@ -1,0 +1,159 @@
+package web
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/api"
+)
+
+// previewRows is the length of a table that shares its page with others.
+const previewRows = 12
+
+// views are the values of the parameter "view". Without one, a page previews each
+// table that concerns its subject.
+var views = []string{"transactions", "groups", "topics", "partitions", "incidents", "exporter"}
+
+// page is the input of the templates.
+type page struct {
+	Exporter *Status
+	Activity activitySummary
+	Status   api.Status
+	Report   *diagnose.Report // nil without fresh data
+	Query    api.Query
+	View     string
+	Refresh  int // seconds; 0 for never
+
+	// Kind and Subject name the group, topic or transaction that the page is about.
+	Kind, Subject string
+	Findings      []diagnose.Group
+
+	Transactions *table[api.Transaction]
+	Groups       *table[api.Group]
+	Topics       *table[api.Topic]
+	Partitions   *table[api.Partition]
+	Incidents    *table[Incident]
+
+	links
+}
+
+func (s *Status) newPage(values url.Values) (*page, error) {
+	q, err := api.ParseQuery(values)
+	if err != nil {
+		return nil, err
+	}
+	data := s.snapshot()
+	p := &page{Exporter: s, Activity: s.Activity.summary(), Status: data.Status(), Report: data.Report, Query: q, View: values.Get("view"), links: links{values}}
+	if p.View != "" && !slices.Contains(views, p.View) {
+		return nil, errors.New("invalid view: must be one of " + strings.Join(views, ", "))
+	}
+	if n, err := strconv.Atoi(values.Get("refresh")); err == nil && n >= 1 && n <= 3600 {
+		p.Refresh = n
+	}
+	for _, kind := range []string{"topic", "group", "transaction"} {
+		if values.Has(kind) {
+			p.Kind, p.Subject = kind, values.Get(kind)
+		}
+	}
+	return p, p.load(data)
+}
+
+// load fills in the tables that the page shows.
+func (p *page) load(data api.Snapshot) error {
+	err := loadTable(p, &p.Incidents, "incidents", true, data.Incidents)
+	if err != nil || data.View == nil {
+		return err
+	}
+	for _, g := range data.Report.Groups {
+		if p.Kind == "group" && g.Group == p.Subject || p.Kind == "" && g.Kind == diagnose.KindPending && len(p.Findings) < previewRows {
+			p.Findings = append(p.Findings, g)
+		}
+	}
+	return cmp.Or(
+		loadTable(p, &p.Transactions, "transactions", true, data.Transactions),
+		loadTable(p, &p.Groups, "groups", p.Kind != "transaction", data.Groups),
+		loadTable(p, &p.Topics, "topics", p.Kind == "" && p.Query.Search != "", data.Topics),
+		loadTable(p, &p.Partitions, "partitions", p.Kind != "", data.Partitions))
+}
+
+// table is one page of a list, with its links.
+type table[T any] struct {
+	*api.Page[T]
+	links
+	Name    string
+	Preview bool
+	At      time.Time // of the sweep
+}
+
+// loadTable sets a table if it is the page's view, or a preview with rows.
+func loadTable[T any](p *page, into **table[T], name string, previewed bool, list func(api.Query) (*api.Page[T], error)) error {
+	q := p.Query
+	switch {
+	case p.View == "" && previewed:
+		q.Sort, q.Page, q.Limit = "", 1, previewRows
+	case p.View != name:
+		return nil
+	}
+	rows, err := list(q)
+	if err == nil && (rows.Total > 0 || p.View == name) {
+		*into = &table[T]{rows, p.with("view", name), name, p.View == "", p.Status.At}
+	}
+	return err
+}
+
+// links builds URLs from the parameters of the current page.
+type links struct{ values url.Values }
+
+func (l links) with(key, value string) links {
+	values := maps.Clone(l.values)
+	if values.Set(key, value); value == "" {
+		values.Del(key)
+	}
+	return links{values}
+}
+
+// With links to this page with one parameter changed, or removed if it is empty.
+func (l links) With(key, value string) string { return "?" + l.with(key, value).values.Encode() }
+
+// To links to another page. Only the refresh interval is kept.
+func (l links) To(key, value string) string {
+	return links{url.Values{key: {value}}}.With("refresh", l.values.Get("refresh"))
+}
+
+// header is a sortable column header.
+type header struct {
+	Title, URL string
+	Order      string // a value of aria-sort
+	Numeric    bool
+}
+
+// Header returns the header of a column. A field with "-" is numeric and sorts in
+// descending order first.
+func (l links) Header(title, sort string) header {
+	field, numeric := strings.CutPrefix(sort, "-")
+	h := header{Title: title, Order: "none", Numeric: numeric}
+	switch l.values.Get("sort") {
+	case field:
+		h.Order, sort = "ascending", "-"+field
+	case "-" + field:
+		h.Order, sort = "descending", field
+	}
+	h.URL = l.with("page", "").With("sort", sort)
+	return h
+}
+
+// Step links to the page that lies some pages ahead. It is empty if there is none.
+func (t *table[T]) Step(pages int) string {
+	n := min(t.Page.Page, t.Pages+1) + pages
+	if n < 1 || n > t.Pages {
+		return ""
+	}
+	return t.With("page", strconv.Itoa(n))
+}

@@ -1,0 +1,88 @@
+package web
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"embed"
+	"encoding/base64"
+	"fmt"
+	"html/template"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/api"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// documents is the base URL of the manual.
+const documents = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/"
+
+var (
+	//go:embed templates/*.html
+	templateFiles embed.FS
+	//go:embed templates/status.css
+	statusStyle string
+	//go:embed templates/refresh.js
+	refreshScript string
+
+	templates = template.Must(template.New("").Funcs(template.FuncMap{
+		"style":   func() template.CSS { return template.CSS(statusStyle) },
+		"script":  func() template.JS { return template.JS(refreshScript) },
+		"docs":    func() string { return documents },
+		"views":   func() []string { return views },
+		"number":  func(n int) string { return known(&n) },
+		"members": known[int],
+		"offset":  known[lag.Offset],
+		"lag":     known[lag.Count],
+		"seconds": func(s float64) string { return diagnose.Span(time.Duration(s * float64(time.Second))) },
+		"count":   diagnose.Count,
+		"span":    diagnose.Span,
+		"name":    diagnose.Name,
+		"clock":   func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") },
+		"bar":     bar,
+	}).ParseFS(templateFiles, "templates/*.html"))
+
+	// statusPolicy allows only the page's own style and script, by their hashes.
+	statusPolicy = fmt.Sprintf("default-src 'none'; style-src %s; script-src %s; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",
+		hashSource(statusStyle), hashSource(refreshScript))
+)
+
+func hashSource(text string) string {
+	hash := sha256.Sum256([]byte(text))
+	return "'sha256-" + base64.StdEncoding.EncodeToString(hash[:]) + "'"
+}
+
+// known formats a number, or a dash if it is unknown.
+func known[T ~int | ~int64](n *T) string {
+	if n == nil {
+		return "–"
+	}
+	return diagnose.Number(int64(*n))
+}
+
+// segment is a part of a partition's bar, in percent of its width.
+type segment struct {
+	Class    string
+	X, Width float64
+	Offsets  int
+}
+
+// bar draws a partition from the committed offset over LSO and HWM to the log end.
+// The offsets before that range take a fixed share, or they would hide the rest.
+func bar(p api.Partition) []segment {
+	if p.LastStable == nil || p.LogStart == nil {
+		return nil
+	}
+	const consumed, visible = 15.0, 1.0
+	at := min(max(*cmp.Or(p.Committed, p.LastStable), *p.LogStart), *p.HighWatermark)
+	end := *cmp.Or(p.LogEnd, p.HighWatermark)
+	scale, x := (100-consumed-3*visible)/float64(max(1, end-at)), consumed
+	segments := []segment{{"consumed", 0, 100, int(at - *p.LogStart)}}
+	for i, to := range []lag.Offset{*p.LastStable, *p.HighWatermark, end} {
+		if to > at {
+			segments = append(segments, segment{[]string{"readable", "unstable", "unreplicated"}[i], x, 100 - x, int(to - at)})
+			x, at = x+visible+scale*float64(to-at), to
+		}
+	}
+	return segments
+}
