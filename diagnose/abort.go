@@ -24,7 +24,7 @@ type Abort struct {
 // partitions, and none if the transaction was committed.
 func (t Transaction) Aborts() []*Abort {
 	var aborts []*Abort
-	for _, p := range t.Partitions[:min(len(t.Partitions), mostHeadlines)] {
+	for _, p := range t.Partitions[:min(len(t.Partitions), mostPartitions)] {
 		if p.Abort != nil && t.Outcome != lag.OutcomeCommitted {
 			aborts = append(aborts, p.Abort)
 		}

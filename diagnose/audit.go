@@ -8,8 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Audit is what the cluster's set-up means for exactly-once. It does not count
-// for the answer: what is weak today holds nothing back yet.
+// Audit lists configuration risks to exactly-once. It does not affect the status.
 type Audit struct {
 	// At is when it was read; absent if it was not.
 	At *time.Time `json:"at,omitempty"`
@@ -29,14 +28,13 @@ type Finding struct {
 	Unchecked int     `json:"unchecked,omitempty"`
 	Gap       lag.Gap `json:"gap,omitempty"`
 
-	// What a person reads; empty for good.
+	// These are empty for a check that passed.
 	Headline    string `json:"headline,omitempty"`
 	Consequence string `json:"consequence,omitempty"`
 	Remedy      string `json:"remedy,omitempty"`
 }
 
-// auditTexts are the texts of a check: what is checked, how a weak value is
-// told, what it means and what to do.
+// auditTexts are a check's subject, headline, risk and fix.
 type auditTexts struct {
 	subject     string
 	weak        func(*Finding) string
@@ -44,12 +42,12 @@ type auditTexts struct {
 	remedy      string
 }
 
-// valued tells a weak value by a form with one %s.
+// valued formats a finding's value.
 func valued(form string) func(*Finding) string {
 	return func(f *Finding) string { return fmt.Sprintf(form, f.Value) }
 }
 
-// listed tells what is weak by a form with one %s for the list of it.
+// listed formats a finding's subjects.
 func listed(form string) func(*Finding) string {
 	return func(f *Finding) string { return fmt.Sprintf(form, enumerate(f.Subjects)) }
 }
@@ -58,38 +56,38 @@ func listed(form string) func(*Finding) string {
 var checkTexts = map[lag.CheckName]auditTexts{
 	lag.TransactionStateReplication: {
 		"replicas of " + stateTopic, valued(stateTopic + " has a partition with %s of 3 replicas"),
-		"With one broker away its coordinators may decide no transaction; with the last replica their memory of decided transactions is lost, and what they had not told all partitions hangs.",
+		"One broker failure can stop its transactions from ending. Losing the last replica loses their outcomes, and unfinished transactions hang.",
 		"Reassign its partitions to three replicas, and set transaction.state.log.replication.factor=3.",
 	},
 	lag.TransactionStateMinInSync: {
 		"in-sync replicas of " + stateTopic, valued(stateTopic + " has min.insync.replicas=%s"),
-		"A commit that was acknowledged can be forgotten with one broker: some partitions see it, others do not.",
+		"One broker failure can lose an acknowledged commit, leaving it visible in only some partitions.",
 		"Set min.insync.replicas=2 on the topic.",
 	},
 	lag.ConsumerOffsetsReplication: {
 		"replicas of " + offsetsTopic, valued(offsetsTopic + " has a partition with %s of 3 replicas"),
-		"With the last replica a group's commits are lost: it reads again, or skips, what transactions had counted as read.",
+		"Losing the last replica loses committed offsets, so groups reprocess or skip records.",
 		"Reassign its partitions to three replicas, and set offsets.topic.replication.factor=3.",
 	},
 	lag.ConsumerOffsetsMinInSync: {
 		"in-sync replicas of " + offsetsTopic, valued(offsetsTopic + " has min.insync.replicas=%s"),
-		"A commit, one inside a transaction too, can be forgotten with one broker; its input is then processed twice.",
+		"One broker failure can lose a committed offset, and the input is then processed twice.",
 		"Set min.insync.replicas=2 on the topic.",
 	},
 	lag.Coordinators: {
 		"leaders of " + stateTopic + " and " + offsetsTopic, listed("no leader: %s"),
-		"Their transactional ids, or groups, have no coordinator: transactions cannot end, not even by timeout, and groups cannot commit.",
+		"The affected transactional IDs and groups have no coordinator. Transactions cannot end or time out, and groups cannot commit.",
 		"Bring back a broker that holds a replica in sync.",
 	},
 	lag.FragilePartitions: {
 		"partitions that transactions write to", listed("transactions write to partitions that can be lost with one broker: %s"),
-		"Committed records can be lost. And if that broker is away while an end marker is due, the coordinator passes the partition over: the transaction hangs there when it is back, and the next transaction of its id can drop records that were acknowledged as committed.",
-		"Three replicas, and min.insync.replicas=2 on the topic.",
+		"Committed records can be lost. If that broker is offline when a marker is due, the transaction hangs.",
+		"Use three replicas and min.insync.replicas=2.",
 	},
 	lag.UncleanElection: {
 		"unclean election", listed("unclean.leader.election.enable=true on %s"),
-		"A replica that lacks acknowledged records can become leader: committed records are lost, and end markers, so that finished transactions are open again.",
-		"Set it to false; elect an unclean leader by hand when there is no other.",
+		"An out-of-sync replica can become leader. That loses committed records, and lost markers reopen finished transactions.",
+		"Set it to false. Trigger an unclean election manually when there is no alternative.",
 	},
 	lag.MaxTransactionTimeout: {
 		"the longest transaction", func(f *Finding) string {
@@ -99,17 +97,17 @@ var checkTexts = map[lag.CheckName]auditTexts{
 			}
 			return fmt.Sprintf("transaction.max.timeout.ms=%s allows transactions of %s", f.Value, span(time.Duration(ms)*time.Millisecond))
 		},
-		"A producer that dies in the middle of a transaction may hold every partition that it wrote to for as long as that.",
-		"As long as the longest checkpoint of an application needs, and not longer; look at the applications' transaction.timeout.ms.",
+		"A producer that dies during a transaction can block its partitions for that long.",
+		"Keep it above the checkpoint interval plus the longest outage of any two-phase sink such as Flink, which loses records unless it is restored from its checkpoint before the deadline. Otherwise lower it to the largest transaction.timeout.ms in use.",
 	},
 	lag.Verification: {
 		"verification", listed("transaction.partition.verification.enable=false on %s"),
-		"A write that arrives late, after its transaction has ended, opens it again behind its coordinator's back, and it hangs.",
+		"A write that arrives after its transaction has ended creates a hanging transaction.",
 		"Set it to true (KIP-890).",
 	},
 	lag.TransactionVersion: {
 		"transaction.version", valued("the finalised transaction.version is %s"),
-		"Records of one transaction can end up in the next one of the same producer, and a late write can hang: epochs rise only when a producer starts anew.",
+		"Transactions share a producer epoch, so a late write can join the next transaction or hang.",
 		"kafka-features.sh upgrade --feature transaction.version=2, once all brokers run Kafka 4.0 (KIP-890).",
 	},
 	lag.GroupVersion: {
@@ -121,15 +119,15 @@ var checkTexts = map[lag.CheckName]auditTexts{
 
 // gapSentences has a sentence for every gap.
 var gapSentences = map[lag.Gap]string{
-	lag.GapNoDescribeConfigsOnCluster: "it takes DESCRIBE_CONFIGS on the cluster",
-	lag.GapNoDescribeConfigsOnTopic:   "it takes DESCRIBE_CONFIGS on the topics",
-	lag.GapNoReadOnTopic:              "it takes READ on the topics",
-	lag.GapNotListed:                  "the topic is not listed: nobody has used it yet, or it may not be described",
+	lag.GapNoDescribeConfigsOnCluster: "it needs DESCRIBE_CONFIGS on the cluster",
+	lag.GapNoDescribeConfigsOnTopic:   "it needs DESCRIBE_CONFIGS on the topics",
+	lag.GapNoReadOnTopic:              "it needs READ on the topics",
+	lag.GapNotListed:                  "the topic does not exist yet, or its Describe ACL is missing",
 	lag.GapNoLeader:                   "a partition has no leader",
-	lag.GapAPIMissing:                 "the brokers do not know it",
-	lag.GapUnreachable:                "a broker did not answer",
-	lag.GapBudget:                     "there was more than is looked at, or no time left",
-	lag.GapError:                      "a broker answered an error",
+	lag.GapAPIMissing:                 "the brokers do not support it",
+	lag.GapUnreachable:                "a broker did not respond",
+	lag.GapBudget:                     "the audit reached its size or time limit",
+	lag.GapError:                      "a broker returned an error",
 }
 
 // findings fills in the audit.

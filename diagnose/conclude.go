@@ -8,17 +8,16 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// conclude fills in the answer: something that is held back for certain wins
-// over what could not be told.
+// conclude sets the status. HeldBack takes precedence over Unknown.
 func (r *reporter) conclude() {
 	out := r.report
 	switch {
 	case r.holdsSomething():
 		out.Status = HeldBack
 		out.Summary = r.heldSummary()
-	case r.untold() != "":
+	case r.uncertainty() != "":
 		out.Status = Unknown
-		out.Summary = "could not tell whether something is held back: " + r.untold()
+		out.Summary = "could not tell whether something is held back: " + r.uncertainty()
 	default:
 		out.Status = Healthy
 		out.Summary = "nothing is held back"
@@ -28,7 +27,7 @@ func (r *reporter) conclude() {
 	}
 }
 
-// holdsSomething says whether anything is held back for certain.
+// holdsSomething reports whether anything is held back for certain.
 func (r *reporter) holdsSomething() bool {
 	return slices.ContainsFunc(r.report.Transactions, func(t Transaction) bool { return t.HeldBack }) ||
 		slices.ContainsFunc(r.report.Groups, func(g Group) bool { return g.HeldBack })
@@ -117,8 +116,8 @@ func summaryOf(held []Transaction) string {
 	return fmt.Sprintf("%s (%s) hold back %s", count(len(held), "transaction"), strings.Join(verdicts, ", "), count(partitions, "partition"))
 }
 
-// untold says what keeps the answer from being healthy; empty for nothing.
-func (r *reporter) untold() string {
+// uncertainty returns the reason why the status cannot be Healthy, or "".
+func (r *reporter) uncertainty() string {
 	var parts []string
 	add := func(n int, noun, what string) {
 		if n > 0 {

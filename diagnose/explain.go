@@ -112,7 +112,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 	case t.Deadline == nil:
 		t.meaning("The transaction is open. " + impact)
 	case t.Deadline.After(r.view.Ended):
-		t.meaning("The transaction is open and within its timeout. Its deadline is %s. "+impact, clock(*t.Deadline))
+		t.meaning("The transaction is open and within its timeout. The coordinator aborts it after %s. "+impact, clock(*t.Deadline))
 	default:
 		t.meaning("The transaction reached its deadline at %s. The coordinator will abort it within seconds.", clock(*t.Deadline))
 		t.remedy(twoPhaseTooLate)

@@ -160,8 +160,7 @@ func (r *reporter) explainOwners(f *Group) {
 	}
 }
 
-// explainUndetermined says why it could not be told whether a group stands
-// still.
+// explainUndetermined explains why a group's state is not known yet.
 func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	if f.beyond {
 		f.Headline = fmt.Sprintf("%s on %s may be ahead: its committed offset is above the high watermark", who, where)
@@ -186,8 +185,8 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	f.remedy("Grant the Read ACL on the topic, keep groups.readable_lag enabled, and run again.")
 }
 
-// explainCommitInside says of a group that stands still on which of its partitions
-// a commit waits for the end of a transaction. It returns how many these are.
+// explainCommitInside names a stuck group's partitions with pending offsets and
+// returns their number.
 func (r *reporter) explainCommitInside(f *Group) int {
 	inside := r.pendingAmong(f)
 	if len(inside) == 0 {
@@ -195,16 +194,15 @@ func (r *reporter) explainCommitInside(f *Group) int {
 	}
 	partition, transaction := r.keeper(f.Group)
 	if transaction == "" {
-		transaction = "one"
+		transaction = "a transaction"
 	}
-	f.meaning("Its next commit on %s is in a transaction that has not ended (%s holds %s, which keeps its commits): until it ends the commit does not move, and members that require stable offsets do not start.", enumerate(inside), transaction, partition)
-	f.remedy("End that transaction: see what holds %s. Look at the members only if the commit stands still after that.", partition)
+	f.meaning("Its offsets for %s are pending: %s blocks %s, which stores them. Members that require stable offsets cannot start until the transaction ends.", enumerate(inside), transaction, partition)
+	f.remedy("Follow the advice for the transaction that blocks %s. Check the members only if the group is still stuck afterwards.", partition)
 	f.Runbook = pendingRunbook
 	return len(inside)
 }
 
-// explainConsuming says of a group that reads how far it is behind, and whether
-// it catches up.
+// explainConsuming gives a consuming group's lag and rate.
 func (r *reporter) explainConsuming(f *Group, who, where string) {
 	unread, end := f.unread()
 	behind := lagOf(unread, "offset") + " behind " + end
@@ -216,16 +214,16 @@ func (r *reporter) explainConsuming(f *Group, who, where string) {
 		return
 	}
 	f.Headline = fmt.Sprintf("%s on %s is slow: %s", who, where, behind)
-	f.meaning("It reads, and nothing holds it back.")
+	f.meaning("The group is consuming, and no transaction blocks it.")
 	if f.pace >= 1 && r.watched() > 0 {
-		pace := fmt.Sprintf("It has read %s a second", count(int64(f.pace), "offset"))
+		pace := fmt.Sprintf("It consumes %s per second", count(int64(f.pace), "offset"))
 		if unread != nil {
-			pace += fmt.Sprintf("; if nothing were written meanwhile, it would have read everything in %s", span(time.Duration(float64(*unread)/f.pace*float64(time.Second))))
+			pace += fmt.Sprintf(". Without new records it would catch up in %s", span(time.Duration(float64(*unread)/f.pace*float64(time.Second))))
 		}
 		f.meaning("%s.", pace)
 	}
 	r.explainOwners(f)
-	f.remedy("Give it more members, up to one for each partition, or make the work for each record quicker.")
+	f.remedy("Add members, up to one per partition, or speed up the processing.")
 }
 
 // explainPending says what a commit that waits for the end of a transaction
@@ -240,10 +238,10 @@ func (r *reporter) explainPending(f *Group) {
 	partition, transaction := r.keeper(f.Group)
 	switch {
 	case transaction != "":
-		f.meaning("The group's commits are kept in %s, which %s holds: that is the one, or one that began after it.", partition, transaction)
+		f.meaning("The group's offsets are stored in %s, which %s blocks. They belong to that transaction or a later one.", partition, transaction)
 	case r.topics[offsetsTopic] != nil:
-		f.meaning("The group's commits are kept in %s; the transaction that holds that partition is the one.", partition)
+		f.meaning("The group's offsets are stored in %s.", partition)
 	}
-	f.remedy("End that transaction: see what holds %s.", partition)
+	f.remedy("Follow the advice for the transaction that blocks %s.", partition)
 	f.Runbook = pendingRunbook
 }

@@ -9,13 +9,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Kind is what there is to say of a group on a topic: a state of measurements.md
-// 5, or one of the remarks.
+// Kind is a group's state on a topic (docs/group-states.md), or a remark that refines
+// it.
 type Kind string
 
-// The kinds, the worst first. Those above KindUndetermined count for the answer
-// as something that is held back, KindUndetermined as something that could not
-// be told.
+// The kinds, worst first. Those before KindUndetermined make a report HeldBack, and
+// KindUndetermined makes it Unknown.
 const (
 	KindAhead        = Kind(lag.StateAhead)
 	KindLost         = Kind(lag.StateLost)
@@ -40,13 +39,12 @@ func Kinds() []Kind {
 	}
 }
 
-// heldBack says whether the kind counts as something that is held back.
+// heldBack reports whether the kind counts as something that is held back.
 func (k Kind) heldBack() bool {
 	return slices.Index(Kinds(), k) < slices.Index(Kinds(), KindUndetermined)
 }
 
-// Group is what is to be said of a group on the partitions of one topic that are
-// of one kind.
+// Group is a finding on one group and the partitions of one topic that share a Kind.
 type Group struct {
 	Group string `json:"group"`
 	Topic string `json:"topic"`
@@ -60,8 +58,7 @@ type Group struct {
 	// known.
 	LSOLag *lag.Count `json:"lso_lag,omitempty"`
 	HWMLag *lag.Count `json:"hwm_lag,omitempty"`
-	// LagSeconds is how long the oldest of the next unread records has been
-	// there; absent where it is not known.
+	// LagSeconds is the age of the oldest unread record, if known.
 	LagSeconds *float64 `json:"lag_seconds,omitempty"`
 
 	HeldBack   bool             `json:"held_back"`
@@ -70,7 +67,7 @@ type Group struct {
 	Headline string   `json:"headline"`
 	Meaning  []string `json:"meaning"`
 	Remedy   []string `json:"remedy"`
-	// Commands do what Remedy says.
+	// Commands belong to the last step of Remedy.
 	Commands []string `json:"commands,omitempty"`
 	Runbook  string   `json:"runbook,omitempty"`
 
@@ -88,13 +85,11 @@ type GroupPartition struct {
 	Committed *lag.Offset `json:"committed_offset,omitempty"`
 	LSOLag    *lag.Count  `json:"lso_lag,omitempty"`
 	HWMLag    *lag.Count  `json:"hwm_lag,omitempty"`
-	// Readable is the number of records up to the last stable offset; absent
-	// where nobody looked.
+	// Readable is the number of records up to the LSO, if they were fetched.
 	Readable *lag.Count `json:"readable_records,omitempty"`
 	Lost     *lag.Count `json:"lost_offsets,omitempty"`
 	Ahead    *lag.Count `json:"ahead_offsets,omitempty"`
-	// UnmovedSeconds is for how long the commit has not moved although there was
-	// something to read.
+	// UnmovedSeconds is how long the group has had records to read without committing.
 	UnmovedSeconds float64 `json:"unmoved_seconds,omitempty"`
 	// PendingSeconds is for how long a commit has waited for the end of a
 	// transaction.
@@ -120,7 +115,7 @@ func pointer[T any](o lag.Optional[T]) *T {
 	return nil
 }
 
-// groups fills in what there is to say of groups.
+// groups adds the findings on groups.
 func (r *reporter) groups() {
 	for i := range r.view.Groups {
 		g := &r.view.Groups[i]
@@ -166,7 +161,7 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 		r.addRow(f, t, row)
 	}
 	for _, kind := range Kinds() {
-		if f := byKind[kind]; f != nil && r.worthTelling(f) {
+		if f := byKind[kind]; f != nil && r.worthReporting(f) {
 			r.explainGroup(f)
 			r.report.Groups = append(r.report.Groups, *f)
 		}
@@ -181,12 +176,11 @@ func newGroup(g *lag.GroupView, topic string, kind Kind) *Group {
 	}
 }
 
-// worthTelling says whether an entry belongs into the report: of groups that
-// are well only when somebody asked.
-func (r *reporter) worthTelling(f *Group) bool {
+// worthReporting filters entries. Healthy groups appear only if they were selected.
+func (r *reporter) worthReporting(f *Group) bool {
 	switch {
 	case len(r.TransactionalIDs) > 0:
-		return false // what a transaction holds is told with it
+		return false // blocking transactions have their own entries
 	case f.Kind == KindConsuming, f.Kind == KindCaughtUp, f.Kind == KindShare:
 		return len(r.Groups) > 0
 	case f.Kind == KindBlocked:
@@ -237,8 +231,7 @@ func mayHaveLost(row *lag.GroupPartitionView) bool {
 	return lost > 0 && !row.LostNoRecords
 }
 
-// beyond says whether a commit lies above the high watermark; a second look tells
-// whether it stays there.
+// beyond reports whether a committed offset is above the high watermark in this sweep.
 func beyond(row *lag.GroupPartitionView, p *lag.PartitionView) bool {
 	committed, known := row.Committed.Get()
 	hwm, hwmKnown := p.HighWatermark.Get()
@@ -349,8 +342,8 @@ func (r *reporter) pendingOf(g *lag.GroupView) {
 	}
 }
 
-// isPending says whether a commit waits for the end of a transaction for longer
-// than is everyday life: every transaction with offsets takes a moment.
+// isPending reports whether a transactional offset commit has been pending for too
+// long.
 func (r *reporter) isPending(g *lag.GroupView, c lag.PendingCommit) bool {
 	log := r.partition(offsetsTopic, r.keeperOf(g.Name))
 	usual := log != nil && log.UsualTransaction.IsKnown()
@@ -370,8 +363,8 @@ func (r *reporter) pendingAmong(f *Group) []string {
 	return list
 }
 
-// keeper is the partition that keeps a group in a sentence, and the transaction
-// that holds it; the latter is empty where that is not known.
+// keeper names the group's partition of __consumer_offsets and, if known, the
+// transaction that blocks it.
 func (r *reporter) keeper(group string) (partition, transaction string) {
 	number := r.keeperOf(group)
 	log := r.partition(offsetsTopic, number)
@@ -385,7 +378,7 @@ func (r *reporter) keeper(group string) (partition, transaction string) {
 	return fmt.Sprintf("%s-%d", offsetsTopic, number), transaction
 }
 
-// sharesOf adds where a share group is, as its coordinator tells it.
+// sharesOf adds a share group's lag as its coordinator reports it.
 func (r *reporter) sharesOf(g *lag.GroupView) {
 	byTopic := make(map[string]*Group)
 	for _, s := range g.Shares {
@@ -403,7 +396,7 @@ func (r *reporter) sharesOf(g *lag.GroupView) {
 		f.Partitions = append(f.Partitions, GroupPartition{Partition: s.Partition, HWMLag: &lagging})
 	}
 	for _, topic := range slices.Sorted(keys(byTopic)) {
-		if f := byTopic[topic]; r.worthTelling(f) {
+		if f := byTopic[topic]; r.worthReporting(f) {
 			r.explainGroup(f)
 			r.report.Groups = append(r.report.Groups, *f)
 		}
@@ -419,7 +412,7 @@ func (f *Group) longest(of func(*GroupPartition) float64) time.Duration {
 	return time.Duration(greatest * float64(time.Second))
 }
 
-// unread is the lag up to the end up to which the group reads, and that end.
+// unread returns the lag at the group's isolation level and names its upper offset.
 func (f *Group) unread() (behind *lag.Count, end string) {
 	if f.uncommitted {
 		return f.HWMLag, "the high watermark"

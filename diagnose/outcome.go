@@ -32,12 +32,12 @@ func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 
 // explainOutcome gives the advice for a hanging or ownerless transaction.
 func (r *reporter) explainOutcome(t *Transaction) {
+	t.remedy("If the producer is a two-phase sink such as Flink, stop it only with a savepoint. If it is already down, restore it from its checkpoint before the deadline of its other open transactions, or their records are lost.")
 	if t.Verdict == lag.Hanging {
 		t.remedy("Stop %s. Its next transaction in the partition would commit or abort these records along with its own.", t.owner())
 	} else {
 		t.remedy("Stop %s, if it is still running.", t.owner())
 	}
-	t.remedy("If it is a two-phase sink such as Flink, stop it with a savepoint, or restore it from its checkpoint before the deadline of its other open transactions. Otherwise their records are lost.")
 	const dryRun = "This command prints the plan and changes nothing until you add --execute --backup FILE:"
 	command, flags := "repair", "--start-offset"
 	switch {

@@ -1,16 +1,12 @@
-// Package diagnose turns views into a report that a person reads, and its exit
-// code: what is held back and by what, what to do about it and what that costs,
-// which groups stand still and why, what could not be told for lack of which
-// right, and what in the cluster's set-up makes exactly-once weaker.
+// Package diagnose turns views into a report for an operator: blocking transactions,
+// stuck groups, missing ACLs and audit findings, each with advice.
 //
-// What it guarantees: every verdict, reason, group state, missing right and
-// audit finding that package lag knows has its sentence; a command that is
-// printed is complete and quoted for a shell, and one that discards records
-// stands beside a warning of what it discards; what is not known is never told
-// as healthy. The same views and options give the same report.
+// Printed commands are complete and quoted for a shell. A command that discards
+// records follows a warning. Unknown is never reported as healthy. The same inputs
+// give the same report.
 //
-// It leaves out how views come about (package collector). A Watch takes the views
-// of one or more sweeps, and says what another one could settle.
+// The package does no network I/O. A Watch receives the views of one or more sweeps
+// and reports which verdicts another sweep could settle.
 package diagnose
 
 import (
@@ -21,22 +17,20 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Options say what a report is about and for whom it is.
+// Options select a report's subjects and supply the values for its commands.
 type Options struct {
-	// Groups, Topics and TransactionalIDs are the names that the report is
-	// about; all where there is none.
+	// Groups, Topics and TransactionalIDs restrict the report. Empty means all.
 	Groups, Topics, TransactionalIDs []string
 
 	// Bootstrap is the value of --bootstrap-server in commands.
 	Bootstrap string
 	// CommandConfig is the value of --command-config in commands. Empty omits the flag.
 	CommandConfig string
-	// Principal tells whom a missing right is granted, "User:exporter". It may know
-	// better once the cluster was seen.
+	// Principal returns the principal for ACL commands, such as "User:exporter". It may
+	// only be known after connecting.
 	Principal func() string
 
-	// ReadUncommitted says of which groups it is known that they read
-	// uncommitted: no transaction blocks them. Nil is none.
+	// ReadUncommitted matches the groups that use read_uncommitted. Nil matches none.
 	ReadUncommitted func(group string) bool
 
 	// Disabled names the disabled collectors among offsets, groups and transactions.
@@ -48,36 +42,34 @@ type Options struct {
 	// consume rates.
 	Unending bool
 
-	// HeldAfter is from which age on an open transaction, or an end marker on
-	// its way, holds something back: younger ones are everyday life.
+	// HeldAfter is the age at which an open or completing transaction counts as blocking.
 	HeldAfter time.Duration
-	// StillAfter is for how long a commit must have been watched not to move
-	// for a group to stand still, and how old the next unread record of a group
-	// that reads must be for it to be slow.
+	// StillAfter is the time without a commit after which a group is stopped. It is also
+	// the time lag at which a consuming group is slow.
 	StillAfter time.Duration
 }
 
-// picked says whether a name is among those that a report is about.
+// picked reports whether a name is among those that a report is about.
 func picked(names []string, name string) bool {
 	return len(names) == 0 || slices.Contains(names, name)
 }
 
-// narrowed says whether the report is about a part of the cluster.
+// narrowed reports whether the report is about a part of the cluster.
 func (o *Options) narrowed() bool {
 	return len(o.Groups)+len(o.Topics)+len(o.TransactionalIDs) > 0
 }
 
-// Status is the answer in a word.
+// Status is a report's overall result.
 type Status string
 
-// The answers.
+// The statuses.
 const (
-	Healthy  Status = "healthy"   // nothing is held back, and all was seen that was to be
+	Healthy  Status = "healthy"   // nothing is held back, and everything relevant was read
 	HeldBack Status = "held_back" // something is held back, for certain
-	Unknown  Status = "unknown"   // nothing is known to be held back, but not all could be told
+	Unknown  Status = "unknown"   // nothing is known to be held back, but the data is incomplete
 )
 
-// ExitCode is the exit status that stands for the answer.
+// ExitCode returns the process exit status.
 func (s Status) ExitCode() int {
 	switch s {
 	case Healthy:
@@ -93,17 +85,15 @@ func (s Status) ExitCode() int {
 // meaning or goes; new fields do not raise it.
 const Format = 1
 
-// Report is what there is to say. Its JSON form is documented in
-// docs/diagnose.md.
+// Report is the result of a diagnosis. docs/diagnose.md documents its JSON form.
 type Report struct {
 	Format int    `json:"format"`
 	Status Status `json:"status"`
 
-	// Summary is the answer in a sentence.
+	// Summary is the result in one sentence.
 	Summary string `json:"summary"`
 
-	// At is the moment of which everything is told, Sweeps and WatchedSeconds
-	// how often and how long the cluster was looked at.
+	// At is the end of the last sweep. WatchedSeconds is the time since the first.
 	At             time.Time `json:"at"`
 	Sweeps         int       `json:"sweeps"`
 	WatchedSeconds float64   `json:"watched_seconds"`
@@ -112,18 +102,17 @@ type Report struct {
 
 	// Transactions are those that hold partitions back, the worst first.
 	Transactions []Transaction `json:"transactions"`
-	// Groups are groups on topics of which there is something to say, the worst
-	// first.
+	// Groups are the findings on groups, worst first.
 	Groups []Group `json:"groups"`
-	// Missing are the rights that were missed, and what that hides.
+	// Missing lists the missing ACLs.
 	Missing []Missing `json:"missing_rights"`
-	// Untold is what else could not be read.
+	// Untold lists the other collection errors.
 	Untold []Untold `json:"not_read"`
-	// Audit is what the cluster's set-up means for exactly-once.
+	// Audit lists configuration risks to exactly-once. It does not affect the status.
 	Audit Audit `json:"audit"`
 }
 
-// Cluster says how much was looked at.
+// Cluster has the size of the examined part of the cluster.
 type Cluster struct {
 	ID         string `json:"id,omitempty"`
 	Brokers    int    `json:"brokers"`
@@ -140,7 +129,7 @@ type Untold struct {
 	Count    int    `json:"count"`
 	Detail   string `json:"detail,omitempty"`
 	Sentence string `json:"sentence"`
-	// Harmless says that the answer does not depend on it.
+	// Harmless means that the status does not depend on it.
 	Harmless bool `json:"harmless,omitempty"`
 }
 
@@ -153,14 +142,14 @@ type reporter struct {
 	// audited is the last audit; nil if there is none.
 	audited *lag.Audit
 	topics  map[string]*lag.TopicView
-	// named are the groups that transactions are told to hold.
+	// named holds the groups already listed under a transaction.
 	named map[groupOn]bool
 }
 
 // groupOn is a group on a topic.
 type groupOn struct{ group, topic string }
 
-// reporter returns one that has not begun.
+// reporter returns a reporter with an empty report.
 func (w *Watch) reporter() *reporter {
 	r := &reporter{Options: w.options, Watch: w, view: w.last, audited: cmp.Or(w.audit, w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.begun).Seconds(),
@@ -172,8 +161,7 @@ func (w *Watch) reporter() *reporter {
 	return r
 }
 
-// Report returns what there is to say after the views that were seen. It panics
-// if there is none.
+// Report returns the report on the last view. It panics before the first See.
 func (w *Watch) Report() *Report {
 	r := w.reporter()
 	r.count()
@@ -187,7 +175,7 @@ func (w *Watch) Report() *Report {
 	return r.report
 }
 
-// count fills in how much was looked at.
+// count sets the cluster's size.
 func (r *reporter) count() {
 	c := &r.report.Cluster
 	if cluster, known := r.view.Cluster.Get(); known {

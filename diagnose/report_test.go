@@ -543,7 +543,7 @@ func TestUnconfirmedAges(t *testing.T) {
 			b.AgeSource, b.Reason = lag.AgeByProducer, lag.ReasonNotYetConfirmed
 			held(v, "orders", 3, b)
 		}).report()
-		if strings.Contains(text, "no more than the moment") != moment || strings.Contains(text, "It has stood for "+span(age)) == moment {
+		if strings.Contains(text, "a normal, short transaction") != moment || strings.Contains(text, "It has been open for "+span(age)) == moment {
 			t.Errorf("of one that is %v old:\n%s", age, text)
 		}
 	}

@@ -8,27 +8,15 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// How much of a report is text; the JSON form has all of it.
+// Limits of the text form. The JSON form is complete.
 const (
-	width         = 100 // columns of prose; headlines and commands are not broken
-	fullEntries   = 5   // entries of a section with their explanations
-	briefEntries  = 50  // entries after them, as headlines
-	mostHeadlines = 10  // partitions of one transaction
-)
-
-// The colours of a terminal (ECMA-48).
-const (
-	bold   = "\x1b[1m"
-	red    = "\x1b[31;1m"
-	green  = "\x1b[32;1m"
-	yellow = "\x1b[33;1m"
-	faint  = "\x1b[2m"
-	reset  = "\x1b[0m"
+	fullEntries    = 5  // entries per section that are written in full
+	briefEntries   = 50 // further entries that are written briefly
+	mostPartitions = 10 // partitions per transaction
 )
 
 // JSON writes the report as one JSON document. The error is w's.
@@ -43,58 +31,20 @@ func (r *Report) JSON(w io.Writer) error {
 // a pipe. The error is w's.
 func (r *Report) Text(w io.Writer, colours bool) error {
 	t := &text{colours: colours}
-	t.answer(r)
+	t.status(r)
 	t.held(r)
-	t.untold(r)
-	t.rights(r)
+	t.unconfirmed(r)
+	t.missingACLs(r)
 	t.remarks(r)
 	t.audit(r)
 	_, err := io.WriteString(w, t.String())
 	return err
 }
 
-// text is a report while it is written.
-type text struct {
-	strings.Builder
-	colours bool
-}
+func omitted(n int) string { return fmt.Sprintf("and %s more (--output=json has all)", number(n)) }
 
-// paint colours a text, where there are colours.
-func (t *text) paint(colour, s string) string {
-	if !t.colours {
-		return s
-	}
-	return colour + s + reset
-}
-
-// section begins a section.
-func (t *text) section(colour, title string) { fmt.Fprintf(t, "\n%s\n", t.paint(colour, title)) }
-
-// headline writes the first line of an entry.
-func (t *text) headline(s string) { fmt.Fprintf(t, "\n%s\n", t.paint(bold, s)) }
-
-// prose writes a paragraph, broken into lines, behind a label.
-func (t *text) prose(label, s string) {
-	const indent = "  "
-	line := indent + label
-	for word := range strings.FieldsSeq(s) {
-		if strings.TrimSpace(line) != strings.TrimSpace(label) && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > width {
-			t.WriteString(line + "\n")
-			line = indent
-		}
-		if line != indent {
-			line += " "
-		}
-		line += word
-	}
-	t.WriteString(line + "\n")
-}
-
-// command writes a command line, on a line of its own.
-func (t *text) command(s string) { fmt.Fprintf(t, "    %s\n", s) }
-
-// answer begins a report with what it is good for.
-func (t *text) answer(r *Report) {
+// status writes the result and the size of the cluster.
+func (t *text) status(r *Report) {
 	colour, word := green, "HEALTHY"
 	switch r.Status {
 	case HeldBack:
@@ -110,7 +60,7 @@ func (t *text) answer(r *Report) {
 	}
 	watched := "1 sweep"
 	if r.Sweeps > 1 {
-		watched = fmt.Sprintf("%s in %s, the last", count(r.Sweeps, "sweep"), span(time.Duration(r.WatchedSeconds*float64(time.Second))))
+		watched = fmt.Sprintf("%s in %s, the last", count(r.Sweeps, "sweep"), spanOfSeconds(r.WatchedSeconds))
 	}
 	id := ""
 	if c.ID != "" {
@@ -120,10 +70,9 @@ func (t *text) answer(r *Report) {
 		count(c.Partitions, "partition"), count(c.Groups, "group"), watched, clock(r.At))) + "\n")
 }
 
-// entries writes a section's entries: the first few in full, the others as
-// headlines. It says where the commands are of those that are not in full;
-// commanded tells which have any.
-func (t *text) entries(n int, full, brief func(i int), commanded func(i int) bool) {
+// entries writes a section's first entries in full and the rest briefly. It points out
+// any commands that it omits.
+func (t *text) entries(n int, full, brief func(i int), hasCommands func(i int) bool) {
 	hidden := 0
 	for i := range n {
 		switch {
@@ -133,9 +82,9 @@ func (t *text) entries(n int, full, brief func(i int), commanded func(i int) boo
 		case i < fullEntries+briefEntries:
 			brief(i)
 		case i == fullEntries+briefEntries:
-			t.headline(fmt.Sprintf("and %s more (--output=json has all)", number(n-i)))
+			t.headline(omitted(n - i))
 		}
-		if commanded(i) {
+		if hasCommands(i) {
 			hidden++
 		}
 	}
@@ -153,87 +102,38 @@ func (t *text) held(r *Report) {
 		return
 	}
 	t.section(red, "WHAT IS HELD BACK")
-	t.transactions(transactions)
+	t.transactions(transactions, r.At)
 	t.groups(groups)
 }
 
-// transactions writes entries of transactions.
-func (t *text) transactions(list []Transaction) {
-	t.entries(len(list), func(i int) { t.transaction(&list[i]) }, func(i int) { t.headlines(&list[i]) },
-		func(i int) bool { return len(list[i].Commands) > 0 })
+func (t *text) transactions(list []Transaction, now time.Time) {
+	t.entries(len(list), func(i int) { t.transaction(&list[i], now) }, func(i int) {
+		t.headline(list[i].title())
+		t.fact("Groups", list[i].groupsFact())
+		t.fact("Deadline", list[i].deadlineFact(now))
+	}, func(i int) bool { return len(list[i].Commands) > 0 })
 }
 
-// headlines writes the headlines of the partitions that a transaction holds.
-func (t *text) headlines(x *Transaction) {
-	t.WriteString("\n")
-	for i, p := range x.Partitions {
-		if i == mostHeadlines {
-			fmt.Fprintf(t, "%s\n", t.paint(bold, fmt.Sprintf("and %s more (--output=json has all)", count(len(x.Partitions)-i, "partition"))))
-			break
-		}
-		fmt.Fprintf(t, "%s\n", t.paint(bold, p.Headline))
-	}
-}
-
-// transaction writes an entry in full.
-func (t *text) transaction(x *Transaction) {
-	t.headlines(x)
-	for _, s := range x.Meaning {
-		t.prose("", s)
-	}
-	for _, s := range x.Evidence {
-		t.prose("Evidence:", s)
-	}
-	label := "What to do:"
-	for _, s := range x.Remedy {
-		t.prose(label, s)
-		label = ""
-	}
-	for _, c := range x.Commands[:min(len(x.Commands), mostHeadlines)] {
-		t.command(c)
-	}
-	for _, a := range x.Aborts() {
-		t.prose("", "With Kafka's own tools instead, first save the records (this includes other producers'):")
-		t.command(a.SaveCommand)
-		t.prose(t.paint(red, "Aborting"), fmt.Sprintf("permanently discards %s:", a.Discards))
-		t.command(a.Command)
-	}
-	t.prose("More:", x.Runbook)
-}
-
-// groups writes entries of groups.
 func (t *text) groups(list []Group) {
 	t.entries(len(list), func(i int) {
 		g := &list[i]
 		t.headline(g.Headline)
-		for _, s := range g.Meaning {
-			t.prose("", s)
-		}
-		label := "What to do:"
-		for _, s := range g.Remedy {
-			t.prose(label, s)
-			label = ""
-		}
-		for _, c := range g.Commands {
-			t.command(c)
-		}
-		if g.Runbook != "" {
-			t.prose("More:", g.Runbook)
-		}
-	}, func(i int) { fmt.Fprintf(t, "\n%s\n", t.paint(bold, list[i].Headline)) },
-		func(i int) bool { return len(list[i].Commands) > 0 })
+		t.fact("Details", g.Meaning...)
+		t.steps(g.Remedy, g.Commands)
+		t.fact("Runbook", g.Runbook)
+	}, func(i int) { t.headline(list[i].Headline) }, func(i int) bool { return len(list[i].Commands) > 0 })
 }
 
-// untold writes what could not be told, but for rights.
-func (t *text) untold(r *Report) {
+// unconfirmed writes pending verdicts and collection errors other than missing ACLs.
+func (t *text) unconfirmed(r *Report) {
 	transactions := slices.DeleteFunc(slices.Clone(r.Transactions), func(x Transaction) bool { return x.HeldBack })
 	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return g.Kind != KindUndetermined })
 	misses := slices.DeleteFunc(slices.Clone(r.Untold), func(u Untold) bool { return u.Kind == "failure" })
 	if len(transactions)+len(groups)+len(misses) == 0 {
 		return
 	}
-	t.section(yellow, "WHAT COULD NOT BE TOLD")
-	t.transactions(transactions)
+	t.section(yellow, "UNCONFIRMED OR NOT READ")
+	t.transactions(transactions, r.At)
 	t.groups(groups)
 	if len(misses) > 0 {
 		t.WriteString("\n")
@@ -244,32 +144,32 @@ func (t *text) untold(r *Report) {
 			sentence += fmt.Sprintf(", %s times", number(u.Count))
 		}
 		if u.Harmless {
-			sentence += "; that does not change the answer"
+			sentence += "; this does not affect the result"
 		}
-		t.prose("-", sentence)
+		t.prose("- ", sentence)
 	}
 }
 
-// rights writes which rights were missed.
-func (t *text) rights(r *Report) {
+// missingACLs writes each missing ACL with the command that grants it.
+func (t *text) missingACLs(r *Report) {
 	if len(r.Missing) == 0 {
 		return
 	}
-	t.section(yellow, "RIGHTS THAT WERE MISSED")
+	t.section(yellow, "MISSING ACLS")
 	t.WriteString("\n")
 	for _, m := range r.Missing {
 		s := "hides " + m.Hides
 		if m.Harmless {
-			s += "; that does not change the answer"
+			s += "; this does not affect the result"
 		}
-		t.prose(m.Right, s)
+		t.prose("", m.Right+" "+s)
 		if command := cmp.Or(m.Grant, m.Find); command != "" {
 			t.command(command)
 		}
 	}
 }
 
-// remarks writes what there is to say of groups that are not held back.
+// remarks writes the entries on groups that are not held back.
 func (t *text) remarks(r *Report) {
 	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return g.HeldBack || g.Kind == KindUndetermined })
 	if len(groups) == 0 {
@@ -279,12 +179,12 @@ func (t *text) remarks(r *Report) {
 	t.groups(groups)
 }
 
-// audit writes what is weak, and what could not be checked.
+// audit writes the failed and skipped checks.
 func (t *text) audit(r *Report) {
 	a := &r.Audit
 	if a.Failure != "" {
 		t.section(bold, "CLUSTER AUDIT")
-		t.prose("", "It could not be made: "+printable(strings.ReplaceAll(a.Failure, "\n", "; ")))
+		t.prose("", "The audit failed: "+printable(strings.ReplaceAll(a.Failure, "\n", "; ")))
 		return
 	}
 	var weak, notChecked []Finding
@@ -299,17 +199,17 @@ func (t *text) audit(r *Report) {
 	if len(weak)+len(notChecked) == 0 {
 		return
 	}
-	t.section(bold, fmt.Sprintf("CLUSTER AUDIT: what makes exactly-once weaker than it looks (%s of %s good)",
+	t.section(bold, fmt.Sprintf("CLUSTER AUDIT: risks to exactly-once (%s of %s passed)",
 		number(len(a.Checks)-len(weak)-len(notChecked)), count(len(a.Checks), "check")))
 	for _, f := range weak {
 		t.headline(f.Headline)
-		t.prose("", f.Consequence)
-		t.prose("What to do:", f.Remedy)
+		t.fact("Risk", f.Consequence)
+		t.fact("Fix", f.Remedy)
 	}
 	for i, f := range notChecked {
 		if i == 0 {
 			t.WriteString("\n")
 		}
-		t.prose("-", f.Headline)
+		t.prose("- ", f.Headline)
 	}
 }

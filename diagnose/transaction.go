@@ -10,14 +10,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Transaction is one that holds partitions back, with all partitions that it
-// holds; or, for the verdict unknown, all partitions of which the same is not
-// known.
+// Transaction is a blocking transaction with all partitions that it blocks. For the
+// verdict unknown, it groups the partitions with the same reason and known fields.
 type Transaction struct {
 	Verdict lag.Verdict `json:"verdict"`
 	Reason  lag.Reason  `json:"reason"`
 
-	// What is known of it; absent where it is not.
+	// These fields are absent if unknown.
 	TransactionalID string               `json:"transactional_id,omitempty"`
 	ProducerID      *lag.ProducerID      `json:"producer_id,omitempty"`
 	State           lag.TransactionState `json:"state,omitempty"`
@@ -41,31 +40,29 @@ type Transaction struct {
 	// Merged reports that committed and aborted records are open together.
 	Merged bool `json:"merged,omitempty"`
 
-	// HeldBack says that it counts for the answer: it does not only if it may
-	// still turn out to be everyday life.
+	// HeldBack is false while the transaction may still turn out to be normal.
 	HeldBack bool `json:"held_back"`
 
 	Partitions []HeldPartition `json:"partitions"`
 
-	// Meaning and Remedy are paragraphs for people: what it is, and what to do.
+	// Meaning explains the finding, and Remedy lists the steps to take.
 	Meaning []string `json:"meaning"`
 	Remedy  []string `json:"remedy"`
-	// Commands do what Remedy says; those of partitions are beside it.
+	// Commands belong to the last step of Remedy.
 	Commands []string `json:"commands,omitempty"`
-	// Runbook is the page that tells more.
+	// Runbook is the URL of the runbook.
 	Runbook string `json:"runbook"`
 
 	urgency int
 }
 
-// HeldPartition is a partition whose last stable offset stands still.
+// HeldPartition is a partition with a stalled last stable offset.
 type HeldPartition struct {
 	Topic     string       `json:"topic"`
 	Partition int32        `json:"partition"`
 	Leader    lag.BrokerID `json:"leader"`
 
-	// The offsets; StartOffset and ProducerEpoch are those of the transaction,
-	// absent where its leader did not tell.
+	// StartOffset and ProducerEpoch are the transaction's, if the leader reported them.
 	StartOffset      *lag.Offset        `json:"start_offset,omitempty"`
 	ProducerEpoch    *lag.ProducerEpoch `json:"producer_epoch,omitempty"`
 	LastStableOffset lag.Offset         `json:"last_stable_offset"`
@@ -77,15 +74,13 @@ type HeldPartition struct {
 
 	// Groups are the groups that have nothing to read because of it.
 	Groups []string `json:"groups"`
-	// Keeps are the groups whose commits the partition keeps, where it is one of
-	// __consumer_offsets.
+	// Keeps lists the groups whose offsets a partition of __consumer_offsets stores.
 	Keeps []string `json:"keeps,omitempty"`
 
-	// Headline says all of it in a sentence.
+	// Headline summarizes the partition in one sentence.
 	Headline string `json:"headline"`
 
-	// Abort ends the transaction in this partition by hand; absent where that
-	// would be wrong.
+	// Abort is set for hanging and ownerless transactions.
 	Abort *Abort `json:"abort,omitempty"`
 }
 
@@ -140,14 +135,12 @@ func (r *reporter) transactions() {
 	r.report.Transactions = list
 }
 
-// wants says whether a held partition belongs into the report: it is one that
-// was asked about, and has been held for longer than every transaction may, or
-// nobody knows.
+// wants reports whether a partition is selected and is, or may be, held for too long.
 func (r *reporter) wants(topic string, p *lag.PartitionView) bool {
 	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || p.Held(r.HeldAfter))
 }
 
-// about says whether a held partition is one that was asked about.
+// about reports whether a blocked partition is selected.
 func (r *reporter) about(topic string, p *lag.PartitionView) bool {
 	if id := p.Blocker.TransactionalID; id != "" && !picked(r.TransactionalIDs, id) {
 		return false
@@ -155,7 +148,7 @@ func (r *reporter) about(topic string, p *lag.PartitionView) bool {
 	return r.keepsPicked(topic, p.Number) || picked(r.Topics, topic) && (len(r.Groups) == 0 || r.reads(topic, p.Number))
 }
 
-// reads says whether one of the groups that the report is about has a commit on
+// reads reports whether one of the groups that the report is about has a commit on
 // a partition.
 func (r *reporter) reads(topic string, partition int32) bool {
 	for i := range r.view.Groups {
@@ -173,8 +166,7 @@ func (r *reporter) reads(topic string, partition int32) bool {
 	return false
 }
 
-// keyOf is the key of what holds a partition. Of what is unknown, partitions are
-// told apart by no more than is known.
+// keyOf returns the key that groups partitions by transaction.
 func keyOf(b *lag.Blocker, e lag.Evidence) transactionKey {
 	key := transactionKey{b.Verdict, b.Reason, b.TransactionalID, -1, b.State, b.Coordinator, e.Outcome(), e.Merged()}
 	if p, known := b.Producer.Get(); known {
@@ -314,7 +306,7 @@ func (t *Transaction) subject(p *HeldPartition) string {
 	return "an unknown transaction"
 }
 
-// ageClause says how old a transaction is, and by whose word.
+// ageClause gives a transaction's age and its source.
 func ageClause(b *lag.Blocker) string {
 	switch b.AgeSource {
 	case lag.AgeByProducer:

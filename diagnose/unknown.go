@@ -24,24 +24,22 @@ func (r *reporter) explainUnknown(t *Transaction) {
 		return
 	}
 	age := time.Duration(t.AgeSeconds * float64(time.Second))
-	if age < nearly*r.HeldAfter {
-		t.meaning("It may be no more than the moment that every transaction takes.")
+	if age < normalAgeFactor*r.HeldAfter {
+		t.meaning("It may be a normal, short transaction.")
 		return
 	}
 	whose := ""
 	if t.AgeSource == lag.AgeByProducer {
-		whose = " by its producer's clock, which may be that of a backfill"
+		whose = " by the producer's timestamps, which a backfill can distort"
 	}
-	t.meaning("It has stood for %s%s. What is not confirmed is that it stands still: that was seen for %s, and takes %s.", span(age), whose, span(t.stalled()), span(r.HeldAfter))
+	t.meaning("It has been open for %s%s. The stall was observed for %s, and confirming it takes %s.", span(age), whose, span(t.stalled()), span(r.HeldAfter))
 	t.remedy("Run diagnose again with a longer --wait.")
 }
 
-// nearly is up to how many times the age from which on a transaction holds
-// something back one may still be everyday life.
-const nearly = 2
+// normalAgeFactor is the multiple of HeldAfter up to which an age is unremarkable.
+const normalAgeFactor = 2
 
-// stalled is for how long the last stable offset was seen to stand still, on the
-// partition where that is longest.
+// stalled returns the longest observed stall among the transaction's partitions.
 func (t *Transaction) stalled() time.Duration {
 	seconds := 0.0
 	for i := range t.Partitions {

@@ -23,8 +23,7 @@ type Watch struct {
 
 	// reached says that a broker has answered in some sweep.
 	reached bool
-	// lacking is since when every sweep has failed, or missed what another one may
-	// well read; zero where the last one has not.
+	// lacking is the start of the current run of sweeps with transient errors, or zero.
 	lacking time.Time
 
 	// first holds the first observation of each committed offset, for consume rates.
@@ -52,8 +51,7 @@ func NewWatch(o Options) *Watch {
 	return &Watch{options: o, first: make(map[commitKey]observation), unreadable: make(map[string]bool)}
 }
 
-// Audited takes an audit that was made for the report; without one, the views'
-// own is told.
+// Audited sets the report's audit. The default is the last view's.
 func (w *Watch) Audited(a *lag.Audit) { w.audit = a }
 
 // See takes the view of the next sweep.
@@ -94,7 +92,7 @@ func (w *Watch) recordFirst(g *lag.GroupView) {
 	}
 }
 
-// readsUncommitted says whether a group is known to read uncommitted on a topic.
+// readsUncommitted reports whether a group is known to read uncommitted on a topic.
 func (w *Watch) readsUncommitted(group string, topic *lag.GroupTopicView) bool {
 	return topic.ReadUncommitted || w.options.ReadUncommitted != nil && w.options.ReadUncommitted(group)
 }
@@ -112,18 +110,18 @@ func (w *Watch) pace(group, topic string, row *lag.GroupPartitionView) float64 {
 	return float64(committed-first.offset) / w.last.Ended.Sub(first.at).Seconds()
 }
 
-// transient are the kinds of misses that another sweep may well not have.
+// transient lists the collection errors that are worth another sweep.
 var transient = []lag.MissKind{
 	lag.MissLeaderChanged, lag.MissOffsetNotAvailable, lag.MissTopicGone, lag.MissInconsistent, lag.MissNoCoordinator, lag.MissDeadline,
 	lag.MissUnreachable, lag.MissTimeout, lag.MissSuspended,
 }
 
-// retryFor is for how long what lacks is tried again. It takes several sweeps: a
-// broker that has not answered a question is spared it in the next two.
+// retryFor limits retries after transient errors. It spans several sweeps, because a
+// broker that timed out is in backoff for the next two.
 const retryFor = 10 * time.Second
 
-// lacks says whether a view is without something of the report that the next one may
-// have. A cluster that has never answered is not expected to.
+// lacks reports whether a view has a relevant transient error. A cluster that never
+// responded is not retried.
 func (w *Watch) lacks(view *lag.View) bool {
 	if view.Failure != "" {
 		return w.reached
@@ -133,8 +131,7 @@ func (w *Watch) lacks(view *lag.View) bool {
 	})
 }
 
-// Pending says what another sweep could settle, in a few words each; nothing if
-// there is none such.
+// Pending describes the verdicts that another sweep could settle.
 func (w *Watch) Pending() []string {
 	r := w.reporter()
 	r.transactions()
@@ -167,8 +164,7 @@ func (w *Watch) Pending() []string {
 	return pending
 }
 
-// unsettled says whether another sweep could tell more of what holds a
-// partition.
+// unsettled reports whether another sweep could change a partition's verdict.
 func (r *reporter) unsettled(topic string, p *lag.PartitionView) bool {
 	if !r.about(topic, p) {
 		return false
@@ -192,7 +188,7 @@ var mayPass = map[lag.Reason]bool{
 	lag.ReasonBudget: true,
 }
 
-// keeperOf is the partition that keeps a group; −1 where the topic is not seen.
+// keeperOf returns a group's partition of __consumer_offsets, or -1 if unknown.
 func (r *reporter) keeperOf(group string) int32 {
 	if t := r.topics[offsetsTopic]; t != nil && len(t.Partitions) > 0 {
 		return lag.Keeper(group, len(t.Partitions))
@@ -200,9 +196,8 @@ func (r *reporter) keeperOf(group string) int32 {
 	return -1
 }
 
-// keepsPicked says whether a partition is that of __consumer_offsets which keeps
-// a group that the report is about, or one that has a commit on a topic that it
-// is about wait for the end of a transaction.
+// keepsPicked reports whether a partition of __consumer_offsets stores the offsets of
+// a selected group, or pending offsets for a selected topic.
 func (r *reporter) keepsPicked(topic string, partition int32) bool {
 	if topic != offsetsTopic {
 		return false

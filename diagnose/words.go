@@ -130,13 +130,12 @@ func option(name, value string) string {
 	return name + " " + shell(value)
 }
 
-// prints says whether a character of some bytes is one that a terminal shows.
+// prints reports whether a character of some bytes is one that a terminal shows.
 func prints(r rune, size int) bool {
 	return strconv.IsPrint(r) && !(r == utf8.RuneError && size == 1)
 }
 
-// printable is a text of others in a sentence, a broker's error for example, in
-// which what does not print is written as in a name in quotes.
+// printable escapes the non-printing characters of untrusted text.
 func printable(s string) string {
 	var b strings.Builder
 	for i := 0; i < len(s); {

@@ -26,8 +26,7 @@ type diagnoseFlags struct {
 	waitGiven bool
 }
 
-// diagnoseCommand adds the command that looks at a cluster, says what is held
-// back, and ends.
+// diagnoseCommand adds the command that examines a cluster once.
 func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("diagnose", "Report blocked partitions and groups, the cause and the fix. Exits with 0 if healthy, 1 on findings, 2 if unknown.")
 	flags := &diagnoseFlags{output: "text"}
@@ -50,20 +49,26 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	})
 }
 
-// runDiagnose looks at the cluster until nothing more can be settled by looking
-// again, and prints the report. Whatever goes wrong, the status says that it
-// could not tell.
+// runDiagnose prints the report. Any error gives the exit status for unknown.
 func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	unknown := func(err error) error {
 		fmt.Fprintf(p.Stderr, "lso-exporter: %v\n", err)
 		return cli.ExitStatus(diagnose.Unknown.ExitCode())
 	}
 	progress := newProgress(p.Stderr)
-	report, err := monitor.Diagnosis{
+	d := monitor.Diagnosis{
 		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Wait: flags.wait,
 		Progress: progress.show,
-		Warn:     func(message string) { fmt.Fprintf(p.Stderr, "lso-exporter: %s\n", message) },
-	}.Run(p.Stop, c)
+		Warn:     warnTo(p),
+	}
+	if flags.output == "text" && cli.IsTerminal(p.Stdout) {
+		d.Colours = !slices.ContainsFunc(p.Environment, noColour)
+		d.Proven = func(text string) {
+			progress.end()
+			fmt.Fprint(p.Stdout, text)
+		}
+	}
+	report, err := d.Run(p.Stop, c)
 	progress.end()
 	if err != nil {
 		return unknown(err)
@@ -71,7 +76,7 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	if flags.output == "json" {
 		err = report.JSON(p.Stdout)
 	} else {
-		err = report.Text(p.Stdout, cli.IsTerminal(p.Stdout) && !slices.ContainsFunc(p.Environment, noColour))
+		err = report.Text(p.Stdout, d.Colours)
 	}
 	if err != nil {
 		return unknown(fmt.Errorf("write the report: %w", err))
@@ -79,17 +84,17 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	return cli.ExitStatus(report.Status.ExitCode())
 }
 
-// noColour is what an environment says that wants no colours
-// (https://no-color.org).
+// noColour reports whether an environment entry disables colours (https://no-
+// color.org).
 func noColour(entry string) bool {
 	value, named := strings.CutPrefix(entry, "NO_COLOR=")
 	return named && value != ""
 }
 
-// progress shows on a terminal what is going on, in one line that goes away.
+// progress is a transient status line on a terminal.
 type progress struct{ terminal io.Writer }
 
-// newProgress returns one that shows nothing where nobody looks.
+// newProgress returns a silent progress unless w is a terminal.
 func newProgress(w io.Writer) *progress {
 	if !cli.IsTerminal(w) {
 		return &progress{}

@@ -162,7 +162,13 @@ func TestDiagnoseOngoing(t *testing.T) {
 	s.produce("orders", 0, 2)
 
 	d := s.awaitDiagnosis("WHAT IS HELD BACK")
-	headline := `^group billing on orders-0 is blocked: transaction billing-7 \(producer \d+ epoch \d+\) open for \d+ s at offset 5 on broker 2, coordinator \d says Ongoing, will be aborted in 14 m$`
+	headline := `^Ongoing transaction billing-7 blocks orders-0
+  Partitions:  orders-0 on broker 2: LSO 5, HWM 10, producer epoch \d+
+  Groups:      billing is blocked
+  Producer ID: \d+
+  Coordinator: broker \d, latest state Ongoing
+  Age:         \d+ s
+  Deadline:    .* \(in 14 m\)$`
 	d.mustSay(t, 1, `^HELD BACK: 1 ongoing transaction holds back 1 partition; 1 group is blocked$`, headline,
 		`docs/runbooks/group-blocked\.md$`, `^    kafka-transactions.sh --bootstrap-server \S+ forceTerminateTransaction --transactionalId billing-7$`)
 	if strings.Contains(d.stdout, " abort --topic") {
@@ -208,7 +214,7 @@ func TestDiagnoseHanging(t *testing.T) {
 	d := s.awaitDiagnosis("1 hanging transaction")
 	brokers := regexp.QuoteMeta(strings.Join(s.cluster.Bootstrap(), ","))
 	d.mustSay(t, 1,
-		`^group billing on orders-0 is blocked: transaction `+id+` \(producer \d+ epoch \d+\).* at offset 5 on broker 2, coordinator \d says CompleteCommit: it hangs here, and no timeout ends it$`,
+		`^Hanging transaction `+id+` blocks orders-0\n.* on broker 2: LSO 5, .*\n.* billing is blocked$`, `latest state CompleteCommit$`,
 		`The transaction was committed`, `__transaction_state-\d has PrepareCommit`, `Stop the application that uses `+id,
 		`^ +lso-exporter repair --kafka.brokers `+brokers+` --topic orders --partition 0 --start-offset 5$`,
 		`docs/runbooks/hanging-transaction\.md$`)
@@ -269,7 +275,7 @@ func TestDiagnoseSlow(t *testing.T) {
 	<-done
 	d.mustSay(t, 0, `^HEALTHY: nothing is held back$`,
 		`^group billing on orders-0 is slow: \d+ offsets behind the last stable offset, its next record \d+ s old$`,
-		`^  It reads, and nothing holds it back\.$`, `^  Assigned to worker-1 at \S+\.$`)
+		`^  Details: +The group is consuming, and no transaction blocks it\.$`, ` Assigned to worker-1 at \S+\.$`)
 }
 
 // A consumer that has read everything, and has a lag of one, is behind an end
@@ -307,7 +313,7 @@ func TestDiagnoseStopped(t *testing.T) {
 	s.diagnose("--groups.still-after=2s", "--group=billing").mustSay(t, 1,
 		`^HELD BACK: 1 group is stopped$`,
 		`^group billing on orders-0 is stopped: 6 offsets to read and no commit for 2 s$`,
-		`^  Assigned to worker-1 at \S+\.$`, `docs/runbooks/group-stopped\.md$`)
+		` Assigned to worker-1 at \S+\.$`, `docs/runbooks/group-stopped\.md$`)
 }
 
 // Whatever may not be seen is never told as healthy, and the right that is
@@ -337,18 +343,18 @@ func TestDiagnoseRights(t *testing.T) {
 	s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTopic, kmsg.ACLOperationDescribe)
 	s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeGroup, kmsg.ACLOperationDescribe)
 	d := s.awaitDiagnosis("READ on topic orders")
-	d.mustSay(t, 1, `^group billing on orders-0 is blocked: an unknown transaction seen for `, `^  READ on topic orders hides which transaction holds its partitions`, acls+`Read --topic orders$`)
-	if strings.Contains(d.stdout, "hang") && strings.Contains(d.stdout, "it hangs here") {
+	d.mustSay(t, 1, `^Unknown transaction blocks orders-0\n.*\n.* billing is blocked\n  Age: +at least `, `^  READ on topic orders hides which transaction holds its partitions`, acls+`Read --topic orders$`)
+	if strings.Contains(d.stdout, "Hanging transaction") {
 		t.Errorf("called hanging without the right to know:\n%s", d.stdout)
 	}
 
 	s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTopic, kmsg.ACLOperationRead)
 	d = s.awaitDiagnosis("DESCRIBE on transactional ids * hides which")
-	d.mustSay(t, 1, `^group billing on orders-0 is blocked: a transaction of producer \d+ epoch \d+.*: what becomes of it could not be told$`, acls+`Describe --transactional-id '\*'$`)
+	d.mustSay(t, 1, `^Unknown transaction blocks orders-0\n.* producer epoch \d+\n.* billing is blocked\n  Producer ID: \d+$`, acls+`Describe --transactional-id '\*'$`)
 
 	s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTransactionalId, kmsg.ACLOperationDescribe)
 	s.awaitDiagnosis("1 ongoing transaction").mustSay(t, 1,
-		`^  DESCRIBE_CONFIGS on the cluster hides `, acls+`DescribeConfigs --cluster$`, `^  - not checked: verification; it takes DESCRIBE_CONFIGS on the cluster$`)
+		`^  DESCRIBE_CONFIGS on the cluster hides `, acls+`DescribeConfigs --cluster$`, `^  - not checked: verification; it needs DESCRIBE_CONFIGS on the cluster$`)
 }
 
 // The audit is part of the report, and not of the answer.

@@ -23,6 +23,10 @@ type Diagnosis struct {
 	Wait time.Duration
 	// Progress receives a description of each step, and Warn connection warnings.
 	Progress, Warn func(text string)
+	// Proven, if set, receives the text of transactions that are proven while other
+	// verdicts are pending. Colours enables terminal colours in it.
+	Proven  func(text string)
+	Colours bool
 }
 
 // Between two sweeps of a diagnosis.
@@ -53,13 +57,17 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	if err := d.checkIDs(ctx, c, watch); err != nil {
 		return nil, err
 	}
-	watch.Investigate(func(view *lag.View) map[*lag.Blocker]lag.Evidence {
-		// An interrupt ends the wait for verdicts, but the report still needs outcomes.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), evidenceTimeout)
-		defer cancel()
-		return evidence.ForView(ctx, kafka, view)
-	})
+	// An interrupt ends the wait for verdicts, but the report still needs outcomes.
+	watch.Investigate(gatherEvidence(context.WithoutCancel(ctx), kafka))
 	return watch.Report(), nil
+}
+
+func gatherEvidence(ctx context.Context, client collector.Client) func(*lag.View) map[*lag.Blocker]lag.Evidence {
+	return func(view *lag.View) map[*lag.Blocker]lag.Evidence {
+		ctx, cancel := context.WithTimeout(ctx, evidenceTimeout)
+		defer cancel()
+		return evidence.ForView(ctx, client, view)
+	}
 }
 
 // watch sweeps the cluster, and audits it once, until nothing is pending, the
@@ -68,9 +76,9 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *collector.Kafka, c config.Config) bool {
 	options := d.options(c)
 	runner := collector.NewRunner(kafka, options)
-	begun := time.Now()
+	begun, preview := time.Now(), diagnose.Preview{Colours: d.Colours}
 	for n := 1; ; n++ {
-		d.Progress("looking at the cluster")
+		d.Progress("reading the cluster")
 		runner.Sweep(ctx)
 		view := runner.View()
 		if ctx.Err() != nil || view == nil {
@@ -78,7 +86,7 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 		}
 		watch.See(view)
 		if n == 1 && view.Failure == "" && !slices.Contains(options.Disabled, collector.Audits) {
-			d.Progress("looking at how it is set up")
+			d.Progress("auditing the configuration")
 			if a := auditOnce(ctx, kafka, options); a != nil {
 				watch.Audited(a)
 			}
@@ -88,6 +96,9 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 		pause := min(diagnosePause, c.Sweep.Interval)
 		if len(pending) == 0 || spent+pause > d.Wait {
 			return true
+		}
+		if d.Proven != nil {
+			d.Proven(preview.Next(watch, gatherEvidence(ctx, kafka)))
 		}
 		d.Progress(fmt.Sprintf("watching for %v, at most %v: %s", spent.Round(time.Second), d.Wait, strings.Join(pending, ", ")))
 		timer := time.NewTimer(pause)

@@ -1,0 +1,76 @@
+package diagnose
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+)
+
+// width is the column at which prose wraps. Headlines and commands never wrap.
+const width = 100
+
+// Terminal colours (ECMA-48).
+const (
+	bold   = "\x1b[1m"
+	red    = "\x1b[31;1m"
+	green  = "\x1b[32;1m"
+	yellow = "\x1b[33;1m"
+	faint  = "\x1b[2m"
+	reset  = "\x1b[0m"
+)
+
+// text builds the text form of a report.
+type text struct {
+	strings.Builder
+	colours bool
+}
+
+func (t *text) paint(colour, s string) string {
+	if !t.colours {
+		return s
+	}
+	return colour + s + reset
+}
+
+func (t *text) section(colour, title string) { fmt.Fprintf(t, "\n%s\n", t.paint(colour, title)) }
+
+func (t *text) headline(s string) { t.section(bold, s) }
+
+func (t *text) command(s string) { fmt.Fprintf(t, "    %s\n", s) }
+
+// prose writes a wrapped paragraph. Its lines align after the prefix.
+func (t *text) prose(prefix, s string) {
+	line, separator := "  "+prefix, ""
+	for word := range strings.SplitSeq(s, " ") {
+		if separator != "" && utf8.RuneCountInString(line+separator+word) > width {
+			t.WriteString(line + "\n")
+			line, separator = strings.Repeat(" ", 2+len(prefix)), ""
+		}
+		line, separator = line+separator+word, " "
+	}
+	t.WriteString(line + "\n")
+}
+
+// fact writes values in a column, with a label before the first.
+func (t *text) fact(label string, values ...string) {
+	label += ":"
+	for _, v := range values {
+		if v != "" {
+			t.prose(fmt.Sprintf("%-13s", label), v)
+			label = ""
+		}
+	}
+}
+
+// steps writes numbered steps. The commands belong to the last one.
+func (t *text) steps(steps, commands []string) {
+	if len(steps) > 0 {
+		t.prose("", "What to do:")
+	}
+	for i, s := range steps {
+		t.prose(fmt.Sprintf("%d. ", i+1), s)
+	}
+	for _, c := range commands[:min(len(commands), mostPartitions)] {
+		t.command(c)
+	}
+}

@@ -1,0 +1,127 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// transaction writes a headline, labelled facts and numbered steps.
+func (t *text) transaction(x *Transaction, now time.Time) {
+	t.headline(x.title())
+	t.fact("Partitions", x.partitionFacts()...)
+	t.fact("Groups", x.groupsFact())
+	if x.ProducerID != nil {
+		t.fact("Producer ID", fmt.Sprint(*x.ProducerID))
+	}
+	t.fact("Coordinator", x.coordinatorFact())
+	t.fact("Age", x.ageFact())
+	t.fact("Deadline", x.deadlineFact(now))
+	t.fact("Outcome", string(x.Outcome))
+	t.fact("Evidence", x.Evidence...)
+	t.fact("Details", x.Meaning...)
+	t.steps(x.Remedy, x.Commands)
+	for _, a := range x.Aborts() {
+		t.prose("", "To use Kafka's own tools, first save the records (this includes other producers'):")
+		t.command(a.SaveCommand)
+		t.prose("", "WARNING: aborting permanently discards "+a.Discards+":")
+		t.command(a.Command)
+	}
+	t.fact("Runbook", x.Runbook)
+}
+
+// title is the short headline: "Hanging transaction billing-7 blocks orders-3".
+func (t *Transaction) title() string {
+	subject := strings.ToUpper(string(t.Verdict[:1])) + string(t.Verdict[1:]) + " transaction"
+	if t.TransactionalID != "" {
+		if t.Verdict == lag.Unknown {
+			subject = "Transaction"
+		}
+		subject += " " + name(t.TransactionalID)
+	}
+	object := t.Partitions[0].name()
+	if others := len(t.Partitions) - 1; others > 0 {
+		object += " and " + count(others, "other partition")
+	}
+	if !t.HeldBack {
+		return subject + " may block " + object
+	}
+	return subject + " blocks " + object
+}
+
+func (t *Transaction) partitionFacts() []string {
+	var facts []string
+	for i, p := range t.Partitions {
+		if i == mostPartitions {
+			return append(facts, omitted(len(t.Partitions)-i))
+		}
+		fact := p.name()
+		if p.Leader != lag.NoBroker {
+			fact += fmt.Sprintf(" on broker %d", p.Leader)
+		}
+		fact += fmt.Sprintf(": LSO %d, HWM %d", p.LastStableOffset, p.HighWatermark)
+		if p.StartOffset != nil && *p.StartOffset != p.LastStableOffset {
+			fact += fmt.Sprintf(", open from offset %d", *p.StartOffset)
+		}
+		if p.ProducerEpoch != nil {
+			fact += fmt.Sprintf(", producer epoch %d", *p.ProducerEpoch)
+		}
+		facts = append(facts, fact)
+	}
+	return facts
+}
+
+func (t *Transaction) groupsFact() string {
+	var groups []string
+	for _, p := range t.Partitions {
+		for _, g := range p.Groups {
+			groups = append(groups, name(g))
+		}
+	}
+	if len(groups) == 0 {
+		return ""
+	}
+	slices.Sort(groups)
+	groups = slices.Compact(groups)
+	return enumerate(groups) + be(len(groups)) + "blocked"
+}
+
+func (t *Transaction) coordinatorFact() string {
+	var parts []string
+	if t.Coordinator != nil {
+		parts = append(parts, fmt.Sprintf("broker %d", *t.Coordinator))
+	}
+	if t.State != "" {
+		parts = append(parts, "latest state "+printable(string(t.State)))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func (t *Transaction) ageFact() string {
+	age := spanOfSeconds(t.AgeSeconds)
+	switch t.AgeSource {
+	case lag.AgeByProducer:
+		age += " since its last record, by the producer's clock"
+	case lag.AgeByObservation:
+		age = "at least " + age
+	}
+	if t.UsualSeconds > 0 {
+		age += " (usually " + spanOfSeconds(t.UsualSeconds) + ")"
+	}
+	return age
+}
+
+func (t *Transaction) deadlineFact(now time.Time) string {
+	switch {
+	case t.Deadline == nil:
+		return ""
+	case t.Deadline.After(now):
+		return fmt.Sprintf("%s (in %s)", clock(*t.Deadline), span(t.Deadline.Sub(now)))
+	}
+	return fmt.Sprintf("%s (%s ago)", clock(*t.Deadline), span(now.Sub(*t.Deadline)))
+}
+
+func spanOfSeconds(s float64) string { return span(time.Duration(s * float64(time.Second))) }
