@@ -1,6 +1,7 @@
 package security
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -72,7 +73,7 @@ func (a *AWS) fetch(ctx context.Context, now time.Time) (credential, error) {
 }
 
 func (a *AWS) baseCredentials(ctx context.Context) (aws.Credentials, error) {
-	agent := endpoint{name: "the AWS credentials endpoint " + displayURL(a.CredentialsURL), direct: true}
+	agent := &awsEndpoint{endpoint: endpoint{name: "the AWS credentials endpoint " + displayURL(a.CredentialsURL), direct: true}}
 	switch {
 	case a.Source == AWSStatic:
 		var r secretReader
@@ -163,15 +164,31 @@ func (a *AWS) assumeRole(ctx context.Context, base aws.Credentials, role, extern
 	}))
 }
 
-func (a *AWS) stsClient(signer aws.CredentialsProvider) (endpoint, *sts.Client) {
-	e := endpoint{name: "the AWS STS endpoint " + displayURL(a.STSURL)}
+func (a *AWS) stsClient(signer aws.CredentialsProvider) (*awsEndpoint, *sts.Client) {
+	e := &awsEndpoint{endpoint: endpoint{name: "the AWS STS endpoint " + displayURL(a.STSURL)}}
 	return e, sts.New(sts.Options{Region: a.STSRegion, BaseEndpoint: &a.STSURL, HTTPClient: e, Retryer: aws.NopRetryer{}, Credentials: signer})
+}
+
+// An awsEndpoint is the SDK's HTTP client for one retrieval. It records the last
+// result, which the SDK's errors do not always preserve.
+type awsEndpoint struct {
+	endpoint
+	status int
+	err    error
+}
+
+// Do implements aws.HTTPClient.
+func (e *awsEndpoint) Do(request *http.Request) (response *http.Response, err error) {
+	if response, e.err = e.send(request); e.err == nil {
+		e.status = response.StatusCode
+	}
+	return response, e.err
 }
 
 var awsErrorCode = regexp.MustCompile(`^[A-Z][A-Za-z]{1,38}$`)
 
 // retrieve replaces the SDK's errors, which quote responses.
-func retrieve(ctx context.Context, from endpoint, provider aws.CredentialsProvider) (c aws.Credentials, err error) {
+func retrieve(ctx context.Context, from *awsEndpoint, provider aws.CredentialsProvider) (c aws.Credentials, err error) {
 	invalid := authError(nil, "%s returned no credentials", from.name)
 	defer func() {
 		if recover() != nil { // stscreds dereferences fields that a response may lack
@@ -181,20 +198,19 @@ func retrieve(ctx context.Context, from endpoint, provider aws.CredentialsProvid
 	c, err = provider.Retrieve(ctx)
 	var (
 		explained *Error
-		response  interface{ HTTPStatusCode() int }
 		api       interface{ ErrorCode() string }
 	)
 	switch {
 	case err == nil && c.HasKeys():
 		return c, nil
-	case errors.As(err, &explained):
+	case errors.As(cmp.Or(from.err, err), &explained):
 		return c, explained
 	case errors.Is(err, context.DeadlineExceeded):
 		return c, authError(nil, "%s did not respond in time", from.name)
-	case !errors.As(err, &response) || response.HTTPStatusCode() < http.StatusMultipleChoices:
+	case from.status < http.StatusMultipleChoices:
 		return c, invalid
 	case errors.As(err, &api) && awsErrorCode.MatchString(api.ErrorCode()):
-		return c, from.statusError(response.HTTPStatusCode(), api.ErrorCode())
+		return c, from.statusError(from.status, api.ErrorCode())
 	}
-	return c, from.statusError(response.HTTPStatusCode(), "")
+	return c, from.statusError(from.status, "")
 }

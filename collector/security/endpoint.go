@@ -27,9 +27,9 @@ type endpoint struct {
 	direct bool
 }
 
-// Do sends a request and limits the size of the response. It follows no
-// redirect, because requests carry secrets. It also serves the AWS SDK.
-func (e endpoint) Do(request *http.Request) (*http.Response, error) {
+// send sends a request and limits the size of the response. It follows no
+// redirect, because requests carry secrets.
+func (e endpoint) send(request *http.Request) (*http.Response, error) {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: e.roots}, DisableKeepAlives: true}
 	if !e.direct {
 		transport.Proxy = http.ProxyFromEnvironment
@@ -62,7 +62,7 @@ func (e endpoint) call(ctx context.Context, method, target string, header http.H
 		return nil, authError(nil, "%s has an invalid URL", e.name)
 	}
 	request.Header = header
-	response, err := e.Do(request)
+	response, err := e.send(request)
 	if err != nil {
 		return nil, err
 	}

@@ -78,13 +78,25 @@ func (k *kerberosClient) exchange(ctx context.Context, address string) (sasl.Ses
 	if err := k.reload(); err != nil {
 		return nil, nil, err
 	}
-	session, message, err := kerberos.Auth{Client: k.client, Service: k.settings.ServiceName}.AsMechanism().Authenticate(ctx, address)
+	host := serviceHost(ctx, address)
+	session, message, err := kerberos.Auth{Client: k.client, Service: k.settings.ServiceName}.AsMechanism().Authenticate(ctx, net.JoinHostPort(host, "0"))
 	if err != nil {
 		k.stale.Store(true)
-		host, _, _ := net.SplitHostPort(address)
 		return nil, nil, authError(err, "Kerberos principal %s got no ticket for %s/%s (%v); check the keytab, the service name and %s", k.settings.Principal, k.settings.ServiceName, host, err, k.settings.ConfigFile)
 	}
 	return session, message, nil
+}
+
+// serviceHost returns the host in a broker's principal. Like Kafka's Java client,
+// it replaces an IP address with its name if it has one.
+func serviceHost(ctx context.Context, address string) string {
+	host, _, _ := net.SplitHostPort(address)
+	if net.ParseIP(host) != nil {
+		if names, _ := net.DefaultResolver.LookupAddr(ctx, host); len(names) > 0 {
+			host = names[0]
+		}
+	}
+	return strings.ToLower(strings.TrimSuffix(host, "."))
 }
 
 func (k *kerberosClient) reload() error {

@@ -16,7 +16,12 @@ import (
 // NewConnector returns the connector for the configured cluster. It does not
 // connect. warn receives warnings about insecure settings and invalid rotations.
 func NewConnector(c config.Config, warn func(message string)) (*security.Connector, error) {
-	return security.New(security.Settings{TLS: tlsSettings(c.Kafka.TLS), Login: saslSettings(c.Kafka.SASL), Warn: warn})
+	return security.New(SecuritySettings(c, warn))
+}
+
+// SecuritySettings maps the configuration to the connector's settings.
+func SecuritySettings(c config.Config, warn func(message string)) security.Settings {
+	return security.Settings{TLS: tlsSettings(c.Kafka.TLS), Login: saslSettings(c.Kafka.SASL), Warn: warn}
 }
 
 func tlsSettings(t config.TLS) *security.TLS {
