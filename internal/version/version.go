@@ -2,12 +2,17 @@
 package version
 
 import (
+	"cmp"
 	"fmt"
 	"runtime"
 	"runtime/debug"
 
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
+
+// release is set by the linker in release builds, so that an untagged build has
+// the same version as its image and charts.
+var release string
 
 // Build returns what the Go tool recorded of this build: the module's version (a
 // tag, or a pseudo-version from the commit) and the commit.
@@ -17,7 +22,7 @@ func Build() metrics.Build {
 	if !ok {
 		return build
 	}
-	build.Version = info.Main.Version
+	build.Version = cmp.Or(release, info.Main.Version)
 	for _, s := range info.Settings {
 		switch {
 		case s.Key == "vcs.revision":

@@ -198,7 +198,7 @@ func extract(t *testing.T, blobs map[string][]byte, m imageManifest, root string
 // could change none even if the root could be written.
 func checkFiles(t *testing.T, lines []string, root string) {
 	want := []string{
-		"0644 0:0 LICENSE", "0644 0:0 etc/ssl/certs/ca-certificates.crt",
+		"0644 0:0 LICENSE", "0644 0:0 THIRD_PARTY_NOTICES", "0644 0:0 etc/ssl/certs/ca-certificates.crt",
 		"0755 0:0 etc/", "0755 0:0 etc/ssl/", "0755 0:0 etc/ssl/certs/", "0755 0:0 lso-exporter",
 	}
 	if !slices.Equal(lines, want) {

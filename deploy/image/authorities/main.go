@@ -1,10 +1,7 @@
-// Command authorities prints the certificates of the authorities that Mozilla
-// trusts, in PEM, for the file system of the image.
+// Command authorities prints Mozilla's CA certificates as PEM, for the image.
 //
-// They come from a Go module whose version go.mod holds, not from the machine that
-// builds, so that the file is the same wherever it is made. Those that Mozilla
-// trusts only for certificates before some day are left out, as PEM cannot say
-// that.
+// They come from a pinned Go module, so the image does not depend on the build
+// host. CAs with a distrust date are omitted, because PEM cannot express one.
 package main
 
 import (

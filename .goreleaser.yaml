@@ -1,0 +1,35 @@
+# Archives and SBOMs. Run it with `make release`, which adds the image and the
+# charts, and writes checksums for all of them.
+version: 2
+project_name: lso-exporter
+dist: dist/goreleaser
+
+builds:
+  - main: ./cmd/lso-exporter
+    env: [CGO_ENABLED=0]
+    targets: [linux_amd64, linux_arm64, darwin_amd64, darwin_arm64, windows_amd64]
+    flags: [-trimpath]
+    ldflags:
+      - -s -w -X github.com/lso-exporter/lso-exporter/internal/version.release=v{{ .Version }}
+    mod_timestamp: "{{ .CommitTimestamp }}"
+
+archives:
+  - formats: [tar.gz]
+    format_overrides:
+      - {goos: windows, formats: [zip]}
+    files:
+      - LICENSE
+      - README.md
+      - {src: dist/release/THIRD_PARTY_NOTICES, strip_parent: true}
+      - {src: deploy/prometheus/lso-exporter.rules.yml, strip_parent: true}
+      - {src: dashboards/lso-exporter.json, strip_parent: true}
+
+sboms:
+  - artifacts: archive
+    args: [$artifact, --output, spdx-json=$document]
+
+snapshot:
+  version_template: "{{ .Env.VERSION }}"
+checksum: {disable: true}
+changelog: {disable: true}
+release: {disable: true}
