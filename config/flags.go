@@ -116,3 +116,22 @@ func IsSetting(value kingpin.Value) bool {
 	_, ok := value.(*flagValue)
 	return ok
 }
+
+// SalvageFlags returns the --name=value and --name value settings of a command
+// line that could not be parsed, for [Salvage].
+func SalvageFlags(arguments []string) *Flags {
+	flags := &Flags{}
+	for i, argument := range arguments {
+		name, value, attached := strings.Cut(argument, "=")
+		if !attached && i+1 < len(arguments) {
+			value = arguments[i+1]
+		}
+		if name == "--config.file" {
+			flags.File = value
+		}
+		if at := slices.IndexFunc(settings, func(s setting) bool { return "--"+s.flag == name }); at >= 0 {
+			_ = (&flagValue{flags, settings[at], settings[at].flag}).Set(value) // only records
+		}
+	}
+	return flags
+}

@@ -90,6 +90,26 @@ func Load(sources Sources) (*Loaded, error) { return LoadContext(context.Backgro
 
 // LoadContext is Load, but stops waiting for a pipe when ctx is done.
 func LoadContext(ctx context.Context, sources Sources) (*Loaded, error) {
+	loaded, problems := load(ctx, sources)
+	if len(problems) > 0 {
+		return nil, problems
+	}
+	return loaded, nil
+}
+
+// Salvage returns the valid values of a configuration that may have problems, and
+// defaults for the rest. The result is not validated as a whole; it is enough to
+// log and to serve HTTP.
+func Salvage(ctx context.Context, sources Sources) Config {
+	loaded, _ := load(ctx, sources)
+	c := loaded.config
+	if c.Web.ConfigFile != "" && checkWebConfigFile(c.Web.ConfigFile) != nil {
+		c.Web.ConfigFile = ""
+	}
+	return c
+}
+
+func load(ctx context.Context, sources Sources) (*Loaded, Problems) {
 	environment := make(map[string]string)
 	for _, entry := range sources.Environment {
 		name, value, _ := strings.Cut(entry, "=")
@@ -110,7 +130,7 @@ func LoadContext(ctx context.Context, sources Sources) (*Loaded, error) {
 		slices.SortStableFunc(problems, func(a, b Problem) int {
 			return cmp.Or(slices.Index(order, a.Source)-slices.Index(order, b.Source), a.Line-b.Line)
 		})
-		return nil, problems
+		return loaded, problems
 	}
 	loaded.digests.add(loaded.Files()...)
 	return loaded, nil
@@ -165,7 +185,10 @@ func (l *Loaded) assign(a assignment) *Problem {
 	case a.literal && a.setting.secret != nil:
 		*a.setting.secret(&l.config) = NewSecret(a.texts[0])
 	default:
-		err = a.setting.set(&l.config, a.texts)
+		changed := l.config // an invalid value must leave the previous one
+		if err = a.setting.set(&changed, a.texts); err == nil {
+			l.config = changed
+		}
 	}
 	if err == nil && a.setting.kind.secret && a.origin.Source == fromCommandLine && a.shown == shownSecret {
 		err = fmt.Errorf("would be visible in the process list; pass a file, such as file:/run/secrets/password, or set %s", a.setting.environment())

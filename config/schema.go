@@ -23,6 +23,7 @@ func Schema() []byte {
 	for _, s := range settings {
 		value := s.schema()
 		value.Description = strings.ReplaceAll(s.help, "`", "")
+		value.Kind, value.MinMillis, value.MaxMillis = s.kind.name, s.least.Milliseconds(), s.most.Milliseconds()
 		switch texts := s.get(&c); {
 		case s.kind.list:
 			value.Default = encode(append([]string{}, texts...))
@@ -61,6 +62,11 @@ type schemaNode struct {
 	AnyOf       []*schemaNode          `json:"anyOf,omitempty"`
 	Properties  map[string]*schemaNode `json:"properties,omitempty"`
 	Additional  *bool                  `json:"additionalProperties,omitempty"`
+
+	// Annotations for checks that JSON Schema cannot express. The charts use them.
+	Kind      string `json:"x-kind,omitempty"`
+	MinMillis int64  `json:"x-min-ms,omitempty"`
+	MaxMillis int64  `json:"x-max-ms,omitempty"`
 }
 
 func newObject(help string, types ...string) *schemaNode {

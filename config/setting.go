@@ -3,6 +3,7 @@ package config
 import (
 	"regexp"
 	"strings"
+	"time"
 )
 
 // environmentPrefix starts the name of every environment variable that holds a
@@ -61,10 +62,11 @@ type setting struct {
 	help string // meaning, unit and limits, in whole sentences
 	kind kind
 
-	aliases []string // other names of the key within its section; also flags
-	options []string // the allowed values; nil for any
-	fixed   bool     // cannot change while the exporter runs
-	example string   // an example value, for a required setting
+	aliases     []string      // other names of the key within its section; also flags
+	least, most time.Duration // the bounds of a duration
+	options     []string      // the allowed values; nil for any
+	fixed       bool          // cannot change while the exporter runs
+	example     string        // an example value, for a required setting
 
 	// set stores texts in c: exactly one, unless the setting is repeatable. Its error
 	// states the cause and the fix: "is not a duration; write …".

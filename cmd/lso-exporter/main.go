@@ -92,8 +92,7 @@ func runProgram(p *cli.Process, arguments []string) (status int) {
 	if parsed != nil && parsed.SelectedCommand != nil {
 		command = parsed.SelectedCommand.Model()
 	}
-	fmt.Fprintln(p.Stderr, cli.CommandLineProblem(app.Model(), command, arguments, err))
-	return cli.ExitUsage
+	return rejectCommandLine(p, command, arguments, cli.CommandLineProblem(app.Model(), command, arguments, err))
 }
 
 // reportResult prints a command's error and returns its exit status. It does not

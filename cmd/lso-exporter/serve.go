@@ -1,7 +1,9 @@
 package main
 
 import (
+	"fmt"
 	"os"
+	"slices"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -15,22 +17,42 @@ import (
 // until told to stop.
 func serveCommand(root *kingpin.Application, p *cli.Process) {
 	command := root.Command("serve", "Monitor a cluster and serve metrics (the default command).").Default()
+	sidecar := command.Flag("sidecar", "Never exit on an invalid configuration or a port in use, which would make the pod unready. Report the error in the log and the metrics, and retry.").Bool()
 	flags := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
 		hangUps := make(chan os.Signal, 1)
 		if p.NotifyHangUp != nil {
 			p.NotifyHangUp(hangUps)
 		}
-		loaded, err := loadConfig(p, flags)
+		prepare := func() (func() error, error) {
+			loaded, err := loadConfig(p, flags)
+			if err != nil {
+				return nil, err
+			}
+			c, err := monitor.Validate(loaded)
+			return func() error { return app.Serve(p, loaded, c, flags, hangUps) }, err
+		}
+		if *sidecar {
+			app.Sidecar{Process: p, Flags: flags, HangUps: hangUps, Prepare: prepare}.Run()
+			return nil
+		}
+		serve, err := prepare()
 		if err != nil {
 			return err
 		}
-		c, err := monitor.Validate(loaded)
-		if err != nil {
-			return err
-		}
-		return cli.Failed(app.Serve(p, loaded, c, flags, hangUps))
+		return cli.Failed(serve())
 	})
+}
+
+// rejectCommandLine reports a command line that cannot be parsed and returns the
+// exit status. A sidecar keeps running even then.
+func rejectCommandLine(p *cli.Process, command *kingpin.CmdModel, arguments []string, problem error) int {
+	if command == nil || !command.Default || !slices.Contains(arguments, "--sidecar") {
+		fmt.Fprintln(p.Stderr, problem)
+		return cli.ExitUsage
+	}
+	app.Sidecar{Process: p, Flags: config.SalvageFlags(arguments), Prepare: func() (func() error, error) { return nil, problem }}.Run()
+	return cli.ExitOK
 }
 
 // loadConfig reads what flags, environment and file say.

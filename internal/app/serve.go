@@ -1,6 +1,7 @@
 package app
 
 import (
+	"net"
 	"os"
 	"slices"
 
@@ -15,24 +16,36 @@ import (
 func Serve(p *cli.Process, loaded *config.Loaded, c config.Config, flags *config.Flags, hangUps <-chan os.Signal) error {
 	output := newLogOutput(p.Stderr, c.Log)
 	logger := output.logger()
-	addresses := slices.Clone(c.Web.ListenAddresses)
-	if c.Web.HealthListenAddress != "" {
-		addresses = append(addresses, c.Web.HealthListenAddress)
-	}
-	listeners, err := web.Listen(addresses)
+	listeners, probes, err := listen(c.Web)
 	if err != nil {
 		return err
 	}
 	e, err := NewExporter(c, loaded.Print, logger, nil)
 	if err != nil {
+		for _, l := range slices.Concat(listeners, probes) {
+			l.Close()
+		}
 		return err
 	}
-	e.probes = listeners[len(c.Web.ListenAddresses):]
+	e.probes = probes
 	r := &reloader{environment: p.Environment, flags: flags, exporter: e, output: output, loaded: loaded, hangUps: hangUps}
 	build := version.Build()
 	logger.Info().Str("version", build.Version).Str("revision", build.Revision).
 		Strs("brokers", c.Kafka.Brokers).Stringer("sweep_interval", c.Sweep.Interval).Msg("starting")
-	err = e.Run(p.Stop, listeners[:len(c.Web.ListenAddresses)], r.run)
+	err = e.Run(p.Stop, listeners, r.run)
 	logger.Info().Msg("stopped")
 	return err
+}
+
+// listen opens the addresses for all routes and the one for probes, if any.
+func listen(c config.Web) (listeners, probes []net.Listener, err error) {
+	addresses := slices.Clone(c.ListenAddresses)
+	if c.HealthListenAddress != "" {
+		addresses = append(addresses, c.HealthListenAddress)
+	}
+	all, err := web.Listen(addresses)
+	if err != nil {
+		return nil, nil, err
+	}
+	return all[:len(c.ListenAddresses)], all[len(c.ListenAddresses):], nil
 }

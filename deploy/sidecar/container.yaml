@@ -1,0 +1,25 @@
+# The sidecar as a plain container. Paste it into a third-party chart's
+# extraContainers or sidecars value. As an init container, add restartPolicy: Always.
+- name: lso-exporter
+  image: ghcr.io/lso-exporter/lso-exporter:0.1.0
+  args: [serve, --sidecar]
+  # Put LSO_EXPORTER_KAFKA_BROKERS and other settings into these two, or into env.
+  envFrom:
+    - configMapRef: {name: lso-exporter-sidecar, optional: true}
+    - secretRef: {name: lso-exporter-sidecar, optional: true}
+  env:
+    - {name: LSO_EXPORTER_SCOPE_KIND, value: assigned}
+    - {name: LSO_EXPORTER_SCOPE_HOST, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+    - {name: GOMEMLIMIT, value: 108MiB} # 85% of the memory limit
+  ports:
+    - {name: lso-exporter, containerPort: 10308}
+  resources:
+    requests: {cpu: 10m, memory: 32Mi}
+    limits: {memory: 128Mi}
+  securityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    runAsNonRoot: true
+    runAsUser: 65532
+    capabilities: {drop: [ALL]}
+    seccompProfile: {type: RuntimeDefault}

@@ -1,0 +1,58 @@
+package secured
+
+import (
+	"net"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+const rejected = "configuration rejected"
+
+func TestSidecarWaitsForAValidConfiguration(t *testing.T) {
+	w := onSimulator(t)
+	file := w.write(t, "sidecar.yml", "topics: {include: '*'}\nlog: {level: loud}")
+	s := serve(t, nil, "--sidecar", "--bootstrap-server", w.address["LOGIN"], "--config.file", file, "--reload.interval=20ms", "--sweep.interval=2s")
+	alive, _ := s.get("/healthz")
+	ready, _ := s.get("/readyz")
+	if alive != http.StatusOK || ready != http.StatusServiceUnavailable || s.sample("lso_exporter_config_last_reload_successful") != "0" {
+		t.Errorf("/healthz %d, /readyz %d\n%s", alive, ready, s.pages())
+	}
+	w.write(t, "sidecar.yml", "kafka: {command_config: '{dir}/late.properties'}")
+	s.until("the missing Secret is logged", func() bool { return strings.Contains(s.log.String(), "late.properties: cannot be read") })
+	before := len(s.log.String())
+	w.write(t, "late.properties", w.scramProperties(w.secrets["scram"]))
+	s.until("it listens again", func() bool { return listening.MatchString(s.log.String()[before:]) })
+	s.url = "http://" + listening.FindStringSubmatch(s.log.String()[before:])[1]
+	s.until("topic orders is seen", func() bool { return s.sample(seen) == "0" })
+	if n := strings.Count(s.log.String(), rejected); n != 2 || s.sample("lso_exporter_config_last_reload_successful") != "1" {
+		t.Errorf("two errors were logged %d times\n%s", n, s.log)
+	}
+}
+
+func TestSidecarSurvivesAnInvalidCommandLine(t *testing.T) {
+	for _, argument := range []string{"--no-such-flag", "--web.config.file=/dev/zero", "--config.file=missing"} {
+		s := serve(t, nil, argument, "--sidecar")
+		if !strings.Contains(s.log.String(), rejected) || s.sample(`lso_exporter_config_last_reload_successful`) != "0" {
+			t.Errorf("%s:\n%s%s", argument, s.log, s.pages())
+		}
+	}
+}
+
+func TestSidecarWaitsForItsPort(t *testing.T) {
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	s := &served{t: t, log: &journal{}}
+	cmd := command(t, t.Context(), nil, "--sidecar", "--bootstrap-server", onSimulator(t).seed, "--reload.interval=20ms", "--web.listen-address", taken.Addr().String())
+	cmd.Stderr = s.log
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { cmd.Wait() }) // interrupted with the test's context
+	s.until("the conflict is logged", func() bool { return strings.Contains(s.log.String(), "address already in use") })
+	taken.Close()
+	s.until("it starts", func() bool { return strings.Contains(s.log.String(), "starting") })
+}
