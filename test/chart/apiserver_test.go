@@ -357,7 +357,7 @@ func life(t *testing.T, d *desk) {
 
 	// What the notes say comes next.
 	d.must(t, ".", "helm upgrade watch deploy/helm/lso-exporter --namespace life --reuse-values --set monitor.kind=PodMonitor")
-	if notes := d.must(t, ".", "helm get notes watch --namespace life"); !strings.Contains(notes, "The PodMonitor watch-lso-exporter tells Prometheus.") {
+	if notes := d.must(t, ".", "helm get notes watch --namespace life"); !strings.Contains(notes, "The PodMonitor watch-lso-exporter configures scraping.") {
 		t.Errorf("the notes do not speak of the monitor:\n%s", notes)
 	}
 	d.must(t, ".", "helm upgrade"+chart+" --set monitor.kind=ServiceMonitor --set rules.enabled=true --set dashboard.enabled=true --set networkPolicy.enabled=true"+

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"helm.sh/helm/v3/pkg/chartutil"
 )
 
 // A renderCase is a chart with values that are right.
@@ -32,15 +30,16 @@ var toggles = []struct{ name, values string }{
 	{"secrets", `{secrets: {ca: {existingSecret: my-ca}, login: {data: {password: p}}}}`},
 	{"sections of the configuration without keys", `{config: {kafka: {tls: null, sasl: null}, web: null}, monitor: {kind: PodMonitor}}`},
 	{"another path", `{config: {web: {telemetry_path: /kafka}}, monitor: {kind: PodMonitor}}`},
+	{"client properties", `{enabled: true, exporter: {enabled: true}, bootstrapServer: "PLAINTEXT://a:1,b:2", commandConfig: {existingSecret: client, key: kafka.properties, mountPath: /etc/lso-exporter/kafka}}`},
 	{"restart on change", `{restartOnChange: true}`},
 	{"another port", `{port: 9090}`},
 	{"web with TLS", `{web: {existingSecret: web, https: true}, monitor: {kind: PodMonitor, tlsConfig: {ca: {secret: {name: web, key: ca.crt}}, serverName: lso-exporter}}}`},
 	{"web with a password", `{web: {existingSecret: web, healthPort: 9999}, monitor: {kind: ServiceMonitor, basicAuth: {username: {name: web, key: user}, password: {name: web, key: password}}}}`},
 	{"no Service", `{service: {enabled: false}}`},
 	{"a Service with annotations", `{service: {annotations: {a: b}}}`},
-	{"PodMonitor", `{monitor: {kind: PodMonitor, labels: {release: prometheus}, interval: 15s, scrapeTimeout: 10s}}`},
+	{"PodMonitor", `{monitor: {kind: PodMonitor, labels: {release: prometheus}, interval: 15s, scrapeTimeout: 10s, relabelings: [{targetLabel: team, replacement: a}], metricRelabelings: [{sourceLabels: [topic], regex: x, action: drop}]}}`},
 	{"ServiceMonitor", `{service: {enabled: false}, monitor: {kind: ServiceMonitor}}`},
-	{"rules", `{rules: {enabled: true, labels: {release: prometheus}}}`},
+	{"rules", `{rules: {enabled: true, labels: {release: prometheus}, alertLabels: {team: a}}}`},
 	{"rules of one's own", `{config: {alerts: {stalled: 1h}}, rules: {enabled: true, file: "groups: []\n"}}`},
 	{"dashboard", `{dashboard: {enabled: true, labels: {grafana_dashboard: "1"}, annotations: {grafana_folder: Kafka}}}`},
 	{"network policy", `{networkPolicy: {enabled: true}}`},
@@ -79,6 +78,7 @@ affinity:
 	{"volumes", `
 volumes:
   - {name: company-ca, configMap: {name: company-ca, optional: true}}
+  - {name: token, projected: {sources: [{serviceAccountToken: {audience: kafka, path: token}}]}}
   - {name: more, secret: {secretName: more}}
   - {name: store, csi: {driver: secrets-store.csi.k8s.io, readOnly: true, volumeAttributes: {secretProviderClass: kafka}, nodePublishSecretRef: {name: store}}}
 volumeMounts:
@@ -105,8 +105,9 @@ var sidecarToggles = []struct{ name, values string }{
 	{"an image by digest", `image: {digest: "sha256:` + strings.Repeat("0", 64) + `"}`},
 	{"secrets", `secrets: {ca: {existingSecret: my-ca}, config: {data: {password: p}}}`},
 	{"another port", `port: 9090`},
-	{"PodMonitor", `podMonitor: {enabled: true, labels: {release: prometheus}, interval: 15s, scrapeTimeout: 10s}`},
+	{"PodMonitor", `podMonitor: {enabled: true, labels: {release: prometheus}, interval: 15s, scrapeTimeout: 10s, relabelings: [{targetLabel: team, replacement: a}], metricRelabelings: [{sourceLabels: [topic], regex: x, action: drop}]}`},
 	{"resources", `resources: {requests: {cpu: 1m, memory: 1Gi}, limits: {memory: 1Gi}}`},
+	{"client properties", `{bootstrapServer: "a:1", commandConfig: {existingSecret: client, key: kafka.properties, mountPath: /etc/lso-exporter/kafka}}`},
 	{"user of the pod", `user: null`},
 	{"variables", `env: [{name: HTTPS_PROXY, value: "http://proxy.example:3128"}]`},
 	{"volumes", `volumeMounts: [{name: lso-exporter, mountPath: /etc/more, readOnly: true}]`},
@@ -169,7 +170,11 @@ func TestCasesSetEveryValue(t *testing.T) {
 	}
 	collect(t, set, library, `{image: {repository: r}, config: {}, enabled: true, native: auto}`)
 	for _, name := range []string{standalone, library} {
-		values := load(t, name).Values
+		text, err := os.ReadFile(filepath.Join(charts, name, "values.yaml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		values := parseYAML(t, string(text))
 		for _, path := range leaves(name, values) {
 			if !set[path] && !strings.Contains(path, ".config.") {
 				t.Errorf("no case sets %s", path)
@@ -181,10 +186,7 @@ func TestCasesSetEveryValue(t *testing.T) {
 // collect notes the paths of all that values set.
 func collect(t *testing.T, set map[string]bool, name, text string) {
 	t.Helper()
-	values, err := chartutil.ReadValues([]byte(text))
-	if err != nil {
-		t.Fatalf("%v\n%s", err, text)
-	}
+	values := parseYAML(t, text)
 	var note func(path string, value any)
 	note = func(path string, value any) {
 		set[path] = true

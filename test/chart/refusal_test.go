@@ -14,7 +14,7 @@ func TestWrongValuesAreRefused(t *testing.T) {
 	}{
 		{"a key that does not exist", `replica: 2`, []string{"additional properties 'replica' not allowed"}},
 		{"a key of a section that does not exist", `image: {repo: x}`, []string{"at '/image'", "additional properties 'repo' not allowed"}},
-		{"no replica", `replicas: 0`, []string{"at '/replicas'", "minimum: got 0, want 1"}},
+		{"negative replicas", `replicas: -1`, []string{"at '/replicas'", "minimum: got -1, want 0"}},
 		{"a text for a number", `port: "10308"`, []string{"at '/port'", "got string, want integer"}},
 		{"a port that is none", `port: 70000`, []string{"at '/port'", "maximum: got 70,000, want 65,535"}},
 		{"root", `user: 0`, []string{"at '/user'", "minimum: got 0, want 1"}},
@@ -31,7 +31,6 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		{"a peer with another key", `networkPolicy: {from: [{pods: {}}]}`, []string{"at '/networkPolicy/from/0'", "additional properties 'pods' not allowed"}},
 		{"a digest that is none", `image: {digest: "sha256:0"}`, []string{"at '/image/digest'", "does not match pattern"}},
 		{"an affinity with another key", `affinity: {nodeAffinity: {required: []}}`, []string{"at '/affinity/nodeAffinity'", "additional properties 'required' not allowed"}},
-		{"a secret as a variable", `env: [{name: A, valueFrom: {secretKeyRef: {name: a, key: b}}}]`, []string{"at '/env/0/valueFrom'", "additional properties 'secretKeyRef' not allowed"}},
 		{"a folder of the host", `volumes: [{name: a, hostPath: {path: /}}]`, []string{"at '/volumes/0'", "additional properties 'hostPath' not allowed"}},
 		{"a label by which pods are found", `commonLabels: {app.kubernetes.io/name: other}`, []string{"at '/commonLabels/app.kubernetes.io~1name'"}},
 		{"pod security", `securityContext: {privileged: true}`, []string{"additional properties 'securityContext' not allowed"}},
@@ -40,13 +39,11 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		{"no brokers", `config: {kafka: {brokers: []}}`, []string{"config: kafka.brokers is empty: list at least one host:port"}},
 		{"an instance without brokers", `instances: {a: {config: {kafka: {brokers: []}}}}`, []string{"instances.a.config: kafka.brokers is empty"}},
 		{"what the chart sets", `config: {web: {listen_address: [":1"]}}`, []string{"config: web.listen_address is set by the chart: remove it and use the values port and web.existingSecret"}},
-		{"a password in the configuration", `config: {kafka: {sasl: {password: hunter2}}}`, []string{"config: kafka.sasl.password would stand in a ConfigMap: put it into a Secret"}},
-		{"a client secret in the configuration", `instances: {a: {config: {kafka: {sasl: {oauth: {client_secret: hunter2}}}}}}`, []string{"instances.a.config: kafka.sasl.oauth.client_secret would stand in a ConfigMap"}},
+		{"a password in the configuration", `config: {kafka: {sasl: {password: hunter2}}}`, []string{"config: kafka.sasl.password would be stored in a ConfigMap: put it into a Secret"}},
+		{"a client secret in the configuration", `instances: {a: {config: {kafka: {sasl: {oauth: {client_secret: hunter2}}}}}}`, []string{"instances.a.config: kafka.sasl.oauth.client_secret would be stored in a ConfigMap"}},
 		{"a key that the exporter does not know", `config: {kafka: {broker: a}}`, []string{"at '/config/kafka'", "additional properties 'broker' not allowed"}},
 		{"a value that the exporter does not know", `config: {granularity: topics}`, []string{"at '/config/granularity'", "value must be one of 'partition', 'topic', 'group'"}},
 		{"a secret that is not mounted", `config: {kafka: {sasl: {password: "file:/etc/lso-exporter/secrets/login/password"}}}`, []string{"names /etc/lso-exporter/secrets/login, and secrets.login is not set"}},
-		{"thresholds that the rules have not", `{config: {alerts: {stalled: 1h}}, rules: {enabled: true}}`, []string{"rules.enabled: the rules of the chart have the default thresholds", "--set-file rules.file=RULES"}},
-		{"a rhythm that the rules do not know", `{instances: {a: {config: {sweep: {interval: 5m}}}}, rules: {enabled: true}}`, []string{"rules.enabled: the rules of the chart have the default thresholds"}},
 		{"one port for two", `{web: {existingSecret: web, healthPort: 10308}}`, []string{"port and web.healthPort are the same: choose another one"}},
 		{"a budget for one pod", `podDisruptionBudget: {enabled: true}`, []string{"podDisruptionBudget.enabled: no exporter has more than one replica"}},
 	} {
@@ -57,14 +54,15 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		says         []string
 	}{
 		{"a key that does not exist", `replicas: 2`, []string{"lso-exporter-sidecar", "additional properties 'replicas' not allowed"}},
+		{"rules", `rules: {enabled: true}`, []string{"exporter.enabled=false,rules.enabled=true"}},
 		{"a choice that is none", `native: true`, []string{"at '/native'", "value must be one of 'auto', 'always', 'never'"}},
 		{"root", `user: 0`, []string{"at '/user'", "minimum: got 0, want 1"}},
-		{"no image", `image: {repository: ""}`, []string{"lso-exporter-sidecar: image.repository is not set"}},
-		{"no brokers", `config: {kafka: {brokers: []}}`, []string{"lso-exporter-sidecar: config.kafka.brokers is empty"}},
+		{"no image", `image: {repository: ""}`, []string{"image.repository is not set"}},
+		{"no brokers", `config: {kafka: {brokers: []}}`, []string{"lso-exporter-sidecar: config: kafka.brokers is empty"}},
 		{"what the chart sets", `config: {web: {listen_address: [":1"]}}`, []string{"lso-exporter-sidecar: config.web.listen_address is set by the chart"}},
-		{"pages that the probe cannot ask for", `config: {web: {config_file: web.yml}}`, []string{"lso-exporter-sidecar: config.web.config_file, config.web.health_listen_address: the sidecar has one port"}},
-		{"a password in the configuration", `config: {kafka: {sasl: {password: hunter2}}}`, []string{"lso-exporter-sidecar: config.kafka.sasl.password would stand in a ConfigMap"}},
-		{"a secret that is not mounted", `config: {cluster: /etc/lso-exporter/secrets/ca/ca.crt}`, []string{"lso-exporter-sidecar: the configuration names /etc/lso-exporter/secrets/ca, and secrets.ca is not set"}},
+		{"pages that the probe cannot ask for", `config: {web: {config_file: web.yml}}`, []string{"lso-exporter-sidecar: config.web.config_file, config.web.health_listen_address: the sidecar has one plaintext port"}},
+		{"a password in the configuration", `config: {kafka: {sasl: {password: hunter2}}}`, []string{"lso-exporter-sidecar: config: kafka.sasl.password would be stored in a ConfigMap"}},
+		{"a secret that is not mounted", `config: {cluster: /etc/lso-exporter/secrets/ca/ca.crt}`, []string{"lso-exporter-sidecar: config: a setting names /etc/lso-exporter/secrets/ca, and secrets.ca is not set"}},
 	} {
 		refused(t, "sidecar: "+c.name, application, []string{minimalSidecar, "lso-exporter-sidecar:\n  " + c.values + "\n"}, c.says)
 	}
@@ -102,6 +100,6 @@ func TestDefaultsAreRight(t *testing.T) {
 		mustRender(t, application, version, minimalSidecar)
 	}
 	if _, err := render(t, standalone, "1.28.15"); err == nil {
-		t.Error("rendered without an image and brokers")
+		t.Error("rendered without brokers")
 	}
 }

@@ -1,24 +1,21 @@
-// Package chart judges the charts of deploy/helm as Helm and Kubernetes do: each is
-// rendered by Helm's own engine with every mode and toggle, what comes out is put
-// before Kubernetes' own code of several versions (judge), and the exporter's own
-// "config check" reads the configuration.
-//
-// It is a module of its own, so that nobody who builds the exporter downloads Helm or
-// Kubernetes.
+// Package chart renders the charts with Helm, in every mode and with every value.
+// Kubernetes' own validation code (see judge) checks the manifests, and the exporter
+// checks the configuration. It is a separate module, so that building the exporter
+// does not download Kubernetes.
 package chart
 
 import (
+	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
-	"helm.sh/helm/v3/pkg/chart"
-	"helm.sh/helm/v3/pkg/chart/loader"
-	"helm.sh/helm/v3/pkg/chartutil"
-	"helm.sh/helm/v3/pkg/engine"
 	"sigs.k8s.io/yaml"
 )
 
@@ -33,55 +30,104 @@ const (
 	application = "application"
 )
 
-// load reads a chart; one that uses the library gets it as "helm dependency build"
-// would fetch it.
-func load(t *testing.T, name string) *chart.Chart {
-	t.Helper()
-	if name == application {
-		c := load(t, consumer)
-		delete(c.Values, library)
-		return c
+// binaries is the directory of the programs that the tests build.
+var binaries string
+
+func TestMain(m *testing.M) {
+	var err error
+	if binaries, err = os.MkdirTemp("", "lso-exporter-chart-"); err != nil {
+		panic(err)
 	}
-	c, err := loader.LoadDir(filepath.Join(charts, name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, dependency := range c.Metadata.Dependencies {
-		if !slices.ContainsFunc(c.Dependencies(), func(d *chart.Chart) bool { return d.Name() == dependency.Name }) {
-			c.AddDependency(load(t, dependency.Name))
-		}
-	}
-	return c
+	defer os.RemoveAll(binaries)
+	m.Run()
 }
 
-// render is what "helm template" would print of a chart, by file, for a version of
-// Kubernetes. Values are YAML, the later ones over the earlier.
+func compile(module, main string) string {
+	path := filepath.Join(binaries, filepath.Base(main))
+	if output, err := exec.Command("go", "build", "-C", module, "-o", path, main).CombinedOutput(); err != nil {
+		panic(fmt.Sprintf("build %s: %v\n%s", main, err, output))
+	}
+	return path
+}
+
+var exporterBinary = sync.OnceValue(func() string { return compile("../..", "./cmd/lso-exporter") })
+
+// helmBinary prefers an installed Helm, which saves minutes of compiling.
+var helmBinary = sync.OnceValue(func() string {
+	if path, err := exec.LookPath("helm"); err == nil {
+		return path
+	}
+	return compile("apiserver", "helm.sh/helm/v3/cmd/helm")
+})
+
+func writeFile(t *testing.T, path, content string) string {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(content), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// stage copies a chart and its dependency into dir.
+func stage(t *testing.T, name, dir string) string {
+	t.Helper()
+	if name == application {
+		writeFile(t, filepath.Join(stage(t, consumer, dir), "values.yaml"), "{image: registry.example/consumer:1.0.0, replicas: 3}")
+		return dir
+	}
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(charts, name))); err != nil {
+		t.Fatal(err)
+	}
+	if name == consumer {
+		stage(t, library, filepath.Join(dir, "charts", library))
+	}
+	return dir
+}
+
+// runHelm runs a command on a chart directory. Later values override earlier ones.
+func runHelm(t *testing.T, command, dir string, values ...string) (string, error) {
+	t.Helper()
+	arguments := append(strings.Fields(command), "kafka-watch", dir, "--namespace=monitoring")
+	for _, text := range values {
+		arguments = append(arguments, "--values", writeFile(t, filepath.Join(t.TempDir(), "values.yaml"), text))
+	}
+	output, err := exec.Command(helmBinary(), arguments...).Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		err = errors.New(string(exit.Stderr))
+	}
+	return string(output), err
+}
+
+// render returns the output of "helm template", by template file.
 func render(t *testing.T, name, kubernetes string, values ...string) (map[string]string, error) {
 	t.Helper()
-	all := map[string]any{}
-	for _, text := range values {
-		overlay, err := chartutil.ReadValues([]byte(text))
-		if err != nil {
-			t.Fatalf("values: %v\n%s", err, text)
-		}
-		all = chartutil.MergeTables(overlay, all)
+	output, err := runHelm(t, "template --kube-version="+kubernetes, stage(t, name, t.TempDir()), values...)
+	files := map[string]string{}
+	for _, document := range strings.Split(output, "---\n# Source: ")[1:] {
+		file, content, _ := strings.Cut(document, "\n")
+		files[file] += "\n---\n" + content
 	}
-	version, err := chartutil.ParseKubeVersion(kubernetes)
+	return files, err
+}
+
+// renderNotes wraps NOTES.txt in a manifest, because "helm template" omits it.
+func renderNotes(t *testing.T, values ...string) string {
+	t.Helper()
+	dir := stage(t, standalone, t.TempDir())
+	writeFile(t, filepath.Join(dir, "templates/notes.yaml"), `notes: {{ include (print .Template.BasePath "/NOTES.txt") . | toJson }}`)
+	output, err := runHelm(t, "template --kube-version=1.37.2 --show-only=templates/notes.yaml", dir, values...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := load(t, name)
-	if err := chartutil.ProcessDependenciesWithMerge(c, all); err != nil {
-		return nil, err
+	return parseYAML(t, output).text("notes")
+}
+
+func parseYAML(t *testing.T, text string) (o object) {
+	t.Helper()
+	if err := yaml.Unmarshal([]byte(text), &o); err != nil {
+		t.Fatalf("%v\n%s", err, text)
 	}
-	capabilities := chartutil.DefaultCapabilities.Copy()
-	capabilities.KubeVersion = *version
-	release := chartutil.ReleaseOptions{Name: "kafka-watch", Namespace: "monitoring", Revision: 1, IsInstall: true}
-	rendered, err := chartutil.ToRenderValues(c, all, release, capabilities)
-	if err != nil {
-		return nil, err
-	}
-	return engine.Render(c, rendered)
+	return o
 }
 
 // mustRender is render, of values that are right.
@@ -94,13 +140,11 @@ func mustRender(t *testing.T, name, kubernetes string, values ...string) map[str
 	return files
 }
 
-// manifests is all that goes to Kubernetes: every file but the notes.
+// manifests joins the rendered files.
 func manifests(files map[string]string) string {
 	var b strings.Builder
 	for _, file := range slices.Sorted(maps.Keys(files)) {
-		if !strings.HasSuffix(file, ".txt") {
-			fmt.Fprintf(&b, "---\n%s\n", files[file])
-		}
+		b.WriteString(files[file] + "\n")
 	}
 	return b.String()
 }

@@ -68,8 +68,7 @@ func TestSidecarByVersion(t *testing.T) {
 	}
 }
 
-// Nothing of the sidecar can hold up the application or take it out of its Services,
-// and what restarts the sidecar does not ask Kafka.
+// Nothing of the sidecar can hold up the application or take it out of its Services.
 func TestSidecarLeavesTheApplicationAlone(t *testing.T) {
 	for _, version := range []string{"1.28.15", "1.37.2"} {
 		d := only(t, mustRender(t, application, version, minimalSidecar, "lso-exporter-sidecar: {secrets: {user: {existingSecret: u}}}"), "Deployment")
@@ -78,13 +77,13 @@ func TestSidecarLeavesTheApplicationAlone(t *testing.T) {
 			sidecar = d.at("spec", "template", "spec", "containers", 1)
 		}
 		container := object(sidecar.(map[string]any))
-		for _, probe := range []string{"startupProbe", "readinessProbe"} {
+		for _, probe := range []string{"startupProbe", "readinessProbe", "livenessProbe"} {
 			if container.at(probe) != nil {
 				t.Errorf("%s: the sidecar has a %s", version, probe)
 			}
 		}
-		if path := container.text("livenessProbe", "httpGet", "path"); path != "/healthz" {
-			t.Errorf("%s: the sidecar is alive by %q", version, path)
+		if container.text("args", 1) != "--sidecar" {
+			t.Errorf("%s: a rejected configuration would end the container", version)
 		}
 		if path := container.text("env", 0, "valueFrom", "fieldRef", "fieldPath"); container.text("env", 0, "name") != "POD_IP" || path != "status.podIP" {
 			t.Errorf("%s: the sidecar does not know the pod's address: %v", version, container.at("env"))
@@ -266,12 +265,7 @@ func TestNotes(t *testing.T) {
 		{"brokers as a text", `config: {kafka: {brokers: "kafka-1:9092,kafka-2:9092"}}`, []string{"watches kafka-1:9092,kafka-2:9092."}},
 		{"instances", `instances: {a: {}, b: {}}`, []string{"kafka-watch-lso-exporter-a", "kafka-watch-lso-exporter-b", "no series of a group is in two of them"}},
 	} {
-		notes := ""
-		for file, text := range mustRender(t, standalone, "1.37.2", minimal, c.values) {
-			if strings.HasSuffix(file, "NOTES.txt") {
-				notes = text
-			}
-		}
+		notes := renderNotes(t, minimal, c.values)
 		for _, part := range c.says {
 			if !strings.Contains(notes, part) {
 				t.Errorf("%s: the notes\n%s\ndo not say %q", c.name, notes, part)
@@ -282,12 +276,6 @@ func TestNotes(t *testing.T) {
 
 // The exporter starts with every configuration that the charts render.
 func TestConfigurationsAreGood(t *testing.T) {
-	program := filepath.Join(t.TempDir(), "lso-exporter")
-	build := exec.Command("go", "build", "-o", program, "./cmd/lso-exporter")
-	build.Dir = "../.."
-	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the exporter: %v\n%s", err, output)
-	}
 	checked := 0
 	for _, c := range cases(t) {
 		for name, o := range objects(t, manifests(mustRender(t, c.chart, "1.37.2", c.values...))) {
@@ -302,7 +290,7 @@ func TestConfigurationsAreGood(t *testing.T) {
 			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			check := exec.Command(program, "config", "check", "--config.file="+file)
+			check := exec.Command(exporterBinary(), "config", "check", "--config.file="+file)
 			check.Env = []string{"POD_IP=10.0.0.1"}
 			if output, err := check.CombinedOutput(); err != nil {
 				t.Errorf("%s: %s: %s%s", c.name, name, output, text)
@@ -322,12 +310,15 @@ func mounted(t *testing.T, text, folder string) string {
 	certificate, key := selfSigned(t)
 	for _, path := range regexp.MustCompile(mounts+`\S+`).FindAllString(text, -1) {
 		content := []byte("secret")
+		if strings.HasSuffix(path, "-ca") {
+			path += "/ca.crt"
+		}
 		switch filepath.Ext(path) {
 		case ".crt":
 			content = certificate
 		case ".key":
 			content = key
-		case ".yml":
+		case ".yml", ".properties":
 			content = nil // a web configuration file may be empty
 		}
 		file := filepath.Join(folder, strings.TrimPrefix(path, mounts))

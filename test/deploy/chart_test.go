@@ -1,6 +1,5 @@
-// Package deploy holds what the charts of deploy/helm take over from the exporter to
-// what it is there, and their schemas to being closed. What Helm and Kubernetes make
-// of them is judged by test/chart, a module of its own.
+// Package deploy generates the parts of the charts that derive from the exporter
+// (with -update) and checks that they are current. test/chart renders the charts.
 package deploy
 
 import (
@@ -50,11 +49,9 @@ func same(t *testing.T, file string, want []byte) {
 	}
 }
 
-// Rules and dashboard of the chart are the generated ones, byte for byte.
-func TestRulesAndDashboard(t *testing.T) {
-	for _, generated := range []string{"../../deploy/prometheus/lso-exporter.rules.yml", "../../dashboards/lso-exporter.json"} {
-		same(t, filepath.Join(helm, "lso-exporter/files", filepath.Base(generated)), read(t, generated))
-	}
+// The chart's dashboard is the generated one.
+func TestDashboard(t *testing.T) {
+	same(t, filepath.Join(helm, "lso-exporter/files/lso-exporter.json"), read(t, "../../dashboards/lso-exporter.json"))
 }
 
 // The charts know the keys of the exporter's configuration by its own schema, which
@@ -130,6 +127,10 @@ func TestValuesAndSchema(t *testing.T) {
 			t.Fatal(err)
 		}
 		delete(schema.Properties, "global")
+		if chart == "lso-exporter-sidecar" { // known only to be refused with directions
+			delete(schema.Properties, "rules")
+			delete(schema.Properties, "dashboard")
+		}
 		shown, known := slices.Sorted(maps.Keys(values)), slices.Sorted(maps.Keys(schema.Properties))
 		if !slices.Equal(shown, known) {
 			t.Errorf("%s: values.yaml has\n%v\nthe schema\n%v", chart, shown, known)

@@ -1,5 +1,6 @@
-# The exporter's own user on a cluster of Strimzi. It may look and write nothing;
-# docs/security.md says what is missing without each right.
+# A read-only Strimzi user for the exporter; docs/security.md explains the ACLs. If
+# the cluster has no simple authorization, remove spec.authorization, or the User
+# Operator rejects this resource.
 apiVersion: kafka.strimzi.io/v1   # before Strimzi 0.49: kafka.strimzi.io/v1beta2
 kind: KafkaUser
 metadata:

@@ -1,4 +1,4 @@
-# A cluster that wants tokens: OAUTHBEARER with client credentials.
+# OAUTHBEARER with client credentials.
 #
 #   kubectl create secret generic lso-exporter --from-literal=client-secret=...
 #   helm install lso-exporter ../lso-exporter -f values-oauthbearer.yaml

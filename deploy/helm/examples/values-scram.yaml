@@ -13,7 +13,7 @@ config:
     brokers: [my-cluster-kafka-bootstrap:9093]
     tls:
       enabled: true
-      ca_file: /etc/lso-exporter/secrets/cluster-ca/ca.crt
+      ca_file: /etc/lso-exporter/secrets/cluster-ca
     sasl:
       mechanism: SCRAM-SHA-512
       username: lso-exporter

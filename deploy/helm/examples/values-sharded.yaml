@@ -7,7 +7,7 @@ config:
   cluster: main
   kafka:
     brokers: [kafka-1:9092, kafka-2:9092, kafka-3:9092]
-  # How the cluster is set up needs to be looked at once.
+  # Only one instance needs to audit the cluster.
   collectors:
     audit: false
 

@@ -1,9 +1,9 @@
-# A cluster of Strimzi whose listener wants client certificates:
+# A Strimzi listener with mutual TLS:
 #
 #   kubectl apply -f kafkauser.yaml
 #   helm install lso-exporter ../lso-exporter -f values-strimzi-mtls.yaml
 #
-# in the namespace of the cluster, as a pod mounts Secrets of its own namespace only.
+# Run both in the cluster's namespace: a pod can only mount Secrets from its own.
 image:
   repository: registry.example/lso-exporter
 
@@ -13,12 +13,13 @@ config:
     brokers: [my-cluster-kafka-bootstrap:9093]
     tls:
       enabled: true
-      ca_file: /etc/lso-exporter/secrets/cluster-ca/ca.crt
+      ca_file: /etc/lso-exporter/secrets/cluster-ca
       cert_file: /etc/lso-exporter/secrets/user/user.crt
       key_file: /etc/lso-exporter/secrets/user/user.key
 
 secrets:
-  # The CA of the brokers. The ca.crt in the user's Secret is another: that of clients.
+  # The brokers' CA; the ca.crt in the user's Secret signs clients. ca_file names the
+  # whole directory, which also holds the previous CA during a key replacement.
   cluster-ca:
     existingSecret: my-cluster-cluster-ca-cert
   # Made by the user operator for the KafkaUser of the same name.

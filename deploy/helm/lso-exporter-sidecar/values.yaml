@@ -1,53 +1,63 @@
-# Set these in your own chart, under the key lso-exporter-sidecar. What the chart
-# makes of each is in README.md; what is not named here is refused
-# (values.schema.json).
+# Set these in your own chart, under the key lso-exporter-sidecar. See README.md.
+# values.schema.json rejects unknown values.
 
-# Whether there is a sidecar at all.
+# If false, the templates render nothing.
 enabled: true
 
-# A native sidecar is an init container that keeps running: it is there before the
-# application and after it, and does not keep a Job from completing. auto: from
-# Kubernetes 1.29 on, a plain container below. always, never: whatever the version.
+# auto, always or never. A native sidecar is an init container that keeps running, and
+# does not keep a Job from completing. auto uses one from Kubernetes 1.29.
 native: auto
 
 image:
-  # Where your cluster finds the image: see docs/image.md. Required.
-  repository: ""
-  # Defaults to the chart's appVersion. A digest (sha256:...) wins over it.
+  # The release workflow pushes here. For an image that you build, name your own
+  # registry (docs/image.md).
+  repository: ghcr.io/lso-exporter/lso-exporter
+  # Default: the chart's appVersion. A digest (sha256:...) takes precedence.
   tag: ""
   digest: ""
   pullPolicy: IfNotPresent
 
-# The exporter's configuration (docs/configuration.md), as it would stand in
-# lso-exporter.yml. The chart itself sets web.listen_address. ${POD_IP} is the pod's
-# address.
+# Bootstrap servers, as host:port. Overrides config.kafka.brokers.
+bootstrapServer: ""
+
+# A Secret with a Java or librdkafka client properties file and the keystores it names.
+# Relative paths in the file resolve in mountPath.
+commandConfig:
+  existingSecret: ""
+  key: client.properties
+  mountPath: /etc/lso-exporter/client
+
+# The exporter's configuration file (docs/configuration.md). The chart sets the listen
+# addresses and web.config_file.
 config:
   kafka:
-    # Bootstrap brokers, host:port each. Required.
+    # Required, unless bootstrapServer or commandConfig supplies them.
     brokers: []
-  # What the pod's own consumers are assigned (docs/scope.md), so that no series is
-  # shown by two pods. By client ids instead: client_id, and host "".
+  # Report only the partitions assigned to this pod, so that no two pods export the same
+  # series. Behind a proxy, set client_id and host: "" instead.
   scope:
     kind: assigned
     host: ${POD_IP}
 
-# Files with secrets, of a principal that is the exporter's own and may only look.
-# A key is the name of a folder below /etc/lso-exporter/secrets; each is an existing
-# Secret, or one that the chart makes of data.
+# Secrets to mount at /etc/lso-exporter/secrets/NAME. Each is an existing Secret, or
+# one that the chart creates from data.
 secrets: {}
 
-# Port of all pages, in the network of your pods.
+# The HTTP port.
 port: 10308
 
 # How the Prometheus operator finds the sidecars.
 podMonitor:
   enabled: false
-  # What the podMonitorSelector of your Prometheus asks for.
+  # Labels that match your Prometheus' monitor selector.
   labels: {}
-  # Prometheus' own where empty.
+  # Default: Prometheus' global settings.
   interval: ""
   scrapeTimeout: ""
+  relabelings: []
+  metricRelabelings: []
 
+# GOMEMLIMIT is set to 85% of the memory limit, unless env sets it.
 resources:
   requests:
     cpu: 10m
@@ -58,12 +68,12 @@ resources:
 # Numeric user and group of the exporter's process; null leaves them to the pod.
 user: 65532
 
-# Variables of the exporter's process besides POD_IP, such as a proxy for the token
-# endpoint, or for ${NAME} in the configuration: each with a value, or valueFrom a key of
-# a ConfigMap or a field of the pod. Secrets are files.
+# Environment variables, for a proxy or for ${NAME} in config. Each has a value, or
+# valueFrom with secretKeyRef, configMapKeyRef or fieldRef. Unlike a mounted Secret, a
+# variable changes only on restart.
 env: []
 
-# Where the exporter has volumes of your pods besides, such as a CA.
+# Mounts of your pod's volumes, such as a CA bundle.
 #
 # volumeMounts:
 #   - {name: company-ca, mountPath: /etc/company-ca, readOnly: true}

@@ -1,27 +1,42 @@
-# What the chart makes of each value is in README.md; what is not named here is
-# refused (values.schema.json).
+# See README.md. values.schema.json rejects unknown values.
+
+# If false, the chart renders nothing. Use it as a dependency's condition.
+enabled: true
+
+exporter:
+  # If false, only the rules and the dashboard are installed, for sidecars.
+  enabled: true
 
 image:
-  # Where your cluster finds the image: see docs/image.md. Required.
-  repository: ""
-  # Defaults to the chart's appVersion. A digest (sha256:...) wins over it.
+  # The release workflow pushes here. For an image that you build, name your own
+  # registry (docs/image.md).
+  repository: ghcr.io/lso-exporter/lso-exporter
+  # Default: the chart's appVersion. A digest (sha256:...) takes precedence.
   tag: ""
   digest: ""
   pullPolicy: IfNotPresent
   # Names of Secrets in the release's namespace.
   pullSecrets: []
 
-# The exporter's configuration (docs/configuration.md), as it would stand in
-# lso-exporter.yml. The chart itself sets web.listen_address,
-# web.health_listen_address and web.config_file.
+# Bootstrap servers, as host:port. Overrides config.kafka.brokers.
+bootstrapServer: ""
+
+# A Secret with a Java or librdkafka client properties file and the keystores it names.
+# Relative paths in the file resolve in mountPath.
+commandConfig:
+  existingSecret: ""
+  key: client.properties
+  mountPath: /etc/lso-exporter/client
+
+# The exporter's configuration file (docs/configuration.md). The chart sets the listen
+# addresses and web.config_file.
 config:
   kafka:
-    # Bootstrap brokers, host:port each. Required.
+    # Required, unless bootstrapServer or commandConfig supplies them.
     brokers: []
 
-# Several exporters from one release, each with a part of the cluster. A key is the
-# name of one; its config is laid over the config above, and lists are replaced as
-# a whole. Empty for a single exporter that watches everything.
+# Several exporters that each monitor part of the cluster, by name. An instance's
+# config is merged over the one above; lists are replaced.
 #
 # instances:
 #   payments:
@@ -35,12 +50,11 @@ config:
 #     resources: {limits: {memory: 512Mi}}
 instances: {}
 
-# Pods of each exporter. Two show every series twice; the rules and the dashboard of
-# the chart allow for that.
+# Pods per exporter. The rules and the dashboard deduplicate their series.
 replicas: 1
 
-# Files with secrets. A key is the name of a folder below /etc/lso-exporter/secrets;
-# each is an existing Secret, or one that the chart makes of data.
+# Secrets to mount at /etc/lso-exporter/secrets/NAME. Each is an existing Secret, or
+# one that the chart creates from data.
 #
 # secrets:
 #   kafka: {existingSecret: lso-exporter}         # …/secrets/kafka/user.crt
@@ -48,11 +62,11 @@ replicas: 1
 #   login: {data: {password: not-in-version-control}}
 secrets: {}
 
-# false: a change of the configuration is read by the running exporter, which keeps
-# its memory of how long things stand still. true: it replaces the pods.
+# Replace the pods when the configuration changes. By default the exporter reloads it
+# and keeps its history.
 restartOnChange: false
 
-# Port of all pages.
+# The HTTP port.
 port: 10308
 
 web:
@@ -61,8 +75,8 @@ web:
   existingSecret: ""
   # Whether web.yml has a tls_server_config: the monitor uses HTTPS.
   https: false
-  # With existingSecret: a port of its own, without TLS and passwords, for the probes,
-  # which can give no password and no client certificate.
+  # With existingSecret, the probes use this plaintext port, because they cannot
+  # authenticate.
   healthPort: 10309
 
 service:
@@ -72,22 +86,26 @@ service:
 # How the Prometheus operator finds the exporter: PodMonitor, ServiceMonitor, or none.
 monitor:
   kind: none
-  # What the podMonitorSelector or serviceMonitorSelector of your Prometheus asks for.
+  # Labels that match your Prometheus' monitor selector.
   labels: {}
-  # Prometheus' own where empty.
+  # Default: Prometheus' global settings.
   interval: ""
   scrapeTimeout: ""
-  # With web.existingSecret: how Prometheus logs in, and what it trusts.
+  relabelings: []
+  metricRelabelings: []
+  # Prometheus' credentials and CA, for web.existingSecret.
   basicAuth: {}
   tlsConfig: {}
 
-# The alert rules as a PrometheusRule, with the default thresholds.
+# A PrometheusRule with the thresholds in config.alerts. Enable it in one release per
+# Prometheus.
 rules:
   enabled: false
-  # What the ruleSelector of your Prometheus asks for.
+  # Labels that match your Prometheus' ruleSelector.
   labels: {}
-  # Rules with other thresholds: --set-file rules.file=FILE with what
-  # "lso-exporter rules" printed into FILE.
+  # Labels added to every alert, for routing.
+  alertLabels: {}
+  # Your own rule file instead: --set-file rules.file=FILE.
   file: ""
 
 # The dashboard in a ConfigMap, which Grafana's sidecar picks up by its labels.
@@ -99,14 +117,13 @@ dashboard:
 
 networkPolicy:
   enabled: false
-  # Who may connect to the port: peers of a NetworkPolicy. Empty for everybody.
+  # NetworkPolicy peers that may connect. If empty, all may.
   from: []
   egress:
-    # Whether to limit where the exporter connects to. DNS stays open, at the ports of
-    # the DNS pods (OpenShift: 5353).
+    # Restrict outgoing connections. DNS stays open on dnsPorts (OpenShift: 5353).
     enabled: false
     dnsPorts: [53]
-    # Brokers and, with OAUTHBEARER, the token endpoint: peers and ports of each.
+    # Peers and ports of the brokers and of any token endpoint, STS or KDC.
     to: []
 
 # Only for exporters with more than one replica.
@@ -119,6 +136,7 @@ serviceAccount:
   name: ""
   annotations: {}
 
+# GOMEMLIMIT is set to 85% of the memory limit, unless env sets it.
 resources:
   requests:
     cpu: 20m
@@ -130,17 +148,16 @@ resources:
 # (OpenShift).
 user: 65532
 
-# Variables of the process, such as a proxy for the token endpoint, or for ${NAME} in the
-# configuration: each with a value, or valueFrom a key of a ConfigMap or a field of the
-# pod. Secrets are files.
+# Environment variables, for a proxy or for ${NAME} in config. Each has a value, or
+# valueFrom with secretKeyRef, configMapKeyRef or fieldRef. Unlike a mounted Secret, a
+# variable changes only on restart.
 #
 # env:
 #   - {name: HTTPS_PROXY, value: "http://proxy.example:3128"}
 #   - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
 env: []
 
-# Volumes of the pod besides, and where the exporter has them: of ConfigMaps, Secrets,
-# and CSI drivers, as for a store of secrets.
+# Additional configMap, secret, projected and csi volumes, and their mounts.
 #
 # volumes:
 #   - {name: company-ca, configMap: {name: company-ca}}
@@ -163,7 +180,7 @@ topologySpread:
     maxSkew: 1
     whenUnsatisfiable: ScheduleAnyway
 priorityClassName: ""
-# Hosts that DNS does not know.
+# Additional /etc/hosts entries.
 #
 # hostAliases:
 #   - {ip: 10.0.0.7, hostnames: [kafka-1.example]}

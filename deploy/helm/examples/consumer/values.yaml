@@ -2,7 +2,7 @@
 image: registry.example/consumer:1.0.0
 replicas: 3
 
-# Those of the sidecar.
+# The sidecar's values.
 lso-exporter-sidecar:
   image:
     repository: registry.example/lso-exporter
@@ -11,11 +11,10 @@ lso-exporter-sidecar:
       brokers: [my-cluster-kafka-bootstrap:9093]
       tls:
         enabled: true
-        ca_file: /etc/lso-exporter/secrets/cluster-ca/ca.crt
+        ca_file: /etc/lso-exporter/secrets/cluster-ca
         cert_file: /etc/lso-exporter/secrets/user/user.crt
         key_file: /etc/lso-exporter/secrets/user/user.key
-    # What the application reads, so that not every pod reads the whole cluster, and
-    # the topic that shows offset commits that wait for a transaction.
+    # Limit each pod's requests to what the application consumes.
     topics:
       include: orders|__consumer_offsets
     groups:
@@ -23,7 +22,7 @@ lso-exporter-sidecar:
   secrets:
     cluster-ca:
       existingSecret: my-cluster-cluster-ca-cert
-    # Of the exporter's own KafkaUser, which may only look; not the application's.
+    # The exporter's read-only KafkaUser, not the application's.
     user:
       existingSecret: lso-exporter
   podMonitor:

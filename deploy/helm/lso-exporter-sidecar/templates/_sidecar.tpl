@@ -1,6 +1,6 @@
 {{/*
-What other charts include. Each takes the chart's root context, and gives nothing
-where there is no sidecar:
+Templates for your chart. Each takes its root context and renders nothing if the
+sidecar is disabled:
 
   lso-exporter-sidecar.initContainers   entries of spec.initContainers
   lso-exporter-sidecar.containers       entries of spec.containers
@@ -8,8 +8,7 @@ where there is no sidecar:
   lso-exporter-sidecar.podLabels        labels of the pods, by which they are scraped
   lso-exporter-sidecar.objects          documents: ConfigMap, Secrets, PodMonitor
 
-Of the first two, one is empty: which, is decided by the value native and by the
-version of Kubernetes.
+Only one of the first two renders, depending on native and the Kubernetes version.
 */}}
 {{- define "lso-exporter-sidecar.initContainers" -}}
 {{- if eq (include "lso-exporter-sidecar.kind" .) "native" -}}
@@ -30,10 +29,10 @@ version of Kubernetes.
 - name: lso-exporter
   configMap:
     name: {{ include "lso-exporter-sidecar.fullname" . }}
+    optional: true
 {{- /*
-The pod's fsGroup is the application's, so all may read; only the exporter has it
-mounted. Were it not optional, no container of the pod would be made while a Secret
-is missing.
+The files are world-readable because fsGroup belongs to the application; only the
+exporter mounts them. A missing volume must not keep the pod from starting.
 */}}
 {{- range $name := keys $values.secrets | sortAlpha }}
 - name: lso-exporter-{{ $name }}
@@ -42,24 +41,29 @@ is missing.
     defaultMode: 0444
     optional: true
 {{- end }}
+{{- with ($values.commandConfig).existingSecret }}
+- name: command-config-lso-exporter
+  secret:
+    secretName: {{ . }}
+    defaultMode: 0444
+    optional: true
+{{- end }}
 {{- end -}}
 {{- end -}}
 
 {{- define "lso-exporter-sidecar.podLabels" -}}
 {{- if (index .Values "lso-exporter-sidecar").enabled -}}
-lso-exporter/sidecar: {{ .Release.Name | quote }}
+lso-exporter/sidecar: {{ include "lso-exporter-sidecar.owner" . | quote }}
 {{- end -}}
 {{- end -}}
 
 {{- define "lso-exporter-sidecar.objects" -}}
 {{- $values := index .Values "lso-exporter-sidecar" -}}
 {{- if $values.enabled }}
-{{- $text := include "lso-exporter-sidecar.config" . }}
-{{- range regexFindAll "/etc/lso-exporter/secrets/[^/\\s\"']+" $text -1 | uniq }}
-  {{- if not (hasKey $values.secrets (base .)) }}
-    {{- fail (printf "lso-exporter-sidecar: the configuration names %s, and secrets.%s is not set: set it to an existing Secret or to data" . (base .)) }}
-  {{- end }}
+{{- if or ($values.rules).enabled ($values.dashboard).enabled }}
+  {{- fail "lso-exporter-sidecar: install rules and dashboard once for all sidecars, with the lso-exporter chart: --set exporter.enabled=false,rules.enabled=true,dashboard.enabled=true" }}
 {{- end }}
+{{- $text := include "lso-exporter-sidecar.config" . }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -100,15 +104,7 @@ spec:
       {{- include "lso-exporter-sidecar.podLabels" . | nindent 6 }}
   podMetricsEndpoints:
     - port: lso-exporter
-      path: {{ ($values.config.web | default dict).telemetry_path | default "/metrics" }}
-      # The label "cluster" is the exporter's, not the target's.
-      honorLabels: true
-      {{- with $values.podMonitor.interval }}
-      interval: {{ . }}
-      {{- end }}
-      {{- with $values.podMonitor.scrapeTimeout }}
-      scrapeTimeout: {{ . }}
-      {{- end }}
+      {{- include "lso-exporter-sidecar.endpoint" (dict "monitor" $values.podMonitor "config" $values.config) | nindent 6 }}
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -126,9 +122,8 @@ none
 {{- end -}}
 
 {{/*
-The container. It has no startup and no readiness probe: those of a sidecar hold up
-the start of the application, and take the pod out of its Services. Alive is its
-process alone, whatever Kafka does; restarting it restarts nothing else.
+The container has no probes. A startup probe would delay the application, and a failed
+readiness or liveness probe would make its pod unready.
 */}}
 {{- define "lso-exporter-sidecar.container" -}}
 {{- $values := index .Values "lso-exporter-sidecar" -}}
@@ -137,14 +132,22 @@ process alone, whatever Kafka does; restarting it restarts nothing else.
   imagePullPolicy: {{ $values.image.pullPolicy }}
   args:
     - serve
+    - --sidecar
     - --config.file=/etc/lso-exporter/config/lso-exporter.yml
+  {{- with include "lso-exporter-sidecar.clientPath" $values }}
+  workingDir: {{ . }}
+  {{- end }}
   env:
     - name: POD_IP
       valueFrom:
         fieldRef:
           fieldPath: status.podIP
-    {{- with $values.env }}
-    {{- toYaml . | nindent 4 }}
+    {{- $env := deepCopy ($values.env | default list) }}
+    {{- range $env }}
+      {{- with or (.valueFrom).secretKeyRef (.valueFrom).configMapKeyRef }}{{ $_ := set . "optional" true }}{{ end }}
+    {{- end }}
+    {{- with include "lso-exporter-sidecar.env" (dict "env" $env "resources" $values.resources) }}
+    {{- . | nindent 4 }}
     {{- end }}
   ports:
     - name: lso-exporter
@@ -161,13 +164,6 @@ process alone, whatever Kafka does; restarting it restarts nothing else.
       drop: [ALL]
     seccompProfile:
       type: RuntimeDefault
-  livenessProbe:
-    httpGet:
-      path: /healthz
-      port: lso-exporter
-    periodSeconds: 10
-    timeoutSeconds: 5
-    failureThreshold: 6
   {{- with $values.resources }}
   resources:
     {{- toYaml . | nindent 4 }}
@@ -181,12 +177,17 @@ process alone, whatever Kafka does; restarting it restarts nothing else.
       mountPath: /etc/lso-exporter/secrets/{{ $name }}
       readOnly: true
     {{- end }}
+    {{- with include "lso-exporter-sidecar.clientPath" $values }}
+    - name: command-config-lso-exporter
+      mountPath: {{ . }}
+      readOnly: true
+    {{- end }}
     {{- with $values.volumeMounts }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 {{- end -}}
 
-{{/* What stands in the exporter's file: the values' config, and what the chart sets. */}}
+{{/* The exporter's configuration file. */}}
 {{- define "lso-exporter-sidecar.config" -}}
 {{- $values := index .Values "lso-exporter-sidecar" -}}
 {{- $config := deepCopy $values.config -}}
@@ -195,26 +196,29 @@ process alone, whatever Kafka does; restarting it restarts nothing else.
   {{- fail "lso-exporter-sidecar: config.web.listen_address is set by the chart: remove it and use the value port" -}}
 {{- end -}}
 {{- if or (hasKey $web "config_file") (hasKey $web "health_listen_address") -}}
-  {{- fail "lso-exporter-sidecar: config.web.config_file, config.web.health_listen_address: the sidecar has one port, in clear: remove them" -}}
+  {{- fail "lso-exporter-sidecar: config.web.config_file, config.web.health_listen_address: the sidecar has one plaintext port: remove them" -}}
 {{- end -}}
-{{- $kafka := $config.kafka | default dict -}}
-{{- if not $kafka.brokers -}}
-  {{- fail "lso-exporter-sidecar: config.kafka.brokers is empty: list at least one host:port" -}}
-{{- end -}}
-{{- $sasl := $kafka.sasl | default dict -}}
-{{- $secrets := dict "kafka.sasl.password" $sasl.password "kafka.sasl.oauth.client_secret" ($sasl.oauth | default dict).client_secret -}}
-{{- range $key, $value := $secrets -}}
-  {{- if and $value (not (hasPrefix "file:" $value)) -}}
-    {{- fail (printf "lso-exporter-sidecar: config.%s would stand in a ConfigMap: put it into a Secret, name that in the value secrets, and write file:/etc/lso-exporter/secrets/NAME/KEY" $key) -}}
-  {{- end -}}
-{{- end -}}
+{{- include "lso-exporter-sidecar.applyConnection" (dict "config" $config "values" $values) -}}
+{{- include "lso-exporter-sidecar.validate" (dict "config" $config "values" $values "at" "lso-exporter-sidecar: config: ") -}}
 {{- $_ := set $web "listen_address" (list (printf ":%v" $values.port)) -}}
 {{- $_ := set $config "web" $web -}}
 {{- toYaml $config -}}
 {{- end -}}
 
+{{/*
+Identifies the including chart. The charts under an umbrella share one release name,
+so there the chart's name and a hash of its position are added.
+*/}}
+{{- define "lso-exporter-sidecar.owner" -}}
+{{- if or (contains "/charts/" .Template.BasePath) (hasKey .Subcharts "lso-exporter") -}}
+{{- printf "%s-%s" .Release.Name .Chart.Name | lower | replace "_" "-" | trunc 33 | trimAll "-." }}-{{ print .Release.Name "/" .Template.BasePath | sha256sum | trunc 6 -}}
+{{- else -}}
+{{- .Release.Name -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "lso-exporter-sidecar.fullname" -}}
-{{- printf "%s-lso-exporter" (.Release.Name | trunc 40 | trimSuffix "-") -}}
+{{- printf "%s-lso-exporter" (include "lso-exporter-sidecar.owner" . | trunc 40 | trimSuffix "-") -}}
 {{- end -}}
 
 {{- define "lso-exporter-sidecar.secretName" -}}
@@ -229,11 +233,5 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 
 {{- define "lso-exporter-sidecar.image" -}}
-{{- $image := (index .Values "lso-exporter-sidecar").image -}}
-{{- $repository := required "lso-exporter-sidecar: image.repository is not set: name the image that your cluster can pull (docs/image.md tells how it is built)" $image.repository -}}
-{{- if $image.digest -}}
-{{- printf "%s@%s" $repository $image.digest -}}
-{{- else -}}
-{{- printf "%s:%s" $repository ($image.tag | default (index .Subcharts "lso-exporter-sidecar").Chart.AppVersion) -}}
-{{- end -}}
+{{- include "lso-exporter-sidecar.imageReference" (dict "image" (index .Values "lso-exporter-sidecar").image "version" (index .Subcharts "lso-exporter-sidecar").Chart.AppVersion) -}}
 {{- end -}}

@@ -22,13 +22,13 @@
 {{- end -}}
 {{- end -}}
 
-{{/* What selects all pods of the release. */}}
+{{/* The labels that select all pods of the release. */}}
 {{- define "lso-exporter.selectorLabels" -}}
 app.kubernetes.io/name: {{ include "lso-exporter.name" . }}
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 
-{{/* Of every object; those of the chart's own win. */}}
+{{/* The labels of every object. The chart's own take precedence. */}}
 {{- define "lso-exporter.labels" -}}
 {{- mergeOverwrite (deepCopy .Values.commonLabels) (include "lso-exporter.ownLabels" . | fromYaml) | toYaml -}}
 {{- end -}}
@@ -40,32 +40,32 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimSuffix "-" }}
 {{- end -}}
 
-{{- define "lso-exporter.image" -}}
-{{- $image := .Values.image -}}
-{{- $repository := required "image.repository is not set: name the image that your cluster can pull (docs/image.md tells how it is built)" $image.repository -}}
-{{- if $image.digest -}}
-{{- printf "%s@%s" $repository $image.digest -}}
-{{- else -}}
-{{- printf "%s:%s" $repository ($image.tag | default .Chart.AppVersion) -}}
+{{/* Whether the release installs anything. A missing key counts as true, for --reuse-values. */}}
+{{- define "lso-exporter.enabled" -}}
+{{- if ne (toString .Values.enabled) "false" }}true{{ end -}}
 {{- end -}}
+
+{{/* Whether it runs exporters, as opposed to installing only rules and dashboard. */}}
+{{- define "lso-exporter.runs" -}}
+{{- if ne (toString (.Values.exporter).enabled) "false" }}{{ include "lso-exporter.enabled" . }}{{ end -}}
 {{- end -}}
 
 {{/*
-The exporters of the release, as JSON: an object with the key "list", each with
-component (the label that tells it from the others), name (of its objects),
-replicas, resources, and config (what stands in its file). A release without
-instances has one, the component "exporter".
+The exporters of the release, as JSON under the key "list". Each has component (its
+label), name, replicas, resources and config. Without instances there is one, the
+component "exporter".
 */}}
 {{- define "lso-exporter.exporters" -}}
 {{- $root := . -}}
 {{- $list := list -}}
-{{- if .Values.instances -}}
+{{- if not (include "lso-exporter.runs" .) -}}
+{{- else if .Values.instances -}}
   {{- range $name := keys .Values.instances | sortAlpha -}}
     {{- $instance := index $root.Values.instances $name | default dict -}}
     {{- $list = append $list (dict
       "component" $name
       "name" (printf "%s-%s" (include "lso-exporter.fullname" $root) $name)
-      "replicas" ($instance.replicas | default $root.Values.replicas)
+      "replicas" (dig "replicas" $root.Values.replicas $instance)
       "resources" (mergeOverwrite (deepCopy $root.Values.resources) ($instance.resources | default dict))
       "config" (include "lso-exporter.config" (dict "root" $root "overlay" ($instance.config | default dict) "at" (printf "instances.%s.config" $name)) | fromYaml)) -}}
   {{- end -}}
@@ -80,27 +80,20 @@ instances has one, the component "exporter".
 {{- dict "list" $list | toJson -}}
 {{- end -}}
 
-{{/* The configuration of one exporter: that of all, the overlay, and what the chart sets. */}}
+{{/* The configuration of one exporter: the shared one, its overlay and the chart's own settings. */}}
 {{- define "lso-exporter.config" -}}
 {{- $root := .root -}}
-{{- $config := mergeOverwrite (deepCopy $root.Values.config) (deepCopy .overlay) -}}
+{{- $config := deepCopy $root.Values.config -}}
+{{- include "lso-exporter.applyConnection" (dict "config" $config "values" $root.Values) -}}
+{{- $config = mergeOverwrite $config (deepCopy .overlay) -}}
 {{- $web := $config.web | default dict -}}
 {{- range $key := list "listen_address" "health_listen_address" "config_file" -}}
   {{- if hasKey $web $key -}}
     {{- fail (printf "%s: web.%s is set by the chart: remove it and use the values port and web.existingSecret" $.at $key) -}}
   {{- end -}}
 {{- end -}}
-{{- $kafka := $config.kafka | default dict -}}
-{{- if not $kafka.brokers -}}
-  {{- fail (printf "%s: kafka.brokers is empty: list at least one host:port" .at) -}}
-{{- end -}}
-{{- $sasl := $kafka.sasl | default dict -}}
-{{- $secrets := dict "kafka.sasl.password" $sasl.password "kafka.sasl.oauth.client_secret" ($sasl.oauth | default dict).client_secret -}}
-{{- range $key, $value := $secrets -}}
-  {{- if and $value (not (hasPrefix "file:" $value)) -}}
-    {{- fail (printf "%s: %s would stand in a ConfigMap: put it into a Secret, name that in the value secrets, and write file:/etc/lso-exporter/secrets/NAME/KEY" $.at $key) -}}
-  {{- end -}}
-{{- end -}}
+{{- include "lso-exporter.applyConnection" (dict "config" $config "values" dict) -}}
+{{- include "lso-exporter.validate" (dict "config" $config "values" $root.Values "at" (print .at ": ")) -}}
 {{- $_ := set $web "listen_address" (list (printf ":%v" $root.Values.port)) -}}
 {{- if $root.Values.web.existingSecret -}}
   {{- if eq (int $root.Values.port) (int $root.Values.web.healthPort) -}}
@@ -113,7 +106,7 @@ instances has one, the component "exporter".
 {{- toYaml $config -}}
 {{- end -}}
 
-{{/* How the kubelet asks for a page. */}}
+{{/* An HTTP probe. */}}
 {{- define "lso-exporter.probe" -}}
 httpGet:
   path: {{ .path }}

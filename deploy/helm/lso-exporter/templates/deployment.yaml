@@ -16,8 +16,7 @@ spec:
   replicas: {{ .replicas }}
   revisionHistoryLimit: 3
   {{- /*
-  One that goes before its successor comes leaves a gap of a sweep; two at a time
-  would show every series twice.
+  Stopping the old pod first loses one sweep. An overlap would duplicate every series.
   */}}
   strategy:
     {{- if gt (int .replicas) 1 }}
@@ -36,8 +35,8 @@ spec:
     metadata:
       labels:
         {{- /*
-        Those by which the pods are found win over all others. The chart's version is
-        not among them, so that another one alone does not replace the pods.
+        Selector labels take precedence. The chart version is left out, so that a new
+        version alone does not replace the pods.
         */}}
         {{- $own := include "lso-exporter.selectorLabels" $ | fromYaml }}
         {{- $own = set $own "app.kubernetes.io/component" .component }}
@@ -78,14 +77,17 @@ spec:
           type: RuntimeDefault
       containers:
         - name: lso-exporter
-          image: {{ include "lso-exporter.image" $ | quote }}
+          image: {{ include "lso-exporter.imageReference" (dict "image" $.Values.image "version" $.Chart.AppVersion) | quote }}
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           args:
             - serve
             - --config.file=/etc/lso-exporter/config/lso-exporter.yml
-          {{- with $.Values.env }}
+          {{- with include "lso-exporter.clientPath" $.Values }}
+          workingDir: {{ . }}
+          {{- end }}
+          {{- with include "lso-exporter.env" (dict "env" $.Values.env "resources" .resources) }}
           env:
-            {{- toYaml . | nindent 12 }}
+            {{- . | nindent 12 }}
           {{- end }}
           ports:
             - name: metrics
@@ -100,10 +102,8 @@ spec:
             capabilities:
               drop: [ALL]
           {{- /*
-          Alive is the process alone: to restart it because Kafka is away would lose
-          what it remembers and help nobody. Ready is its view of the cluster; that
-          keeps nobody from scraping it. It listens within a second of its start,
-          so that there is nothing for a startup probe to wait for.
+          Liveness ignores Kafka: a restart would only lose history. Readiness reflects
+          the view of the cluster and does not affect scraping.
           */}}
           livenessProbe:
             {{- include "lso-exporter.probe" (dict "root" $ "path" "/healthz") | nindent 12 }}
@@ -133,6 +133,11 @@ spec:
               mountPath: /etc/lso-exporter/secrets/{{ $name }}
               readOnly: true
             {{- end }}
+            {{- with include "lso-exporter.clientPath" $.Values }}
+            - name: command-config
+              mountPath: {{ . }}
+              readOnly: true
+            {{- end }}
             {{- with $.Values.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -150,6 +155,12 @@ spec:
         - name: secret-{{ $name }}
           secret:
             secretName: {{ include "lso-exporter.secretName" (dict "root" $ "name" $name) }}
+            defaultMode: 0440
+        {{- end }}
+        {{- with ($.Values.commandConfig).existingSecret }}
+        - name: command-config
+          secret:
+            secretName: {{ . }}
             defaultMode: 0440
         {{- end }}
         {{- with $.Values.volumes }}

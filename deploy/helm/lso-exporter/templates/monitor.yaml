@@ -1,5 +1,5 @@
 {{- $monitor := .Values.monitor }}
-{{- if ne $monitor.kind "none" }}
+{{- if and (include "lso-exporter.runs" .) (ne $monitor.kind "none") }}
 apiVersion: monitoring.coreos.com/v1
 kind: {{ $monitor.kind }}
 metadata:
@@ -13,24 +13,8 @@ spec:
       {{- include "lso-exporter.selectorLabels" . | nindent 6 }}
   {{ ternary "podMetricsEndpoints" "endpoints" (eq $monitor.kind "PodMonitor") }}:
     - port: metrics
-      path: {{ (.Values.config.web | default dict).telemetry_path | default "/metrics" }}
-      # The label "cluster" is the exporter's, not the target's.
-      honorLabels: true
-      {{- with $monitor.interval }}
-      interval: {{ . }}
-      {{- end }}
-      {{- with $monitor.scrapeTimeout }}
-      scrapeTimeout: {{ . }}
-      {{- end }}
+      {{- include "lso-exporter.endpoint" (dict "monitor" $monitor "config" .Values.config) | nindent 6 }}
       {{- if .Values.web.https }}
       scheme: https
-      {{- end }}
-      {{- with $monitor.basicAuth }}
-      basicAuth:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $monitor.tlsConfig }}
-      tlsConfig:
-        {{- toYaml . | nindent 8 }}
       {{- end }}
 {{- end }}

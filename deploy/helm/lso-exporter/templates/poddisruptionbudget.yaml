@@ -1,7 +1,9 @@
-{{- if .Values.podDisruptionBudget.enabled }}
+{{- if and (include "lso-exporter.runs" .) .Values.podDisruptionBudget.enabled }}
 {{- $protected := false }}
 {{- range (include "lso-exporter.exporters" . | fromJson).list }}
-{{- if gt (int .replicas) 1 }}
+{{- if eq (int .replicas) 0 }}
+{{- $protected = true }}
+{{- else if gt (int .replicas) 1 }}
 {{- $protected = true }}
 ---
 apiVersion: policy/v1
@@ -13,7 +15,7 @@ metadata:
     app.kubernetes.io/component: {{ .component }}
 spec:
   maxUnavailable: 1
-  # Not ready is an exporter whose Kafka is away; that must not keep a node.
+  # An exporter is unready while Kafka is down. That must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -1,8 +1,12 @@
-{{- if .Values.rules.enabled }}
-{{- if not .Values.rules.file }}
-  {{- range (include "lso-exporter.exporters" . | fromJson).list }}
-    {{- if or (hasKey .config "alerts") (hasKey (.config.sweep | default dict) "interval") }}
-      {{- fail "rules.enabled: the rules of the chart have the default thresholds, and the configuration has others (alerts or sweep.interval): print rules with \"lso-exporter rules --config.file=FILE\" and pass them with --set-file rules.file=RULES" }}
+{{- if and (include "lso-exporter.enabled" .) .Values.rules.enabled }}
+{{- $spec := or .Values.rules.file (include "lso-exporter.rules" .) | fromYaml }}
+{{- if not (hasKey $spec "groups") }}
+  {{- fail "rules.file is not a Prometheus rule file: pass its content with --set-file" }}
+{{- end }}
+{{- range $spec.groups }}
+  {{- range .rules }}
+    {{- if .alert }}
+      {{- $_ := set . "labels" (mergeOverwrite (.labels | default dict) ($.Values.rules.alertLabels | default dict)) }}
     {{- end }}
   {{- end }}
 {{- end }}
@@ -13,5 +17,5 @@ metadata:
   labels:
     {{- mergeOverwrite (deepCopy .Values.commonLabels) .Values.rules.labels (include "lso-exporter.ownLabels" . | fromYaml) | toYaml | nindent 4 }}
 spec:
-  {{- .Values.rules.file | default (.Files.Get "files/lso-exporter.rules.yml") | nindent 2 }}
+  {{- toYaml $spec | nindent 2 }}
 {{- end }}

@@ -1,6 +1,6 @@
 {{- range $name := keys .Values.secrets | sortAlpha }}
 {{- $entry := index $.Values.secrets $name }}
-{{- if $entry.data }}
+{{- if and (include "lso-exporter.runs" $) $entry.data }}
 ---
 apiVersion: v1
 kind: Secret

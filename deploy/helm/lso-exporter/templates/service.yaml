@@ -1,4 +1,4 @@
-{{- if or .Values.service.enabled (eq .Values.monitor.kind "ServiceMonitor") }}
+{{- if and (include "lso-exporter.runs" .) (or .Values.service.enabled (eq .Values.monitor.kind "ServiceMonitor")) }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -10,7 +10,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  # Each pod is scraped by itself. One that is not ready has the metrics that say why.
+  # Prometheus scrapes each pod, including unready ones, whose metrics give the reason.
   clusterIP: None
   publishNotReadyAddresses: true
   selector:

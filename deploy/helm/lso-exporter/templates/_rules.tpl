@@ -1,0 +1,91 @@
+{{/*
+The rules that `lso-exporter rules` prints for config.alerts, as JSON. They come from
+files/rules.template.yml, which is generated from package alerting. The placeholders
+are described in test/deploy/rules_test.go.
+*/}}
+{{- define "lso-exporter.rules" -}}
+{{- $c := include "lso-exporter.thresholds" . | fromJson -}}
+{{- $groups := (.Files.Get "files/rules.template.yml" | fromYaml).groups -}}
+{{- range $group := $groups -}}
+  {{- $rules := list -}}
+  {{- $perObjective := list -}}
+  {{- range append $group.rules dict -}}
+    {{- if (.labels).objective -}}
+      {{- $perObjective = append $perObjective . -}}
+    {{- else -}}
+      {{- $rules = concat $rules (include "lso-exporter.objectiveRules" (list $perObjective $c) | fromJsonArray) (compact (list .)) -}}
+      {{- $perObjective = list -}}
+    {{- end -}}
+  {{- end -}}
+  {{- $_ := set $group "rules" $rules -}}
+{{- end -}}
+{{- $text := include "lso-exporter.fillDurations" (list (toJson (dict "groups" $groups)) $c) -}}
+{{- $text = regexReplaceAll `,"(for|keep_firing_for)":"0s"` $text "" -}}
+{{- $text = include "lso-exporter.fill" (list $text `"__ephemeral__"` (get $c "alerts.ephemeral_groups" | quote)) -}}
+{{- include "lso-exporter.fill" (list $text "__runbooks__" (get $c "alerts.runbooks")) -}}
+{{- end -}}
+
+{{/* The effective settings. Staleness allows for the slowest exporter of the release. */}}
+{{- define "lso-exporter.thresholds" -}}
+{{- $c := include "lso-exporter.effective" .Values.config | fromJson -}}
+{{- with regexFind `\S.*` (include "lso-exporter.valueFaults" $c) }}{{ fail (print "config: " .) }}{{ end -}}
+{{- $intervals := list (get $c "sweep.interval") -}}
+{{- range $name, $instance := .Values.instances -}}
+  {{- if (($instance).config).alerts -}}
+    {{- fail (printf "instances.%s.config.alerts: the rules apply to all instances: move it to config.alerts" $name) -}}
+  {{- end -}}
+  {{- $intervals = append $intervals (((($instance).config).sweep).interval | default "0s") -}}
+{{- end -}}
+{{- if contains "${" (toJson (list .Values.config.alerts $intervals)) -}}
+  {{- fail "rules.enabled: Helm cannot expand ${NAME} in config.alerts or sweep.interval: write the value" -}}
+{{- end -}}
+{{- if eq (include "lso-exporter.millis" (get $c "alerts.exporter_stale")) "0" -}}
+  {{- $slowest := 0 -}}
+  {{- range $intervals }}{{ $slowest = max $slowest (include "lso-exporter.millis" .) }}{{ end -}}
+  {{- $_ := set $c "alerts.exporter_stale" (printf "2m%dms" (mul $slowest 3)) -}}
+{{- end -}}
+{{- toJson $c -}}
+{{- end -}}
+
+{{/* Repeats rules for each lag objective. Takes a list: the rules and the settings. */}}
+{{- define "lso-exporter.objectiveRules" -}}
+{{- $rules := list -}}
+{{- $earlier := list -}}
+{{- range get (last .) "alerts.group_lag" -}}
+  {{- $fields := regexFindAll `\S+` . -1 -}}
+  {{- $groups := index $fields 0 }}{{ $offsets := index $fields 1 }}{{ $age := index $fields 2 -}}
+  {{- if ne $age "-" -}}
+    {{- $age = regexReplaceAll `(h)0m0s$|(m)0s$` (duration (div (include "lso-exporter.millis" $age) 1000)) "$1$2" -}}
+  {{- end -}}
+  {{- $objective := join " " (list $groups $offsets $age) -}}
+  {{- $matchers := eq $groups ".*" | ternary $earlier (prepend $earlier (printf "group=~%q" $groups)) | join ", " -}}
+  {{- $earlier = append $earlier (printf "group!~%q" $groups) -}}
+  {{- range first $ -}}
+    {{- if ne "-" (regexMatch "(?i)offsets" (.alert | default .record) | ternary $offsets $age) -}}
+      {{- $text := include "lso-exporter.fillDurations" (list (toJson .) (merge (dict "age" (last $fields)) (last $))) | replace "__offsets__" $offsets -}}
+      {{- $text = include "lso-exporter.fill" (list $text `{group=~"__groups__"}` (and $matchers (printf "{%s}" $matchers))) -}}
+      {{- $text = include "lso-exporter.fill" (list $text `"__objective__"` (quote $objective)) -}}
+      {{- $rules = append $rules (include "lso-exporter.fill" (list $text "__objective__" $objective) | fromJson) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- toJson $rules -}}
+{{- end -}}
+
+{{/* Replaces the duration placeholders. Takes a list: the text and the settings. */}}
+{{- define "lso-exporter.fillDurations" -}}
+{{- $text := first . -}}
+{{- range regexFindAll `__(duration|seconds)/[a-z_.]+(/\d+){3}__` $text -1 | uniq -}}
+  {{- $part := trimAll "_" . | split "/" -}}
+  {{- $millis := include "lso-exporter.millis" (get (last $) $part._1) -}}
+  {{- $millis = div (mul $millis $part._2) 100 | max $part._3 -}}
+  {{- with int64 $part._4 }}{{ $millis = min $millis . }}{{ end -}}
+  {{- $text = replace . (eq $part._0 "duration" | ternary (include "lso-exporter.duration" $millis) (divf $millis 1000 | toJson)) $text -}}
+{{- end -}}
+{{- $text -}}
+{{- end -}}
+
+{{/* Replaces text inside JSON strings. Takes a list: the JSON, the old and the new text. */}}
+{{- define "lso-exporter.fill" -}}
+{{- first . | replace (index . 1 | toJson | trimPrefix `"` | trimSuffix `"`) (last . | toJson | trimPrefix `"` | trimSuffix `"`) -}}
+{{- end -}}

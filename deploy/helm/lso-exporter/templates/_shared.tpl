@@ -1,0 +1,106 @@
+{{/*
+Helpers for both charts. `make generate` copies this file and _validate.tpl into
+the sidecar chart under its own prefix, because template names are global.
+*/}}
+
+{{/* The image reference. Takes image and version. */}}
+{{- define "lso-exporter.imageReference" -}}
+{{- $repository := required "image.repository is not set: name the image that your cluster can pull" .image.repository -}}
+{{- if .image.digest -}}
+{{- printf "%s@%s" $repository .image.digest -}}
+{{- else -}}
+{{- printf "%s:%s" $repository (.image.tag | default .version) -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+The container's variables, as a YAML list. Takes env and resources. GOMEMLIMIT is
+85% of the memory limit, so that Go collects garbage before the kernel kills it.
+*/}}
+{{- define "lso-exporter.env" -}}
+{{- $env := .env | default list -}}
+{{- $limit := ((.resources).limits).memory | default "" | toString -}}
+{{- range $env }}{{ if eq .name "GOMEMLIMIT" }}{{ $limit = "" }}{{ end }}{{ end -}}
+{{- $unit := regexFind "[A-Za-z]*$" $limit -}}
+{{- $factor := get (dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824) $unit -}}
+{{- with mulf (trimSuffix $unit $limit) $factor 0.85 | int64 -}}
+  {{- $env = append $env (dict "name" "GOMEMLIMIT" "value" (printf "%dMiB" (div . 1048576))) -}}
+{{- end -}}
+{{- with $env }}{{ toYaml . }}{{ end -}}
+{{- end -}}
+
+{{/* Where the Secret of commandConfig is mounted; empty without one. Takes the values. */}}
+{{- define "lso-exporter.clientPath" -}}
+{{- if (.commandConfig).existingSecret }}{{ .commandConfig.mountPath | default "/etc/lso-exporter/client" }}{{ end -}}
+{{- end -}}
+
+{{/*
+Applies bootstrapServer and commandConfig to config, in place, and resolves the
+aliases of kafka.brokers. Takes config and values.
+*/}}
+{{- define "lso-exporter.applyConnection" -}}
+{{- $kafka := .config.kafka | default dict -}}
+{{- $brokers := coalesce .values.bootstrapServer $kafka.bootstrap_server $kafka.bootstrap_servers $kafka.brokers -}}
+{{- $kafka = omit $kafka "bootstrap_server" "bootstrap_servers" "brokers" -}}
+{{- with $brokers }}{{ $_ := set $kafka "brokers" . }}{{ end -}}
+{{- with include "lso-exporter.clientPath" .values -}}
+  {{- $_ := set $kafka "command_config" (printf "%s/%s" . ($.values.commandConfig.key | default "client.properties")) -}}
+{{- end -}}
+{{- $_ := set .config "kafka" $kafka -}}
+{{- end -}}
+
+{{/* The scrape options of a monitor's endpoint. Takes monitor and config. */}}
+{{- define "lso-exporter.endpoint" -}}
+{{- /* honorLabels: the cluster label is the exporter's, not the target's. */ -}}
+{{- $endpoint := dict "path" ((.config.web).telemetry_path | default "/metrics") "honorLabels" true -}}
+{{- range $key, $value := pick .monitor "interval" "scrapeTimeout" "basicAuth" "tlsConfig" "relabelings" "metricRelabelings" -}}
+  {{- if $value }}{{ $_ := set $endpoint $key $value }}{{ end -}}
+{{- end -}}
+{{- toYaml $endpoint -}}
+{{- end -}}
+
+{{/* The milliseconds of a duration such as 1m30s. */}}
+{{- define "lso-exporter.millis" -}}
+{{- $units := dict "ms" 1 "s" 1e3 "m" 6e4 "h" 36e5 "d" 864e5 "w" 6048e5 "y" 31536e6 "us" 1e-3 "µs" 1e-3 "ns" 1e-6 -}}
+{{- $total := 0.0 -}}
+{{- range regexFindAll "[0-9.]+[a-zµ]+" (toString .) -1 -}}
+  {{- $unit := regexFind "[a-zµ]+" . -}}
+  {{- $total = addf $total (mulf (trimSuffix $unit .) (get $units $unit)) -}}
+{{- end -}}
+{{- int64 $total -}}
+{{- end -}}
+
+{{/* Milliseconds as a Prometheus duration. Years and weeks appear only if exact. */}}
+{{- define "lso-exporter.duration" -}}
+{{- $rest := int64 . -}}
+{{- if eq $rest 0 }}0s{{ end -}}
+{{- range list "y" "w" "d" "h" "m" "s" "ms" -}}
+  {{- $unit := include "lso-exporter.millis" (print 1 .) | int64 -}}
+  {{- if and (ge $rest $unit) (or (not (contains . "yw")) (eq (mod $rest $unit) 0)) -}}
+    {{- div $rest $unit }}{{ . }}{{ $rest = mod $rest $unit -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+The effective value of every setting, by its dotted key, as JSON. Takes a config.
+Lists are split, booleans parsed, and alternative expressions joined.
+*/}}
+{{- define "lso-exporter.effective" -}}
+{{- $flat := dict -}}
+{{- range $key, $setting := include "lso-exporter.settings" . | fromYaml -}}
+  {{- $value := $ -}}
+  {{- range splitList "." $key }}{{ $value = index ($value | default dict) . }}{{ end -}}
+  {{- if kindIs "invalid" $value -}}
+    {{- $value = $setting.default -}}
+  {{- else if eq $setting.kind "boolean" -}}
+    {{- $value = not (regexMatch "(?i)^(false|no|off|0)$" (toString $value | trim)) -}}
+  {{- else if not (hasPrefix "list" $setting.kind) -}}
+    {{- $value = join "|" $value -}}
+  {{- else if kindIs "string" $value -}}
+    {{- $value = regexFindAll `(\\.|\[[^\]]*\]|\{[^}]*\}|\([^)]*\)|[^,])+` (trim $value) -1 -}}
+  {{- end -}}
+  {{- $_ := set $flat $key $value -}}
+{{- end -}}
+{{- toJson $flat -}}
+{{- end -}}

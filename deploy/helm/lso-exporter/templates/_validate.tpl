@@ -1,0 +1,158 @@
+{{/*
+Fails on a configuration that the exporter would reject, as far as the values show
+it. values.schema.json has already checked keys and types. Takes config, values and
+at, the prefix of messages. No message quotes a value.
+*/}}
+{{- define "lso-exporter.validate" -}}
+{{- $c := include "lso-exporter.effective" .config | fromJson -}}
+{{- $faults := list (include "lso-exporter.valueFaults" $c) (include "lso-exporter.referenceFaults" .) -}}
+{{- /* Variables and a properties file supply settings that are not visible here. */ -}}
+{{- if not (contains "LSO_EXPORTER_" (toJson .values.env)) -}}
+  {{- $faults = append $faults (include "lso-exporter.scopeFaults" $c) -}}
+  {{- $faults = append $faults (include "lso-exporter.timeoutFaults" $c) -}}
+  {{- if not (get $c "kafka.command_config") -}}
+    {{- $faults = append $faults (include "lso-exporter.connectionFaults" $c) -}}
+  {{- end -}}
+{{- end -}}
+{{- with regexFind `\S.*` (join "\n" $faults) }}{{ fail (print $.at .) }}{{ end -}}
+{{- end -}}
+
+{{/* The templates below print one fault per line. */}}
+
+{{- define "lso-exporter.valueFaults" -}}
+{{- range $key, $setting := include "lso-exporter.settings" . | fromYaml }}
+  {{- $value := get $ $key }}
+  {{- if eq $setting.kind "secret" }}
+    {{- if not (or (regexMatch `^(file:.+|\$\{\w+\})?$` $value) (regexMatch `(ca|cert)_pem$` $key)) }}
+      {{ $key }} would be stored in a ConfigMap: put it into a Secret, list that under secrets, and write file:/etc/lso-exporter/secrets/NAME/KEY
+    {{- end }}
+  {{- else if or (not $value) (contains "${" (toString $value)) }}
+    {{- if and (not $value) (regexMatch `\.include$|^kafka.client_id$` $key) }}
+      {{ $key }} is empty: remove it to use the default
+    {{- end }}
+  {{- else if eq $setting.kind "duration" }}
+    {{- $millis := include "lso-exporter.millis" $value | float64 }}
+    {{- if or (lt $millis $setting.min) (gt $millis $setting.max) }}
+      {{ $key }} must be from {{ include "lso-exporter.duration" $setting.min }} to {{ include "lso-exporter.duration" $setting.max }}
+    {{- end }}
+  {{- else if eq $setting.kind "regular expression" }}
+    {{- include "lso-exporter.regexpFault" (list $key $value) }}
+  {{- else if eq $setting.kind "list of patterns" }}
+    {{- range $value }}{{ include "lso-exporter.regexpFault" (list $key .) }}{{ end }}
+  {{- else if eq $setting.kind "list of objectives" }}
+    {{- range $value }}
+      {{- include "lso-exporter.regexpFault" (list $key (regexFind `\S+` .)) }}
+      {{- if not (regexMatch `^\S+\s+(-|[1-9]\d*)\s+(-|([\d.]+(ms|[smhdwy]))+)$` (trim .)) }}
+        {{ $key }} has an invalid entry: write GROUPS OFFSETS AGE, such as "billing-.* 10000 5m"
+      {{- end }}
+    {{- end }}
+  {{- else if eq $key "kafka.brokers" }}
+    {{- include "lso-exporter.brokerFaults" (regexFindAll `[^\s;]+` (join " " $value | lower) -1) }}
+  {{- else if and (hasSuffix "_url" $key) (not (regexMatch `(?i)^https?://[^/@\s]+(/|$)` $value)) }}
+    {{ $key }} must be an http or https URL without credentials
+  {{- else if and (eq $key "alerts.runbooks") (not (hasSuffix "/" $value)) }}
+    {{ $key }} must end with a slash
+  {{- else if and (eq $key "scope.host") (not (regexMatch `^(\d+(\.\d+){3}|[[:xdigit:]]*:[[:xdigit:]:.]+)$` $value)) }}
+    {{ $key }} must be an IP address, such as ${POD_IP}
+  {{- else if and (eq $key "web.telemetry_path") (or (not (regexMatch `^(/[\w.~-]+)+$` $value)) (regexMatch `^/(healthz|readyz|config|api/report)$` $value)) }}
+    {{ $key }} must be an unused path, such as /metrics
+  {{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* With an empty alternative, every valid expression matches the empty string. */}}
+{{- define "lso-exporter.regexpFault" -}}
+{{- if not (regexMatch (print (last .) "|") "") }}
+  {{ first . }} is not a regular expression: use RE2 syntax, in which .* matches any text
+{{- end }}
+{{- end -}}
+
+{{- define "lso-exporter.brokerFaults" -}}
+{{- range . }}
+  {{- if or (not (regexMatch `^((sasl_)?(ssl|plaintext)://)?(\w[\w.-]*|\[[\w:.%]+\]):[1-9]\d{0,4}$` .)) (gt (regexFind `\d+$` . | atoi) 65535) }}
+    kafka.brokers has an entry that is not host:port: write, for example, kafka-1:9092
+  {{- end }}
+{{- end }}
+{{- if ne (len .) (len (uniq .)) }}
+  kafka.brokers has a duplicate entry: remove it
+{{- end }}
+{{- end -}}
+
+{{- define "lso-exporter.referenceFaults" -}}
+{{- $text := toYaml .config }}
+{{- range regexFindAll `/etc/lso-exporter/secrets/[^/\s"']+` $text -1 }}
+  {{- if not (hasKey $.values.secrets (base .)) }}
+    a setting names {{ . }}, and secrets.{{ base . }} is not set: set it to an existing Secret or to data
+  {{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "lso-exporter.connectionFaults" -}}
+{{- $brokers := get . "kafka.brokers" | join "," | upper }}
+{{- $mechanism := get . "kafka.sasl.mechanism" | upper | trim }}
+{{- $tls := get . "kafka.tls.enabled" }}
+{{- if not $brokers }}
+  kafka.brokers is empty: list at least one host:port, or set bootstrapServer or commandConfig
+{{- else if and (contains "SSL://" $brokers) (not $tls) }}
+  kafka.brokers names a TLS listener: set kafka.tls.enabled
+{{- else if and (regexMatch `SASL_\w+://` $brokers) (eq $mechanism "NONE") }}
+  kafka.brokers names a SASL listener: set kafka.sasl.mechanism
+{{- end }}
+{{- if ne (not (or (get . "kafka.tls.cert_file") (get . "kafka.tls.cert_pem"))) (not (or (get . "kafka.tls.key_file") (get . "kafka.tls.key_pem"))) }}
+  kafka.tls.cert_file and kafka.tls.key_file must be set together
+{{- end }}
+{{- if and (get . "kafka.tls.insecure_skip_verify") (or (get . "kafka.tls.ca_file") (get . "kafka.tls.server_name")) }}
+  kafka.tls.insecure_skip_verify conflicts with ca_file and server_name: remove one
+{{- end }}
+{{- /* The mechanisms that use each key or section of kafka.sasl. */}}
+{{- $users := dict "username" "PLAIN|SCRAM" "password" "PLAIN|SCRAM" "oauth" "OAUTH" "aws" "AWS" "kerberos" "GSSAPI|KERBEROS" }}
+{{- $required := list "username" "password" "aws.credentials" "kerberos.principal" "kerberos.keytab_file" }}
+{{- if not (or (get . "kafka.sasl.oauth.source") (get . "kafka.sasl.oauth.token_file") (get . "kafka.sasl.oauth.assertion_file")) }}
+  {{- $required = concat $required (list "oauth.token_url" "oauth.client_id" "oauth.client_secret") }}
+{{- end }}
+{{- range $key, $value := . }}
+  {{- if and (hasPrefix "kafka.tls." $key) $value (not $tls) }}
+    {{ $key }} needs TLS: set kafka.tls.enabled
+  {{- else if and (hasPrefix "kafka.sasl." $key) (not (contains "${" $mechanism)) }}
+    {{- $name := trimPrefix "kafka.sasl." $key }}
+    {{- $used := regexMatch (splitList "." $name | first | get $users) $mechanism }}
+    {{- if and $value (not $used) }}
+      {{ $key }} has no effect with this kafka.sasl.mechanism: change that, or remove it
+    {{- else if and $used (not $value) (has $name $required) }}
+      {{ $key }} is required with this kafka.sasl.mechanism
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "lso-exporter.scopeFaults" -}}
+{{- $kind := get . "scope.kind" | lower | trim }}
+{{- $assigned := eq $kind "assigned" }}
+{{- $byID := hasPrefix "transactional" $kind }}
+{{- if contains "${" $kind }}
+{{- else if eq $assigned (not (or (get . "scope.host") (get . "scope.client_id"))) }}
+  scope.kind assigned needs scope.host or scope.client_id, and other kinds need both to be ""
+{{- else if eq $byID (not (get . "scope.transactional_ids")) }}
+  scope.kind transactional-id and scope.transactional_ids must be set together
+{{- else if and $assigned (or (has (lower .granularity) (list "topic" "group")) (not (get . "collectors.groups"))) }}
+  scope.kind assigned needs granularity partition and collectors.groups
+{{- else if and $byID (not (get . "collectors.transactions")) }}
+  scope.kind transactional-id needs collectors.transactions
+{{- end }}
+{{- end -}}
+
+{{- define "lso-exporter.timeoutFaults" -}}
+{{- $millis := dict }}
+{{- $settings := pick . "sweep.interval" "sweep.timeout" "kafka.request_timeout" "alerts.exporter_stale" }}
+{{- range $key, $value := $settings }}
+  {{- $_ := set $millis (splitList "." $key | last) (include "lso-exporter.millis" $value | int64) }}
+{{- end }}
+{{- if contains "${" (toJson $settings) }}
+{{- else if gt $millis.timeout $millis.interval }}
+  sweep.timeout must not exceed sweep.interval
+{{- else if gt $millis.request_timeout ($millis.timeout | default (div (mul $millis.interval 3) 4)) }}
+  kafka.request_timeout must not exceed sweep.timeout
+{{- else if and $millis.exporter_stale (lt $millis.exporter_stale (mul $millis.interval 3)) }}
+  alerts.exporter_stale must be at least three times sweep.interval
+{{- end }}
+{{- end -}}
