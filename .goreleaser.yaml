@@ -1,4 +1,4 @@
-# Archives and SBOMs. Run it with `make release`, which adds the image and the
+# Archives and SBOMs. Run it with deploy/release/build, which adds the image and the
 # charts, and writes checksums for all of them.
 version: 2
 project_name: lso-exporter

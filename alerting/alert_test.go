@@ -143,6 +143,9 @@ func TestRulesOfOneCluster(t *testing.T) {
 			t.Errorf("a group of rules is named %s, as for another cluster", g.Name)
 		}
 		for _, a := range g.Alerts {
+			if a.Name == "LSOExporterConfigRejected" {
+				continue // such a sidecar has no cluster
+			}
 			for _, m := range selector.FindAllStringSubmatch(a.conditions(), -1) {
 				if ofProcess[m[1]] && strings.Contains(a.Expr, "\nand on (job, instance)\n"+m[1]) {
 					continue

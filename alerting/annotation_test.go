@@ -38,6 +38,7 @@ func golden(t *testing.T, file, got string) {
 
 // told are stories at whose end alerts are read.
 var told = []story{
+	{name: "a sidecar without a valid configuration", minutes: 8, exporters: withRejectedSidecar()},
 	{
 		name: "a transaction near its timeout, with a line break in its ID", minutes: 12,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{pinned(18, &blocker{id: "billing\n7", verdict: "ongoing", began: 2, timeout: 15})}))},

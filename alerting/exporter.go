@@ -23,6 +23,7 @@ func exporterAlerts(s scope) []Alert {
 	alerts := []Alert{s.exporterDown(), s.exporterTargetDown(), s.exporterBlind(), s.exporterSelectsNothing()}
 	for _, a := range []Alert{
 		s.exporterStale(), s.exporterIncomplete(), s.exporterAuthenticationFailed(), s.exporterUnauthorized(), s.exporterReloadFailed(),
+		s.exporterConfigRejected(),
 	} {
 		a.Expr = anyOf(a.Expr, comment("A failed scrape neither resets nor resolves the alert.",
 			fmt.Sprintf("%s\nand on (job, instance) (up == 0 and max_over_time(up[%s]) == 1)",
@@ -174,5 +175,19 @@ func (s scope) exporterReloadFailed() Alert {
 		Runbook:     "exporter-reload-failed",
 		Meaning:     "An exporter rejected a changed configuration and still uses the previous one.",
 		Thresholds:  []Threshold{{"alerts.exporter_reload", duration(s.ExporterReload)}},
+	}
+}
+
+func (s scope) exporterConfigRejected() Alert {
+	return Alert{
+		Name: "LSOExporterConfigRejected", Severity: Warning, Subject: subject(byTarget), For: s.ExporterDown,
+		Expr: comment("Without a configuration, a sidecar belongs to no cluster.",
+			fmt.Sprintf("max by (%s) (lso_exporter_config_last_reload_successful) == 0\nunless on (job, instance)\n%s", byTarget, alive)),
+		Summary:     "Sidecar " + ofExporter + " has no valid configuration",
+		Description: "It keeps running so that its pod stays ready, but it monitors nothing.",
+		NextStep:    "Fix the errors in the log of the lso-exporter container.",
+		Runbook:     "exporter-reload-failed",
+		Meaning:     "A sidecar rejected its configuration at startup and monitors nothing.",
+		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }

@@ -838,6 +838,11 @@ var basicStories = []story{
 		firing:    []firing{{"LSOExporterReloadFailed", exporterA(), 12, 20}},
 	},
 	{
+		name: "a sidecar without a valid configuration", minutes: 15,
+		exporters: withRejectedSidecar(),
+		firing:    []firing{{"LSOExporterConfigRejected", map[string]string{"job": "lso-exporter", "instance": "a:10308"}, 7, 11}},
+	},
+	{
 		name: "a configuration that is corrected in time", minutes: 30,
 		exporters: []*exporter{misread(blue, "a:10308", between(2, 11))},
 	},
@@ -924,4 +929,9 @@ func misread(name, instance string, when present) *exporter {
 func objective(l map[string]string, text string) map[string]string {
 	l["objective"] = text
 	return l
+}
+
+// withRejectedSidecar has one sidecar without a configuration from minute 2 to 12.
+func withRejectedSidecar() []*exporter {
+	return []*exporter{misread(blue, "b:10308", never), {of: &cluster{}, instance: "a:10308", misread: between(2, 12), without: []string{alive, lastSweep, partitionsRead}}}
 }

@@ -24,7 +24,7 @@ jobs:
       - uses: anchore/sbom-action/download-syft@v0
       - uses: azure/setup-helm@v4
       - run: make test
-      - run: make release
+      - run: deploy/release/build
       - name: Publish
         env:
           GH_TOKEN: ${{ github.token }}

@@ -74,8 +74,8 @@ func (r *reloading) write(content string) {
 // What is logged of a reload.
 const (
 	reloaded    = "the configuration was reloaded"
-	unchanged   = "the configuration was read anew, with the files that it names, and no setting has changed"
-	notReloaded = "the configuration was not reloaded, and the one before stays in effect"
+	unchanged   = "files reloaded; no setting changed"
+	notReloaded = "reload failed; the previous configuration stays in effect"
 )
 
 // next returns the next line of the log with a message.

@@ -61,7 +61,7 @@ func (r *reloader) reload(ctx context.Context) (good bool) {
 	r.exporter.monitor.Reloaded(err == nil)
 	if err != nil {
 		logger.Error().Str("reason", inOneLine(err)).
-			Msg("the configuration was not reloaded, and the one before stays in effect")
+			Msg("reload failed; the previous configuration stays in effect")
 		return false
 	}
 	r.loaded = loaded
@@ -69,7 +69,7 @@ func (r *reloader) reload(ctx context.Context) (good bool) {
 	if changed := c.Changes(before); len(changed) > 0 {
 		logger.Info().Strs("changed", changed).Str("fingerprint", c.Fingerprint()).Msg("the configuration was reloaded")
 	} else {
-		logger.Info().Str("fingerprint", c.Fingerprint()).Msg("the configuration was read anew, with the files that it names, and no setting has changed")
+		logger.Info().Str("fingerprint", c.Fingerprint()).Msg("files reloaded; no setting changed")
 	}
 	return true
 }

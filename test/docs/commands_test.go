@@ -54,18 +54,19 @@ func (c command) complete() bool {
 
 // judges say by whom the commands of each program are run.
 var judges = map[string]string{
-	"lso-exporter":       "this package, on the simulator",
-	"mkdir":              "this package, on the simulator",
-	"curl":               "this package, on the simulator",
-	"go":                 "the tests themselves; this package holds what it names to what there is",
-	"make":               "as go",
-	"deploy/image/build": "test/image",
-	"docker":             containersLedger,
-	"podman":             containersLedger,
-	"skopeo":             containersLedger,
-	"helm":               kubernetesLedger,
-	"kubectl":            kubernetesLedger,
-	"promtool":           "alerting and metrics, which run it where it is installed",
+	"lso-exporter":         "this package, on the simulator",
+	"mkdir":                "this package, on the simulator",
+	"curl":                 "this package, on the simulator",
+	"go":                   "the tests themselves; this package holds what it names to what there is",
+	"make":                 "as go",
+	"deploy/image/build":   "test/image",
+	"deploy/release/build": "the release workflow",
+	"docker":               containersLedger,
+	"podman":               containersLedger,
+	"skopeo":               containersLedger,
+	"helm":                 kubernetesLedger,
+	"kubectl":              kubernetesLedger,
+	"promtool":             "alerting and metrics, which run it where it is installed",
 
 	// The way of an alert is gone by test/alerts, with other addresses.
 	"prometheus":              "test/alerts",
@@ -272,7 +273,7 @@ func wrongWithGo(t *testing.T, text string) (problems []string) {
 		}
 		return nil
 	}
-	if !slices.Contains([]string{"build", "run", "test"}, words[0]) {
+	if !slices.Contains([]string{"build", "install", "run", "test"}, words[0]) {
 		return []string{"nobody knows go " + words[0]}
 	}
 	source := ""

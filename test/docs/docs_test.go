@@ -87,7 +87,7 @@ func withoutFirstColumns(page string) string {
 // variable of the exporter.
 var (
 	setting  = regexp.MustCompile("`((?:kafka|sweep|collectors|transactions|audit|alerts|topics|groups|compatibility|web|reload|log)\\.[a-z_]+)`")
-	variable = regexp.MustCompile(`LSO_EXPORTER_[A-Z_]*[A-Z]`)
+	variable = regexp.MustCompile(`LSO_EXPORTER_[A-Z0-9_]*[A-Z0-9]`)
 )
 
 func TestSettingsExist(t *testing.T) {

@@ -112,6 +112,7 @@ func (d desk) translate(text string) string {
 		"127.0.0.1:9090", "127.0.0.1:0",
 		"/etc/lso-exporter/config/", "",
 		"/etc/lso-exporter/", "",
+		" client.properties", " "+os.DevNull,
 		"=FILE", "=lso-exporter.yml",
 		"FILE…", "scenario.txt",
 		"ADDRESSES", d.cluster,

@@ -48,7 +48,7 @@ func (w *world) startKerberizedKafka(t *testing.T, version string) *kafka.Cluste
 	all := w.properties("")
 	all["super.users"] += ";User:lso"
 	all["sasl.kerberos.service.name"] = "kafka"
-	all["listener.name.login.sasl.enabled.mechanisms"] = "SCRAM-SHA-256,SCRAM-SHA-512"
+	all["listener.name.login.sasl.enabled.mechanisms"] = "PLAIN,SCRAM-SHA-512"
 	all["listener.name.kerberos.sasl.enabled.mechanisms"] = "GSSAPI"
 	all["listener.name.kerberos.gssapi.sasl.jaas.config"] = w.kerberosModule("kafka/localhost")
 	cluster := kafka.StartFor(t, kafka.Config{

@@ -960,3 +960,21 @@ groups:
           next_step: Fix the errors in the exporter's log. lso-exporter config check prints them too.
           runbook_url: __runbooks__exporter-reload-failed.md
           summary: Exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} could not reload its configuration
+      - alert: LSOExporterConfigRejected
+        expr: |
+          # Without a configuration, a sidecar belongs to no cluster.
+          max by (cluster, job, instance) (lso_exporter_config_last_reload_successful) == 0
+          unless on (job, instance)
+          lso_exporter_last_sweep_success
+          or
+          # A failed scrape neither resets nor resolves the alert.
+          max by (cluster, job, instance) (ALERTS{alertname="LSOExporterConfigRejected"})
+          and on (job, instance) (up == 0 and max_over_time(up[__duration/alerts.exporter_down/60/1000/150000__]) == 1)
+        for: __duration/alerts.exporter_down/100/0/0__
+        labels:
+          severity: warning
+        annotations:
+          description: It keeps running so that its pod stays ready, but it monitors nothing.
+          next_step: Fix the errors in the log of the lso-exporter container.
+          runbook_url: __runbooks__exporter-reload-failed.md
+          summary: Sidecar {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has no valid configuration
