@@ -22,7 +22,7 @@ archives:
       - README.md
       - {src: dist/release/THIRD_PARTY_NOTICES, strip_parent: true}
       - {src: deploy/prometheus/lso-exporter.rules.yml, strip_parent: true}
-      - {src: dashboards/lso-exporter.json, strip_parent: true}
+      - dashboards/*.json
 
 sboms:
   - artifacts: archive

@@ -1,11 +1,14 @@
-// Package dashboards holds the dashboard for Grafana, as it was made by package
-// generate from the catalogue of metrics.
+// Package dashboards holds the Grafana dashboards that package generate writes.
 package dashboards
 
-import _ "embed"
+import "embed"
 
-// LSOExporter is the dashboard in Grafana's JSON: for import by hand, for
-// provisioning, and for a sidecar that reads config maps.
+// LSOExporter is the overview dashboard, in Grafana's JSON format.
 //
 //go:embed lso-exporter.json
 var LSOExporter []byte
+
+// Files holds all dashboards. Each file is named after its UID.
+//
+//go:embed *.json
+var Files embed.FS

@@ -1,17 +1,41 @@
 package main
 
 import (
+	"io/fs"
+	"os"
+	"path/filepath"
+
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/dashboards"
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
-// dashboardCommand adds the command that prints the dashboard.
+// dashboardCommand adds the command that prints or writes the dashboards.
 func dashboardCommand(app *kingpin.Application, p *cli.Process) {
-	app.Command("dashboard", "Print the Grafana dashboard as JSON.").
-		Action(func(*kingpin.ParseContext) error {
-			_, err := p.Stdout.Write(dashboards.LSOExporter)
-			return cli.Failed(err)
-		})
+	command := app.Command("dashboard", "Print the Grafana overview dashboard, or write all dashboards.")
+	dir := command.Flag("output-dir", "Write the four linked dashboards into this directory, replacing earlier versions.").PlaceHolder("DIR").String()
+	command.Action(func(*kingpin.ParseContext) error {
+		if *dir != "" {
+			return cli.Failed(writeDashboards(*dir))
+		}
+		_, err := p.Stdout.Write(dashboards.LSOExporter)
+		return cli.Failed(err)
+	})
+}
+
+func writeDashboards(dir string) error {
+	return fs.WalkDir(dashboards.Files, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if entry.IsDir() {
+			return os.MkdirAll(dir, 0o755)
+		}
+		content, err := dashboards.Files.ReadFile(name)
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(filepath.Join(dir, name), content, 0o644)
+	})
 }

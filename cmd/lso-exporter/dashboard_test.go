@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/internal/cli"
@@ -15,5 +16,15 @@ func TestDashboard(t *testing.T) {
 	}
 	if status, stdout, stderr := execute(t, "dashboard"); status != cli.ExitOK || stdout != string(want) || stderr != "" {
 		t.Errorf("status %d, %q, and %d bytes, want %d", status, stderr, len(stdout), len(want))
+	}
+}
+
+func TestDashboardDirectory(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "new")
+	for range 2 {
+		status, _, stderr := execute(t, "dashboard", "--output-dir", dir)
+		if files, err := os.ReadDir(dir); status != cli.ExitOK || len(files) != 4 {
+			t.Errorf("status %d, %s: %v, %v", status, stderr, files, err)
+		}
 	}
 }

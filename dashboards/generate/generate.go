@@ -1,18 +1,12 @@
-// Package generate makes the dashboard for Grafana from the catalogue of metrics.
+// Package generate builds the Grafana dashboards from the metrics catalogue.
 //
-// What it guarantees: every query names metrics and labels of the catalogue; a
-// metric that is renamed there makes the generation fail. Queries work with and
-// without the label cluster, and whatever the number of exporters of a cluster:
-// each thing is one series. What is not known shows as nothing, and never as
-// zero. The same catalogue gives the same bytes.
+// Generation fails on a metric that is not in the catalogue. Queries work with or
+// without the cluster label, deduplicate exporters, and show an unknown value as
+// no data, never as zero.
 //
-// The form is the classic one of Grafana (schema version 39 and later read it),
-// with the data source as a variable and without inputs, so that the same file
-// is imported by hand and provisioned.
-//
-// Each row is a file: the function that lists its panels, from left to right.
-// It leaves out what Grafana does with the file: a test asks a Prometheus that
-// has scraped the demo for every panel (test/alerts).
+// The output has Grafana's classic format, with the data source as a variable, so
+// the same file can be imported or provisioned. test/alerts runs every query
+// against a real Prometheus.
 package generate
 
 import (
@@ -24,8 +18,14 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 )
 
-// UID is the dashboard's own name in its address: /d/lso-exporter.
+// UID identifies the overview dashboard: /d/lso-exporter.
 const UID = "lso-exporter"
+
+const (
+	groupsUID       = UID + "-groups"
+	transactionsUID = UID + "-transactions"
+	healthUID       = UID + "-health"
+)
 
 // docs is where the users' pages are.
 const docs = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/"
@@ -33,13 +33,24 @@ const docs = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/"
 // A row is a title with panels under it.
 type row struct {
 	title  string
-	closed bool // until somebody opens it
+	closed bool // collapsed by default
 	panels []cog.Builder[dashboard.Panel]
 }
 
-// rows are all rows, from top to bottom.
-func rows() []row {
-	return []row{heldRow(), partitionRow(), groupRow(), shareRow(), transactionRow(), logRow(), exporterRow()}
+// A layout describes one dashboard.
+type layout struct {
+	uid, title, description string
+	rows                    []row
+}
+
+// layouts returns all dashboards, the overview first.
+func layouts() []layout {
+	return []layout{
+		{UID, "Kafka: last stable offsets and lag", "Blocking transactions, and consumer lag against the last stable offset and the high watermark.", []row{heldRow(), groupRow(), partitionRow()}},
+		{groupsUID, "Kafka: consumer group", "Lag, throughput and state of the selected groups, down to partitions.", []row{groupRow(), groupDetailRow(), partitionRow()}},
+		{transactionsUID, "Kafka: transactions", "Transactional IDs, blocking transactions and transaction outcomes.", []row{partitionRow(), transactionRow(), shareRow(), logRow()}},
+		{healthUID, "Kafka: lso-exporter health", "Sweeps, requests and errors of the exporters, and the cluster audit.", []row{exporterRow()}},
+	}
 }
 
 // board is the classic form of a dashboard. Grafana imports and provisions the
@@ -48,12 +59,14 @@ func rows() []row {
 //lint:ignore SA1019 see above
 type board = dashboard.Dashboard
 
-// Dashboard makes the dashboard.
-func Dashboard() (board, error) {
+// Dashboard builds the overview dashboard.
+func Dashboard() (board, error) { return layouts()[0].build() }
+
+func (l layout) build() (board, error) {
 	//lint:ignore SA1019 see board
-	b := dashboard.NewDashboardBuilder("Kafka: last stable offsets and lag").
-		Uid(UID).
-		Description("What transactions hold back in Kafka, by whom, and the lag of consumer groups against the last stable offset and the high watermark. Metrics of lso-exporter.").
+	b := dashboard.NewDashboardBuilder(l.title).
+		Uid(l.uid).
+		Description(l.description).
 		Tags([]string{"kafka", "lso-exporter"}).
 		Timezone("browser").
 		Tooltip(dashboard.DashboardCursorSyncCrosshair).
@@ -63,14 +76,16 @@ func Dashboard() (board, error) {
 	for _, v := range variables() {
 		b.WithVariable(v)
 	}
-	for _, l := range []struct{ title, page string }{
-		{"Runbooks", "runbooks/README.md"}, {"What the numbers mean", "measurements.md"}, {"This dashboard", "dashboard.md"},
+	b.Link(dashboard.NewDashboardLinkBuilder("Dashboards").Type(dashboard.DashboardLinkTypeDashboards).
+		Tags([]string{"lso-exporter"}).IncludeVars(true).KeepTime(true))
+	for _, doc := range []struct{ title, page string }{
+		{"Runbooks", "runbooks/README.md"}, {"Metric definitions", "measurements.md"}, {"Help", "dashboard.md"},
 	} {
-		b.Link(dashboard.NewDashboardLinkBuilder(l.title).Type(dashboard.DashboardLinkTypeLink).Icon("doc").
-			Url(docs + l.page).TargetBlank(true))
+		b.Link(dashboard.NewDashboardLinkBuilder(doc.title).Type(dashboard.DashboardLinkTypeLink).Icon("doc").
+			Url(docs + doc.page).TargetBlank(true))
 	}
 	id := uint32(0)
-	for _, r := range rows() {
+	for _, r := range l.rows {
 		id++
 		heading := dashboard.NewRowBuilder(r.title).Id(id).Collapsed(r.closed)
 		if !r.closed {
@@ -93,14 +108,14 @@ func Dashboard() (board, error) {
 	return d, err
 }
 
-// visible has links stand where people see them, and not in a menu.
+// visible moves links out of the menu.
 func visible(links []dashboard.DashboardLink) {
 	for i := range links {
 		links[i].Placement = nil
 	}
 }
 
-// numbered is a panel with its number, by which Grafana tells panels apart.
+// numbered gives a panel its ID.
 type numbered struct {
 	cog.Builder[dashboard.Panel]
 	id uint32
@@ -117,9 +132,11 @@ func (n numbered) Build() (dashboard.Panel, error) {
 	return p, nil
 }
 
-// JSON is the dashboard as a file.
-func JSON() ([]byte, error) {
-	d, err := Dashboard()
+// JSON returns the file of the overview dashboard.
+func JSON() ([]byte, error) { return layouts()[0].encode() }
+
+func (l layout) encode() ([]byte, error) {
+	d, err := l.build()
 	if err != nil {
 		return nil, err
 	}
@@ -136,11 +153,8 @@ func JSON() ([]byte, error) {
 // source is the data source that the variable picks.
 var source = common.DataSourceRef{Type: cog.ToPtr("prometheus"), Uid: cog.ToPtr("${datasource}")}
 
-// variables are what can be picked above the panels; what one offers depends on
-// those before it only. All stands for ".*": a
-// matcher that also picks series without the label, so that an exporter without
-// a configured cluster is shown too, and that is short however many topics there
-// are.
+// variables returns the selectors above the panels. Each depends only on earlier
+// ones. All is ".*", which also matches series without the label and stays short.
 func variables() []cog.Builder[dashboard.VariableModel] {
 	query := func(name, label, description, values string) cog.Builder[dashboard.VariableModel] {
 		return dashboard.NewQueryVariableBuilder(name).Label(label).Description(description).
@@ -157,10 +171,10 @@ func variables() []cog.Builder[dashboard.VariableModel] {
 	}
 	return []cog.Builder[dashboard.VariableModel]{
 		dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus").
-			Description("The Prometheus, or what speaks its language, that scrapes lso-exporter."),
-		query("cluster", "Cluster", "Setting cluster of the exporters; without it there is none to pick.", named("lso_exporter_last_sweep_success")),
+			Description("The Prometheus-compatible data source with lso-exporter's metrics."),
+		query("cluster", "Cluster", "The exporters' cluster setting. Exporters without one appear under All.", named("lso_exporter_last_sweep_success")),
 		query("topic", "Topic", "", of("kafka_partition_high_watermark", without("topic"), without("partition"))),
 		query("partition", "Partition", "", of("kafka_partition_high_watermark", without("partition"))),
-		query("group", "Group", "", of("kafka_group_info", without("group"))),
+		query("group", "Group", "", anyMetric(groupInfo, partitionState)),
 	}
 }

@@ -27,44 +27,54 @@ import (
 
 var update = flag.Bool("update", false, "write the dashboard anew")
 
-const file = "../lso-exporter.json"
-
-// The dashboard that is committed, and printed by the program, is the one that
-// is generated.
-func TestDashboardIsGenerated(t *testing.T) {
-	want, err := JSON()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if *update {
-		if err := os.WriteFile(file, want, 0o644); err != nil {
-			t.Fatal(err)
+// The committed files are the generated ones.
+func TestDashboardsAreGenerated(t *testing.T) {
+	for _, l := range layouts() {
+		want, file := encoded(t, l), l.uid+".json"
+		if *update {
+			if err := os.WriteFile(filepath.Join("..", file), want, 0o644); err != nil {
+				t.Fatal(err)
+			}
+		} else if got, err := dashboards.Files.ReadFile(file); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%s is outdated; run make generate", file)
 		}
-		return
-	}
-	if !bytes.Equal(dashboards.LSOExporter, want) {
-		t.Errorf("%s is not what is generated; run make generate", file)
 	}
 }
 
-// panels are all panels of the dashboard.
-func panels(t *testing.T) []*dashboard.Panel {
+func encoded(t *testing.T, l layout) []byte {
 	t.Helper()
-	d, err := Dashboard()
+	content, err := l.encode()
 	if err != nil {
 		t.Fatal(err)
 	}
-	var all []*dashboard.Panel
-	for _, p := range d.Panels {
-		if p.Panel != nil {
-			all = append(all, p.Panel)
-			continue
+	return content
+}
+
+func forEachDashboard(t *testing.T, check func(*testing.T, layout)) {
+	for _, l := range layouts() {
+		t.Run(l.uid, func(t *testing.T) { check(t, l) })
+	}
+}
+
+// panels returns the panels of dashboards, including those in collapsed rows.
+func panels(t *testing.T, of ...layout) (all []*dashboard.Panel) {
+	t.Helper()
+	for _, l := range of {
+		d, err := l.build()
+		if err != nil {
+			t.Fatal(err)
 		}
-		for i := range p.RowPanel.Panels {
-			all = append(all, &p.RowPanel.Panels[i])
+		for _, p := range d.Panels {
+			if p.Panel != nil {
+				all = append(all, p.Panel)
+				continue
+			}
+			for i := range p.RowPanel.Panels {
+				all = append(all, &p.RowPanel.Panels[i])
+			}
 		}
 	}
-	if len(all) < 25 {
+	if len(all) < 10*len(of) {
 		t.Fatalf("only %d panels", len(all))
 	}
 	return all
@@ -76,7 +86,7 @@ type query struct{ panel, expr, legend string }
 func queries(t *testing.T) []query {
 	t.Helper()
 	var all []query
-	for _, p := range panels(t) {
+	for _, p := range panels(t, layouts()...) {
 		for _, target := range p.Targets {
 			q := target.(prometheus.Dataquery)
 			legend := ""
@@ -175,8 +185,8 @@ func TestEveryWordHasAColour(t *testing.T) {
 		}
 	}
 	for _, state := range lag.GroupStates() {
-		if stateColours[string(state)] == "" {
-			t.Errorf("the state %s has no colour", state)
+		if stateColours[string(state)] == "" || !slices.Contains(statePrecedence, state) {
+			t.Errorf("the state %s has no colour or precedence", state)
 		}
 	}
 }
@@ -199,16 +209,18 @@ func TestUnknownMetric(t *testing.T) {
 }
 
 // Grafana's own declaration of the format takes the file, strictly.
-func TestDashboardIsWellFormed(t *testing.T) {
+func TestDashboardIsWellFormed(t *testing.T) { forEachDashboard(t, checkFormat) }
+
+func checkFormat(t *testing.T, l layout) {
 	plugins.RegisterDefaultPlugins()
 	var d board
-	err := d.UnmarshalJSONStrict(dashboards.LSOExporter)
+	err := d.UnmarshalJSONStrict(encoded(t, l))
 	var faults cog.BuildErrors
 	if err != nil && !(errors.As(err, &faults) && len(faults) == 0) {
 		t.Error(err)
 	}
 	var raw map[string]any
-	if err := json.Unmarshal(dashboards.LSOExporter, &raw); err != nil {
+	if err := json.Unmarshal(encoded(t, l), &raw); err != nil {
 		t.Fatal(err)
 	}
 	if raw["__inputs"] != nil || raw["id"] != nil {
@@ -239,10 +251,12 @@ func TestVariablesDependOnEarlierOnes(t *testing.T) {
 
 // Panels stand side by side without gaps, say what they show, and lead to pages
 // that exist.
-func TestPanels(t *testing.T) {
+func TestPanels(t *testing.T) { forEachDashboard(t, checkPanels) }
+
+func checkPanels(t *testing.T, l layout) {
 	ids, titles := map[uint32]bool{}, map[string]bool{}
 	width := uint32(0)
-	for _, p := range panels(t) {
+	for _, p := range panels(t, l) {
 		if ids[*p.Id] || titles[*p.Title] {
 			t.Errorf("%s: its id or title stands twice", *p.Title)
 		}
@@ -260,9 +274,9 @@ func TestPanels(t *testing.T) {
 			width = 0
 		}
 	}
-	text := string(dashboards.LSOExporter)
+	text := string(encoded(t, l))
 	links := regexp.MustCompile(regexp.QuoteMeta(docs)+`([a-z./-]+\.md)(#[a-z-]+)?`).FindAllStringSubmatch(text, -1)
-	if len(links) < 20 {
+	if len(links) < len(ids) {
 		t.Fatalf("only %d links", len(links))
 	}
 	for _, l := range links {

@@ -5,57 +5,89 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 )
 
-// groupRow shows what groups are doing, and how far behind both ends they are.
+const (
+	lsoLag, hwmLag         = "_lso_lag", "_hwm_lag"
+	lsoSeconds, hwmSeconds = "_max_lso_lag_seconds", "_max_hwm_lag_seconds"
+	committed              = "kafka_group_partition_committed_offset"
+)
+
+// groupRow shows the state, lag and throughput of groups per topic.
 func groupRow() row {
-	const (
-		lsoLag, hwmLag         = "_lso_lag", "_hwm_lag"
-		lsoSeconds, hwmSeconds = "_max_lso_lag_seconds", "_max_hwm_lag_seconds"
-		state                  = "kafka_group_topic_state"
-		legend                 = "{{group}} on {{topic}} {{cluster}}"
-	)
-	known := func(lag, at string) string { return finest("kafka_group_topic"+lag, "kafka_group"+lag, at) }
+	const legend = "{{group}} on {{topic}} {{cluster}}"
 	behind := func(lag string) string {
-		return top(graphSeries, byGroupTopic, "("+known(lag, "")+")", known(lag, end))
+		return top(graphSeries, byGroupTopic, "("+groupLag(lag, "")+")", groupLag(lag, end))
 	}
 	// A row for each group and topic with a state or a lag.
-	rows := most(byGroupTopic+", state", of(state)) + " or (" + known(hwmLag, "") + ") unless on (" + byGroupTopic + ") " + of(state)
-	commits := func(name string) string {
-		return number(most(byGroupPartition, of(name)), of("kafka_group_info"))
-	}
+	rows := groupStates() + "\nor on (" + byGroupTopic + ") (" + groupLag(hwmLag, "") + ")"
 	return row{title: "Consumer groups", panels: []cog.Builder[dashboard.Panel]{
-		columns("Groups: state and both lags", "measurements.md",
-			"A row for each group and topic, or for each group where exporters tell no more (granularity group). LSO lag: readable under read_committed and unread, the consumer's own part. HWM lag: up to the high watermark, what other tools call lag. Times: how long the next unread record has been there. Empty: not known, or nothing is readable.",
+		columns("Group state and lag", "measurements.md",
+			"LSO lag is readable under read_committed and not yet committed. HWM lag is what other tools call lag. Times are the age of the next unread record. An empty cell is unknown. With sidecars, totals cover the partitions they report, and members is empty.",
 			fullWidth, 10, "HWM lag", []column{
 				{label: "cluster", title: "cluster", width: 100},
-				{label: "group", title: "group", properties: leadsTo("The group over time", here("var-group=${__data.fields.group:percentencode}"), false)},
-				{label: "topic", title: "topic", properties: leadsTo("The topic", here("var-topic=${__data.fields.topic:percentencode}"), false)},
+				{label: "group", title: "group", properties: toGroup},
+				{label: "topic", title: "topic", properties: leadsTo("Select this topic", dashboardURL(UID, "var-topic=${__data.fields.topic:percentencode}"), false)},
 				{value: rows},
 				{label: "state", title: "state", width: 130, properties: inColours(stateColours)},
-				{value: known(lsoLag, ""), title: "LSO lag", unit: unitExact, width: 120},
-				{value: known(hwmLag, ""), title: "HWM lag", unit: unitExact, width: 120},
-				{value: known(lsoSeconds, ""), title: "LSO lag in time", unit: unitSeconds, width: 140},
-				{value: known(hwmSeconds, ""), title: "HWM lag in time", unit: unitSeconds, width: 140},
+				{value: groupLag(lsoLag, ""), title: "LSO lag", unit: unitExact, width: 120},
+				{value: groupLag(hwmLag, ""), title: "HWM lag", unit: unitExact, width: 120},
+				{value: groupLag(lsoSeconds, ""), title: "LSO lag in time", unit: unitSeconds, width: 140},
+				{value: groupLag(hwmSeconds, ""), title: "HWM lag in time", unit: unitSeconds, width: 140},
 				{value: each(most(byGroupTopic, rows)) + "\n* on (" + byGroup + ") group_left () " + most(byGroup, of("kafka_group_members")),
 					title: "members", unit: unitExact, width: 90},
 			}),
 		graph("LSO lag", "runbooks/group-lag.md",
-			"Offsets that a read_committed consumer can read and has not: slow or stopped consumers. The ten groups and topics that are the furthest behind at the end of the time shown.",
+			"Offsets that a read_committed consumer can read but has not committed. High values mean a slow or stopped consumer. Top 10.",
 			halfWidth, unitOffsets, over(behind(lsoLag), legend)),
 		graph("HWM lag", "runbooks/group-blocked.md",
-			"Offsets up to the high watermark. High here and low on the left: a transaction holds the group back, and the consumer is not to blame. The ten groups and topics that are the furthest behind at the end of the time shown.",
+			"Offsets up to the high watermark. High HWM lag with low LSO lag means that a transaction blocks the group. Top 10.",
 			halfWidth, unitOffsets, over(behind(hwmLag), legend)),
 		graph("LSO lag in time", "runbooks/group-lag.md",
-			"How long the next unread record below the last stable offset has been there.",
+			"Age of the next unread record below the last stable offset.",
 			halfWidth, unitSeconds, over(behind(lsoSeconds), legend)),
 		graph("HWM lag in time", "runbooks/group-blocked.md",
-			"How long the next unread record below the high watermark has been there.",
+			"Age of the next unread record below the high watermark.",
 			halfWidth, unitSeconds, over(behind(hwmSeconds), legend)),
-		stacked(coloured(counts("What groups are doing", "measurements.md",
-			"Groups by their state, counted once for each topic. Caught up and consuming are well; blocked waits for a transaction; the others want a look.",
-			over(numberBy("state", most(byGroupTopic+", state", of(state))), "{{state}}")),
+		graph("Produce rate", "measurements.md",
+			"Growth of the high watermark in offsets per second, including transaction markers and aborted records. Top 10 topics.",
+			halfWidth, unitPerSec, over(throughput(byTopic, "kafka_partition_high_watermark"), "{{topic}} {{cluster}}")),
+		graph("Consume rate", "runbooks/group-lag.md",
+			"Growth of the committed offsets per second. A group that commits rarely shows bursts. Top 10. Empty at granularity topic or group.",
+			halfWidth, unitPerSec, over(throughput(byGroupTopic, committed), legend)),
+	}}
+}
+
+// groupDetailRow shows groups per partition.
+func groupDetailRow() row {
+	const legend = "{{group}} on {{topic}}-{{partition}} {{cluster}}"
+	value := func(name string) string { return most(byGroupPartition, of(name)) }
+	commits := func(name string) string { return number(value(name), anyGroup()) }
+	behind := func(name string) string { return top(graphSeries, byGroupPartition, value(name), atTheEnd(name)) }
+	worst := func(name string) string {
+		return top(tableRows, byGroupPartition, value(name), of("kafka_group_partition_hwm_lag"))
+	}
+	return row{title: "Partitions of the group", panels: []cog.Builder[dashboard.Panel]{
+		columns("Lag by partition", "runbooks/group-lag.md",
+			"The 200 partitions with the most HWM lag. Lag on only a few suggests a hot key or one slow consumer."+needsPartitions,
+			fullWidth, 10, "HWM lag", []column{
+				{label: "cluster", title: "cluster", width: 100},
+				{label: "group", title: "group"},
+				{label: "topic", title: "topic"},
+				{label: "partition", title: "partition", width: 90, properties: toPartition},
+				{value: worst(committed), title: "committed offset", unit: unitExact, width: 150},
+				{value: worst("kafka_group_partition_lso_lag"), title: "LSO lag", unit: unitExact, width: 120},
+				{value: worst("kafka_group_partition_hwm_lag"), title: "HWM lag", unit: unitExact, width: 120},
+				{value: worst("kafka_group_partition_lso_lag_seconds"), title: "LSO lag in time", unit: unitSeconds, width: 140},
+			}),
+		graph("LSO lag by partition", "runbooks/group-lag.md", "Readable offsets that the group has not committed. Top 10."+needsPartitions,
+			halfWidth, unitOffsets, over(behind("kafka_group_partition_lso_lag"), legend)),
+		graph("HWM lag by partition", "runbooks/group-blocked.md", "Offsets from the committed offset to the high watermark. Top 10."+needsPartitions,
+			halfWidth, unitOffsets, over(behind("kafka_group_partition_hwm_lag"), legend)),
+		stacked(coloured(counts("Groups by state", "measurements.md",
+			"Each group counts once per topic. The states caught_up and consuming are healthy.",
+			over(numberBy("state", groupStates()), "{{state}}")),
 			exactly(stateColours))),
-		coloured(counts("Commits that are not where they should be", "runbooks/commits-lost.md",
-			"Partitions of groups with a commit below the log start (records were removed before they were read), above the high watermark (a reset, a mirrored offset, an unclean election), or in a transaction that has not ended (a consumer that starts waits for it; for moments that is normal).",
+		coloured(counts("Lost, ahead and pending commits", "runbooks/commits-lost.md",
+			"Partitions whose committed offset is below the log start offset, above the high watermark, or in an open transaction. Briefly pending commits are normal.",
 			over(commits("kafka_group_partition_lost_offsets"), "lost: below the log start"),
 			over(commits("kafka_group_partition_ahead_offsets"), "ahead of the high watermark"),
 			over(commits("kafka_group_partition_pending_offset_commit_seconds"), "pending in a transaction")),

@@ -3,7 +3,6 @@ package generate
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/grafana/grafana-foundation-sdk/go/cog"
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
@@ -32,36 +31,36 @@ var stuckStates = []lag.GroupState{lag.StateStopped, lag.StateLost, lag.StateAhe
 func heldRow() row {
 	held := fmt.Sprintf("(%s >= %v or %s and on (%s) %s)", most(byPartition, of(stalled)), heldAfter, most(byPartition, of(stalled)), byPartition, of(info))
 	endless := fmt.Sprintf("verdict=~%q", string(lag.Hanging)+"|"+string(lag.Ownerless))
-	return row{title: "What is held back, and by whom", panels: []cog.Builder[dashboard.Panel]{
-		figure("Partitions held back", "runbooks/lso-stalled.md",
-			fmt.Sprintf("Partitions whose last stable offset has stood still below the high watermark for %v s or longer, or that a transaction was found to hold: read_committed consumers read nothing that lies behind it.", heldAfter),
+	return row{title: "Blocking transactions and stuck groups", panels: []cog.Builder[dashboard.Panel]{
+		figure("Stalled partitions", "runbooks/lso-stalled.md",
+			fmt.Sprintf("Partitions whose last stable offset has not advanced for %vs, or that have a known blocking transaction.", heldAfter),
 			4, unitExact, steps(good, from(1, worrying)), number(held, of(stalled))),
-		figure("Held the longest", "runbooks/lso-stalled.md",
-			fmt.Sprintf("For how long, at most, a last stable offset has stood still. Red from where the alert KafkaLSOStalled fires by default (%v).", defaults.Alerts.Stalled),
+		figure("Longest stall", "runbooks/lso-stalled.md",
+			fmt.Sprintf("Longest time that a last stable offset has not advanced. Red from the default threshold of KafkaLSOStalled (%v).", defaults.Alerts.Stalled),
 			4, unitSeconds, steps(good, from(heldAfter, attention), from(defaults.Alerts.Stalled.Seconds(), bad)),
 			"max("+of(stalled)+")"),
-		figure("No timeout ends them", "runbooks/hanging-transaction.md",
-			"Partitions that are held by a hanging or ownerless transaction: somebody has to end it by hand.",
+		figure("Hanging transactions", "runbooks/hanging-transaction.md",
+			"Partitions blocked by a hanging or ownerless transaction. These never time out and need a repair.",
 			4, unitExact, steps(good, from(1, bad)), number(most(byPartition, of(info, endless)), of(stalled))),
 		figure("Groups blocked", "runbooks/group-blocked.md",
-			"Groups, counted once for each topic, that have read all that they can and wait for a transaction. Their lag against the last stable offset is 0: only its distance to the high watermark shows it.",
-			4, unitExact, steps(good, from(1, worrying)), number(groupsIn(lag.StateBlocked), of("kafka_group_info"))),
+			"Groups that have read up to an open transaction and wait for it, counted once per topic. Their LSO lag is 0.",
+			4, unitExact, steps(good, from(1, worrying)), number(groupsIn(lag.StateBlocked), anyGroup())),
 		figure("Groups stopped or lost", "runbooks/group-stopped.md",
-			"Groups, counted once for each topic, that have records to read and do not commit, or whose commit lies below the log start or above the high watermark. No transaction is to blame.",
+			"Groups that do not commit although records are readable, or whose committed offset is out of range, counted once per topic.",
 			4, unitExact, steps(good, from(1, bad)),
-			number(groupsIn(stuckStates...), of("kafka_group_info"))),
-		figure("Since the last sweep", "runbooks/exporter-stale.md",
-			"How old all that is shown here is: time since the last look at the cluster, by the exporter that looked last. With several clusters, that of the oldest; one that nobody has looked at for an hour does not count any more.",
+			number(groupsIn(stuckStates...), anyGroup())),
+		figure("Data age", "runbooks/exporter-stale.md",
+			"Time since the last sweep, for the cluster with the oldest data. A cluster drops out after an hour.",
 			4, unitSeconds, steps(good, from(60, attention), from(defaults.Alerts.ExporterStale.Seconds(), bad)),
 			"max(time() - "+most(byCluster, "last_over_time("+of("lso_exporter_last_sweep_timestamp_seconds")+"[1h])")+")"),
-		columns("Transactions that hold partitions back", "blocking-transactions.md",
-			"A row for each partition whose last stable offset a transaction holds, with what was found out about it. A red verdict: no timeout ends it. A click on the verdict leads to what it means, one on the topic to the partition over time.",
-			fullWidth, tableHeight, "held for", blockerColumns()),
-		columns("Groups that do not go on", "runbooks/group-blocked.md",
-			"Groups that are blocked, a row for each partition, with the transaction that they wait for; and those that have stopped, or whose commit is lost or ahead, with a row for each topic and no transaction to blame.",
+		columns("Blocking transactions", "blocking-transactions.md",
+			"One row per blocked partition. A red verdict never times out. Click a verdict for its meaning, or a topic for the partition's history.",
+			fullWidth, tableHeight, "stalled for", blockerColumns()),
+		columns("Stuck groups", "runbooks/group-blocked.md",
+			"Blocked groups per partition, with the transaction. Stopped, lost and ahead groups per topic.",
 			14, graphHeight, "HWM lag", stuckColumns()),
-		coloured(graph("How long partitions have been held", "runbooks/lso-stalled.md",
-			fmt.Sprintf("Last stable offsets that stand still (for %v s or longer, or with a transaction that was found to hold them), with the transaction that holds the partition. A stall that ends by itself at the same height each time is a transaction that runs into its timeout.", heldAfter),
+		coloured(graph("Stall duration", "runbooks/lso-stalled.md",
+			"Time since each stalled last stable offset advanced. Stalls that always end at the same height are transactions that time out.",
 			fullWidth-14, unitSeconds,
 			over(ofBlocker(held, "transactional_id, verdict")+"\nor\n"+held+"\nunless on ("+byPartition+") "+of(info),
 				"{{topic}}-{{partition}} {{transactional_id}} {{verdict}} {{cluster}}")),
@@ -86,20 +85,19 @@ func blockerColumns() []column {
 	deadline := most(byPartition, of("kafka_partition_blocking_transaction_deadline_timestamp_seconds"))
 	return []column{
 		{label: "cluster", title: "cluster", width: 80},
-		{label: "topic", title: "topic", properties: leadsTo("The partition over time",
-			here("var-topic=${__data.fields.topic:percentencode}&var-partition=${__data.fields.partition:percentencode}"), false)},
+		{label: "topic", title: "topic", properties: toPartition},
 		{label: "partition", title: "partition", width: 80},
 		{value: ofBlocker(each(age), labels)},
 		{label: "verdict", title: "verdict", width: 110, properties: slices.Concat(
-			inColours(verdictColours), leadsTo("What it means, and what to do", docs+"blocking-transactions.md#verdicts", true))},
-		{label: "transactional_id", title: "transactional id"},
+			inColours(verdictColours), leadsTo("Verdicts", docs+"blocking-transactions.md#verdicts", true))},
+		{label: "transactional_id", title: "transactional ID"},
 		{value: age, title: "age", unit: unitSeconds, width: 90},
 		{value: "1000 * " + deadline, title: "deadline", unit: unitFromNow, width: 150},
-		{value: most(byPartition, of(stalled)) + heldOnly(info), title: "held for", unit: unitSeconds, width: 90},
-		{value: most(byPartition, of("kafka_partition_unstable_offsets")) + heldOnly(info), title: "offsets behind", unit: unitExact, width: 120},
+		{value: most(byPartition, of(stalled)) + heldOnly(info), title: "stalled for", unit: unitSeconds, width: 90},
+		{value: most(byPartition, of("kafka_partition_unstable_offsets")) + heldOnly(info), title: "unstable offsets", unit: unitExact, width: 120},
 		{value: numberBy(byPartition, most(byGroupPartition, of("kafka_group_partition_blocked_seconds"))) + heldOnly(info), title: "groups", unit: unitExact, width: 75},
-		{label: "reason", title: "not known because", width: 150, properties: slices.Concat(
-			instead(string(lag.ReasonNone), "–"), leadsTo("What is missing", docs+"blocking-transactions.md#reasons", true))},
+		{label: "reason", title: "reason", width: 150, properties: slices.Concat(
+			instead(string(lag.ReasonNone), "–"), leadsTo("Reasons", docs+"blocking-transactions.md#reasons", true))},
 		{label: "producer_id", title: "producer", width: 90},
 		{label: "coordinator", title: "coordinator", width: 100},
 	}
@@ -110,19 +108,18 @@ func stuckColumns() []column {
 	const waits = "kafka_group_partition_blocked_seconds"
 	blocked := each(most(byGroupPartition, of(waits)))
 	held := ofBlocker(blocked, "transactional_id") + "\nor\n" + blocked + "\nunless on (" + byPartition + ") " + of(info)
-	stuck := fmt.Sprintf("state=~%q", strings.Join(textsOf(stuckStates), "|"))
-	others := of("kafka_group_topic_state", stuck)
+	others := withState(stuckStates...)
 	return []column{
 		{label: "cluster", title: "cluster", width: 65},
-		{label: "group", title: "group", properties: leadsTo("The group over time", here("var-group=${__data.fields.group:percentencode}"), false)},
+		{label: "group", title: "group", properties: toGroup},
 		{label: "topic", title: "topic"},
 		{label: "partition", title: "partition", width: 75},
 		{value: fmt.Sprintf("label_replace(%s, \"state\", %q, \"\", \"\")\nor %s", held, lag.StateBlocked, most(byGroupTopic+", state", others))},
 		{label: "state", title: "state", width: 85, properties: inColours(stateColours)},
 		{value: most(byGroupPartition, of(waits)), title: "blocked for", unit: unitSeconds, width: 100},
 		{value: most(byGroupPartition, of("kafka_group_partition_hwm_lag")) + "\nand on (" + byGroupPartition + ") " + of(waits) +
-			"\nor " + most(byGroupTopic, of("kafka_group_topic_hwm_lag")) + "\nand on (" + byGroupTopic + ") " + others,
+			"\nor (" + groupLag(hwmLag, "") + ")\nand on (" + byGroupTopic + ") " + others,
 			title: "HWM lag", unit: unitExact, width: 85},
-		{label: "transactional_id", title: "transactional id"},
+		{label: "transactional_id", title: "transactional ID"},
 	}
 }

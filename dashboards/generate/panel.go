@@ -28,7 +28,8 @@ const (
 	statHeight  = 4
 	graphHeight = 9
 	tableHeight = 7
-	graphSeries = 10 // of the greatest things
+	graphSeries = 10
+	tableRows   = 200
 )
 
 // Colours, each with one meaning on all panels.
@@ -62,7 +63,7 @@ func refID(i int) string { return string(rune('A' + i)) }
 
 // link is a panel's link to a page.
 func link(page string) []cog.Builder[dashboard.DashboardLink] {
-	title := "What it means"
+	title := "Documentation"
 	if strings.HasPrefix(page, "runbooks/") {
 		title = "Runbook"
 	}
@@ -86,7 +87,7 @@ func from(value float64, colour string) dashboard.Threshold {
 // exporter that is gone it shows nothing rather than what was.
 func figure(title, page, description string, width uint32, unit string, thresholds *dashboard.ThresholdsConfigBuilder, expr string) *stat.PanelBuilder {
 	return stat.NewPanelBuilder().Title(title).Description(description).Links(link(page)).Datasource(source).
-		Span(width).Height(statHeight).Unit(unit).NoValue("not known").
+		Span(width).Height(statHeight).Unit(unit).NoValue("unknown").
 		Thresholds(thresholds).ColorScheme(byThreshold()).
 		ColorMode(common.BigValueColorModeBackground).GraphMode(common.BigValueGraphModeNone).
 		ReduceOptions(common.NewReduceDataOptionsBuilder().Calcs([]string{"lastNotNull"})).
@@ -237,10 +238,23 @@ func leadsTo(title, url string, elsewhere bool) []dashboard.DynamicConfigValue {
 	}}}
 }
 
-// here is this dashboard at the same time and cluster, with other variables.
-func here(variables string) string {
-	return "/d/" + UID + "?${datasource:queryparam}&${cluster:queryparam}&${__url_time_range}&" + variables
+// dashboardURL opens a dashboard with the current time range and cluster.
+func dashboardURL(uid, variables string) string {
+	return "/d/" + uid + "?${datasource:queryparam}&${cluster:queryparam}&${__url_time_range}&" + variables
 }
+
+// Links from a table row to the dashboards with more detail.
+var (
+	toGroup     = leadsTo("Open this group", dashboardURL(groupsUID, "var-group=${__data.fields.group:percentencode}"), false)
+	toPartition = leadsTo("Open this partition", dashboardURL(transactionsUID, "var-topic=${__data.fields.topic:percentencode}&var-partition=${__data.fields.partition:percentencode}"), false)
+)
+
+// Notes for panels that are empty in some deployments. test/alerts relies on them.
+const (
+	needsStandalone = " Needs a standalone exporter."
+	needsPartitions = " Needs granularity partition to cover all partitions."
+	needsLog        = " Needs a standalone exporter with the txnlog collector."
+)
 
 // bars is a panel with a bar for each thing, at the end of the time shown.
 func bars(title, page, description string, width uint32, unit, expr, legend string) *bargauge.PanelBuilder {

@@ -8,12 +8,12 @@ import (
 // partitionRow shows one partition: that which is picked, or of several the one
 // that is held the longest at the end of the time shown.
 func partitionRow() row {
-	const which = " Of several partitions that are picked, the one that is held the longest at the end of the time shown; pick one above."
+	const which = " Shows the selected partition with the longest stall."
 	one := func(query string) string { return top(1, byPartition, query, atTheEnd(stalled)) }
 	offset := func(name string) string { return one(most(byPartition, of(name))) }
 
-	offsets := lines("Offsets of a partition", "measurements.md",
-		"Flat last stable offset under a rising high watermark: a transaction is open. Flat commit under a rising last stable offset: a consumer stands still. Log start is hidden until it is clicked in the legend, as it would flatten the others."+which,
+	offsets := lines("Partition offsets", "measurements.md",
+		"A flat last stable offset under a rising high watermark is an open transaction. A flat committed offset under a rising last stable offset is a stopped consumer."+which,
 		halfWidth, unitOffsets,
 		over(offset("kafka_partition_log_end_offset"), "log end {{topic}}-{{partition}} {{cluster}}"),
 		over(offset("kafka_partition_high_watermark"), "high watermark {{topic}}-{{partition}} {{cluster}}"),
@@ -32,10 +32,10 @@ func partitionRow() row {
 	offsets.OverrideByRegexp("/^log start /", []dashboard.DynamicConfigValue{
 		{Id: "custom.hideFrom", Value: map[string]bool{"viz": true, "legend": false, "tooltip": true}},
 	})
-	return row{title: "A partition over time", panels: []cog.Builder[dashboard.Panel]{
+	return row{title: "Partition history", panels: []cog.Builder[dashboard.Panel]{
 		offsets,
-		stacked(coloured(graph("Parts of the lag on it", "measurements.md",
-			"What lies between the log end and the slowest of the groups that are picked, by whose part it is. Consumer: readable and unread. Isolation: held by transactions. Replication: not on all in-sync replicas yet. Consumer and isolation together are what kafka-consumer-groups.sh calls lag."+which,
+		stacked(coloured(graph("Lag by cause", "measurements.md",
+			"Distance from the slowest selected group to the log end. Consumer: readable but unread. Isolation: behind open transactions. Replication: not yet on all in-sync replicas."+which,
 			halfWidth, unitOffsets,
 			over(offset("kafka_group_partition_lso_lag"), "consumer: LSO lag {{topic}}-{{partition}} {{cluster}}"),
 			over(offset("kafka_partition_unstable_offsets"), "isolation: unstable {{topic}}-{{partition}} {{cluster}}"),

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
@@ -155,17 +154,9 @@ func quantile(q string, by, name string) string {
 	return fmt.Sprintf("histogram_quantile(%s, sum by (%s, le) (%s)) >= 0", q, by, rate(buckets(name)))
 }
 
-// groupsIn are the groups on topics that are in one of some states.
-func groupsIn(states ...lag.GroupState) string {
-	return most(byGroupTopic, of("kafka_group_topic_state", fmt.Sprintf("state=~%q", strings.Join(textsOf(states), "|"))))
-}
-
-// finest is a metric of groups on topics, and the metric of groups in its place
-// where exporters tell no more (granularity group). at is what follows every
-// metric: empty, or [end].
-func finest(ofTopic, ofGroup, at string) string {
-	return fmt.Sprintf("%s or %s unless on (%s) %s", most(byGroupTopic, of(ofTopic)+at), most(byGroup, of(ofGroup)+at),
-		byGroup, of(ofTopic, without("topic"))+at)
+// anyMetric selects several metrics of the chosen clusters, for a variable.
+func anyMetric(first, second string) string {
+	return fmt.Sprintf(`{__name__=~"%s|%s", cluster=~"$cluster"}`, named(first), named(second))
 }
 
 // textsOf are words as texts.

@@ -24,24 +24,24 @@ func logRow() row {
 		return busiest("histogram_quantile(" + q + ", sum by (application, le) (" + most(results+", le", rate(buckets(name, `result="committed"`))) + ")) >= 0")
 	}
 	off := func(b *timeseries.PanelBuilder) *timeseries.PanelBuilder {
-		return b.NoValue("Not known: the collector txnlog is off, or nothing has ended yet")
+		return b.NoValue("No data: the txnlog collector is off, or no transaction has ended")
 	}
-	return row{title: "How transactions end (collector txnlog)", closed: true, panels: []cog.Builder[dashboard.Panel]{
+	return row{title: "Transaction outcomes (txnlog collector)", closed: true, panels: []cog.Builder[dashboard.Panel]{
 		off(stacked(coloured(graph("Transactions completed", "measurements.md",
-			"Transactions a second by result. Timed out: aborted by the coordinator, as the producer had not ended it in time.",
+			"Transactions per second, by result. The coordinator aborts those that time out."+needsLog,
 			halfWidth, unitPerSec, over(perSecond("result", completed, results), "{{result}}")),
 			map[string]string{"/^committed$/": good, "/^aborted$/": worrying, "/^timed_out$/": bad}))),
 		off(stacked(graph("Transactions completed, by application", "measurements.md",
-			"Transactions a second by application, of the ten that complete the most at the end of the time shown.",
+			"Transactions per second. Top 10."+needsLog,
 			halfWidth, unitPerSec, over(busiest(perSecond("application", completed, results)), "{{application}}")))),
-		off(graph("Length of committed transactions", "measurements.md",
-			"How long 99 of 100 committed transactions took from their start to their completion: a read_committed consumer waits as long for the first record of one.",
+		off(graph("Transaction duration (p99)", "measurements.md",
+			"From start to completion of committed transactions. A read_committed consumer waits this long for the first record."+needsLog,
 			8, unitSeconds, over(length("0.99", "kafka_transaction_duration_seconds"), "{{application}}"))),
-		off(graph("From decision to completion", "runbooks/coordinator-completing.md",
-			"How long 99 of 100 committed transactions took from the decision, which producers wait for, to their completion, when the end markers are written.",
+		off(graph("Commit completion time (p99)", "runbooks/coordinator-completing.md",
+			"From the commit decision until all transaction markers are written."+needsLog,
 			8, unitSeconds, over(length("0.99", "kafka_transaction_completion_seconds"), "{{application}}"))),
-		off(graph("Initializations", "measurements.md",
-			"How often a second producers initialize transactional ids. A storm of them is two producers with one id, each of which fences the other.",
+		off(graph("Producer initializations", "measurements.md",
+			"InitProducerId calls per second. A sustained high rate means that producers with the same ID fence each other."+needsLog,
 			8, unitPerSec, over("topk(10, "+perSecond("application", "kafka_transactional_id_initializations_total", "cluster, application")+")", "{{application}}"))),
 	}}
 }

@@ -41,4 +41,4 @@ services:
     volumes:
       - ./grafana-datasource.yml:/etc/grafana/provisioning/datasources/prometheus.yml:ro
       - ./grafana-dashboards.yml:/etc/grafana/provisioning/dashboards/lso-exporter.yml:ro
-      - ../../dashboards/lso-exporter.json:/etc/dashboards/lso-exporter.json:ro
+      - ../../dashboards:/etc/dashboards:ro

@@ -98,7 +98,7 @@ scrape_configs: [{job_name: lso-exporter, honor_labels: true, static_configs: [{
 	prometheus := start(t, "prometheus", "--config.file="+configuration, "--storage.tsdb.path="+filepath.Join(folder, "prometheus"),
 		"--web.listen-address=127.0.0.1:0")
 	s.prometheus = prometheus.await(t, `msg="Listening on" address=(\S+)`)[1]
-	s.crowd = startCrowd(t, folder, s.exporter)
+	s.crowd = s.startCrowd(t, folder, program)
 	return s
 }
 

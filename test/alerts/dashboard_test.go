@@ -2,7 +2,10 @@ package alerts
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
+	"maps"
 	"net/url"
 	"path/filepath"
 	"regexp"
@@ -29,11 +32,27 @@ scrape_configs:
     metric_relabel_configs: [{action: labeldrop, regex: cluster}]
 `
 
-// startCrowd starts that Prometheus and returns its address.
-func startCrowd(t *testing.T, folder, exporter string) string {
+// deployments lists further exporters of the demo's cluster, by their cluster label.
+var deployments = map[string][]string{
+	"sidecars": {"--scope.kind=assigned --scope.host=127.0.0.1 --groups.include=dispatch", "--scope.kind=assigned --scope.host=127.0.0.1 --groups.exclude=dispatch"},
+}
+
+// excuses holds the note with which a panel may be empty in a deployment.
+var excuses = map[string]string{"sidecars": "Needs a standalone exporter"}
+
+// startCrowd starts those exporters and that Prometheus, and returns its address.
+func (s *site) startCrowd(t *testing.T, folder, program string) string {
 	t.Helper()
+	scrapes := fmt.Sprintf(crowd, s.exporter)
+	for cluster, exporters := range deployments {
+		for i, flags := range exporters {
+			flags += " --web.listen-address=127.0.0.1:0 --sweep.interval=2s --kafka.request-timeout=1s --transactions.look-up-after=4s --groups.still-after=15s"
+			exporter := start(t, program, append(strings.Fields(flags), "--cluster="+cluster, "--bootstrap-server="+s.brokers[0])...)
+			scrapes += fmt.Sprintf("  - {job_name: %s%d, honor_labels: true, static_configs: [{targets: [%q]}]}\n", cluster, i, exporter.await(t, `Listening on address=(\S+)`)[1])
+		}
+	}
 	configuration := filepath.Join(folder, "crowd.yml")
-	write(t, configuration, fmt.Sprintf(crowd, exporter))
+	write(t, configuration, scrapes)
 	return start(t, "prometheus", "--config.file="+configuration, "--storage.tsdb.path="+filepath.Join(folder, "crowd"),
 		"--web.listen-address=127.0.0.1:0").await(t, `msg="Listening on" address=(\S+)`)[1]
 }
@@ -41,9 +60,9 @@ func startCrowd(t *testing.T, folder, exporter string) string {
 // A panel is what of a dashboard's panel matters for its data; a closed row is
 // one with panels of its own.
 type panel struct {
-	Title   string
-	Panels  []panel
-	Targets []struct {
+	Title, Description string
+	Panels             []panel
+	Targets            []struct {
 		Expr, LegendFormat, RefID string
 		Instant                   bool
 	}
@@ -111,88 +130,117 @@ func ask(t *testing.T, prometheus, expression string, instant bool, from, to tim
 
 var inLegend = regexp.MustCompile(`\{\{([a-z_]+)\}\}`)
 
-// dashboardHasData says of every query of the dashboard that Prometheus answers
-// it with data, at a moment at which ledger and shipments were held: for a
-// cluster that two exporters watch, and for one without a name.
+// A board is the part of a dashboard that matters for its data.
+type board struct {
+	Panels     []panel
+	Templating struct {
+		List []struct{ Name, Type, Query string }
+	}
+}
+
+// allDashboards returns the distinct panels of all dashboards, and their shared variables.
+func allDashboards(t *testing.T) (all board) {
+	files, _ := fs.Glob(dashboards.Files, "*.json") // the pattern is valid
+	for _, file := range files {
+		var b board
+		content, err := dashboards.Files.ReadFile(file)
+		if err = errors.Join(err, json.Unmarshal(content, &b)); err != nil {
+			t.Fatal(err)
+		}
+		for _, p := range b.Panels {
+			for _, p := range append(p.Panels, p) {
+				if len(p.Targets) > 0 && all.query(p.Title) == "" {
+					all.Panels = append(all.Panels, p)
+				}
+			}
+		}
+		all.Templating = b.Templating
+	}
+	if len(all.Panels) < 45 {
+		t.Fatalf("only %d panels", len(all.Panels))
+	}
+	return all
+}
+
+// query returns the first query of a panel.
+func (b board) query(title string) string {
+	if i := slices.IndexFunc(b.Panels, func(p panel) bool { return p.Title == title }); i >= 0 {
+		return b.Panels[i].Targets[0].Expr
+	}
+	return ""
+}
+
+// dashboardHasData checks every deployment at a time when ledger and shipments are blocked.
 func (s *site) dashboardHasData(t *testing.T, begun, held time.Time) {
-	var board struct {
-		Panels     []panel
-		Templating struct {
-			List []struct{ Name, Type, Query string }
-		}
-	}
-	if err := json.Unmarshal(dashboards.LSOExporter, &board); err != nil {
-		t.Fatal(err)
-	}
-	for _, p := range board.Panels {
-		board.Panels = append(board.Panels, p.Panels...)
-	}
-	asked := 0
-	for name, picked := range map[string]picks{"everything": {}, "two exporters": {"cluster": "demo"}, "no name": {"cluster": ""}} {
-		for _, p := range board.Panels {
-			for _, target := range p.Targets {
-				asked++
-				answer := ask(t, s.crowd, picked.filled(target.Expr), target.Instant, begun, held)
-				if len(answer) == 0 {
-					t.Errorf("%s: %s, query %s: no data: %s", name, p.Title, target.RefID, picked.filled(target.Expr))
-				}
-				for _, one := range answer {
-					for _, label := range inLegend.FindAllStringSubmatch(target.LegendFormat, -1) {
-						if label[1] != "cluster" && one.Metric[label[1]] == "" {
-							t.Errorf("%s: %s, query %s: the legend names %s, and there is a series %v", name, p.Title, target.RefID, label[1], one.Metric)
-						}
-					}
-				}
+	b := allDashboards(t)
+	for _, cluster := range slices.AppendSeq([]string{".*", "demo", ""}, maps.Keys(deployments)) {
+		t.Run("cluster="+cluster, func(t *testing.T) {
+			query := func(expression string, instant bool) []series {
+				return ask(t, s.crowd, picks{"cluster": cluster}.filled(expression), instant, begun, held)
 			}
+			b.checkPanels(t, cluster, query)
+			s.checkVariables(t, b, cluster)
+			if cluster != ".*" {
+				b.checkValues(t, query)
+			}
+		})
+	}
+	// Exporters with granularity group have no series per topic.
+	for _, title := range []string{"Group state and lag", "LSO lag", "HWM lag", "LSO lag in time", "HWM lag in time"} {
+		expression := strings.ReplaceAll(picks{"cluster": "demo"}.filled(b.query(title)), "kafka_group_topic_", "absent_")
+		if len(ask(t, s.crowd, expression, true, begun, held)) == 0 {
+			t.Errorf("%s has no data at granularity group", title)
 		}
 	}
-	if asked < 150 {
-		t.Errorf("only %d queries were asked", asked)
-	}
+}
 
-	// What is counted is counted once.
-	find := func(title string) panel {
-		i := slices.IndexFunc(board.Panels, func(p panel) bool { return p.Title == title })
-		if i < 0 {
-			t.Fatalf("no panel %s", title)
-		}
-		return board.Panels[i]
-	}
-	for _, cluster := range []string{"demo", ""} {
-		picked := picks{"cluster": cluster}
-		for title, want := range map[string]float64{
-			"Partitions held back": 2, "No timeout ends them": 1, "Groups blocked": 2, "Groups stopped or lost": 0, "Incomplete": -1,
-		} {
-			answer := ask(t, s.crowd, picked.filled(find(title).Targets[0].Expr), true, begun, held)
-			if len(answer) != 1 {
-				t.Errorf("cluster %q: %s has %d series", cluster, title, len(answer))
-			} else if got := answer[0].last(t); want >= 0 && got != want {
-				t.Errorf("cluster %q: %s is %v, want %v", cluster, title, got, want)
+// checkPanels requires data from every query, unless its panel says what it needs.
+func (b board) checkPanels(t *testing.T, cluster string, query func(string, bool) []series) {
+	for _, p := range b.Panels {
+		for _, target := range p.Targets {
+			excuse := excuses[cluster]
+			if cluster == "sidecars" && strings.Contains(target.Expr, "kafka_group_members") {
+				excuse = "members is empty"
+			}
+			answer := query(target.Expr, target.Instant)
+			if len(answer) == 0 && (excuse == "" || !strings.Contains(p.Description, excuse)) {
+				t.Errorf("%s, query %s: no data", p.Title, target.RefID)
+			}
+			for _, label := range inLegend.FindAllStringSubmatch(target.LegendFormat, -1) {
+				if label[1] != "cluster" && slices.ContainsFunc(answer, func(s series) bool { return s.Metric[label[1]] == "" }) {
+					t.Errorf("%s, query %s: a series lacks the legend's label %s", p.Title, target.RefID, label[1])
+				}
 			}
 		}
-		table := find("Transactions that hold partitions back")
+	}
+}
+
+// checkValues requires the same incident, counted once, in every deployment.
+func (b board) checkValues(t *testing.T, query func(string, bool) []series) {
+	for title, want := range map[string]float64{"Stalled partitions": 2, "Hanging transactions": 1, "Groups blocked": 2, "Groups stopped or lost": 0} {
+		if answer := query(b.query(title), true); len(answer) != 1 || answer[0].last(t) != want {
+			t.Errorf("%s is %v, want %v", title, answer, want)
+		}
+	}
+	for title, want := range map[string]string{
+		"Blocking transactions": "ledger 0 ledger-import hanging, shipments 0 carrier-sync ongoing",
+		"Stuck groups":          "bookkeeping ledger 0 ledger-import blocked, dispatch shipments 0 carrier-sync blocked",
+		"Group state and lag":   "bookkeeping ledger blocked, dispatch shipments blocked",
+	} {
 		var rows []string
-		for _, row := range ask(t, s.crowd, picked.filled(table.Targets[0].Expr), true, begun, held) {
-			m := row.Metric
-			rows = append(rows, strings.Join([]string{m["cluster"], m["topic"], m["partition"], m["transactional_id"], m["verdict"]}, " "))
+		for _, row := range query(b.query(title), true) {
+			if m := row.Metric; m["group"] == "" || m["topic"] == "ledger" || m["topic"] == "shipments" {
+				rows = append(rows, strings.Join(strings.Fields(fmt.Sprintln(m["group"], m["topic"], m["partition"], m["transactional_id"], m["verdict"], m["state"])), " "))
+			}
 		}
-		slices.Sort(rows)
-		want := []string{cluster + " ledger 0 ledger-import hanging", cluster + " shipments 0 carrier-sync ongoing"}
-		if !slices.Equal(rows, want) {
-			t.Errorf("cluster %q: the table's rows are %q, want %q", cluster, rows, want)
-		}
-	}
-
-	// Exporters of granularity group have no series of topics.
-	for _, title := range []string{"Groups: state and both lags", "LSO lag", "HWM lag", "LSO lag in time", "HWM lag in time"} {
-		expression := picks{"cluster": "demo"}.filled(find(title).Targets[0].Expr)
-		if answer := ask(t, s.crowd, strings.ReplaceAll(expression, "kafka_group_topic_", "absent_"), true, begun, held); len(answer) == 0 {
-			t.Errorf("%s has no data at the granularity group: %s", title, expression)
+		if slices.Sort(rows); strings.Join(rows, ", ") != want {
+			t.Errorf("%s has the rows %q, want %s", title, rows, want)
 		}
 	}
+}
 
-	// Variables offer what there is.
-	for _, v := range board.Templating.List {
+func (s *site) checkVariables(t *testing.T, b board, cluster string) {
+	for _, v := range b.Templating.List {
 		if v.Type != "query" {
 			continue
 		}
@@ -203,11 +251,11 @@ func (s *site) dashboardHasData(t *testing.T, begun, held time.Time) {
 			selector, label, _ = strings.Cut(selector, ", ")
 		}
 		var values struct{ Data []string }
-		address := "http://" + s.crowd + "/api/v1/label/" + label + "/values?" + url.Values{"match[]": {picks{}.filled(selector)}}.Encode()
+		address := "http://" + s.crowd + "/api/v1/label/" + label + "/values?" + url.Values{"match[]": {picks{"cluster": cluster}.filled(selector)}}.Encode()
 		if err := json.Unmarshal(get(t, address), &values); err != nil {
 			t.Fatal(err)
 		}
-		want := map[string]string{"cluster": "demo", "topic": "shipments", "partition": "2", "group": "dispatch"}[v.Name]
+		want := map[string]string{"cluster": "demo", "topic": "shipments", "partition": "0", "group": "dispatch"}[v.Name]
 		if want == "" || !slices.Contains(values.Data, want) {
 			t.Errorf("variable %s offers %q by %s, and %q is not among them", v.Name, values.Data, v.Query, want)
 		}

@@ -362,7 +362,7 @@ func life(t *testing.T, d *desk) {
 	}
 	d.must(t, ".", "helm upgrade"+chart+" --set monitor.kind=ServiceMonitor --set rules.enabled=true --set dashboard.enabled=true --set networkPolicy.enabled=true"+
 		" --set replicas=2 --set podDisruptionBudget.enabled=true --set secrets.login.data.password=p --set restartOnChange=true")
-	if all := objects(); len(all) != len(first)+6 || slices.Contains(all, "podmonitor.monitoring.coreos.com/watch-lso-exporter") {
+	if all := objects(); len(all) != len(first)+9 || slices.Contains(all, "podmonitor.monitoring.coreos.com/watch-lso-exporter") {
 		t.Errorf("after the upgrade there are %v", all)
 	}
 	d.must(t, ".", "helm rollback watch 1 --namespace life")

@@ -13,7 +13,7 @@ import (
 func TestWithoutAnExporter(t *testing.T) {
 	const extras = `{dashboard: {enabled: true}, monitor: {kind: ServiceMonitor}, rules: {alertLabels: {team: streams}}}`
 	text := manifests(mustRender(t, standalone, "1.37.2", rulesOnly, extras))
-	if got := fmt.Sprint(slices.Sorted(maps.Keys(objects(t, text)))); got != "[ConfigMap/kafka-watch-lso-exporter-dashboard PrometheusRule/kafka-watch-lso-exporter]" {
+	if got := strings.ReplaceAll(fmt.Sprint(slices.Sorted(maps.Keys(objects(t, text)))), "/kafka-watch-lso-exporter", ""); got != "[ConfigMap-dashboard ConfigMap-dashboard-groups ConfigMap-dashboard-health ConfigMap-dashboard-transactions PrometheusRule]" {
 		t.Errorf("rules and dashboard only: %s", got)
 	}
 	if alerts, labeled := strings.Count(text, "- alert: "), strings.Count(text, "team: streams"); alerts == 0 || labeled != alerts {

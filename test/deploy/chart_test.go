@@ -49,9 +49,15 @@ func same(t *testing.T, file string, want []byte) {
 	}
 }
 
-// The chart's dashboard is the generated one.
-func TestDashboard(t *testing.T) {
-	same(t, filepath.Join(helm, "lso-exporter/files/lso-exporter.json"), read(t, "../../dashboards/lso-exporter.json"))
+// The chart's dashboards are the generated ones.
+func TestDashboards(t *testing.T) {
+	files, err := filepath.Glob("../../dashboards/*.json")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no dashboards: %v", err)
+	}
+	for _, file := range files {
+		same(t, filepath.Join(helm, "lso-exporter/files", filepath.Base(file)), read(t, file))
+	}
 }
 
 // The charts know the keys of the exporter's configuration by its own schema, which

@@ -108,7 +108,7 @@ rules:
   # Your own rule file instead: --set-file rules.file=FILE.
   file: ""
 
-# The dashboard in a ConfigMap, which Grafana's sidecar picks up by its labels.
+# The dashboards as ConfigMaps, which Grafana's sidecar selects by label.
 dashboard:
   enabled: false
   labels:
