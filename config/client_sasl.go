@@ -60,6 +60,8 @@ func (f *clientFile) translateSASL(protocol clientValue) {
 	service := f.take("sasl.kerberos.service.name", jaas+"serviceName")
 	user, password := f.take(jaas+"username", "sasl.username"), f.take(jaas+"password", "sasl.password")
 	switch {
+	case mechanism.is("", noMechanism):
+		f.refuse(mechanism, "names no mechanism, but security.protocol uses SASL; set one")
 	case mechanism.is(kerberosMechanism) && user.present():
 		f.refuse(user, "has no effect with GSSAPI, the default mechanism; set sasl.mechanism")
 	case mechanism.is(kerberosMechanism):

@@ -67,6 +67,7 @@ func TestUnsupportedPropertiesAreRefusedByName(t *testing.T) {
 		scramClient + "\npassword=hunter2;":                    "does not end with a semicolon",
 		saslSSL + "sasl.username=u":                            "set sasl.mechanism",
 		iamClient + ";":                                        "kafka.sasl.aws.credentials is required",
+		saslSSL + "sasl.mechanism=":                            "sasl.mechanism names no mechanism",
 		"security.protocol=TLS":                                "security.protocol is not one of",
 		"spring.kafka.security.protocol=SSL":                   "has a framework's prefix",
 	} {

@@ -17,8 +17,8 @@ import (
 // until told to stop.
 func serveCommand(root *kingpin.Application, p *cli.Process) {
 	command := root.Command("serve", "Monitor a cluster and serve metrics (the default command).").Default()
-	sidecar := command.Flag("sidecar", "Never exit on an invalid configuration or a port in use, which would make the pod unready. Report the error in the log and the metrics, and retry.").Bool()
 	flags := config.AddFlags(command)
+	sidecar := command.Flag("sidecar", "Never exit on an invalid configuration or a port in use, which would make the pod unready. Report the error in the log and the metrics, and retry.").Bool()
 	command.Action(func(*kingpin.ParseContext) error {
 		hangUps := make(chan os.Signal, 1)
 		if p.NotifyHangUp != nil {
