@@ -2,34 +2,76 @@ package collector
 
 import (
 	"context"
-	"errors"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/collector/security"
 )
 
-// Client sends one request to one broker and returns its answer. It is the
-// whole of what this package needs from Kafka, so that a franz-go client (see
-// Kafka) and a cluster in the same process can both be asked.
+// Client sends one request to one broker and returns the response. Kafka implements
+// it over TCP; a cluster in the same process can implement it too.
 //
-// An implementation must never retry, split, merge or redirect a request, nor
-// ask the cluster anything on its own account but what a connection needs: a
-// sweep counts its requests and relies on the order of its reads. It picks the
-// version: the request carries the one that this package was written for, and
-// a client that negotiates lowers it.
+// A sweep counts its requests and relies on their order. An implementation must
+// therefore not split, merge or redirect a request, and must send nothing else beyond
+// what a connection needs. It may lower the version of a request, and it should wait
+// out the throttle time of the previous response.
 //
-// Request must be safe for concurrent use, return soon after ctx is done, and
-// never both return a response and an error.
+// Request must be safe for concurrent use, return soon after ctx is done, and never
+// return both a response and an error.
 type Client interface {
-	// Seeds returns the ids by which Request reaches a broker while the
-	// cluster's brokers are not known yet. There is at least one.
+	// Seeds returns the IDs of the bootstrap brokers. There is at least one.
 	Seeds() []int32
 
-	// Request sends req to a broker: a seed, or one that a Metadata answer of
-	// this client listed. It returns an error that matches ErrAPIMissing when
-	// the broker does not speak the API in a version this package can use.
+	// Request sends req to a seed, or to a broker that a Metadata response has listed.
 	Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error)
 }
 
-// ErrAPIMissing is matched by a Client's error when the broker does not speak
-// an API, or none of the versions that are needed.
-var ErrAPIMissing = errors.New("the broker does not speak this API in a version that is needed")
+// ErrAPIMissing matches a Client's error if the broker supports no usable version of
+// the request's API.
+var ErrAPIMissing = kafka.ErrAPIMissing
+
+// Kafka is a Client that connects with franz-go. It checks the cluster ID of each new
+// connection, and repeats a request once if its connection was closed while idle.
+type Kafka struct {
+	network   *kafka.Network
+	connector *security.Connector
+}
+
+// NewKafka is NewSecuredKafka without TLS and SASL, unless the options add them.
+func NewKafka(options ...kgo.Opt) (*Kafka, error) {
+	return NewSecuredKafka(security.InClear(), options...)
+}
+
+// NewSecuredKafka returns a client whose connections the connector opens. The options
+// set the seed brokers and the client ID; timeouts and versions are overridden. It does
+// not connect.
+func NewSecuredKafka(connector *security.Connector, options ...kgo.Opt) (*Kafka, error) {
+	network, err := kafka.NewNetwork(connector, options...)
+	if err != nil {
+		return nil, err
+	}
+	return &Kafka{network, connector}, nil
+}
+
+// Principal returns the client's Kafka principal, before any mapping by the brokers.
+func (k *Kafka) Principal() string { return k.connector.Principal() }
+
+// Close closes the connector and all connections. Current and later requests fail.
+func (k *Kafka) Close() {
+	k.connector.Close()
+	k.network.Close()
+}
+
+// Seeds implements Client. The IDs are negative.
+func (k *Kafka) Seeds() []int32 { return k.network.Seeds() }
+
+// Address returns the host:port of a seed or broker, or "" if it is unknown.
+func (k *Kafka) Address(broker int32) string { return k.network.Address(broker) }
+
+// Request implements Client. A Metadata request for all topics updates the broker
+// addresses. Errors name the address.
+func (k *Kafka) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+	return k.network.Request(ctx, broker, req)
+}

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -18,7 +20,7 @@ func TestBrokersThatAreCutOffTogether(t *testing.T) {
 	stale(f, 2)
 	s := NewSweeper(f, Options{Serial: true, LookUpAfter: time.Nanosecond})
 	tracker := lag.NewTracker(10 * time.Second)
-	s.consult(tracker)
+	s.advisor = tracker
 	for n := range 6 {
 		sample := s.Sweep(t.Context())
 		want := map[int]string{0: "unknown not_yet_confirmed z", 1: "unknown leader_changed z"}[n]
@@ -104,13 +106,13 @@ func TestConfirmation(t *testing.T) {
 		{"one is behind", false, tells("orders", 0, -2, 0, 4), "hanging none x"},
 		{"one knows a topic of that name that was deleted", false, tells("orders", 0, 7, 99, 4), "hanging none x"},
 		{"two know a topic of that name that was deleted", false, tells("orders", 0, 7, 99, 2, 4), "unknown not_yet_confirmed x"},
-		{"one knows a newer coordinator", false, tells(transactionStateTopic, keeperOfX, 1, 0, 4), "unknown coordinator_unavailable x"},
-		{"one knows a newer coordinator of other ids", false, tells(transactionStateTopic, (keeperOfX+1)%4, 1, 0, 4), "hanging none x"},
+		{"one knows a newer coordinator", false, tells(kafka.TransactionStateTopic, keeperOfX, 1, 0, 4), "unknown coordinator_unavailable x"},
+		{"one knows a newer coordinator of other ids", false, tells(kafka.TransactionStateTopic, (keeperOfX+1)%4, 1, 0, 4), "hanging none x"},
 		{"none tells epochs", false, leads(), "hanging none x"},
 		{"none tells epochs, and one another leader", false, leads(4), "unknown leader_changed x"},
 		{"nobody knows it, and all agree", true, silent(), "ownerless none"},
 		{"nobody knows it, and two of four answer", true, silent(3, 4), "unknown not_yet_confirmed"},
-		{"nobody knows it, and one knows a newer coordinator", true, tells(transactionStateTopic, (keeperOfX+1)%4, 1, 0, 4), "unknown coordinator_unavailable"},
+		{"nobody knows it, and one knows a newer coordinator", true, tells(kafka.TransactionStateTopic, (keeperOfX+1)%4, 1, 0, 4), "unknown coordinator_unavailable"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			w := newWatch(t, 4, Options{})

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -163,7 +165,7 @@ func TestPendingCommits(t *testing.T) {
 		f.topic("orders", 3)
 		f.topic("payments", 2)
 		f.topic("refunds", 1)
-		offsets := f.topic(offsetsTopic, 2)
+		offsets := f.topic(kafka.ConsumerOffsetsTopic, 2)
 		for _, p := range offsets.partitions {
 			p.lso, p.hwm, p.leo = 7, 7, 7
 		}
@@ -197,7 +199,7 @@ func TestPendingCommits(t *testing.T) {
 		{reason: "its partition has no leader", want: "unknown", missed: "[topic __consumer_offsets: no_leader 1]",
 			change: func(f *fake, g *fakeGroup) { f.topics[3].partitions[1].leader = -1 }},
 		{reason: "__consumer_offsets is left out", want: "unknown", missed: "[]",
-			options: Options{Topics: func(name string) bool { return name != offsetsTopic }},
+			options: Options{Topics: func(name string) bool { return name != kafka.ConsumerOffsetsTopic }},
 			change:  func(f *fake, g *fakeGroup) { f.below(1) }},
 	} {
 		for _, versions := range []map[kmsg.Key]int16{nil, before30} {
@@ -215,7 +217,7 @@ func TestPendingCommits(t *testing.T) {
 				if got := pendingOf(sample, "g"); got != c.want {
 					t.Errorf("pending %s, want %s", got, c.want)
 				}
-				if n := count(f.take())[askPending]; n != c.requests {
+				if n := count(f.take())[string(lag.APIPendingOffsets)]; n != c.requests {
 					t.Errorf("%d requests, want %d", n, c.requests)
 				}
 				if got := missed(sample); got != c.missed {
@@ -267,10 +269,10 @@ func TestDatesAreAskedInRounds(t *testing.T) {
 		return wants
 	}}
 	s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
-	s.consult(advisor)
+	s.advisor = advisor
 	sample := s.Sweep(t.Context())
-	if n := count(f.take())[askDates]; n != 2*maxDateRounds {
-		t.Errorf("%d requests, want %d", n, 2*maxDateRounds)
+	if n := count(f.take())[string(lag.APITimestamps)]; n != 2*4 {
+		t.Errorf("%d requests, want %d", n, 2*4)
 	}
 	for i, want := range []int{2, 4, 4, 0} {
 		p := partition(t, sample, "orders", i)
@@ -285,10 +287,10 @@ func TestDatesAreAskedInRounds(t *testing.T) {
 	}
 
 	s = NewSweeper(f, Options{Serial: true, Disabled: noLookUps, NoTimeIndex: true})
-	s.consult(advisor)
+	s.advisor = advisor
 	f.take()
 	s.Sweep(t.Context())
-	if n := count(f.take())[askDates]; n != 0 {
+	if n := count(f.take())[string(lag.APITimestamps)]; n != 0 {
 		t.Errorf("%d requests although switched off", n)
 	}
 }
@@ -299,25 +301,25 @@ func TestOptionalRequestsAreCountedApart(t *testing.T) {
 	f := newFake(1)
 	p := f.topic("orders", 1).partitions[0]
 	p.dated = []int64{0, 1, 2, 3, 4, 5, 6}
-	f.topic(offsetsTopic, 1)
+	f.topic(kafka.ConsumerOffsetsTopic, 1)
 	f.group("g", 1).commit("orders", 0, 3)
 	o := &recorder{}
 	s := NewSweeper(f, Options{Serial: true, Observer: o, Disabled: noLookUps})
-	s.consult(fixed{
+	s.advisor = fixed{
 		fetches: []lag.WantedFetch{{Topic: "orders", From: 3}},
 		dates: func(s *lag.Sample) []lag.WantedDate {
 			return []lag.WantedDate{{Topic: "orders", Timestamp: milli(0)}}
 		},
-	})
+	}
 	s.Sweep(t.Context())
-	for _, api := range []string{askPending, askDates, askRecords} {
+	for _, api := range []string{string(lag.APIPendingOffsets), string(lag.APITimestamps), "Fetch"} {
 		found := 0
 		for request, n := range o.requests {
 			if len(request) > len(api) && request[:len(api)+1] == api+" " && request[len(api)+1] == '1' {
 				found += n
 			}
 		}
-		if want := map[string]int{askPending: 1, askDates: maxDateRounds, askRecords: 1}[api]; found != want {
+		if want := map[string]int{string(lag.APIPendingOffsets): 1, string(lag.APITimestamps): 4, "Fetch": 1}[api]; found != want {
 			t.Errorf("%d requests %q, want %d: %v", found, api, want, o.requests)
 		}
 	}

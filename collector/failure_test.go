@@ -1,9 +1,6 @@
 package collector
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"net"
 	"strings"
 	"testing"
@@ -12,30 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/collector/security"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-func TestCauseText(t *testing.T) {
-	for _, c := range []struct {
-		err  error
-		want string
-	}{
-		{&net.OpError{Op: "dial", Err: &net.DNSError{Name: "kafka-1", Err: "no such host", IsNotFound: true}}, "the name kafka-1 does not resolve"},
-		{&net.DNSError{Name: "kafka-1", Err: "server misbehaving"}, "the name kafka-1 could not be looked up (server misbehaving)"},
-		{fmt.Errorf("unable to dial: %w", context.DeadlineExceeded), "no answer within 2s"},
-		{errors.Join(ErrAPIMissing, errors.New("broker is too old")), ErrAPIMissing.Error()},
-		{fmt.Errorf("broker -2147483648: %w", errors.New("odd")), "odd"},
-	} {
-		if got := causeText(c.err, 2*time.Second); got != c.want {
-			t.Errorf("%v: %s, want %s", c.err, got, c.want)
-		}
-	}
-	secured := &security.Error{Kind: security.KindTLS, Text: "said already"}
-	if got := failureOf(fmt.Errorf("dial: %w", secured), "a:1", 0); missOfError(got) != lag.MissTLS {
-		t.Errorf("%v is %s", got, missOfError(got))
-	}
-}
 
 // deafPeer listens and does with connections what it is told to.
 func deafPeer(t *testing.T, do func(net.Conn)) string {
@@ -73,16 +48,16 @@ func TestEachAddressHasItsFailure(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(k.Close)
-	sample := NewSweeper(k, Options{BrokerTimeout: 200 * time.Millisecond}).Sweep(t.Context())
+	sample := NewSweeper(k, Options{ConnectTimeout: 200 * time.Millisecond}).Sweep(t.Context())
 	// How a connection ends that is closed at once, the system decides.
-	want := nobody + ": connection refused: no broker listens there\n" + silent + ": no answer within 200ms\n" + closing
+	want := nobody + ": connection refused: no broker listens there\n" + silent + ": not connected within 200ms (kafka.connect_timeout)\n" + closing
 	if rest, ok := strings.CutPrefix(sample.Failure, want); !ok || !strings.Contains(rest, "closed the connection") || strings.Contains(rest, "-2147") {
 		t.Errorf("failure\n%s\nwant\n%s", sample.Failure, want)
 	}
 	if view := lag.NewTracker(time.Second).Observe(sample); strings.Contains(view.FailureLine(), "\n") {
 		t.Errorf("not one line: %q", view.FailureLine())
 	}
-	if _, err := k.Request(t.Context(), 7, kmsg.NewPtrMetadataRequest()); err == nil || err.Error() != "broker 7: no Metadata answer has listed it" {
+	if _, err := k.Request(t.Context(), 7, kmsg.NewPtrMetadataRequest()); err == nil || err.Error() != "broker 7: not listed in any Metadata response" {
 		t.Errorf("got %v", err)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -33,6 +35,9 @@ type fake struct {
 	denials      []fakeDenial    // the ACLs on transactional ids
 	aclsError    int16           // of DescribeAcls
 
+	remoteStorage string // remote.storage.enable of all topics; empty: it may not be read
+	clusterID     string
+
 	highest map[kmsg.Key]int16 // versions that are lower than what is asked
 
 	// The principal may describe no topics, or groups, but those that begin so.
@@ -49,6 +54,24 @@ type fake struct {
 	dead       map[int32]bool // brokers that refuse connections
 
 	calls []call
+}
+
+// step is one of the four offsets of a partition.
+type step int
+
+const (
+	logStart step = iota
+	highWatermark
+	lastStable
+	logEnd
+)
+
+func (s step) String() string {
+	return [...]string{"log start offset", "high watermark", "last stable offset", "log end offset"}[s]
+}
+
+func (s step) reading(p *lag.Partition) lag.Reading {
+	return [...]lag.Reading{p.LogStart, p.HighWatermark, p.LastStable, p.LogEnd}[s]
 }
 
 // call is a request that was sent.
@@ -119,7 +142,7 @@ var errRefused = errors.New("connection refused")
 
 // newFake returns a cluster of brokers 1 to n without topics.
 func newFake(n int) *fake {
-	f := &fake{hung: make(map[int32]bool), dead: make(map[int32]bool)}
+	f := &fake{remoteStorage: "false", clusterID: "fake", hung: make(map[int32]bool), dead: make(map[int32]bool)}
 	for id := range n {
 		f.brokers = append(f.brokers, int32(id+1))
 	}
@@ -168,10 +191,10 @@ func (f *fake) Seeds() []int32 {
 	return seeds
 }
 
-// seedAddress is the address of the broker that a seed reaches; empty for the
+// Address is the address of the broker that a seed reaches; empty for the
 // seeds of a cluster behind one address.
-func (f *fake) seedAddress(id int32) string {
-	if f.oneAddress {
+func (f *fake) Address(id int32) string {
+	if f.oneAddress || id >= 0 {
 		return ""
 	}
 	return fmt.Sprint("127.0.0.1:", 9000+f.brokers[id+100])
@@ -223,10 +246,10 @@ func callName(req kmsg.Request) string {
 		if s := stepOf(r); s != timeIndex {
 			return s.String()
 		}
-		return askDates
+		return string(lag.APITimestamps)
 	case *kmsg.OffsetFetchRequest:
 		if r.RequireStable {
-			return askPending
+			return string(lag.APIPendingOffsets)
 		}
 	}
 	return kmsg.NameForKey(req.Key())
@@ -235,11 +258,11 @@ func callName(req kmsg.Request) string {
 // stepOf returns what a ListOffsets request asks for, by Kafka's rules.
 func stepOf(r *kmsg.ListOffsetsRequest) step {
 	switch {
-	case r.Topics[0].Partitions[0].Timestamp == timestampEarliest:
+	case r.Topics[0].Partitions[0].Timestamp == kafka.TimestampEarliest:
 		return logStart
-	case r.Topics[0].Partitions[0].Timestamp != timestampLatest:
+	case r.Topics[0].Partitions[0].Timestamp != kafka.TimestampLatest:
 		return timeIndex
-	case r.ReplicaID != replicaConsumer:
+	case r.ReplicaID != kafka.ReplicaConsumer:
 		return logEnd
 	case r.IsolationLevel == 1:
 		return lastStable
@@ -251,6 +274,8 @@ func stepOf(r *kmsg.ListOffsetsRequest) step {
 // answer answers a request as a broker.
 func (f *fake) answer(broker int32, req kmsg.Request) kmsg.Response {
 	switch r := req.(type) {
+	case *kmsg.ApiVersionsRequest:
+		return r.ResponseKind()
 	case *kmsg.MetadataRequest:
 		if r.Topics != nil {
 			return f.metadataOf(r.Topics)
@@ -298,6 +323,9 @@ func (f *fake) answer(broker int32, req kmsg.Request) kmsg.Response {
 	case *kmsg.DescribeTransactionsRequest:
 		return f.describeTransactions(broker, r)
 	case *kmsg.DescribeConfigsRequest:
+		if r.Resources[0].ResourceType == kmsg.ConfigResourceTypeTopic {
+			return f.topicConfigs(r)
+		}
 		return f.describeConfigs(broker, r)
 	case *kmsg.DescribeACLsRequest:
 		return f.describeACLs(r)
@@ -314,6 +342,19 @@ func (f *fake) answer(broker int32, req kmsg.Request) kmsg.Response {
 	}
 }
 
+func (f *fake) topicConfigs(r *kmsg.DescribeConfigsRequest) kmsg.Response {
+	resp := kmsg.NewPtrDescribeConfigsResponse()
+	for _, asked := range r.Resources {
+		resource := kmsg.DescribeConfigsResponseResource{ResourceName: asked.ResourceName, ErrorCode: 29}
+		if f.remoteStorage != "" {
+			resource.ErrorCode = 0
+			resource.Configs = []kmsg.DescribeConfigsResponseResourceConfig{{Name: "remote.storage.enable", Value: &f.remoteStorage}}
+		}
+		resp.Resources = append(resp.Resources, resource)
+	}
+	return resp
+}
+
 // byName returns the groups by name.
 func (f *fake) byName() map[string]*fakeGroup {
 	groups := make(map[string]*fakeGroup, len(f.groups))
@@ -325,10 +366,10 @@ func (f *fake) byName() map[string]*fakeGroup {
 
 func (f *fake) metadata() kmsg.Response {
 	resp := kmsg.NewPtrMetadataResponse()
-	resp.ClusterID = kmsg.StringPtr("fake")
+	resp.ClusterID = kmsg.StringPtr(f.clusterID)
 	resp.ControllerID = f.brokers[0]
 	if !f.refusesGroups {
-		resp.AuthorizedOperations = describeBit
+		resp.AuthorizedOperations = 1 << kmsg.ACLOperationDescribe
 	}
 	for _, id := range f.brokers {
 		b := kmsg.NewMetadataResponseBroker()
@@ -563,9 +604,9 @@ func partition(t *testing.T, s lag.Sample, topic string, number int) *lag.Partit
 	return &s.Topics[i].Partitions[number]
 }
 
-// offsets renders a partition's readings: log start, last stable, high
+// showOffsets renders a partition's readings: log start, last stable, high
 // watermark, log end; - for those that were not read.
-func offsets(p *lag.Partition) string {
+func showOffsets(p *lag.Partition) string {
 	text := ""
 	for _, r := range []lag.Reading{p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd} {
 		if text != "" {

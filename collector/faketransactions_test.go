@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
 // noLookUps switches the collector of transactions off, for tests of the other
@@ -88,7 +90,7 @@ func (f *fake) describeTransactions(broker int32, r *kmsg.DescribeTransactionsRe
 			s.ErrorCode = 16
 		case f.coordinators[broker] != 0:
 			s.ErrorCode = f.coordinators[broker]
-		case i < 0 && strings.HasPrefix(id, unusedID) && f.stateLeader(id) != broker:
+		case i < 0 && strings.HasPrefix(id, kafka.UnusedID) && f.stateLeader(id) != broker:
 			s.ErrorCode = 16
 		case i < 0:
 			s.ErrorCode = 105
@@ -109,9 +111,12 @@ func (f *fake) describeTransactions(broker int32, r *kmsg.DescribeTransactionsRe
 // stateLeader is who leads the partition of __transaction_state to which an id
 // belongs.
 func (f *fake) stateLeader(id string) int32 {
-	i := slices.IndexFunc(f.topics, func(t *fakeTopic) bool { return t.name == transactionStateTopic })
+	i := slices.IndexFunc(f.topics, func(t *fakeTopic) bool { return t.name == kafka.TransactionStateTopic })
+	if i < 0 {
+		return -1
+	}
 	partitions := f.topics[i].partitions
-	return partitions[kafka.PartitionFor(id, int32(len(partitions)))].leader
+	return partitions[simkafka.PartitionFor(id, int32(len(partitions)))].leader
 }
 
 // denied says whether an id may not be described: whether it is not of the only

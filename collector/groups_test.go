@@ -152,7 +152,7 @@ func TestPartitionErrorInCommitsIsNoCommit(t *testing.T) {
 		}}}}
 		return resp, nil
 	}
-	sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+	sample := NewSweeper(f, Options{NoPendingCommits: true, Serial: true}).Sweep(t.Context())
 	if got, want := showGroup(groupNamed(sample, "g")), "classic/consumer Stable at 1, 1 members, assigned [], commits orders-0@3 orders-1@0?"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -269,7 +269,7 @@ func TestBrokerThatLoads(t *testing.T) {
 	loads := f.group("loads", 1).commit("orders", 0, 5)
 	f.group("deleted", 1).commit("orders", 1, 6)
 	f.group("moves", 1).commit("orders", 1, 7)
-	s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
+	s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
 	if sample := s.Sweep(t.Context()); len(sample.Groups) != 8 || len(sample.Missed) > 0 {
 		t.Fatalf("%d groups, missed %s", len(sample.Groups), missed(sample))
 	}
@@ -335,7 +335,7 @@ func TestGroupsThatMoveLeaveTheOffsetsTheirRequests(t *testing.T) {
 		f.group(fmt.Sprint("modern", i), broker).groupType = "consumer"
 	}
 	g := f.group("moved", 1).commit("orders", 1, 3)
-	s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
+	s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
 	s.Sweep(t.Context())
 	f.take()
 
@@ -345,7 +345,7 @@ func TestGroupsThatMoveLeaveTheOffsetsTheirRequests(t *testing.T) {
 		t.Errorf("%d requests, want at most %d", n, 2+8*2)
 	}
 	for i := range topic.partitions {
-		if got := offsets(partition(t, sample, "orders", i)); got != "0 5 7 9" {
+		if got := showOffsets(partition(t, sample, "orders", i)); got != "0 5 7 9" {
 			t.Errorf("partition %d has offsets %s", i, got)
 		}
 	}
@@ -410,7 +410,7 @@ func TestGroupSplitsFollowWhatWasSeen(t *testing.T) {
 			g.commit("orders", int32(n), 3)
 		}
 	}
-	s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
+	s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
 	s.Sweep(t.Context())
 	f.take()
 	sample := s.Sweep(t.Context())

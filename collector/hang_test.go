@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -53,7 +55,7 @@ func TestHangingBrokerDelaysOneSweepOnce(t *testing.T) {
 				}
 				for id := range int32(3) {
 					g := groupNamed(sample, fmt.Sprint("g", id+1))
-					p := offsets(partition(t, sample, "orders", int(id)))
+					p := showOffsets(partition(t, sample, "orders", int(id)))
 					if id+1 == broker {
 						if p != "- - - -" || g != nil {
 							t.Errorf("broker %d, sweep %d: got %s and %s of the broker that hangs", broker, i, p, showGroup(g))
@@ -65,7 +67,7 @@ func TestHangingBrokerDelaysOneSweepOnce(t *testing.T) {
 				time.Sleep(10*time.Second - time.Since(begun))
 			}
 			cancel()
-			s.wait()
+			s.brokers.Wait()
 		})
 	}
 }
@@ -95,7 +97,7 @@ func TestHangingBrokerIsAskedOnceASweep(t *testing.T) {
 			time.Sleep(10 * time.Second)
 		}
 		cancel()
-		s.wait()
+		s.brokers.Wait()
 	})
 }
 
@@ -122,7 +124,7 @@ func TestProbesDoNotPileUp(t *testing.T) {
 			t.Errorf("%d requests to the broker that hangs, want 1", n)
 		}
 		cancel()
-		s.wait()
+		s.brokers.Wait()
 	})
 }
 
@@ -161,7 +163,7 @@ func TestBrokerThatAnswersAgain(t *testing.T) {
 					time.Sleep(9 * time.Second)
 				}
 				cancel()
-				s.wait()
+				s.brokers.Wait()
 			})
 		})
 	}
@@ -183,7 +185,7 @@ func TestDeadBrokerCostsItsOwnSamples(t *testing.T) {
 			if got, want := missed(sample), "[broker 1: unreachable 1]"; got != want {
 				t.Errorf("sweep %d: missed %s, want %s", i, got, want)
 			}
-			if got := offsets(partition(t, sample, "orders", 1)); got != "0 5 7 9" {
+			if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 9" {
 				t.Errorf("sweep %d: offsets %s of a broker beside it", i, got)
 			}
 			for j, want := range []string{"replicas true ", "offsets false ", "transactions true ", "groups false "} {
@@ -196,7 +198,7 @@ func TestDeadBrokerCostsItsOwnSamples(t *testing.T) {
 		if sample := s.Sweep(t.Context()); len(sample.Missed) > 0 {
 			t.Errorf("missed %s after it came back", missed(sample))
 		}
-		s.wait()
+		s.brokers.Wait()
 	})
 }
 
@@ -218,13 +220,13 @@ func TestBrokerDiesInTheSweep(t *testing.T) {
 			return nil, errRefused
 		}
 		sample := s.Sweep(t.Context())
-		if got, want := offsets(partition(t, sample, "orders", 1)), "0 5 8 10"; got != want {
+		if got, want := showOffsets(partition(t, sample, "orders", 1)), "0 5 8 10"; got != want {
 			t.Errorf("offsets %s, want %s", got, want)
 		}
 		if got, want := missed(sample), "[broker 2: unreachable 1]"; got != want {
 			t.Errorf("missed %s, want %s", got, want)
 		}
-		s.wait()
+		s.brokers.Wait()
 	})
 }
 
@@ -232,8 +234,8 @@ func TestBrokerDiesInTheSweep(t *testing.T) {
 // time does not hold up the others for longer, and keeps its partitions.
 func TestSlowBrokerIsCutAtHalfTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, s := hanging(t)
-		s.options.Disabled = append(s.options.Disabled, noLookUps...)
+		f, _ := hanging(t)
+		s := NewSweeper(f, Options{Deadline: 7500 * time.Millisecond, BrokerTimeout: time.Second, Disabled: noLookUps})
 		f.set(func() {
 			f.group("n1", 2).groupType = "consumer"
 			f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
@@ -247,19 +249,19 @@ func TestSlowBrokerIsCutAtHalfTheDeadline(t *testing.T) {
 		if got, want := missed(sample), "[broker 2: deadline 1]"; got != want {
 			t.Errorf("missed %s, want %s", got, want)
 		}
-		if g := groupNamed(sample, "g2"); g != nil {
+		if g := groupNamed(sample, "g2"); g != nil && g.CommitsRead {
 			t.Errorf("group %s of the slow broker was not left out", showGroup(g))
 		}
-		if got, want := offsets(partition(t, sample, "orders", 1)), "- 5 7 9"; got != want {
+		if got, want := showOffsets(partition(t, sample, "orders", 1)), "0 5 7 9"; got != want {
 			t.Errorf("offsets %s of the slow broker, want %s", got, want)
 		}
-		if got := offsets(partition(t, sample, "orders", 0)); got != "0 5 7 9" {
+		if got := showOffsets(partition(t, sample, "orders", 0)); got != "0 5 7 9" {
 			t.Errorf("offsets %s of a broker beside it", got)
 		}
-		if took := partition(t, sample, "orders", 0).HighWatermark.Within.Sent.Sub(sample.Started); took > 3760*time.Millisecond {
+		if took := partition(t, sample, "orders", 0).HighWatermark.Within.Sent.Sub(partition(t, sample, "orders", 1).LogStart.Within.Answered); took > 3280*time.Millisecond {
 			t.Errorf("the others went on after %v", took)
 		}
-		s.wait()
+		s.brokers.Wait()
 	})
 }
 
@@ -272,7 +274,7 @@ func TestDeadlineEndsASweep(t *testing.T) {
 			f.topic("orders", 3)
 			f.group("g", 1)
 			f.latency = 900 * time.Millisecond
-			s := NewSweeper(f, Options{Period: 4 * time.Second, BrokerTimeout: time.Second, Serial: serial})
+			s := NewSweeper(f, Options{Period: 4 * time.Second, Deadline: 3 * time.Second, BrokerTimeout: time.Second, Serial: serial})
 			begun := time.Now()
 			sample := s.Sweep(t.Context())
 			if took := time.Since(begun); took > 3*time.Second {
@@ -281,10 +283,10 @@ func TestDeadlineEndsASweep(t *testing.T) {
 			if !sample.Cluster.IsKnown() || !strings.Contains(missed(sample), "deadline") || strings.Contains(missed(sample), "timeout") {
 				t.Errorf("serial %v: missed %s, cluster %v", serial, missed(sample), sample.Cluster)
 			}
-			s.wait()
+			s.brokers.Wait()
 			synctest.Wait()
 			for _, id := range f.brokers {
-				if s.isSuspended(id) {
+				if s.brokers.Suspended(id) {
 					t.Errorf("serial %v: broker %d is suspended, though it was only cut short", serial, id)
 				}
 			}
@@ -304,11 +306,11 @@ func TestHangingSeed(t *testing.T) {
 		if got, want := missed(sample), "[bootstrap broker: timeout 1 broker 1: timeout 1]"; got != want {
 			t.Errorf("missed %s, want %s", got, want)
 		}
-		if got := offsets(partition(t, sample, "orders", 1)); got != "0 5 7 9" {
+		if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 9" {
 			t.Errorf("offsets %s of the broker that answers", got)
 		}
 		cancel()
-		s.wait()
+		s.brokers.Wait()
 	})
 }
 
@@ -355,7 +357,7 @@ func TestSilentBrokerAtAShortPeriod(t *testing.T) {
 							if n == 1 {
 								kind = lag.MissTimeout
 							}
-							if m.Subject != brokerSubject(silent) || m.Kind != kind {
+							if m.Resource != lag.BrokerResource(silent) || m.Kind != kind {
 								t.Errorf("sweep %d: missed %+v", n, m)
 							}
 						}
@@ -365,7 +367,7 @@ func TestSilentBrokerAtAShortPeriod(t *testing.T) {
 						time.Sleep(period - time.Since(begun))
 					}
 					cancel()
-					s.wait()
+					s.brokers.Wait()
 				})
 			})
 		}
@@ -395,12 +397,12 @@ func TestBrokerThatNobodyAskedIsNotSilent(t *testing.T) {
 			t.Errorf("missed %s, want %s", got, want)
 		}
 		for _, id := range f.brokers {
-			if got := s.isSuspended(id); got != (id == 1) {
+			if got := s.brokers.Suspended(id); got != (id == 1) {
 				t.Errorf("broker %d: suspended is %v", id, got)
 			}
 		}
 		cancel()
-		s.wait()
+		s.brokers.Wait()
 	})
 }
 
@@ -416,7 +418,7 @@ func TestErrorsInPlaceOfAnything(t *testing.T) {
 	for _, p := range f.topics[0].partitions {
 		p.errors[highWatermark], p.errors[lastStable], p.errors[logStart] = -1, -1, -1
 	}
-	text := codeText(-1)
+	text := kafka.CodeName(-1)
 	if got, want := s.Sweep(t.Context()).Offsetless, "broker 1: ListOffsets: "+text+"\nbroker 2: ListOffsets: "+text; got != want {
 		t.Errorf("offsetless %q, want %q", got, want)
 	}

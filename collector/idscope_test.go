@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -20,7 +22,7 @@ var teamA = regexp.MustCompile("^(?s:a-.*)$")
 // coordinated by brokers 1 and 2.
 func twoTeams() (*fake, *fakeTransaction, *fakeTransaction) {
 	f := newFake(2)
-	f.topic(transactionStateTopic, 2)
+	f.topic(kafka.TransactionStateTopic, 2)
 	orders, payments := f.topic("orders", 2), f.topic("payments", 2)
 	f.group("billing", 1).commit("orders", 0, 3)
 	return f, f.transaction("a-1", 1, 100, orders, 0, 1), f.transaction("b-1", 2, 200, payments, 0, 1)
@@ -132,17 +134,17 @@ func TestScopeOfIDsAfterAHang(t *testing.T) {
 	s := NewSweeper(f, Options{TransactionalIDs: teamA, Disabled: noLookUps, BrokerTimeout: 20 * time.Millisecond})
 	f.set(func() { f.hung[1] = true })
 	s.Sweep(t.Context())
-	if !s.isSuspended(1) {
+	if !s.brokers.Suspended(1) {
 		t.Error("a broker that hangs is not suspended")
 	}
 	f.set(func() { f.hung[1] = false })
-	s.wait()
+	s.brokers.Wait()
 	got := ""
 	for range 100 { // the grace of a broker that is back is short
-		if got = shownBy(s.Sweep(t.Context())); got != "" && !s.isSuspended(1) {
+		if got = shownBy(s.Sweep(t.Context())); got != "" && !s.brokers.Suspended(1) {
 			break
 		}
-		s.wait()
+		s.brokers.Wait()
 	}
 	if got != "orders-0 0 5 7 9, " {
 		t.Errorf("got %q", got)

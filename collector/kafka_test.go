@@ -112,20 +112,6 @@ func TestAPIsThatABrokerLacks(t *testing.T) {
 	}
 }
 
-func TestVersionsOfInProcessRequests(t *testing.T) {
-	lowest, highest := limits()
-	for _, a := range apis {
-		req := a.key.Request()
-		newest(req)
-		low, _ := lowest.LookupMaxKeyVersion(a.key.Int16())
-		high, _ := highest.LookupMaxKeyVersion(a.key.Int16())
-		if req.GetVersion() != a.max || low != a.min || high != a.max || a.max > req.MaxVersion() {
-			t.Errorf("%s: version %d between %d and %d, want %d between %d and %d, kmsg knows %d",
-				a.key.Name(), req.GetVersion(), low, high, a.max, a.min, a.max, req.MaxVersion())
-		}
-	}
-}
-
 func TestClosedClientFails(t *testing.T) {
 	k, err := NewKafka(kgo.SeedBrokers("127.0.0.1:1"))
 	if err != nil {

@@ -24,7 +24,7 @@ func stale(f *fake, others ...int32) {
 	held.lso = 5
 	f.transaction("z", 3, 7, orders, 0, 0)
 	f.transactions[0].state, f.transactions[0].topics = "CompleteCommit", nil
-	told := f.answer(1, metadataFor()).(*kmsg.MetadataResponse)
+	told := f.answer(1, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
 	held.leader, held.epoch, held.lso = int32(len(others)+2), 1, 7
 	led := *held
 	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
@@ -130,7 +130,7 @@ func newsOf(t *testing.T, brokers int, cutOff []int32) string {
 			t.Fatalf("at first: %s, want %s", got, want)
 		}
 	}
-	told := f.answer(4, metadataFor()).(*kmsg.MetadataResponse)
+	told := f.answer(4, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
 	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 		if req.Key() != kmsg.Metadata.Int16() || !slices.Contains(cutOff, broker) {
 			return nil, nil
@@ -173,7 +173,7 @@ func TestClusterThatIsRestored(t *testing.T) {
 	for n := range 3 {
 		f.take()
 		sample := s.Sweep(t.Context())
-		if got, want := offsets(partition(t, sample, "orders", 0)), "0 5 7 9"; got != want || len(sample.Missed) > 0 {
+		if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 5 7 9"; got != want || len(sample.Missed) > 0 {
 			t.Errorf("sweep %d: offsets %s, want %s; missed %s", n, got, want, missed(sample))
 		}
 		if n, asked := n, count(f.take())["Metadata"]; n > 0 && asked != 1 {
@@ -207,14 +207,14 @@ func TestSilentBrokerIsNotWaitedForAlone(t *testing.T) {
 							begun := time.Now()
 							sample := s.Sweep(ctx)
 							for id := range int32(3) {
-								if p := partition(t, sample, "orders", int(id)); id+1 != silent && offsets(p) != "0 5 7 9" {
-									t.Errorf("sweep %d: orders-%d has %s; missed %s", n, id, offsets(p), missed(sample))
+								if p := partition(t, sample, "orders", int(id)); id+1 != silent && showOffsets(p) != "0 5 7 9" {
+									t.Errorf("sweep %d: orders-%d has %s; missed %s", n, id, showOffsets(p), missed(sample))
 								}
 							}
 							time.Sleep(period - time.Since(begun))
 						}
 						cancel()
-						s.wait()
+						s.brokers.Wait()
 					})
 				})
 			}

@@ -6,51 +6,54 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Observer is told what the exporter itself does, for its own metrics. Its
-// methods are called from several goroutines, must be quick, and must not call
-// back.
+// Observer receives events for the exporter's own metrics. Its methods are called
+// concurrently. They must be quick and must not call the collector.
 type Observer interface {
-	// Request reports one request: the API's name as Kafka spells it (for
-	// example "ListOffsets"), the broker (a seed's id is negative), how long
-	// the answer took, and why there was none (empty when there was one; else
-	// a kind of lag.Miss). What was not sent, as the last login at the broker has
-	// failed a short while ago, is none.
+	// Request reports a request that was sent. A seed has a negative ID. failure is empty
+	// if a response arrived in time.
 	Request(api string, broker int32, took time.Duration, failure lag.MissKind)
 
-	// AuditRequest counts a request that is an audit's, not a sweep's; Request
-	// reports it too.
+	// AuditRequest reports that a request belongs to an audit.
 	AuditRequest()
 
-	// ReadGap reports the time between a broker's answers for the high
-	// watermark and for the last stable offset of the same partitions.
+	// ReadGap reports the time between a broker's HWM and LSO responses.
 	ReadGap(took time.Duration)
 
-	// Collector reports how one collector fared in a sweep.
+	// Collector reports the result of one collector in a sweep.
 	Collector(name Collector, success bool, took time.Duration)
 
-	// Sweep reports a sweep that has ended, or one that was skipped, with
-	// duration 0.
+	// Sweep reports a finished sweep, or a skipped one with duration 0.
 	Sweep(result Result, took time.Duration)
 
-	// Errors reports n errors of one kind: what a sweep missed.
+	// Errors reports n collection errors of one kind.
 	Errors(kind lag.MissKind, n int)
 
-	// Skew reports n answers that dated a record later than it was seen.
+	// Skew reports n record timestamps that are ahead of the exporter's clock.
 	Skew(n int)
 }
 
-// Collector names one part of what is read that can be switched off.
+// ThrottleObserver is an optional extension of Observer.
+type ThrottleObserver interface {
+	// Throttle reports the throttle time of one response.
+	Throttle(broker int32, throttle time.Duration)
+}
+
+// Collector names a part of the collection that can be turned on or off.
 type Collector string
 
 // The collectors.
 const (
-	Offsets        Collector = "offsets"      // the four offsets of partitions
-	Groups         Collector = "groups"       // groups, their members and commits
-	Transactions   Collector = "transactions" // what holds last stable offsets that stand still
-	TransactionLog Collector = "txnlog"       // the records of __transaction_state
-	Replicas       Collector = "replicas"     // leader, replicas and in-sync replicas
-	Audits         Collector = "audit"        // how the cluster is set up; no part of a sweep
+	Offsets        Collector = "offsets"         // the four offsets of partitions
+	Groups         Collector = "groups"          // members and committed offsets
+	Transactions   Collector = "transactions"    // the blockers of stalled partitions
+	TransactionLog Collector = "txnlog"          // the records of __transaction_state
+	Replicas       Collector = "replicas"        // leader, replicas and in-sync replicas
+	ReplicaOffsets Collector = "replica_offsets" // the log end offset of every replica
+	LogDirs        Collector = "log_dirs"        // the sizes of log directories
+	Audits         Collector = "audit"           // the cluster's configuration; not part of a sweep
 )
+
+var sweepCollectors = []Collector{Replicas, Offsets, Transactions, TransactionLog, Groups, ReplicaOffsets, LogDirs}
 
 // Result is how a sweep ended.
 type Result string

@@ -4,128 +4,130 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"regexp"
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Options says how a cluster is swept. The zero value of each field stands for
-// its default.
+// DefaultConnectTimeout is the default of Options.ConnectTimeout.
+const DefaultConnectTimeout = 10 * time.Second
+
+// Options configures sweeps and audits. The zero value of a field selects its default.
 type Options struct {
-	// Period is the time from the beginning of one sweep to that of the next;
-	// default 10 s.
+	// Period is the time between the starts of sweeps. A start is skipped while the
+	// previous sweep runs. Default: 10 s.
 	Period time.Duration
 
-	// Jitter is by how much of the period a sweep may begin early or late, so
-	// that sweeps do not beat in step with commit intervals; 0 to 0.25,
-	// default 0.1. Negative means none.
+	// Jitter is the fraction of the period, up to 0.25, by which a sweep may start early
+	// or late, so that sweeps do not align with commit intervals. Negative disables it.
+	// Default: 0.1.
 	Jitter float64
 
-	// Deadline ends a sweep that has not ended by itself; default three
-	// quarters of the period, so that a sweep is over when the next is due.
+	// Deadline limits a sweep. By default it is three quarters of the period and grows
+	// with the latency of the brokers.
 	Deadline time.Duration
 
-	// BrokerTimeout is how long one request may take; default a tenth of the
-	// period, at least 250 ms and at most 2 s, and never more than a quarter of
-	// the deadline, so that there is time left to ask the other brokers. A broker
-	// that does not answer within it makes that one sweep late by as much, and
-	// no other: see Sweeper.
+	// BrokerTimeout limits the wait for one response. By default it starts at a tenth
+	// of the period, within 250 ms to 2 s and a quarter of the deadline, and grows with
+	// the latency of the brokers.
 	BrokerTimeout time.Duration
 
-	// LookUpAfter is how long the last stable offset of a partition must have
-	// stood still for what holds it to be looked up; default 10 s.
+	// ConnectTimeout limits the dial, TLS handshake and authentication of one
+	// connection. Default: 10 s.
+	ConnectTimeout time.Duration
+
+	// LookUpAfter is how long an LSO must be stalled before its blocker is looked up.
+	// Default: 10 s.
 	LookUpAfter time.Duration
 
-	// CensusPeriod is the least time from one census of transactional ids to the
-	// next; 0 for none.
+	// CensusPeriod is the least time between counts of transactional IDs. 0 disables them.
 	CensusPeriod time.Duration
 
-	// TransactionLog reads the records of __transaction_state as they are
-	// appended, which needs READ on it; off unless it is set.
+	// TransactionLog enables the collector of that name. It needs the Read ACL on
+	// __transaction_state.
 	TransactionLog bool
 
-	// Application names the application of a transactional id; of all ids it
-	// must return few names. Default: "other" for all.
+	// ReplicaOffsets and LogDirs enable the collectors of those names. The first needs
+	// the Offsets collector, the second the Describe ACL on the cluster.
+	ReplicaOffsets, LogDirs bool
+
+	// Application returns the application of a transactional ID. It must return few
+	// distinct names. Default: "other".
 	Application func(transactionalID string) string
 
-	// AuditPeriod is the time from one audit to the next; 0 for none.
+	// AuditPeriod is the time between audits. 0 disables them.
 	AuditPeriod time.Duration
 
-	// StillAfter is for how long a group's commit must have been watched not to
-	// move for the group to stand still; default 60 s.
+	// StillAfter is how long a committed offset must be unchanged before the group
+	// counts as not progressing. Default: 60 s.
 	StillAfter time.Duration
 
-	// ReadUncommitted says by name which groups are known to read uncommitted;
-	// nil means none.
+	// ReadUncommitted reports whether a group is known to use read_uncommitted.
 	ReadUncommitted func(group string) bool
 
 	// Policy holds the per-group and per-application thresholds.
 	Policy lag.Policy
 
-	// ExternalAuthorization reports that access is controlled outside Kafka's ACLs.
-	// No transaction is then called ownerless.
+	// ExternalAuthorization reports that access is controlled outside Kafka's ACLs. No
+	// transaction is then called ownerless.
 	ExternalAuthorization bool
 
-	// NoReadableLag leaves out the Fetches that tell whether anything is
-	// readable for groups that stand still; they need the right to read topics.
-	// NoTimeIndex leaves out the questions to time indexes: ages are told only
-	// of what the exporter saw being appended. NoPendingCommits leaves out the
-	// questions for commits in transactions that have not ended.
+	// NoReadableLag disables Fetch requests, which need the Read ACL. NoTimeIndex disables
+	// timestamp lookups. NoPendingCommits disables requests for pending offsets.
 	NoReadableLag, NoTimeIndex, NoPendingCommits bool
 
-	// Disabled switches collectors off: their series are left out, and their
-	// requests too unless another collector needs them.
+	// Disabled turns collectors off, and their requests unless another one needs them.
 	Disabled []Collector
 
-	// Topics and Groups say by name which topics and groups are read; nil means
-	// all. Of the others nothing is asked that can be left unasked, and nothing
-	// is in a sample, nor is a commit or an assignment on such a topic: as if
-	// they did not exist. Both must answer the same name alike each time, and
-	// are called from several goroutines.
+	// Topics and Groups select by name what is read; nil selects all. They must be
+	// deterministic and safe for concurrent use.
 	Topics, Groups func(name string) bool
 
-	// SightTopic and SightGroup are names of the kind that Topics and Groups
-	// accept. Where no topic, or group, is seen, they are asked for, to find out
-	// whether that is for lack of rights. Default: names that nobody uses.
+	// TopicNames and GroupNames list every name that Topics and Groups accept, if that is
+	// a fixed list. The collector then requests these by name instead of listing all.
+	TopicNames, GroupNames []string
+
+	// SightTopic and SightGroup are names that need the same ACL as the monitored ones.
+	// They are probed when no topic, or no group, is visible. Default: unused names.
 	SightTopic, SightGroup string
 
-	// Assigned limits what is read to the partitions that members are assigned
-	// for which it says yes, and to their groups: for an exporter beside one
-	// consumer of many. nil means all there is. It is called from several
-	// goroutines.
+	// Assigned limits sweeps to the groups and partitions of the members that it accepts,
+	// for a sidecar. It must be safe for concurrent use.
 	Assigned func(lag.Member) bool
 
-	// TransactionalIDs limits what is read to the partitions that transactional
-	// ids write which it matches, and what is told of transactional ids to these;
-	// groups are not read. It must match whole ids. nil means all there is. Not
-	// together with Assigned.
+	// TransactionalIDs limits sweeps to the IDs that it matches in full and the partitions
+	// that they write to. No groups are read. It excludes Assigned.
 	TransactionalIDs *regexp.Regexp
 
-	// SightID is what ids begin with that are described, though nobody uses them,
-	// to find out whether a census saw all ids that TransactionalIDs matches: it
-	// should take the same rights as they do. Default: as no other id does.
+	// SightID is the prefix of unused IDs that need the same ACL as those in
+	// TransactionalIDs. Default: a prefix that no ID has.
 	SightID string
 
-	// Observer is told what the sweeps do; default Unobserved.
+	// Observer receives events for the exporter's own metrics. Default: Unobserved.
 	Observer Observer
 
-	// Now is the clock by which samples are dated; default time.Now.
+	// Logger receives connections and requests at debug level, and failed audits as
+	// warnings. Default: none.
+	Logger *slog.Logger
+
+	// Now is the clock of samples. Default: time.Now.
 	Now func() time.Time
 
-	// Random returns numbers in [0, 1) for the jitter; default that of
-	// math/rand/v2.
+	// Random returns numbers in [0, 1) for the jitter. Default: rand.Float64.
 	Random func() float64
 
-	// Serial asks brokers one after the other, in the order of their ids, on
-	// the goroutine that sweeps: for clusters in the same process whose
-	// histories must replay exactly.
+	// Serial sends one request at a time, in the order of broker IDs, so that a sweep of
+	// a cluster in the same process is reproducible.
 	Serial bool
 }
 
-// Validate says in one line what is wrong with the options; nil if nothing is.
+// Validate returns an error if the options are invalid.
 func (o Options) Validate() error {
 	o = o.withDefaults()
 	switch {
@@ -137,6 +139,8 @@ func (o Options) Validate() error {
 		return fmt.Errorf("deadline %v is not between 0 and the period %v", o.Deadline, o.Period)
 	case o.BrokerTimeout <= 0 || o.BrokerTimeout > o.Deadline:
 		return fmt.Errorf("broker timeout %v is not between 0 and the deadline %v", o.BrokerTimeout, o.Deadline)
+	case o.ConnectTimeout < 0:
+		return fmt.Errorf("connect timeout %v is negative", o.ConnectTimeout)
 	case o.LookUpAfter < 0:
 		return fmt.Errorf("look-up after %v is negative", o.LookUpAfter)
 	case o.CensusPeriod < 0:
@@ -151,37 +155,24 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// withDefaults fills in what was left zero.
 func (o Options) withDefaults() Options {
-	if o.Period == 0 {
-		o.Period = 10 * time.Second
-	}
-	switch {
-	case o.Jitter == 0:
-		o.Jitter = 0.1
-	case o.Jitter < 0:
-		o.Jitter = 0
-	}
+	o.Period = cmp.Or(o.Period, 10*time.Second)
+	o.Jitter = max(cmp.Or(o.Jitter, 0.1), 0)
+	o.Deadline = cmp.Or(o.Deadline, o.Period*3/4)
+	o.BrokerTimeout = cmp.Or(o.BrokerTimeout, min(max(o.Period/10, 250*time.Millisecond), 2*time.Second, o.Deadline/4))
+	o.ConnectTimeout = cmp.Or(o.ConnectTimeout, DefaultConnectTimeout)
+	o.LookUpAfter = cmp.Or(o.LookUpAfter, 10*time.Second)
+	o.StillAfter = cmp.Or(o.StillAfter, time.Minute)
+	o.SightTopic = cmp.Or(o.SightTopic, kafka.UnusedTopic)
+	o.SightGroup = cmp.Or(o.SightGroup, kafka.UnusedGroup)
+	o.SightID = cmp.Or(o.SightID, kafka.UnusedID)
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	all := func(string) bool { return true }
 	if o.Topics == nil {
 		o.Topics = all
 	}
 	if o.Groups == nil {
 		o.Groups = all
-	}
-	o.SightTopic, o.SightGroup = cmp.Or(o.SightTopic, unusedTopic), cmp.Or(o.SightGroup, unusedGroup)
-	o.SightID = cmp.Or(o.SightID, unusedID)
-	if o.Deadline == 0 {
-		o.Deadline = o.Period * 3 / 4
-	}
-	if o.BrokerTimeout == 0 {
-		o.BrokerTimeout = min(max(o.Period/10, 250*time.Millisecond), 2*time.Second, o.Deadline/4)
-	}
-	if o.LookUpAfter == 0 {
-		o.LookUpAfter = 10 * time.Second
-	}
-	if o.StillAfter == 0 {
-		o.StillAfter = time.Minute
 	}
 	if o.Application == nil {
 		o.Application = func(string) string { return "other" }
@@ -198,13 +189,49 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// enabled says whether a collector is switched on.
-func (o *Options) enabled(c Collector) bool {
-	return !slices.Contains(o.Disabled, c) && (c != Groups || o.TransactionalIDs == nil)
+// resolve returns the options with defaults and the broker policy that follows from
+// them. It panics if they are invalid.
+func (o Options) resolve() (Options, broker.Options) {
+	if err := o.Validate(); err != nil {
+		panic("collector: " + err.Error())
+	}
+	full := o.withDefaults()
+	policy := broker.Options{
+		Interval:       full.Period,
+		RoundTimeout:   broker.Limit{Base: full.Deadline, Adaptive: o.Deadline == 0},
+		RequestTimeout: broker.Limit{Base: full.BrokerTimeout, Adaptive: o.BrokerTimeout == 0},
+		ConnectTimeout: full.ConnectTimeout,
+		Serial:         o.Serial, Now: full.Now, Logger: full.Logger,
+		OnRequest: full.Observer.Request, OnThrottle: func(int32, time.Duration) {},
+	}
+	if t, ok := o.Observer.(ThrottleObserver); ok {
+		policy.OnThrottle = t.Throttle
+	}
+	return full, policy
 }
 
-// readsOffsets says whether the offsets of partitions are read: the collector
-// groups needs them for the lags, transactions to know what stands still.
+func (o *Options) enabled(c Collector) bool {
+	switch c {
+	case TransactionLog:
+		return o.TransactionLog
+	case ReplicaOffsets:
+		return o.ReplicaOffsets && o.enabled(Offsets)
+	case LogDirs:
+		return o.LogDirs
+	case Groups:
+		return o.TransactionalIDs == nil && !slices.Contains(o.Disabled, c)
+	}
+	return !slices.Contains(o.Disabled, c)
+}
+
 func (o *Options) readsOffsets() bool {
 	return o.enabled(Offsets) || o.enabled(Groups) || o.enabled(Transactions)
+}
+
+// scoped reports whether samples show only some partitions.
+func (o *Options) scoped() bool { return o.Assigned != nil || o.TransactionalIDs != nil }
+
+// narrow reports whether groups or IDs determine which partitions are read.
+func (o *Options) narrow() bool {
+	return o.scoped() || o.enabled(Groups) && !o.enabled(Offsets) && !o.enabled(Transactions)
 }

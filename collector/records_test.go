@@ -5,8 +5,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/records"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,7 +27,7 @@ func TestRecordsOfAnAnswer(t *testing.T) {
 	zstd, gzip, snappy, lz4 := kgo.ZstdCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression()
 	broken := logOf(t, batchOf{base: 0, last: 3})
 	broken[len(broken)-1]++ // of what the CRC covers
-	huge := logOf(t, batchOf{base: 0, last: 0, codec: &zstd, value: make([]byte, maxDecompressedBytes+1)})
+	huge := logOf(t, batchOf{base: 0, last: 0, codec: &zstd, value: make([]byte, records.MaxDecompressedBytes+1)})
 	for _, c := range []struct {
 		reason  string
 		from    lag.Offset
@@ -75,7 +78,7 @@ func TestRecordsOfAnAnswer(t *testing.T) {
 			p := f.topic("orders", 1).partitions[0]
 			p.lso, p.hwm, p.leo, p.records, p.aborted = int64(c.lso), int64(c.lso), int64(c.lso), c.log, c.aborted
 			s := NewSweeper(f, Options{Serial: true})
-			s.consult(fixed{fetches: []lag.WantedFetch{{Topic: "orders", From: c.from}}})
+			s.advisor = fixed{fetches: []lag.WantedFetch{{Topic: "orders", From: c.from}}}
 			got := partition(t, s.Sweep(t.Context()), "orders", 0).Fetches
 			if len(got) != 1 || got[0].From != c.from {
 				t.Fatalf("fetches %+v", got)
@@ -125,7 +128,7 @@ func TestFetchesAreBounded(t *testing.T) {
 	for i := range int32(400) {
 		wants = append(wants, lag.WantedFetch{Topic: "orders", Partition: i, From: 1}, lag.WantedFetch{Topic: "orders", Partition: i, From: 2})
 	}
-	wants = append(wants, lag.WantedFetch{Topic: "orders", Partition: 397, From: 3, Large: true})
+	wants = slices.Insert(wants, 10, lag.WantedFetch{Topic: "orders", Partition: 397, From: 3, Large: true})
 	var requests []*kmsg.FetchRequest
 	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 		if r, ok := req.(*kmsg.FetchRequest); ok {
@@ -134,7 +137,7 @@ func TestFetchesAreBounded(t *testing.T) {
 		return nil, nil
 	}
 	s := NewSweeper(f, Options{Serial: true})
-	s.consult(fixed{fetches: wants})
+	s.advisor = fixed{fetches: wants}
 	s.Sweep(t.Context())
 	if len(requests) != 2 {
 		t.Fatalf("%d requests, want one a leader", len(requests))
@@ -150,10 +153,10 @@ func TestFetchesAreBounded(t *testing.T) {
 				seen[p.Partition] = true
 			}
 		}
-		if bytes > maxFetchBytes || r.MaxBytes != maxFetchBytes || r.MaxWaitMillis != 0 || r.MinBytes != 0 || r.IsolationLevel != 1 || r.SessionEpoch != -1 {
+		if bytes > records.MaxFetchBytes || r.MaxBytes != records.MaxFetchBytes || r.MaxWaitMillis != 0 || r.MinBytes != 0 || r.IsolationLevel != 1 || r.SessionEpoch != -1 {
 			t.Errorf("request %d asks for %d bytes: %+v", i, bytes, r)
 		}
-		if first := r.Topics[0].Partitions[0]; i == 1 && (first.Partition != 397 || first.FetchOffset != 3 || first.PartitionMaxBytes != largeFetchBytes) {
+		if first := r.Topics[0].Partitions[0]; i == 1 && (first.Partition != 397 || first.FetchOffset != 3 || first.PartitionMaxBytes != records.LargeFetchBytes) {
 			t.Errorf("the first is %+v", first)
 		}
 	}
@@ -247,13 +250,13 @@ func TestOptionalQuestionsCostNobodyElse(t *testing.T) {
 		return nil, nil
 	}
 	s := NewSweeper(f, Options{Serial: true})
-	s.consult(fixed{fetches: []lag.WantedFetch{{Topic: "orders", Partition: 0, From: 1}, {Topic: "orders", Partition: 1, From: 1}}})
+	s.advisor = fixed{fetches: []lag.WantedFetch{{Topic: "orders", Partition: 0, From: 1}, {Topic: "orders", Partition: 1, From: 1}}}
 	sweeps := map[string]int{}
 	for range 20 {
 		sample := s.Sweep(t.Context())
 		sweeps[missed(sample)]++
 		for i := range 2 {
-			if got := offsets(partition(t, sample, "orders", i)); got != "0 5 7 9" {
+			if got := showOffsets(partition(t, sample, "orders", i)); got != "0 5 7 9" {
 				t.Fatalf("partition %d: offsets %s", i, got)
 			}
 		}

@@ -8,41 +8,45 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Runner sweeps a cluster in the background and keeps the last view. A view is
-// replaced as a whole; who reads it never waits for a sweep.
+// maxEarlyAudits limits the extra audits for one new internal topic.
+const maxEarlyAudits = 5
+
+// Runner sweeps a cluster in the background and keeps the last view. Reading the view
+// never waits for a sweep.
 type Runner struct {
 	sweeper     *Sweeper
 	tracker     *lag.Tracker
-	auditor     *Auditor
-	audit       atomic.Pointer[lag.Audit]
-	auditSoon   chan struct{} // an audit is due before its time
-	listed      int           // topics of coordinators that the last sweep listed
-	hastened    int           // audits that were made for them before their time
 	view        atomic.Pointer[lag.View]
 	subscribers []func(*lag.View)
+
+	auditor        *Auditor
+	cluster        atomic.Pointer[lag.Cluster] // of the last sweep that read one
+	audit          atomic.Pointer[lag.Audit]
+	auditNow       chan struct{}
+	internalTopics int // in the last sweep
+	earlyAudits    int // since that number grew
 }
 
-// NewRunner returns a runner that has no view yet; see Run. It panics if the
-// options are not valid.
+// NewRunner returns a runner without a view. It panics if the options are invalid.
 func NewRunner(client Client, options Options) *Runner {
-	sweeper := NewSweeper(client, options)
-	tracker := sweeper.options.tracking().NewTracker()
-	sweeper.consult(tracker)
-	return &Runner{sweeper: sweeper, tracker: tracker, auditor: NewAuditor(client, options), auditSoon: make(chan struct{}, 1)}
+	r := &Runner{sweeper: NewSweeper(client, options), auditor: NewAuditor(client, options), auditNow: make(chan struct{}, 1)}
+	r.tracker = r.trackerSettings().NewTracker()
+	r.sweeper.advisor = r.tracker
+	return r
 }
 
-// Succeed returns a runner that asks client under options of its own, and goes
-// on where r has ended: it remembers what r has seen, and has r's last view until
-// its own first sweep has ended. r must not be used any more, but for its view.
-// Succeed panics if the options are not valid; then nothing has changed.
+// Succeed returns a runner with a new client and options that continues with r's history
+// and last view. Afterwards only r.View may be called. Succeed panics, without changing
+// anything, if the options are invalid.
 func (r *Runner) Succeed(client Client, options Options) *Runner {
 	next := NewRunner(client, options)
-	r.tracker.Reconfigure(next.sweeper.options.tracking())
-	next.tracker = r.tracker
-	next.sweeper.consult(r.tracker)
+	r.tracker.Reconfigure(next.trackerSettings())
+	next.tracker, next.sweeper.advisor = r.tracker, r.tracker
 	next.view.Store(r.view.Load())
 	if next.sweeper.options.enabled(Audits) {
 		next.audit.Store(r.audit.Load())
@@ -50,133 +54,125 @@ func (r *Runner) Succeed(client Client, options Options) *Runner {
 	return next
 }
 
-// tracking are the settings of the tracker that goes with the options.
-func (o *Options) tracking() lag.Settings {
+// trackerSettings uses the effective interval, so that views of a slow cluster do not
+// expire between sweeps.
+func (r *Runner) trackerSettings() lag.Settings {
+	o := &r.sweeper.options
 	return lag.Settings{
-		Period: o.Period, StillAfter: o.StillAfter, StalledAfter: o.LookUpAfter, ReadUncommitted: o.ReadUncommitted, TellsTransaction: o.tells,
+		Period: r.sweeper.brokers.Interval(), StillAfter: o.StillAfter, StalledAfter: o.LookUpAfter,
+		ReadUncommitted: o.ReadUncommitted, TellsTransaction: txn.NewScope(o.TransactionalIDs).Contains,
 		Policy: o.Policy, Application: o.Application, Assigned: o.Assigned,
 	}
 }
 
-// Run sweeps at once and then once every period, one sweep at a time, until
-// ctx is done; it returns when no request is on its way any more. A sweep that
-// is due while the one before still runs is skipped and counted. Audits are
-// made beside the sweeps, and hold none up.
+// Run sweeps at once and then every period until ctx is done. It returns when no request
+// is in flight. A sweep that is due while the previous one runs is skipped and counted.
+// Audits run concurrently and delay no sweep.
 func (r *Runner) Run(ctx context.Context) {
-	defer r.sweeper.wait()
+	defer r.sweeper.brokers.Wait()
 	var audits sync.WaitGroup
 	defer audits.Wait()
-	if o := &r.sweeper.options; o.AuditPeriod > 0 && o.enabled(Audits) {
+	o := &r.sweeper.options
+	if o.AuditPeriod > 0 && o.enabled(Audits) {
 		audits.Go(func() { r.runAudits(ctx) })
 	}
-	begun := time.Now()
-	for n := 0; ; n++ {
+	// Sweeps keep to a grid, so that jitter does not accumulate.
+	for due := time.Now().Add(o.Period); ; due = due.Add(o.Period) {
 		r.Sweep(ctx)
-		for r.due(begun, n+1, 0).Before(time.Now()) {
-			n++
-			r.sweeper.options.Observer.Sweep(Skipped, 0)
+		for ; due.Before(time.Now()); due = due.Add(o.Period) {
+			o.Observer.Sweep(Skipped, 0)
 		}
-		timer := time.NewTimer(time.Until(r.due(begun, n+1, r.jitter())))
+		jitter := time.Duration((2*o.Random() - 1) * o.Jitter * float64(o.Period))
 		select {
 		case <-ctx.Done():
-			timer.Stop()
 			return
-		case <-timer.C:
+		case <-time.After(time.Until(due) + jitter):
 		}
 	}
 }
 
-// maxHastened bounds the audits that are made before their time for one topic.
-const maxHastened = 5
-
-// runAudits audits at once, then once every AuditPeriod, and when a sweep sees
-// a topic of coordinators that it has not. Where nothing could be read, the next try
-// is a sweep's period away.
+// runAudits audits at once, every AuditPeriod, and on request. After a failure it tries
+// again one sweep period later.
 func (r *Runner) runAudits(ctx context.Context) {
+	defer r.auditor.brokers.Wait()
 	for {
+		r.Audit(ctx)
 		wait := r.sweeper.options.AuditPeriod
-		if r.Audit(ctx); r.failedAudit() {
+		if a := r.audit.Load(); a != nil && a.Failure != "" {
 			wait = min(wait, r.sweeper.options.Period)
 		}
-		timer := time.NewTimer(wait)
 		select {
 		case <-ctx.Done():
-			timer.Stop()
 			return
-		case <-r.auditSoon:
-			timer.Stop()
-		case <-timer.C:
+		case <-r.auditNow:
+		case <-time.After(wait):
 		}
 	}
 }
 
-// failedAudit says whether the last audit could read nothing.
-func (r *Runner) failedAudit() bool {
-	a := r.audit.Load()
-	return a != nil && a.Failure != ""
-}
-
-// Audit audits the cluster once; views from the next sweep on have the result.
-// It is for who audits by a clock of their own; it must not be called beside
-// itself, or beside Run where that makes audits.
+// Audit audits the cluster once, for callers with their own clock. Views include the
+// result from the next sweep on. It must not run concurrently with another audit.
 func (r *Runner) Audit(ctx context.Context) {
-	sample := r.auditor.Audit(ctx)
-	if ctx.Err() == nil {
-		r.audit.Store(sample.Judge())
+	var cluster lag.Cluster
+	if known := r.cluster.Load(); known != nil {
+		cluster = *known
 	}
-}
-
-// hastenAudit has an audit made at once where the sweep that has just ended saw
-// a topic of coordinators that the last audit did not: they are created when
-// somebody first uses a group, or a transaction. The broker that an audit asks may
-// hear of the topic later than the one that the sweep asked: then the next sweep has
-// another one made, a few times.
-func (r *Runner) hastenAudit() {
-	a, l := r.audit.Load(), r.sweeper.last
-	if a == nil || a.Failure != "" || l == nil {
+	sample := r.auditor.audit(ctx, cluster)
+	if ctx.Err() != nil {
 		return
 	}
-	n := l.coordinating()
-	if n > r.listed {
-		r.hastened = 0
+	// Until a sweep succeeds, the failure is logged as that of the sweeps.
+	if previous := r.audit.Swap(sample.Judge()); sample.Failure != "" && cluster.Brokers != nil && (previous == nil || previous.Failure == "") {
+		r.sweeper.options.Logger.Warn("audit failed", "reason", sample.Failure)
 	}
-	if n > a.Coordinating() && r.hastened < maxHastened {
-		select {
-		case r.auditSoon <- struct{}{}:
-			r.hastened++
-		default: // is asked for already
-		}
+}
+
+// requestAudit starts an audit early. It reports false if one is already requested.
+func (r *Runner) requestAudit() bool {
+	select {
+	case r.auditNow <- struct{}{}:
+		return true
+	default:
+		return false
 	}
-	r.listed = n
 }
 
-// due returns when the n-th sweep after the first is to begin. Sweeps keep to
-// a grid of periods: what one of them comes early or late, by a fraction of
-// the period, does not move the ones after it.
-func (r *Runner) due(begun time.Time, n int, early float64) time.Time {
-	period := r.sweeper.options.Period
-	return begun.Add(time.Duration(n)*period + time.Duration(early*float64(period)))
+// currentAudit returns the audit for a sweep. It requests a new one if the cluster has
+// changed, or if an internal topic has been created, which happens on first use. The
+// audit's broker may learn of that topic late, so the request is repeated a few times.
+func (r *Runner) currentAudit(previous, topo *topology.Topology) *lag.Audit {
+	if previous != nil && previous.Cluster.ID != topo.Cluster.ID {
+		r.sweeper.options.Logger.Warn("the bootstrap addresses lead to another cluster", "previous", previous.Cluster.ID, "cluster_id", topo.Cluster.ID)
+		r.audit.Store(nil)
+		r.requestAudit()
+	}
+	a := r.audit.Load()
+	if a == nil || a.Failure != "" {
+		return a
+	}
+	n := min(len(topo.TransactionState), 1) + min(len(topo.ConsumerOffsets), 1)
+	if n > r.internalTopics {
+		r.earlyAudits = 0
+	}
+	if r.internalTopics = n; n > a.Coordinating() && r.earlyAudits < maxEarlyAudits && r.requestAudit() {
+		r.earlyAudits++
+	}
+	return a
 }
 
-// jitter returns by what fraction of the period the next sweep is early or
-// late.
-func (r *Runner) jitter() float64 {
-	o := &r.sweeper.options
-	return (2*o.Random() - 1) * o.Jitter
-}
-
-// Sweep sweeps once and publishes the view, unless ctx ended under it: what is
-// missing then is missing because we leave. It is for who sweeps by a clock of
-// their own; it must not be called beside Run.
+// Sweep sweeps once and publishes the view, unless ctx ends first. It is for callers with
+// their own clock and must not run concurrently with Run.
 func (r *Runner) Sweep(ctx context.Context) {
+	previous := r.sweeper.metadata.Last()
 	sample := r.sweeper.Sweep(ctx)
 	if ctx.Err() != nil {
 		return
 	}
-	if sample.Cluster.IsKnown() { // else nobody knows whether it is still so
-		sample.Audit = r.audit.Load()
+	if cluster, known := sample.Cluster.Get(); known {
+		r.cluster.Store(&cluster)
+		sample.Audit = r.currentAudit(previous, r.sweeper.metadata.Last())
 	}
-	r.hastenAudit()
+	r.tracker.Reconfigure(r.trackerSettings())
 	view := r.tracker.Observe(sample)
 	r.view.Store(view)
 	r.report(view)
@@ -185,7 +181,6 @@ func (r *Runner) Sweep(ctx context.Context) {
 	}
 }
 
-// report tells the observer about a sweep.
 func (r *Runner) report(view *lag.View) {
 	observer := r.sweeper.options.Observer
 	errors := make(map[lag.MissKind]int)
@@ -208,11 +203,10 @@ func (r *Runner) report(view *lag.View) {
 	observer.Sweep(result, view.Ended.Sub(view.Started))
 }
 
-// View returns the view of the last sweep; nil before the first has ended. It
-// may have expired. It is safe for concurrent use.
+// View returns the last view, which may have expired, or nil before the first sweep. It
+// is safe for concurrent use.
 func (r *Runner) View() *lag.View { return r.view.Load() }
 
-// Subscribe has f called with each new view, in order, after View returns it.
-// f runs between two sweeps and must not block. Subscribe must not be called
-// once Run was.
+// Subscribe calls f with each new view, after View returns it. f runs between sweeps and
+// must not block. Subscribe must be called before Run.
 func (r *Runner) Subscribe(f func(*lag.View)) { r.subscribers = append(r.subscribers, f) }

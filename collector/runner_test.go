@@ -152,7 +152,7 @@ func TestObserver(t *testing.T) {
 		f.group("g", 1).commit("orders", 0, 3)
 		f.dead[2] = true
 		o := &recorder{}
-		run(t, f, Options{Observer: o, Disabled: noLookUps, NoTimeIndex: true}, time.Second)
+		run(t, f, Options{NoPendingCommits: true, Observer: o, Disabled: noLookUps, NoTimeIndex: true}, time.Second)
 		for request, n := range map[string]int{
 			"Metadata -100 1ms ":           1,
 			"Metadata -99 0s unreachable":  0,
@@ -160,8 +160,8 @@ func TestObserver(t *testing.T) {
 			"DescribeGroups 1 1ms ":        1,
 			"OffsetFetch 1 1ms ":           1,
 			"ListOffsets 1 1ms ":           4,
-			"ListGroups 2 0s unreachable":  1,
-			"ListOffsets 2 0s unreachable": 0,
+			"ListGroups 2 0s unreachable":  0,
+			"ListOffsets 2 0s unreachable": 1,
 		} {
 			if got := o.requests[request]; got != n {
 				t.Errorf("%d requests %q, want %d", got, request, n)
@@ -173,7 +173,7 @@ func TestObserver(t *testing.T) {
 		if got, want := fmt.Sprint(o.errors), "[no_leader 1 unreachable 1]"; got != want {
 			t.Errorf("errors %s, want %s", got, want)
 		}
-		if got, want := fmt.Sprint(o.collectors), "[replicas true 1ms offsets false 4ms groups false 4ms]"; got != want {
+		if got, want := fmt.Sprint(o.collectors), "[replicas true 1ms offsets false 5ms groups false 3ms]"; got != want {
 			t.Errorf("collectors %s, want %s", got, want)
 		}
 		if got, want := fmt.Sprint(o.sweeps), "[partial 9ms]"; got != want {
@@ -201,7 +201,7 @@ func TestObserverOfHeldRequests(t *testing.T) {
 			err = &security.Error{Kind: security.KindAuthentication, Text: "refused", Cause: test.cause}
 			o := &recorder{}
 			run(t, f, Options{Observer: o, Disabled: noLookUps, NoTimeIndex: true}, time.Second)
-			if got := o.requests["ListGroups 2 0s authentication"]; got != test.want {
+			if got := o.requests["ListOffsets 2 0s authentication"]; got != test.want {
 				t.Errorf("%d requests that failed with the cause %v, want %d: %v", got, test.cause, test.want, o.requests)
 			}
 			if got, want := fmt.Sprint(o.errors), "[authentication 1]"; got != want {
@@ -304,7 +304,7 @@ func TestSucceed(t *testing.T) {
 func TestAuditsOfWhatOneBrokerListsLate(t *testing.T) {
 	for _, c := range []struct {
 		late, audits, coordinating int
-	}{{0, 2, 1}, {1, 3, 1}, {3, 5, 1}, {100, 1 + maxHastened, 0}} {
+	}{{0, 2, 1}, {1, 3, 1}, {3, 5, 1}, {100, 1 + maxEarlyAudits, 0}} {
 		t.Run(fmt.Sprint(c.late, " answers too late"), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFake(2)
@@ -320,7 +320,7 @@ func TestAuditsOfWhatOneBrokerListsLate(t *testing.T) {
 					case kmsg.ApiVersions, kmsg.DescribeConfigs, kmsg.DescribeTransactions:
 						return nil, ErrAPIMissing
 					}
-					if m, ok := req.(*kmsg.MetadataRequest); !ok || broker != -100 || m.IncludeClusterAuthorizedOperations {
+					if m, ok := req.(*kmsg.MetadataRequest); !ok || broker != -100 || m.Topics != nil || m.IncludeClusterAuthorizedOperations {
 						return nil, nil // not an audit's
 					}
 					audits++

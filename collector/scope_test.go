@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -17,7 +19,7 @@ func shownBy(s lag.Sample) string {
 	text := ""
 	for _, t := range s.Topics {
 		for i := range t.Partitions {
-			text += fmt.Sprintf("%s-%d %s, ", t.Name, t.Partitions[i].Number, offsets(&t.Partitions[i]))
+			text += fmt.Sprintf("%s-%d %s, ", t.Name, t.Partitions[i].Number, showOffsets(&t.Partitions[i]))
 		}
 	}
 	for i := range s.Groups {
@@ -126,10 +128,10 @@ func TestOnlyNeededOffsetsAreRead(t *testing.T) {
 		return nil, nil
 	}
 	sample := NewSweeper(f, Options{Serial: true, Disabled: []Collector{Offsets, Transactions}}).Sweep(t.Context())
-	if got := offsets(partition(t, sample, "orders", 1)); got != "0 5 7 -" || asked != 3 {
+	if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 -" || asked != 3 {
 		t.Errorf("offsets %s, asked for %d of partitions", got, asked)
 	}
-	if got := offsets(partition(t, sample, "orders", 0)); got != "- - - -" || len(sample.Missed) > 0 {
+	if got := showOffsets(partition(t, sample, "orders", 0)); got != "- - - -" || len(sample.Missed) > 0 {
 		t.Errorf("offsets %s, missed %s", got, missed(sample))
 	}
 }
@@ -139,7 +141,7 @@ func TestOnlyNeededOffsetsAreRead(t *testing.T) {
 func TestScopeNamesWhatHoldsItsPartitions(t *testing.T) {
 	f := newFake(2)
 	topic := f.topic("orders", 2)
-	f.topic(offsetsTopic, 2)
+	f.topic(kafka.ConsumerOffsetsTopic, 2)
 	for i, p := range topic.partitions {
 		p.producers = []fakeProducer{{id: int64(100 + i), start: 5, timestamp: 1}}
 	}

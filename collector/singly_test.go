@@ -3,10 +3,14 @@ package collector
 import (
 	"fmt"
 	"maps"
-	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
+	"github.com/lso-exporter/lso-exporter/collector/internal/groups"
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -27,7 +31,7 @@ func TestGroupsOfBrokersBefore30(t *testing.T) {
 		for i := range 200 {
 			f.group(fmt.Sprintf("g%03d", i), int32(i%2+1)).commit("orders", int32(i%3), int64(i%5))
 		}
-		s := NewSweeper(f, Options{Serial: serial, Disabled: noLookUps})
+		s := NewSweeper(f, Options{NoPendingCommits: true, Serial: serial, Disabled: noLookUps})
 		for n := range 2 {
 			sample := s.Sweep(t.Context())
 			want := map[string]int{
@@ -50,25 +54,25 @@ func TestGroupsOfBrokersBefore30(t *testing.T) {
 	}
 }
 
-// No more than so many are asked for, the same in each sweep; the others are missed.
+// No more than so many are asked for, in turn; the others are missed.
 func TestMoreGroupsThanAreAskedForSingly(t *testing.T) {
 	f := newFake(1)
 	f.highest = before30
 	f.topic("orders", 1)
-	for i := range maxSingly + 100 {
+	for i := range groups.MaxUnbatched + 100 {
 		f.group(fmt.Sprintf("g%04d", i), 1).commit("orders", 0, 3)
 	}
-	s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
+	s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
 	for n := range 2 {
 		sample := s.Sweep(t.Context())
-		if got := count(f.take())["OffsetFetch"]; got != maxSingly {
-			t.Errorf("sweep %d: %d requests, want %d", n, got, maxSingly)
+		if got := count(f.take())["OffsetFetch"]; got != groups.MaxUnbatched {
+			t.Errorf("sweep %d: %d requests, want %d", n, got, groups.MaxUnbatched)
 		}
 		if got, want := missed(sample), "[broker 1: deadline 100]"; got != want {
 			t.Errorf("sweep %d: missed %s, want %s", n, got, want)
 		}
 		for i := range sample.Groups {
-			if g := &sample.Groups[i]; g.CommitsRead != (i < maxSingly) {
+			if g := &sample.Groups[i]; g.CommitsRead != (i < groups.MaxUnbatched-100*n || i >= groups.MaxUnbatched+100-100*n) {
 				t.Errorf("sweep %d: the commits of %s were read: %v", n, g.Name, g.CommitsRead)
 			}
 		}
@@ -112,7 +116,7 @@ func TestMoreGroupsBefore30MoveThanAreAskedFor(t *testing.T) {
 	f := newFake(2)
 	f.highest = map[kmsg.Key]int16{kmsg.FindCoordinator: 3}
 	f.topic("orders", 1)
-	for i := range maxSingly + 100 {
+	for i := range groups.MaxUnbatched + 100 {
 		f.group(fmt.Sprintf("g%04d", i), 1).commit("orders", 0, 3)
 	}
 	s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
@@ -122,20 +126,19 @@ func TestMoreGroupsBefore30MoveThanAreAskedFor(t *testing.T) {
 	}
 	f.take()
 	sample := s.Sweep(t.Context())
-	if got := count(f.take())["FindCoordinator"]; got != maxSingly {
-		t.Errorf("%d requests, want %d", got, maxSingly)
+	if got := count(f.take())["FindCoordinator"]; got != groups.MaxUnbatched {
+		t.Errorf("%d requests, want %d", got, groups.MaxUnbatched)
 	}
-	want := []lag.Miss{{Kind: lag.MissDeadline, Subject: "broker 2", Count: 100, Detail: tooManySingly("FindCoordinator")}}
-	if !slices.Equal(sample.Missed, want) {
+	if got, want := missed(sample), "[broker 2: deadline 100]"; got != want || sample.Missed[0].API != lag.APIFindCoordinator || !strings.Contains(sample.Missed[0].Detail, "groups.include") {
 		t.Errorf("missed %v, want %v", sample.Missed, want)
 	}
-	if len(sample.Groups) != maxSingly {
-		t.Errorf("%d groups, want %d", len(sample.Groups), maxSingly)
+	if len(sample.Groups) != groups.MaxUnbatched {
+		t.Errorf("%d groups, want %d", len(sample.Groups), groups.MaxUnbatched)
 	}
-	for _, g := range f.groups[:maxSingly] {
+	for _, g := range f.groups[:groups.MaxUnbatched] {
 		g.hidden = false
 	}
-	if sample = s.Sweep(t.Context()); len(sample.Groups) != maxSingly+100 || len(sample.Missed) > 0 {
+	if sample = s.Sweep(t.Context()); len(sample.Groups) != groups.MaxUnbatched+100 || len(sample.Missed) > 0 {
 		t.Errorf("then: %d groups, missed %s", len(sample.Groups), missed(sample))
 	}
 }
@@ -175,12 +178,12 @@ func TestBrokerBefore30Hangs(t *testing.T) {
 				t.Errorf("the commits of %s were not read", g.Name)
 			}
 		}
-		s.wait()
+		s.brokers.Wait()
 	})
 }
 
 // A broker that is too slow to be asked for all of its groups keeps what it has told:
-// the same groups in each sweep. What else it has is read.
+// other groups in the next sweep. What else it has is read.
 func TestSlowBrokerBefore30(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(2)
@@ -195,8 +198,8 @@ func TestSlowBrokerBefore30(t *testing.T) {
 			}
 			return nil, nil
 		}
-		s := NewSweeper(f, Options{Disabled: noLookUps, BrokerTimeout: time.Second, Deadline: 9 * time.Second})
-		const told = 1 + 4*inFlight // until three quarters of 4.5 s are over
+		s := NewSweeper(f, Options{NoPendingCommits: true, Disabled: noLookUps, BrokerTimeout: time.Second, Deadline: 9 * time.Second})
+		const told = 1 + 4*broker.PipelineDepth // until three quarters of 4.5 s are over
 		for n := range 2 {
 			sample := s.Sweep(t.Context())
 			if got, want := missed(sample), fmt.Sprintf("[broker 1: deadline %d]", 500-told); got != want {
@@ -206,15 +209,15 @@ func TestSlowBrokerBefore30(t *testing.T) {
 				t.Fatalf("sweep %d: %d groups", n, len(sample.Groups))
 			}
 			for i := range sample.Groups {
-				if g := &sample.Groups[i]; g.CommitsRead != (i%2 == 1 || i/2 < told) {
+				if g := &sample.Groups[i]; g.CommitsRead != (i%2 == 1 || i == 0 || (i/2-1)/(told-1) == n) {
 					t.Errorf("sweep %d: the commits of %s were read: %v", n, g.Name, g.CommitsRead)
 				}
 			}
-			if got, want := offsets(partition(t, sample, "orders", 0)), "0 5 7 9"; got != want {
+			if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 5 7 9"; got != want {
 				t.Errorf("sweep %d: offsets %s, want %s", n, got, want)
 			}
 		}
-		s.wait()
+		s.brokers.Wait()
 	})
 }
 
@@ -235,7 +238,7 @@ func TestPendingCommitsOfOldBrokers(t *testing.T) {
 		t.Run(fmt.Sprint("v", c.version), func(t *testing.T) {
 			f := newFake(2)
 			f.highest = map[kmsg.Key]int16{kmsg.OffsetFetch: c.version}
-			for _, name := range []string{"orders", "payments", "refunds", offsetsTopic} {
+			for _, name := range []string{"orders", "payments", "refunds", kafka.ConsumerOffsetsTopic} {
 				f.calm(name, 2)
 			}
 			f.below(0)
@@ -244,7 +247,7 @@ func TestPendingCommitsOfOldBrokers(t *testing.T) {
 				f.group(fmt.Sprint("g", i), 2).commit("orders", 0, 3).pending = map[string][]int32{"orders": {1}}
 			}
 			sample := NewSweeper(f, Options{Serial: true, Disabled: noLookUps}).Sweep(t.Context())
-			if n := count(f.take())[askPending]; n != c.requests {
+			if n := count(f.take())[string(lag.APIPendingOffsets)]; n != c.requests {
 				t.Errorf("%d requests, want %d", n, c.requests)
 			}
 			for i := range 3 {

@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -37,19 +39,19 @@ func TestSweepReadsInCausalOrder(t *testing.T) {
 	f.topic("orders", 2)
 	f.group("a", 1).commit("orders", 0, 3)
 	f.group("b", 2).groupType = "consumer"
-	s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
+	s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
 	sample := s.Sweep(t.Context())
 	want := strings.Join([]string{
-		"-100 Metadata",
-		"1 ListGroups", "1 DescribeGroups", "1 OffsetFetch", "1 log start offset",
-		"2 ListGroups", "2 ConsumerGroupDescribe", "2 OffsetFetch", "2 log start offset",
+		"-100 Metadata", "1 log start offset", "2 log start offset",
+		"1 ListGroups", "1 DescribeGroups", "1 OffsetFetch",
+		"2 ListGroups", "2 ConsumerGroupDescribe", "2 OffsetFetch",
 		"1 high watermark", "1 last stable offset", "1 log end offset",
 		"2 high watermark", "2 last stable offset", "2 log end offset",
 	}, "\n")
 	if got := names(f.take()); got != want {
 		t.Errorf("requests\n%s\nwant\n%s", got, want)
 	}
-	if got, want := offsets(partition(t, sample, "orders", 1)), "0 5 7 9"; got != want {
+	if got, want := showOffsets(partition(t, sample, "orders", 1)), "0 5 7 9"; got != want {
 		t.Errorf("offsets %s, want %s", got, want)
 	}
 	if len(sample.Missed) > 0 {
@@ -76,7 +78,7 @@ func TestStepsNeverOverlap(t *testing.T) {
 			}
 			return nil, nil
 		}
-		sample := NewSweeper(f, Options{}).Sweep(t.Context())
+		sample := NewSweeper(f, Options{NoPendingCommits: true}).Sweep(t.Context())
 		close(commits)
 		var last time.Time
 		for at := range commits {
@@ -118,7 +120,7 @@ func TestRequestsDoNotGrowWithPartitionsAndGroups(t *testing.T) {
 					g.groupType = "consumer"
 				}
 			}
-			s := NewSweeper(f, Options{Disabled: noLookUps})
+			s := NewSweeper(f, Options{NoPendingCommits: true, Disabled: noLookUps})
 			for range 3 {
 				s.Sweep(t.Context())
 				calls := f.take()
@@ -135,7 +137,7 @@ func TestRequestsDoNotGrowWithPartitionsAndGroups(t *testing.T) {
 
 func TestRequestsAreSplitBySize(t *testing.T) {
 	f := newFake(1)
-	topic := f.topic("big", maxPartitionsPerRequest+1)
+	topic := f.topic("big", kafka.MaxPartitions+1)
 	sample := NewSweeper(f, Options{Serial: true, Disabled: noLookUps}).Sweep(t.Context())
 	calls := f.take()
 	if got := count(calls)["high watermark"]; got != 2 {
@@ -145,7 +147,7 @@ func TestRequestsAreSplitBySize(t *testing.T) {
 		t.Errorf("missed %s", missed(sample))
 	}
 	for i := range topic.partitions {
-		if got := offsets(partition(t, sample, "big", i)); got != "0 5 7 9" {
+		if got := showOffsets(partition(t, sample, "big", i)); got != "0 5 7 9" {
 			t.Fatalf("partition %d: offsets %s", i, got)
 		}
 	}
@@ -157,42 +159,30 @@ func TestRequestsAreSplitBySize(t *testing.T) {
 	}
 }
 
-func TestSplit(t *testing.T) {
-	weight := func(name string) int { return len(name) }
-	for _, c := range []struct {
-		names string
-		want  string
-	}{
-		{"", "[]"},
-		{"a b c", "[[a b c]]"},
-		{"aaa bb c", "[[aaa bb] [c]]"},
-		{"aaaaaaaaa b", "[[aaaaaaaaa] [b]]"},
-		{"b aaaaaaaaa b", "[[b] [aaaaaaaaa] [b]]"},
-	} {
-		if got := fmt.Sprint(split(strings.Fields(c.names), 5, weight)); got != c.want {
-			t.Errorf("%q: got %s, want %s", c.names, got, c.want)
-		}
-	}
-}
-
 func TestPreparedRequestsFollowMetadata(t *testing.T) {
 	f := newFake(2)
 	topic := f.topic("orders", 2)
 	s := NewSweeper(f, Options{Serial: true})
+	var prepared []*kmsg.ListOffsetsRequestTopic
+	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+		if r, ok := req.(*kmsg.ListOffsetsRequest); ok && broker == 1 && stepOf(r) == highWatermark {
+			prepared = append(prepared, &r.Topics[0])
+		}
+		return nil, nil
+	}
 	s.Sweep(t.Context())
-	first := s.last.plans[1]
 	s.Sweep(t.Context())
-	if s.last.plans[1] != first {
+	if prepared[0] != prepared[1] {
 		t.Error("requests were prepared anew though nothing had changed")
 	}
 	topic.partitions[0].leader, topic.partitions[0].epoch = 2, 1
 	sample := s.Sweep(t.Context())
-	if p := partition(t, sample, "orders", 0); p.Leader != 2 || offsets(p) != "0 5 7 9" {
-		t.Errorf("leader %d, offsets %s after the leader changed", p.Leader, offsets(p))
+	if p := partition(t, sample, "orders", 0); p.Leader != 2 || showOffsets(p) != "0 5 7 9" {
+		t.Errorf("leader %d, offsets %s after the leader changed", p.Leader, showOffsets(p))
 	}
 	f.topic("added", 1)
 	sample = s.Sweep(t.Context())
-	if got := offsets(partition(t, sample, "added", 0)); got != "0 5 7 9" {
+	if got := showOffsets(partition(t, sample, "added", 0)); got != "0 5 7 9" {
 		t.Errorf("offsets %s of an added topic", got)
 	}
 	f.topics = f.topics[:1]
@@ -232,14 +222,14 @@ func TestPartitionErrorsAreLocal(t *testing.T) {
 			f := newFake(2)
 			c.change(f.topic("orders", 3))
 			sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
-			if got := offsets(partition(t, sample, "orders", 1)); got != c.want {
+			if got := showOffsets(partition(t, sample, "orders", 1)); got != c.want {
 				t.Errorf("offsets %s, want %s", got, c.want)
 			}
 			if got := missed(sample); got != c.missed {
 				t.Errorf("missed %s, want %s", got, c.missed)
 			}
 			for _, i := range []int{0, 2} {
-				if got := offsets(partition(t, sample, "orders", i)); got != "0 5 7 9" {
+				if got := showOffsets(partition(t, sample, "orders", i)); got != "0 5 7 9" {
 					t.Errorf("partition %d beside it: offsets %s", i, got)
 				}
 			}
@@ -291,7 +281,7 @@ func TestLeaderChangeStartsAgainAtTheHighWatermark(t *testing.T) {
 			})
 			sample := s.Sweep(t.Context())
 			p := partition(t, sample, "orders", 0)
-			if got, want := offsets(p), "0 15 17 19"; got != want || p.Leader != 2 || p.LeaderEpoch != 4 {
+			if got, want := showOffsets(p), "0 15 17 19"; got != want || p.Leader != 2 || p.LeaderEpoch != 4 {
 				t.Errorf("offsets %s of leader %d in epoch %d; want %s of leader 2 in epoch 4", got, p.Leader, p.LeaderEpoch, want)
 			}
 			if len(sample.Missed) > 0 {
@@ -314,7 +304,7 @@ func TestLeaderChangeStartsAgainAtTheHighWatermark(t *testing.T) {
 				t.Errorf("Metadata was asked of brokers %v, want two of them: the first was wrong", metadata)
 			}
 			sample = s.Sweep(t.Context())
-			if got, want := offsets(partition(t, sample, "orders", 0)), "0 15 17 19"; got != want || len(sample.Missed) > 0 {
+			if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 15 17 19"; got != want || len(sample.Missed) > 0 {
 				t.Errorf("the sweep after it: offsets %s, missed %s; want %s", got, missed(sample), want)
 			}
 		})
@@ -331,7 +321,7 @@ func TestSuccessorThatFails(t *testing.T) {
 		f.dead[3] = true
 	})
 	sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
-	if got, want := offsets(partition(t, sample, "orders", 0)), "0 - - -"; got != want {
+	if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 - - -"; got != want {
 		t.Errorf("offsets %s, want %s", got, want)
 	}
 	if got, want := missed(sample), "[broker 3: unreachable 1]"; got != want {
@@ -347,11 +337,11 @@ func TestTopicRecreatedInTheSweep(t *testing.T) {
 	changeLeader(f, lastStable, func() { topic.id, topic.partitions[0].leader, topic.partitions[0].epoch = 99, 2, 1 })
 	s := NewSweeper(f, Options{Serial: true})
 	sample := s.Sweep(t.Context())
-	if got, want := offsets(partition(t, sample, "orders", 0)), "- - - -"; got != want {
+	if got, want := showOffsets(partition(t, sample, "orders", 0)), "- - - -"; got != want {
 		t.Errorf("offsets %s, want %s", got, want)
 	}
 	sample = s.Sweep(t.Context())
-	if got, want := offsets(partition(t, sample, "orders", 0)), "0 5 7 9"; got != want || sample.Topics[0].ID != (lag.TopicID{15: 99}) {
+	if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 5 7 9"; got != want || sample.Topics[0].ID != (lag.TopicID{15: 99}) {
 		t.Errorf("offsets %s of topic %v, want %s of the new one", got, sample.Topics[0].ID, want)
 	}
 }
@@ -375,7 +365,7 @@ func TestAnswersForOtherLeadersPartitionsCountForNothing(t *testing.T) {
 	}
 	sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
 	for i := range topic.partitions {
-		if got, want := offsets(partition(t, sample, "orders", i)), "0 5 7 9"; got != want {
+		if got, want := showOffsets(partition(t, sample, "orders", i)), "0 5 7 9"; got != want {
 			t.Errorf("partition %d: offsets %s, want %s", i, got, want)
 		}
 	}
@@ -386,7 +376,7 @@ func TestLeaderChangeWithoutASuccessorIsLeftOut(t *testing.T) {
 	topic := f.topic("orders", 2)
 	changeLeader(f, lastStable, func() { topic.partitions[0].leader, topic.partitions[0].epoch = -1, 1 })
 	sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
-	if got, want := offsets(partition(t, sample, "orders", 0)), "- - - -"; got != want {
+	if got, want := showOffsets(partition(t, sample, "orders", 0)), "- - - -"; got != want {
 		t.Errorf("offsets %s, want %s", got, want)
 	}
 	if got, want := missed(sample), "[topic orders: leader_changed 1]"; got != want {
@@ -403,7 +393,7 @@ func TestTopicDeletedInTheSweep(t *testing.T) {
 	if got, want := missed(sample), "[topic orders: topic_gone 2]"; got != want {
 		t.Errorf("missed %s, want %s", got, want)
 	}
-	if got := offsets(partition(t, sample, "payments", 0)); got != "0 5 7 9" {
+	if got := showOffsets(partition(t, sample, "payments", 0)); got != "0 5 7 9" {
 		t.Errorf("offsets %s of the other topic", got)
 	}
 }
@@ -439,7 +429,7 @@ func TestBudgetHoldsWhenEveryLeaderChanges(t *testing.T) {
 			}
 			read := 0
 			for i := range topic.partitions {
-				switch got := offsets(partition(t, sample, "orders", i)); got {
+				switch got := showOffsets(partition(t, sample, "orders", i)); got {
 				case "0 5 7 9":
 					read++
 				case "- - - -":
@@ -462,7 +452,7 @@ func TestBrokerThatIgnoresTheReplicaIDHasNoLogEnd(t *testing.T) {
 	topic := f.topic("orders", 4)
 	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 		if r, ok := req.(*kmsg.ListOffsetsRequest); ok && broker == 2 {
-			r.ReplicaID = replicaConsumer
+			r.ReplicaID = kafka.ReplicaConsumer
 		}
 		return nil, nil
 	}
@@ -470,11 +460,11 @@ func TestBrokerThatIgnoresTheReplicaIDHasNoLogEnd(t *testing.T) {
 	for i, want := range []string{"0 5 7 -", "0 7 7 -"} {
 		sample := s.Sweep(t.Context())
 		for _, n := range []int{1, 3} {
-			if got := offsets(partition(t, sample, "orders", n)); got != want {
+			if got := showOffsets(partition(t, sample, "orders", n)); got != want {
 				t.Errorf("sweep %d, partition %d: offsets %s, want %s", i, n, got, want)
 			}
 		}
-		if got := offsets(partition(t, sample, "orders", 0)); !strings.HasSuffix(got, " 9") {
+		if got := showOffsets(partition(t, sample, "orders", 0)); !strings.HasSuffix(got, " 9") {
 			t.Errorf("sweep %d: offsets %s of the broker beside it", i, got)
 		}
 		if got, want := missed(sample), "[broker 2: api_missing 1]"; got != want {
@@ -487,7 +477,7 @@ func TestBrokerThatIgnoresTheReplicaIDHasNoLogEnd(t *testing.T) {
 	f.dead[2] = true
 	s.Sweep(t.Context())
 	f.dead[2], f.before = false, nil // it was replaced by one that knows better
-	if got, want := offsets(partition(t, s.Sweep(t.Context()), "orders", 1)), "0 7 7 9"; got != want {
+	if got, want := showOffsets(partition(t, s.Sweep(t.Context()), "orders", 1)), "0 7 7 9"; got != want {
 		t.Errorf("after it was away: offsets %s, want %s", got, want)
 	}
 }
@@ -523,7 +513,7 @@ func TestMissingAPICostsItsOwnMetric(t *testing.T) {
 			if g == nil || g.CommitsRead != c.commits || g.Members.IsKnown() == (c.api == kmsg.DescribeGroups) {
 				t.Errorf("group %+v", g)
 			}
-			if got := offsets(partition(t, sample, "orders", 0)); got != "0 5 7 9" {
+			if got := showOffsets(partition(t, sample, "orders", 0)); got != "0 5 7 9" {
 				t.Errorf("offsets %s", got)
 			}
 		})
@@ -566,17 +556,27 @@ func TestNobodyAnswers(t *testing.T) {
 	}
 }
 
-// TestMetadataIsAskedInTurn: the broker behind the one that answered before comes
-// first, one that did not answer last, one that failed in this sweep never.
+// Metadata is requested from the broker after the last source, then from the other
+// healthy ones, the seeds and the suspended ones.
 func TestMetadataIsAskedInTurn(t *testing.T) {
 	f := newFake(5)
+	f.dead[2] = true
 	s := NewSweeper(f, Options{Serial: true})
+	for range 3 { // from brokers 1, 3 and 4
+		s.Sweep(t.Context())
+	}
+	f.take()
+	for _, id := range f.brokers {
+		f.dead[id] = true
+	}
 	s.Sweep(t.Context())
-	s.asked = 4
-	s.suspend(2)
-	w := &sweep{Sweeper: s, layout: s.last, down: map[int32]bool{3: true, -99: true}}
-	want := []int32{5, 1, 4, -100, -98, -97, -96, 2}
-	if got := w.metadataOrder(); !slices.Equal(got, want) {
+	var got []int32
+	for _, c := range f.take() {
+		if c.name == "Metadata" {
+			got = append(got, c.broker)
+		}
+	}
+	if want := []int32{5, 1, 3, 4, -100, -99, -98, -97, -96, 2}; !slices.Equal(got, want) {
 		t.Errorf("asked in the order %v, want %v", got, want)
 	}
 }
@@ -589,14 +589,14 @@ func TestCollectorsCanBeSwitchedOff(t *testing.T) {
 		{[]Collector{Groups, Transactions}, "-100 Metadata 1 log start offset 1 high watermark 1 last stable offset 1 log end offset"},
 		{[]Collector{Offsets, Transactions}, "-100 Metadata 1 ListGroups 1 DescribeGroups 1 OffsetFetch 1 log start offset 1 high watermark 1 last stable offset"},
 		{[]Collector{Offsets, Groups, Transactions}, "-100 Metadata"},
-		{[]Collector{Replicas, Transactions}, "-100 Metadata 1 ListGroups 1 DescribeGroups 1 OffsetFetch 1 log start offset 1 high watermark 1 last stable offset 1 log end offset"},
+		{[]Collector{Replicas, Transactions}, "-100 Metadata 1 log start offset 1 ListGroups 1 DescribeGroups 1 OffsetFetch 1 high watermark 1 last stable offset 1 log end offset"},
 		{[]Collector{Offsets, Groups}, "-100 Metadata 1 log start offset 1 high watermark 1 last stable offset 1 DescribeProducers 1 last stable offset"},
 	} {
 		f := newFake(1)
 		f.topic("orders", 1)
 		f.group("g", 1).commit("orders", 0, 3)
 		f.topic("unread", 1)
-		NewSweeper(f, Options{Serial: true, Disabled: c.off}).Sweep(t.Context())
+		NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: c.off}).Sweep(t.Context())
 		if got := strings.ReplaceAll(names(f.take()), "\n", " "); got != c.want {
 			t.Errorf("without %v: %s, want %s", c.off, got, c.want)
 		}

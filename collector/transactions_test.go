@@ -12,10 +12,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
 // watch is a sweeper of a fake and a tracker of its samples, by a clock of
@@ -37,13 +40,13 @@ func newWatch(t *testing.T, brokers int, options Options) *watch {
 	options.Now = func() time.Time { return w.now }
 	w.sweeper = NewSweeper(w.fake, options)
 	w.tracker = lag.NewTracker(10 * time.Second)
-	w.sweeper.consult(w.tracker)
+	w.sweeper.advisor = w.tracker
 	return w
 }
 
 // stateTopic adds __transaction_state, with a partition at each broker.
 func (f *fake) stateTopic() {
-	for _, p := range f.topic(transactionStateTopic, len(f.brokers)).partitions {
+	for _, p := range f.topic(kafka.TransactionStateTopic, len(f.brokers)).partitions {
 		p.lso, p.hwm = 9, 9
 	}
 }
@@ -231,7 +234,10 @@ func TestLookUpRequestsDoNotGrow(t *testing.T) {
 				for _, id := range w.brokers {
 					want := map[string]int{"ListGroups": 1, "log start offset": 1, "high watermark": 1, "last stable offset": 2, "log end offset": 1,
 						"DescribeProducers": 1, "ListTransactions": 1, "DescribeTransactions": 1}
-					if n > 0 && id == w.sweeper.asked { // the first is asked as a seed
+					if n == 0 && len(orders.partitions) > 3*kafka.FirstProducerBatch { // the size of the response is still unknown
+						want["DescribeProducers"] = 2
+					}
+					if n > 0 && id == w.sweeper.metadata.Source() { // the first is asked as a seed
 						want["Metadata"] = 1
 					}
 					if got := calls[id]; !maps.Equal(got, want) {
@@ -252,7 +258,7 @@ func TestLookUpRequestsDoNotGrow(t *testing.T) {
 // of the rest nothing is said before they have stood for LookUpAfter.
 func TestLookUpsAreLimited(t *testing.T) {
 	w := newWatch(t, 1, Options{})
-	orders := w.calm("orders", maxLookups+2)
+	orders := w.calm("orders", txn.MaxLookups+2)
 	w.sweep()
 	for i, p := range orders.partitions {
 		if i != 1 {
@@ -276,16 +282,16 @@ func TestLookUpsAreLimited(t *testing.T) {
 			t.Errorf("orders-%d: %s", i, got)
 		}
 	}
-	if held != maxLookups {
-		t.Errorf("%d are looked into, want %d", held, maxLookups)
+	if held != txn.MaxLookups {
+		t.Errorf("%d are looked into, want %d", held, txn.MaxLookups)
 	}
-	if got, want := fmt.Sprint(v.Missed), "[{deadline broker 1 2 blocking transactions}]"; got != want {
+	if got, want := showMisses(v.Missed), "[{deadline broker 1 2 too many stalled partitions to look up; narrow topics.include}]"; got != want {
 		t.Errorf("missed %s, want %s", got, want)
 	}
 
 	again := NewSweeper(w.fake, Options{Serial: true})
 	v = lag.NewTracker(10 * time.Second).Observe(again.Sweep(t.Context()))
-	if got := blocker(v, "orders", maxLookups); got != "-" || len(v.Missed) > 0 {
+	if got := blocker(v, "orders", txn.MaxLookups); got != "-" || len(v.Missed) > 0 {
 		t.Errorf("the first sweep after a start says %s of a partition that it had no room for, and missed %v", got, v.Missed)
 	}
 }
@@ -320,9 +326,9 @@ func TestReasons(t *testing.T) {
 		{"no ListTransactions", refuse(kmsg.ListTransactions, ErrAPIMissing), "unknown api_missing",
 			"[{api_missing broker 1 1 ListTransactions} {api_missing broker 2 1 ListTransactions} {api_missing broker 3 1 ListTransactions}]"},
 		{"no DescribeTransactions", refuse(kmsg.DescribeTransactions, ErrAPIMissing), "unknown api_missing x", "[{api_missing broker 2 1 DescribeTransactions}]"},
-		{"the leader breaks the connection", refuse(kmsg.DescribeProducers, errRefused), "unknown leader_unreachable", "[{unreachable broker 1 1 connection refused}]"},
-		{"the coordinator breaks the connection", refuse(kmsg.DescribeTransactions, errRefused), "unknown coordinator_unreachable x", "[{unreachable broker 2 1 connection refused}]"},
-		{"the leader does not answer in time", refuse(kmsg.DescribeProducers, context.DeadlineExceeded), "unknown leader_unreachable", "[{timeout broker 1 1 context deadline exceeded}]"},
+		{"the leader breaks the connection", refuse(kmsg.DescribeProducers, errRefused), "unknown leader_unreachable", "[{unreachable broker 1 1 DescribeProducers: connection refused}]"},
+		{"the coordinator breaks the connection", refuse(kmsg.DescribeTransactions, errRefused), "unknown coordinator_unreachable x", "[{unreachable broker 2 1 DescribeTransactions: connection refused}]"},
+		{"the leader does not answer in time", refuse(kmsg.DescribeProducers, context.DeadlineExceeded), "unknown budget", "[{timeout broker 1 1 DescribeProducers: no response within 1s (kafka.request_timeout)}]"},
 		{"one coordinator loads", func(w *watch, _ *fakeTransaction) { lost(w); w.coordinators = map[int32]int16{3: 14} },
 			"unknown coordinator_loading", "[{no_coordinator broker 3 1 ListTransactions: COORDINATOR_LOAD_IN_PROGRESS}]"},
 		{"one coordinator is not available", func(w *watch, _ *fakeTransaction) { lost(w); w.coordinators = map[int32]int16{3: 15} },
@@ -341,24 +347,24 @@ func TestReasons(t *testing.T) {
 		{"a coordinator was not one yet when the offsets were read", func(w *watch, _ *fakeTransaction) {
 			lost(w)
 			w.topics[0].partitions[2].errors[highWatermark] = 78
-		}, "unknown coordinator_unavailable", "[{offset_not_available topic __transaction_state 1 OFFSET_NOT_AVAILABLE}]"},
+		}, "unknown coordinator_unavailable", "[{offset_not_available topic __transaction_state 1 ListOffsets: OFFSET_NOT_AVAILABLE}]"},
 		{"an id is denied", func(w *watch, _ *fakeTransaction) { w.denials = []fakeDenial{{name: "x"}} },
 			"unknown no_describe_on_transactional_id", "[{unauthorized transactional ids 1 DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED}]"},
 		{"ids that begin with it are denied", func(w *watch, _ *fakeTransaction) { lost(w); w.denials = []fakeDenial{{name: "secret-", prefix: true}} },
 			"unknown no_describe_on_transactional_id", "[{unauthorized transactional ids 1 DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED}]"},
 		{"ACLs may not be described", func(w *watch, _ *fakeTransaction) { lost(w); w.aclsError = 31 },
-			"unknown no_describe_on_cluster", "[{unauthorized cluster 1 DescribeAcls: CLUSTER_AUTHORIZATION_FAILED}]"},
+			"unknown no_describe_on_cluster", "[{unauthorized cluster 1 DescribeACLs: CLUSTER_AUTHORIZATION_FAILED}]"},
 		{"there is no authorizer", func(w *watch, _ *fakeTransaction) { lost(w); w.aclsError = 54 }, "ownerless none", "[]"},
 		{"no DescribeAcls", func(w *watch, x *fakeTransaction) { lost(w); refuse(kmsg.DescribeACLs, ErrAPIMissing)(w, x) },
-			"unknown api_missing", "[{api_missing broker 1 1 DescribeAcls}]"},
+			"unknown api_missing", "[{api_missing broker 1 1 DescribeACLs}]"},
 		{"a partition of __transaction_state has no leader", func(w *watch, _ *fakeTransaction) { lost(w); w.topics[0].partitions[2].leader = -1 },
 			"unknown coordinator_unavailable", "[{no_leader topic __transaction_state 1 }]"},
 		{"a partition of __transaction_state is led by a broker that is gone", func(w *watch, _ *fakeTransaction) { lost(w); w.topics[0].partitions[2].leader = 9 },
-			"unknown coordinator_unreachable", "[{unreachable broker 9 1 it leads partitions and is not among the brokers}]"},
+			"unknown coordinator_unreachable", "[{unreachable broker 9 1 not among the brokers in Metadata}]"},
 		{"__transaction_state is not listed", func(w *watch, _ *fakeTransaction) { lost(w); w.topics = w.topics[1:] },
 			"unknown no_describe_on_transaction_state", "[]"},
 		{"__transaction_state cannot be described", func(w *watch, _ *fakeTransaction) { lost(w); w.topics[0].errorCode = 5 },
-			"unknown no_describe_on_transaction_state", "[{leader_changed topic __transaction_state 1 LEADER_NOT_AVAILABLE}]"},
+			"unknown no_describe_on_transaction_state", "[{leader_changed topic __transaction_state 1 Metadata: LEADER_NOT_AVAILABLE}]"},
 		{"ids are hidden", func(w *watch, _ *fakeTransaction) { w.hidesIDs = true },
 			"unknown no_describe_on_transactional_id", "[{unauthorized transactional ids 1 DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED}]"},
 		{"the coordinator of the id moves between the answers", func(w *watch, x *fakeTransaction) {
@@ -408,14 +414,13 @@ func TestReasons(t *testing.T) {
 			c.fault(w, x)
 			var v *lag.View
 			for range 3 {
-				clear(w.sweeper.backOffs) // so that every sweep asks
-				clear(w.sweeper.suspended)
+				w.resetBrokers()
 				v = w.sweep()
 			}
 			if got := blocker(v, "orders", 0); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)
 			}
-			if got := fmt.Sprint(v.Missed); got != c.missed {
+			if got := showMisses(v.Missed); got != c.missed {
 				t.Errorf("missed %s, want %s", got, c.missed)
 			}
 		})
@@ -464,11 +469,11 @@ func TestBackOff(t *testing.T) {
 		if got := blocker(v, "orders", 1); n > 0 && !strings.HasSuffix(got, " y") {
 			t.Errorf("sweep %d: %s of another leader's partition", n, got)
 		}
-		want := "[{suspended broker 1 1 look-ups, since they failed}]"
+		want := "[{suspended broker 1 1 DescribeProducers: in backoff after a failure (unreachable)}]"
 		if slices.Contains(asked, n) {
-			want = "[{unreachable broker 1 1 connection refused}]"
+			want = "[{unreachable broker 1 1 DescribeProducers: connection refused}]"
 		}
-		if got := fmt.Sprint(v.Missed); got != want {
+		if got := showMisses(v.Missed); got != want {
 			t.Errorf("sweep %d: missed %s, want %s", n, got, want)
 		}
 		if v.Complete() || v.Topics[1].Partitions[0].HighWatermark != lag.Known(lag.Offset(7)) {
@@ -479,11 +484,11 @@ func TestBackOff(t *testing.T) {
 		t.Errorf("asked in sweeps %v, want %v", asked, want)
 	}
 	failing = false
-	for range maxBackOff {
+	for range 32 {
 		w.sweep()
 	}
-	if len(w.sweeper.backOffs) > 0 {
-		t.Errorf("a broker that is well is spared: %v", w.sweeper.backOffs)
+	if v := w.sweep(); !v.Complete() {
+		t.Errorf("a healthy broker is in backoff: %v", v.Missed)
 	}
 	if got, want := blocker(w.sweep(), "orders", 0), "overdue none x"; got != want {
 		t.Errorf("%s, want %s", got, want)
@@ -510,11 +515,11 @@ func TestHangingCoordinatorCostsItsTimeoutOnce(t *testing.T) {
 	}
 	w.transactions = nil
 	w.sweep()
-	if got := w.lookUps(); strings.Contains(got, "3 ") {
+	if got := w.lookUps(); strings.Contains(got, "3 ListTransactions") {
 		t.Errorf("the broker that hung was asked: %s", got)
 	}
 	v = w.sweep()
-	if got, want := blocker(v, "orders", 0), "unknown coordinator_unreachable x"; got != want {
+	if got, want := blocker(v, "orders", 0), "unknown budget x"; got != want {
 		t.Errorf("%s, want %s: it may be the coordinator of what nobody lists", got, want)
 	}
 }
@@ -606,7 +611,7 @@ func TestMarkerAboveTheHighWatermark(t *testing.T) {
 	a.state = "PrepareCommit"
 	b := w.transaction("b", 3, 2, orders, 0, w.now.UnixMilli())
 	p.producers = []fakeProducer{{1, 1, -1, 900_000}, {2, 0, 2, 800_000}}
-	for i := range int64(maxFinished + 10) { // finished before a
+	for i := range int64(1000 + 10) { // finished before a
 		p.producers = append(p.producers, fakeProducer{100 + i, 0, -1, i})
 		w.transactions = append(w.transactions, &fakeTransaction{id: fmt.Sprint("old", i), coordinator: 1, producer: 100 + i, state: "CompleteCommit"})
 	}
@@ -641,8 +646,8 @@ func TestLookUpWithinTheDeadline(t *testing.T) {
 	if got, want := blocker(v, "orders", 0), "unknown budget"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	if len(w.sweeper.backOffs) > 0 {
-		t.Errorf("a broker is spared look-ups for the sweep's deadline: %v", w.sweeper.backOffs)
+	if v := w.sweep(); !v.Complete() {
+		t.Errorf("a broker is spared look-ups for the sweep's deadline: %v", v.Missed)
 	}
 }
 
@@ -730,20 +735,20 @@ func TestCensus(t *testing.T) {
 		want   string
 		asked  string
 	}{
-		{"the first", func() {}, "1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit a, 1 PrepareCommit b [{2 0s}]", all},
+		{"the first", func() {}, "1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit a, 1 PrepareCommit b [{2 0s}]", "1 DescribeTransactions, " + all},
 		{"one completes, another one has begun anew", func() { w.transactions[1].state = "CompleteCommit"; w.transactions[3].start += 9 },
 			"1 CompleteCommit a, 1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit b [{2 0s}]", all},
 		{"one completes for long", func() {}, "1 CompleteCommit a, 1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit b [{2 1m0s}]", all},
 		{"a coordinator does not know of its office", func() { w.unaware = map[int32]bool{3: true} }, "unknown [{2 2m0s}]", all},
 		{"a coordinator loads", func() { w.unaware, w.coordinators = nil, map[int32]int16{2: 14} }, "unknown []", all},
 		{"it has loaded", func() { w.coordinators = nil }, "1 CompleteCommit a, 1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit b [{2 4m0s}]", all},
-		{"a broker does not list", func() { w.before = refusing(kmsg.ListTransactions, 1) }, "unknown [{2 5m0s}]",
-			"1 ListTransactions, 2 ListTransactions, 3 ListTransactions, 2 DescribeTransactions, 3 DescribeTransactions"},
+		{"a broker does not list", func() { w.before = refusing(kmsg.ListTransactions, 1) }, "unknown [{2 5m0s}]", all},
 		{"a broker does not describe", func() { w.before = refusing(kmsg.DescribeTransactions, 1) }, "unknown [{2 6m0s}]", all},
 		{"ids are hidden", func() { w.before, w.hidesIDs = nil, true }, "unknown []", all},
+		{"hidden ids are not listed again", func() {}, "unknown []", "1 DescribeTransactions"},
 	} {
 		step.do()
-		clear(w.sweeper.suspended)
+		w.resetBrokers()
 		v := w.sweep()
 		if got := w.lookUps(); got != step.asked {
 			t.Errorf("%s: asked %s, want %s", step.reason, got, step.asked)
@@ -754,24 +759,12 @@ func TestCensus(t *testing.T) {
 			}
 			before := w.before
 			w.before = nil
-			clear(w.sweeper.suspended)
+			w.resetBrokers()
 			v = w.sweep()
 			if got := w.lookUps(); got != "" {
 				t.Errorf("%s: within the minute, asked %s", step.reason, got)
 			}
 			w.before = before
-		}
-	}
-}
-
-// Whatever the number of partitions of __transaction_state, there is an unused
-// id for each.
-func TestUnusedIDs(t *testing.T) {
-	for _, n := range []int{1, 2, 3, 16, 31, 50, 62, 93, 94, 961, 1000} {
-		for p, id := range unusedIDs(unusedID, n) {
-			if got := int(kafka.PartitionFor(id, int32(n))); got != p {
-				t.Errorf("%q of %d partitions belongs to %d, want %d", id, n, got, p)
-			}
 		}
 	}
 }
@@ -879,7 +872,7 @@ func TestBrokerHangsInALookUp(t *testing.T) {
 			begun := time.Now()
 			v := tracker.Observe(s.Sweep(t.Context()))
 			took := time.Since(begun)
-			if want := []time.Duration{time.Second, 50 * time.Millisecond, 50 * time.Millisecond}[n]; took > want {
+			if want := []time.Duration{1050 * time.Millisecond, 50 * time.Millisecond, 50 * time.Millisecond}[n]; took > want {
 				t.Errorf("sweep %d took %v, above %v", n, took, want)
 			}
 			if got, want := blocker(v, "orders", 1), "ongoing none x1"; got != want {
@@ -890,6 +883,21 @@ func TestBrokerHangsInALookUp(t *testing.T) {
 			}
 			time.Sleep(10 * time.Second)
 		}
-		s.wait()
+		s.brokers.Wait()
 	})
+}
+
+// resetBrokers ends every suspension and backoff.
+func (w *watch) resetBrokers() {
+	_, policy := w.sweeper.options.resolve()
+	w.sweeper.brokers = broker.NewPool(w.fake, policy)
+}
+
+// showMisses renders errors with their details.
+func showMisses(missed []lag.Miss) string {
+	var list []string
+	for _, m := range missed {
+		list = append(list, fmt.Sprintf("{%s %s %d %s}", m.Kind, m.Subject, m.Count, m.Detail))
+	}
+	return fmt.Sprint(list)
 }

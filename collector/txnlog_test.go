@@ -88,3 +88,37 @@ func TestTransactionLogBeginsAtItsEnd(t *testing.T) {
 		t.Errorf("records %+v, want 2", records)
 	}
 }
+
+// omitting is a cluster whose Metadata responses can lack all topics.
+type omitting struct {
+	inProcess
+	omit bool
+}
+
+// Request implements collector.Client.
+func (c *omitting) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+	resp, err := c.inProcess.Request(ctx, broker, req)
+	if m, ok := resp.(*kmsg.MetadataResponse); ok && c.omit {
+		m.Topics = nil
+	}
+	return resp, err
+}
+
+func TestOldRecordsAreNotCountedAfterMetadataOmitsTheLog(t *testing.T) {
+	for omitted := range 2 {
+		c := simulated(t, false)
+		initialize(t, c, "x", 30)
+		c.Advance(2 * time.Minute)
+		client := &omitting{inProcess: inProcess{c}}
+		s := collector.NewSweeper(client, collector.Options{TransactionLog: true, Serial: true, Now: c.Now})
+		total := 0
+		for sweep := range 4 {
+			client.omit = sweep == omitted
+			total += len(s.Sweep(t.Context()).TransactionRecords)
+			initialize(t, c, "x", 1)
+		}
+		if total != 3 {
+			t.Errorf("omitted in sweep %d: %d records, want 3", omitted, total)
+		}
+	}
+}

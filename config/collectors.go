@@ -16,9 +16,13 @@ type Collectors struct {
 	Replicas bool
 	// TransactionLog reads the records of __transaction_state.
 	TransactionLog bool
+	// ReplicaOffsets reads the log end offset of every replica.
+	ReplicaOffsets bool
+	// LogDirs reads the sizes of log directories.
+	LogDirs bool
 }
 
-// Audit is the rhythm in which it is read how the cluster is set up.
+// Audit configures the configuration audit.
 type Audit struct {
 	// Interval is the time from one audit to the next.
 	Interval time.Duration
@@ -29,19 +33,23 @@ var collectorSettings = []setting{
 		func(c *Config) *bool { return &c.Collectors.Offsets }),
 	boolean("collectors.groups", "collector.groups", "Read consumer groups, their members and committed offsets.",
 		func(c *Config) *bool { return &c.Collectors.Groups }),
-	boolean("collectors.transactions", "collector.transactions", "Look up which transaction holds the last stable offset of a partition on which it stands still. Sends no request while none does.",
+	boolean("collectors.transactions", "collector.transactions", "Look up the transactions that block stalled partitions, and count transactional IDs.",
 		func(c *Config) *bool { return &c.Collectors.Transactions }),
 	boolean("collectors.replicas", "collector.replicas", "Export leader, replicas and in-sync replicas of each partition.",
 		func(c *Config) *bool { return &c.Collectors.Replicas }),
 
-	boolean("collectors.txnlog", "collector.txnlog", "Read the records of `__transaction_state` as they are appended: how many transactions end how, how long they take, and how often producers initialize. Needs the right to read that topic, and costs a Fetch a broker and sweep, eight where much is appended.",
+	boolean("collectors.txnlog", "collector.txnlog", "Tail `__transaction_state` for transaction outcomes, durations and producer initializations. Needs the Read ACL on that topic. Costs one to eight Fetch requests per broker per sweep.",
 		func(c *Config) *bool { return &c.Collectors.TransactionLog }),
-	boolean("collectors.audit", "collector.audit", "Read how the cluster is set up: what makes exactly-once weaker than its users think.",
+	boolean("collectors.replica_offsets", "collector.replica-offsets", "Read the log end offset and lag of every replica. Needs collectors.offsets. Costs two requests per broker per sweep and two series per replica.",
+		func(c *Config) *bool { return &c.Collectors.ReplicaOffsets }),
+	boolean("collectors.log_dirs", "collector.log-dirs", "Read the size of each log directory and of the topics in it. Needs the Describe ACL on the cluster. Costs one request per broker per sweep.",
+		func(c *Config) *bool { return &c.Collectors.LogDirs }),
+	boolean("collectors.audit", "collector.audit", "Check the cluster for settings that weaken exactly-once processing.",
 		func(c *Config) *bool { return &c.Collectors.Audit }),
 }
 
 var auditSettings = []setting{
-	duration("audit.interval", "audit.interval", "Time from one look at how the cluster is set up to the next. It costs up to 6 requests, and 3 a broker.",
+	duration("audit.interval", "audit.interval", "Time between configuration audits. Each costs up to 6 requests, plus 3 per broker.",
 		func(c *Config) *time.Duration { return &c.Audit.Interval }, 10*time.Second, 24*time.Hour),
 }
 

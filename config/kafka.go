@@ -17,6 +17,8 @@ type Kafka struct {
 	// RequestTimeout is how long a broker may take to answer one request.
 	// Never longer than Sweep.Timeout.
 	RequestTimeout time.Duration
+	// ConnectTimeout limits the opening of one connection. 0 selects the default.
+	ConnectTimeout time.Duration
 
 	TLS  TLS
 	SASL SASL

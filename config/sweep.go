@@ -5,25 +5,28 @@ import (
 	"time"
 )
 
-// Sweep is the rhythm in which the cluster is read.
+// Sweep configures how often the cluster is read.
 type Sweep struct {
-	// Interval is the time from the start of one sweep to the start of the
-	// next. A view expires when no sweep has ended for three of them.
+	// Interval is the time between the starts of sweeps.
 	Interval time.Duration
-	// Timeout is how long a sweep may take. What it has not read by then is
-	// not in its view. Never longer than Interval.
+	// Timeout limits a sweep. It is at most Interval.
 	Timeout time.Duration
+	// FixedTimeout and FixedRequestTimeout report that Timeout and Kafka.RequestTimeout
+	// were set explicitly. Otherwise they are starting values that grow with latency.
+	FixedTimeout, FixedRequestTimeout bool
 }
 
 var timeoutSettings = []setting{
-	duration("kafka.request_timeout", "kafka.request-timeout", "How long a broker may take to answer one request. At most sweep.timeout; `0s` stands for a tenth of sweep.interval, but 250 ms at least and 2 s at most, and never more than a quarter of sweep.timeout.",
+	duration("kafka.request_timeout", "kafka.request-timeout", "Time limit for one response, at most sweep.timeout. With `0s` it starts at a tenth of sweep.interval (250 ms to 2 s, at most a quarter of sweep.timeout) and grows with broker latency, up to 30 s.",
 		func(c *Config) *time.Duration { return &c.Kafka.RequestTimeout }, 0, time.Hour),
+	duration("kafka.connect_timeout", "kafka.connect-timeout", "Time limit for opening one connection, including TLS and authentication. With `0s` it is 10 s.",
+		func(c *Config) *time.Duration { return &c.Kafka.ConnectTimeout }, 0, 10*time.Minute),
 }
 
 var sweepSettings = []setting{
-	duration("sweep.interval", "sweep.interval", "Time from the start of one sweep to the start of the next. Without a sweep that ends for three intervals, all metrics of the cluster expire.",
+	duration("sweep.interval", "sweep.interval", "Time between the starts of sweeps. A start is skipped while the previous sweep runs. Cluster metrics expire after three effective intervals without a sweep.",
 		func(c *Config) *time.Duration { return &c.Sweep.Interval }, 100*time.Millisecond, time.Hour),
-	duration("sweep.timeout", "sweep.timeout", "How long a sweep may take; what it has not read by then has no samples. At most sweep.interval; `0s` stands for three quarters of it.",
+	duration("sweep.timeout", "sweep.timeout", "Time limit for one sweep, at most sweep.interval. Data not read by then has no samples. With `0s` it starts at three quarters of sweep.interval and grows with broker latency, up to 5 min.",
 		func(c *Config) *time.Duration { return &c.Sweep.Timeout }, 0, time.Hour),
 }
 
@@ -33,6 +36,7 @@ func defaultSweep() Sweep {
 
 // resolveTimeouts derives the timeouts that are not set and checks their order.
 func (c *Config) resolveTimeouts(complain func(key, fault string)) {
+	c.Sweep.FixedTimeout, c.Sweep.FixedRequestTimeout = c.Sweep.Timeout != 0, c.Kafka.RequestTimeout != 0
 	if c.Sweep.Timeout == 0 {
 		c.Sweep.Timeout = c.Sweep.Interval * 3 / 4
 	}

@@ -46,7 +46,7 @@ func (c Config) SweepsLike(other Config) bool {
 			return false
 		}
 	}
-	return true
+	return c.Sweep == other.Sweep // an explicit timeout can equal the derived one
 }
 
 // Follows returns [Problems] for changed settings that require a restart.

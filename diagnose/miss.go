@@ -2,79 +2,67 @@ package diagnose
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// missSentences has a sentence for every kind of miss but a lack of rights,
-// about its subject.
+// missSentences has a sentence for every kind of collection error except a missing ACL.
 var missSentences = map[lag.MissKind]string{
 	lag.MissUnreachable:        "%s could not be reached",
-	lag.MissTLS:                "%s and this program could not secure their connection",
-	lag.MissAuthentication:     "%s did not let this program log in",
-	lag.MissTimeout:            "%s did not answer in time",
-	lag.MissSuspended:          "%s has not answered since an earlier sweep",
-	lag.MissNoLeader:           "%s has partitions without a leader, of which nothing can be read",
-	lag.MissLeaderChanged:      "%s has partitions whose leader changed meanwhile",
-	lag.MissOffsetNotAvailable: "%s has partitions whose new leader does not know its high watermark yet",
-	lag.MissTopicGone:          "%s was deleted meanwhile",
-	lag.MissInconsistent:       "%s have offsets that contradict each other: a log was truncated, or created anew, meanwhile",
-	lag.MissNoCoordinator:      "%s has no coordinator that answers",
-	lag.MissAPIMissing:         "%s does not speak an API that is needed",
-	lag.MissDeadline:           "%s was not asked everything: the time of a sweep was over",
-	lag.MissOther:              "%s answered an error",
+	lag.MissTLS:                "the TLS handshake with %s failed",
+	lag.MissAuthentication:     "authentication with %s failed",
+	lag.MissTimeout:            "%s did not respond in time",
+	lag.MissSuspended:          "%s is in backoff after an earlier failure",
+	lag.MissThrottled:          "%s throttles this client",
+	lag.MissWrongCluster:       "the address of %s leads to another cluster",
+	lag.MissNoLeader:           "%s has partitions without a leader",
+	lag.MissLeaderChanged:      "%s has partitions whose leader changed during the sweep",
+	lag.MissOffsetNotAvailable: "%s has partitions whose new leader has no high watermark yet",
+	lag.MissTopicGone:          "%s was deleted during the sweep",
+	lag.MissInconsistent:       "%s have inconsistent offsets: a log was truncated or re-created during the sweep",
+	lag.MissNoCoordinator:      "%s has no available coordinator",
+	lag.MissAPIMissing:         "%s does not support a required API",
+	lag.MissDeadline:           "the sweep reached a limit before it had read everything from %s",
+	lag.MissOther:              "%s returned an error",
 }
 
-// apiGap is what a broker that lacks an API cannot tell.
+// apiGap is the data that an unsupported API hides. It is harmless if the status does
+// not depend on it, or if the affected finding already says so.
 type apiGap struct {
-	hides string
-	// harmless: the answer does not depend on it, or what does is told by itself.
+	hides    string
 	harmless bool
 }
 
-// apiGaps has what cannot be told without an API, by what the collector asks with
-// it. Of what is not here nobody knows what it hides.
-var apiGaps = map[string]apiGap{
-	"ListGroups":                   {"which groups it coordinates", false},
-	"DescribeGroups":               {"the members of groups", false},
-	"ConsumerGroupDescribe":        {"the members of groups of the consumer protocol", false},
-	"StreamsGroupDescribe":         {"the members of streams groups", false},
-	"OffsetFetch":                  {"what the groups that it coordinates have committed", false},
-	"OffsetFetch (require stable)": {"which commits are in transactions that have not ended", false},
-	"log start offset":             {"where logs begin", false},
-	"high watermark":               {"where logs end", false},
-	"last stable offset":           {"up to where read_committed consumers may read", false},
-
-	// Share groups have no commits, and never count.
-	"ShareGroupDescribe":        {"the members of share groups", true},
-	"DescribeShareGroupOffsets": {"where share groups are", true},
-	// Without a log end, a commit above the high watermark is undetermined.
-	"log end offset": {"the log end beyond the high watermark", true},
-	"it answers another offset for the log end": {"the log end beyond the high watermark", true},
-	// Without records, a group that stands still is undetermined; dates only tell
-	// for how long a group that reads is behind.
-	"Fetch":                   {"whether there are records to read", true},
-	"ListOffsets (timestamp)": {"how old unread records are", true},
-	// A partition that is held is told with the reason why nobody knows by what.
-	"DescribeProducers":        {"which producers hold partitions", true},
-	"ListTransactions":         {"which transactions it coordinates", true},
-	"DescribeTransactions":     {"how transactions that it coordinates stand", true},
-	"DescribeAcls":             {"whether transactional ids are denied", true},
-	"DescribeConfigs":          {"how often it looks for transactions to abort", true},
-	"last stable offset again": {"whether partitions still stand", true},
-	// Reports tell nothing of the log of transactions.
-	"Fetch (transaction log)":       {"the log of its transactions", true},
-	"ListOffsets (transaction log)": {"where the log of its transactions ends", true},
+var apiGaps = map[lag.API]apiGap{
+	lag.APIListGroups:                {"its groups", false},
+	lag.APIDescribeGroups:            {"the members of classic groups", false},
+	lag.APIConsumerGroupDescribe:     {"the members of consumer groups", false},
+	lag.APIStreamsGroupDescribe:      {"the members of streams groups", false},
+	lag.APIOffsetFetch:               {"committed offsets", false},
+	lag.APIPendingOffsets:            {"pending transactional offsets", false},
+	lag.APILogStart:                  {"log start offsets", false},
+	lag.APIHighWatermark:             {"high watermarks", false},
+	lag.APILastStable:                {"last stable offsets", false},
+	lag.APIShareGroupDescribe:        {"the members of share groups", true},
+	lag.APIDescribeShareGroupOffsets: {"the offsets of share groups", true},
+	lag.APILogEnd:                    {"log end offsets", true},
+	lag.APIFetch:                     {"whether records are readable", true},
+	lag.APITimestamps:                {"the age of unread records", true},
+	lag.APIDescribeProducers:         {"the producers that block partitions", true},
+	lag.APIListTransactions:          {"its transactions", true},
+	lag.APIDescribeTransactions:      {"the state of transactions", true},
+	lag.APIDescribeACLs:              {"the ACLs on transactional IDs", true},
+	lag.APIDescribeConfigs:           {"broker and topic properties", true},
+	lag.APILastStableAgain:           {"whether partitions are still stalled", true},
+	lag.APITransactionLog:            {"its transaction log", true},
+	lag.APITransactionLogEnds:        {"the end of its transaction log", true},
 }
 
-// gapOf is what a miss of an API hides.
+// gapOf returns what an unsupported API hides.
 func gapOf(m *lag.Miss) (gap apiGap, known bool) {
-	if m.Kind != lag.MissAPIMissing {
-		return apiGap{}, false
+	if m.Kind == lag.MissAPIMissing {
+		gap, known = apiGaps[m.API]
 	}
-	question, _, _ := strings.Cut(m.Detail, ": ")
-	gap, known = apiGaps[question]
 	return gap, known
 }
 
@@ -95,17 +83,17 @@ func (r *reporter) misses() {
 		if !ok {
 			panic(fmt.Sprintf("diagnose: no sentence for misses of the kind %q", m.Kind))
 		}
-		sentence := fmt.Sprintf(form, subject(m.Subject))
+		sentence := fmt.Sprintf(form, subject(m))
 		gap, known := gapOf(&m)
 		if known {
-			sentence = fmt.Sprintf("%s cannot tell %s: it does not speak an API in a version that is needed", subject(m.Subject), gap.hides)
+			sentence = fmt.Sprintf("%s cannot report %s: the API is not supported", subject(m), gap.hides)
 		}
 		if m.Detail != "" {
 			sentence += " (" + printable(m.Detail) + ")"
 		}
 		r.report.Untold = append(r.report.Untold, Untold{
 			Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence,
-			Harmless: gap.harmless || r.elsewhere(m.Subject),
+			Harmless: gap.harmless || r.elsewhere(m.Resource),
 		})
 	}
 	for _, g := range r.Groups {
@@ -121,12 +109,12 @@ func (r *reporter) misses() {
 	}
 }
 
-// subject is what a miss is about in a sentence.
-func subject(of string) string {
-	if kind, object, named := strings.Cut(of, " "); named && (kind == "topic" || kind == "group") {
-		return kind + " " + name(object)
+// subject names the resource of a collection error, quoted for a terminal.
+func subject(m lag.Miss) string {
+	if t := m.Resource.Type; t == lag.ResourceTopic || t == lag.ResourceGroup {
+		return string(t) + " " + name(m.Resource.Name)
 	}
-	return printable(of)
+	return printable(m.Subject)
 }
 
 // notThere says of something that was asked about that it is not there.
@@ -140,23 +128,16 @@ func notThere(kind, object string) Untold {
 // lacksGroup says whether it is told already why a group is not there.
 func (r *reporter) lacksGroup(group string) bool {
 	for _, m := range r.view.Missed {
-		if m.Subject == "group "+group {
+		if m.Resource == lag.GroupResource(group) {
 			return true
 		}
 	}
 	return false
 }
 
-// elsewhere says whether the subject of a miss is a topic or group that the
-// report is not about.
-func (o *Options) elsewhere(subject string) bool {
-	switch kind, object, _ := strings.Cut(subject, " "); kind {
-	case "topic":
-		return !picked(o.Topics, object)
-	case "group":
-		return !picked(o.Groups, object)
-	}
-	return false
+// elsewhere reports whether a resource is a topic or group outside the report.
+func (o *Options) elsewhere(r lag.Resource) bool {
+	return r.Type == lag.ResourceTopic && !picked(o.Topics, r.Name) || r.Type == lag.ResourceGroup && !picked(o.Groups, r.Name)
 }
 
 // groupsWithoutCommits says of groups that were asked about, and whose commits

@@ -118,7 +118,7 @@ var verdicts = map[string]scene{
 		held(v, "orders", 3, b).StalledFor = 12 * time.Second
 		held(v, "orders", 2, b).StalledFor = 12 * time.Second
 		group(v, "billing", "orders", 3, 9123, lag.StateBlocked)
-		v.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Subject: "topic orders", Count: 2, Detail: "DescribeProducers: TOPIC_AUTHORIZATION_FAILED"}}
+		v.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Subject: "topic orders", Resource: lag.TopicResource("orders"), Count: 2, API: lag.APIDescribeProducers, Detail: "DescribeProducers: TOPIC_AUTHORIZATION_FAILED"}}
 	}),
 	// The age by a client's timestamp may be that of a backfill: it proves
 	// nothing.
@@ -207,7 +207,7 @@ var states = map[string]scene{
 	}},
 	"undetermined": stood(func(v *lag.View) {
 		group(v, "billing", "orders", 3, 9123, lag.StateUndetermined)
-		v.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Subject: "topic orders", Count: 1, Detail: "Fetch: TOPIC_AUTHORIZATION_FAILED"}}
+		v.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Subject: "topic orders", Resource: lag.TopicResource("orders"), Count: 1, API: lag.APIFetch, Detail: "Fetch: TOPIC_AUTHORIZATION_FAILED"}}
 	}),
 	"slow": {sweeps: []time.Duration{10 * time.Second, 0}, change: func(v *lag.View, n int) {
 		group(v, "billing", "orders", 3, []lag.Offset{8000, 9123}[n], lag.StateConsuming).LSOLagFor = lag.Known(5 * time.Minute)
@@ -295,9 +295,10 @@ func sight(topics, groups, ids bool) *lag.Audit {
 }
 
 // refused has one thing be refused.
-func refused(subject, detail string) func(*lag.View) {
+func refused(m lag.Miss, detail string) func(*lag.View) {
 	return func(v *lag.View) {
-		v.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Subject: subject, Count: 1, Detail: detail}}
+		m.Kind, m.Subject, m.Count, m.Detail = lag.MissUnauthorized, m.Resource.String(), 1, detail
+		v.Missed = []lag.Miss{m}
 	}
 }
 
@@ -312,23 +313,23 @@ func unknownFor(reason lag.Reason) func(*lag.View) {
 
 // rightScenes has a scene for every right that can be missed.
 var rightScenes = map[string]scene{
-	"describe-topic":            over(0, refused("topic orders", "TOPIC_AUTHORIZATION_FAILED")),
-	"describe-group":            over(0, refused("group billing", "DescribeGroups: GROUP_AUTHORIZATION_FAILED")),
-	"describe-topics-of-group":  over(0, refused("group billing", "ConsumerGroupDescribe: TOPIC_AUTHORIZATION_FAILED")),
-	"describe-hidden-topic":     over(0, refused("group billing", "no right to describe topic secret")),
+	"describe-topic":            over(0, refused(lag.Miss{Resource: lag.TopicResource("orders")}, "TOPIC_AUTHORIZATION_FAILED")),
+	"describe-group":            over(0, refused(lag.Miss{Resource: lag.GroupResource("billing")}, "DescribeGroups: GROUP_AUTHORIZATION_FAILED")),
+	"describe-topics-of-group":  over(0, refused(lag.Miss{Resource: lag.GroupResource("billing"), Code: 29}, "ConsumerGroupDescribe: TOPIC_AUTHORIZATION_FAILED")),
+	"describe-hidden-topic":     over(0, refused(lag.Miss{Resource: lag.GroupResource("billing"), Topic: "secret"}, "")),
 	"describe-transactional-id": once(unknownFor(lag.ReasonNoDescribeOnTransactionalID)),
 	// All are granted, and a single one is denied.
 	"describe-denied-ids": once(func(v *lag.View) {
 		unknownFor(lag.ReasonNoDescribeOnTransactionalID)(v)
-		refused("transactional ids", "DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED")(v)
+		refused(lag.Miss{Resource: lag.Resource{Type: lag.ResourceTransactionalIDs}}, "DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED")(v)
 	}).audited(sight(true, true, true)),
 	"describe-transaction-state": once(unknownFor(lag.ReasonNoTransactionState)),
 	"describe-cluster":           once(unknownFor(lag.ReasonNoDescribeOnCluster)),
 	"describe-unneeded-ids":      once(func(*lag.View) {}).audited(sight(true, true, false)),
 	"hidden-topics-and-groups":   once(func(*lag.View) {}).audited(sight(false, false, true)),
 	"hidden-but-not-asked-about": once(func(v *lag.View) { group(v, "billing", "orders", 3, 10586, lag.StateCaughtUp) }).audited(sight(false, false, false)).about(func(o *Options) { o.Groups, o.Topics = []string{"billing"}, []string{"orders"} }),
-	"of-another-group":           over(0, refused("group other", "DescribeGroups: GROUP_AUTHORIZATION_FAILED")).about(func(o *Options) { o.Groups = []string{"billing"} }),
-	"of-a-broker":                over(0, refused("broker 2", "ListGroups: CLUSTER_AUTHORIZATION_FAILED")),
+	"of-another-group":           over(0, refused(lag.Miss{Resource: lag.GroupResource("other")}, "DescribeGroups: GROUP_AUTHORIZATION_FAILED")).about(func(o *Options) { o.Groups = []string{"billing"} }),
+	"of-a-broker":                over(0, refused(lag.Miss{Resource: lag.BrokerResource(2)}, "ListGroups: CLUSTER_AUTHORIZATION_FAILED")),
 	"not-listed":                 once(func(*lag.View) {}).about(func(o *Options) { o.Groups, o.Topics = []string{"biling"}, []string{"order"} }),
 }
 
@@ -424,7 +425,7 @@ func TestMisses(t *testing.T) {
 				subject = "partitions"
 			case lag.MissNoCoordinator:
 				subject = "group billing"
-			case lag.MissUnreachable, lag.MissTimeout, lag.MissSuspended, lag.MissDeadline, lag.MissAPIMissing, lag.MissOther:
+			case lag.MissThrottled, lag.MissWrongCluster, lag.MissTLS, lag.MissAuthentication, lag.MissUnreachable, lag.MissTimeout, lag.MissSuspended, lag.MissDeadline, lag.MissAPIMissing, lag.MissOther:
 				subject = "broker 2"
 			}
 			v.Missed = append(v.Missed, lag.Miss{Kind: kind, Subject: subject, Count: i%2 + 1, Detail: "detail"})
@@ -432,7 +433,9 @@ func TestMisses(t *testing.T) {
 	})
 	golden(t, "misses.txt", s.report())
 	for kind := range missSentences {
-		r := once(func(v *lag.View) { v.Missed = []lag.Miss{{Kind: kind, Subject: "topic orders", Count: 1}} }).watch().Report()
+		r := once(func(v *lag.View) {
+			v.Missed = []lag.Miss{{Kind: kind, Subject: "topic orders", Resource: lag.TopicResource("orders"), Count: 1}}
+		}).watch().Report()
 		if r.Status != Unknown {
 			t.Errorf("after a miss of the kind %s the answer is %s, want %s", kind, r.Status, Unknown)
 		}
@@ -442,18 +445,18 @@ func TestMisses(t *testing.T) {
 // An API that a broker lacks keeps the answer from being healthy if the answer
 // depends on what is asked with it.
 func TestAPIsThatAreMissing(t *testing.T) {
-	for detail, want := range map[string]Status{
-		"ListGroups": Unknown, "ListGroups: UNSUPPORTED_VERSION": Unknown, "DescribeGroups": Unknown, "ConsumerGroupDescribe": Unknown,
+	for api, want := range map[lag.API]Status{
+		"ListGroups": Unknown, "DescribeGroups": Unknown, "ConsumerGroupDescribe": Unknown,
 		"StreamsGroupDescribe": Unknown, "OffsetFetch": Unknown, "OffsetFetch (require stable)": Unknown, "log start offset": Unknown,
 		"high watermark": Unknown, "last stable offset": Unknown, "an API of tomorrow": Unknown, "": Unknown,
-		"ShareGroupDescribe": Healthy, "DescribeShareGroupOffsets": Healthy, "log end offset: UNSUPPORTED_VERSION": Healthy, "Fetch": Healthy,
+		"ShareGroupDescribe": Healthy, "DescribeShareGroupOffsets": Healthy, "log end offset": Healthy, "Fetch": Healthy,
 		"ListOffsets (timestamp)": Healthy, "DescribeProducers": Healthy, "ListTransactions": Healthy, "DescribeTransactions": Healthy,
 	} {
 		r := once(func(v *lag.View) {
-			v.Missed = []lag.Miss{{Kind: lag.MissAPIMissing, Subject: "broker 2", Count: 1, Detail: detail}}
+			v.Missed = []lag.Miss{{Kind: lag.MissAPIMissing, Subject: "broker 2", Count: 1, API: api}}
 		}).watch().Report()
 		if r.Status != want {
-			t.Errorf("without %q the answer is %s, want %s", detail, r.Status, want)
+			t.Errorf("without %q the answer is %s, want %s", api, r.Status, want)
 		}
 	}
 }
@@ -484,7 +487,7 @@ func TestReports(t *testing.T) {
 		"one-topic": once(func(v *lag.View) {
 			held(v, "orders", 0, ongoing(12*time.Minute))
 			held(v, "payments", 0, ongoing(12*time.Minute))
-			v.Missed = []lag.Miss{{Kind: lag.MissNoLeader, Subject: "topic orders", Count: 1}}
+			v.Missed = []lag.Miss{{Kind: lag.MissNoLeader, Subject: "topic orders", Resource: lag.TopicResource("orders"), Count: 1}}
 		}).about(func(o *Options) { o.Topics = []string{"payments"} }),
 		"many": once(func(v *lag.View) {
 			for i := range v.Topics {
@@ -601,9 +604,9 @@ func TestNamesThatDoNotPrint(t *testing.T) {
 		}),
 		"misses": once(func(v *lag.View) {
 			v.Missed = []lag.Miss{
-				{Kind: lag.MissNoCoordinator, Subject: "group " + red, Count: 1, Detail: red},
-				{Kind: lag.MissUnauthorized, Subject: "group " + red, Count: 1, Detail: "DescribeGroups: GROUP_AUTHORIZATION_FAILED"},
-				{Kind: lag.MissUnauthorized, Subject: "group -rf", Count: 1, Detail: "DescribeGroups: GROUP_AUTHORIZATION_FAILED"},
+				{Kind: lag.MissNoCoordinator, Subject: "group " + red, Resource: lag.GroupResource(red), Count: 1, Detail: red},
+				{Kind: lag.MissUnauthorized, Subject: "group " + red, Resource: lag.GroupResource(red), Count: 1, Detail: "DescribeGroups: GROUP_AUTHORIZATION_FAILED"},
+				{Kind: lag.MissUnauthorized, Subject: "group -rf", Resource: lag.GroupResource("-rf"), Count: 1, Detail: "DescribeGroups: GROUP_AUTHORIZATION_FAILED"},
 				{Kind: lag.MissUnauthorized, Subject: "broker 2", Count: 1, Detail: red},
 			}
 		}).audited(&lag.Audit{Failure: red}),
@@ -615,7 +618,7 @@ func TestNamesThatDoNotPrint(t *testing.T) {
 		}
 		for _, want := range map[string][]string{
 			"commands": {`--transactionalId $'\x1b[31mred'`, "--transactionalId=-rf", `--group $'\x1b[31mred' --topic payments`, `transaction "\x1b[31mred"`},
-			"misses":   {`group "\x1b[31mred" has no coordinator`, "--group=-rf", `--group $'\x1b[31mred'`},
+			"misses":   {`group "\x1b[31mred" has no available coordinator`, "--group=-rf", `--group $'\x1b[31mred'`},
 		}[what] {
 			if !strings.Contains(text, want) {
 				t.Errorf("%s: no %s in\n%s", what, want, text)
@@ -731,8 +734,8 @@ func everythingAtOnce() scene {
 		group(v, "late", "payments", 0, 880, lag.StateLost)
 		v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders", Partition: 1, For: 20 * time.Second}}
 		v.Missed = []lag.Miss{
-			{Kind: lag.MissAPIMissing, Subject: "broker 3", Count: 1, Detail: "ConsumerGroupDescribe"},
-			{Kind: lag.MissUnauthorized, Subject: "group other", Count: 1, Detail: "DescribeGroups: GROUP_AUTHORIZATION_FAILED"},
+			{Kind: lag.MissAPIMissing, Subject: "broker 3", Count: 1, API: lag.APIConsumerGroupDescribe, Detail: "ConsumerGroupDescribe"},
+			{Kind: lag.MissUnauthorized, Subject: "group other", Resource: lag.GroupResource("other"), Count: 1, Detail: "DescribeGroups: GROUP_AUTHORIZATION_FAILED"},
 		}
 	}).audited(&lag.Audit{At: noon, Sight: lag.Sight{AllTransactionalIDs: lag.Known(false)}, Checks: []lag.Check{
 		{Name: lag.TransactionStateReplication, Result: lag.Good, Value: "3"},

@@ -3,7 +3,6 @@ package diagnose
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -144,27 +143,26 @@ func (r *reporter) rightsRefused() {
 		if m.Kind != lag.MissUnauthorized {
 			continue
 		}
-		kind, object, _ := strings.Cut(m.Subject, " ")
-		switch kind {
-		case "topic":
+		switch object := m.Resource.Name; m.Resource.Type {
+		case lag.ResourceTopic:
 			harmless := !picked(r.Topics, object)
-			switch {
-			case strings.Contains(m.Detail, "DescribeProducers"):
+			switch m.API {
+			case lag.APIDescribeProducers:
 				r.lacks(read, aTopic, object, harmless, "which transaction holds its partitions (no record is read)")
-			case strings.Contains(m.Detail, "Fetch"): // matters if a group stands still on it
+			case lag.APIFetch, lag.APITransactionLog: // matters if a group stands still on it
 			default:
 				r.lacks(describe, aTopic, object, harmless, "its offsets")
 			}
-		case "group":
-			r.rightOfGroup(object, m.Detail)
-		case "transactional":
+		case lag.ResourceGroup:
+			r.rightOfGroup(m)
+		case lag.ResourceTransactionalIDs:
 			r.lacks(describe, anID, everything, len(r.report.Transactions) == 0, "which transactional id holds a partition, and whether nobody owns it")
 		case lag.AllTopics, lag.AllGroups: // see rightsToSee
-		case "cluster":
+		case lag.ResourceCluster:
 			r.lacks(describe, theCluster, "", len(r.report.Transactions) == 0, whetherDenied)
 		default:
 			r.report.Missing = append(r.report.Missing, Missing{
-				Right: "a right that " + subject(m.Subject) + " asks for", Hides: fmt.Sprintf("what was asked (%s); the broker's authorizer log names it", printable(m.Detail)),
+				Right: "a right that " + subject(m) + " asks for", Hides: fmt.Sprintf("what was asked (%s); the broker's authorizer log names it", printable(m.Detail)),
 			})
 		}
 	}
@@ -172,13 +170,14 @@ func (r *reporter) rightsRefused() {
 
 // rightOfGroup is what a group was refused for: the group itself, or a topic
 // that it reads.
-func (r *reporter) rightOfGroup(group, detail string) {
+func (r *reporter) rightOfGroup(m lag.Miss) {
+	const topicAuthorizationFailed = 29
+	group := m.Resource.Name
 	harmless := !picked(r.Groups, group)
-	_, topic, named := strings.Cut(detail, "describe topic ")
 	switch {
-	case named:
-		r.lacks(describe, aTopic, topic, harmless, "where group %s is on it", name(group))
-	case strings.Contains(detail, "TOPIC_AUTHORIZATION_FAILED"):
+	case m.Topic != "":
+		r.lacks(describe, aTopic, m.Topic, harmless, "where group %s is on it", name(group))
+	case m.Code == topicAuthorizationFailed:
 		r.lacks(describe, aTopic, everything, harmless, "the members of group %s: one topic that may not be described hides them all", name(group))
 	default:
 		r.lacks(describe, aGroup, group, harmless, "its members and commits")
@@ -207,9 +206,9 @@ func (r *reporter) rightsToSee() {
 }
 
 // missed says whether the sweep missed something for lack of a right to it.
-func (r *reporter) missed(subject string) bool {
+func (r *reporter) missed(all lag.ResourceType) bool {
 	return slices.ContainsFunc(r.view.Missed, func(m lag.Miss) bool {
-		return m.Kind == lag.MissUnauthorized && m.Subject == subject
+		return m.Kind == lag.MissUnauthorized && m.Resource.Type == all
 	})
 }
 

@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -69,7 +68,7 @@ func (w *Watch) See(view *lag.View) {
 		w.lacking = view.Ended
 	}
 	for _, m := range view.Missed {
-		if topic, ok := strings.CutPrefix(m.Subject, "topic "); ok && m.Kind == lag.MissUnauthorized {
+		if topic := m.Resource.Name; m.Resource.Type == lag.ResourceTopic && m.Kind == lag.MissUnauthorized {
 			w.unreadable[topic] = true
 		}
 	}
@@ -113,7 +112,7 @@ func (w *Watch) pace(group, topic string, row *lag.GroupPartitionView) float64 {
 // transient lists the collection errors that are worth another sweep.
 var transient = []lag.MissKind{
 	lag.MissLeaderChanged, lag.MissOffsetNotAvailable, lag.MissTopicGone, lag.MissInconsistent, lag.MissNoCoordinator, lag.MissDeadline,
-	lag.MissUnreachable, lag.MissTimeout, lag.MissSuspended,
+	lag.MissUnreachable, lag.MissTimeout, lag.MissSuspended, lag.MissThrottled,
 }
 
 // retryFor limits retries after transient errors. It spans several sweeps, because a
@@ -127,7 +126,7 @@ func (w *Watch) lacks(view *lag.View) bool {
 		return w.reached
 	}
 	return slices.ContainsFunc(view.Missed, func(m lag.Miss) bool {
-		return slices.Contains(transient, m.Kind) && !w.options.elsewhere(m.Subject)
+		return slices.Contains(transient, m.Kind) && !w.options.elsewhere(m.Resource)
 	})
 }
 

@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"math"
 	"slices"
 	"time"
 )
@@ -156,6 +157,9 @@ const (
 )
 
 const (
+	// twoPhaseTimeout marks a transaction that its coordinator never aborts (KIP-939).
+	twoPhaseTimeout = math.MaxInt32 * time.Millisecond
+
 	// defaultScanPeriod is Kafka's default of
 	// transaction.abort.timed.out.transaction.cleanup.interval.ms.
 	defaultScanPeriod = 10 * time.Second
@@ -259,7 +263,10 @@ func (e *evidence) find() finding {
 	first, hold := l.holder(e.lso, e.logStart)
 	switch hold {
 	case holdsByMarker:
-		return e.findCompleted()
+		if f := e.findCompleted(); f.transaction != nil || !l.StartsUnreliable {
+			return f
+		}
+		return unknown(ReasonAPIMissing) // the transaction may be open
 	case holdsNotThis:
 		return unknown(ReasonStaleAnswer)
 	}
@@ -548,7 +555,7 @@ func (b *blockerMemory) conclude(f finding, e evidence, stalled time.Duration) *
 	if l := e.partition.Lookup; l.ProducersFailed == ReasonNone {
 		v.OpenTransactions = Known(l.open())
 	}
-	if t := f.transaction; v.Verdict == OngoingTransaction && t.Start.known {
+	if t := f.transaction; v.Verdict == OngoingTransaction && t.Start.known && t.Timeout != twoPhaseTimeout {
 		start, _ := b.startedBy()
 		deadline := start.Add(t.Timeout)
 		v.Deadline, v.Timeout = Known(deadline), positive(t.Timeout)

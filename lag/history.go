@@ -329,6 +329,16 @@ func (h *history) probe(offset Offset, at time.Time) (timestamp time.Time, ok bo
 	return time.UnixMilli(min(max(guess, from+1), to)), true
 }
 
+// stepBack returns a time eight times as old as the history, if an offset lies before
+// the history. Otherwise it returns the zero time.
+func (h *history) stepBack(offset Offset, at time.Time) time.Time {
+	if h.floor(offset) >= 0 {
+		return time.Time{}
+	}
+	age := max(at.UnixMilli()-h.points[0].before, time.Minute.Milliseconds())
+	return time.UnixMilli(max(at.UnixMilli()-8*age, 0))
+}
+
 // refill gives back tokens for the time that has passed.
 func (h *history) refill(at time.Time) {
 	if h.refilled.IsZero() {

@@ -28,6 +28,10 @@ type Lookup struct {
 	Producers       []Producer
 	ProducersFailed Reason
 
+	// StartsUnreliable reports that the broker may omit or truncate the start offset of
+	// an open transaction.
+	StartsUnreliable bool
+
 	// LastStable is the last stable offset, read once more from the same leader
 	// in the same epoch after all else. It is read when LastStableFailed is
 	// ReasonNone.

@@ -68,8 +68,12 @@ func TestInconsistentPartitionsAreMissed(t *testing.T) {
 	sample := sampled(0, topic(1, four(0, 0, 50, 3, 3, 3), four(0, 1, 0, 1, 1, 1), four(0, 2, 9, 1, 1, 1)))
 	sample.Missed = []Miss{{Kind: MissTimeout, Subject: "broker 2", Count: 1}}
 	view := NewTracker(10 * time.Second).Observe(sample)
-	want := "[{timeout broker 2 1 } {inconsistent partitions 2 }]"
-	if got := fmt.Sprint(view.Missed); got != want {
+	var missed []string
+	for _, m := range view.Missed {
+		missed = append(missed, fmt.Sprint(m.Kind, " ", m.Subject, " ", m.Count))
+	}
+	want := "[timeout broker 2 1 inconsistent partitions 2]"
+	if got := fmt.Sprint(missed); got != want {
 		t.Errorf("missed %s, want %s", got, want)
 	}
 	if len(sample.Missed) != 1 {

@@ -1,6 +1,10 @@
 package lag
 
-import "time"
+import (
+	"cmp"
+	"slices"
+	"time"
+)
 
 // offsetsTopic keeps the commits of all groups.
 const offsetsTopic = "__consumer_offsets"
@@ -13,7 +17,10 @@ type pendingMemory struct {
 	// __consumer_offsets when the commit was seen first: once its last stable
 	// offset has come this far, a pending commit is another one.
 	until Offset
-	seen  uint64 // the last sweep that saw it
+	// committed is the stable offset at that time. Where __consumer_offsets is hidden,
+	// a change of it is the only sign of a new transaction.
+	committed Optional[Offset]
+	seen      uint64 // the last sweep that saw it
 }
 
 // judgePending fills in the group's pending commits, and since when they are
@@ -29,8 +36,9 @@ func (t *Tracker) judgePending(view *View, s *Sample, g *Group, v *GroupView) {
 		for _, number := range pending[i].Partitions {
 			key := topicPartition{pending[i].Topic, number}
 			p, before := m.pending[key]
-			if !before || log != nil && log.LastStable.known && log.LastStable.value >= p.until {
-				p = pendingMemory{since: s.Ended}
+			committed := g.committed(key)
+			if !before || log == nil && committed != p.committed || log != nil && log.LastStable.known && log.LastStable.value >= p.until {
+				p = pendingMemory{since: s.Ended, committed: committed}
 				if log != nil {
 					p.until = log.HighWatermark.value
 				}
@@ -53,9 +61,27 @@ func (t *Tracker) judgePending(view *View, s *Sample, g *Group, v *GroupView) {
 	}
 }
 
+// committed returns the group's committed offset on a partition.
+func (g *Group) committed(key topicPartition) Optional[Offset] {
+	for _, t := range g.Commits {
+		if t.Topic != key.topic {
+			continue
+		}
+		if i, ok := slices.BinarySearchFunc(t.Partitions, key.partition, func(c Commit, n int32) int { return cmp.Compare(c.Partition, n) }); ok {
+			return t.Partitions[i].Offset
+		}
+	}
+	return Optional[Offset]{}
+}
+
 // offsetsPartition returns the partition that keeps the group's commits; nil if
 // it is not known.
 func (t *Tracker) offsetsPartition(view *View, g *Group) *PartitionView {
+	if g.OffsetsLog != nil {
+		log := &PartitionView{}
+		log.setOffsets(g.OffsetsLog)
+		return log
+	}
 	number, known := g.OffsetsPartition.Get()
 	topic := t.topic(view, offsetsTopic)
 	if !known || topic == nil {

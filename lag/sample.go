@@ -38,6 +38,9 @@ type Sample struct {
 	// had.
 	Audit *Audit
 
+	// Storage holds replica offsets and log directories, if they are collected.
+	Storage Storage
+
 	// Missed counts what should have been read and was not.
 	Missed []Miss
 
@@ -137,6 +140,10 @@ type Group struct {
 	// group's commits; unknown where the topic is not read.
 	OffsetsPartition Optional[int32]
 
+	// OffsetsLog is that partition, which a scope leaves out of Sample.Topics. It may
+	// be nil.
+	OffsetsLog *Partition
+
 	// Pending holds the partitions for which the group has a commit in a
 	// transaction that has not ended, by topic. It is known when they were asked
 	// for, and known and empty when OffsetsPartition holds no open transaction.
@@ -211,64 +218,3 @@ type Commit struct {
 	Partition int32
 	Offset    Optional[Offset]
 }
-
-// Miss counts things of one kind that a sweep should have read and did not.
-// A broker that fails is one miss, whatever the number of its partitions.
-type Miss struct {
-	Kind    MissKind
-	Subject string // "broker 2", "topic orders", "group billing"
-	Count   int
-	Detail  string // for people: an error's text; may be empty
-}
-
-// What Miss.Subject names when a principal may not see any topic, or group, at
-// all.
-const (
-	AllTopics = "topics"
-	AllGroups = "groups"
-)
-
-// MissKind is why something could not be read: a closed list, each with its
-// remedy in the documentation.
-type MissKind string
-
-// The kinds of misses.
-const (
-	// MissUnreachable: the broker refused the connection, or it broke.
-	MissUnreachable MissKind = "unreachable"
-	// MissTLS: the broker and the exporter could not agree on how to secure the
-	// connection: a certificate that is not trusted, or a port without TLS.
-	MissTLS MissKind = "tls"
-	// MissAuthentication: the broker refused the login, or there was nothing to
-	// log in with.
-	MissAuthentication MissKind = "authentication"
-	// MissTimeout: the broker did not answer in time.
-	MissTimeout MissKind = "timeout"
-	// MissSuspended: the broker did not answer in the sweeps before and has
-	// not answered this sweep's first request yet; nothing waited for it.
-	MissSuspended MissKind = "suspended"
-	// MissNoLeader: the partition has no leader.
-	MissNoLeader MissKind = "no_leader"
-	// MissLeaderChanged: the partition's leader changed in the sweep, and the
-	// new one could not be asked within it.
-	MissLeaderChanged MissKind = "leader_changed"
-	// MissOffsetNotAvailable: a new leader does not know its high watermark
-	// yet (KIP-207).
-	MissOffsetNotAvailable MissKind = "offset_not_available"
-	// MissTopicGone: the topic was deleted in the sweep.
-	MissTopicGone MissKind = "topic_gone"
-	// MissInconsistent: the offsets read contradict each other, as the log was
-	// truncated, deleted or re-created between the reads.
-	MissInconsistent MissKind = "inconsistent"
-	// MissNoCoordinator: the coordinator of a group, or of transactions, is
-	// loading, moved, or none.
-	MissNoCoordinator MissKind = "no_coordinator"
-	// MissUnauthorized: the principal lacks a right.
-	MissUnauthorized MissKind = "unauthorized"
-	// MissAPIMissing: the broker does not speak the API in a version that will do.
-	MissAPIMissing MissKind = "api_missing"
-	// MissDeadline: the sweep was over, or its budget of requests used up.
-	MissDeadline MissKind = "deadline"
-	// MissOther: any other error; Detail names it.
-	MissOther MissKind = "other"
-)

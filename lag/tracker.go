@@ -144,7 +144,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	view := &View{
 		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
 		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
-		Unmatched: s.Unmatched,
+		Unmatched: s.Unmatched, Storage: s.Storage,
 	}
 	t.observeTopics(view, s)
 	t.observeCensus(view, s.Census)
@@ -196,7 +196,7 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 	}
 	if inconsistent > 0 {
 		view.Missed = append(slices.Clip(view.Missed),
-			Miss{Kind: MissInconsistent, Subject: "partitions", Count: inconsistent})
+			Miss{Kind: MissInconsistent, Subject: string(ResourcePartitions), Resource: Resource{Type: ResourcePartitions}, Count: inconsistent})
 	}
 	t.passOver(s)
 }

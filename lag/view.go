@@ -33,6 +33,9 @@ type View struct {
 	// if there were none. It counts once: the next view tells of later records.
 	TransactionLog *TransactionLog
 
+	// Storage holds replica offsets and log directories, if they are collected.
+	Storage Storage
+
 	// Missed counts what the sweep should have read and did not. It is empty
 	// after a complete sweep.
 	Missed []Miss
@@ -83,7 +86,7 @@ func (m *Miss) Silent() bool { return m.Kind.silent() && m.Kind != MissDeadline 
 // silent says whether a kind is of requests without an answer.
 func (k MissKind) silent() bool {
 	switch k {
-	case MissUnreachable, MissTimeout, MissSuspended, MissTLS, MissAuthentication, MissDeadline:
+	case MissUnreachable, MissTimeout, MissSuspended, MissTLS, MissAuthentication, MissWrongCluster, MissDeadline:
 		return true
 	}
 	return false

@@ -13,6 +13,9 @@ type WantedDate struct {
 	Topic     string
 	Partition int32
 	Timestamp time.Time
+	// Recent is an alternative to a Timestamp at the start of the log. It takes more
+	// lookups but avoids old segments. It is zero for any other Timestamp.
+	Recent time.Time
 }
 
 // WantDates returns what to ask time indexes, so that a view after the sample
@@ -33,7 +36,7 @@ func (t *Tracker) WantDates(s *Sample) []WantedDate {
 		}
 		if timestamp, ok := h.probe(u.position, u.at()); ok {
 			asked[u.partition] = true
-			wants = append(wants, WantedDate{u.topic, u.partition.Number, timestamp})
+			wants = append(wants, WantedDate{u.topic, u.partition.Number, timestamp, h.stepBack(u.position, u.at())})
 		}
 	})
 	return wants

@@ -44,6 +44,10 @@ func TestReferencePage(t *testing.T) {
 // viewWithRareValues is aView with the values that only some clusters have.
 func viewWithRareValues() *lag.View {
 	v := aView()
+	v.Storage = lag.Storage{
+		Replicas: []lag.Replica{{Topic: "orders", Lag: lag.Known[lag.Count](1)}},
+		LogDirs:  []lag.LogDir{{Path: "/data", TopicBytes: map[string]int64{"orders": 1}, VolumeBytes: lag.Known[int64](3), UsableBytes: lag.Known[int64](2)}},
+	}
 	v.Unmatched = []lag.Unmatched{{Selection: lag.SelectGroups}}
 	v.TransactionLog.TakenOver = []string{"billing"}
 	p := &v.Topics[0].Partitions[0]
@@ -60,6 +64,7 @@ func TestCatalogueIsWhatPagesShow(t *testing.T) {
 	e := at(0, Options{Cluster: "blue", KafkaExporter: true})
 	e.Self.Request("Metadata", 1, time.Millisecond, "")
 	e.Self.Collector("offsets", true, time.Millisecond)
+	e.Self.Throttle(1, time.Second)
 	view := viewWithRareValues()
 	e.Publish(view)
 	sidecar := at(0, Options{Cluster: "blue", Scoped: true})

@@ -151,6 +151,7 @@ func (e *Exposition) Publish(view *lag.View) {
 	if !slices.Contains(e.options.Without, "transactions") {
 		e.Self.seriesCut.WithLabelValues(blockingTransactionInfo).Add(float64(cut))
 	}
+	e.Self.sweepInterval.WithLabelValues().Set(view.Period.Seconds())
 	e.Self.log.announce(view)
 	e.Self.log.add(view.TransactionLog)
 }

@@ -42,7 +42,7 @@ const (
 
 // sources holds the metrics of a view, by name.
 var sources = func() []source {
-	all := slices.Concat(clusterSources, auditSources, partitionSources, groupProgressSources, groupStateSources, coverageSources, blockerSources, transactionSources, groupSources, kafkaExporterSources)
+	all := slices.Concat(clusterSources, auditSources, storageSources, partitionSources, groupProgressSources, groupStateSources, coverageSources, blockerSources, transactionSources, groupSources, kafkaExporterSources)
 	slices.SortFunc(all, func(a, b source) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }()

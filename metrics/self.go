@@ -34,6 +34,16 @@ var (
 		Name: "lso_exporter_last_sweep_success", Type: Gauge, Section: 2, Cluster: true,
 		Meaning: "1 when the last sweep read everything, 0 while anything that should have been read is missing.",
 	}
+	sweepInterval = Metric{
+		Name: "lso_exporter_sweep_interval_seconds", Type: Gauge, Unit: "seconds", Cluster: true,
+		Meaning: "Effective time between sweeps: sweep.interval, or a multiple of it while sweeps take longer. A view expires after three times this.",
+		Sparse:  "once a sweep has ended",
+	}
+	throttled = Metric{
+		Name: "lso_exporter_throttle_seconds_total", Type: Counter, Unit: "seconds", Cluster: true, Labels: []string{"broker"},
+		Meaning: "Total throttle time that client quotas imposed on the exporter, by broker ID (seed for a bootstrap address).",
+		Sparse:  "once the broker has throttled",
+	}
 	readGap = Metric{
 		Name: "lso_exporter_read_gap_seconds", Type: Histogram, Unit: "seconds", Section: 2, Cluster: true,
 		Meaning: "Time between a broker's answers for the high watermark and for the last stable offset. The share of time below is understated by about this over the length of a transaction.",
@@ -53,7 +63,7 @@ var (
 	groups = own("lso_exporter_groups", Gauge, "groups",
 		"Groups on this page; 0 when the last view has expired.")
 	errorsTotal = own("lso_exporter_errors_total", Counter, "errors",
-		"What sweeps should have read and did not, by kind. A broker that fails is one error, whatever the number of its partitions.", "kind")
+		"Total collection errors, by kind. A failed broker is one error, whatever the number of its partitions.", "kind")
 	seriesCut = Metric{
 		Name: "lso_exporter_series_cut_total", Type: Counter, Unit: "series", Section: 4, Cluster: true,
 		Meaning: "Series that were left out of pages because there were more than the metric may have, once for each sweep.",
@@ -75,7 +85,7 @@ var (
 
 // selfMetrics are the exporter's own metrics.
 var selfMetrics = []Metric{
-	sweepDuration, sweeps, lastSweepTimestamp, lastSweepSuccess, readGap,
+	sweepDuration, sweepInterval, throttled, sweeps, lastSweepTimestamp, lastSweepSuccess, readGap,
 	collectorSuccess, collectorDuration, requests, auditRequests, requestDuration,
 	partitions, groups, errorsTotal, clockSkew, seriesCut, alteredLabelValues, buildInfo, configInfo,
 	reloadSuccessful, reloadTimestamp,
@@ -85,7 +95,7 @@ var selfMetrics = []Metric{
 var missKinds = []lag.MissKind{
 	lag.MissUnreachable, lag.MissTLS, lag.MissAuthentication, lag.MissTimeout, lag.MissSuspended, lag.MissNoLeader, lag.MissLeaderChanged,
 	lag.MissOffsetNotAvailable, lag.MissTopicGone, lag.MissInconsistent, lag.MissNoCoordinator, lag.MissUnauthorized,
-	lag.MissAPIMissing, lag.MissDeadline, lag.MissOther,
+	lag.MissAPIMissing, lag.MissThrottled, lag.MissWrongCluster, lag.MissDeadline, lag.MissOther,
 }
 
 // SweepResults are the results of a sweep, so that each has a sample from the
@@ -112,6 +122,8 @@ type Self struct {
 	log      *logSums
 
 	sweepDuration     *prometheus.HistogramVec
+	sweepInterval     *prometheus.GaugeVec
+	throttled         *prometheus.CounterVec
 	sweeps            *prometheus.CounterVec
 	readGap           *prometheus.HistogramVec
 	collectorSuccess  *prometheus.GaugeVec
@@ -133,6 +145,8 @@ func newSelf(o Options) *Self {
 		registry:          prometheus.NewRegistry(),
 		log:               newLogSums(o),
 		sweepDuration:     histogramVec(o, sweepDuration),
+		sweepInterval:     gaugeVec(o, sweepInterval),
+		throttled:         counterVec(o, throttled),
 		sweeps:            counterVec(o, sweeps),
 		readGap:           histogramVec(o, readGap),
 		collectorSuccess:  gaugeVec(o, collectorSuccess),
@@ -157,7 +171,7 @@ func newSelf(o Options) *Self {
 	for _, kind := range missKinds {
 		s.errors.WithLabelValues(string(kind))
 	}
-	s.registry.MustRegister(s.sweepDuration, s.sweeps, s.readGap, s.collectorSuccess, s.collectorDuration,
+	s.registry.MustRegister(s.sweepDuration, s.sweepInterval, s.throttled, s.sweeps, s.readGap, s.collectorSuccess, s.collectorDuration,
 		s.requests, s.auditRequests, s.requestDuration, s.errors, s.clockSkew, s.seriesCut, s.reloadSuccessful, s.reloadTimestamp)
 	s.Reloaded(o.Now(), true)
 	return s
@@ -201,16 +215,25 @@ func histogramVec(o Options, m Metric) *prometheus.HistogramVec {
 // Request counts one request to a broker, negative for a bootstrap address. An
 // empty failure is a request that was answered.
 func (s *Self) Request(api string, broker int32, took time.Duration, failure lag.MissKind) {
-	id, outcome := "seed", "none"
-	if broker >= 0 {
-		id = strconv.Itoa(int(broker))
-	}
+	outcome := "none"
 	if failure != "" {
 		outcome = string(failure)
 	} else {
 		s.requestDuration.WithLabelValues(api).Observe(took.Seconds())
 	}
-	s.requests.WithLabelValues(api, id, outcome).Inc()
+	s.requests.WithLabelValues(api, brokerLabel(broker), outcome).Inc()
+}
+
+func brokerLabel(id int32) string {
+	if id < 0 {
+		return "seed"
+	}
+	return strconv.Itoa(int(id))
+}
+
+// Throttle adds the throttle time of one response.
+func (s *Self) Throttle(broker int32, throttle time.Duration) {
+	s.throttled.WithLabelValues(brokerLabel(broker)).Add(throttle.Seconds())
 }
 
 // AuditRequest counts one request as one of an audit.

@@ -3,14 +3,17 @@ package main
 import (
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
+	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/app"
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 )
@@ -24,6 +27,7 @@ type diagnoseFlags struct {
 
 	wait      time.Duration
 	waitGiven bool
+	minSweeps int
 }
 
 // diagnoseCommand adds the command that examines a cluster once.
@@ -43,6 +47,7 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 			return err
 		}
 		if !flags.waitGiven {
+			flags.minSweeps = 3 // on a slow cluster, they can take longer than the default
 			flags.wait = c.GroupStates.StillAfter + 15*time.Second
 		}
 		return runDiagnose(p, c, flags)
@@ -57,7 +62,8 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	}
 	progress := newProgress(p.Stderr)
 	d := monitor.Diagnosis{
-		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Wait: flags.wait,
+		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Wait: flags.wait, MinSweeps: flags.minSweeps,
+		Logger:   slog.New(zerolog.NewSlogHandler(app.NewLogger(p.Stderr, c.Log))),
 		Progress: progress.show,
 		Warn:     warnTo(p),
 	}

@@ -382,7 +382,7 @@ func TestDiagnoseUnreachable(t *testing.T) {
 	defer silent.Close()
 	for brokers, reason := range map[string]string{
 		refused:                `connection refused`,
-		silent.Addr().String(): `no answer within 500ms`,
+		silent.Addr().String(): `not connected after .*kafka.connect_timeout`,
 	} {
 		begun := time.Now()
 		d := diagnoseAt(brokers, "--kafka.request-timeout=500ms")

@@ -32,11 +32,16 @@ kafka:
   # --kafka.authorization, LSO_EXPORTER_KAFKA_AUTHORIZATION; source: default
   authorization: ""
 
-  # How long a broker may take to answer one request. At most sweep.timeout; `0s` stands
-  # for a tenth of sweep.interval, but 250 ms at least and 2 s at most, and never more
-  # than a quarter of sweep.timeout.
+  # Time limit for one response, at most sweep.timeout. With `0s` it starts at a tenth of
+  # sweep.interval (250 ms to 2 s, at most a quarter of sweep.timeout) and grows with
+  # broker latency, up to 30 s.
   # --kafka.request-timeout, LSO_EXPORTER_KAFKA_REQUEST_TIMEOUT; source: default
   request_timeout: 0s
+
+  # Time limit for opening one connection, including TLS and authentication. With `0s` it
+  # is 10 s.
+  # --kafka.connect-timeout, LSO_EXPORTER_KAFKA_CONNECT_TIMEOUT; source: default
+  connect_timeout: 0s
 
   # TLS for broker connections. Rotated files apply to the next connection.
   tls:
@@ -313,13 +318,14 @@ kafka:
 
 # How often the cluster is read.
 sweep:
-  # Time from the start of one sweep to the start of the next. Without a sweep that ends
-  # for three intervals, all metrics of the cluster expire.
+  # Time between the starts of sweeps. A start is skipped while the previous sweep runs.
+  # Cluster metrics expire after three effective intervals without a sweep.
   # --sweep.interval, LSO_EXPORTER_SWEEP_INTERVAL; source: default
   interval: 10s
 
-  # How long a sweep may take; what it has not read by then has no samples. At most
-  # sweep.interval; `0s` stands for three quarters of it.
+  # Time limit for one sweep, at most sweep.interval. Data not read by then has no
+  # samples. With `0s` it starts at three quarters of sweep.interval and grows with broker
+  # latency, up to 5 min.
   # --sweep.timeout, LSO_EXPORTER_SWEEP_TIMEOUT; source: default
   timeout: 0s
 
@@ -334,8 +340,7 @@ collectors:
   # --collector.groups, LSO_EXPORTER_COLLECTORS_GROUPS; source: default
   groups: true
 
-  # Look up which transaction holds the last stable offset of a partition on which it
-  # stands still. Sends no request while none does.
+  # Look up the transactions that block stalled partitions, and count transactional IDs.
   # --collector.transactions, LSO_EXPORTER_COLLECTORS_TRANSACTIONS; source: default
   transactions: true
 
@@ -343,13 +348,23 @@ collectors:
   # --collector.replicas, LSO_EXPORTER_COLLECTORS_REPLICAS; source: default
   replicas: true
 
-  # Read the records of `__transaction_state` as they are appended: how many transactions
-  # end how, how long they take, and how often producers initialize. Needs the right to
-  # read that topic, and costs a Fetch a broker and sweep, eight where much is appended.
+  # Tail `__transaction_state` for transaction outcomes, durations and producer
+  # initializations. Needs the Read ACL on that topic. Costs one to eight Fetch requests
+  # per broker per sweep.
   # --collector.txnlog, LSO_EXPORTER_COLLECTORS_TXNLOG; source: default
   txnlog: false
 
-  # Read how the cluster is set up: what makes exactly-once weaker than its users think.
+  # Read the log end offset and lag of every replica. Needs collectors.offsets. Costs two
+  # requests per broker per sweep and two series per replica.
+  # --collector.replica-offsets, LSO_EXPORTER_COLLECTORS_REPLICA_OFFSETS; source: default
+  replica_offsets: false
+
+  # Read the size of each log directory and of the topics in it. Needs the Describe ACL on
+  # the cluster. Costs one request per broker per sweep.
+  # --collector.log-dirs, LSO_EXPORTER_COLLECTORS_LOG_DIRS; source: default
+  log_dirs: false
+
+  # Check the cluster for settings that weaken exactly-once processing.
   # --collector.audit, LSO_EXPORTER_COLLECTORS_AUDIT; source: default
   audit: true
 
@@ -380,8 +395,7 @@ transactions:
 
 # Checks of the cluster's configuration.
 audit:
-  # Time from one look at how the cluster is set up to the next. It costs up to 6
-  # requests, and 3 a broker.
+  # Time between configuration audits. Each costs up to 6 requests, plus 3 per broker.
   # --audit.interval, LSO_EXPORTER_AUDIT_INTERVAL; source: default
   interval: 10m
 

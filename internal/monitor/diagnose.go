@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,10 @@ type Diagnosis struct {
 	Groups, Topics, TransactionalIDs []string
 	// Wait limits how long sweeps are repeated for a pending verdict.
 	Wait time.Duration
+	// MinSweeps is how many sweeps a pending verdict gets, even beyond Wait.
+	MinSweeps int
+	// Logger receives debug output. It may be nil.
+	Logger *slog.Logger
 	// Progress receives a description of each step, and Warn connection warnings.
 	Progress, Warn func(text string)
 	// Proven, if set, receives the text of transactions that are proven while other
@@ -94,7 +99,7 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 		pending := watch.Pending()
 		spent := time.Since(begun)
 		pause := min(diagnosePause, c.Sweep.Interval)
-		if len(pending) == 0 || spent+pause > d.Wait {
+		if len(pending) == 0 || spent+pause > d.Wait && n >= d.MinSweeps {
 			return true
 		}
 		if d.Proven != nil {
@@ -127,17 +132,18 @@ func (d Diagnosis) options(c config.Config) collector.Options {
 	options := collectorOptions(c)
 	options.Policy.HeldAfter, options.Policy.FetchEarly = options.LookUpAfter, true
 	options.LookUpAfter = atOnce
-	options.Groups = among(d.Groups, options.Groups)
+	options.Logger, options.ReplicaOffsets, options.LogDirs = d.Logger, false, false
+	if len(d.Groups) > 0 {
+		options.Groups = among(d.Groups, options.Groups)
+		options.GroupNames = slices.DeleteFunc(slices.Clone(d.Groups), func(name string) bool { return !options.Groups(name) })
+	}
 	if len(d.Topics) > 0 {
 		options.Topics = among(append([]string{"__consumer_offsets"}, d.Topics...), options.Topics)
 	}
 	return options
 }
 
-// among narrows a filter to some names, if there are any.
+// among narrows a filter to some names.
 func among(names []string, filter func(string) bool) func(string) bool {
-	if len(names) == 0 {
-		return filter
-	}
 	return func(name string) bool { return slices.Contains(names, name) && (filter == nil || filter(name)) }
 }

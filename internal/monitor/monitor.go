@@ -5,6 +5,7 @@ package monitor
 import (
 	"context"
 	"io"
+	"log/slog"
 	"net/http"
 	"slices"
 	"sync"
@@ -45,9 +46,15 @@ func New(c config.Config, logger zerolog.Logger, onView func(*lag.View)) (*Monit
 	if m.kafka, err = NewKafka(c, m.warn); err != nil {
 		return nil, err
 	}
-	m.pipeline = NewPipeline(m.kafka, collectorOptions(c), expositionOptions(c))
+	m.pipeline = NewPipeline(m.kafka, m.collectorOptions(), expositionOptions(c))
 	m.subscribe()
 	return m, nil
+}
+
+func (m *Monitor) collectorOptions() collector.Options {
+	options := collectorOptions(m.config)
+	options.Logger = slog.New(zerolog.NewSlogHandler(m.logger))
+	return options
 }
 
 func (m *Monitor) warn(message string) { m.logger.Warn().Msg(message) }
@@ -106,7 +113,7 @@ func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
 		m.pipeline.Exposition().Withdraw()
 	}
 	m.config, m.kafka = c, kafka
-	m.pipeline.connect(newRunner, kafka, collectorOptions(c))
+	m.pipeline.connect(newRunner, kafka, m.collectorOptions())
 	m.subscribe()
 	m.Start(ctx)
 	return nil

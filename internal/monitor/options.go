@@ -1,9 +1,11 @@
 package monitor
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
@@ -17,8 +19,11 @@ import (
 func collectorOptions(c config.Config) collector.Options {
 	options := collector.Options{
 		Period:         c.Sweep.Interval,
-		Deadline:       c.Sweep.Timeout,
-		BrokerTimeout:  c.Kafka.RequestTimeout,
+		ConnectTimeout: connectTimeout(c),
+		ReplicaOffsets: c.Collectors.ReplicaOffsets,
+		LogDirs:        c.Collectors.LogDirs,
+		TopicNames:     literalNames(c.Topics),
+		GroupNames:     literalNames(c.Groups),
 		LookUpAfter:    c.Transactions.LookUpAfter,
 		CensusPeriod:   c.Transactions.CensusInterval,
 		TransactionLog: c.Collectors.TransactionLog,
@@ -30,9 +35,16 @@ func collectorOptions(c config.Config) collector.Options {
 		SightTopic:     c.Topics.Example(),
 		SightGroup:     c.Groups.Example(),
 
-		NoReadableLag:    !c.GroupStates.ReadableLag,
-		NoTimeIndex:      !c.GroupStates.TimeIndex,
-		NoPendingCommits: !c.GroupStates.PendingCommits,
+		ExternalAuthorization: c.Kafka.ExternalAuthorization(),
+		NoReadableLag:         !c.GroupStates.ReadableLag,
+		NoTimeIndex:           !c.GroupStates.TimeIndex,
+		NoPendingCommits:      !c.GroupStates.PendingCommits,
+	}
+	if c.Sweep.FixedTimeout {
+		options.Deadline = c.Sweep.Timeout
+	}
+	if c.Sweep.FixedRequestTimeout {
+		options.BrokerTimeout = c.Kafka.RequestTimeout
 	}
 	options.Policy = lag.Policy{
 		CommitInterval: c.GroupStates.CommitIntervals.Of, TransactionDuration: c.Transactions.Durations.Of, ActiveFor: c.Alerts.GroupSeen,
@@ -70,13 +82,17 @@ func collectorOptions(c config.Config) collector.Options {
 		options.SightID = config.Filter{Include: c.Scope.TransactionalIDs}.Example()
 		others = append(others, collector.Groups)
 	}
-	options.TransactionLog = false
+	options.TransactionLog, options.ReplicaOffsets, options.LogDirs = false, false, false
 	for _, name := range others {
 		if !slices.Contains(options.Disabled, name) {
 			options.Disabled = append(options.Disabled, name)
 		}
 	}
 	return options
+}
+
+func connectTimeout(c config.Config) time.Duration {
+	return cmp.Or(c.Kafka.ConnectTimeout, collector.DefaultConnectTimeout)
 }
 
 // assigned says which members a scope tells. Brokers show where a member
@@ -108,6 +124,12 @@ func expositionOptions(c config.Config) metrics.Options {
 	if !options.TransactionLog {
 		without = append(without, string(collector.TransactionLog))
 	}
+	if !options.ReplicaOffsets {
+		without = append(without, string(collector.ReplicaOffsets))
+	}
+	if !options.LogDirs {
+		without = append(without, string(collector.LogDirs))
+	}
 	return metrics.Options{
 		Cluster:     c.Cluster,
 		Granularity: metrics.Granularity(c.Granularity),
@@ -126,7 +148,7 @@ func expositionOptions(c config.Config) metrics.Options {
 // reports.
 func diagnoseOptions(c config.Config, kafka *collector.Kafka) diagnose.Options {
 	return diagnose.Options{
-		Bootstrap: strings.Join(c.Kafka.Brokers, ","), Principal: kafka.Principal,
+		Bootstrap: strings.Join(c.Kafka.Brokers, ","), Principal: kafka.Principal, CommandConfig: commandConfig(c.Kafka),
 		HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter, ReadUncommitted: collectorOptions(c).ReadUncommitted,
 		Disabled:      disabledCollectors(c.Collectors),
 		LikelyFilters: map[lag.Selection]string{lag.SelectTopics: likelyFilter(c.Topics), lag.SelectGroups: likelyFilter(c.Groups)},

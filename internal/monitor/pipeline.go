@@ -60,6 +60,8 @@ type observer struct {
 	activity *web.Activity
 }
 
+var _ collector.ThrottleObserver = observer{}
+
 // Collector implements collector.Observer.
 func (o observer) Collector(name collector.Collector, success bool, took time.Duration) {
 	o.Self.Collector(string(name), success, took)

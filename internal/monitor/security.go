@@ -21,7 +21,7 @@ func NewConnector(c config.Config, warn func(message string)) (*security.Connect
 
 // SecuritySettings maps the configuration to the connector's settings.
 func SecuritySettings(c config.Config, warn func(message string)) security.Settings {
-	return security.Settings{TLS: tlsSettings(c.Kafka.TLS), Login: saslSettings(c.Kafka.SASL), Warn: warn}
+	return security.Settings{ConnectTimeout: connectTimeout(c), TLS: tlsSettings(c.Kafka.TLS), Login: saslSettings(c.Kafka.SASL), Warn: warn}
 }
 
 func tlsSettings(t config.TLS) *security.TLS {

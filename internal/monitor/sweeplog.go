@@ -13,8 +13,9 @@ import (
 
 // sweepLog logs how sweeps fare: once when that changes, not at each sweep.
 type sweepLog struct {
-	logger zerolog.Logger
-	last   string // what the last view was like
+	logger    zerolog.Logger
+	last      string // see sweepState
+	unmatched []lag.Unmatched
 }
 
 // shownMisses is how many of the things that a sweep missed are logged.
@@ -22,6 +23,7 @@ const shownMisses = 5
 
 // observe takes the next view.
 func (l *sweepLog) observe(view *lag.View) {
+	l.warnUnmatched(view)
 	state := sweepState(view)
 	if state == l.last {
 		return
@@ -47,6 +49,18 @@ func (l *sweepLog) observe(view *lag.View) {
 		}
 		l.logger.Info().Int("topics", len(view.Topics)).Int("partitions", partitions).Int("groups", len(view.Groups)).
 			Stringer("took", view.Ended.Sub(view.Started).Round(time.Millisecond)).Msg("the cluster is read completely")
+	}
+}
+
+// warnUnmatched logs each filter or scope when it starts to select nothing.
+func (l *sweepLog) warnUnmatched(view *lag.View) {
+	for _, u := range view.Unmatched {
+		if !slices.ContainsFunc(l.unmatched, func(known lag.Unmatched) bool { return known.Selection == u.Selection }) {
+			l.logger.Warn().Msg(u.String())
+		}
+	}
+	if view.Complete() || len(view.Unmatched) > 0 {
+		l.unmatched = view.Unmatched
 	}
 }
 

@@ -21,15 +21,25 @@ import (
 // type, a field, a method. Files that use each other in a circle can only be read
 // together.
 func TestFilesOfRoomsCanBeReadAlone(t *testing.T) {
-	packages, exports := listed(t, "./simbroker/...")
+	packages, exports := listed(t, "./simbroker/...", "./cmd/...")
 	for _, p := range packages {
 		room := strings.TrimPrefix(p.ImportPath, module+"/")
+		if slices.Contains(entangled, room) {
+			continue
+		}
+		tolerated := 3 // files, which can still be read together
+		if within(room, "simbroker") || within(room, "collector") {
+			tolerated = 1
+		}
 		cycle := largestCycle(p.GoFiles, p.uses(t, exports))
-		if len(cycle) > 1 && 4*len(cycle) > len(p.GoFiles) {
+		if len(cycle) > tolerated && 4*len(cycle) > len(p.GoFiles) {
 			t.Errorf("%s: %d of %d files can only be read together, more than a quarter: %v", room, len(cycle), len(p.GoFiles), cycle)
 		}
 	}
 }
+
+// entangled lists the packages that do not meet the limit. Do not add to it.
+var entangled = []string{"alerting", "collector/security", "config", "diagnose", "lag", "metrics"}
 
 // goPackage is what "go list" says of a package.
 type goPackage struct {
@@ -38,11 +48,11 @@ type goPackage struct {
 	Standard                bool
 }
 
-// listed are the packages that a pattern names, and the compiled form of each package
+// listed returns the module's packages that the patterns need, and the compiled form of each package
 // that they need.
-func listed(t *testing.T, pattern string) (packages []goPackage, exports map[string]string) {
+func listed(t *testing.T, patterns ...string) (packages []goPackage, exports map[string]string) {
 	t.Helper()
-	list := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles,Standard", pattern)
+	list := exec.Command("go", append([]string{"list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles,Standard"}, patterns...)...)
 	list.Dir, list.Stderr = "../..", os.Stderr
 	out, err := list.Output()
 	if err != nil {
@@ -57,7 +67,7 @@ func listed(t *testing.T, pattern string) (packages []goPackage, exports map[str
 			t.Fatal(err)
 		}
 		exports[p.ImportPath] = p.Export
-		if within(p.ImportPath, module+"/simbroker") {
+		if within(p.ImportPath, module) {
 			packages = append(packages, p)
 		}
 	}

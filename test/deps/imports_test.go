@@ -23,13 +23,13 @@ type boundary struct {
 // tool of tests. A package that no rule names fails the test, so that a new
 // room states its rule. What the simulator's rooms may import of each other is
 // told by a test of simbroker.
-var boundaries = []boundary{
+var boundaries = append(layerBoundaries(), []boundary{
 	{
 		rooms: []string{"lag"}, testsToo: true,
 		why: "the arithmetic is pure: it knows neither the Kafka client, whose types would carry sentinels such as -1 into it, nor Prometheus",
 	},
 	{
-		rooms: []string{"collector"}, own: []string{"lag", "collector/security"}, others: []string{"github.com/twmb/franz-go"},
+		rooms: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "collector/security"), others: []string{"github.com/twmb/franz-go"},
 		why: "only this package talks to Kafka, and what it hands on is a sample",
 	},
 	{
@@ -92,6 +92,27 @@ var boundaries = []boundary{
 		rooms: []string{"test/oracle"}, others: []string{"github.com/prometheus"},
 		why: "the oracle judges simulator and exporter by the scenario's record alone; code that it shared with either would be wrong together with it",
 	},
+}...)
+
+// collectorLayers lists the collector's packages from the bottom up.
+var collectorLayers = [][]string{
+	{"collector/internal/kafka"},
+	{"collector/internal/topology", "collector/internal/broker"},
+	{"collector/internal/metadata", "collector/internal/admin"},
+	{
+		"collector/internal/offsets", "collector/internal/groups", "collector/internal/txn", "collector/internal/records",
+		"collector/internal/audit", "collector/internal/replicas", "collector/internal/logdirs",
+	},
+}
+
+func layerBoundaries() (rules []boundary) {
+	for i, layer := range collectorLayers {
+		rules = append(rules, boundary{
+			rooms: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "collector/security"), others: []string{"github.com/twmb/franz-go"},
+			why: "a package of the collector imports only lower layers, so no reader depends on another",
+		})
+	}
+	return rules
 }
 
 // free are the folders that have no boundary here: commands and tests that

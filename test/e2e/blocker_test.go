@@ -54,10 +54,12 @@ func TestRequestsOfLookUps(t *testing.T) {
 		}
 		pinned = n
 		sweep() // sees them
-		for range 2 {
+		for round := range 2 {
 			want := map[string]int{"DescribeProducers": 3, "ListTransactions": 3, "DescribeTransactions": 3, "ListOffsets": 3}
 			if n == 3 {
 				want["DescribeTransactions"] = len(w.coordinators(n))
+			} else if round == 0 { // a small request shows the size of the responses
+				want["DescribeProducers"] = 6
 			}
 			if got := lookUps(sweep(), healthy); !maps.Equal(got, want) {
 				t.Errorf("%d pinned partitions cost %v, want %v", n, got, want)

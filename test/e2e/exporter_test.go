@@ -168,6 +168,8 @@ type inProcess struct {
 	// impatient: a broker that stands still is not waited for, so that a sweep
 	// takes no time.
 	impatient bool
+	// throttle is the throttle time of every response.
+	throttle time.Duration
 	// seeds are the brokers to begin with; nil for all.
 	seeds []int32
 
@@ -202,6 +204,9 @@ func (c *inProcess) Request(ctx context.Context, broker int32, req kmsg.Request)
 		return nil, context.DeadlineExceeded
 	}
 	resp, err := c.cluster.RequestAs(ctx, "lso-exporter", kafka.BrokerID(broker), req)
+	if r, ok := resp.(kmsg.SetThrottleResponse); ok && c.throttle > 0 {
+		r.SetThrottle(int32(c.throttle.Milliseconds()))
+	}
 	if errors.Is(err, simbroker.ErrTimeout) {
 		err = fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
 	}

@@ -66,6 +66,16 @@ func (s *stage) newExporter(_ context.Context, p *scenario.Play, words []string)
 			group := p.Name(value)
 			s.options.ReadUncommitted = func(name string) bool { return name == group }
 			continue
+		case "collect":
+			s.options.ReplicaOffsets, s.options.LogDirs = value == "replica-offsets", value == "log-dirs"
+			continue
+		case "throttled":
+			throttle, err := time.ParseDuration(value)
+			if err != nil {
+				return "", err
+			}
+			s.exporter.client.(*inProcess).throttle = throttle
+			return "", nil
 		case "compatibility":
 			if value != "kafka-exporter" {
 				return "", fmt.Errorf("no metrics as of %s", value)
@@ -111,7 +121,7 @@ func (s *stage) newExporter(_ context.Context, p *scenario.Play, words []string)
 	s.page = page{}
 	if s.restart != nil { // else watch starts it
 		s.exporter = s.restart()
-		s.exporter.judged = !s.pages.Scoped // the oracle expects the whole cluster
+		s.exporter.judged = !s.pages.Scoped && !s.options.ReplicaOffsets && !s.options.LogDirs // the oracle expects the whole cluster and has no model of storage
 	}
 	return "", nil
 }

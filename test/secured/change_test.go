@@ -114,6 +114,7 @@ func TestNoStormOfLogins(t *testing.T) {
 	refused, other := 0, 0
 	for line := range strings.Lines(s.log.String()) {
 		switch {
+		case strings.Contains(line, `"level":"debug"`):
 		case strings.Contains(line, "SASL authentication failed"):
 			refused++
 		case strings.Contains(line, "no broker reachable"):

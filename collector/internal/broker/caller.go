@@ -1,0 +1,71 @@
+package broker
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// A Caller sends requests within a round. It is a small value; its options return
+// a modified copy.
+type Caller struct {
+	*Round
+	priority   Priority
+	collectors []Collector
+	api        lag.API
+	budgeted   bool
+	halfFrom   time.Time // unless zero, when its half of the remaining time began
+	routing    kafka.Routing
+}
+
+// Caller returns a caller whose errors count against collectors.
+func (r *Round) Caller(priority Priority, collectors ...Collector) Caller {
+	return Caller{Round: r, priority: priority, collectors: collectors}
+}
+
+// As names the caller's requests. By default they have the name of their API.
+func (c Caller) As(api lag.API) Caller {
+	c.api = api
+	return c
+}
+
+// Budgeted sets whether requests count against Round.Budget.
+func (c Caller) Budgeted(budgeted bool) Caller {
+	c.budgeted = budgeted
+	return c
+}
+
+// Half limits the caller to half of the time that the round has left, so that later
+// phases still run.
+func (c Caller) Half() Caller {
+	c.halfFrom = time.Now()
+	return c
+}
+
+// Report counts an error against the caller's collectors.
+func (c Caller) Report(m lag.Miss) { c.Errors.Add(m, c.collectors...) }
+
+// ReportCode counts an error code of a response and returns its kind.
+func (c Caller) ReportCode(resource lag.Resource, api lag.API, code int16) lag.MissKind {
+	c.Report(CodeError(resource, api, code))
+	return kafka.KindOfCode(code)
+}
+
+func (c Caller) apiOf(req kmsg.Request) lag.API {
+	return cmp.Or(c.api, lag.API(kmsg.NameForKey(req.Key())))
+}
+
+// timeLeft returns the time until the caller's deadline.
+func (c Caller) timeLeft() time.Duration {
+	c.Pool.mu.Lock()
+	defer c.Pool.mu.Unlock()
+	end := c.began.Add(c.Pool.roundTimeout())
+	if !c.halfFrom.IsZero() {
+		end = c.halfFrom.Add(end.Sub(c.halfFrom) / 2)
+	}
+	return time.Until(end)
+}

@@ -1,0 +1,269 @@
+package broker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/collector/security"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// An exchange is one request to one broker.
+//
+// The round waits for the response only up to the timeout, but with an adaptive
+// timeout the request stays in flight. A late response raises the next timeout. No
+// response raises nothing. This is how a slow broker differs from a hanging one.
+type exchange struct {
+	caller Caller
+	broker int32
+	api    lag.API
+	req    kmsg.Request
+	trace  kafka.Trace
+
+	timeout   time.Duration // for the response
+	allowance time.Duration // added while connecting
+	throttle  time.Duration // added for the throttle time that is still running
+	patient   bool          // wait beyond the timeout until any broker responds
+
+	began  time.Time
+	window *lag.Window
+}
+
+// result is a response or an error.
+type result struct {
+	resp     kmsg.Response
+	err      error
+	answered time.Time
+}
+
+// errOutOfTime is the error of a request that the round had no time for.
+var errOutOfTime = kafka.Errorf(lag.MissDeadline, "the sweep ran out of time; raise sweep.timeout and sweep.interval")
+
+func (c Caller) newExchange(id int32, req kmsg.Request) *exchange {
+	x := &exchange{caller: c, broker: id, api: c.apiOf(req), req: req, began: time.Now(), window: &lag.Window{Sent: c.Now()}}
+	x.trace.Routing = c.routing
+	x.trace.ClusterID = c.clusterID
+	p := c.Pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	x.timeout, x.allowance = p.requestTimeout(id, x.api), p.setupAllowance(id)
+	x.throttle = min(max(p.health(id).throttledUntil.Sub(x.window.Sent), 0), maxRequestTimeout)
+	return x
+}
+
+// run sends the request and waits for the response, a time limit, or ctx.
+func (x *exchange) run(ctx context.Context) (kmsg.Response, error) {
+	p, left := x.caller.Pool, x.caller.timeLeft()
+	if ctx.Err() != nil || left <= 0 {
+		return nil, errOutOfTime
+	}
+	var r result
+	if lifetime := x.register(); p.options.Serial {
+		r = x.transmit(min(x.timeout+x.throttle, left))
+		if errors.Is(r.err, context.DeadlineExceeded) {
+			r.err = x.expired(left < x.timeout)
+		}
+	} else {
+		done := make(chan result, 1)
+		p.background.Go(func() { done <- x.transmit(lifetime) })
+		r = x.await(ctx, done)
+	}
+	x.window.Answered = r.answered
+	if !errors.Is(r.err, security.ErrHeld) { // otherwise nothing was sent
+		p.options.OnRequest(string(family(x.api)), x.broker, r.answered.Sub(x.window.Sent), kafka.KindOfError(r.err))
+	}
+	return r.resp, r.err
+}
+
+// register counts the request as in flight and returns how long it may stay so.
+// Only one request per broker and API lingers, so that connections do not pile up.
+func (x *exchange) register() time.Duration {
+	p := x.caller.Pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	a := p.api(x.broker, x.api)
+	a.inFlight++
+	switch timeout := max(x.timeout, p.requestTimeout(x.broker, x.api)) + x.throttle; {
+	case a.inFlight > 1 && !x.patient:
+		return timeout + x.allowance
+	case p.options.RequestTimeout.Adaptive:
+		return maxRequestTimeout + x.throttle + p.options.ConnectTimeout
+	default:
+		return timeout + p.options.ConnectTimeout
+	}
+}
+
+func (x *exchange) await(ctx context.Context, done <-chan result) result {
+	for {
+		own, round := x.timeLeft()
+		if own <= 0 || round <= 0 {
+			return result{err: x.expired(own > 0), answered: x.caller.Now()}
+		}
+		select {
+		case r := <-done:
+			if errors.Is(r.err, context.DeadlineExceeded) {
+				r.err = x.expired(false)
+			}
+			return r
+		case <-ctx.Done():
+			return result{err: errOutOfTime, answered: x.caller.Now()}
+		case <-time.After(min(own, round, x.timeout)): // the limits may have changed by then
+		}
+	}
+}
+
+// timeLeft returns the time until the request's own limit and the caller's deadline.
+func (x *exchange) timeLeft() (own, round time.Duration) {
+	setup, connecting := x.trace.Setup()
+	if connecting {
+		setup = x.allowance
+	}
+	own, round = x.timeout+x.throttle+setup-time.Since(x.began), x.caller.timeLeft()
+	p := x.caller.Pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if x.patient { // a rival may have shown meanwhile that the cluster is slow
+		own += max(p.requestTimeout(x.broker, x.api)-x.timeout, 0)
+	}
+	if x.patient && !x.caller.responded {
+		if p.options.RoundTimeout.Adaptive {
+			round += setup
+		}
+		if p.options.RequestTimeout.Adaptive || connecting {
+			own = max(own, round)
+		}
+	}
+	return own, round
+}
+
+// expired returns the error for a request that got no response in time. If the
+// caller's deadline cut it short, the broker is at fault only if it has been silent
+// in this round and had half of the timeout or a quarter of the round.
+func (x *exchange) expired(cutShort bool) error {
+	p := x.caller.Pool
+	address := p.Address(x.broker)
+	if address != "" {
+		address += ": "
+	}
+	waited := time.Since(x.began)
+	switch _, connecting := x.trace.Setup(); {
+	case x.throttle > 0 && cutShort:
+		return kafka.Errorf(lag.MissThrottled, "%sthrottled for %v; raise the client quota or sweep.timeout", address, x.throttle.Round(time.Millisecond))
+	case cutShort && (x.caller.hasResponded(x.broker) || waited < min(x.timeout/2, p.options.RoundTimeout.Base/4)):
+		return errOutOfTime
+	case connecting && waited >= p.options.ConnectTimeout:
+		return kafka.Errorf(lag.MissTimeout, "%snot connected within %v (kafka.connect_timeout)", address, p.options.ConnectTimeout)
+	case connecting:
+		return kafka.Errorf(lag.MissTimeout, "%snot connected after %v; still trying for up to %v (kafka.connect_timeout)", address, waited.Round(10*time.Millisecond), p.options.ConnectTimeout)
+	case cutShort, x.patient && p.options.RequestTimeout.Adaptive:
+		return kafka.Errorf(lag.MissTimeout, "%sno response within %v (sweep.timeout)", address, waited.Round(10*time.Millisecond))
+	}
+	return kafka.Errorf(lag.MissTimeout, "%sno response within %v (kafka.request_timeout)", address, x.timeout.Round(time.Millisecond))
+}
+
+// transmit performs the request. It may return after the round has ended.
+func (x *exchange) transmit(lifetime time.Duration) result {
+	p := x.caller.Pool
+	ctx, cancel := context.WithTimeout(kafka.WithTrace(x.caller.lifetime, &x.trace), lifetime)
+	defer cancel()
+	defer time.AfterFunc(p.options.ConnectTimeout, func() {
+		if _, connecting := x.trace.Setup(); connecting {
+			cancel()
+		}
+	}).Stop()
+
+	resp, err := kafka.Do(ctx, p.client, x.broker, x.req)
+	if m, ok := resp.(*kmsg.MetadataResponse); ok && err == nil {
+		err = kafka.CheckCluster(kafka.String(m.ClusterID), x.trace.ClusterID)
+	}
+	switch {
+	case err != nil && x.caller.lifetime.Err() != nil:
+		err = errOutOfTime
+	case errors.Is(err, context.Canceled):
+		err = context.DeadlineExceeded
+	}
+	r := result{resp, err, p.options.Now()}
+	var throttle time.Duration
+	if t, ok := resp.(kmsg.ThrottleResponse); ok && err == nil {
+		if millis, _ := t.Throttle(); millis > 0 {
+			throttle = time.Duration(millis) * time.Millisecond
+			p.options.OnThrottle(x.broker, throttle)
+		}
+	}
+	x.record(r, throttle)
+	x.log(ctx, r, throttle)
+	return r
+}
+
+// latency returns how long the response took, without connection setup.
+func (x *exchange) latency(answered time.Time) time.Duration {
+	setup, _ := x.trace.Setup()
+	return max(answered.Sub(x.window.Sent)-setup, 0)
+}
+
+// record updates the broker's health from a result, whether timely or late.
+func (x *exchange) record(r result, throttle time.Duration) {
+	p := x.caller.Pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	h, a := p.health(x.broker), p.api(x.broker, x.api)
+	a.inFlight = max(a.inFlight-1, 0) // the broker may have been forgotten meanwhile
+	if setup, connecting := x.trace.Setup(); setup > 0 && !connecting {
+		h.setup, p.setup = setup, setup
+	}
+	latency := x.latency(r.answered)
+	if r.err != nil && !errors.Is(r.err, kafka.ErrAPIMissing) {
+		if latency >= maxRequestTimeout {
+			a.latency = peak{} // it hangs now, so waiting longer is useless
+		}
+		return
+	}
+	if latency > x.timeout+x.throttle {
+		if !p.options.RequestTimeout.Adaptive && latency > p.options.RequestTimeout.Base+x.throttle {
+			return
+		}
+		if p.requestTimeout(x.broker, x.api) < p.interval() {
+			a.backoff = Backoff{} // the next attempt gets more time
+		}
+	} else {
+		a.answered = x.caller.Number
+	}
+	h.suspended = false
+	if x.trace.Pipeline == 0 { // otherwise it includes the time in the queue
+		h.latency = latency
+	}
+	a.latency.observe(max(latency, throttle))
+	a.optional = x.caller.priority == Optional
+	if x.api != lag.APIMetadata {
+		x.caller.contact(x.broker).responded = true
+	}
+	if throttle > 0 {
+		h.throttledRound = p.rounds
+		if x.req.Key() != kmsg.Fetch.Int16() { // Fetch has its own socket and quota
+			h.throttledUntil = r.answered.Add(throttle)
+		}
+	}
+}
+
+func (x *exchange) log(ctx context.Context, r result, throttle time.Duration) {
+	p := x.caller.Pool
+	if !p.options.Logger.Enabled(ctx, slog.LevelDebug) || errors.Is(r.err, security.ErrHeld) {
+		return
+	}
+	logger := p.options.Logger.With("broker", cmp.Or(lag.BrokerResource(x.broker).Name, "seed"), "address", p.Address(x.broker))
+	if setup, connecting := x.trace.Setup(); setup > 0 && !connecting {
+		logger.Debug("connected", "took", setup.String())
+	}
+	logger = logger.With("api", string(x.api), "took", x.latency(r.answered).String(), "timeout", x.timeout.String())
+	if r.err != nil {
+		logger.Debug("request failed", "reason", r.err.Error())
+		return
+	}
+	logger.Debug("request completed", "version", r.resp.GetVersion(), "throttle", throttle.String())
+}

@@ -1,0 +1,51 @@
+// Package broker holds the collector's one policy for timeouts, retries, backoff
+// and throttling. Readers decide what to request. This package decides whether to
+// send it and how long to wait, and records why a request failed.
+//
+// A Pool keeps the health and latency of brokers between sweeps. A Round is one
+// sweep or audit. A Caller sends requests within a round on behalf of a collector.
+package broker
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Options configures a Pool. Every field must be set.
+type Options struct {
+	// Interval is the configured time between rounds.
+	Interval time.Duration
+	// RoundTimeout limits a round, and RequestTimeout the wait for one response.
+	RoundTimeout, RequestTimeout Limit
+	// ConnectTimeout limits the dial, TLS handshake and authentication together.
+	ConnectTimeout time.Duration
+	// Serial sends every request on the calling goroutine, in the order of broker IDs.
+	Serial bool
+
+	Now    func() time.Time
+	Logger *slog.Logger
+	// OnRequest is called for each request that was sent.
+	OnRequest func(api string, broker int32, took time.Duration, failure lag.MissKind)
+	// OnThrottle is called for each response with a throttle time.
+	OnThrottle func(broker int32, throttle time.Duration)
+}
+
+// A Limit is a timeout. An adaptive one grows from Base with the observed latency.
+type Limit struct {
+	Base     time.Duration
+	Adaptive bool
+}
+
+// Priority decides what happens to a request when a broker struggles.
+type Priority int
+
+const (
+	// Required requests are sent in every round: offsets and groups.
+	Required Priority = iota
+	// Lookup requests back off after a failure.
+	Lookup
+	// Optional requests also yield to throttling and never extend the round timeout.
+	Optional
+)

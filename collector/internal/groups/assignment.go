@@ -1,0 +1,106 @@
+package groups
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// assignments collects the partitions that the members of a group are assigned.
+type assignments struct {
+	topo   *topology.Topology
+	owners map[string][]lag.AssignedPartition // by topic
+}
+
+func newAssignments(topo *topology.Topology) *assignments {
+	return &assignments{topo: topo, owners: make(map[string][]lag.AssignedPartition)}
+}
+
+// inTransit converts between a member's index and the owner of a partition that is
+// only in that member's target assignment; see lag.AssignedPartition.
+func inTransit(member int) int { return ^member }
+
+func (a *assignments) add(topic string, partitions []int32, member int) {
+	name, wanted := a.topo.Intern(topic)
+	if !wanted {
+		return
+	}
+	for _, n := range partitions {
+		a.owners[name] = append(a.owners[name], lag.AssignedPartition{Partition: n, Member: member})
+	}
+}
+
+// addTasks adds the partitions of Streams tasks. A task stands for one partition of
+// each source topic of its subtopology, if the topic has that many.
+func (a *assignments) addTasks(tasks []kmsg.TaskIDs, sources map[string][]string, member int) {
+	for _, task := range tasks {
+		for _, topic := range sources[task.SubtopologyID] {
+			a.add(topic, slices.DeleteFunc(slices.Clone(task.Partitions), func(n int32) bool {
+				_, exists := a.topo.Index(topic, n)
+				return !exists && a.topo.Topic(topic) != nil
+			}), member)
+		}
+	}
+}
+
+// list returns the assignments in order. If several members name a partition, the
+// first current owner takes precedence.
+func (a *assignments) list() lag.Optional[[]lag.TopicAssignment] {
+	var topics []lag.TopicAssignment
+	for name, owners := range a.owners {
+		slices.SortStableFunc(owners, func(a, b lag.AssignedPartition) int {
+			return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(min(b.Member, 0), min(a.Member, 0)))
+		})
+		owners = slices.CompactFunc(owners, func(a, b lag.AssignedPartition) bool { return a.Partition == b.Partition })
+		topics = append(topics, lag.TopicAssignment{Topic: name, Partitions: owners})
+	}
+	slices.SortFunc(topics, func(a, b lag.TopicAssignment) int { return strings.Compare(a.Topic, b.Topic) })
+	return lag.Known(topics)
+}
+
+// classicAssignment decodes the assignment of a classic group. It is unknown during a
+// rebalance, and empty for protocols that do not assign partitions, such as Connect.
+func classicAssignment(d *kmsg.DescribeGroupsResponseGroup, topo *topology.Topology) lag.Optional[[]lag.TopicAssignment] {
+	if d.ProtocolType != "consumer" || len(d.Members) == 0 {
+		return lag.Known[[]lag.TopicAssignment](nil)
+	}
+	if d.State != "Stable" {
+		return lag.Optional[[]lag.TopicAssignment]{}
+	}
+	sum := newAssignments(topo)
+	for i := range d.Members {
+		var a kmsg.ConsumerMemberAssignment
+		if len(d.Members[i].MemberAssignment) == 0 {
+			continue // a member without an assignment
+		}
+		if err := a.ReadFrom(d.Members[i].MemberAssignment); err != nil {
+			return lag.Optional[[]lag.TopicAssignment]{}
+		}
+		for _, t := range a.Topics {
+			sum.add(t.Topic, t.Partitions, i)
+		}
+	}
+	return sum.list()
+}
+
+// sourceTopics returns the topics that each subtopology reads.
+func sourceTopics(streams *kmsg.StreamsGroupDescribeResponseGroupTopology) map[string][]string {
+	sources := make(map[string][]string)
+	if streams == nil {
+		return sources
+	}
+	for i := range streams.Subtopologies {
+		s := &streams.Subtopologies[i]
+		topics := slices.Clone(s.SourceTopics)
+		for _, t := range s.RepartitionSourceTopics {
+			topics = append(topics, t.Topic)
+		}
+		sources[s.SubtopologyID] = topics
+	}
+	return sources
+}

@@ -1,0 +1,82 @@
+package groups
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Result holds the groups of one sweep. The zero value has none.
+type Result struct {
+	// Groups is sorted by name.
+	Groups []lag.Group
+	// Unmatched reports a filter or scope that selected nothing.
+	Unmatched []lag.Unmatched
+
+	owned    map[string][]lag.TopicPartitions // by group; empty without a scope
+	versions map[int32]int16                  // of each broker's OffsetFetch responses
+}
+
+// Owned returns the partitions that the scope's members own.
+func (r *Result) Owned() (keys []topology.Key) {
+	for _, topics := range r.owned {
+		for _, t := range topics {
+			for _, n := range t.Partitions {
+				keys = append(keys, topology.Key{Topic: t.Topic, Partition: n})
+			}
+		}
+	}
+	return keys
+}
+
+// Committed iterates over the partitions with a committed offset, once per group.
+func (r *Result) Committed(yield func(topology.Key) bool) {
+	for i := range r.Groups {
+		for _, t := range r.Groups[i].Commits {
+			for _, c := range t.Partitions {
+				if !yield(topology.Key{Topic: t.Topic, Partition: c.Partition}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Topics returns the topics that the groups consume, once per group.
+func (r *Result) Topics() (names []string) {
+	for i := range r.Groups {
+		names = append(names, topicsOf(&r.Groups[i])...)
+	}
+	return names
+}
+
+// topicsOf returns the sorted topics on which a group has an offset or an assignment.
+func topicsOf(g *lag.Group) (names []string) {
+	for _, t := range g.Commits {
+		names = append(names, t.Topic)
+	}
+	assignment, _ := g.Assignment.Get()
+	for _, t := range assignment {
+		names = append(names, t.Topic)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func (r *Result) inScope(group, topic string, partition int32) bool {
+	owned := r.owned[group]
+	return owned == nil || slices.ContainsFunc(owned, func(t lag.TopicPartitions) bool {
+		return t.Topic == topic && slices.Contains(t.Partitions, partition)
+	})
+}
+
+// group returns the group of that name if the broker coordinates it, or nil.
+func (r *Result) group(coordinator int32, name string) *lag.Group {
+	i, found := slices.BinarySearchFunc(r.Groups, name, func(g lag.Group, name string) int { return strings.Compare(g.Name, name) })
+	if !found || int32(r.Groups[i].Coordinator) != coordinator {
+		return nil
+	}
+	return &r.Groups[i]
+}

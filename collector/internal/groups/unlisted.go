@@ -1,0 +1,80 @@
+package groups
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
+	"github.com/lso-exporter/lso-exporter/collector/internal/metadata"
+	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// CheckTopics handles the partitions that groups refer to and Metadata does not list.
+func (r *Reader) CheckTopics(ctx context.Context, round *broker.Round, source *metadata.Reader, result *Result) {
+	r.dropNewPartitions(source.Last(), result, func() *topology.Topology { return source.Refresh(ctx, round) })
+	reportHiddenTopics(ctx, round.Caller(broker.Required, broker.Groups).Budgeted(true).Half(), source, result)
+}
+
+// dropNewPartitions drops offsets on partitions that were created after the sweep's
+// Metadata response. They would look like orphans: offsets on deleted partitions. It
+// calls refresh only for orphans that the previous sweep did not have.
+func (r *Reader) dropNewPartitions(topo *topology.Topology, result *Result, refresh func() *topology.Topology) {
+	orphans, changed := make(map[topology.Key]bool), false
+	for key := range result.Committed {
+		if _, exists := topo.Index(key.Topic, key.Partition); exists {
+			continue
+		}
+		if topic := topo.Topic(key.Topic); topic == nil || topic.ErrorCode == 0 {
+			orphans[key], changed = true, changed || !r.orphans[key]
+		}
+	}
+	if r.orphans = orphans; !changed {
+		return
+	}
+	newer := refresh()
+	if newer == nil {
+		return
+	}
+	created := func(key topology.Key, orphan bool) bool {
+		_, exists := newer.Index(key.Topic, key.Partition)
+		return orphan && exists
+	}
+	for i := range result.Groups {
+		g := &result.Groups[i]
+		for j, t := range g.Commits {
+			g.Commits[j].Partitions = slices.DeleteFunc(t.Partitions, func(c lag.Commit) bool {
+				key := topology.Key{Topic: t.Topic, Partition: c.Partition}
+				return created(key, orphans[key])
+			})
+		}
+		g.Commits = slices.DeleteFunc(g.Commits, func(t lag.TopicCommits) bool { return len(t.Partitions) == 0 })
+	}
+	maps.DeleteFunc(orphans, created)
+}
+
+// reportHiddenTopics counts groups that are assigned a topic that the principal may
+// not describe. OffsetFetch omits such topics, so the group seems to have no offsets.
+func reportHiddenTopics(ctx context.Context, c broker.Caller, source *metadata.Reader, result *Result) {
+	consumers := make(map[string][]string) // by topic
+	for i := range result.Groups {
+		assignment, _ := result.Groups[i].Assignment.Get()
+		for _, t := range assignment {
+			if source.Last().Topic(t.Topic) == nil {
+				consumers[t.Topic] = append(consumers[t.Topic], result.Groups[i].Name)
+			}
+		}
+	}
+	topics := slices.Sorted(maps.Keys(consumers))
+	hidden := source.Hidden(ctx, c, topics)
+	for _, topic := range topics {
+		for _, group := range consumers[topic] {
+			if hidden[topic] {
+				c.Report(partitionError(group, topic, lag.APIMetadata, kerr.TopicAuthorizationFailed.Code))
+			}
+		}
+	}
+}

@@ -1,0 +1,63 @@
+package kafka
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+)
+
+// Routing says which connection may carry a request.
+type Routing struct {
+	// ClusterID is the cluster to which the broker must belong. Empty accepts any.
+	ClusterID string
+	// Discover updates the broker addresses from the Metadata response.
+	Discover bool
+	// Fresh uses a connection of its own, which resolves the address again.
+	Fresh bool
+	// Pipeline, unless 0, lets requests with the same value share a connection.
+	Pipeline uint64
+}
+
+// A Trace accompanies one request in its context, like an httptrace.ClientTrace.
+// It lets the caller time connection setup apart from the request, also through
+// a Client that wraps a Network.
+type Trace struct {
+	Routing
+	setup atomic.Pointer[setup]
+}
+
+// setup times the dial, TLS handshake, authentication and cluster check of one
+// connection.
+type setup struct {
+	began time.Time
+	took  atomic.Int64 // 0 until it has succeeded
+}
+
+func (s *setup) finish() { s.took.CompareAndSwap(0, max(1, int64(time.Since(s.began)))) }
+
+// Setup returns how long the request has waited for a new connection, and whether
+// that connection is still not established.
+func (t *Trace) Setup() (took time.Duration, connecting bool) {
+	s := t.setup.Load()
+	if s == nil {
+		return 0, false
+	}
+	if took := s.took.Load(); took > 0 {
+		return time.Duration(took), false
+	}
+	return time.Since(s.began), true
+}
+
+type traceKey struct{}
+
+// WithTrace returns a context that carries t.
+func WithTrace(ctx context.Context, t *Trace) context.Context {
+	return context.WithValue(ctx, traceKey{}, t)
+}
+
+func traceOf(ctx context.Context) *Trace {
+	if t, ok := ctx.Value(traceKey{}).(*Trace); ok {
+		return t
+	}
+	return &Trace{}
+}

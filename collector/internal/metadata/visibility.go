@@ -1,0 +1,81 @@
+package metadata
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Kafka omits the resources that a principal may not describe, without an error. A
+// request for a resource by name distinguishes "denied" from "does not exist".
+
+// MayDescribeTopic probes the Describe ACL for a topic name.
+func MayDescribeTopic(ctx context.Context, c broker.Caller, id int32, name string) (may lag.Optional[bool]) {
+	if resp, failure := broker.Get[*kmsg.MetadataResponse](ctx, c, id, kafka.Metadata(name)); failure == "" && len(resp.Topics) == 1 {
+		may = lag.Known(!kafka.Denied(resp.Topics[0].ErrorCode))
+	}
+	return may
+}
+
+// MayDescribeGroup probes the Describe ACL for a group name. Any broker will do,
+// because authorization precedes the coordinator check.
+func MayDescribeGroup(ctx context.Context, c broker.Caller, id int32, name string) (may lag.Optional[bool]) {
+	req := &kmsg.DescribeGroupsRequest{Groups: []string{name}}
+	if resp, failure := broker.Get[*kmsg.DescribeGroupsResponse](ctx, c, id, req); failure == "" && len(resp.Groups) == 1 {
+		may = lag.Known(!kafka.Denied(resp.Groups[0].ErrorCode))
+	}
+	return may
+}
+
+// MayDescribeID probes the Describe ACL for a transactional ID.
+func MayDescribeID(ctx context.Context, c broker.Caller, id int32, name string) (may lag.Optional[bool]) {
+	req := &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{name}}
+	if resp, failure := broker.Get[*kmsg.DescribeTransactionsResponse](ctx, c, id, req); failure == "" && len(resp.TransactionStates) == 1 {
+		may = lag.Known(!kafka.Denied(resp.TransactionStates[0].ErrorCode))
+	}
+	return may
+}
+
+// ReportErrors counts the topics that Metadata returned an error for. If it returned
+// no topic at all, it probes a name like the monitored ones for a missing ACL. Access
+// to only some topics is not an error.
+func (r *Reader) ReportErrors(ctx context.Context, round *broker.Round, probe string) {
+	for _, t := range r.last.Topics {
+		if t.ErrorCode != 0 {
+			round.Errors.Add(broker.CodeError(lag.TopicResource(t.Name), lag.APIMetadata, t.ErrorCode), broker.Offsets)
+		}
+	}
+	if noneRequested := r.query.names != nil && len(r.query.names) == 0; noneRequested || len(r.last.Topics) > 0 {
+		return
+	}
+	c := round.Caller(broker.Required, broker.Offsets, broker.Groups).Budgeted(true)
+	if MayDescribeTopic(ctx, c, round.Any(r.source), probe) == lag.Known(false) {
+		c.Report(lag.Miss{
+			Kind: lag.MissUnauthorized, Resource: lag.Resource{Type: lag.ResourceAllTopics}, API: lag.APIMetadata,
+			Detail: "not authorized to list topics: grant Describe on topics",
+		})
+	}
+}
+
+// Hidden returns which of some sorted, unlisted topics the principal may not
+// describe. It remembers each result for as long as the topic is passed again.
+func (r *Reader) Hidden(ctx context.Context, c broker.Caller, topics []string) map[string]bool {
+	maps.DeleteFunc(r.hidden, func(name string, _ bool) bool { _, found := slices.BinarySearch(topics, name); return !found })
+	unknown := slices.DeleteFunc(slices.Clone(topics), func(name string) bool { _, known := r.hidden[name]; return known })
+	if len(unknown) > 0 {
+		broker.Send(ctx, c, c.Any(r.source), kafka.Metadata(unknown...), func(resp *kmsg.MetadataResponse, _ broker.Origin) {
+			for _, t := range resp.Topics {
+				if t.ErrorCode != 0 {
+					r.hidden[kafka.String(t.Topic)] = kafka.Denied(t.ErrorCode)
+				}
+			}
+		})
+	}
+	return r.hidden
+}

@@ -1,0 +1,181 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+const (
+	// maxTailPasses limits the Fetch requests per leader and sweep.
+	maxTailPasses  = 8
+	tailFetchBytes = 1 << 20 // per partition
+)
+
+var stateTopic = lag.TopicResource(kafka.TransactionStateTopic)
+
+// A Tail reads the records that are appended to __transaction_state.
+type Tail struct {
+	application func(id string) string
+	next        map[int32]int64 // the first unread offset of each partition
+	seen        bool            // Metadata has listed the topic
+	// absentAt is when the topic was last missing before it was first seen. It is then
+	// read from the start. Older records show that it was only hidden, and are skipped.
+	absentAt time.Time
+}
+
+// NewTail returns a tail that starts at the current end of the log.
+func NewTail(application func(id string) string) *Tail {
+	return &Tail{application: application, next: make(map[int32]int64)}
+}
+
+// Read returns the records appended since the last call.
+func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coordinators) (records []lag.TransactionRecord) {
+	switch {
+	case t.seen:
+	case len(leaders) == 0:
+		t.absentAt = c.Now()
+	case !t.absentAt.IsZero():
+		for n := range leaders {
+			t.next[int32(n)] = 0
+		}
+	}
+	t.seen = t.seen || len(leaders) > 0
+	t.findEnds(ctx, c.As(lag.APITransactionLogEnds), leaders)
+	behind := slices.Sorted(maps.Keys(t.next))
+	for pass := 0; pass < maxTailPasses && len(behind) > 0; pass++ {
+		requests := t.requests(leaders, behind)
+		behind = nil
+		broker.SendAll(ctx, c.As(lag.APITransactionLog), requests, func(resp *kmsg.FetchResponse, from broker.Origin) {
+			if resp.ErrorCode != 0 {
+				c.ReportCode(lag.BrokerResource(from.Broker), lag.APITransactionLog, resp.ErrorCode)
+				return
+			}
+			for _, topic := range resp.Topics {
+				for _, result := range topic.Partitions {
+					records = append(records, t.apply(c, &result)...)
+					if next, ok := t.next[result.Partition]; ok && result.ErrorCode == 0 && next < result.HighWatermark {
+						behind = append(behind, result.Partition)
+					}
+				}
+			}
+		})
+	}
+	return records
+}
+
+// findEnds gives each partition without a position its HWM.
+func (t *Tail) findEnds(ctx context.Context, c broker.Caller, leaders topology.Coordinators) {
+	queries := make(map[int32]kafka.OffsetQuery)
+	for n, term := range leaders {
+		if _, known := t.next[int32(n)]; !known && term.Leader >= 0 {
+			id := int32(term.Leader)
+			queries[id] = queries[id].With(kafka.TransactionStateTopic, int32(n), term.Epoch, kafka.TimestampLatest)
+		}
+	}
+	requests := make(broker.Requests)
+	for id, query := range queries {
+		requests.Add(id, query.Request(kafka.ReplicaConsumer, 0))
+	}
+	broker.SendAll(ctx, c, requests, func(resp *kmsg.ListOffsetsResponse, _ broker.Origin) {
+		for _, result := range kafka.Offsets(resp) {
+			if result.ErrorCode != 0 {
+				c.ReportCode(stateTopic, lag.APITransactionLogEnds, result.ErrorCode)
+			} else {
+				t.next[result.Partition] = result.Offset
+			}
+		}
+	})
+}
+
+func (t *Tail) requests(leaders topology.Coordinators, partitions []int32) broker.Requests {
+	requests := make(broker.Requests)
+	for n, term := range leaders {
+		id, key := int32(term.Leader), topology.Key{Topic: kafka.TransactionStateTopic, Partition: int32(n)}
+		if id < 0 || !slices.Contains(partitions, key.Partition) {
+			continue
+		}
+		if requests[id] == nil {
+			requests.Add(id, newFetch(0))
+		}
+		addPartition(requests[id][0].(*kmsg.FetchRequest), key, term.Epoch, t.next[key.Partition], tailFetchBytes)
+	}
+	return requests
+}
+
+// apply decodes one partition and advances its position. After a truncation or a
+// corrupt batch, the partition starts again at its end.
+func (t *Tail) apply(c broker.Caller, result *kmsg.FetchResponseTopicPartition) (records []lag.TransactionRecord) {
+	from, requested := t.next[result.Partition]
+	if !requested {
+		return nil
+	}
+	if result.ErrorCode != 0 {
+		if result.ErrorCode == kerr.OffsetOutOfRange.Code {
+			delete(t.next, result.Partition)
+		}
+		c.ReportCode(stateTopic, lag.APITransactionLog, result.ErrorCode)
+		return nil
+	}
+	report := func(err error) {
+		c.Report(lag.Miss{Kind: lag.MissOther, Resource: stateTopic, API: lag.APITransactionLog, Detail: fmt.Sprintf("%s: %v", lag.APITransactionLog, err)})
+	}
+	read, next := decode(result, from, kgo.ReadUncommitted())
+	for _, r := range read.Records {
+		if record, err := parseRecord(r); err != nil {
+			report(err)
+		} else if record.ID != "" && r.Timestamp.After(t.absentAt.Add(-clockTolerance)) {
+			record.Application = t.application(record.ID)
+			records = append(records, record)
+		}
+	}
+	if t.next[result.Partition] = max(from, next); read.Err != nil {
+		report(read.Err)
+		delete(t.next, result.Partition)
+	}
+	return records
+}
+
+// clockTolerance allows for the duration of a sweep and for a broker's clock.
+const clockTolerance = time.Minute
+
+// parseRecord decodes a record. The ID is empty for a record of another type.
+func parseRecord(r *kgo.Record) (record lag.TransactionRecord, err error) {
+	var key kmsg.TxnMetadataKey
+	if key.ReadFrom(r.Key) != nil || key.Version != 0 {
+		return record, nil
+	}
+	record = lag.TransactionRecord{ID: key.TransactionalID, Appended: r.Timestamp}
+	if r.Value == nil {
+		return record, nil
+	}
+	var value kmsg.TxnMetadataValue
+	if value.ReadFrom(r.Value) != nil || value.Version > 1 { // kmsg accepts future versions
+		return record, errors.New("unknown record format")
+	}
+	record.State, record.Timeout = logStates[value.State], time.Duration(value.TimeoutMillis)*time.Millisecond
+	record.Start, record.LastUpdate = kafka.Time(value.StartTimestamp), kafka.Time(value.LastUpdateTimestamp)
+	for _, topic := range value.Topics {
+		record.Partitions += len(topic.Partitions)
+	}
+	return record, nil
+}
+
+var logStates = map[kmsg.TransactionState]lag.TransactionState{
+	kmsg.TransactionStateEmpty: lag.Empty, kmsg.TransactionStateOngoing: lag.Ongoing,
+	kmsg.TransactionStatePrepareCommit: lag.PrepareCommit, kmsg.TransactionStatePrepareAbort: lag.PrepareAbort,
+	kmsg.TransactionStateCompleteCommit: lag.CompleteCommit, kmsg.TransactionStateCompleteAbort: lag.CompleteAbort,
+	kmsg.TransactionStateDead: "Dead", kmsg.TransactionStatePrepareEpochFence: "PrepareEpochFence",
+}

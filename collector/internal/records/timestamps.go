@@ -1,0 +1,81 @@
+package records
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+const (
+	// maxPasses limits the lookups per partition and sweep. Each depends on the last.
+	maxPasses = 4
+	// maxTimestamps limits the partitions per leader and pass.
+	maxTimestamps = 1000
+)
+
+// ReadTimestamps adds Datings to the partitions of topo, calling wants before each pass.
+// ListOffsets maps a time to an offset (KIP-79), so the time of an offset takes a search.
+func (r *Reader) ReadTimestamps(ctx context.Context, round *broker.Round, topo *topology.Topology, wants func() []lag.WantedDate) {
+	c := round.Caller(broker.Optional, broker.Groups).As(lag.APITimestamps)
+	open := make(map[int]time.Time) // requested and not answered, so not requested again
+	for pass := 0; pass < maxPasses && (pass == 0 || round.Unhurried()); pass++ {
+		var indexes []int
+		wanted, perLeader := make(map[int]lag.WantedDate), make(map[lag.BrokerID]int)
+		for _, want := range wants() {
+			i, ok := topo.Index(want.Topic, want.Partition)
+			if _, failed := open[i]; ok && !failed && perLeader[topo.Partitions[i].Leader] < maxTimestamps {
+				perLeader[topo.Partitions[i].Leader]++
+				indexes, wanted[i] = append(indexes, i), want
+			}
+		}
+		if len(indexes) == 0 {
+			return
+		}
+		r.learnTiering(ctx, round, topo, indexes)
+		requests := r.batch(topo, indexes, func(batch []int) kmsg.Request {
+			var query kafka.OffsetQuery
+			for _, i := range slices.Sorted(slices.Values(batch)) {
+				open[i] = r.timestamp(wanted[i])
+				query = query.With(wanted[i].Topic, wanted[i].Partition, topo.Partitions[i].LeaderEpoch, open[i].UnixMilli())
+			}
+			return query.Request(kafka.ReplicaConsumer, 0)
+		})
+		broker.SendAll(ctx, c, requests, func(resp *kmsg.ListOffsetsResponse, from broker.Origin) {
+			applyTimestamps(c, topo, from.Broker, resp, open)
+		})
+	}
+}
+
+// timestamp returns the time to look up. On a topic that is or may be tiered, a search
+// moves back from the present instead of starting in the oldest, coldest segment.
+func (r *Reader) timestamp(want lag.WantedDate) time.Time {
+	if tiered, checked := r.tiered[want.Topic]; checked && tiered != lag.Known(false) && !want.Recent.IsZero() {
+		return want.Recent
+	}
+	return want.Timestamp
+}
+
+func applyTimestamps(c broker.Caller, topo *topology.Topology, leader int32, resp *kmsg.ListOffsetsResponse, open map[int]time.Time) {
+	for topic, result := range kafka.Offsets(resp) {
+		i, led := topo.LedBy(leader, topic, result.Partition)
+		switch asked, requested := open[i]; {
+		case !led || !requested:
+		case result.ErrorCode != 0:
+			reportRefusal(c, leader, topic, lag.APITimestamps, result.ErrorCode)
+		default:
+			d := lag.Dating{Asked: asked}
+			if result.Offset >= 0 {
+				d.Offset, d.Dated = lag.Known(lag.Offset(result.Offset)), time.UnixMilli(result.Timestamp)
+			}
+			topo.Partitions[i].Datings = append(topo.Partitions[i].Datings, d)
+			delete(open, i)
+		}
+	}
+}

@@ -1,0 +1,229 @@
+// Package topology indexes a Metadata response: brokers, topics, partitions and
+// their leaders.
+package topology
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// describeBit is the Describe operation in a set of authorized operations (KIP-430).
+const describeBit = 1 << 8
+
+// Topology is the cluster as one Metadata response describes it.
+type Topology struct {
+	Cluster lag.Cluster
+	// Topics holds the topics that the filter accepts, sorted by name.
+	Topics []Topic
+	// Partitions holds the partitions of Topics in order. Readers address them by
+	// index and store what they read in them.
+	Partitions []lag.Partition
+
+	// The leaders of the internal topics, regardless of the filter. They are empty
+	// if the topic does not exist or is hidden.
+	TransactionState, ConsumerOffsets Coordinators
+
+	// DescribesCluster reports that the principal has the Describe ACL on the cluster.
+	DescribesCluster bool
+
+	replicas [][]int32 // by partition index
+	byName   map[string]int
+	rejected Examples
+	filter   func(topic string) bool
+}
+
+// Topic is one topic. Its partitions are Topology.Partitions[First:End].
+type Topic struct {
+	Name       string
+	ID         lag.TopicID
+	Internal   bool
+	ErrorCode  int16
+	First, End int
+}
+
+// Key identifies a partition across sweeps.
+type Key struct {
+	Topic     string
+	Partition int32
+}
+
+// Coordinators holds the leader of each partition of an internal topic.
+type Coordinators []lag.Term
+
+// Excludes reports whether a broker is known not to lead the partition that stores
+// a group or transactional ID.
+func (c Coordinators) Excludes(broker int32, name string) bool {
+	return len(c) > 0 && int32(c[lag.Keeper(name, len(c))].Leader) != broker
+}
+
+// New indexes the topics of resp that filter accepts. It reorders resp.
+func New(resp *kmsg.MetadataResponse, filter func(topic string) bool) *Topology {
+	t := &Topology{Cluster: clusterOf(resp), DescribesCluster: resp.AuthorizedOperations&describeBit != 0, filter: filter}
+	var accepted []*kmsg.MetadataResponseTopic
+	partitions := 0
+	for i := range resp.Topics {
+		topic := &resp.Topics[i]
+		name := kafka.String(topic.Topic)
+		switch {
+		case topic.ErrorCode != 0:
+			topic.Partitions = nil
+		case name == kafka.TransactionStateTopic:
+			t.TransactionState = coordinatorsOf(topic.Partitions)
+		case name == kafka.ConsumerOffsetsTopic:
+			t.ConsumerOffsets = coordinatorsOf(topic.Partitions)
+		}
+		if name != "" && filter(name) {
+			accepted = append(accepted, topic)
+			partitions += len(topic.Partitions)
+		} else if name != "" && !isInternal(name) {
+			t.rejected.Add(name)
+		}
+	}
+	slices.SortFunc(accepted, func(a, b *kmsg.MetadataResponseTopic) int { return strings.Compare(*a.Topic, *b.Topic) })
+	t.Topics, t.byName = make([]Topic, 0, len(accepted)), make(map[string]int, len(accepted))
+	t.Partitions, t.replicas = make([]lag.Partition, 0, partitions), make([][]int32, 0, partitions)
+	for _, topic := range accepted {
+		t.add(topic)
+	}
+	return t
+}
+
+// add appends a topic. Duplicate topics and partitions are ignored.
+func (t *Topology) add(from *kmsg.MetadataResponseTopic) {
+	if t.Topic(*from.Topic) != nil {
+		return
+	}
+	topic := Topic{Name: *from.Topic, ID: from.TopicID, Internal: from.IsInternal, ErrorCode: from.ErrorCode, First: len(t.Partitions)}
+	slices.SortFunc(from.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return cmp.Compare(a.Partition, b.Partition) })
+	for i := range from.Partitions {
+		if p := &from.Partitions[i]; i == 0 || p.Partition != from.Partitions[i-1].Partition {
+			t.Partitions, t.replicas = append(t.Partitions, partitionOf(p)), append(t.replicas, p.Replicas)
+		}
+	}
+	topic.End = len(t.Partitions)
+	t.byName[topic.Name] = len(t.Topics)
+	t.Topics = append(t.Topics, topic)
+}
+
+func clusterOf(resp *kmsg.MetadataResponse) lag.Cluster {
+	c := lag.Cluster{ID: kafka.String(resp.ClusterID), Controller: lag.BrokerID(resp.ControllerID)}
+	for _, b := range resp.Brokers {
+		c.Brokers = append(c.Brokers, lag.Broker{ID: lag.BrokerID(b.NodeID), Host: b.Host, Port: b.Port, Rack: kafka.String(b.Rack)})
+	}
+	slices.SortFunc(c.Brokers, func(a, b lag.Broker) int { return cmp.Compare(a.ID, b.ID) })
+	return c
+}
+
+func coordinatorsOf(partitions []kmsg.MetadataResponseTopicPartition) Coordinators {
+	leaders := slices.Repeat(Coordinators{{Leader: lag.NoBroker}}, len(partitions))
+	for i := range partitions {
+		if p := partitionOf(&partitions[i]); p.Number >= 0 && int(p.Number) < len(leaders) {
+			leaders[p.Number] = TermOf(&p)
+		}
+	}
+	return leaders
+}
+
+func partitionOf(p *kmsg.MetadataResponseTopicPartition) lag.Partition {
+	leader := lag.BrokerID(p.Leader)
+	if leader < 0 {
+		leader = lag.NoBroker
+	}
+	preferred := lag.NoBroker
+	if len(p.Replicas) > 0 {
+		preferred = lag.BrokerID(p.Replicas[0])
+	}
+	return lag.Partition{
+		Number: p.Partition, Leader: leader, LeaderEpoch: lag.LeaderEpoch(p.LeaderEpoch),
+		Replicas: len(p.Replicas), InSync: len(p.ISR), Preferred: preferred,
+	}
+}
+
+// TermOf returns the leader and leader epoch of a partition.
+func TermOf(p *lag.Partition) lag.Term { return lag.Term{Leader: p.Leader, Epoch: p.LeaderEpoch} }
+
+// Topic returns a topic by name, or nil.
+func (t *Topology) Topic(name string) *Topic {
+	if i, ok := t.byName[name]; ok {
+		return &t.Topics[i]
+	}
+	return nil
+}
+
+// Index returns the index of a partition in Partitions.
+func (t *Topology) Index(name string, number int32) (int, bool) {
+	topic := t.Topic(name)
+	if topic == nil {
+		return 0, false
+	}
+	if i := topic.First + int(number); number >= 0 && i < topic.End && t.Partitions[i].Number == number {
+		return i, true
+	}
+	i, ok := slices.BinarySearchFunc(t.Partitions[topic.First:topic.End], number,
+		func(p lag.Partition, number int32) int { return cmp.Compare(p.Number, number) })
+	return topic.First + i, ok
+}
+
+// LedBy is Index for the partitions that a broker leads. Readers use it to ignore
+// what a broker returns about any other partition.
+func (t *Topology) LedBy(broker int32, topic string, number int32) (int, bool) {
+	i, ok := t.Index(topic, number)
+	return i, ok && int32(t.Partitions[i].Leader) == broker
+}
+
+// TopicAt returns the topic of the partition at an index.
+func (t *Topology) TopicAt(index int) *Topic {
+	return &t.Topics[sort.Search(len(t.Topics), func(i int) bool { return t.Topics[i].End > index })]
+}
+
+// KeyAt returns the key of the partition at an index.
+func (t *Topology) KeyAt(index int) Key {
+	return Key{t.TopicAt(index).Name, t.Partitions[index].Number}
+}
+
+// ReplicasAt returns the brokers that host the partition at an index.
+func (t *Topology) ReplicasAt(index int) []int32 { return t.replicas[index] }
+
+// All iterates over the partition indexes, with their topics.
+func (t *Topology) All() iter.Seq2[int, *Topic] {
+	return func(yield func(int, *Topic) bool) {
+		for k := range t.Topics {
+			for i := t.Topics[k].First; i < t.Topics[k].End; i++ {
+				if !yield(i, &t.Topics[k]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Intern returns a shared copy of a topic name and whether the filter accepts it.
+func (t *Topology) Intern(name string) (shared string, accepted bool) {
+	if topic := t.Topic(name); topic != nil {
+		return topic.Name, true
+	}
+	return name, t.filter(name)
+}
+
+// Unmatched reports a filter that rejects every application topic, unless it selects
+// only internal topics on purpose.
+func (t *Topology) Unmatched() []lag.Unmatched {
+	if len(t.rejected) == 0 || slices.ContainsFunc(t.Topics, func(topic Topic) bool { return !isInternal(topic.Name) }) ||
+		len(t.Topics) > 0 && !t.filter(kafka.UnusedTopic) {
+		return nil
+	}
+	return []lag.Unmatched{{Selection: lag.SelectTopics, Examples: t.rejected}}
+}
+
+func isInternal(topic string) bool { return strings.HasPrefix(topic, "__") }
+
+// IsRedpanda reports whether the cluster ID has the prefix that Redpanda adds.
+func (t *Topology) IsRedpanda() bool { return strings.HasPrefix(t.Cluster.ID, "redpanda.") }

@@ -1,0 +1,182 @@
+package txn
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// maxFinished limits the producers of a partition that are candidates for an
+// unreplicated transaction marker, to those that finished last.
+const maxFinished = 1000
+
+// leaders is the part of a lookup that goes to partition leaders.
+type leaders struct {
+	caller  broker.Caller
+	topo    *topology.Topology
+	targets map[int32][]target // by leader, in index order
+}
+
+// target returns the selected partition that a leader's result refers to, or nil.
+func (l leaders) target(leader int32, topic string, number int32) (*lag.Partition, *stall) {
+	index, ok := l.topo.Index(topic, number)
+	i, found := slices.BinarySearchFunc(l.targets[leader], index, func(t target, index int) int { return t.index - index })
+	if !ok || !found {
+		return nil, nil
+	}
+	return &l.topo.Partitions[index], l.targets[leader][i].stall
+}
+
+// describeProducers returns the producers to find transactions for. The value is true
+// for a blocker, and false for a producer whose marker may be unreplicated.
+//
+// A response can be of any size. The first pass includes only a few partitions whose
+// number of producers is unknown; the second assumes that the rest are similar.
+func (l leaders) describeProducers(ctx context.Context) map[lag.ProducerID]bool {
+	wanted := make(map[lag.ProducerID]bool)
+	remaining := maps.Clone(l.targets)
+	for _, maxUnknown := range []int{kafka.FirstProducerBatch, MaxLookups} {
+		requests := make(broker.Requests)
+		for leader, targets := range remaining {
+			requests[leader], remaining[leader] = l.producerRequests(leader, targets, maxUnknown)
+		}
+		failures := sendAll(ctx, l.caller, requests, func(resp *kmsg.DescribeProducersResponse, from broker.Origin) {
+			for _, t := range resp.Topics {
+				for _, result := range t.Partitions {
+					l.applyProducers(from.Broker, t.Topic, result, wanted)
+				}
+			}
+		})
+		for leader, kind := range failures {
+			for _, t := range l.targets[leader] {
+				if lookup := l.topo.Partitions[t.index].Lookup; lookup.ProducersFailed == lag.ReasonBudget {
+					lookup.ProducersFailed = leaderReason(kind)
+				}
+			}
+		}
+	}
+	return wanted
+}
+
+func (l leaders) producerRequests(leader int32, targets []target, maxUnknown int) (requests []kmsg.Request, deferred []target) {
+	largest := 0
+	for _, t := range l.targets[leader] {
+		rows, _ := t.stall.rows.Get()
+		largest = max(largest, rows)
+	}
+	var req *kmsg.DescribeProducersRequest
+	total := 0
+	for _, t := range targets {
+		rows, known := t.stall.rows.Get()
+		if !known {
+			if maxUnknown--; maxUnknown < 0 {
+				deferred = append(deferred, t)
+				continue
+			}
+			rows = largest
+		}
+		if total += 1 + rows; req == nil || total > kafka.MaxProducers {
+			req, total = kmsg.NewPtrDescribeProducersRequest(), 1+rows
+			requests = append(requests, req)
+		}
+		key := l.topo.KeyAt(t.index)
+		kafka.AddProducerPartition(req, key.Topic, key.Partition)
+	}
+	return requests, deferred
+}
+
+func (l leaders) applyProducers(leader int32, topic string, result kmsg.DescribeProducersResponseTopicPartition, wanted map[lag.ProducerID]bool) {
+	p, stall := l.target(leader, topic, result.Partition)
+	if p == nil {
+		return
+	}
+	if result.ErrorCode != 0 {
+		p.Lookup.ProducersFailed = leaderReason(l.caller.ReportCode(lag.TopicResource(topic), lag.APIDescribeProducers, result.ErrorCode))
+		return
+	}
+	stall.rows = lag.Known(len(result.ActiveProducers))
+	p.Lookup.ProducersFailed, p.Lookup.Producers = lag.ReasonNone, producersOf(result.ActiveProducers, true)
+	// Redpanda truncates start offsets to 32 bits and omits those below the local log.
+	p.Lookup.StartsUnreliable = l.topo.IsRedpanda()
+	ids, blocker := p.WantedProducers()
+	if !blocker {
+		p.Lookup.Producers = append(p.Lookup.Producers, producersOf(result.ActiveProducers, false)...)
+		ids, _ = p.WantedProducers()
+	}
+	for _, id := range ids {
+		wanted[id] = wanted[id] || blocker
+	}
+}
+
+// producersOf returns the producers with or without an open transaction, by ID.
+func producersOf(rows []kmsg.DescribeProducersResponseTopicPartitionActiveProducer, open bool) []lag.Producer {
+	var producers []lag.Producer
+	for _, row := range rows {
+		if start := kafka.NonNegative[lag.Offset](row.CurrentTxnStartOffset); start.IsKnown() == open {
+			producers = append(producers, lag.Producer{
+				ID: lag.ProducerID(row.ProducerID), Epoch: lag.ProducerEpoch(row.ProducerEpoch), Start: start,
+				CoordinatorEpoch: lag.CoordinatorEpoch(row.CoordinatorEpoch), LastTimestamp: kafka.Time(row.LastTimestamp),
+			})
+		}
+	}
+	if !open && len(producers) > maxFinished {
+		slices.SortFunc(producers, func(a, b lag.Producer) int { return b.LastTimestamp.Compare(a.LastTimestamp) })
+		producers = producers[:maxFinished]
+	}
+	slices.SortFunc(producers, func(a, b lag.Producer) int { return cmp.Compare(a.ID, b.ID) })
+	return producers
+}
+
+// readAgain reads the LSOs once more. If coverage is not nil, the same requests check
+// the leader epochs of __transaction_state for it.
+func (l leaders) readAgain(ctx context.Context, coverage *coverage) {
+	queries := make(map[int32]kafka.OffsetQuery)
+	for leader, targets := range l.targets {
+		for _, t := range targets {
+			p := &l.topo.Partitions[t.index]
+			queries[leader] = queries[leader].With(l.topo.TopicAt(t.index).Name, p.Number, p.LeaderEpoch, kafka.TimestampLatest)
+		}
+	}
+	if coverage != nil && coverage.complete() {
+		for n, term := range l.topo.TransactionState {
+			leader := int32(term.Leader)
+			if p, _ := l.target(leader, kafka.TransactionStateTopic, int32(n)); p == nil {
+				queries[leader] = queries[leader].With(kafka.TransactionStateTopic, int32(n), term.Epoch, kafka.TimestampLatest)
+			}
+		}
+	}
+	requests := make(broker.Requests)
+	for leader, query := range queries {
+		requests.Add(leader, query.Request(kafka.ReplicaConsumer, kafka.ReadCommitted))
+	}
+	failures := sendAll(ctx, l.caller.As(lag.APILastStableAgain), requests, func(resp *kmsg.ListOffsetsResponse, from broker.Origin) {
+		for topic, result := range kafka.Offsets(resp) {
+			if coverage != nil && topic == kafka.TransactionStateTopic {
+				coverage.applyEpochCheck(from.Broker, result)
+			}
+			switch p, _ := l.target(from.Broker, topic, result.Partition); {
+			case p == nil:
+			case result.ErrorCode != 0:
+				p.Lookup.LastStableFailed = leaderReason(l.caller.ReportCode(lag.TopicResource(topic), lag.APILastStableAgain, result.ErrorCode))
+			default:
+				p.Lookup.LastStableFailed, p.Lookup.LastStable = lag.ReasonNone, lag.Reading{Offset: lag.Offset(result.Offset), Within: from.Window}
+			}
+		}
+	})
+	for leader, kind := range failures {
+		for _, t := range l.targets[leader] {
+			l.topo.Partitions[t.index].Lookup.LastStableFailed = leaderReason(kind)
+		}
+		if coverage != nil {
+			coverage.silent[leader] = coordinatorReason(kind)
+		}
+	}
+}

@@ -1,0 +1,165 @@
+// Package txn finds the transactions that block stalled partitions, counts
+// transactional IDs, and finds the partitions of a scope of transactional IDs.
+package txn
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Options configures a Reader.
+type Options struct {
+	// LookUpAfter is how long an LSO must stay unchanged before it is looked up.
+	LookUpAfter time.Duration
+	// ExternalAuthorization reports that the ACLs do not show which IDs are hidden.
+	ExternalAuthorization bool
+}
+
+// A Reader looks up blockers.
+type Reader struct {
+	options     Options
+	stalls      stalls
+	scanPeriods scanPeriods
+	denied      bool // the last coverage proof was denied an ID
+}
+
+// NewReader returns a reader.
+func NewReader(options Options) *Reader {
+	return &Reader{options: options, stalls: stalls{leadersSeen: make(map[lag.BrokerID]bool)}, scanPeriods: make(scanPeriods)}
+}
+
+// Lookup sets the Lookup of each stalled partition in topo and returns what the
+// coordinators know, or nil if none was asked. Each step ends on all brokers before
+// the next begins. In any other order, a transaction that ends meanwhile would seem
+// to hang.
+//
+//	DescribeProducers     on the leaders of the stalled partitions
+//	ListTransactions      on all brokers, for the blocking producers
+//	DescribeTransactions  on the brokers that listed one
+//	ListOffsets           on the leaders, for the LSO again
+func (r *Reader) Lookup(ctx context.Context, round *broker.Round, topo *topology.Topology) *lag.Transactions {
+	c := round.Caller(broker.Lookup, broker.Transactions)
+	stalled := leaders{c, topo, r.stalls.update(topo, r.options.LookUpAfter)}
+	for leader, targets := range stalled.targets {
+		stalled.targets[leader] = limit(c, topo, leader, targets, r.options.LookUpAfter)
+	}
+	producers := stalled.describeProducers(ctx)
+	if len(producers) == 0 {
+		stalled.readAgain(ctx, nil)
+		return nil
+	}
+	coverage := newCoverage(c, topo)
+	found := listTransactions(ctx, coverage, producers)
+	result := &lag.Transactions{Found: found, Uncovered: coverage.unlistedReason()}
+	ids := make(map[int32][]string)
+	for _, t := range found {
+		ids[int32(t.Coordinator)] = append(ids[int32(t.Coordinator)], t.ID)
+		delete(producers, t.Producer)
+	}
+	if unlistedBlocker := slices.Contains(slices.Collect(maps.Values(producers)), true); unlistedBlocker {
+		r.addProbes(ctx, coverage, ids)
+		describeTransactions(ctx, coverage, ids, found)
+		stalled.readAgain(ctx, coverage)
+		coverage.conclude(result)
+		if r.denied = coverage.denied; r.denied {
+			reportIDsDenied(c)
+		}
+	} else {
+		describeTransactions(ctx, coverage, ids, found)
+		stalled.readAgain(ctx, nil)
+	}
+	r.scanPeriods.fill(ctx, c, found)
+	return result
+}
+
+// addProbes adds the IDs whose descriptions show whether the listing was complete.
+func (r *Reader) addProbes(ctx context.Context, coverage *coverage, ids map[int32][]string) {
+	var patterns []string
+	switch {
+	case len(coverage.partitions) == 0:
+		return
+	case r.options.ExternalAuthorization:
+		coverage.aclsUnknown = lag.ReasonAPIMissing
+	default:
+		patterns, coverage.aclsUnknown = aclProbes(ctx, coverage.caller)
+	}
+	if coverage.denied = r.denied && idsDenied(ctx, coverage.caller); !coverage.denied {
+		coverage.addProbes(ids, kafka.UnusedID, patterns)
+	}
+}
+
+func compareTransactions(a, b lag.Transaction) int {
+	return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Coordinator, b.Coordinator))
+}
+
+// listTransactions returns the sorted transactions of the blockers, and the decided
+// ones of the other producers.
+func listTransactions(ctx context.Context, coverage *coverage, producers map[lag.ProducerID]bool) (found []lag.Transaction) {
+	var ids []int64
+	for _, id := range slices.Sorted(maps.Keys(producers)) {
+		ids = append(ids, int64(id))
+	}
+	var requests []kmsg.ListTransactionsRequest
+	for part := range slices.Chunk(ids, maxIDs) {
+		req := kmsg.NewListTransactionsRequest()
+		req.ProducerIDFilters = part
+		requests = append(requests, req)
+	}
+	coverage.list(ctx, requests, func(coordinator int32, s kmsg.ListTransactionsResponseTransactionState) {
+		if blocker, wanted := producers[lag.ProducerID(s.ProducerID)]; blocker || wanted && decided(s.TransactionState) {
+			found = append(found, lag.Transaction{ID: s.TransactionalID, Producer: lag.ProducerID(s.ProducerID), Coordinator: lag.BrokerID(coordinator)})
+		}
+	})
+	slices.SortStableFunc(found, compareTransactions)
+	found = slices.CompactFunc(found, func(a, b lag.Transaction) bool { return compareTransactions(a, b) == 0 })
+	coordinators := coverage.topo.TransactionState
+	for i, t := range found {
+		// Without the leaders of __transaction_state, any possible rival casts doubt.
+		rival := len(coverage.unlisted) > 0 || i > 0 && found[i-1].ID == t.ID || i+1 < len(found) && found[i+1].ID == t.ID
+		found[i].Displaced = coordinators.Excludes(int32(t.Coordinator), t.ID) || len(coordinators) == 0 && rival
+	}
+	return found
+}
+
+// describeTransactions describes ids and completes the transactions in found.
+func describeTransactions(ctx context.Context, coverage *coverage, ids map[int32][]string, found []lag.Transaction) {
+	coverage.describe(ctx, ids, func(coordinator int32, s kmsg.DescribeTransactionsResponseTransactionState) {
+		i, ok := slices.BinarySearchFunc(found, lag.Transaction{ID: s.TransactionalID, Coordinator: lag.BrokerID(coordinator)}, compareTransactions)
+		switch {
+		case !ok:
+		case s.ErrorCode == kerr.TransactionalIDNotFound.Code: // it expired after the listing
+			found[i].Undescribed = lag.ReasonNotYetConfirmed
+		case s.ErrorCode != 0:
+			found[i].Undescribed = codeReason(s.ErrorCode)
+			coverage.caller.ReportCode(lag.BrokerResource(coordinator), lag.APIDescribeTransactions, s.ErrorCode)
+		default:
+			setDescription(&found[i], s)
+		}
+	})
+	for i, t := range found {
+		found[i].Undescribed = cmp.Or(t.Undescribed, coverage.silent[int32(t.Coordinator)], lag.ReasonBudget)
+	}
+}
+
+func setDescription(t *lag.Transaction, s kmsg.DescribeTransactionsResponseTransactionState) {
+	t.Undescribed, t.State, t.Described = lag.ReasonNone, lag.TransactionState(s.State), lag.ProducerID(s.ProducerID)
+	t.Timeout = time.Duration(s.TimeoutMillis) * time.Millisecond
+	if s.StartTimestamp >= 0 {
+		t.Start = lag.Known(time.UnixMilli(s.StartTimestamp))
+	}
+	t.Topics = make([]lag.TopicPartitions, len(s.Topics))
+	for i, topic := range s.Topics {
+		t.Topics[i] = lag.TopicPartitions{Topic: topic.Topic, Partitions: topic.Partitions}
+	}
+}

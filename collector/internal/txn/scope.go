@@ -1,0 +1,140 @@
+package txn
+
+import (
+	"context"
+	"maps"
+	"regexp"
+	"slices"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
+	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// ForgetAfter is how many consecutive complete listings must omit an ID before its
+// partitions leave the scope. A new coordinator briefly lists nothing, without an error.
+const ForgetAfter = 3
+
+// A Scope tracks the partitions that some transactional IDs write to. A partition
+// stays until its last writer expires, so that its series outlast each transaction.
+// A nil Scope contains every ID.
+type Scope struct {
+	pattern         *regexp.Regexp
+	patternRejected atomic.Bool // a broker's RE2 dialect does not accept it
+	writers         map[topology.Key]*writer
+}
+
+// writer is the ID that was last seen writing to a partition.
+type writer struct {
+	id      string
+	missing int // consecutive complete listings without it
+}
+
+// listing is what one broker returned about the scope's IDs.
+type listing struct {
+	ok       bool
+	ids      []string
+	rejected topology.Examples
+	writes   map[topology.Key]*writer
+}
+
+// NewScope returns the scope of the IDs that pattern matches, or nil for a nil pattern.
+func NewScope(pattern *regexp.Regexp) *Scope {
+	if pattern == nil {
+		return nil
+	}
+	return &Scope{pattern: pattern, writers: make(map[topology.Key]*writer)}
+}
+
+// Contains reports whether an ID is in the scope.
+func (s *Scope) Contains(id string) bool { return s == nil || s.pattern.MatchString(id) }
+
+// listRequest lists the scope's IDs. Brokers before Kafka 4.1 (KIP-1152) list all IDs.
+func (s *Scope) listRequest() *kmsg.ListTransactionsRequest {
+	req := kmsg.NewPtrListTransactionsRequest()
+	if s != nil && !s.patternRejected.Load() {
+		req.TransactionalIDPattern = kmsg.StringPtr(s.pattern.String())
+	}
+	return req
+}
+
+// Read returns the scope's partitions, and reports a pattern that matches no ID.
+func (s *Scope) Read(ctx context.Context, round *broker.Round, topo *topology.Topology) (keys []topology.Key, unmatched []lag.Unmatched) {
+	c := round.Caller(broker.Required, broker.Transactions).Budgeted(true).Half()
+	maps.DeleteFunc(s.writers, func(key topology.Key, _ *writer) bool { return topo.Topic(key.Topic) == nil })
+	listed, responded := make(map[string]bool), make(map[int32]bool)
+	var rejected topology.Examples
+	for i, l := range broker.Each(round, round.Brokers(), func(id int32) listing { return s.readBroker(ctx, c, topo, id) }) {
+		responded[round.Brokers()[i]] = l.ok
+		maps.Copy(s.writers, l.writes)
+		rejected.Add(l.rejected...)
+		for _, id := range l.ids {
+			listed[id] = true
+		}
+	}
+	complete := len(topo.TransactionState) > 0 && !slices.ContainsFunc(topo.TransactionState, func(t lag.Term) bool { return !responded[int32(t.Leader)] })
+	maps.DeleteFunc(s.writers, func(_ topology.Key, w *writer) bool {
+		if listed[w.id] {
+			w.missing = 0
+		} else if complete {
+			w.missing++
+		}
+		return w.missing >= ForgetAfter
+	})
+	if len(listed)+len(s.writers) == 0 && !round.Errors.Failed(broker.Transactions) {
+		unmatched = []lag.Unmatched{{Selection: lag.SelectScope, Examples: rejected}}
+	}
+	return slices.Collect(maps.Keys(s.writers)), unmatched
+}
+
+func (s *Scope) readBroker(ctx context.Context, c broker.Caller, topo *topology.Topology, id int32) (l listing) {
+	req := s.listRequest()
+	resp, failure := broker.Get[*kmsg.ListTransactionsResponse](ctx, c, id, req)
+	switch {
+	case failure != "":
+		return l
+	case resp.ErrorCode == kerr.InvalidRegularExpression.Code && req.TransactionalIDPattern != nil:
+		s.patternRejected.Store(true)
+		return s.readBroker(ctx, c, topo, id)
+	case resp.ErrorCode != 0:
+		c.ReportCode(lag.BrokerResource(id), lag.APIListTransactions, resp.ErrorCode)
+		return l
+	}
+	var open []string
+	for _, t := range resp.TransactionStates {
+		if !s.Contains(t.TransactionalID) {
+			l.rejected.Add(t.TransactionalID)
+			continue
+		}
+		l.ids = append(l.ids, t.TransactionalID)
+		if t.TransactionState == string(lag.Ongoing) || decided(t.TransactionState) {
+			open = append(open, t.TransactionalID)
+		}
+	}
+	l.ok, l.writes = true, make(map[topology.Key]*writer)
+	for i, req := range describeRequests(open) {
+		broker.Send(ctx, c.Budgeted(i == 0), id, req, func(resp *kmsg.DescribeTransactionsResponse, _ broker.Origin) {
+			for _, t := range resp.TransactionStates {
+				if t.ErrorCode != 0 && t.ErrorCode != kerr.TransactionalIDNotFound.Code {
+					c.ReportCode(lag.BrokerResource(id), lag.APIDescribeTransactions, t.ErrorCode)
+				}
+				l.addWrites(topo, t)
+			}
+		})
+	}
+	return l
+}
+
+func (l listing) addWrites(topo *topology.Topology, t kmsg.DescribeTransactionsResponseTransactionState) {
+	for _, topic := range t.Topics {
+		if name, accepted := topo.Intern(topic.Topic); accepted {
+			for _, n := range topic.Partitions {
+				l.writes[topology.Key{Topic: name, Partition: n}] = &writer{id: t.TransactionalID}
+			}
+		}
+	}
+}

@@ -1,0 +1,47 @@
+package collector
+
+import (
+	"github.com/lso-exporter/lso-exporter/collector/internal/groups"
+	"github.com/lso-exporter/lso-exporter/collector/internal/offsets"
+	"github.com/lso-exporter/lso-exporter/collector/internal/records"
+	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// advisor selects the lookups of a sweep. *lag.Tracker implements it.
+type advisor interface {
+	WantDates(*lag.Sample) []lag.WantedDate
+	WantFetches(*lag.Sample) []lag.WantedFetch
+	WantConfirmations(*lag.Sample) []lag.WantedConfirmation
+}
+
+// readers holds the readers whose state belongs to one cluster.
+type readers struct {
+	clusterID string
+
+	offsets  *offsets.Reader
+	groups   *groups.Reader
+	blockers *txn.Reader
+	ids      *txn.Scope
+	counter  *txn.Counter
+	records  *records.Reader
+	tail     *records.Tail
+}
+
+func newReaders(o *Options, clusterID string) *readers {
+	reserved := 3 // HWM, LSO and log end offset
+	if o.narrow() {
+		reserved++ // the log start offset follows the groups too
+	}
+	ids := txn.NewScope(o.TransactionalIDs)
+	return &readers{
+		clusterID: clusterID,
+		offsets:   offsets.NewReader(offsets.Options{LogEnd: o.enabled(Offsets), OnReadGap: o.Observer.ReadGap}),
+		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Names: o.GroupNames, Assigned: o.Assigned, Probe: o.SightGroup, ReservedRequests: reserved}),
+		blockers:  txn.NewReader(txn.Options{LookUpAfter: o.LookUpAfter, ExternalAuthorization: o.ExternalAuthorization}),
+		ids:       ids,
+		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.SightID},
+		records:   &records.Reader{},
+		tail:      records.NewTail(o.Application),
+	}
+}

@@ -1,0 +1,292 @@
+package collector
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// troubled returns three brokers with a lagging group and a hanging transaction.
+func troubled() *fake {
+	f := newFake(3)
+	f.stateTopic()
+	orders := f.calm("orders", 3)
+	orders.partitions[0].lso = 5
+	x := f.transaction("z", 3, 7, orders, 0, 0)
+	x.state, x.topics = "CompleteCommit", nil
+	f.group("g", 2).commit("orders", 1, 3)
+	return f
+}
+
+const (
+	allOffsets = "6 partitions"
+	allData    = allOffsets + ", lag 4, hanging none z"
+)
+
+// summary renders what a scrape of troubled would show now.
+func summary(v *lag.View) string {
+	if v == nil || v.Expired(time.Now()) {
+		return "no view"
+	}
+	behind := "unknown"
+	if len(v.Groups) > 0 && len(v.Groups[0].Topics) > 0 {
+		if n, ok := v.Groups[0].Topics[0].Partitions[0].HWMLag.Get(); ok {
+			behind = fmt.Sprint(n)
+		}
+	}
+	return fmt.Sprintf("%d partitions, lag %s, %s", v.PartitionsRead(), behind, blocker(v, "orders", 0))
+}
+
+// started runs a runner until the test ends.
+func started(t *testing.T, client Client, options Options) *Runner {
+	options.CensusPeriod, options.Jitter = time.Minute, -1
+	r := NewRunner(client, options)
+	go r.Run(t.Context())
+	return r
+}
+
+// holds checks every second for a while that the summary begins with want.
+func holds(t *testing.T, r *Runner, d time.Duration, want string, complete bool) {
+	t.Helper()
+	for began := time.Now(); time.Since(began) < d; time.Sleep(time.Second) {
+		if v := r.View(); !strings.HasPrefix(summary(v), want) || complete && !v.Complete() {
+			t.Fatalf("after %v: %s, want %s; missed %s", time.Since(began), summary(v), want, showMisses(cmp.Or(v, &lag.View{}).Missed))
+		}
+	}
+}
+
+// delay slows down the requests that match.
+func (f *fake) delay(d time.Duration, match func(broker int32, req kmsg.Request) bool) {
+	f.set(func() {
+		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+			if match(broker, req) {
+				time.Sleep(d)
+			}
+			return nil, nil
+		}
+	})
+}
+
+func isAPI(key kmsg.Key) func(int32, kmsg.Request) bool {
+	return func(_ int32, req kmsg.Request) bool { return req.Key() == key.Int16() }
+}
+
+// inBubble runs a subtest on a simulated clock.
+func inBubble(t *testing.T, name string, f func(*testing.T)) {
+	t.Run(name, func(t *testing.T) { synctest.Test(t, f) })
+}
+
+func TestSlowClusterGivesCompleteDataLessOften(t *testing.T) {
+	for _, latency := range []time.Duration{550 * time.Millisecond, 600 * time.Millisecond, 1200 * time.Millisecond, 3 * time.Second} {
+		for _, healthyFor := range []time.Duration{0, 5 * time.Second} {
+			inBubble(t, fmt.Sprint(latency, " after ", healthyFor), func(t *testing.T) {
+				f, slowFrom := troubled(), time.Now().Add(healthyFor)
+				f.delay(latency, func(int32, kmsg.Request) bool { return !time.Now().Before(slowFrom) })
+				r := started(t, new(wired).client(t, f), Options{})
+				time.Sleep(healthyFor + 2*time.Minute)
+				holds(t, r, 4*time.Minute, allData, true)
+				if v := r.View(); v.Period < v.Ended.Sub(v.Started) {
+					t.Errorf("the interval %v is shorter than a sweep", v.Period)
+				}
+				f.set(func() { f.before = nil })
+				holds(t, r, 2*time.Minute, allData, true)
+				if got := r.View().Period; got != 10*time.Second {
+					t.Errorf("the interval is %v after recovery", got)
+				}
+			})
+		}
+	}
+}
+
+func TestOneExplicitLimitLeavesTheOthersAdaptive(t *testing.T) {
+	for name, options := range map[string]Options{"interval": {Period: time.Minute}, "request timeout": {BrokerTimeout: 5 * time.Second}} {
+		inBubble(t, name, func(t *testing.T) {
+			f := troubled()
+			f.latency = 1200 * time.Millisecond
+			r := started(t, new(wired).client(t, f), options)
+			time.Sleep(2 * time.Minute)
+			holds(t, r, 2*time.Minute, allData, true)
+		})
+	}
+}
+
+func TestExplicitLimitsHoldAndAreNamed(t *testing.T) {
+	for setting, options := range map[string]Options{
+		"kafka.request_timeout": {BrokerTimeout: time.Second},
+		"sweep.timeout":         {Deadline: 5 * time.Second},
+		"kafka.connect_timeout": {ConnectTimeout: time.Second},
+	} {
+		inBubble(t, setting, func(t *testing.T) {
+			f := troubled()
+			f.latency = 1200 * time.Millisecond
+			r := started(t, new(wired).client(t, f), options)
+			time.Sleep(time.Minute)
+			if v := r.View(); !strings.Contains(showMisses(v.Missed), setting) || v.Ended.Sub(v.Started) > 5*time.Second || v.Period != 10*time.Second {
+				t.Errorf("took %v of %v, missed %s", v.Ended.Sub(v.Started), v.Period, showMisses(v.Missed))
+			}
+		})
+	}
+}
+
+func TestLimitsAboveTenSeconds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := troubled()
+		f.delay(20*time.Second, isAPI(kmsg.ListGroups))
+		sample := NewSweeper(new(wired).client(t, f), Options{Period: 2 * time.Minute, BrokerTimeout: 30 * time.Second}).Sweep(t.Context())
+		if len(sample.Missed) > 0 || len(sample.Groups) != 1 {
+			t.Errorf("%d groups, missed %s", len(sample.Groups), showMisses(sample.Missed))
+		}
+	})
+}
+
+func TestConnectingHasItsOwnLimit(t *testing.T) {
+	for _, dialTime := range []time.Duration{1500 * time.Millisecond, 8 * time.Second} {
+		inBubble(t, dialTime.String(), func(t *testing.T) {
+			f := troubled()
+			f.latency = 300 * time.Millisecond
+			r := NewRunner((&wired{dialTime: dialTime}).client(t, f), Options{BrokerTimeout: time.Second})
+			if r.Sweep(t.Context()); !r.View().Complete() || r.View().PartitionsRead() != 6 {
+				t.Errorf("first sweep: %s, missed %s", summary(r.View()), showMisses(r.View().Missed))
+			}
+		})
+	}
+}
+
+func TestSlowAPICostsOnlyItsOwnData(t *testing.T) {
+	for _, c := range []struct {
+		api     kmsg.Key
+		without string // the summary if it never responds
+	}{
+		{kmsg.ListGroups, allOffsets + ", lag unknown, hanging none z"},
+		{kmsg.DescribeGroups, allData},
+		{kmsg.OffsetFetch, allOffsets + ", lag unknown, hanging none z"},
+		{kmsg.DescribeProducers, allOffsets + ", lag 4, unknown budget"},
+		{kmsg.ListTransactions, allOffsets + ", lag 4, unknown budget"},
+		{kmsg.Fetch, allData},
+	} {
+		for delay, want := range map[time.Duration]string{1200 * time.Millisecond: allData, 5 * time.Second: allData, time.Hour: c.without} {
+			inBubble(t, fmt.Sprint(c.api.Name(), " ", delay), func(t *testing.T) {
+				f := troubled()
+				f.delay(delay, isAPI(c.api))
+				r := started(t, new(wired).client(t, f), Options{})
+				time.Sleep(5 * time.Second)
+				holds(t, r, 90*time.Second, allOffsets, false)
+				holds(t, r, time.Minute, want, delay < time.Hour)
+			})
+		}
+	}
+}
+
+func TestOneSlowBroker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := troubled()
+		r := started(t, new(wired).client(t, f), Options{})
+		time.Sleep(15 * time.Second)
+		f.delay(3*time.Second, func(broker int32, _ kmsg.Request) bool { return broker == 2 })
+		time.Sleep(2 * time.Minute)
+		holds(t, r, 3*time.Minute, allData, true)
+
+		f.set(func() { f.hung[2] = true })
+		for range 180 {
+			time.Sleep(time.Second)
+			if v := r.View(); v.Expired(time.Now()) || v.PartitionsRead() < 4 {
+				t.Fatalf("while it hangs: %s", summary(v))
+			}
+		}
+		if v := r.View(); v.Ended.Sub(v.Started) > time.Second {
+			t.Errorf("a sweep still takes %v", v.Ended.Sub(v.Started))
+		}
+	})
+}
+
+// throttles sums the reported throttle time.
+type throttles struct {
+	recorder
+	total atomic.Int64
+}
+
+func (o *throttles) Throttle(_ int32, d time.Duration) { o.total.Add(int64(d)) }
+
+func TestThrottling(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, w, o := troubled(), &wired{throttle: time.Second}, &throttles{}
+		f.latency = time.Millisecond
+		r := started(t, w.client(t, f), Options{Observer: o})
+		time.Sleep(20 * time.Second)
+		holds(t, r, time.Minute, allOffsets+", lag 4", false)
+		holds(t, r, 3*time.Minute, allData, false)
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		if len(o.errors) == 0 || slices.ContainsFunc(o.errors, func(e string) bool { return !strings.HasPrefix(e, "throttled ") }) {
+			t.Errorf("errors %v, want only postponed lookups", o.errors)
+		}
+		if fetches := count(f.take())["Fetch"]; w.early.Load() > 0 || time.Duration(o.total.Load()) < time.Minute || fetches == 0 {
+			t.Errorf("%d early requests, %v reported, %d Fetch requests", w.early.Load(), time.Duration(o.total.Load()), fetches)
+		}
+	})
+}
+
+func TestIdleConnectionIsRetried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := started(t, (&wired{idleTimeout: 5 * time.Second}).client(t, troubled()), Options{})
+		time.Sleep(15 * time.Second)
+		holds(t, r, 2*time.Minute, allData, true)
+	})
+}
+
+func TestOversizedRequestsAreSplit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		f.stateTopic()
+		f.calm("other", 200)
+		orders := f.topic("orders", 60)
+		for i, p := range orders.partitions {
+			f.transaction(fmt.Sprint("x", i), 1, int64(i), orders, int32(i), time.Now().UnixMilli())
+			for id := range int64(50) {
+				p.producers = append(p.producers, fakeProducer{id: 1000 + id, start: -1})
+			}
+		}
+		client := (&wired{maxRequest: 2000}).client(t, f, kgo.FetchMaxBytes(20_000), kgo.BrokerMaxReadBytes(20_000))
+		r := NewRunner(client, Options{})
+		for sweep := range 2 {
+			f.take()
+			r.Sweep(t.Context())
+			if v := r.View(); !v.Complete() || v.PartitionsRead() != 261 || blocker(v, "orders", 59) != "ongoing none x59" {
+				t.Errorf("sweep %d: %s, missed %s", sweep, summary(v), showMisses(v.Missed))
+			}
+		}
+		if n := count(f.take())["ApiVersions"]; n > 0 {
+			t.Errorf("the second sweep lost %d connections, although it knew the sizes", n)
+		}
+	})
+}
+
+func TestDebugLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := troubled()
+		f.latency = 5 * time.Millisecond
+		var out bytes.Buffer
+		logger := slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		NewSweeper(new(wired).client(t, f), Options{Logger: logger}).Sweep(t.Context())
+		for _, want := range []string{
+			"msg=connected broker=2 address=127.0.0.1:9002 took=10ms",
+			`msg="request completed" broker=2 address=127.0.0.1:9002 api=OffsetFetch took=5ms timeout=1s version=9`,
+		} {
+			if !strings.Contains(out.String(), want) {
+				t.Errorf("the log lacks %s:\n%s", want, &out)
+			}
+		}
+	})
+}

@@ -1,0 +1,72 @@
+package monitor
+
+import (
+	"regexp/syntax"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/config"
+)
+
+// maxNames limits the names that are requested individually.
+const maxNames = 200
+
+// literalNames returns the sorted names that a filter such as "orders|payments" accepts,
+// or nil if they are not a short list.
+func literalNames(f config.Filter) []string {
+	re, err := syntax.Parse(f.Include.String(), syntax.Perl)
+	if err != nil {
+		return nil
+	}
+	names := slices.DeleteFunc(expand(re.Simplify()), func(name string) bool { return name == "" || !f.Match(name) })
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
+// expand returns every string that re can match, or nil if there are too many.
+func expand(re *syntax.Regexp) (names []string) {
+	switch re.Op {
+	case syntax.OpBeginText, syntax.OpEndText, syntax.OpEmptyMatch:
+		names = []string{""}
+	case syntax.OpLiteral:
+		if re.Flags&syntax.FoldCase == 0 {
+			names = []string{string(re.Rune)}
+		}
+	case syntax.OpCharClass:
+		for pair := range slices.Chunk(re.Rune, 2) {
+			for r := pair[0]; r <= pair[1] && len(names) <= maxNames; r++ {
+				names = append(names, string(r))
+			}
+		}
+	case syntax.OpQuest:
+		names = []string{""}
+		fallthrough
+	case syntax.OpAlternate, syntax.OpCapture:
+		for _, sub := range re.Sub {
+			alternatives := expand(sub)
+			if alternatives == nil {
+				return nil
+			}
+			names = append(names, alternatives...)
+		}
+	case syntax.OpConcat:
+		names = []string{""}
+		for _, sub := range re.Sub {
+			names = product(names, expand(sub))
+		}
+	}
+	if len(names) > maxNames {
+		return nil
+	}
+	return names
+}
+
+func product(prefixes, suffixes []string) (names []string) {
+	if len(prefixes)*len(suffixes) > maxNames {
+		return nil
+	}
+	for _, prefix := range prefixes {
+		for _, suffix := range suffixes {
+			names = append(names, prefix+suffix)
+		}
+	}
+	return names
+}
