@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/test/oracle"
@@ -27,33 +28,25 @@ type exporter struct {
 	began   time.Time // of the last sweep
 	ended   time.Time
 	scrapes *[]oracle.Scrape
+
+	fault fault               // of the current sweep
+	muted map[int32]time.Time // until when each broker throttles
+	lost  oracle.Lost         // in the last sweep
 }
 
 // sweepPeriod is the period of the exporter, which it keeps to only on average.
 const sweepPeriod = 5 * time.Second
 
-// observer is as in the command serve.
-type observer struct{ *metrics.Self }
-
-func (o observer) Collector(name collector.Collector, success bool, took time.Duration) {
-	o.Self.Collector(string(name), success, took)
-}
-
-func (o observer) Sweep(result collector.Result, took time.Duration) {
-	o.Self.Sweep(string(result), took)
-}
-
 // newExporter starts the exporter.
 func (a *actor) newExporter(n int, scrapes *[]oracle.Scrape) *exporter {
 	now := a.sim.Now
-	page := metrics.NewExposition(metrics.Options{Now: now, Fingerprint: "fingerprint", Build: metrics.Build{Version: "v0", Revision: "r", GoVersion: "go"}})
-	e := &exporter{actor: a, life: fmt.Sprintf("%s-%d", a.name, n), page: page, scrapes: scrapes}
-	e.runner = collector.NewRunner(e, collector.Options{
+	e := &exporter{actor: a, life: fmt.Sprintf("%s-%d", a.name, n), scrapes: scrapes, muted: map[int32]time.Time{}}
+	pipeline := monitor.NewPipeline(e, collector.Options{
 		Period: sweepPeriod, LookUpAfter: 2 * time.Second, StillAfter: 20 * time.Second, Serial: true, Now: now,
-		CensusPeriod: 15 * time.Second, AuditPeriod: time.Minute, Observer: observer{page.Self}, Random: a.random.Float64,
-	})
+		CensusPeriod: 15 * time.Second, AuditPeriod: time.Minute, Random: a.random.Float64,
+	}, metrics.Options{Now: now, Fingerprint: "fingerprint", Build: metrics.Build{Version: "v0", Revision: "r", GoVersion: "go"}})
+	e.runner, e.page = pipeline.Runner, pipeline.Exposition()
 	e.runner.Subscribe(func(v *lag.View) { e.began, e.ended = v.Started, v.Ended })
-	e.runner.Subscribe(page.Publish)
 	return e
 }
 
@@ -67,7 +60,11 @@ func (e *exporter) Request(ctx context.Context, broker int32, req kmsg.Request) 
 		timeout = time.Until(deadline)
 	}
 	till := e.sim.Now().Add(timeout)
-	resp, err := e.request(broker, req.GetVersion(), req, timeout)
+	e.pause(min(max(e.muted[broker].Sub(e.sim.Now()), 0), timeout))
+	resp, err := e.request(broker, req.GetVersion(), req, max(till.Sub(e.sim.Now()), 0))
+	if err == nil && e.fault.hits(broker, req) {
+		return e.disturb(broker, resp, till)
+	}
 	if err != nil && !e.sim.Now().Before(till) {
 		return nil, context.DeadlineExceeded
 	}
@@ -96,7 +93,12 @@ func (a *actor) observe(scrapes *[]oracle.Scrape) {
 }
 
 func (e *exporter) sweep() {
+	e.lost = oracle.Lost{}
+	if !e.over && e.chance(3) {
+		e.fault = e.randomFault()
+	}
 	e.runner.Sweep(context.Background())
+	e.fault = fault{}
 	e.scrape()
 	if e.chance(8) {
 		e.runner.Audit(context.Background())
@@ -115,7 +117,7 @@ func (e *exporter) scrape() {
 	if e.ended.IsZero() {
 		return
 	}
-	*e.scrapes = append(*e.scrapes, oracle.Scrape{Exporter: e.life, Start: e.began, End: e.ended, At: e.sim.Now(), Period: sweepPeriod, Text: text})
+	*e.scrapes = append(*e.scrapes, oracle.Scrape{Exporter: e.life, Start: e.began, End: e.ended, At: e.sim.Now(), Period: e.runner.View().Period, Lost: e.lost, Text: text})
 }
 
 // withoutHelp is a page without its help texts and buckets, which are most of it.

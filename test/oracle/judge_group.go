@@ -410,6 +410,9 @@ func (t *Truth) kept(g *group, s, e moment) bool {
 
 // missingGroups judges the groups and commits that must be there.
 func (v *verdict) missingGroups() {
+	if v.scrape.Lost.Groups {
+		return
+	}
 	const rule = "a group that can be read lacks a sample"
 	for _, name := range sortedKeys(v.truth().groups) {
 		g := v.truth().groups[name]

@@ -350,6 +350,9 @@ func (p *partition) heldSince(v int64, s, e moment) moment {
 
 // missingPartitions judges the partitions that must be there.
 func (v *verdict) missingPartitions() {
+	if v.scrape.Lost.Offsets {
+		return
+	}
 	const rule = "a partition that can be read lacks a sample"
 	for _, name := range sortedKeys(v.truth().topics) {
 		life := v.truth().certain(name, v.s, v.e)

@@ -29,7 +29,13 @@ type Scrape struct {
 	Period time.Duration
 	// Text is the body, in the text exposition format.
 	Text []byte
+	// Lost says which responses of the sweep a test withheld.
+	Lost Lost
 }
+
+// Lost names the samples that a scrape may lack because responses were withheld. The
+// samples that it has are judged as always.
+type Lost struct{ Offsets, Groups bool }
 
 // sample is one value of one series.
 type sample struct {
