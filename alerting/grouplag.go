@@ -15,22 +15,22 @@ func (s scope) unread(matchers ...string) string {
 		block(fmt.Sprintf("%s > 1\nor\n%s\nand\n%s > 0", lag, lag, readable)), readable)
 }
 
-// perTopic prefers a query over partitions to one over topics. Only the latter has
-// series at granularity "topic".
-func (s scope) perTopic(ofPartitions, ofTopics string) string {
-	return anyOf(ofPartitions, fmt.Sprintf("%s\nunless on (%s)\n%s", ofTopics, byGroupTopic, s.series(committed)))
+// perTopic prefers a query over partitions to one over topics. The latter applies
+// where the granularity omits partitionMetric.
+func (s scope) perTopic(partitionMetric, ofPartitions, ofTopics string) string {
+	return anyOf(ofPartitions, fmt.Sprintf("%s\nunless on (%s)\n%s", ofTopics, byGroupTopic, s.series(partitionMetric)))
 }
 
 // unreadOffsets returns the LSO lag per group and topic, without known markers.
 func (s scope) unreadOffsets(matchers ...string) string {
-	return s.perTopic(
+	return s.perTopic(committed,
 		fmt.Sprintf("sum by (%s) %s", byGroupTopic, block(s.unread(matchers...))),
-		fmt.Sprintf("%s\nunless\n%s", s.most(byGroupTopic, topicLag, matchers...), s.most(byGroupTopic, topicState, inStates("caught_up"))))
+		fmt.Sprintf("%s > 0\nunless\n%s", s.most(byGroupTopic, topicLag, matchers...), s.most(byGroupTopic, topicState, inStates("caught_up"))))
 }
 
 // unreadAge returns the age of the oldest unread record per group and topic.
 func (s scope) unreadAge(matchers ...string) string {
-	return s.perTopic(
+	return s.perTopic(partitionAge,
 		greatest(byGroupTopic, fmt.Sprintf("%s\nand\n%s", s.most(byGroupPartition, partitionAge, matchers...), block(s.unread(matchers...)))),
 		fmt.Sprintf("%s\nand\n%s", s.most(byGroupTopic, topicAge, matchers...), s.most(byGroupTopic, topicState, inStates("consuming|stopped"))))
 }

@@ -32,7 +32,8 @@ func memoryRecords(s scope) []Record {
 		s.series("kafka_group_members")+" > 0",
 		s.series(topicState, `state="consuming"`),
 		s.series(partitionState, `state=~"consuming|caught_up"`),
-		fmt.Sprintf("changes(%s[3m]) > 0", s.series(committed)))
+		fmt.Sprintf("changes(%s[3m]) > 0", s.series(committed)),
+		fmt.Sprintf("changes(%s[3m]) > 0", s.series("kafka_group_topic_committed_offsets")))
 	return []Record{{
 		Name: staleExporter,
 		Expr: fmt.Sprintf("%s > %s\nunless\n%s", age, seconds(s.ExporterStale), comment("On a slow cluster the exporter sweeps less often.",

@@ -945,7 +945,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a value with line breaks stays on one line and is cut",
 			file: brokers + "granularity: \"" + strings.Repeat(`x\n`, 50) + "\"\n",
-			want: []string{`exporter.yml:2: granularity = "` + strings.Repeat(`x\n`, 40) + `…" is not one of partition, topic, group; choose one of them`},
+			want: []string{`exporter.yml:2: granularity = "` + strings.Repeat(`x\n`, 40) + `…" is not one of partition, topic, group, compact; choose one of them`},
 		},
 		{
 			name: "several, by line",

@@ -11,6 +11,8 @@ const (
 	GranularityTopic Granularity = "topic"
 	// GranularityGroup gives a group only the series that have no topic.
 	GranularityGroup Granularity = "group"
+	// GranularityCompact has partition series only where something is wrong.
+	GranularityCompact Granularity = "compact"
 )
 
 // Compatibility says which metrics are served under the names of other
@@ -23,9 +25,9 @@ type Compatibility struct {
 var generalSettings = []setting{
 	text("cluster", "cluster", "Value of the `cluster` label on every metric. If empty, the label is omitted.",
 		func(c *Config) *string { return &c.Cluster }, oneLine),
-	choice("granularity", "granularity", "Finest level of consumer group series.",
+	choice("granularity", "granularity", "Finest level of consumer group series. `compact` has totals per topic, and series per partition only where something is wrong.",
 		func(c *Config) *string { return (*string)(&c.Granularity) },
-		string(GranularityPartition), string(GranularityTopic), string(GranularityGroup)),
+		string(GranularityPartition), string(GranularityTopic), string(GranularityGroup), string(GranularityCompact)),
 }
 
 var compatibilitySettings = []setting{

@@ -69,15 +69,15 @@ var blockerSources = []source{
 		}
 	}, "application"),
 
-	ofPartition(Metric{
+	declare(Metric{
 		Name: "kafka_partition_usual_transaction_seconds", Type: Gauge, Unit: "seconds", Section: 4, Collector: "transactions",
 		Meaning: "Usual transaction duration of the application that last held the partition: learned, or set by transactions.durations.",
 		Sparse:  "for applications whose transactions regularly outlast transactions.look_up_after",
-	}, func(p *lag.PartitionView, add emit) {
-		if usual, ok := p.UsualTransaction.Get(); ok {
+	}, partitionLabels, []string{"application"}, func(o *objects) []labelled[*lag.PartitionView] { return o.cadenced },
+		func(p *lag.PartitionView, add emit) {
+			usual, _ := p.UsualTransaction.Get()
 			add(usual.Seconds(), p.Application)
-		}
-	}, "application"),
+		}),
 
 	ofBlocked(Metric{
 		Name: "kafka_partition_open_transactions", Type: Gauge, Unit: "transactions",

@@ -70,6 +70,9 @@ func TestCatalogueIsWhatPagesShow(t *testing.T) {
 	sidecar := at(0, Options{Cluster: "blue", Scoped: true})
 	sidecar.Publish(view)
 	shown := familiesOf(t, text(t, sidecar))
+	compact := at(0, Options{Cluster: "blue", Granularity: Compact})
+	compact.Publish(view)
+	maps.Copy(shown, familiesOf(t, text(t, compact)))
 	maps.Copy(shown, familiesOf(t, text(t, e)))
 	for _, m := range Catalogue() {
 		family := shown[m.Name]

@@ -3,16 +3,11 @@ package metrics
 import (
 	"net/http"
 	"slices"
-	"strconv"
-	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 	dto "github.com/prometheus/client_model/go"
-	"github.com/prometheus/common/expfmt"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -25,6 +20,8 @@ const (
 	PerPartition Granularity = "partition"
 	PerTopic     Granularity = "topic"
 	PerGroup     Granularity = "group"
+	// Compact has totals per topic, and series per partition only where something is wrong.
+	Compact Granularity = "compact"
 )
 
 // Options say what a page looks like.
@@ -60,6 +57,10 @@ func (o Options) shows(s source) bool {
 		return false
 	case o.Scoped && !s.everyScope && !slices.Contains(s.Labels, "partition") && !(o.OwnIDs && s.Collector == "transactions"):
 		return false
+	case o.Granularity == Compact:
+		return !slices.Contains(notInCompact, s.Name)
+	case s.level == compactTotal:
+		return false
 	case s.level == perTopic:
 		return o.Granularity != PerGroup
 	case s.level == perPartition:
@@ -78,10 +79,9 @@ type Exposition struct {
 	Self *Self
 
 	options Options
-	sources []source
 	page    atomic.Pointer[page]
 	own     prometheus.Gatherers
-	named   http.Handler
+	scraped [encodings]atomic.Pointer[time.Time] // the last compressed scrape
 }
 
 // NewExposition returns an exposition that has no view yet.
@@ -109,7 +109,7 @@ func (e *Exposition) Succeed(options Options) *Exposition {
 
 // withDefaults fills in what was left zero.
 func (o Options) withDefaults() Options {
-	if o.Granularity == "" {
+	if o.Granularity == "" || o.Granularity == Compact && o.Scoped { // a scope has no totals
 		o.Granularity = PerPartition
 	}
 	if o.Now == nil {
@@ -120,11 +120,6 @@ func (o Options) withDefaults() Options {
 
 func newExposition(options Options, self *Self) *Exposition {
 	e := &Exposition{Self: self, options: options}
-	for _, s := range sources {
-		if options.shows(s) {
-			e.sources = append(e.sources, s)
-		}
-	}
 	page := prometheus.NewRegistry()
 	page.MustRegister(newPageCollector(e))
 	page.MustRegister(infos(options)...)
@@ -135,17 +130,18 @@ func newExposition(options Options, self *Self) *Exposition {
 	if options.Process != nil {
 		e.own = append(e.own, options.Process)
 	}
-	e.named = promhttp.HandlerForTransactional(e, promhttp.HandlerOpts{EnableOpenMetrics: true})
 	return e
 }
 
 // Withdraw leaves out the last view until another one is published.
 func (e *Exposition) Withdraw() { e.page.Store(nil) }
 
-// Publish makes view the one that is served; views are published in the order
-// in which they were made. The forms in which the view before was asked for
-// are encoded before Publish returns. It panics when the view holds a thing
-// twice.
+// longestScrapeInterval is how long views are compressed ahead of the next scrape.
+const longestScrapeInterval = 5 * time.Minute
+
+// Publish replaces the view that is served. Views must be published in order. It
+// compresses the view in the formats of recent scrapes before it returns. It panics
+// if the view holds an object twice.
 func (e *Exposition) Publish(view *lag.View) {
 	cut := e.show(view)
 	if !slices.Contains(e.options.Without, "transactions") {
@@ -158,14 +154,10 @@ func (e *Exposition) Publish(view *lag.View) {
 
 // show is Publish without counting; it returns how many series were cut.
 func (e *Exposition) show(view *lag.View) (cut int) {
-	next := &page{
-		view: view, sources: e.sources, objects: objectsOf(view, e.options.Cluster),
-		bodies: make(map[form]*body), asked: make(map[form]bool),
-	}
-	next.objects.setGroupStates(e.options.Scoped)
-	if last := e.page.Load(); last != nil {
-		for _, f := range last.formsAsked() {
-			next.encode(f)
+	next := newPage(view, &e.options)
+	for format := range encodings {
+		if at := e.scraped[format].Load(); at != nil && e.options.Now().Sub(*at) < longestScrapeInterval {
+			next.compressed[format]()
 		}
 	}
 	e.page.Store(next)
@@ -185,12 +177,7 @@ func (e *Exposition) current() *page {
 // Gather implements prometheus.TransactionalGatherer: all families of the
 // page, those of the view first. They must not be changed.
 func (e *Exposition) Gather() ([]*dto.MetricFamily, func(), error) {
-	p, own, err := e.gather()
-	var families []*dto.MetricFamily
-	if p != nil {
-		families = p.families()
-	}
-	return append(families, own...), func() {}, err
+	return combined{e}.Gather()
 }
 
 // gather returns the page to be served now, nil for none, with the exporter's
@@ -215,114 +202,9 @@ func (e *Exposition) gatherLog() ([]*dto.MetricFamily, error) {
 	return e.Self.log.registry.Gather()
 }
 
-// accepted are the formats that are offered, in order of preference; those of
-// promhttp with OpenMetrics enabled.
-var accepted = expfmt.DefaultOpenMetricsAcceptedFormats()
-
-// ServeHTTP answers a scrape. The format is negotiated as by promhttp; name[]
-// parameters pick metrics by name, as there.
-func (e *Exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.URL.Query().Has("name[]") {
-		e.named.ServeHTTP(w, r)
-		return
-	}
-	// This package's collectors do not fail. Those of the process may, on a
-	// system that hides what they look for; then only their families lack.
-	p, families, _ := e.gather()
-	format := expfmt.NegotiateAccept(r.Header, accepted...)
-	header := w.Header()
-	header.Set("Content-Type", string(format))
-	header.Add("Vary", "Accept")
-	header.Add("Vary", "Accept-Encoding")
-	f := form{format: unescaped(format), gzip: acceptsGzip(r.Header)}
-	if f.gzip {
-		header.Set("Content-Encoding", "gzip")
-	}
-	var view *body
-	if p != nil {
-		view = p.body(f)
-	}
-	// An error here is a client that went away; there is nobody to tell.
-	_ = writePage(w, f, view, families)
-}
-
-// acceptsGzip says whether the client takes a gzip-encoded answer (RFC 9110,
-// 12.5.3).
-func acceptsGzip(header http.Header) bool {
-	any := false
-	for part := range strings.SplitSeq(strings.Join(header.Values("Accept-Encoding"), ","), ",") {
-		coding, parameters, _ := strings.Cut(part, ";")
-		weight := 1.0
-		if q, ok := strings.CutPrefix(strings.TrimSpace(parameters), "q="); ok {
-			weight, _ = strconv.ParseFloat(q, 64) // what is no number is 0: not wanted
-		}
-		switch strings.ToLower(strings.TrimSpace(coding)) {
-		case "gzip", "x-gzip":
-			return weight > 0
-		case "*":
-			any = weight > 0
-		}
-	}
-	return any
-}
-
-// A page is a view with the bodies that were made of it.
-type page struct {
-	view    *lag.View
-	sources []source
-
-	mu      sync.Mutex // guards all below: a body is made once, and by one
-	objects *objects
-	arena   arena
-	bodies  map[form]*body
-	asked   map[form]bool
-}
-
-// body is the page in a form that somebody asked for.
-func (p *page) body(f form) *body {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.asked[f] = true
-	if p.bodies[f] == nil {
-		p.encode(f)
-	}
-	return p.bodies[f]
-}
-
-// encode makes the body of a form. Its caller holds the lock, or is alone.
-func (p *page) encode(f form) {
-	p.bodies[f] = newBody(f, func(yield func(*dto.MetricFamily)) {
-		for _, s := range p.sources {
-			if family := s.build(p.objects, &p.arena); len(family.Metric) > 0 {
-				yield(family)
-			}
-		}
-	})
-}
-
-// formsAsked are the forms that were asked for since the page was published.
-func (p *page) formsAsked() []form {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	var forms []form
-	for f := range p.asked {
-		forms = append(forms, f)
-	}
-	return forms
-}
-
-// families are the page's families, all at once.
-func (p *page) families() []*dto.MetricFamily {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	var families []*dto.MetricFamily
-	for _, s := range p.sources {
-		if family := s.build(p.objects, &arena{}); len(family.Metric) > 0 {
-			families = append(families, family)
-		}
-	}
-	return families
-}
+// ServeHTTP serves a scrape. Format negotiation and name[] parameters work as in
+// promhttp.
+func (e *Exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) { combined{e}.ServeHTTP(w, r) }
 
 // pageCollector makes the metrics that describe the page itself.
 type pageCollector struct {
@@ -357,7 +239,7 @@ func (c *pageCollector) Collect(samples chan<- prometheus.Metric) {
 	success := 0.0
 	if last := c.exposition.page.Load(); last != nil {
 		gauge(c.timestamp, float64(last.view.Ended.UnixMilli())/1000)
-		if last.view.Complete() {
+		if last.view.Complete() && c.exposition.current() != nil {
 			success = 1
 		}
 	}
@@ -366,7 +248,7 @@ func (c *pageCollector) Collect(samples chan<- prometheus.Metric) {
 	if shown == nil {
 		shown = &page{objects: &objects{}}
 	}
-	gauge(c.partitions, float64(len(shown.objects.partitions)))
+	gauge(c.partitions, float64(shown.objects.partitionCount))
 	gauge(c.groups, float64(len(shown.objects.groups)))
 	for _, label := range alterableLabels {
 		gauge(c.altered, float64(shown.objects.altered[label]), label)

@@ -499,33 +499,27 @@ func TestThingsThatStandTwice(t *testing.T) {
 	}
 }
 
-// A body is made once in each form, and beforehand in the forms that the view
-// before was asked for.
-func TestBodiesAreKept(t *testing.T) {
+// Views are compressed ahead of a scrape, also if only some of them are scraped.
+func TestViewsAreCompressedAhead(t *testing.T) {
 	e := at(0, Options{})
-	e.Publish(aView())
-	first := e.current()
-	if len(first.bodies) != 0 {
-		t.Errorf("%d bodies before anybody asked", len(first.bodies))
+	for _, ahead := range []bool{false, true} {
+		view := aView()
+		e.Publish(aView())
+		e.Publish(view)
+		view.Groups[0].Members = lag.Known(4711) // shows only if the scrape encodes the view
+		if late := bytes.Contains(gunzip(t, scrape(t, e, "/", "text/plain", "gzip").Body.Bytes()), []byte("} 4711\n")); late == ahead {
+			t.Errorf("compressed ahead: %t, want %t", !late, ahead)
+		}
 	}
-	scrape(t, e, "/metrics", "text/plain", "gzip")
-	f := form{format: unescaped(expfmt.NewFormat(expfmt.TypeTextPlain)), gzip: true}
-	made := first.bodies[f]
-	if made == nil || len(first.bodies) != 1 {
-		t.Fatalf("bodies %v, want one of %v", first.bodies, f)
-	}
-	scrape(t, e, "/metrics", "text/plain", "gzip")
-	if first.bodies[f] != made {
-		t.Error("the second scrape made the body again")
-	}
-	e.Publish(aView())
-	if second := e.current(); second == first || second.bodies[f] == nil || len(second.bodies) != 1 {
-		t.Errorf("bodies of the second view %v, want one of %v", second.bodies, f)
-	}
-	e.Publish(aView())
-	e.Publish(aView())
-	if last := e.current(); len(last.bodies) != 0 {
-		t.Errorf("a form that is asked for no more is still encoded: %v", last.bodies)
+}
+
+func TestExpiredViewIsNoSuccess(t *testing.T) {
+	for age, want := range map[time.Duration]string{0: "1", time.Hour: "0"} {
+		e, view := at(age, Options{}), aView()
+		view.Missed = nil
+		if e.Publish(view); !strings.Contains(text(t, e), "\nlso_exporter_last_sweep_success "+want) {
+			t.Errorf("after %v: want last_sweep_success %s", age, want)
+		}
 	}
 }
 

@@ -84,7 +84,7 @@ func (o *objects) addPartitionStates(g *lag.GroupView, topic string, rows []lag.
 		if row.State == "" || !sidecar && row.State != lag.StateStopped {
 			continue
 		}
-		labels := o.labels(o.pair("group", g.Name), o.number("partition", row.Partition), o.pair("topic", topic))
+		labels := o.labels(o.pair("group", g.Name), o.partition(row.Partition), o.pair("topic", topic))
 		o.partitionStates = append(o.partitionStates, labelled[lag.GroupState]{row.State, labels})
 		if interval, ok := g.CommitInterval.Get(); ok && sidecar {
 			o.partitionIntervals = append(o.partitionIntervals, labelled[time.Duration]{interval, labels})

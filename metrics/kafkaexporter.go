@@ -3,9 +3,6 @@ package metrics
 import (
 	"slices"
 
-	dto "github.com/prometheus/client_model/go"
-	"google.golang.org/protobuf/proto"
-
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -23,15 +20,14 @@ const onlyCompatible = " Only with compatibility.kafka_exporter."
 
 // asConsumerGroup are objects of groups with their label called consumergroup.
 func asConsumerGroup[T any](objects []labelled[T]) []labelled[T] {
-	name := proto.String("consumergroup")
 	renamed := make([]labelled[T], len(objects))
 	for i, l := range objects {
 		// The order of labels stays: both names are after "cluster" and before
 		// "partition".
 		labels := slices.Clone(l.labels)
 		for j, pair := range labels {
-			if pair.GetName() == "group" {
-				labels[j] = &dto.LabelPair{Name: name, Value: pair.Value}
+			if pair.name == "group" {
+				labels[j] = newLabel("consumergroup", pair.value)
 			}
 		}
 		renamed[i] = labelled[T]{l.object, labels}

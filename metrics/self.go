@@ -32,7 +32,7 @@ var (
 	}
 	lastSweepSuccess = Metric{
 		Name: "lso_exporter_last_sweep_success", Type: Gauge, Section: 2, Cluster: true,
-		Meaning: "1 when the last sweep read everything, 0 while anything that should have been read is missing.",
+		Meaning: "1 if the last sweep read everything and its data has not expired, otherwise 0.",
 	}
 	sweepInterval = Metric{
 		Name: "lso_exporter_sweep_interval_seconds", Type: Gauge, Unit: "seconds", Cluster: true,
@@ -59,7 +59,7 @@ var (
 	requestDuration = own("lso_exporter_request_duration_seconds", Histogram, "seconds",
 		"How long Kafka took to answer a request, by API.", "api")
 	partitions = own("lso_exporter_partitions", Gauge, "partitions",
-		"Partitions on this page; 0 when the last view has expired.")
+		"Partitions in the last view; 0 when the last view has expired.")
 	groups = own("lso_exporter_groups", Gauge, "groups",
 		"Groups on this page; 0 when the last view has expired.")
 	errorsTotal = own("lso_exporter_errors_total", Counter, "errors",

@@ -27,13 +27,13 @@ var transactionSources = []source{
 func (o *objects) setTransactions(view *lag.View) {
 	counts, _ := view.TransactionalIDs.Get()
 	for i := range counts {
-		ascending("counts of transactional ids", counts, i, func(c lag.IDCount) string { return string(c.State) + "\x00" + c.Application })
+		ascending("counts of transactional ids", counts, i, func(c *lag.IDCount) string { return string(c.State) + "\x00" + c.Application })
 		o.idCounts = append(o.idCounts, labelled[*lag.IDCount]{&counts[i], o.base})
 		o.note("application", counts[i].Application)
 	}
 	for i := range view.Completing {
 		c := &view.Completing[i]
-		ascending("coordinators", view.Completing, i, func(c lag.Completion) lag.BrokerID { return c.Broker })
+		ascending("coordinators", view.Completing, i, func(c *lag.Completion) lag.BrokerID { return c.Broker })
 		o.completing = append(o.completing, labelled[*lag.Completion]{c, o.labels(o.pair("broker", strconv.Itoa(int(c.Broker))))})
 	}
 }

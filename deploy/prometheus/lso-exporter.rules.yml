@@ -442,7 +442,7 @@ groups:
             max by (cluster, group, topic) (
               kafka_group_topic_lso_lag
               unless on (cluster, job, instance) lso_exporter:stale_seconds
-            )
+            ) > 0
             unless
             max by (cluster, group, topic) (
               kafka_group_topic_state{state=~"caught_up"}
@@ -532,7 +532,7 @@ groups:
               unless on (cluster, job, instance) lso_exporter:stale_seconds
             )
             unless on (cluster, group, topic)
-            kafka_group_partition_committed_offset
+            kafka_group_partition_lso_lag_seconds
           ) > 600
           unless
           (
@@ -623,7 +623,7 @@ groups:
             max by (cluster, group, topic) (
               kafka_group_topic_lso_lag
               unless on (cluster, job, instance) lso_exporter:stale_seconds
-            )
+            ) > 0
             unless
             max by (cluster, group, topic) (
               kafka_group_topic_state{state=~"caught_up"}
@@ -776,6 +776,8 @@ groups:
             kafka_group_partition_state{state=~"consuming|caught_up"}
             or
             changes(kafka_group_partition_committed_offset[3m]) > 0
+            or
+            changes(kafka_group_topic_committed_offsets[3m]) > 0
           )
           or
           last_over_time(lso_exporter:group_active_timestamp_seconds[1h]) > time() - 86400

@@ -111,7 +111,11 @@ func (h *history) newExporter(pod string) *exporter {
 	} else {
 		options.TransactionLog, options.CensusPeriod = true, time.Minute
 	}
-	e.Pipeline = monitor.NewPipeline(e, options, metrics.Options{Cluster: h.cluster(sidecar), Scoped: sidecar, Now: h.sim.Now})
+	page := metrics.Options{Cluster: h.cluster(sidecar), Scoped: sidecar, Now: h.sim.Now}
+	if h.seed%3 == 0 {
+		page.Granularity = metrics.Compact
+	}
+	e.Pipeline = monitor.NewPipeline(e, options, page)
 	return e
 }
 

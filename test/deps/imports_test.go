@@ -38,7 +38,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:    "it opens connections, knows nothing of what is asked on them, and takes secrets from whoever has them",
 	},
 	{
-		rooms: []string{"metrics"}, own: []string{"lag"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf"},
+		rooms: []string{"metrics"}, own: []string{"lag"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
 		why: "a renderer of views knows nothing of how they were read",
 	},
 	{

@@ -12,6 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 )
 
@@ -85,6 +86,9 @@ func (s *stage) newExporter(_ context.Context, p *scenario.Play, words []string)
 		case "assigned":
 			s.options.Assigned, s.pages.Scoped = func(lag.Member) bool { return true }, true
 			continue
+		case "granularity":
+			s.pages.Granularity = metrics.Granularity(value)
+			continue
 		case "applications":
 			if value != "default" {
 				return "", fmt.Errorf("no patterns of applications called %s", value)
@@ -121,7 +125,7 @@ func (s *stage) newExporter(_ context.Context, p *scenario.Play, words []string)
 	s.page = page{}
 	if s.restart != nil { // else watch starts it
 		s.exporter = s.restart()
-		s.exporter.judged = !s.pages.Scoped && !s.options.ReplicaOffsets && !s.options.LogDirs // the oracle expects the whole cluster and has no model of storage
+		s.exporter.judged = !s.pages.Scoped && s.pages.Granularity == "" && !s.options.ReplicaOffsets && !s.options.LogDirs // the oracle expects the whole cluster and has no model of storage
 	}
 	return "", nil
 }

@@ -1,0 +1,75 @@
+package metrics
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// ofTopicTotal declares a total of the compact profile. It has no sample if one
+// partition is unknown.
+func ofTopicTotal(name, unit, meaning string, fold func(total float64, p *lag.PartitionView) float64) source {
+	m := Metric{Name: name, Type: Gauge, Unit: unit, Meaning: meaning, Section: 3, Collector: "offsets", Sparse: onlyCompact}
+	return atLevel(compactTotal, declare(m, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topics },
+		func(t *lag.TopicView, add emit) {
+			total := 0.0
+			for i := range t.Partitions {
+				if !t.Partitions[i].LastStable.IsKnown() {
+					return
+				}
+				total = fold(total, &t.Partitions[i])
+			}
+			if !t.Unreadable {
+				add(total)
+			}
+		}))
+}
+
+const onlyCompact = "with granularity compact"
+
+// compactSources are the totals that replace the series of healthy partitions.
+var compactSources = []source{
+	ofTopicTotal("kafka_topic_high_watermark_offsets", "offsets", "Sum of the high watermarks of the topic's partitions. Its rate is the produce rate.",
+		func(total float64, p *lag.PartitionView) float64 {
+			hwm, _ := p.HighWatermark.Get()
+			return total + float64(hwm)
+		}),
+	ofTopicTotal("kafka_topic_unstable_offsets", "offsets", "Sum of kafka_partition_unstable_offsets over the topic's partitions.",
+		func(total float64, p *lag.PartitionView) float64 {
+			unstable, _ := p.Unstable().Get()
+			return total + float64(unstable)
+		}),
+	ofTopicTotal("kafka_topic_max_lso_stalled_seconds", "seconds", "Maximum of kafka_partition_lso_stalled_seconds over the topic's partitions.",
+		func(longest float64, p *lag.PartitionView) float64 { return max(longest, p.StalledFor.Seconds()) }),
+	atLevel(compactTotal, ofGroupTopic(Metric{
+		Name: "kafka_group_topic_committed_offsets", Type: Gauge, Unit: "offsets", Section: 3, Sparse: onlyCompact,
+		Meaning: "Sum of the group's committed offsets on the topic. Its rate is the consume rate.",
+	}, func(t *lag.GroupTopicView, add emit) {
+		known(sum(t, func(p *lag.GroupPartitionView) lag.Optional[lag.Offset] { return p.Committed }), add)
+	})),
+}
+
+// notInCompact are the metrics for which the compact profile has only topic totals.
+var notInCompact = []string{"kafka_group_partition_hwm_lag", "kafka_group_partition_hwm_lag_seconds", "kafka_group_partition_lso_lag_seconds"}
+
+// partitionInTrouble reports whether the compact profile shows a partition.
+func partitionInTrouble(p *lag.PartitionView) bool {
+	return p.Held(time.Second) || p.Blocker != nil && p.Blocker.Verdict != lag.OngoingTransaction ||
+		p.Leader == lag.NoBroker || p.InSync < p.Replicas || p.Regressions != lag.Regressions{}
+}
+
+// groupInTrouble reports whether the compact profile shows a group's partitions of a
+// topic. It shows all or none, so that sums are right. The rules also need them to
+// recognize a lag that is harmless.
+func groupInTrouble(t *lag.GroupTopicView) bool {
+	switch t.State {
+	case lag.StateAhead, lag.StateLost, lag.StateBlocked, lag.StateStopped:
+		return true
+	case lag.StateInactive:
+		if behind, _ := t.LSOLag.Get(); behind > 0 && !slices.ContainsFunc(t.Partitions, func(p lag.GroupPartitionView) bool { return p.HasUnread }) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(t.Partitions, func(p lag.GroupPartitionView) bool { return p.Unassigned || p.LostNoRecords })
+}

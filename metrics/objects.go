@@ -1,0 +1,164 @@
+package metrics
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// objects are the things of a view that have samples, each with its labels.
+type objects struct {
+	views           []labelled[*lag.View]
+	clusters        []labelled[*lag.Cluster]
+	brokers         []labelled[*lag.Broker]
+	checks          []labelled[*lag.Check]
+	idCounts        []labelled[*lag.IDCount]
+	completing      []labelled[*lag.Completion]
+	topics          []labelled[*lag.TopicView]
+	partitions      []labelled[*lag.PartitionView]
+	cadenced        []labelled[*lag.PartitionView] // with a usual transaction duration
+	blocked         []labelled[*lag.PartitionView] // held by a transaction
+	named           []labelled[*lag.PartitionView] // those of them that are shown with it
+	cut             int                            // how many are not; not above 0 for none
+	groups          []labelled[*lag.GroupView]
+	groupTopics     []labelled[*lag.GroupTopicView]
+	groupPartitions []labelled[*lag.GroupPartitionView]
+	pending         []labelled[*lag.PendingCommit]
+	shares          []labelled[*lag.ShareView]
+
+	uncommittedTopics  []labelled[*lag.GroupTopicView]
+	partitionStates    []labelled[lag.GroupState]
+	partitionIntervals []labelled[time.Duration]
+
+	// altered counts, per label, the values that could not be shown as they are.
+	altered map[string]int
+
+	numbers        map[int32]*label // the labels of partitions
+	partitionCount int              // including those that the compact profile omits
+	base           []*label         // cluster, where configured
+}
+
+// objectsOf lists the objects of a view. It panics if the view holds one twice.
+func objectsOf(view *lag.View, options *Options) *objects {
+	o := &objects{altered: make(map[string]int), numbers: make(map[int32]*label)}
+	if options.Cluster != "" {
+		o.base = []*label{o.pair("cluster", options.Cluster)}
+	}
+	o.views = []labelled[*lag.View]{{view, o.base}}
+	if c, ok := view.Cluster.Get(); ok {
+		o.clusters = append(o.clusters, labelled[*lag.Cluster]{&c, o.base})
+		for i := range c.Brokers {
+			ascending("brokers", c.Brokers, i, func(b *lag.Broker) lag.BrokerID { return b.ID })
+			o.brokers = append(o.brokers, labelled[*lag.Broker]{&c.Brokers[i], o.labels(o.number("broker", int32(c.Brokers[i].ID)))})
+		}
+	}
+	compact := options.Granularity == Compact
+	for i := range view.Topics {
+		ascending("topics", view.Topics, i, func(t *lag.TopicView) string { return t.Name })
+		o.addTopic(&view.Topics[i], compact)
+	}
+	for i := range view.Groups {
+		ascending("groups", view.Groups, i, func(g *lag.GroupView) string { return g.Name })
+		o.addGroup(&view.Groups[i], compact)
+	}
+	o.setChecks(view.Audit)
+	o.setTransactions(view)
+	o.setBlocked()
+	o.setGroupStates(options.Scoped)
+	return o
+}
+
+func (o *objects) addTopic(t *lag.TopicView, compact bool) {
+	topic := o.pair("topic", t.Name)
+	o.note("topic", t.Name)
+	o.topics = append(o.topics, labelled[*lag.TopicView]{t, o.labels(topic)})
+	o.partitionCount += len(t.Partitions)
+	for i := range t.Partitions {
+		ascending("partitions", t.Partitions, i, func(p *lag.PartitionView) int32 { return p.Number })
+		p := &t.Partitions[i]
+		if !compact || partitionInTrouble(p) {
+			o.partitions = append(o.partitions, labelled[*lag.PartitionView]{p, o.labels(o.partition(p.Number), topic)})
+		}
+		if p.UsualTransaction.IsKnown() {
+			o.cadenced = append(o.cadenced, labelled[*lag.PartitionView]{p, o.labels(o.partition(p.Number), topic)})
+		}
+	}
+}
+
+func (o *objects) addGroup(g *lag.GroupView, compact bool) {
+	group := o.pair("group", g.Name)
+	o.note("group", g.Name)
+	o.note("protocol_type", g.ProtocolType)
+	o.groups = append(o.groups, labelled[*lag.GroupView]{g, o.labels(group)})
+	for i := range g.Topics {
+		ascending("topics of a group", g.Topics, i, func(t *lag.GroupTopicView) string { return t.Topic })
+		t, topic := &g.Topics[i], o.pair("topic", g.Topics[i].Topic)
+		o.groupTopics = append(o.groupTopics, labelled[*lag.GroupTopicView]{t, o.labels(group, topic)})
+		if compact && !groupInTrouble(t) {
+			continue
+		}
+		for j := range t.Partitions {
+			ascending("partitions of a group", t.Partitions, j, func(p *lag.GroupPartitionView) int32 { return p.Partition })
+			p := &t.Partitions[j]
+			o.groupPartitions = append(o.groupPartitions, labelled[*lag.GroupPartitionView]{p, o.labels(group, o.partition(p.Partition), topic)})
+		}
+	}
+	for i, p := range g.Pending {
+		ascending("pending commits", g.Pending, i, func(p *lag.PendingCommit) string { return place(p.Topic, p.Partition) })
+		if !compact || p.For > 0 {
+			o.pending = append(o.pending, labelled[*lag.PendingCommit]{&g.Pending[i], o.labels(group, o.partition(p.Partition), o.pair("topic", p.Topic))})
+		}
+	}
+	for i, p := range g.Shares {
+		ascending("share partitions", g.Shares, i, func(p *lag.ShareView) string { return place(p.Topic, p.Partition) })
+		o.shares = append(o.shares, labelled[*lag.ShareView]{&g.Shares[i], o.labels(group, o.partition(p.Partition), o.pair("topic", p.Topic))})
+	}
+}
+
+// partition returns the shared label of a partition number.
+func (o *objects) partition(n int32) *label {
+	l := o.numbers[n]
+	if l == nil {
+		l = o.number("partition", n)
+		o.numbers[n] = l
+	}
+	return l
+}
+
+// place is a key by which partitions of several topics are in order.
+func place(topic string, partition int32) string { return fmt.Sprintf("%s\x00%010d", topic, partition) }
+
+// ascending panics unless the key of list[i] is above that of list[i-1]: a
+// thing that stands twice would make a series that stands twice, and Prometheus
+// refuses such a page as a whole.
+func ascending[T any, K int32 | lag.BrokerID | string](what string, list []T, i int, key func(*T) K) {
+	if i > 0 && key(&list[i-1]) >= key(&list[i]) {
+		panic(fmt.Sprintf("metrics: %s of a view are not in order: %v before %v", what, key(&list[i-1]), key(&list[i])))
+	}
+}
+
+// note counts a name that cannot be shown as it is.
+func (o *objects) note(label, name string) {
+	if _, altered := LabelValue(name); altered {
+		o.altered[label]++
+	}
+}
+
+// labels are pairs, given by name, after the ones that every metric has.
+func (o *objects) labels(pairs ...*label) []*label {
+	all := slices.Concat(o.base, pairs)
+	sortPairs(all)
+	return all
+}
+
+func (o *objects) number(name string, value int32) *label {
+	return o.pair(name, strconv.FormatInt(int64(value), 10))
+}
+
+func (o *objects) pair(name, value string) *label {
+	shown, _ := LabelValue(value)
+	return newLabel(name, shown)
+}

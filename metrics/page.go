@@ -1,0 +1,56 @@
+package metrics
+
+import (
+	"sync"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// chunkSize is how much of an uncompressed page is held in memory.
+const chunkSize = 32 << 10
+
+// A page holds the samples of one view.
+type page struct {
+	view    *lag.View
+	options *Options
+	objects *objects
+
+	// compressed returns one segment for each of sources. It compresses only once.
+	compressed [encodings]func() []segment
+}
+
+// newPage panics if the view holds an object twice.
+func newPage(view *lag.View, options *Options) *page {
+	p := &page{view: view, options: options, objects: objectsOf(view, options)}
+	for e := range encodings {
+		p.compressed[e] = sync.OnceValue(func() []segment {
+			segments, buffer := make([]segment, len(sources)), make([]byte, 2*chunkSize)
+			for i := range sources {
+				segments[i] = compress(func(yield func([]byte)) { p.encode(&sources[i], e, buffer, yield) })
+			}
+			return segments
+		})
+	}
+	return p
+}
+
+// each yields the samples of a metric, if the page has that metric.
+func (p *page) each(s *source, yield func([]*label, float64)) {
+	if p.options.shows(*s) {
+		s.each(p.objects, yield)
+	}
+}
+
+// encode yields the encoded samples of a metric, in non-empty chunks of buffer.
+func (p *page) encode(s *source, e encoding, buffer []byte, yield func([]byte)) {
+	buffer = buffer[:0]
+	p.each(s, func(labels []*label, value float64) {
+		if buffer = e.appendSample(buffer, s, labels, value); len(buffer) >= chunkSize {
+			yield(buffer)
+			buffer = buffer[:0]
+		}
+	})
+	if len(buffer) > 0 {
+		yield(buffer)
+	}
+}

@@ -1,0 +1,174 @@
+package metrics
+
+import (
+	"bytes"
+	"errors"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+	dto "github.com/prometheus/client_model/go"
+	"github.com/prometheus/common/expfmt"
+)
+
+// Combine returns a handler that serves several expositions in one scrape. Each must
+// have its own Options.Cluster. Metrics without that label come from the first.
+func Combine(expositions ...*Exposition) http.Handler { return combined(expositions) }
+
+type combined []*Exposition
+
+// gather returns the current pages and the exporter's own metrics.
+func (c combined) gather() (pages []*page, own []*dto.MetricFamily, err error) {
+	for _, e := range c {
+		p, families, failed := e.gather()
+		if err = errors.Join(err, failed); p != nil {
+			pages = append(pages, p)
+		}
+		for _, f := range families {
+			i := slices.IndexFunc(own, func(o *dto.MetricFamily) bool { return o.GetName() == f.GetName() })
+			switch {
+			case i < 0:
+				own = append(own, f)
+			case slices.ContainsFunc(f.Metric[0].Label, func(l *dto.LabelPair) bool { return l.GetName() == "cluster" }):
+				own[i].Metric = append(own[i].Metric, f.Metric...)
+			}
+		}
+	}
+	return pages, own, err
+}
+
+// Gather implements prometheus.TransactionalGatherer.
+func (c combined) Gather() ([]*dto.MetricFamily, func(), error) {
+	return selected{combined: c}.Gather()
+}
+
+// selected builds only the named families of the views, or all without names.
+type selected struct {
+	combined
+	names []string
+}
+
+// Gather implements prometheus.TransactionalGatherer.
+func (c selected) Gather() ([]*dto.MetricFamily, func(), error) {
+	pages, own, err := c.gather()
+	var families []*dto.MetricFamily
+	for _, s := range sources {
+		if len(c.names) > 0 && !slices.Contains(c.names, s.Name) {
+			continue
+		}
+		family := s.family()
+		for _, p := range pages {
+			p.each(&s, func(labels []*label, value float64) { family.Metric = append(family.Metric, s.sample(labels, value)) })
+		}
+		if len(family.Metric) > 0 {
+			families = append(families, family)
+		}
+	}
+	return append(families, own...), func() {}, err
+}
+
+// accepted are the formats of promhttp with OpenMetrics enabled.
+var accepted = expfmt.DefaultOpenMetricsAcceptedFormats()
+
+// ServeHTTP serves a scrape. It leaves name[] parameters and rare formats to promhttp.
+func (c combined) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	format := expfmt.NegotiateAccept(r.Header, accepted...)
+	e, direct := encodingOf(format)
+	if names := r.URL.Query()["name[]"]; !direct || names != nil {
+		if acceptsGzip(r.Header) { // promhttp does not know all its spellings
+			r = r.Clone(r.Context())
+			r.Header.Set("Accept-Encoding", "gzip")
+		}
+		promhttp.HandlerForTransactional(selected{c, names}, promhttp.HandlerOpts{EnableOpenMetrics: true}).ServeHTTP(w, r)
+		return
+	}
+	// Only the process collectors can fail, and that costs only their families.
+	pages, families, _ := c.gather()
+	own := encodeOwn(families, format)
+	w.Header().Set("Content-Type", string(format))
+	w.Header()["Vary"] = []string{"Accept", "Accept-Encoding"}
+	write := func(b []byte) { _, _ = w.Write(b) } // fails only if the client has gone
+	if !acceptsGzip(r.Header) {
+		stream(write, pages, e)
+		write(own)
+		return
+	}
+	for _, exposition := range c {
+		exposition.scraped[e].Store(new(exposition.options.Now()))
+	}
+	w.Header().Set("Content-Encoding", "gzip")
+	writeGzip(write, append(segmentsOf(pages, e), compressBytes(own)))
+}
+
+// encodeOwn encodes the families that end a response.
+func encodeOwn(families []*dto.MetricFamily, format expfmt.Format) []byte {
+	var b bytes.Buffer
+	encoder := expfmt.NewEncoder(&b, format)
+	for _, f := range families {
+		must(encoder.Encode(f))
+	}
+	must(encoder.(expfmt.Closer).Close())
+	return b.Bytes()
+}
+
+// stream writes pages uncompressed, family by family.
+func stream(write func([]byte), pages []*page, e encoding) {
+	buffer := make([]byte, 2*chunkSize)
+	for i := range sources {
+		s, size, begun := &sources[i], 0, false
+		chunks := func(yield func([]byte)) {
+			for _, p := range pages {
+				p.encode(s, e, buffer, yield)
+			}
+		}
+		if e == protobuf {
+			chunks(func(chunk []byte) { size += len(chunk) })
+		}
+		chunks(func(chunk []byte) {
+			if !begun {
+				write(e.header(s, size))
+				begun = true
+			}
+			write(chunk)
+		})
+	}
+}
+
+// segmentsOf returns the compressed pages, family by family.
+func segmentsOf(pages []*page, e encoding) []segment {
+	var all []segment
+	for i := range sources {
+		var samples []segment
+		size := 0
+		for _, p := range pages {
+			s := p.compressed[e]()[i]
+			samples, size = append(samples, s), size+s.size
+		}
+		if size > 0 {
+			all = append(append(all, compressBytes(e.header(&sources[i], size))), samples...)
+		}
+	}
+	return all
+}
+
+// acceptsGzip says whether the client takes a gzip-encoded answer (RFC 9110,
+// 12.5.3).
+func acceptsGzip(header http.Header) bool {
+	wildcard := false
+	for part := range strings.SplitSeq(strings.Join(header.Values("Accept-Encoding"), ","), ",") {
+		coding, parameters, _ := strings.Cut(part, ";")
+		weight := 1.0
+		if q, ok := strings.CutPrefix(strings.TrimSpace(parameters), "q="); ok {
+			weight, _ = strconv.ParseFloat(q, 64) // what is no number is 0: not wanted
+		}
+		switch strings.ToLower(strings.TrimSpace(coding)) {
+		case "gzip", "x-gzip":
+			return weight > 0
+		case "*":
+			wildcard = weight > 0
+		}
+	}
+	return wildcard
+}
