@@ -13,6 +13,7 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
@@ -42,6 +43,9 @@ var subcommands = []subcommand{
 type subcommand func(app *kingpin.Application, p *cli.Process)
 
 func main() {
+	// The rest of the container's memory is for the binary itself. An error means that
+	// there is no cgroup, and so no limit.
+	_, _ = memlimit.Set(memlimit.WithRatio(0.85))
 	stop, release := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// A second signal ends the process immediately.
 	context.AfterFunc(stop, release)
