@@ -24,18 +24,20 @@ type file struct {
 	lines       map[string]int // of the keys seen so far
 	assignments []assignment
 	problems    Problems
+	clusters    [][]assignment // of each entry of "clusters"
+	inCluster   bool           // this walks one of those entries
 }
 
-// readFile returns the assignments of a file, with ${NAME} expanded. It waits for
+// readFile walks a file, with ${NAME} expanded. It waits for
 // a pipe until ctx is done.
-func readFile(ctx context.Context, name string, environment map[string]string, offline bool) ([]assignment, Problems) {
+func readFile(ctx context.Context, name string, environment map[string]string, offline bool) *file {
 	f := &file{name: name, environment: environment, offline: offline, lines: map[string]int{}}
 	if content, err := input.ReadContext(ctx, name); err != nil {
 		f.complainAt(0, Unreadable(err))
 	} else {
 		f.read(input.Text(content))
 	}
-	return f.assignments, f.problems
+	return f
 }
 
 func (f *file) read(content []byte) {
@@ -80,6 +82,10 @@ func (f *file) section(path string, node *yaml.Node) {
 		key := name
 		if path != "" {
 			key = path + "." + name
+		}
+		if key == clustersKey && !f.inCluster {
+			f.clusterList(line, value)
+			continue
 		}
 		s, isSetting := lookUp(key)
 		if !isSetting && !slices.ContainsFunc(sections, func(s section) bool { return s.key == key }) {

@@ -69,6 +69,9 @@ type Loaded struct {
 	// written holds the unexpanded texts of settings with a ${NAME} reference. They
 	// are printed instead of the values.
 	written map[string][]string
+
+	clusters []*Loaded    // the entries of "clusters"
+	entry    []assignment // of one of those
 }
 
 const (
@@ -115,15 +118,18 @@ func load(ctx context.Context, sources Sources) (*Loaded, Problems) {
 		name, value, _ := strings.Cut(entry, "=")
 		environment[name] = value
 	}
-	loaded := &Loaded{
-		config: defaults(), file: cmp.Or(sources.File, environment[configFileVariable]), environment: environment,
-		origins: make(map[string]Origin), written: make(map[string][]string), digests: digests{},
+	loaded, f := newLoaded(cmp.Or(sources.File, environment[configFileVariable]), environment), &file{}
+	if loaded.file != "" {
+		loaded.digests.add(loaded.file) // before the read, so that a concurrent write triggers a reload
+		f = readFile(ctx, loaded.file, environment, sources.Offline)
 	}
-	assignments, problems := loaded.read(ctx, sources)
-	for _, a := range assignments { // later ones win
-		if problem := loaded.assign(a); problem != nil {
-			problems = append(problems, *problem)
-		}
+	assignments := append(f.assignments, readEnvironment(environment)...)
+	if sources.Flags != nil {
+		assignments = append(assignments, sources.Flags.assignments...)
+	}
+	problems := slices.Concat(f.problems, unknownVariables(environment), loaded.apply(ctx, assignments, sources.Offline))
+	if len(problems) == 0 && f.clusters != nil {
+		loaded, problems = loaded.loadClusters(ctx, assignments, f.clusters, sources.Offline)
 	}
 	if len(problems) > 0 {
 		order := []string{loaded.file, fromEnvironment, fromCommandLine}
@@ -136,36 +142,46 @@ func load(ctx context.Context, sources Sources) (*Loaded, Problems) {
 	return loaded, nil
 }
 
-// read returns the assignments of all sources, lowest precedence first. A file is
-// hashed before it is read, so that a concurrent write triggers a reload.
-func (l *Loaded) read(ctx context.Context, sources Sources) (assignments []assignment, problems Problems) {
-	if l.file != "" {
-		l.digests.add(l.file)
-		assignments, problems = readFile(ctx, l.file, l.environment, sources.Offline)
+func newLoaded(file string, environment map[string]string) *Loaded {
+	return &Loaded{
+		config: defaults(), file: file, environment: environment,
+		origins: make(map[string]Origin), written: make(map[string][]string), digests: digests{},
 	}
-	assignments = append(assignments, readEnvironment(l.environment)...)
-	problems = append(problems, unknownVariables(l.environment)...)
-	if sources.Flags != nil {
-		assignments = append(assignments, sources.Flags.assignments...)
+}
+
+// apply stores assignments. Later ones win.
+func (l *Loaded) apply(ctx context.Context, assignments []assignment, offline bool) (problems Problems) {
+	if !offline {
+		assignments, problems = l.withClientFile(ctx, assignments)
 	}
+	for _, a := range assignments {
+		if problem := l.assign(a); problem != nil {
+			problems = append(problems, *problem)
+		}
+	}
+	return problems
+}
+
+// withClientFile prepends the assignments of kafka.command_config.
+func (l *Loaded) withClientFile(ctx context.Context, assignments []assignment) ([]assignment, Problems) {
 	client := ""
 	for _, a := range assignments {
 		if a.setting.key == commandConfigKey {
 			client = a.texts[0]
 		}
 	}
-	if client == "" || sources.Offline {
-		return assignments, problems
+	if client == "" {
+		return assignments, nil
 	}
 	if strings.Contains(client, "\n") || propertyLine.MatchString(client) {
-		return assignments, append(problems, Problem{Source: "configuration", Key: commandConfigKey, Fault: "holds properties, not a path; save them in a file"})
+		return assignments, Problems{{Source: "configuration", Key: commandConfigKey, Fault: "holds properties, not a path; save them in a file"}}
 	}
 	l.digests.add(client)
 	base, invalid := readClientFile(ctx, client)
 	base = slices.DeleteFunc(base, func(b assignment) bool { // an overridden placeholder need not be valid
 		return slices.ContainsFunc(assignments, func(a assignment) bool { return a.setting.key == b.setting.key })
 	})
-	return append(base, assignments...), append(problems, invalid...)
+	return append(base, assignments...), invalid
 }
 
 // quoted matches the parts of a fault that quote the value. They are removed where
@@ -223,7 +239,12 @@ func areText(texts []string) error {
 
 // Validated checks that required settings are present, that settings agree with
 // each other, and that their files are readable. Its error is [Problems].
-func (l *Loaded) Validated() (Config, error) { return l.validated(true) }
+func (l *Loaded) Validated() (Config, error) {
+	if l.clusters != nil {
+		return l.onlyCluster()
+	}
+	return l.validated(true)
+}
 
 // ValidatedOffline is Validated without the connection settings.
 func (l *Loaded) ValidatedOffline() (Config, error) { return l.validated(false) }
@@ -273,6 +294,9 @@ func (l *Loaded) problem(key, fault string) Problem {
 		origin.Source, origin.Key = "configuration", key
 		if l.file != "" {
 			origin.Source = l.file
+		}
+		if l.entry != nil {
+			origin.Line = l.entry[0].origin.Line
 		}
 	}
 	return Problem{

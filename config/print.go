@@ -43,6 +43,7 @@ func (l *Loaded) Print(w io.Writer) error {
 		}
 		fmt.Fprintf(&b, "%s%s: %s\n", indent, s.name(), yamlValue(s, texts, isReference))
 	}
+	l.printClusters(&b)
 	_, err := io.WriteString(w, b.String())
 	return err
 }

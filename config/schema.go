@@ -36,6 +36,7 @@ func Schema() []byte {
 			objects[s.section()].Properties[name] = value
 		}
 	}
+	root.Properties[clustersKey] = clustersSchema(root)
 	return encode(root)
 }
 

@@ -21,6 +21,9 @@ func (l *Loaded) Files() []string {
 			files = append(files, s.files(&l.config)...)
 		}
 	}
+	for _, member := range l.clusters {
+		files = append(files, member.Files()...)
+	}
 	return files
 }
 

@@ -6,18 +6,23 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/app"
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
 // configCommand adds the commands that look at the configuration and start
 // nothing. They take the sources that serve takes.
-func configCommand(app *kingpin.Application, p *cli.Process) {
-	parent := app.Command("config", "Check or print the configuration.")
+func configCommand(root *kingpin.Application, p *cli.Process) {
+	parent := root.Command("config", "Check or print the configuration.")
 
 	check := parent.Command("check", "Validate the configuration without connecting. Exits with 2 if it is invalid.")
 	checkFlags := config.AddFlags(check)
 	check.Action(func(*kingpin.ParseContext) error {
-		if _, err := validConfig(p, checkFlags); err != nil {
+		loaded, err := loadConfig(p, checkFlags)
+		if err == nil {
+			_, err = app.Validate(loaded)
+		}
+		if err != nil {
 			return err
 		}
 		fmt.Fprintln(p.Stdout, "the configuration is good")

@@ -29,8 +29,8 @@ func serveCommand(root *kingpin.Application, p *cli.Process) {
 			if err != nil {
 				return nil, err
 			}
-			c, err := monitor.Validate(loaded)
-			return func() error { return app.Serve(p, loaded, c, flags, hangUps) }, err
+			clusters, err := app.Validate(loaded)
+			return func() error { return app.Serve(p, loaded, clusters, flags, hangUps) }, err
 		}
 		if *sidecar {
 			app.Sidecar{Process: p, Flags: flags, HangUps: hangUps, Prepare: prepare}.Run()

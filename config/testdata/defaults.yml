@@ -5,7 +5,8 @@
 # --cluster, LSO_EXPORTER_CLUSTER; source: default
 cluster: ""
 
-# Finest level of consumer group series. One of partition, topic, group.
+# Finest level of consumer group series. `compact` has totals per topic, and series per
+# partition only where something is wrong. One of partition, topic, group, compact.
 # --granularity, LSO_EXPORTER_GRANULARITY; source: default
 granularity: "partition"
 

@@ -5,7 +5,6 @@ package app
 import (
 	"context"
 	"errors"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -20,35 +19,29 @@ import (
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
-// An Exporter serves a monitor over HTTP.
+// An Exporter serves one monitor per cluster over HTTP.
 type Exporter struct {
-	logger  zerolog.Logger
-	monitor *monitor.Monitor
+	logger   zerolog.Logger
+	onView   func(*lag.View)
+	monitors []*monitor.Monitor
 	// probes are the listeners that serve only the health routes.
 	probes []net.Listener
 	routes atomic.Pointer[http.Handler]
 }
 
-// NewExporter returns an exporter without connecting to the cluster. See
-// monitor.Monitor.Handler for printConfig and monitor.New for onView.
-func NewExporter(c config.Config, printConfig func(io.Writer) error, logger zerolog.Logger, onView func(*lag.View)) (*Exporter, error) {
-	m, err := monitor.New(c, logger, onView)
+// NewExporter returns an exporter without connecting. See monitor.New for onView.
+func NewExporter(clusters []Cluster, logger zerolog.Logger, onView func(*lag.View)) (*Exporter, error) {
+	e := &Exporter{logger: logger, onView: onView}
+	monitors, err := e.match(clusters)
 	if err != nil {
 		return nil, err
 	}
-	e := &Exporter{logger: logger, monitor: m}
-	e.routes.Store(new(m.Handler(printConfig)))
+	e.use(monitors, clusters)
 	return e, nil
 }
 
-// reconfigure applies a new configuration without interrupting scrapes.
-func (e *Exporter) reconfigure(ctx context.Context, c config.Config, printConfig func(io.Writer) error) error {
-	if err := e.monitor.Reconfigure(ctx, c); err != nil {
-		return err
-	}
-	e.routes.Store(new(e.monitor.Handler(printConfig)))
-	return nil
-}
+// config returns a configuration with the settings of the process.
+func (e *Exporter) config() config.Config { return e.monitors[0].Config() }
 
 // Run sweeps the cluster and serves the pages on listeners until ctx is done,
 // and returns when the last sweep and the last request have ended. Its error
@@ -56,8 +49,10 @@ func (e *Exporter) reconfigure(ctx context.Context, c config.Config, printConfig
 func (e *Exporter) Run(ctx context.Context, listeners []net.Listener, reload func(context.Context)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	webConfigFile := e.monitor.Config().Web.ConfigFile
-	e.monitor.Start(ctx)
+	webConfigFile := e.config().Web.ConfigFile
+	for _, m := range e.monitors {
+		m.Start(ctx)
+	}
 	var reloads sync.WaitGroup
 	if reload != nil {
 		reloads.Go(func() { reload(ctx) })
@@ -76,7 +71,7 @@ func (e *Exporter) Run(ctx context.Context, listeners []net.Listener, reload fun
 	cancel()
 	err = errors.Join(err, <-probed)
 	reloads.Wait()
-	e.monitor.Stop()
+	stopExcept(e.monitors, nil)
 	return err
 }
 

@@ -32,7 +32,7 @@ func (r *reloader) run(ctx context.Context) {
 	for {
 		files := r.loaded.Files()
 		var look <-chan time.Time
-		if interval := r.exporter.monitor.Config().Reload.Interval; interval > 0 {
+		if interval := r.exporter.config().Reload.Interval; interval > 0 {
 			look = time.After(interval)
 		}
 		select {
@@ -53,20 +53,24 @@ func (r *reloader) run(ctx context.Context) {
 
 // reload reads everything anew and has it in effect, or says that it is bad.
 func (r *reloader) reload(ctx context.Context) (good bool) {
-	before, logger := r.exporter.monitor.Config(), r.exporter.logger
-	loaded, c, err := r.read(ctx, before)
+	before, logger := r.exporter.config(), r.exporter.logger
+	loaded, clusters, err := r.read(ctx, before)
+	changed := r.changes(clusters)
 	if err == nil {
-		err = r.exporter.reconfigure(ctx, c, loaded.Print)
+		err = r.exporter.reconfigure(ctx, clusters)
 	}
-	r.exporter.monitor.Reloaded(err == nil)
+	for _, m := range r.exporter.monitors {
+		m.Reloaded(err == nil)
+	}
 	if err != nil {
 		logger.Error().Str("reason", inOneLine(err)).
 			Msg("reload failed; the previous configuration stays in effect")
 		return false
 	}
 	r.loaded = loaded
+	c := r.exporter.config()
 	r.output.use(c.Log)
-	if changed := c.Changes(before); len(changed) > 0 {
+	if len(changed) > 0 {
 		logger.Info().Strs("changed", changed).Str("fingerprint", c.Fingerprint()).Msg("the configuration was reloaded")
 	} else {
 		logger.Info().Str("fingerprint", c.Fingerprint()).Msg("files reloaded; no setting changed")
@@ -74,20 +78,31 @@ func (r *reloader) reload(ctx context.Context) (good bool) {
 	return true
 }
 
+// changes returns the keys of the settings that differ from those in effect.
+func (r *reloader) changes(clusters []Cluster) (keys []string) {
+	if len(clusters) != len(r.exporter.monitors) {
+		return []string{"clusters"}
+	}
+	for i, m := range r.exporter.monitors {
+		keys = append(keys, clusters[i].Changes(m.Config())...)
+	}
+	return keys
+}
+
 // inOneLine joins the lines of an error for the log.
 func inOneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
 
 // read loads a configuration that can follow the one in effect.
-func (r *reloader) read(ctx context.Context, inEffect config.Config) (*config.Loaded, config.Config, error) {
+func (r *reloader) read(ctx context.Context, inEffect config.Config) (*config.Loaded, []Cluster, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	loaded, err := config.LoadContext(ctx, config.Sources{File: r.flags.File, Environment: r.environment, Flags: r.flags})
 	if err != nil {
-		return nil, config.Config{}, err
+		return nil, nil, err
 	}
-	c, err := loaded.Validated()
+	clusters, err := Validate(loaded)
 	if err == nil {
 		err = loaded.Follows(inEffect)
 	}
-	return loaded, c, err
+	return loaded, clusters, err
 }

@@ -11,16 +11,17 @@ import (
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
-// Serve runs an exporter until the process is told to stop. c is what loaded
-// says; both are read anew when files change or a signal comes on hangUps.
-func Serve(p *cli.Process, loaded *config.Loaded, c config.Config, flags *config.Flags, hangUps <-chan os.Signal) error {
+// Serve runs an exporter until the process is told to stop. It reloads the
+// configuration when a file changes or a signal arrives on hangUps.
+func Serve(p *cli.Process, loaded *config.Loaded, clusters []Cluster, flags *config.Flags, hangUps <-chan os.Signal) error {
+	c := clusters[0]
 	output := newLogOutput(p.Stderr, c.Log)
 	logger := output.logger()
 	listeners, probes, err := listen(c.Web)
 	if err != nil {
 		return err
 	}
-	e, err := NewExporter(c, loaded.Print, logger, nil)
+	e, err := NewExporter(clusters, logger, nil)
 	if err != nil {
 		for _, l := range slices.Concat(listeners, probes) {
 			l.Close()

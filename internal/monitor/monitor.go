@@ -6,7 +6,6 @@ import (
 	"context"
 	"io"
 	"log/slog"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/incident"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
@@ -41,12 +41,13 @@ type Monitor struct {
 // New returns a monitor without connecting to the cluster. If onView is not nil,
 // it is called with every view.
 func New(c config.Config, logger zerolog.Logger, onView func(*lag.View)) (*Monitor, error) {
-	m := &Monitor{logger: logger, sweepLog: &sweepLog{logger: logger}, onView: onView, config: c}
+	m := &Monitor{logger: logger, sweepLog: &sweepLog{logger: logger}, onView: onView, config: c, stopSweeps: func() {}}
 	var err error
 	if m.kafka, err = NewKafka(c, m.warn); err != nil {
 		return nil, err
 	}
 	m.pipeline = NewPipeline(m.kafka, m.collectorOptions(), expositionOptions(c))
+	m.pipeline.warn = m.warn
 	m.subscribe()
 	return m, nil
 }
@@ -85,7 +86,7 @@ func (m *Monitor) Start(ctx context.Context) {
 	m.sweeps.Go(func() { runner.Run(ctx) })
 }
 
-// Stop ends the sweeps of a started monitor and closes its connections.
+// Stop ends the sweeps and closes the connections.
 func (m *Monitor) Stop() {
 	m.stopSweeps()
 	m.sweeps.Wait()
@@ -94,7 +95,7 @@ func (m *Monitor) Stop() {
 
 // Reconfigure applies a new configuration to a started monitor. Counters and
 // history are kept unless the new brokers may belong to another cluster. After an
-// error nothing has changed. After success, call Handler again.
+// error nothing has changed. After success, call Status and Exposition again.
 func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
 	if m.config.SweepsLike(c) {
 		m.config = c
@@ -122,18 +123,15 @@ func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
 // Reloaded records the result of a configuration reload in the metrics.
 func (m *Monitor) Reloaded(success bool) { m.pipeline.Exposition().Self.Reloaded(time.Now(), success) }
 
-// Handler returns the HTTP routes for the configuration in effect. printConfig
-// writes that configuration without secrets; nil disables its page.
-func (m *Monitor) Handler(printConfig func(io.Writer) error) http.Handler {
-	c, view := m.config, m.pipeline.Runner.View
-	return web.NewHandler(web.Options{
-		Metrics:       m.pipeline.Exposition(),
-		TelemetryPath: c.Web.TelemetryPath,
-		View:          view,
-		Status: web.NewStatus(web.Status{
-			Cluster: c.Cluster, Brokers: c.Kafka.Brokers, Version: version.Text(),
-			View: view, Report: m.reports.report, Incidents: m.incidents.List, Activity: m.pipeline.Activity,
-			TelemetryPath: c.Web.TelemetryPath, Configuration: printConfig,
-		}),
-	})
+// Exposition returns the metrics for the configuration in effect.
+func (m *Monitor) Exposition() *metrics.Exposition { return m.pipeline.Exposition() }
+
+// Status returns the sources of the status page for the configuration in effect.
+// printConfig writes that configuration without secrets; nil disables its route.
+func (m *Monitor) Status(printConfig func(io.Writer) error) web.Status {
+	return web.Status{
+		Cluster: m.config.Cluster, Brokers: m.config.Kafka.Brokers, Version: version.Text(),
+		View: m.pipeline.Runner.View, Report: m.reports.report, Incidents: m.incidents.List, Activity: m.pipeline.Activity,
+		TelemetryPath: m.config.Web.TelemetryPath, Configuration: printConfig,
+	}
 }

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"fmt"
 	"sync"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 type Pipeline struct {
 	Runner   *collector.Runner
 	Activity *web.Activity
+	warn     func(message string)
 
 	// mu ensures that a view arriving during a reload is published exactly once,
 	// by the exposition that serves scrapes.
@@ -23,7 +25,7 @@ type Pipeline struct {
 
 // NewPipeline returns a pipeline that has not swept yet. It sets options.Observer.
 func NewPipeline(client collector.Client, options collector.Options, page metrics.Options) *Pipeline {
-	p := &Pipeline{Activity: web.NewActivity(), exposition: metrics.NewExposition(page)}
+	p := &Pipeline{Activity: web.NewActivity(), exposition: metrics.NewExposition(page), warn: func(string) {}}
 	p.connect(collector.NewRunner, client, options)
 	return p
 }
@@ -39,11 +41,22 @@ func (p *Pipeline) Exposition() *metrics.Exposition {
 func (p *Pipeline) connect(newRunner func(collector.Client, collector.Options) *collector.Runner, client collector.Client, options collector.Options) {
 	options.Observer = observer{p.Exposition().Self, p.Activity}
 	p.Runner = newRunner(client, options)
-	p.Runner.Subscribe(func(view *lag.View) {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.exposition.Publish(view)
-	})
+	p.Runner.Subscribe(p.publish)
+}
+
+// publish serves a view. A view that the metrics reject counts as a failed sweep, so
+// that one cluster's invalid responses do not end the process.
+func (p *Pipeline) publish(view *lag.View) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	defer func() {
+		if cause := recover(); cause != nil {
+			failure := fmt.Sprint("invalid data from the cluster: ", cause)
+			p.warn(failure)
+			p.exposition.Publish(&lag.View{Started: view.Started, Ended: view.Ended, Period: view.Period, Failure: failure})
+		}
+	}()
+	p.exposition.Publish(view)
 }
 
 // reconfigure replaces the exposition, keeping its counters and last view.

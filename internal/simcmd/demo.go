@@ -109,7 +109,7 @@ func runDemo(p *cli.Process, s clusterSettings, c config.Config, flags *demoFlag
 	}
 	table := demo.NewTable(p.Stdout, size, header)
 	var unshown error
-	e, err := app.NewExporter(c, nil, app.NewLogger(p.Stderr, c.Log), func(v *lag.View) { unshown = errors.Join(unshown, table.Show(v)) })
+	e, err := app.NewExporter([]app.Cluster{{Config: c}}, app.NewLogger(p.Stderr, c.Log), func(v *lag.View) { unshown = errors.Join(unshown, table.Show(v)) })
 	if err != nil {
 		return err
 	}

@@ -441,7 +441,7 @@ groups:
             max by (cluster, group, topic) (
               kafka_group_topic_lso_lag{group=~"__groups__"}
               unless on (cluster, job, instance) lso_exporter:stale_seconds
-            )
+            ) > 0
             unless
             max by (cluster, group, topic) (
               kafka_group_topic_state{state=~"caught_up"}
@@ -531,7 +531,7 @@ groups:
               unless on (cluster, job, instance) lso_exporter:stale_seconds
             )
             unless on (cluster, group, topic)
-            kafka_group_partition_committed_offset
+            kafka_group_partition_lso_lag_seconds
           ) > __seconds/age/100/0/0__
           unless
           (
@@ -622,7 +622,7 @@ groups:
             max by (cluster, group, topic) (
               kafka_group_topic_lso_lag
               unless on (cluster, job, instance) lso_exporter:stale_seconds
-            )
+            ) > 0
             unless
             max by (cluster, group, topic) (
               kafka_group_topic_state{state=~"caught_up"}
@@ -775,6 +775,8 @@ groups:
             kafka_group_partition_state{state=~"consuming|caught_up"}
             or
             changes(kafka_group_partition_committed_offset[3m]) > 0
+            or
+            changes(kafka_group_topic_committed_offsets[3m]) > 0
           )
           or
           last_over_time(lso_exporter:group_active_timestamp_seconds[1h]) > time() - __seconds/alerts.group_seen/100/0/0__

@@ -23,7 +23,9 @@ audit.interval: {kind: duration, default: "10m", min: 10000, max: 86400000}
 cluster: {kind: text, default: ""}
 collectors.audit: {kind: boolean, default: true}
 collectors.groups: {kind: boolean, default: true}
+collectors.log_dirs: {kind: boolean, default: false}
 collectors.offsets: {kind: boolean, default: true}
+collectors.replica_offsets: {kind: boolean, default: false}
 collectors.replicas: {kind: boolean, default: true}
 collectors.transactions: {kind: boolean, default: true}
 collectors.txnlog: {kind: boolean, default: false}
@@ -43,6 +45,7 @@ kafka.bootstrap_servers: {kind: list of addresses, default: []}
 kafka.brokers: {kind: list of addresses, default: []}
 kafka.client_id: {kind: text, default: "lso-exporter"}
 kafka.command_config: {kind: path, default: ""}
+kafka.connect_timeout: {kind: duration, default: "0s", min: 0, max: 600000}
 kafka.request_timeout: {kind: duration, default: "0s", min: 0, max: 3600000}
 kafka.sasl.aws.access_key_id: {kind: secret, default: ""}
 kafka.sasl.aws.config_file: {kind: path, default: ""}

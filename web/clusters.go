@@ -1,0 +1,81 @@
+package web
+
+import (
+	"cmp"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/api"
+)
+
+// Cluster holds the sources of one cluster's routes.
+type Cluster struct {
+	Status  Status
+	Metrics http.Handler
+}
+
+func (c Cluster) handler() http.Handler {
+	return NewHandler(Options{Metrics: c.Metrics, TelemetryPath: c.Status.TelemetryPath, View: c.Status.View, Status: NewStatus(c.Status), Now: c.Status.Now})
+}
+
+// NewClustersHandler returns the routes of a process with at least one cluster. With
+// several, each has its routes under /clusters/NAME/, and metrics serves them all.
+func NewClustersHandler(clusters []Cluster, metrics http.Handler) http.Handler {
+	if len(clusters) == 1 {
+		return clusters[0].handler()
+	}
+	var all fleet
+	handlers := make(map[string]http.Handler)
+	for _, c := range clusters {
+		if c.Status.Now == nil {
+			c.Status.Now = time.Now
+		}
+		all, handlers[c.Status.Cluster] = append(all, c.Status), c.handler()
+	}
+	mux := http.NewServeMux()
+	mux.Handle("GET "+all[0].TelemetryPath, metrics)
+	mux.Handle("GET /healthz", handlers[all[0].Cluster])
+	mux.HandleFunc("GET /readyz", all.serveReadiness)
+	mux.Handle("GET /{$}", secured(http.HandlerFunc(all.serveIndex)))
+	mux.HandleFunc("GET /clusters/{name}/{route...}", func(w http.ResponseWriter, r *http.Request) {
+		h, found := handlers[r.PathValue("name")]
+		if !found {
+			h = http.NotFoundHandler()
+		}
+		r = r.Clone(r.Context())
+		r.URL.Path, r.URL.RawPath = "/"+r.PathValue("route"), ""
+		h.ServeHTTP(w, r)
+	})
+	return mux
+}
+
+// fleet serves the routes that cover all clusters.
+type fleet []Status
+
+// serveReadiness reports ready while any cluster is. Otherwise one failed cluster
+// would take the metrics of the others out of service.
+func (f fleet) serveReadiness(w http.ResponseWriter, _ *http.Request) {
+	status, word, lines := http.StatusServiceUnavailable, "not ready", ""
+	for _, s := range f {
+		reason := NotReady(s.View(), s.Now())
+		if reason == "" {
+			status, word = http.StatusOK, "ready"
+		}
+		lines += "\n" + s.Cluster + ": " + cmp.Or(oneLine(reason), "ready")
+	}
+	plain(w, status, word+lines)
+}
+
+func (f fleet) serveIndex(w http.ResponseWriter, _ *http.Request) {
+	type row struct {
+		Name, URL string
+		Result    api.Status
+	}
+	var rows []row
+	for _, s := range f {
+		rows = append(rows, row{s.Cluster, "./clusters/" + url.PathEscape(s.Cluster) + "/", s.snapshot().Status()})
+	}
+	render(w, "text/html; charset=utf-8", func(w io.Writer) error { return templates.ExecuteTemplate(w, "clusters.html", rows) })
+}
