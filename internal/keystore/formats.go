@@ -128,7 +128,7 @@ func decodePEM(text, password string) contents {
 	for block, rest := pem.Decode([]byte(pemBoundary.ReplaceAllString(text, "\n$1\n"))); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == "CERTIFICATE" {
 			c.addCertificate(block.Bytes)
-		} else if strings.HasSuffix(block.Type, "PRIVATE KEY") {
+		} else if strings.HasSuffix(block.Type, "PRIVATE KEY") && c.keys == nil { // the first, as in crypto/tls
 			c.keys = append(c.keys, func() (crypto.PrivateKey, error) { return decryptKey(block, password) })
 		}
 	}

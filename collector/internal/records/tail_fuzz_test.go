@@ -1,0 +1,24 @@
+package records
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A record of __transaction_state yields nothing that its bytes do not hold.
+func FuzzTransactionRecord(f *testing.F) {
+	key := (&kmsg.TxnMetadataKey{TransactionalID: "billing"}).AppendTo(nil)
+	for version := range int16(3) {
+		value := kmsg.TxnMetadataValue{Version: version, State: kmsg.TransactionStateOngoing, Topics: []kmsg.TxnMetadataValueTopic{{Topic: "orders", Partitions: []int32{0, 1}}}}
+		f.Add(key, value.AppendTo(nil))
+	}
+	f.Fuzz(func(t *testing.T, key, value []byte) {
+		record, err := parseRecord(&kgo.Record{Key: key, Value: value})
+		if !bytes.Contains(key, []byte(record.ID)) || 4*record.Partitions > len(value) || err != nil && record.State != "" {
+			t.Errorf("%+v, %v", record, err)
+		}
+	})
+}
