@@ -3,6 +3,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.MapFunction;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
@@ -81,6 +82,8 @@ public class FlinkJobs {
     }
 
     abstract static class Hook implements MapFunction<String, String>, CheckpointedFunction {
+        static final Map<String, Boolean> FAULTY = new ConcurrentHashMap<>();
+
         final String name;
         final Mode mode;
         boolean armed;
@@ -88,6 +91,11 @@ public class FlinkJobs {
         Hook(String name, Mode mode) {
             this.name = name;
             this.mode = mode;
+        }
+
+        /** Decides once per checkpoint, so that all of a job's tasks agree. */
+        boolean faulty(FunctionSnapshotContext context) {
+            return FAULTY.computeIfAbsent(name + "/" + context.getCheckpointId(), key -> Files.exists(Path.of("fault")));
         }
 
         @Override
@@ -102,7 +110,7 @@ public class FlinkJobs {
 
         @Override
         public void snapshotState(FunctionSnapshotContext context) throws Exception {
-            boolean faulty = Files.exists(Path.of("fault"));
+            boolean faulty = faulty(context);
             if (faulty && mode == Mode.CRASH_LOOP) {
                 throw new IllegalStateException("injected snapshot failure");
             }
@@ -127,10 +135,10 @@ public class FlinkJobs {
 
         @Override
         public void snapshotState(FunctionSnapshotContext context) throws Exception {
-            if (mode != Mode.FREEZE || !Files.exists(Path.of("fault"))) {
+            if (mode != Mode.FREEZE || !faulty(context)) {
                 return;
             }
-            for (int i = 0; i < 100 && !armed; i++) {
+            for (int i = 0; i < 600 && !armed; i++) {
                 Thread.sleep(100);
                 armed = Files.exists(Path.of(name + ".frozen"));
             }
