@@ -15,12 +15,19 @@ type Cadence struct {
 	Cycle time.Duration
 }
 
-// Cadences is an ordered list of cadences.
+// Cadences is an ordered list of cadences. A nil pointer is the empty list.
 type Cadences []Cadence
 
+func (list *Cadences) entries() []Cadence {
+	if list == nil {
+		return nil
+	}
+	return *list
+}
+
 // Of returns the cycle of the first entry that matches name, or 0.
-func (list Cadences) Of(name string) time.Duration {
-	for _, c := range list {
+func (list *Cadences) Of(name string) time.Duration {
+	for _, c := range list.entries() {
 		if c.Names.MatchString(name) {
 			return c.Cycle
 		}
@@ -45,7 +52,7 @@ func parseCadence(text string) (c Cadence, err error) {
 }
 
 // cadences declares a list of cadences, which may be empty.
-func cadences(key, flag, help string, field func(*Config) *Cadences) setting {
+func cadences(key, flag, help string, field func(*Config) **Cadences) setting {
 	return setting{
 		key: key, flag: flag, help: help, kind: patternList,
 		set: func(c *Config, texts []string) error {
@@ -57,12 +64,14 @@ func cadences(key, flag, help string, field func(*Config) *Cadences) setting {
 				}
 				parsed = append(parsed, entry)
 			}
-			*field(c) = parsed
+			if *field(c) = nil; parsed != nil {
+				*field(c) = &parsed
+			}
 			return nil
 		},
 		get: func(c *Config) []string {
 			texts := []string{}
-			for _, entry := range *field(c) {
+			for _, entry := range (*field(c)).entries() {
 				texts = append(texts, bare(entry.Names)+" "+brief(entry.Cycle))
 			}
 			return texts

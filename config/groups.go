@@ -11,7 +11,7 @@ type GroupStates struct {
 	// stand still.
 	StillAfter time.Duration
 	// CommitIntervals replaces the learned commit interval of matching groups.
-	CommitIntervals Cadences
+	CommitIntervals *Cadences
 	// ReadUncommitted matches the groups that are known to read uncommitted;
 	// nil for none.
 	ReadUncommitted *regexp.Regexp
@@ -28,7 +28,7 @@ var groupSettings = []setting{
 	duration("groups.still_after", "groups.still-after", "How long a group may have records to read without committing before it is stopped. Groups with a long commit interval get more time.",
 		func(c *Config) *time.Duration { return &c.GroupStates.StillAfter }, time.Second, 24*time.Hour),
 	cadences("groups.commit_intervals", "groups.commit-intervals", "Commit intervals that replace the learned ones. Each entry is a regular expression for group names and a duration, such as `flink-.* 10m`. The first matching entry applies. The group is stopped after 1.5 times that duration.",
-		func(c *Config) *Cadences { return &c.GroupStates.CommitIntervals }),
+		func(c *Config) **Cadences { return &c.GroupStates.CommitIntervals }),
 	expression("groups.read_uncommitted", "groups.read-uncommitted", "Groups known to use read_uncommitted. They are measured against the high watermark and are never blocked. Others are detected when they commit above the last stable offset.",
 		func(c *Config) **regexp.Regexp { return &c.GroupStates.ReadUncommitted }, false),
 	boolean("groups.readable_lag", "groups.readable-lag", "Fetch records to check whether a waiting group has anything to read. Needs the Read ACL on the topics. Without it, a stopped group is undetermined.",

@@ -13,7 +13,7 @@ type Transactions struct {
 	// Applications names the application of a transactional id; never nil.
 	Applications *Applications
 	// Durations replaces the learned transaction duration of matching applications.
-	Durations Cadences
+	Durations *Cadences
 }
 
 var transactionSettings = []setting{
@@ -25,7 +25,7 @@ var transactionSettings = []setting{
 	applications("transactions.applications", "transactions.applications", "Patterns that derive the `application` label from a transactional ID. The first match applies. An entry is a regular expression with one capture group, or one of `streams`, `flink`, `connect`, `spring`, `kubernetes` (pod names) and `plain` (IDs without digits). Unmatched IDs, and names beyond the first 200, become `other`.",
 		func(c *Config) **Applications { return &c.Transactions.Applications }),
 	cadences("transactions.durations", "transactions.durations", "Transaction durations that replace the learned ones. Each entry is a regular expression for the `application` label and a duration, such as `sessions 10m`. The first matching entry applies. A transaction may take 1.5 times that duration.",
-		func(c *Config) *Cadences { return &c.Transactions.Durations }),
+		func(c *Config) **Cadences { return &c.Transactions.Durations }),
 }
 
 func defaultTransactions() Transactions {

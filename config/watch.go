@@ -3,7 +3,6 @@ package config
 import (
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -70,26 +69,26 @@ func (l *Loaded) Follows(inEffect Config) error {
 // A Watch detects changes by content, so it also notices the symbolic link swaps
 // of a mounted ConfigMap.
 type Watch struct {
-	known digests // of the configuration in effect
-	next  digests // of a change that was seen once
+	known string // of the configuration in effect
+	next  string // of a change that was seen once
 }
 
 // Know records the files as they were when l was loaded.
-func (w *Watch) Know(l *Loaded) { w.known, w.next = l.digests, nil }
+func (w *Watch) Know(l *Loaded) { w.known, w.next = l.digests.text(), "" }
 
 // KnowPresent records the files as they are now.
-func (w *Watch) KnowPresent(files []string) { w.known, w.next = digests{}.add(files...), nil }
+func (w *Watch) KnowPresent(files []string) { w.known, w.next = digests{}.add(files...).text(), "" }
 
 // Changed reports whether the files differ from those recorded, and records them
 // if so. A change must be seen twice, so that a half-written file is not loaded.
 func (w *Watch) Changed(files []string) bool {
-	switch found := (digests{}).add(files...); {
-	case maps.Equal(found, w.known):
-		w.next = nil
-	case !maps.Equal(found, w.next):
+	switch found := (digests{}).add(files...).text(); {
+	case found == w.known:
+		w.next = ""
+	case found != w.next:
 		w.next = found
 	default:
-		w.known, w.next = found, nil
+		w.known, w.next = found, ""
 		return true
 	}
 	return false
@@ -97,6 +96,9 @@ func (w *Watch) Changed(files []string) bool {
 
 // digests holds content hashes by path.
 type digests map[string][sha256.Size]byte
+
+// text returns a comparable form of d. fmt prints maps in the order of their keys.
+func (d digests) text() string { return fmt.Sprintf("%x", d) }
 
 // add hashes the files that d does not have yet.
 func (d digests) add(files ...string) digests {
