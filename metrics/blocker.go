@@ -28,7 +28,7 @@ func ofBlocked(m Metric, samples func(*lag.PartitionView, emit), extra ...string
 var blockerSources = []source{
 	declare(Metric{
 		Name: blockingTransactionInfo, Type: Gauge, Section: 4, Collector: "transactions",
-		Meaning: "Always 1. The transaction that holds the partition's last stable offset: verdict completing, ongoing, overdue, hanging, ownerless or unknown, the reason of what is not certain, and where its age comes from. transactional_id, producer_id, producer_epoch (the partition's) and coordinator (a broker id) are empty where unknown. At most 1,000 series, those held the longest; lso_exporter_series_cut_total counts what is cut.",
+		Meaning: "Always 1. The transaction that holds the partition's last stable offset, with its verdict. Unknown labels are empty. Only the 1,000 oldest are exported.",
 		Sparse:  "while a transaction is found to hold the partition's last stable offset",
 	}, partitionLabels,
 		[]string{"transactional_id", "producer_id", "producer_epoch", "coordinator", "verdict", "reason", "age_source"},
@@ -48,12 +48,12 @@ var blockerSources = []source{
 
 	ofBlocked(Metric{
 		Name: "kafka_partition_blocking_transaction_age_seconds", Type: Gauge, Unit: "seconds, as of the sweep",
-		Meaning: "How long the transaction that holds the last stable offset has been open, or at least for how long it is known to hold it; the label age_source of " + blockingTransactionInfo + " says which. Needs no history: right at the first scrape after a restart.",
+		Meaning: "Age of the transaction that holds the last stable offset. The label age_source of kafka_partition_blocking_transaction_info names its source. It survives an exporter restart unless that source is observed.",
 	}, func(p *lag.PartitionView, add emit) { add(p.Blocker.Age.Seconds()) }),
 
 	ofBlocked(Metric{
 		Name: "kafka_partition_blocking_transaction_deadline_timestamp_seconds", Type: Gauge, Unit: "seconds since the epoch",
-		Meaning: "When the transaction that holds the last stable offset reaches its timeout, after which its coordinator aborts it. Only for the verdicts ongoing and overdue.",
+		Meaning: "Time at which the blocking transaction times out. Only for the verdicts ongoing and overdue.",
 	}, func(p *lag.PartitionView, add emit) {
 		if at, ok := p.Blocker.Deadline.Get(); ok {
 			add(float64(at.UnixMilli()) / 1000)

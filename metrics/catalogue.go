@@ -23,7 +23,6 @@ package metrics
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -47,7 +46,8 @@ type Metric struct {
 	// Unit is what the value counts: "offsets", "seconds". Empty for metrics
 	// whose value is always 1.
 	Unit string
-	// Section is where docs/measurements.md explains it; 0 for nowhere.
+	// Section is the subject: 1 offsets, 2 sweeps, 3 lag, 4 stalls, 5 groups,
+	// 6 transactions, 7 the cluster; 0 for none.
 	Section int
 	// Labels are the labels in order, but for "cluster", which every metric
 	// with Cluster has where it is configured.
@@ -61,7 +61,7 @@ type Metric struct {
 	Collector string
 }
 
-// Help is the help text on the page: meaning, unit, section and sparseness.
+// Help is the help text on the page: meaning, unit and when it is present.
 func (m Metric) Help() string {
 	var b strings.Builder
 	b.WriteString(m.Meaning)
@@ -69,10 +69,7 @@ func (m Metric) Help() string {
 		b.WriteString(" Unit: " + m.Unit + ".")
 	}
 	if m.Sparse != "" {
-		b.WriteString(" Sparse: a sample only " + m.Sparse + ".")
-	}
-	if m.Section != 0 {
-		b.WriteString(" Measurements, section " + strconv.Itoa(m.Section) + ".")
+		b.WriteString(" Present only " + m.Sparse + ".")
 	}
 	return b.String()
 }

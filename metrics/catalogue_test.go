@@ -120,7 +120,7 @@ func TestCatalogueIsConsistent(t *testing.T) {
 			t.Errorf("%s is always 1 and has the unit %q", m.Name, m.Unit)
 		}
 		if strings.HasPrefix(m.Name, "kafka_") && m.Section == 0 {
-			t.Errorf("%s names no section of measurements.md", m.Name)
+			t.Errorf("%s has no section", m.Name)
 		}
 	}
 	names := Catalogue()

@@ -43,12 +43,12 @@ var groupSources = []source{
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_hwm_lag", Type: Gauge, Unit: "offsets", Section: 3,
-		Meaning: "High watermark minus position: what a read_uncommitted consumer can read and has not. No commit, no sample.",
+		Meaning: "High watermark minus the group's position: the lag of a read_uncommitted consumer. Absent without a committed offset.",
 	}, func(p *lag.GroupPartitionView, add emit) { known(p.HWMLag, add) }),
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_lso_lag", Type: Gauge, Unit: "offsets", Section: 3,
-		Meaning: "Last stable offset minus position: what a read_committed consumer can read and has not. No commit, no sample.",
+		Meaning: "Last stable offset minus the group's position: the lag of a read_committed consumer. Absent without a committed offset.",
 	}, func(p *lag.GroupPartitionView, add emit) { known(p.LSOLag, add) }),
 
 	ofGroupPartition(Metric{
@@ -59,33 +59,33 @@ var groupSources = []source{
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_ahead_offsets", Type: Gauge, Unit: "offsets", Section: 3,
-		Meaning: "Committed offset minus high watermark, from the second sweep on that saw it: a reset, a mirrored offset, an unclean election or a re-created topic.",
+		Meaning: "Committed offset minus high watermark, once two sweeps have seen it. Causes are an offset reset, mirrored offsets, an unclean leader election or a re-created topic.",
 		Sparse:  "while it is not zero",
 	}, func(p *lag.GroupPartitionView, add emit) { nonZero(p.Ahead, add) }),
 
 	ofGroupTopic(Metric{
 		Name: "kafka_group_topic_hwm_lag", Type: Gauge, Unit: "offsets", Section: 3,
-		Meaning: "Sum of kafka_group_partition_hwm_lag over the topic's partitions with a commit. No sample while one of its parts is unknown.",
+		Meaning: "Sum of kafka_group_partition_hwm_lag over the topic. Absent if a partition could not be read.",
 	}, func(t *lag.GroupTopicView, add emit) { known(t.HWMLag, add) }),
 
 	ofGroupTopic(Metric{
 		Name: "kafka_group_topic_lso_lag", Type: Gauge, Unit: "offsets", Section: 3,
-		Meaning: "Sum of kafka_group_partition_lso_lag over the topic's partitions with a commit. No sample while one of its parts is unknown.",
+		Meaning: "Sum of kafka_group_partition_lso_lag over the topic. Absent if a partition could not be read.",
 	}, func(t *lag.GroupTopicView, add emit) { known(t.LSOLag, add) }),
 
 	ofGroup(Metric{
 		Name: "kafka_group_hwm_lag", Type: Gauge, Unit: "offsets", Section: 3,
-		Meaning: "Sum of kafka_group_topic_hwm_lag over the group's topics. No commit, no sample, nor while one of its parts is unknown.",
+		Meaning: "Sum of kafka_group_topic_hwm_lag over the group's topics. Absent if one is unknown or there is none.",
 	}, func(g *lag.GroupView, add emit) { known(g.HWMLag(), add) }),
 
 	ofGroup(Metric{
 		Name: "kafka_group_lso_lag", Type: Gauge, Unit: "offsets", Section: 3,
-		Meaning: "Sum of kafka_group_topic_lso_lag over the group's topics. No commit, no sample, nor while one of its parts is unknown.",
+		Meaning: "Sum of kafka_group_topic_lso_lag over the group's topics. Absent if one is unknown or there is none.",
 	}, func(g *lag.GroupView, add emit) { known(g.LSOLag(), add) }),
 
 	ofGroup(Metric{
 		Name: "kafka_group_info", Type: Gauge, Section: 7,
-		Meaning: "Always 1. Type of the group (classic, consumer, share, streams; empty where the broker does not tell), its protocol type, and the broker id of its coordinator (empty where unknown).",
+		Meaning: "Always 1. The group's type (classic, consumer, share or streams), protocol type and coordinator. Unknown values are empty.",
 	}, func(g *lag.GroupView, add emit) {
 		coordinator := ""
 		if g.Coordinator != lag.NoBroker {
@@ -96,7 +96,7 @@ var groupSources = []source{
 
 	ofGroup(Metric{
 		Name: "kafka_group_state", Type: Gauge, Section: 7,
-		Meaning: "Always 1, on the state that the group is in, in Kafka's words: Empty, Stable, PreparingRebalance and so on.",
+		Meaning: "Always 1. The group's state as its coordinator reports it, such as Empty or Stable.",
 	}, func(g *lag.GroupView, add emit) {
 		if g.State != "" {
 			add(1, g.State)
@@ -110,11 +110,11 @@ var groupSources = []source{
 
 	ofGroup(Metric{
 		Name: "kafka_group_uncommitted_partitions", Type: Gauge, Unit: "partitions", Section: 3,
-		Meaning: "Partitions without a commit, of the topics on which the group has a commit or an assignment. They have no lag.",
+		Meaning: "Partitions without a committed offset, in the topics that the group is assigned or has offsets on. They have no lag.",
 	}, func(g *lag.GroupView, add emit) { known(g.Uncommitted, add) }),
 
 	ofGroup(Metric{
 		Name: "kafka_group_orphan_commits", Type: Gauge, Unit: "commits", Section: 7,
-		Meaning: "Commits for partitions that do not exist.",
+		Meaning: "Committed offsets for partitions that do not exist.",
 	}, func(g *lag.GroupView, add emit) { known(g.Orphans, add) }),
 }

@@ -54,7 +54,7 @@ var groupProgressSources = []source{
 
 	ofGroupTopic(Metric{
 		Name: "kafka_group_read_uncommitted_evidence", Type: Gauge, Section: 5,
-		Meaning: "Always 1. Within the last 24 hours the group had a commit above the last stable offset of the topic, and not above the high watermark: a read_uncommitted reader, or a reset. The group is judged by the high watermark there, and never called blocked.",
+		Meaning: "Always 1. In the last 24 hours the group committed an offset between the last stable offset and the high watermark. It is treated as read_uncommitted on this topic.",
 		Sparse:  "while there is such evidence",
 	}, func(t *lag.GroupTopicView, add emit) {
 		if t.ReadUncommitted {
@@ -64,29 +64,29 @@ var groupProgressSources = []source{
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_lso_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
-		Meaning: "How long ago the next unread record below the last stable offset was appended. 0 when everything up to the high watermark was read; no sample where nothing is readable although not everything was read, or where it is not known to two sweep intervals or an eighth of itself.",
+		Meaning: "Age of the oldest unread record below the last stable offset. 0 if the group is at the high watermark. Absent if nothing is readable, or if the age is not known precisely enough.",
 	}, func(p *lag.GroupPartitionView, add emit) { seconds(p.LSOLagFor, add) }),
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_hwm_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
-		Meaning: "How long ago the next unread record below the high watermark was appended. 0 when everything was read; no sample where nothing is readable although not everything was read, or where it is not known to two sweep intervals or an eighth of itself.",
+		Meaning: "Age of the oldest unread record below the high watermark. 0 if the group is at the high watermark. Absent if only markers are left, or if the age is not known precisely enough.",
 	}, func(p *lag.GroupPartitionView, add emit) { seconds(p.HWMLagFor, add) }),
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_readable_lag", Type: Gauge, Unit: "records", Section: 5,
-		Meaning: "Records that a read_committed consumer would still get below the last stable offset: the LSO lag without end markers, aborted records and gaps. Looked up for groups that stand still or are held by a transaction.",
+		Meaning: "Records that a read_committed consumer can still read: the LSO lag without transaction markers, aborted records and gaps. Counted for groups that do not commit or whose partition is stalled.",
 		Sparse:  "while it is looked up and the whole range could be read",
 	}, func(p *lag.GroupPartitionView, add emit) { known(p.Readable, add) }),
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_blocked_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
-		Meaning: "How long this exporter has seen the group blocked here: everything readable was read, and a transaction that stands still holds the rest.",
+		Meaning: "How long this exporter has seen the group blocked by a transaction on this partition.",
 		Sparse:  "while the state lasts, 0 at first sight included",
 	}, func(p *lag.GroupPartitionView, add emit) { seconds(p.BlockedFor, add) }),
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_unassigned", Type: Gauge, Section: 5,
-		Meaning: "Always 1. The group has a commit here and members, and none of them is assigned the partition: it was abandoned, and its lag says nothing of the group's work.",
+		Meaning: "Always 1. The group has members and a committed offset here, but no member is assigned the partition.",
 		Sparse:  "while that is so",
 	}, func(p *lag.GroupPartitionView, add emit) {
 		if p.Unassigned {
@@ -96,7 +96,7 @@ var groupProgressSources = []source{
 
 	ofPending(Metric{
 		Name: "kafka_group_partition_pending_offset_commit_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 6,
-		Meaning: "How long this exporter has seen a commit of the group here in a transaction that has not ended. A consumer that starts waits for it.",
+		Meaning: "How long this exporter has seen an offset commit in an open transaction. A starting consumer waits for it.",
 		Sparse:  "while there is one, 0 at first sight included",
 	}, func(p *lag.PendingCommit, add emit) { add(p.For.Seconds()) }),
 
@@ -107,6 +107,6 @@ var groupProgressSources = []source{
 
 	ofShare(Metric{
 		Name: "kafka_share_group_partition_lag", Type: Gauge, Unit: "offsets", Section: 5,
-		Meaning: "Lag of a share group against the high watermark, as the broker counts it: it is not high watermark minus start offset, as what is done above the start offset does not count. No sample before the first acknowledgement.",
+		Meaning: "Lag of a share group as the broker reports it. Acknowledged records above the start offset do not count. Absent before the first acknowledgement.",
 	}, func(p *lag.ShareView, add emit) { known(p.Lag, add) }),
 }

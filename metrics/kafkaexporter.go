@@ -128,12 +128,12 @@ var kafkaExporterSources = []source{
 
 	compatible(ofConsumerGroupPartition(Metric{
 		Name: "kafka_consumergroup_current_offset", Type: Gauge, Section: 3, Unit: "offsets",
-		Meaning: "Offset that the group has committed. No commit, no sample." + onlyCompatible,
+		Meaning: "Offset that the group has committed. Absent without a committed offset." + onlyCompatible,
 	}, func(p *lag.GroupPartitionView, add emit) { known(p.Committed, add) })),
 
 	compatible(ofConsumerGroupPartition(Metric{
 		Name: "kafka_consumergroup_lag", Type: Gauge, Section: 3, Unit: "offsets",
-		Meaning: "High watermark minus committed offset, with what was removed from the log before the group read it; never negative. No commit, no sample." + onlyCompatible,
+		Meaning: "High watermark minus committed offset, with what was removed from the log before the group read it; never negative. Absent without a committed offset." + onlyCompatible,
 	}, func(p *lag.GroupPartitionView, add emit) { known(lagWithLost(p), add) })),
 
 	compatible(ofConsumerGroupTopic(Metric{

@@ -60,7 +60,7 @@ var partitionSources = []source{
 
 	ofPartition(Metric{
 		Name: "kafka_partition_lso_below_hwm_seconds_total", Type: Counter, Unit: "seconds", Section: 4, Collector: "offsets",
-		Meaning: "Time between sweeps that began with the last stable offset proven below the high watermark. Grows on healthy topics with overlapping transactions too; its rate over that of kafka_partition_observed_seconds_total is the share of time.",
+		Meaning: "Total time with the last stable offset below the high watermark. It also grows on healthy transactional topics. Divide its rate by that of kafka_partition_observed_seconds_total for the share of time.",
 	}, func(p *lag.PartitionView, add emit) {
 		if p.LastStable.IsKnown() {
 			add(p.BelowFor.Seconds())
@@ -69,7 +69,7 @@ var partitionSources = []source{
 
 	ofPartition(Metric{
 		Name: "kafka_partition_observed_seconds_total", Type: Counter, Unit: "seconds", Section: 4, Collector: "offsets",
-		Meaning: "Time between sweeps that was judged for kafka_partition_lso_below_hwm_seconds_total, whether below or not.",
+		Meaning: "Total time for which the partition was observed.",
 	}, func(p *lag.PartitionView, add emit) {
 		if p.LastStable.IsKnown() {
 			add(p.ObservedFor.Seconds())
@@ -78,7 +78,7 @@ var partitionSources = []source{
 
 	ofPartition(Metric{
 		Name: "kafka_partition_lso_stalled_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 4, Collector: "offsets",
-		Meaning: "How long this exporter has seen the last stable offset stand still below the high watermark; 0 while it does not. Alert on it with a threshold above the longest legal transaction of the topic.",
+		Meaning: "How long the last stable offset has been unchanged and below the high watermark, as observed by this exporter. 0 if it is not stalled.",
 	}, func(p *lag.PartitionView, add emit) {
 		if p.LastStable.IsKnown() {
 			add(p.StalledFor.Seconds())
@@ -87,7 +87,7 @@ var partitionSources = []source{
 
 	ofPartition(Metric{
 		Name: "kafka_partition_offset_regressions_total", Type: Counter, Unit: "regressions", Section: 2, Collector: "offsets",
-		Meaning: "How often an offset of a topic that was not re-created went back: truncation, an unclean election or lost data.",
+		Meaning: "Total times that an offset decreased, through truncation, an unclean leader election or data loss. Re-creating the topic does not count.",
 		Sparse:  "once it is not zero",
 	}, func(p *lag.PartitionView, add emit) {
 		r := p.Regressions

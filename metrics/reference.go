@@ -16,10 +16,7 @@ func Reference() string {
 		}
 		meaning := m.Meaning
 		if m.Sparse != "" {
-			meaning += " **Sparse**: a sample only " + m.Sparse + "."
-		}
-		if m.Section != 0 {
-			meaning += fmt.Sprintf(" [Section %d](measurements.md)", m.Section)
+			meaning += " Present only " + m.Sparse + "."
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s | %s |\n",
 			m.Name, m.Type, strings.Join(labels, ", "), m.Unit, m.Collector, meaning)

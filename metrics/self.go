@@ -27,7 +27,7 @@ var (
 		"Sweeps by result: complete, partial (something is missing), failed (nothing could be read) or skipped (the one before still ran).", "result")
 	lastSweepTimestamp = Metric{
 		Name: "lso_exporter_last_sweep_timestamp_seconds", Type: Gauge, Unit: "seconds since the epoch", Section: 2, Cluster: true,
-		Meaning: "When the last sweep ended. Rules on stalls demand that this is recent.",
+		Meaning: "Time at which the last sweep ended.",
 		Sparse:  "once a sweep has ended",
 	}
 	lastSweepSuccess = Metric{
@@ -46,7 +46,7 @@ var (
 	}
 	readGap = Metric{
 		Name: "lso_exporter_read_gap_seconds", Type: Histogram, Unit: "seconds", Section: 2, Cluster: true,
-		Meaning: "Time between a broker's answers for the high watermark and for the last stable offset. The share of time below is understated by about this over the length of a transaction.",
+		Meaning: "Time between a broker's responses for the high watermark and the last stable offset. Shorter transactions can go unnoticed.",
 	}
 	collectorSuccess = own("lso_exporter_collector_success", Gauge, "",
 		"1 when the collector read everything in the last sweep, else 0.", "collector")
@@ -55,28 +55,28 @@ var (
 	requests = own("lso_exporter_requests_total", Counter, "requests",
 		"Requests to Kafka, by API, broker id (seed for a bootstrap address) and error (none, or a kind as in lso_exporter_errors_total).", "api", "broker", "error")
 	auditRequests = own("lso_exporter_audit_requests_total", Counter, "requests",
-		"Requests of audits. They are among lso_exporter_requests_total, and not of the budget of sweeps.")
+		"Total requests sent by audits. lso_exporter_requests_total includes them.")
 	requestDuration = own("lso_exporter_request_duration_seconds", Histogram, "seconds",
-		"How long Kafka took to answer a request, by API.", "api")
+		"Latency of requests to Kafka, by API.", "api")
 	partitions = own("lso_exporter_partitions", Gauge, "partitions",
 		"Partitions in the last view; 0 when the last view has expired.")
 	groups = own("lso_exporter_groups", Gauge, "groups",
-		"Groups on this page; 0 when the last view has expired.")
+		"Groups in the last view; 0 when the last view has expired.")
 	errorsTotal = own("lso_exporter_errors_total", Counter, "errors",
 		"Total collection errors, by kind. A failed broker is one error, whatever the number of its partitions.", "kind")
 	seriesCut = Metric{
 		Name: "lso_exporter_series_cut_total", Type: Counter, Unit: "series", Section: 4, Cluster: true,
-		Meaning: "Series that were left out of pages because there were more than the metric may have, once for each sweep.",
+		Meaning: "Total series omitted because a metric reached its limit, counted in every sweep.",
 		Labels:  []string{"metric"},
 	}
 	clockSkew = own("lso_exporter_clock_skew_total", Counter, "answers",
-		"Answers of brokers that dated a record more than a second later than it was seen: the clock of its producer, or of the broker, is ahead of the exporter's. The age is then told as of when it was seen, never below 0.")
+		"Total record timestamps that were more than a second ahead of the exporter's clock.")
 	alteredLabelValues = own("lso_exporter_altered_label_values", Gauge, "values",
-		"Names on this page that could not be shown as they are, by label: they are longer than 1,024 characters or not valid UTF-8.", "label")
+		"Names that were altered because they exceed 1,024 characters or are not valid UTF-8, by label.", "label")
 	buildInfo = ofProcess(own("lso_exporter_build_info", Gauge, "",
-		"Always 1. What was built.", "version", "revision", "goversion"))
+		"Always 1. The exporter's version.", "version", "revision", "goversion"))
 	reloadSuccessful = ofProcess(own("lso_exporter_config_last_reload_successful", Gauge, "",
-		"1 when the configuration was good that was read last, at the start or for a reload; 0 while it was not and the one before is in effect."))
+		"1 if the last configuration load succeeded, otherwise 0."))
 	reloadTimestamp = ofProcess(own("lso_exporter_config_last_reload_success_timestamp_seconds", Gauge, "seconds since the epoch",
 		"When the configuration in effect was read."))
 	configInfo = ofProcess(own("lso_exporter_config_info", Gauge, "",

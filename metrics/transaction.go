@@ -11,13 +11,13 @@ import (
 var transactionSources = []source{
 	declare(Metric{
 		Name: "kafka_transactional_ids", Type: Gauge, Unit: "transactional ids", Section: 6, Collector: "transactions",
-		Meaning: "Transactional ids that coordinators know, by state and by application, a name that is made of the id by the patterns of transactions.applications. Counted once in every transactions.census_interval; absent while a coordinator does not tell all it keeps, or ids are hidden from the exporter's principal.",
+		Meaning: "Transactional IDs by state and application, counted every transactions.census_interval. Absent if a coordinator is unavailable or ACLs hide some IDs.",
 	}, nil, []string{"state", "application"}, func(o *objects) []labelled[*lag.IDCount] { return o.idCounts },
 		func(c *lag.IDCount, add emit) { add(float64(c.Count), string(c.State), c.Application) }),
 
 	declare(Metric{
 		Name: "kafka_transactions_max_completing_seconds", Type: Gauge, Unit: "seconds", Section: 6, Collector: "transactions",
-		Meaning: "For how long the oldest of the transactions that are decided (PrepareCommit, PrepareAbort) and not completed has been seen so at its coordinator, as of the last census, one in every transactions.census_interval. 0 at first sight. It needs no partition to be held: a coordinator may be stuck when all end markers are written.",
+		Meaning: "How long the coordinator's oldest transaction has been seen in PrepareCommit or PrepareAbort. Updated every transactions.census_interval, starting at 0.",
 		Sparse:  "while the coordinator has such transactions",
 	}, []string{"broker"}, nil, func(o *objects) []labelled[*lag.Completion] { return o.completing },
 		func(c *lag.Completion, add emit) { add(c.Longest.Seconds()) }),

@@ -19,7 +19,7 @@ func ofLog(name string, t Type, unit, meaning string, labels ...string) Metric {
 
 var (
 	transactionsCompleted = ofLog("kafka_transactions_completed_total", Counter, "transactions",
-		"Transactions that were completed since the exporter started, by result: committed, aborted or timed_out (by its coordinator), and application (transactions.applications). An abort of a producer that had not begun does not count.", "result", "application")
+		"Total completed transactions, by application and result: committed, aborted or timed_out. Empty aborts do not count.", "result", "application")
 	idInitializations = ofLog("kafka_transactional_id_initializations_total", Counter, "initializations",
 		"Total initializations of transactional IDs. A healthy Flink sink makes one per checkpoint.", "application")
 	idTakeovers = ofLog("kafka_transactional_id_takeovers_total", Counter, "initializations",
@@ -27,9 +27,9 @@ var (
 	transactionDuration = ofLog("kafka_transaction_duration_seconds", Histogram, "seconds",
 		"How long transactions took from their start to their completion.", "result", "application")
 	transactionCompletion = ofLog("kafka_transaction_completion_seconds", Histogram, "seconds",
-		"How long transactions took from the decision, which producers wait for, to their completion, when the end markers are written: what consumers wait for on top.", "result", "application")
+		"Time from the commit or abort decision until all transaction markers were written. Consumers wait this much longer than the producer.", "result", "application")
 	transactionPartitions = ofLog("kafka_transaction_partitions", Histogram, "partitions",
-		"In how many partitions transactions wrote, those of committed offsets included. Not known of transactions that were decided before the exporter started.", "result", "application")
+		"Partitions per transaction, including those of __consumer_offsets.", "result", "application")
 )
 
 // logMetrics are the metrics of the transaction log.
