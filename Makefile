@@ -6,7 +6,7 @@ KAFKA ?= 4.3.1
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint generate kafka suites frameworks alerts oracle browser chart image bench vuln ci judge
+.PHONY: help build test race lint generate kafka suites frameworks alerts oracle browser chart image bench bench-process vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -57,6 +57,10 @@ image: ## Build the image twice, compare, and run it; needs Linux, root and buil
 
 bench: ## Run the benchmarks.
 	go test -run '^$$' -bench . -benchmem ./...
+
+bench-process: ## Measure whole processes for a quarter of an hour (Linux). Add peers with ARGS="-kminion PATH".
+	go build -o dist/lso-exporter ./cmd/lso-exporter
+	go run ./test/bench/process $(ARGS)
 
 vuln: ## Look for known vulnerabilities in what is built.
 	go run $(GOVULNCHECK) ./...

@@ -1,0 +1,178 @@
+// Command process measures whole exporter processes side by side, on simulated clusters
+// whose offsets move and whose groups lag. It needs Linux. Run it with make bench-process.
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/simbroker"
+)
+
+var (
+	binary        = flag.String("exporter", "dist/lso-exporter", "path of lso-exporter")
+	kminion       = flag.String("kminion", "", "path of kminion, to compare with")
+	kafkaExporter = flag.String("kafka-exporter", "", "path of kafka_exporter, to compare with on cluster A")
+	onA           = flag.Duration("a", 80*time.Second, "time on cluster A (2,000 partitions); 0 skips it")
+	onB           = flag.Duration("b", 8*time.Minute, "time on cluster B (20,000 partitions); 40m fills the histories")
+	onC           = flag.Duration("c", 160*time.Second, "time on cluster C (200,000 partitions)")
+	only          = flag.String("only", "", "comma-separated names of the exporters to run; default all")
+)
+
+const scrapeInterval = 15 * time.Second
+
+func ours(name string, every time.Duration, flags ...string) *exporter {
+	return &exporter{name: name, every: every, command: func(ctx context.Context, brokers, port string) *exec.Cmd {
+		return exec.CommandContext(ctx, *binary, append(flags, "--log.level=warn", "--kafka.brokers="+brokers, "--web.listen-address=127.0.0.1:"+port)...)
+	}}
+}
+
+func peerKminion(name string, every time.Duration) *exporter {
+	return &exporter{name: name, every: every, command: func(ctx context.Context, brokers, port string) *exec.Cmd {
+		cmd := exec.CommandContext(ctx, *kminion)
+		cmd.Env = []string{"KAFKA_BROKERS=" + brokers, "EXPORTER_HOST=127.0.0.1", "EXPORTER_PORT=" + port}
+		return cmd
+	}}
+}
+
+// lineUp returns the exporters for the three clusters.
+func lineUp() (a, b, c []*exporter) {
+	const scope, client = "--scope.kind=assigned", "--scope.client-id=" + sidecar
+	common := func() []*exporter {
+		return []*exporter{ours("default", scrapeInterval), ours("sidecar-named", 0, scope, client, "--groups.include="+sidecar)}
+	}
+	plain := ours("uncompressed", time.Minute)
+	plain.plain = true
+	a, c = common(), common()
+	b = append(common(), ours("sidecar", 0, scope, client), ours("default-60s", time.Minute), plain, ours("compact", scrapeInterval, "--granularity=compact"))
+	for i := range 4 {
+		c = append(c, ours(fmt.Sprint("shard-", i), scrapeInterval, "--shard.count=4", fmt.Sprint("--shard.index=", i)))
+	}
+	if *kminion != "" {
+		a = append(a, peerKminion("kminion", scrapeInterval))
+		b = append(b, peerKminion("kminion", scrapeInterval), peerKminion("kminion-60s", time.Minute))
+	}
+	if *kafkaExporter != "" {
+		a = append(a, &exporter{name: "kafka_exporter", every: scrapeInterval, command: func(ctx context.Context, brokers, port string) *exec.Cmd {
+			return exec.CommandContext(ctx, *kafkaExporter, "--kafka.server="+brokers, "--web.listen-address=127.0.0.1:"+port)
+		}})
+	}
+	return a, b, c
+}
+
+func main() {
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	a, b, c := lineUp()
+	results := make(map[string]*exporter)
+	fmt.Println("| | CPU s/min | peak RSS MiB | series | slowest scrape | Kafka MB/min | time lags from |\n|---|--:|--:|--:|--:|--:|--:|")
+	for _, run := range []struct {
+		name      string
+		size      size
+		length    time.Duration
+		exporters []*exporter
+	}{{"A", size{100, 100}, *onA, a}, {"B", size{1000, 1000}, *onB, b}, {"C", size{10_000, 1000}, *onC, c}} {
+		if run.length == 0 {
+			continue
+		}
+		chosen := slices.DeleteFunc(run.exporters, func(e *exporter) bool { return *only != "" && !slices.Contains(strings.Split(*only, ","), e.name) })
+		if err := measure(ctx, run.size, run.length, chosen); err != nil {
+			log.Fatalf("cluster %s: %v", run.name, err)
+		}
+		for _, e := range chosen {
+			results[run.name+" "+e.name] = e
+			fmt.Printf("| %s %s | %.2f | %.0f | %d | %s | %.3f | %s |\n", run.name, e.name, e.cpu, e.rss, e.series,
+				shown(e.slowest, time.Millisecond), e.kafka/1e6, shown(e.timeLagsFrom, time.Second))
+		}
+	}
+	printRatios(results)
+}
+
+func shown(d, unit time.Duration) string {
+	if d == 0 {
+		return "-"
+	}
+	return d.Round(unit).String()
+}
+
+// measure runs exporters on a new cluster. CPU and traffic cover the second half of the
+// time, everything else all of it.
+func measure(ctx context.Context, s size, length time.Duration, exporters []*exporter) error {
+	cluster, err := simbroker.Start(simbroker.Config{Brokers: brokers, ListenAddress: "127.0.0.1:0", Properties: map[string]string{
+		"group.initial.rebalance.delay.ms": "0", "offsets.topic.replication.factor": "1", "broker.session.timeout.ms": "600000",
+		"group.coordinator.append.linger.ms": "0",
+	}})
+	if err != nil {
+		return err
+	}
+	defer cluster.Close()
+	w := &workload{size: s, cluster: cluster}
+	if err := w.fill(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for _, e := range exporters {
+		if err := cmp.Or(w.advance(), e.start(ctx, cluster.Bootstrap()[0])); err != nil {
+			return err
+		}
+		defer func() { cancel(); _ = e.cmd.Wait() }()    // it reports the kill
+		time.Sleep(tick / time.Duration(len(exporters))) // spreads the sweeps
+	}
+	if err := drive(ctx, w, exporters, length/2); err != nil {
+		return err
+	}
+	for _, e := range exporters {
+		if e.mark, err = e.usage(); err != nil {
+			return err
+		}
+	}
+	err = drive(ctx, w, exporters, length/2)
+	for _, e := range exporters {
+		err = errors.Join(err, e.finish())
+	}
+	return err
+}
+
+// drive runs the workload and the scrapes, one at a time.
+func drive(ctx context.Context, w *workload, exporters []*exporter, length time.Duration) error {
+	for end := time.Now().Add(length); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		for _, e := range exporters {
+			err := cmp.Or(ctx.Err(), w.advance())
+			if err == nil && e.every > 0 && time.Now().After(e.due) {
+				e.due, err = e.due.Add(e.every), e.scrape()
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func printRatios(results map[string]*exporter) {
+	fmt.Println("\n| ratio | CPU | peak RSS | series | slowest scrape | Kafka bytes |\n|---|--:|--:|--:|--:|--:|")
+	for _, pair := range [][2]string{
+		{"B default", "B kminion"}, {"B default-60s", "B kminion-60s"}, {"B compact", "B kminion"},
+		{"C sidecar-named", "A sidecar-named"}, {"B sidecar", "B sidecar-named"},
+		{"C shard-0", "C default"}, {"C shard-1", "C default"}, {"C shard-2", "C default"}, {"C shard-3", "C default"},
+	} {
+		if x, y := results[pair[0]], results[pair[1]]; x != nil && y != nil {
+			row := fmt.Sprintf("| %s / %s | %.2f | %.2f | %.2f | %.3f | %.2f |", pair[0], pair[1],
+				x.cpu/y.cpu, x.rss/y.rss, float64(x.series)/float64(y.series), x.slowest.Seconds()/y.slowest.Seconds(), x.kafka/y.kafka)
+			fmt.Println(strings.ReplaceAll(row, "NaN", "-"))
+		}
+	}
+}
