@@ -41,14 +41,14 @@ func (l *sweepLog) observe(view *lag.View) {
 			}
 			missed = append(missed, text)
 		}
-		l.logger.Warn().Strs("missed", missed).Int("misses", len(view.Missed)).Msg("the cluster is read in part")
+		l.logger.Warn().Strs("missed", missed).Int("misses", len(view.Missed)).Msg("sweep incomplete")
 	default:
 		partitions := 0
 		for _, t := range view.Topics {
 			partitions += len(t.Partitions)
 		}
 		l.logger.Info().Int("topics", len(view.Topics)).Int("partitions", partitions).Int("groups", len(view.Groups)).
-			Stringer("took", view.Ended.Sub(view.Started).Round(time.Millisecond)).Msg("the cluster is read completely")
+			Stringer("took", view.Ended.Sub(view.Started).Round(time.Millisecond)).Msg("sweep complete")
 	}
 }
 

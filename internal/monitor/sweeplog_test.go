@@ -23,12 +23,12 @@ func TestSweepLog(t *testing.T) {
 	for _, view := range []*lag.View{complete, complete, hung, hungAgain, suspended, dead, deadAgain, refused, refused, complete} {
 		l.observe(view)
 	}
-	want := `{"level":"info","topics":1,"partitions":3,"groups":2,"took":"0s","message":"the cluster is read completely"}
-{"level":"warn","missed":["broker 2: timeout (no answer)"],"misses":1,"message":"the cluster is read in part"}
-{"level":"warn","missed":["broker 2: suspended"],"misses":1,"message":"the cluster is read in part"}
+	want := `{"level":"info","topics":1,"partitions":3,"groups":2,"took":"0s","message":"sweep complete"}
+{"level":"warn","missed":["broker 2: timeout (no answer)"],"misses":1,"message":"sweep incomplete"}
+{"level":"warn","missed":["broker 2: suspended"],"misses":1,"message":"sweep incomplete"}
 {"level":"error","reason":"connection refused","message":"no broker reachable"}
 {"level":"error","reason":"login refused","message":"no broker reachable"}
-{"level":"info","topics":1,"partitions":3,"groups":2,"took":"0s","message":"the cluster is read completely"}
+{"level":"info","topics":1,"partitions":3,"groups":2,"took":"0s","message":"sweep complete"}
 `
 	if out.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", &out, want)

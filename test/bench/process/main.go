@@ -55,10 +55,7 @@ func lineUp() (a, b, c []*exporter) {
 	plain := ours("uncompressed", time.Minute)
 	plain.plain = true
 	a, c = common(), common()
-	b = append(common(), ours("sidecar", 0, scope, client), ours("default-60s", time.Minute), plain, ours("compact", scrapeInterval, "--granularity=compact"))
-	for i := range 4 {
-		c = append(c, ours(fmt.Sprint("shard-", i), scrapeInterval, "--shard.count=4", fmt.Sprint("--shard.index=", i)))
-	}
+	b = append(common(), ours("sidecar", 0, scope, client), ours("default-60s", time.Minute), plain)
 	if *kminion != "" {
 		a = append(a, peerKminion("kminion", scrapeInterval))
 		b = append(b, peerKminion("kminion", scrapeInterval), peerKminion("kminion-60s", time.Minute))
@@ -165,9 +162,8 @@ func drive(ctx context.Context, w *workload, exporters []*exporter, length time.
 func printRatios(results map[string]*exporter) {
 	fmt.Println("\n| ratio | CPU | peak RSS | series | slowest scrape | Kafka bytes |\n|---|--:|--:|--:|--:|--:|")
 	for _, pair := range [][2]string{
-		{"B default", "B kminion"}, {"B default-60s", "B kminion-60s"}, {"B compact", "B kminion"},
+		{"B default", "B kminion"}, {"B default-60s", "B kminion-60s"},
 		{"C sidecar-named", "A sidecar-named"}, {"B sidecar", "B sidecar-named"},
-		{"C shard-0", "C default"}, {"C shard-1", "C default"}, {"C shard-2", "C default"}, {"C shard-3", "C default"},
 	} {
 		if x, y := results[pair[0]], results[pair[1]]; x != nil && y != nil {
 			row := fmt.Sprintf("| %s / %s | %.2f | %.2f | %.2f | %.3f | %.2f |", pair[0], pair[1],
