@@ -1,6 +1,9 @@
 package config
 
-import "time"
+import (
+	"errors"
+	"time"
+)
 
 // Collectors says which parts of a sweep are made.
 type Collectors struct {
@@ -40,12 +43,19 @@ var collectorSettings = []setting{
 
 	boolean("collectors.txnlog", "collector.txnlog", "Tail `__transaction_state` for transaction outcomes, durations and producer initializations. Needs the Read ACL on that topic. Costs one to eight Fetch requests per broker per sweep.",
 		func(c *Config) *bool { return &c.Collectors.TransactionLog }),
-	boolean("collectors.replica_offsets", "collector.replica-offsets", "Read the log end offset and lag of every replica. Needs collectors.offsets. Costs two requests per broker per sweep and two series per replica.",
-		func(c *Config) *bool { return &c.Collectors.ReplicaOffsets }),
+	verified(boolean("collectors.replica_offsets", "collector.replica-offsets", "Read the log end offset and lag of every replica. Needs collectors.offsets. Costs two requests per broker per sweep and two series per replica.",
+		func(c *Config) *bool { return &c.Collectors.ReplicaOffsets }), checkReplicaOffsets),
 	boolean("collectors.log_dirs", "collector.log-dirs", "Read the size of each log directory and of the topics in it. Needs the Describe ACL on the cluster. Costs one request per broker per sweep.",
 		func(c *Config) *bool { return &c.Collectors.LogDirs }),
 	boolean("collectors.audit", "collector.audit", "Check the cluster for settings that weaken exactly-once processing.",
 		func(c *Config) *bool { return &c.Collectors.Audit }),
+}
+
+func checkReplicaOffsets(c *Config) error {
+	if c.Collectors.ReplicaOffsets && !c.Collectors.Offsets {
+		return errors.New("needs collectors.offsets; enable that too")
+	}
+	return nil
 }
 
 var auditSettings = []setting{

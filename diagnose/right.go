@@ -130,7 +130,7 @@ func (r *reporter) rightsForVerdicts() {
 		case lag.ReasonNoDescribeOnTransactionalID:
 			r.lacks(describe, anID, everything, false, "which transactional id holds a partition, and whether nobody owns it")
 		case lag.ReasonNoTransactionState:
-			r.lacks(describe, aTopic, stateTopic, false, "whether all transaction coordinators were asked")
+			r.lacks(describe, aTopic, stateTopic, false, "whether all transaction coordinators were asked (a hosted service may hide this topic regardless of ACLs)")
 		case lag.ReasonNoDescribeOnCluster:
 			r.lacks(describe, theCluster, "", false, whetherDenied)
 		}

@@ -2,6 +2,7 @@ package groups
 
 import (
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
@@ -74,7 +75,8 @@ func (r *Result) inScope(group, topic string, partition int32) bool {
 
 // group returns the group of that name if the broker coordinates it, or nil.
 func (r *Result) group(coordinator int32, name string) *lag.Group {
-	i, found := slices.BinarySearchFunc(r.Groups, name, func(g lag.Group, name string) int { return strings.Compare(g.Name, name) })
+	// The search must not copy groups: other goroutines write to theirs.
+	i, found := sort.Find(len(r.Groups), func(i int) int { return strings.Compare(name, r.Groups[i].Name) })
 	if !found || int32(r.Groups[i].Coordinator) != coordinator {
 		return nil
 	}

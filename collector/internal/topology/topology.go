@@ -167,8 +167,8 @@ func (t *Topology) Index(name string, number int32) (int, bool) {
 	if i := topic.First + int(number); number >= 0 && i < topic.End && t.Partitions[i].Number == number {
 		return i, true
 	}
-	i, ok := slices.BinarySearchFunc(t.Partitions[topic.First:topic.End], number,
-		func(p lag.Partition, number int32) int { return cmp.Compare(p.Number, number) })
+	// The search must not copy partitions: other goroutines write to theirs.
+	i, ok := sort.Find(topic.End-topic.First, func(i int) int { return cmp.Compare(number, t.Partitions[topic.First+i].Number) })
 	return topic.First + i, ok
 }
 
