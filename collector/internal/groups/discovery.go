@@ -4,7 +4,7 @@ const (
 	// cheapListing is the number of foreign groups up to which every sweep lists groups.
 	cheapListing = 50
 	// maxDiscoveryGap limits the sweeps between two listings.
-	maxDiscoveryGap = 90
+	maxDiscoveryGap = 150
 )
 
 // discovery schedules ListGroups for a reader that needs few of many groups. Between
