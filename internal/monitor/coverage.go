@@ -1,13 +1,9 @@
 package monitor
 
 import (
-	"cmp"
-	"context"
-	"errors"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/diagnose"
 )
 
 // disabledCollectors returns the disabled collectors that a healthy report needs.
@@ -40,26 +36,4 @@ func likelyFilter(f config.Filter) string {
 		return ""
 	}
 	return written + ".*"
-}
-
-// checkIDs tells the watch which of the requested transactional IDs do not exist.
-func (d Diagnosis) checkIDs(ctx context.Context, c config.Config, watch *diagnose.Watch) error {
-	if len(d.TransactionalIDs) == 0 || watch.Report().Cluster.Brokers == 0 {
-		return nil
-	}
-	admin, closeAdmin, err := NewAdmin(c, func(string) {}) // the sweeps have printed the warnings
-	if err != nil {
-		return err
-	}
-	defer closeAdmin()
-	ctx, cancel := context.WithTimeout(ctx, evidenceTimeout)
-	defer cancel()
-	// Listing, unlike FindCoordinator, does not create __transaction_state.
-	listed, err := admin.ListTransactions(ctx, nil, nil)
-	for _, id := range d.TransactionalIDs {
-		if _, found := listed[id]; !found {
-			watch.IDNotFound(id, cmp.Or(err, errors.New("it does not exist, or the Describe ACL on it is missing")))
-		}
-	}
-	return nil
 }

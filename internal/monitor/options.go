@@ -1,11 +1,9 @@
 package monitor
 
 import (
-	"cmp"
 	"net"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
@@ -89,10 +87,6 @@ func collectorOptions(c config.Config) collector.Options {
 		}
 	}
 	return options
-}
-
-func connectTimeout(c config.Config) time.Duration {
-	return cmp.Or(c.Kafka.ConnectTimeout, collector.DefaultConnectTimeout)
 }
 
 // assigned says which members a scope tells. Brokers show where a member

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -110,4 +111,8 @@ func commandConfig(k config.Kafka) string {
 		return "client.properties"
 	}
 	return k.CommandConfig
+}
+
+func connectTimeout(c config.Config) time.Duration {
+	return cmp.Or(c.Kafka.ConnectTimeout, collector.DefaultConnectTimeout)
 }
