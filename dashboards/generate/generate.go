@@ -173,7 +173,7 @@ func variables() []cog.Builder[dashboard.VariableModel] {
 		dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus").
 			Description("The Prometheus-compatible data source with lso-exporter's metrics."),
 		query("cluster", "Cluster", "The exporters' cluster setting. Exporters without one appear under All.", named("lso_exporter_last_sweep_success")),
-		query("topic", "Topic", "", of("kafka_partition_high_watermark", without("topic"), without("partition"))),
+		query("topic", "Topic", "", anyMetric("kafka_partition_high_watermark", "kafka_topic_high_watermark_offsets")),
 		query("partition", "Partition", "", of("kafka_partition_high_watermark", without("partition"))),
 		query("group", "Group", "", anyMetric(groupInfo, partitionState)),
 	}

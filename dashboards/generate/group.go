@@ -49,10 +49,10 @@ func groupRow() row {
 			halfWidth, unitSeconds, over(behind(hwmSeconds), legend)),
 		graph("Produce rate", "measurements.md",
 			"Growth of the high watermark in offsets per second, including transaction markers and aborted records. Top 10 topics.",
-			halfWidth, unitPerSec, over(throughput(byTopic, "kafka_partition_high_watermark"), "{{topic}} {{cluster}}")),
+			halfWidth, unitPerSec, over(throughput(byTopic, "kafka_topic_high_watermark_offsets", "kafka_partition_high_watermark"), "{{topic}} {{cluster}}")),
 		graph("Consume rate", "runbooks/group-lag.md",
 			"Growth of the committed offsets per second. A group that commits rarely shows bursts. Top 10. Empty at granularity topic or group.",
-			halfWidth, unitPerSec, over(throughput(byGroupTopic, committed), legend)),
+			halfWidth, unitPerSec, over(throughput(byGroupTopic, "kafka_group_topic_committed_offsets", committed), legend)),
 	}}
 }
 
@@ -63,7 +63,7 @@ func groupDetailRow() row {
 	commits := func(name string) string { return number(value(name), anyGroup()) }
 	behind := func(name string) string { return top(graphSeries, byGroupPartition, value(name), atTheEnd(name)) }
 	worst := func(name string) string {
-		return top(tableRows, byGroupPartition, value(name), of("kafka_group_partition_hwm_lag"))
+		return top(tableRows, byGroupPartition, value(name), of("kafka_group_partition_hwm_lag")+" or "+of("kafka_group_partition_lso_lag"))
 	}
 	return row{title: "Partitions of the group", panels: []cog.Builder[dashboard.Panel]{
 		columns("Lag by partition", "runbooks/group-lag.md",

@@ -34,14 +34,14 @@ func heldRow() row {
 	return row{title: "Blocking transactions and stuck groups", panels: []cog.Builder[dashboard.Panel]{
 		figure("Stalled partitions", "runbooks/lso-stalled.md",
 			fmt.Sprintf("Partitions whose last stable offset has not advanced for %vs, or that have a known blocking transaction.", heldAfter),
-			4, unitExact, steps(good, from(1, worrying)), number(held, of(stalled))),
+			4, unitExact, steps(good, from(1, worrying)), number(held, anyStall())),
 		figure("Longest stall", "runbooks/lso-stalled.md",
 			fmt.Sprintf("Longest time that a last stable offset has not advanced. Red from the default threshold of KafkaLSOStalled (%v).", defaults.Alerts.Stalled),
 			4, unitSeconds, steps(good, from(heldAfter, attention), from(defaults.Alerts.Stalled.Seconds(), bad)),
-			"max("+of(stalled)+")"),
+			"max("+anyStall()+")"),
 		figure("Hanging transactions", "runbooks/hanging-transaction.md",
 			"Partitions blocked by a hanging or ownerless transaction. These never time out and need a repair.",
-			4, unitExact, steps(good, from(1, bad)), number(most(byPartition, of(info, endless)), of(stalled))),
+			4, unitExact, steps(good, from(1, bad)), number(most(byPartition, of(info, endless)), anyStall())),
 		figure("Groups blocked", "runbooks/group-blocked.md",
 			"Groups that have read up to an open transaction and wait for it, counted once per topic. Their LSO lag is 0.",
 			4, unitExact, steps(good, from(1, worrying)), number(groupsIn(lag.StateBlocked), anyGroup())),
@@ -108,6 +108,9 @@ func stuckColumns() []column {
 	const waits = "kafka_group_partition_blocked_seconds"
 	blocked := each(most(byGroupPartition, of(waits)))
 	held := ofBlocker(blocked, "transactional_id") + "\nor\n" + blocked + "\nunless on (" + byPartition + ") " + of(info)
+	// Granularity compact has no HWM lag per partition, but it has both offsets.
+	behind := fmt.Sprintf("(%s or %s - on (%s) group_right () %s)", most(byGroupPartition, of("kafka_group_partition_hwm_lag")),
+		most(byPartition, of("kafka_partition_high_watermark")), byPartition, most(byGroupPartition, of(committed)))
 	others := withState(stuckStates...)
 	return []column{
 		{label: "cluster", title: "cluster", width: 65},
@@ -117,7 +120,7 @@ func stuckColumns() []column {
 		{value: fmt.Sprintf("label_replace(%s, \"state\", %q, \"\", \"\")\nor %s", held, lag.StateBlocked, most(byGroupTopic+", state", others))},
 		{label: "state", title: "state", width: 85, properties: inColours(stateColours)},
 		{value: most(byGroupPartition, of(waits)), title: "blocked for", unit: unitSeconds, width: 100},
-		{value: most(byGroupPartition, of("kafka_group_partition_hwm_lag")) + "\nand on (" + byGroupPartition + ") " + of(waits) +
+		{value: behind + "\nand on (" + byGroupPartition + ") " + of(waits) +
 			"\nor (" + groupLag(hwmLag, "") + ")\nand on (" + byGroupTopic + ") " + others,
 			title: "HWM lag", unit: unitExact, width: 85},
 		{label: "transactional_id", title: "transactional ID"},

@@ -8,7 +8,7 @@ import (
 // partitionRow shows one partition: that which is picked, or of several the one
 // that is held the longest at the end of the time shown.
 func partitionRow() row {
-	const which = " Shows the selected partition with the longest stall."
+	const which = " Shows the selected partition with the longest stall." + needsPartitions
 	one := func(query string) string { return top(1, byPartition, query, atTheEnd(stalled)) }
 	offset := func(name string) string { return one(most(byPartition, of(name))) }
 

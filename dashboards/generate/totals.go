@@ -20,6 +20,9 @@ const (
 // anyGroup has series whenever groups are monitored.
 func anyGroup() string { return of(groupInfo) + " or " + of(partitionState) }
 
+// anyStall has series whenever partitions are monitored, also at granularity compact.
+func anyStall() string { return of(stalled) + " or " + of("kafka_topic_max_lso_stalled_seconds") }
+
 // sidecarsOnly restricts a total over partitions to the groups that no exporter
 // reports as a whole. Such an exporter omits a total on purpose while a part is unknown.
 func sidecarsOnly(query, at string) string {
@@ -68,10 +71,10 @@ func groupLag(name, at string) string {
 
 // throughput returns the offsets per second of the ten busiest subjects. Offsets are
 // gauges: rate would turn an offset reset into a spike.
-func throughput(by, offset string) string {
+func throughput(by, total, offset string) string {
 	speed := func(window string) string {
 		slope := func(name string) string { return "clamp_min(deriv(" + of(name) + window + "), 0)" }
-		return fmt.Sprintf("(sum by (%s) (%s))", by, most(by+", partition", slope(offset)))
+		return fmt.Sprintf("(%s or sum by (%s) (%s))", most(by, slope(total)), by, most(by+", partition", slope(offset)))
 	}
 	return top(graphSeries, by, speed("[$__rate_interval]"), speed("[5m]"+end))
 }

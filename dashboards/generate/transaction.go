@@ -16,7 +16,7 @@ var transactionColours = map[string]string{
 
 // shareRow shows for how much of the time transactions held something back.
 func shareRow() row {
-	description := "Also high on healthy topics with overlapping transactions. Use it for tuning, not for alerts."
+	description := "Also high on healthy topics with overlapping transactions. Use it for tuning, not for alerts." + needsPartitions
 	return row{title: "Time with LSO below HWM", panels: []cog.Builder[dashboard.Panel]{
 		graph("Time with LSO below HWM, by partition", "measurements.md",
 			description+" Top 10.",
@@ -56,7 +56,7 @@ func transactionRow() row {
 			halfWidth, unitSeconds,
 			over(ofBlocker(age, "transactional_id, verdict"), "{{topic}}-{{partition}} {{transactional_id}} {{verdict}} {{cluster}}")), byVerdict()),
 		graph("Unstable offsets", "measurements.md",
-			"Offsets between the last stable offset and the high watermark, which read_committed consumers cannot read yet. Top 10.",
+			"Offsets between the last stable offset and the high watermark, which read_committed consumers cannot read yet. Top 10."+needsPartitions,
 			halfWidth, unitOffsets, over(top(graphSeries, byPartition, most(byPartition, of(unstable)), atTheEnd(unstable)), partition)),
 		counts("Open transactions on blocked partitions", "measurements.md",
 			"With more than one, ending the first advances the last stable offset only to the next.",
@@ -65,10 +65,10 @@ func transactionRow() row {
 			"The longest on any coordinator. A transaction can be stuck there without blocking a partition."+needsStandalone,
 			8, unitSeconds, over(longest, "the longest of all coordinators")),
 		graph("Unreplicated offsets", "runbooks/completing-too-long.md",
-			"Offsets between the high watermark and the log end. An unreplicated transaction marker gives the verdict completing. Top 10.",
+			"Offsets between the high watermark and the log end. An unreplicated transaction marker gives the verdict completing. Top 10."+needsPartitions,
 			8, unitOffsets, over(top(graphSeries, byPartition, "("+orNone(byPartition, unreplicated, logEnd)+")", atTheEnd(unreplicated)+" or 0 * "+atTheEnd(logEnd)), partition)),
 		coloured(counts("Replicas", "runbooks/completing-too-long.md",
-			"Under-replicated partitions, leaderless partitions, and offsets that decreased after a truncation or an unclean election.",
+			"Under-replicated partitions, leaderless partitions, and offsets that decreased after a truncation or an unclean election."+needsPartitions,
 			over(number(most(byPartition, of("kafka_partition_in_sync_replicas"))+" < "+most(byPartition, of("kafka_partition_replicas")), of("kafka_partition_replicas")), "under-replicated"),
 			over(number(most(byPartition, of("kafka_partition_replicas"))+" unless on ("+byPartition+") "+of("kafka_partition_leader"), of("kafka_partition_replicas")), "without a leader"),
 			over("sum("+most(byPartition+", offset", "increase("+of("kafka_partition_offset_regressions_total")+"[$__rate_interval])")+") or 0 * count("+of("kafka_partition_replicas")+")", "offsets decreased"),

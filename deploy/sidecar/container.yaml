@@ -10,7 +10,6 @@
   env:
     - {name: LSO_EXPORTER_SCOPE_KIND, value: assigned}
     - {name: LSO_EXPORTER_SCOPE_HOST, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-    - {name: GOMEMLIMIT, value: 108MiB} # 85% of the memory limit
   ports:
     - {name: lso-exporter, containerPort: 10308}
   resources:

@@ -34,11 +34,12 @@ scrape_configs:
 
 // deployments lists further exporters of the demo's cluster, by their cluster label.
 var deployments = map[string][]string{
+	"compact":  {"--granularity=compact --collector.txnlog"},
 	"sidecars": {"--scope.kind=assigned --scope.host=127.0.0.1 --groups.include=dispatch", "--scope.kind=assigned --scope.host=127.0.0.1 --groups.exclude=dispatch"},
 }
 
 // excuses holds the note with which a panel may be empty in a deployment.
-var excuses = map[string]string{"sidecars": "Needs a standalone exporter"}
+var excuses = map[string]string{"sidecars": "Needs a standalone exporter", "compact": "Needs granularity partition"}
 
 // startCrowd starts those exporters and that Prometheus, and returns its address.
 func (s *site) startCrowd(t *testing.T, folder, program string) string {

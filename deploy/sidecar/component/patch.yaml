@@ -22,7 +22,6 @@ spec:
           env:
             - {name: LSO_EXPORTER_SCOPE_KIND, value: assigned}
             - {name: LSO_EXPORTER_SCOPE_HOST, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-            - {name: GOMEMLIMIT, value: 108MiB} # 85% of the memory limit
           ports:
             - {name: lso-exporter, containerPort: 10308}
           resources:

@@ -231,6 +231,24 @@ it. values.schema.json has already checked keys and types. Takes config, values 
 at, the prefix of messages. No message quotes a value.
 */}}
 {{- define "lso-exporter-sidecar.validate" -}}
+{{- $names := list "" -}}
+{{- range $i, $entry := .config.clusters -}}
+  {{- $at := printf "%sclusters[%d]: " $.at $i -}}
+  {{- if pick $.config.kafka "brokers" "command_config" "tls" "sasl" | values | compact -}}
+    {{- fail (print $.at "clusters do not share brokers, TLS, SASL or commandConfig: move those into the entries") -}}
+  {{- else if has ($entry.cluster | default "") $names -}}
+    {{- fail (print $at "cluster must be a unique name") -}}
+  {{- end -}}
+  {{- $names = append $names $entry.cluster -}}
+  {{- $merged := mergeOverwrite (deepCopy (omit $.config "clusters")) (deepCopy $entry) -}}
+  {{- include "lso-exporter-sidecar.applyConnection" (dict "config" $merged "values" dict) -}}
+  {{- include "lso-exporter-sidecar.validateCluster" (dict "config" $merged "values" $.values "at" $at) -}}
+{{- else -}}
+  {{- include "lso-exporter-sidecar.validateCluster" . -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "lso-exporter-sidecar.validateCluster" -}}
 {{- $c := include "lso-exporter-sidecar.effective" .config | fromJson -}}
 {{- $faults := list (include "lso-exporter-sidecar.valueFaults" $c) (include "lso-exporter-sidecar.referenceFaults" .) -}}
 {{- /* Variables and a properties file supply settings that are not visible here. */ -}}
@@ -361,7 +379,7 @@ at, the prefix of messages. No message quotes a value.
   scope.kind assigned needs scope.host or scope.client_id, and other kinds need both to be ""
 {{- else if eq $byID (not (get . "scope.transactional_ids")) }}
   scope.kind transactional-id and scope.transactional_ids must be set together
-{{- else if and $assigned (or (has (lower .granularity) (list "topic" "group")) (not (get . "collectors.groups"))) }}
+{{- else if and $assigned (or (has (lower .granularity) (list "compact" "topic" "group")) (not (get . "collectors.groups"))) }}
   scope.kind assigned needs granularity partition and collectors.groups
 {{- else if and $byID (not (get . "collectors.transactions")) }}
   scope.kind transactional-id needs collectors.transactions

@@ -36,6 +36,10 @@ are described in test/deploy/rules_test.go.
   {{- end -}}
   {{- $intervals = append $intervals (((($instance).config).sweep).interval | default "0s") -}}
 {{- end -}}
+{{- range .Values.config.clusters -}}
+  {{- if .alerts }}{{ fail "config.clusters: the rules apply to all clusters: move alerts to config.alerts, or use rules.file" }}{{ end -}}
+  {{- $intervals = append $intervals ((.sweep).interval | default "0s") -}}
+{{- end -}}
 {{- if contains "${" (toJson (list .Values.config.alerts $intervals)) -}}
   {{- fail "rules.enabled: Helm cannot expand ${NAME} in config.alerts or sweep.interval: write the value" -}}
 {{- end -}}
