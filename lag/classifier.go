@@ -117,6 +117,12 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	read, memory := c.partition(topic.Topic, row.Partition)
 	row.setAges(&s, c.history(memory, read, position), memory.readAt, c.tracker.settings.Period)
+	if row.LSOLagFor.known && m.emptyUntil > position {
+		// The oldest readable record lies after the markers and aborted records.
+		if age, known := memory.history.age(m.emptyUntil, memory.readAt, c.tracker.settings.Period); known {
+			row.LSOLagFor = Known(min(age, row.LSOLagFor.value))
+		}
+	}
 	if age, known := row.LSOLagFor.Get(); known && c.configured && age < c.lateAfter {
 		s.works = true // no commit was seen yet, but none is due
 	}

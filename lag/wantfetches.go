@@ -68,7 +68,9 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 		m.see(u.committed, sample.Ended, &t.settings)
 	}
 	waiting := m.waited >= t.settings.StillAfter || t.settings.Policy.FetchEarly && m.waited > 0
-	if !waiting && u.memory.stalledFor(u) < t.settings.StalledAfter {
+	// A range without records is followed in every sweep: its producer may abort everything.
+	empty := m.emptyUntil > u.position && m.emptyUntil == m.fetched.until
+	if !waiting && !empty && u.memory.stalledFor(u) < t.settings.StalledAfter {
 		return c, false
 	}
 	s := standingAt(u.committed, &u.view)

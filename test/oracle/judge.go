@@ -27,11 +27,12 @@ type Judge struct {
 
 // life is what one exporter showed before.
 type life struct {
-	last     *verdict
-	counters map[string]counted
-	seen     map[ref]*sight
-	blocked  map[ref]blockage
-	watched  map[ref]*watched
+	last       *verdict
+	counters   map[string]counted
+	seen       map[ref]*sight
+	blocked    map[ref]blockage
+	unreadable map[ref]float64 // the committed offset at which readable lag was last 0
+	watched    map[ref]*watched
 }
 
 // counted is a counter as it was last shown, by a sweep that began at s.
@@ -68,7 +69,7 @@ func (j *Judge) Learned(truth *Truth) { j.truth = truth }
 func (j *Judge) Judge(sc Scrape) []Violation {
 	l := j.lives[sc.Exporter]
 	if l == nil {
-		l = &life{counters: map[string]counted{}, seen: map[ref]*sight{}, blocked: map[ref]blockage{}, watched: map[ref]*watched{}}
+		l = &life{counters: map[string]counted{}, seen: map[ref]*sight{}, unreadable: map[ref]float64{}, blocked: map[ref]blockage{}, watched: map[ref]*watched{}}
 		j.lives[sc.Exporter] = l
 	}
 	v := &verdict{judge: j, life: l, scrape: sc, s: momentOf(sc.Start), e: momentOf(sc.End)}

@@ -255,7 +255,10 @@ func (v *verdict) lsoAge(s sample) {
 		v.wrong(s, "nothing: nothing is readable, or not known", "an age is shown where nothing is readable")
 		return
 	}
-	if age, ok := v.page.get(hwmAge, r); v.show(hwmAge) && (!ok || age != s.value) {
+	// Offsets that were shown to hold no readable record count only for the other age.
+	commit, _ := v.page.get(committed, r)
+	at, shown := v.life.unreadable[r]
+	if age, ok := v.page.get(hwmAge, r); v.show(hwmAge) && (!ok || s.value > age || s.value < age && !(shown && at == commit)) {
 		v.wrong(s, fmt.Sprint(age), "two ages of one record differ")
 	}
 }
@@ -282,6 +285,9 @@ func (v *verdict) greatest(s sample, part string) {
 }
 
 func (v *verdict) readable(s sample) {
+	if s.value == 0 {
+		v.life.unreadable[refOf(s)], _ = v.page.get(committed, refOf(s))
+	}
 	if lag, ok := v.page.get(lsoLag, refOf(s)); !ok || s.value > lag {
 		v.wrong(s, fmt.Sprintf("at most %v", lag), "more records are readable than offsets")
 	}
