@@ -61,9 +61,14 @@ func (s scope) verdict(verdict string) string {
 	return s.most(byPartition, info, "verdict="+quote(verdict))
 }
 
-// verdictKnown selects the partitions that have a verdict or are not stalled.
-func (s scope) verdictKnown() string {
-	return anyOf(s.series(info, `verdict!="unknown"`), s.series("kafka_partition_lso_stalled_seconds")+" == 0")
+// lastingVerdict completes an alert on one transaction that keeps a verdict.
+func (s scope) lastingVerdict(verdict string, a Alert) Alert {
+	a.Subject = subject(byPartition)
+	a.Expr = anyOf(s.verdict(verdict)+" * "+greatest(byPartition, s.series("kafka_partition_last_stable_offset")), s.verdict(verdict))
+	a = s.acrossGaps(a, "transaction_"+verdict, anyOf(s.series(info, `verdict!="unknown"`), s.series("kafka_partition_lso_stalled_seconds")+" == 0"))
+	a.Expr = block(a.Expr) + "\nunless\n" + comment("The value is the last stable offset. If it moved, this is another transaction.",
+		fmt.Sprintf("changes(%s[2m]) > 0", s.series(a.Records[0].Name)))
+	return a
 }
 
 const (
@@ -112,25 +117,23 @@ func partitionAlerts(s scope) []Alert {
 		NextStep:    keepRecords + runDiagnose,
 		Runbook:     "ownerless-transaction",
 		Meaning:     "A transaction is open on a partition, but no coordinator knows its producer ID.",
-	}, s.acrossGaps(Alert{
-		Name: "KafkaTransactionOverdue", Severity: Critical, Subject: subject(byPartition),
-		Expr: s.verdict("overdue"), For: s.Overdue,
+	}, s.lastingVerdict("overdue", Alert{
+		Name: "KafkaTransactionOverdue", Severity: Critical, For: s.Overdue,
 		Summary:     onPartition + ": a transaction past its deadline holds the last stable offset",
 		Description: "The transaction has timed out, but its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state.",
 		NextStep:    "A two-phase sink such as Flink loses these records in the abort, so restore it from its checkpoint first. Then check the coordinator and the in-sync replicas of __transaction_state.",
 		Runbook:     "overdue-transaction",
 		Meaning:     "A coordinator has not aborted a transaction that is past its deadline.",
 		Thresholds:  []Threshold{{"alerts.overdue", duration(s.Overdue)}},
-	}, "transaction_overdue", s.verdictKnown()), s.acrossGaps(Alert{
-		Name: "KafkaTransactionCompleting", Severity: Warning, Subject: subject(byPartition),
-		Expr: s.verdict("completing"), For: s.Completing,
+	}), s.lastingVerdict("completing", Alert{
+		Name: "KafkaTransactionCompleting", Severity: Warning, For: s.Completing,
 		Summary:     onPartition + ": a transaction marker is delayed",
 		Description: "The transaction was committed or aborted, but its marker is not yet written to the partition or not yet replicated.",
 		NextStep:    "Compare the partition's in-sync replicas with min.insync.replicas. Look for followers that have stopped fetching.",
 		Runbook:     "completing-too-long",
 		Meaning:     "The marker of a committed or aborted transaction is not written or not replicated.",
 		Thresholds:  []Threshold{{"alerts.completing", duration(s.Completing)}},
-	}, "transaction_completing", s.verdictKnown())}
+	})}
 	blocker := s.blockerOfPartition()
 	for i := range alerts {
 		a := &alerts[i]

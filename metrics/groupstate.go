@@ -26,7 +26,7 @@ var groupStateSources = []source{
 	atLevel(perPartition, declare(Metric{
 		Name: "kafka_group_partition_state", Type: Gauge, Section: 5, Collector: "groups",
 		Meaning: "Always 1. State of the group on the partition, with the values of kafka_group_topic_state.",
-		Sparse:  "for the state stopped, or with scope.kind assigned",
+		Sparse:  "for the state stopped, for an inactive backlog on a blocked topic, or with scope.kind assigned",
 	}, groupPartitionLabels, []string{"state"},
 		func(o *objects) []labelled[lag.GroupState] { return o.partitionStates },
 		func(state lag.GroupState, add emit) { add(1, string(state)) })),
@@ -67,24 +67,25 @@ func (o *objects) setGroupStates(sidecar bool) {
 	for _, group := range o.groups {
 		g := group.object
 		for i := range g.Topics {
-			o.addPartitionStates(g, g.Topics[i].Topic, g.Topics[i].Partitions, sidecar)
-			o.addPartitionStates(g, g.Topics[i].Topic, g.Topics[i].Uncommitted, sidecar)
+			o.addPartitionStates(g, &g.Topics[i], g.Topics[i].Partitions, sidecar)
+			o.addPartitionStates(g, &g.Topics[i], g.Topics[i].Uncommitted, sidecar)
 		}
 		for i := range g.UncommittedTopics {
 			t := &g.UncommittedTopics[i]
 			o.uncommittedTopics = append(o.uncommittedTopics, labelled[*lag.GroupTopicView]{t, o.labels(o.pair("group", g.Name), o.pair("topic", t.Topic))})
-			o.addPartitionStates(g, t.Topic, t.Uncommitted, sidecar)
+			o.addPartitionStates(g, t, t.Uncommitted, sidecar)
 		}
 	}
 }
 
-func (o *objects) addPartitionStates(g *lag.GroupView, topic string, rows []lag.GroupPartitionView, sidecar bool) {
+func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView, sidecar bool) {
 	for i := range rows {
 		row := &rows[i]
-		if row.State == "" || !sidecar && row.State != lag.StateStopped {
+		hidden := row.State == lag.StateInactive && row.HasUnread && t.State == lag.StateBlocked
+		if row.State == "" || !sidecar && !hidden && row.State != lag.StateStopped {
 			continue
 		}
-		labels := o.labels(o.pair("group", g.Name), o.partition(row.Partition), o.pair("topic", topic))
+		labels := o.labels(o.pair("group", g.Name), o.partition(row.Partition), o.pair("topic", t.Topic))
 		o.partitionStates = append(o.partitionStates, labelled[lag.GroupState]{row.State, labels})
 		if interval, ok := g.CommitInterval.Get(); ok && sidecar {
 			o.partitionIntervals = append(o.partitionIntervals, labelled[time.Duration]{interval, labels})

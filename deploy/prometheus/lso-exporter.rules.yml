@@ -186,19 +186,29 @@ groups:
           max by (cluster, topic, partition) (
             kafka_partition_blocking_transaction_info{verdict="overdue"}
             unless on (cluster, job, instance) lso_exporter:stale_seconds
+          ) * max by (cluster, topic, partition) (kafka_partition_last_stable_offset)
+          or
+          max by (cluster, topic, partition) (
+            kafka_partition_blocking_transaction_info{verdict="overdue"}
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
           )
       - alert: KafkaTransactionOverdue
         expr: |
-          lso_exporter:transaction_overdue
-          or
-          # A missed sweep or scrape does not reset the pending alert.
-          last_over_time(lso_exporter:transaction_overdue[36s])
-          and on (cluster, topic, partition) ALERTS{alertname="KafkaTransactionOverdue", alertstate="pending"}
-          unless on (cluster, topic, partition) (
-            kafka_partition_blocking_transaction_info{verdict!="unknown"}
+          (
+            lso_exporter:transaction_overdue
             or
-            kafka_partition_lso_stalled_seconds == 0
+            # A missed sweep or scrape does not reset the pending alert.
+            last_over_time(lso_exporter:transaction_overdue[36s])
+            and on (cluster, topic, partition) ALERTS{alertname="KafkaTransactionOverdue", alertstate="pending"}
+            unless on (cluster, topic, partition) (
+              kafka_partition_blocking_transaction_info{verdict!="unknown"}
+              or
+              kafka_partition_lso_stalled_seconds == 0
+            )
           )
+          unless
+          # The value is the last stable offset. If it moved, this is another transaction.
+          changes(lso_exporter:transaction_overdue[2m]) > 0
         for: 1m
         keep_firing_for: 5m
         labels:
@@ -217,19 +227,29 @@ groups:
           max by (cluster, topic, partition) (
             kafka_partition_blocking_transaction_info{verdict="completing"}
             unless on (cluster, job, instance) lso_exporter:stale_seconds
+          ) * max by (cluster, topic, partition) (kafka_partition_last_stable_offset)
+          or
+          max by (cluster, topic, partition) (
+            kafka_partition_blocking_transaction_info{verdict="completing"}
+            unless on (cluster, job, instance) lso_exporter:stale_seconds
           )
       - alert: KafkaTransactionCompleting
         expr: |
-          lso_exporter:transaction_completing
-          or
-          # A missed sweep or scrape does not reset the pending alert.
-          last_over_time(lso_exporter:transaction_completing[36s])
-          and on (cluster, topic, partition) ALERTS{alertname="KafkaTransactionCompleting", alertstate="pending"}
-          unless on (cluster, topic, partition) (
-            kafka_partition_blocking_transaction_info{verdict!="unknown"}
+          (
+            lso_exporter:transaction_completing
             or
-            kafka_partition_lso_stalled_seconds == 0
+            # A missed sweep or scrape does not reset the pending alert.
+            last_over_time(lso_exporter:transaction_completing[36s])
+            and on (cluster, topic, partition) ALERTS{alertname="KafkaTransactionCompleting", alertstate="pending"}
+            unless on (cluster, topic, partition) (
+              kafka_partition_blocking_transaction_info{verdict!="unknown"}
+              or
+              kafka_partition_lso_stalled_seconds == 0
+            )
           )
+          unless
+          # The value is the last stable offset. If it moved, this is another transaction.
+          changes(lso_exporter:transaction_completing[2m]) > 0
         for: 1m
         keep_firing_for: 5m
         labels:
@@ -588,13 +608,13 @@ groups:
           )
           or
           # It has no members, and only Prometheus remembers that it ran.
-          max by (cluster, group, topic) (
-            kafka_group_topic_state{state=~"inactive|undetermined"}
+          max by (cluster, group, topic, partition) (
+            (kafka_group_topic_state{state=~"inactive|undetermined"} or kafka_group_partition_state{state=~"inactive|undetermined"})
             unless on (cluster, job, instance) lso_exporter:stale_seconds
           )
           and on (cluster, group) kafka_group_members == 0
           and on (cluster, group) lso_exporter:group_active_timestamp_seconds{group!~"(console|perf)-consumer-.*"}
-          and
+          and on (cluster, group, topic)
           (
             sum by (cluster, group, topic) (
               (

@@ -52,8 +52,6 @@ func (h *history) expectations(p *pipeline) []expectation {
 			{alert: "KafkaLSOStalled", due: h.after(max(near, p.opened+10*time.Minute), 0), end: deadline, over: deadline},
 			{alert: "KafkaGroupBlockedByTransaction", due: h.after(blocked, 0), end: deadline, over: deadline},
 			h.timedOut(deadline),
-			// The aborted records look like old unread ones until the group commits past them.
-			{alert: "KafkaGroupLSOLagSeconds", over: recovered + checkpoint},
 		}
 	case lateWrite:
 		return []expectation{
@@ -64,7 +62,6 @@ func (h *history) expectations(p *pipeline) []expectation {
 	case abortLoop:
 		return []expectation{
 			{alert: "KafkaTransactionsAborting", due: h.after(p.from, 150*time.Second) + pending, end: p.to, over: p.to, needsLog: true},
-			{alert: "KafkaGroupLSOLagSeconds", over: recovered},
 		}
 	case twinProducers:
 		return []expectation{{alert: "KafkaProducersFencing", due: h.after(p.from, 30*time.Second) + pending, end: p.to, over: p.to + 4*time.Minute, needsLog: true}}

@@ -118,6 +118,10 @@ func (p *pipeline) step(now time.Duration) {
 	if now >= p.from && now < p.to {
 		fault = p.incident
 	}
+	// The consumer goes first: the markers of this second's commit are not written yet.
+	if p.commits.due(now) && fault != consumerStops {
+		p.consume(fault)
+	}
 	switch {
 	case p.checkpoints.cycle > 0:
 		p.transact(now, fault)
@@ -125,9 +129,6 @@ func (p *pipeline) step(now time.Duration) {
 		for n := range int32(partitions) {
 			p.readable = p.produce(p.name, n, commitlog.Plainly(), nil)
 		}
-	}
-	if p.commits.due(now) && fault != consumerStops {
-		p.consume(fault)
 	}
 	if p.commits.seen < 2 || p.checkpoints.cycle > 0 && p.checkpoints.seen < 2 {
 		p.learned = now
