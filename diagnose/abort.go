@@ -20,9 +20,9 @@ type Abort struct {
 	Discards string `json:"discards"`
 }
 
-// Aborts returns the aborts to show to an operator: those of the first few
+// aborts returns the aborts to show to an operator: those of the first few
 // partitions, and none if the transaction was committed.
-func (t Transaction) Aborts() []*Abort {
+func (t *Transaction) aborts() []*Abort {
 	var aborts []*Abort
 	for _, p := range t.Partitions[:min(len(t.Partitions), mostPartitions)] {
 		if p.Abort != nil && t.Outcome != lag.OutcomeCommitted {

@@ -24,7 +24,7 @@ func (t *text) transaction(x *Transaction, now time.Time) {
 	t.fact("Evidence", x.Evidence...)
 	t.fact("Details", x.Meaning...)
 	t.steps(x.Remedy, x.Commands)
-	for _, a := range x.Aborts() {
+	for _, a := range x.aborts() {
 		t.prose("", "To use Kafka's own tools, first save the records (this includes other producers'):")
 		t.command(a.SaveCommand)
 		t.prose("", "WARNING: aborting permanently discards "+a.Discards+":")

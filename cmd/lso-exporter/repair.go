@@ -7,7 +7,6 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/internal/logread"
@@ -67,10 +66,7 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) error {
 		return err
 	}
 	defer kafka.Close()
-	repairer := repair.Repairer{
-		Client: kafka, Sleep: time.Sleep,
-		Sweep: collector.Options{Period: c.Sweep.Interval, Deadline: c.Sweep.Timeout, BrokerTimeout: c.Kafka.RequestTimeout},
-	}
+	repairer := repair.Repairer{Client: kafka, Sweep: monitor.VerdictOptions(c), Sleep: time.Sleep}
 	plan, err := repairer.Plan(p.Stop, f.request)
 	if err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
@@ -25,4 +26,15 @@ func NewAdmin(c config.Config, warn func(message string)) (*kadm.Client, func(),
 		return nil, nil, fmt.Errorf("set up the Kafka admin client: %w", err)
 	}
 	return admin, func() { admin.Close(); connector.Close() }, nil
+}
+
+// VerdictOptions returns the settings that a verdict depends on, without filters
+// or scopes. Without ExternalAuthorization, a live transaction that the
+// authorizer hides would look ownerless.
+func VerdictOptions(c config.Config) collector.Options {
+	o := collectorOptions(c)
+	return collector.Options{
+		Period: o.Period, Deadline: o.Deadline, BrokerTimeout: o.BrokerTimeout, ConnectTimeout: o.ConnectTimeout,
+		ExternalAuthorization: o.ExternalAuthorization,
+	}
 }

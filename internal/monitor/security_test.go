@@ -35,7 +35,7 @@ func TestSecurityReachesReportsAndCollector(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if file, external := diagnoseOptions(c, kafka).CommandConfig, collectorOptions(c).ExternalAuthorization; file != test.commandConfig || external != test.external {
+		if file, external := diagnoseOptions(c, kafka).CommandConfig, VerdictOptions(c).ExternalAuthorization; file != test.commandConfig || external != test.external {
 			t.Errorf("%s: --command-config %q, external authorization %t", test.settings, file, external)
 		}
 		kafka.Close()

@@ -33,7 +33,7 @@ type MarkerWriter interface {
 type Repairer struct {
 	Client collector.Client
 	Admin  MarkerWriter
-	// Sweep holds the timeouts and the clock of the sweeps that give the verdict.
+	// Sweep configures the sweeps that give the verdict.
 	Sweep collector.Options
 	// Sleep waits between polls.
 	Sleep func(time.Duration)
