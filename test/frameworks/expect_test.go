@@ -52,6 +52,7 @@ var expectations = []expectation{
 	{"flink-abandoned-reader", blocked, 7 * time.Minute, false},
 	{"flink-looping", stopped, 8 * time.Minute, true},
 	{"flink-looping", aborting, 11 * time.Minute, true},
+	{"flink-looping", fencing, optional, false}, // each restart replaces its producer
 	{"streams-frozen", stopped, 8 * time.Minute, true},
 	{"streams-frozen", timedOut, optional, false},
 	{"streams-poisoned", stopped, 8 * time.Minute, true},
