@@ -51,7 +51,7 @@ func (h *history) expectations(p *pipeline) []expectation {
 			{alert: "KafkaTransactionNearTimeout", due: h.after(near, 0), end: deadline, over: deadline},
 			{alert: "KafkaLSOStalled", due: h.after(max(near, p.opened+10*time.Minute), 0), end: deadline, over: deadline},
 			{alert: "KafkaGroupBlockedByTransaction", due: h.after(blocked, 0), end: deadline, over: deadline},
-			h.timedOut(deadline),
+			h.timedOut(deadline), h.abortedLag(p),
 		}
 	case lateWrite:
 		return []expectation{
@@ -62,11 +62,22 @@ func (h *history) expectations(p *pipeline) []expectation {
 	case abortLoop:
 		return []expectation{
 			{alert: "KafkaTransactionsAborting", due: h.after(p.from, 150*time.Second) + pending, end: p.to, over: p.to, needsLog: true},
+			h.abortedLag(p),
 		}
 	case twinProducers:
 		return []expectation{{alert: "KafkaProducersFencing", due: h.after(p.from, 30*time.Second) + pending, end: p.to, over: p.to + 4*time.Minute, needsLog: true}}
 	}
 	return nil
+}
+
+// abortedLag tolerates a lag alert if the exporter restarts while a slow group has
+// aborted records before readable ones. The new process dates the lag by the former.
+func (h *history) abortedLag(p *pipeline) expectation {
+	e, unread := expectation{alert: "KafkaGroupLSOLagSeconds"}, p.checkpoints.cycle+p.commits.cycle
+	if p.commits.cycle > pending && h.after(p.to, unread) > p.to+unread {
+		e.over = p.to + unread
+	}
+	return e
 }
 
 // timedOut expects the alert for a timeout, unless no exporter ran to count it.
