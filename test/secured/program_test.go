@@ -95,7 +95,7 @@ func (j *journal) String() string {
 }
 
 // listening is what the program logs when it serves.
-var listening = regexp.MustCompile(`"address":"([^"]*:\d+)"`)
+var listening = regexp.MustCompile(`"address":"([^"]*:\d+)".*"Listening on"`)
 
 // patience is how long a test waits for what must come.
 const patience = 20 * time.Second
