@@ -16,8 +16,6 @@ package alerting
 import (
 	"strings"
 	"time"
-
-	"github.com/lso-exporter/lso-exporter/config"
 )
 
 // Severity is the label by which alerts are routed.
@@ -80,23 +78,6 @@ type Threshold struct {
 	Setting, Value string
 }
 
-// A section is what alerts are about, in the order of the reference. Each is a
-// group of rules.
-type section struct {
-	name    string // of the group of rules
-	title   string // in the reference
-	alerts  func(scope) []Alert
-	records func(scope) []Record // may be nil
-}
-
-var sections = []section{
-	{"partitions", "Partitions and the transactions that hold them", partitionAlerts, partitionRecords},
-	{"applications", "Transactional applications (with the txnlog collector)", applicationAlerts, nil},
-	{"coordinators", "Transaction coordinators", coordinatorAlerts, nil},
-	{"groups", "Consumer groups", groupAlerts, groupRecords},
-	{"exporter", "The exporter itself", exporterAlerts, memoryRecords},
-}
-
 // Group is alerts about one kind of thing.
 type Group struct {
 	// Name names the group among those of one file.
@@ -106,26 +87,4 @@ type Group struct {
 	Alerts []Alert
 	// Records are evaluated before the alerts. Other groups may use them too.
 	Records []Record
-}
-
-// All lists the alerts with the thresholds of a configuration. With a cluster
-// they are about that one alone, without about all that Prometheus knows.
-func All(cluster string, thresholds config.Alerts) []Group {
-	s := scope{cluster: cluster, Alerts: thresholds}
-	var groups []Group
-	for _, section := range sections {
-		g := Group{Name: "lso-exporter-" + section.name, Title: section.title, Alerts: section.alerts(s)}
-		if section.records != nil {
-			g.Records = section.records(s)
-		}
-		if cluster != "" {
-			g.Name += "-" + cluster
-		}
-		for i := range g.Alerts {
-			a := &g.Alerts[i]
-			a.RunbookURL = thresholds.Runbooks + a.Runbook + ".md"
-		}
-		groups = append(groups, g)
-	}
-	return groups
 }

@@ -6,17 +6,6 @@ import (
 	"time"
 )
 
-const (
-	topicState     = "kafka_group_topic_state"
-	partitionState = "kafka_group_partition_state"
-	committed      = "kafka_group_partition_committed_offset"
-	lostOffsets    = "kafka_group_partition_lost_offsets"
-
-	// determined matches the states that are evidence. After a restart the exporter
-	// needs a minute to determine that a group is still stopped.
-	determined = `state!="undetermined"`
-)
-
 // inStates matches states, separated by "|".
 func inStates(states string) string { return "state=~" + quote(states) }
 

@@ -7,23 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// The exporter stores nothing. These recorded series keep what it has learned
-// across its restarts.
-const (
-	staleExporter    = "lso_exporter:stale_seconds"
-	groupActive      = "lso_exporter:group_active_timestamp_seconds"
-	commitInterval   = "lso_exporter:commit_interval_seconds"
-	usualTransaction = "lso_exporter:usual_transaction_seconds"
-	lostEmpty        = "lso_exporter:lost_empty_offsets"
-)
-
 // recall is the longest Prometheus outage that the recorded series survive.
 const recall = time.Hour
-
-const (
-	lastSweep = "lso_exporter_last_sweep_timestamp_seconds"
-	timeout   = "kafka_partition_blocking_transaction_timeout_seconds"
-)
 
 // memoryRecords returns the recording rules that several alerts share.
 func memoryRecords(s scope) []Record {
