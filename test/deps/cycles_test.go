@@ -24,22 +24,20 @@ func TestFilesOfRoomsCanBeReadAlone(t *testing.T) {
 	packages, exports := listed(t, "./simbroker/...", "./cmd/...")
 	for _, p := range packages {
 		room := strings.TrimPrefix(p.ImportPath, module+"/")
-		if slices.Contains(entangled, room) {
-			continue
-		}
 		tolerated := 3 // files, which can still be read together
 		if within(room, "simbroker") || within(room, "collector") {
 			tolerated = 1
 		}
 		cycle := largestCycle(p.GoFiles, p.uses(t, exports))
-		if len(cycle) > tolerated && 4*len(cycle) > len(p.GoFiles) {
+		if len(cycle) > max(tolerated, entangled[room]) && 4*len(cycle) > len(p.GoFiles) {
 			t.Errorf("%s: %d of %d files can only be read together, more than a quarter: %v", room, len(cycle), len(p.GoFiles), cycle)
 		}
 	}
 }
 
-// entangled lists the packages that do not meet the limit. Do not add to it.
-var entangled = []string{"alerting", "collector/security", "config", "diagnose", "internal/api", "lag", "metrics", "web"}
+// entangled holds the size of the largest cycle in packages that spread one type or
+// table over their files. These sizes must not grow.
+var entangled = map[string]int{"collector/security": 9, "config": 32, "diagnose": 17, "lag": 21, "metrics": 22}
 
 // goPackage is what "go list" says of a package.
 type goPackage struct {
