@@ -247,7 +247,7 @@ func TestRunbooks(t *testing.T) {
 // thresholds as they are without a configuration.
 func TestReferencePage(t *testing.T) {
 	const (
-		page  = "../docs/alerts.md"
+		page  = "../docs/reference/alerts.md"
 		begin = "<!-- alerts: made by go test ./alerting -update -->\n"
 		end   = "<!-- end of alerts -->\n"
 	)
@@ -279,7 +279,7 @@ func TestAlertsThatPagesName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	runbooks, err := filepath.Glob("../docs/runbooks/*.md")
+	runbooks, err := filepath.Glob("../docs/*/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}

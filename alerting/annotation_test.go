@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write golden files and docs/alerts.md anew")
+var update = flag.Bool("update", false, "write golden files and docs/reference/alerts.md anew")
 
 // golden compares got with the file, or writes it there with -update.
 func golden(t *testing.T, file, got string) {

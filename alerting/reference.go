@@ -22,7 +22,7 @@ func Reference(groups []Group) string {
 			for i, t := range a.Thresholds {
 				thresholds[i] = fmt.Sprintf("`%s`: `%s`", t.Setting, t.Value)
 			}
-			fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s | [%s](runbooks/%s.md) |\n",
+			fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s | [%s](../runbooks/%s.md) |\n",
 				a.Name, a.Severity, strings.Join(labels, ", "), strings.Join(thresholds, "<br>"), a.Meaning, a.Runbook, a.Runbook)
 		}
 	}

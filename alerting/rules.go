@@ -11,7 +11,7 @@ import (
 
 // fileHeader stands at the top of every file of rules.
 const fileHeader = `# Alert rules of lso-exporter, printed by "lso-exporter rules". The thresholds are
-# those of the section "alerts" of its configuration; docs/alerts.md explains them.
+# those of the section "alerts" of its configuration; docs/reference/alerts.md explains them.
 `
 
 // PrometheusRules is the alerts as a file of rules of Prometheus, Thanos or

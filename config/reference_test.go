@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write golden files and docs/configuration.md anew")
+var update = flag.Bool("update", false, "write golden files and docs/reference/configuration.md anew")
 
 // golden compares got with the file, or writes it there with -update.
 func golden(t *testing.T, file, got string) {
@@ -34,7 +34,7 @@ func golden(t *testing.T, file, got string) {
 // The users' page holds the table of all settings between two marks.
 func TestReferencePage(t *testing.T) {
 	const (
-		page  = "../docs/configuration.md"
+		page  = "../docs/reference/configuration.md"
 		begin = "<!-- settings: made by go test ./config -update -->\n"
 		end   = "<!-- end of settings -->\n"
 	)

@@ -24,7 +24,7 @@ const (
 	blockedRunbook    = runbooks + "group-blocked.md"
 	stoppedRunbook    = runbooks + "group-stopped.md"
 	pendingRunbook    = runbooks + "pending-offset-commits.md"
-	unknownRunbook    = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/blocking-transactions.md#reasons"
+	unknownRunbook    = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/concepts/blocking-transactions.md#reasons"
 )
 
 // Runbooks lists the pages that reports point to.

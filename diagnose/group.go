@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Kind is a group's state on a topic (docs/group-states.md), or a remark that refines
+// Kind is a group's state on a topic (docs/concepts/group-states.md), or a remark that refines
 // it.
 type Kind string
 

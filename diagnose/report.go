@@ -85,7 +85,7 @@ func (s Status) ExitCode() int {
 // meaning or goes; new fields do not raise it.
 const Format = 1
 
-// Report is the result of a diagnosis. docs/diagnose.md documents its JSON form.
+// Report is the result of a diagnosis. docs/guides/diagnose.md documents its JSON form.
 type Report struct {
 	Format int    `json:"format"`
 	Status Status `json:"status"`

@@ -1,5 +1,5 @@
 # An example for Alertmanager, to be merged into its configuration: how alerts of
-# lso-exporter are routed, and which of them silences which. docs/alerts.md lists
+# lso-exporter are routed, and which of them silences which. docs/reference/alerts.md lists
 # the alerts. Replace the receivers by your own.
 route:
   receiver: nobody

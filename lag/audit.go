@@ -194,7 +194,7 @@ const (
 	NotChecked CheckResult = "not_checked"
 )
 
-// CheckName names a check: a closed list, each explained in docs/audit.md.
+// CheckName names a check: a closed list, each explained in docs/reference/audit.md.
 type CheckName string
 
 // The checks.

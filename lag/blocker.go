@@ -7,7 +7,7 @@ import (
 )
 
 // Blocker is the transaction that holds a partition's last stable offset
-// (measurements.md 4).
+// (docs/concepts/blocking-transactions.md).
 type Blocker struct {
 	Verdict Verdict
 	Reason  Reason
@@ -54,7 +54,7 @@ type Blocker struct {
 // offset.
 type Verdict string
 
-// The verdicts. Each sweep goes through the table of measurements.md 4 anew.
+// The verdicts. Each sweep goes through the table of docs/concepts/blocking-transactions.md anew.
 const (
 	// Completing: its outcome is decided, end markers are on their way.
 	Completing Verdict = "completing"
@@ -72,7 +72,7 @@ const (
 )
 
 // Reason is why a verdict is Unknown, or its transaction not certain: a closed
-// list, each with its remedy in docs/blocking-transactions.md.
+// list, each with its remedy in docs/concepts/blocking-transactions.md.
 type Reason string
 
 // The reasons.
@@ -247,7 +247,7 @@ func (m *partitionMemory) judge(v *PartitionView, e evidence) {
 	v.Blocker = b.conclude(f, e, v.StalledFor)
 }
 
-// find goes through the rows of the table of measurements.md 4, in their order,
+// find goes through the rows of the table of docs/concepts/blocking-transactions.md, in their order,
 // as far as one sweep can.
 func (e *evidence) find() finding {
 	l := e.partition.Lookup

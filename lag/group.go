@@ -109,7 +109,7 @@ func (v *TopicView) partition(number int32) *PartitionView {
 }
 
 // setLags fills in what lies between a commit and the partition's offsets
-// (measurements.md 3). Without the log start the position is not known.
+// (docs/concepts/offsets-and-lag.md). Without the log start the position is not known.
 func (r *GroupPartitionView) setLags(committed Offset, p *PartitionView) {
 	start, known := p.LogStart.Get()
 	if !known {

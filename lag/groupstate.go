@@ -3,7 +3,7 @@ package lag
 import "slices"
 
 // GroupState is what a group is doing on a partition, or on a topic as the
-// first of its partitions' states (measurements.md 5).
+// first of its partitions' states (docs/concepts/group-states.md).
 type GroupState string
 
 // The states, in the order in which the first that holds is the state.

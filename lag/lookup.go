@@ -18,7 +18,7 @@ type CoordinatorEpoch int32
 
 // Lookup is what a sweep found out about a partition whose last stable offset
 // stands still. Its parts were read in the order of the fields, and those of
-// Transactions between them (measurements.md 4).
+// Transactions between them (docs/concepts/blocking-transactions.md).
 type Lookup struct {
 	// Producers are producers of the partition, as the broker that answered
 	// this sweep's ListOffsets describes them: all that have an open

@@ -78,7 +78,7 @@ func (m *partitionMemory) hasRecordFrom(offset Offset) bool {
 	return m != nil && m.recordFrom.known && offset <= m.recordFrom.value
 }
 
-// setOffsets fills in the offsets as they are reported (measurements.md 2):
+// setOffsets fills in the offsets as they are reported (docs/concepts/sweeps.md):
 // log start and high watermark as read, the last stable offset between them,
 // the log end not below the high watermark. A DeleteRecords inside a batch can
 // leave the broker's last stable offset below the log start; one that was read

@@ -94,7 +94,7 @@ type Partition struct {
 	InSync      int
 	Preferred   BrokerID // the first of the replicas; NoBroker: there are none
 
-	// The four offsets, read in this order (measurements.md 2): log start and
+	// The four offsets, read in this order (docs/concepts/sweeps.md): log start and
 	// commits, high watermark, last stable offset, log end offset. All were
 	// answered by the same leader in the same leader epoch, but for the log
 	// start, which may come from the leader before.

@@ -3,7 +3,7 @@ package lag
 import "time"
 
 // Stall is since when a last stable offset has been seen to stand still below
-// the high watermark (measurements.md 4). The zero value is one that does not.
+// the high watermark (docs/concepts/blocking-transactions.md). The zero value is one that does not.
 type Stall struct {
 	since time.Time // zero while there is none
 	at    Offset

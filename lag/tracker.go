@@ -1,5 +1,5 @@
 // Package lag turns samples of a cluster into views: offsets, lags, sums and
-// the history that they need. It is the arithmetic of measurements.md and
+// the history that they need. It is the arithmetic of docs/concepts/offsets-and-lag.md and
 // nothing else: no clock, goroutine, I/O, Kafka client or Prometheus.
 //
 // It promises: log start ≤ last stable ≤ high watermark ≤ log end in every

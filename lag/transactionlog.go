@@ -30,7 +30,7 @@ type TransactionRecord struct {
 type TransactionResult string
 
 // The results. A producer that was fenced cannot be told from one that aborted
-// (measurements.md 6).
+// (docs/concepts/offsets-and-lag.md).
 const (
 	Committed TransactionResult = "committed"
 	Aborted   TransactionResult = "aborted"

@@ -56,7 +56,7 @@ type View struct {
 }
 
 // Expired says whether the view is too old to be shown at a time: no sweep has
-// ended for three periods (measurements.md 2, Freshness).
+// ended for three periods (docs/concepts/sweeps.md).
 func (v *View) Expired(now time.Time) bool { return now.Sub(v.Ended) > intervalPeriods*v.Period }
 
 // Complete says whether the sweep read everything that it should have read.
@@ -117,7 +117,7 @@ type PartitionView struct {
 	LogStart, LastStable, HighWatermark, LogEnd Optional[Offset]
 
 	// Below, BelowFor, ObservedFor and StalledFor have a meaning only where
-	// LastStable is known (measurements.md 4).
+	// LastStable is known (docs/concepts/blocking-transactions.md).
 	//
 	// Below says that the sweep proved LastStable < HighWatermark.
 	Below bool
@@ -257,7 +257,7 @@ type GroupPartitionView struct {
 
 	// LSOLag is what a read_committed consumer can read and has not, HWMLag
 	// what a read_uncommitted one can: from max(Committed, LogStart) to either
-	// end, never negative (measurements.md 3).
+	// end, never negative (docs/concepts/offsets-and-lag.md).
 	LSOLag, HWMLag Optional[Count]
 
 	// Lost is how much was removed before the group read it: LogStart −

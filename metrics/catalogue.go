@@ -4,7 +4,7 @@
 // A declaration holds name, help, type, labels and, for what is said of Kafka,
 // the function that reads the value from a view (partition.go, group.go,
 // cluster.go); the exporter's own metrics stand in self.go. [Catalogue] lists
-// them all; docs/metrics.md is made from it.
+// them all; docs/reference/metrics.md is made from it.
 //
 // What the package guarantees:
 //

@@ -19,7 +19,7 @@ import (
 // The users' page holds the catalogue between two marks, and nothing but it.
 func TestReferencePage(t *testing.T) {
 	const (
-		page  = "../docs/metrics.md"
+		page  = "../docs/reference/metrics.md"
 		begin = "<!-- catalogue: made by go test ./metrics -update -->\n"
 		end   = "<!-- end of catalogue -->\n"
 	)

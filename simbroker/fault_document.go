@@ -98,7 +98,7 @@ var faultKinds = map[string]faultKind{
 	}},
 }
 
-// ParseFault reads a fault from JSON; docs/simulator.md lists the kinds:
+// ParseFault reads a fault from JSON; docs/simulator/overview.md lists the kinds:
 //
 //	{"fault": "hold_markers", "topic": "orders", "partitions": [0]}
 //

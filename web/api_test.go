@@ -102,7 +102,7 @@ func TestAPIErrors(t *testing.T) {
 }
 
 func TestAPIFieldsAreDocumented(t *testing.T) {
-	manual, err := os.ReadFile("../docs/http-api.md")
+	manual, err := os.ReadFile("../docs/reference/http-api.md")
 	if err != nil {
 		t.Fatal(err)
 	}

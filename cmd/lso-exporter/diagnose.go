@@ -34,7 +34,7 @@ type diagnoseFlags struct {
 func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("diagnose", "Report blocked partitions and groups, the cause and the fix. Exits with 0 if healthy, 1 on findings, 2 if unknown.")
 	flags := &diagnoseFlags{output: "text"}
-	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/diagnose.md). Default: text.", &flags.output, "text", "json")
+	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/guides/diagnose.md). Default: text.", &flags.output, "text", "json")
 	command.Flag("group", "Report only this group. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
 	command.Flag("topic", "Report only this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.topics)
 	command.Flag("transactional-id", "Report only this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)

@@ -15,7 +15,7 @@ import (
 // Of brokers that offer less than Kafka 4.3 is shown all that they have: offsets and
 // lags of each, whatever the version of OffsetFetch; what holds a partition where they
 // describe transactions. What they lack is counted, and has no number in its place.
-// docs/compatibility.md says the same.
+// docs/reference/compatibility.md says the same.
 func TestOtherBrokers(t *testing.T) {
 	const (
 		missing  = `lso_exporter_errors_total{kind="api_missing"}`

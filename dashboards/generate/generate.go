@@ -79,7 +79,7 @@ func (l layout) build() (board, error) {
 	b.Link(dashboard.NewDashboardLinkBuilder("Dashboards").Type(dashboard.DashboardLinkTypeDashboards).
 		Tags([]string{"lso-exporter"}).IncludeVars(true).KeepTime(true))
 	for _, doc := range []struct{ title, page string }{
-		{"Runbooks", "runbooks/README.md"}, {"Metric definitions", "measurements.md"}, {"Help", "dashboard.md"},
+		{"Runbooks", "runbooks/README.md"}, {"Metric definitions", "concepts/offsets-and-lag.md"}, {"Help", "guides/dashboard.md"},
 	} {
 		b.Link(dashboard.NewDashboardLinkBuilder(doc.title).Type(dashboard.DashboardLinkTypeLink).Icon("doc").
 			Url(docs + doc.page).TargetBlank(true))

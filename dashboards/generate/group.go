@@ -20,7 +20,7 @@ func groupRow() row {
 	// A row for each group and topic with a state or a lag.
 	rows := groupStates() + "\nor on (" + byGroupTopic + ") (" + groupLag(hwmLag, "") + ")"
 	return row{title: "Consumer groups", panels: []cog.Builder[dashboard.Panel]{
-		columns("Group state and lag", "measurements.md",
+		columns("Group state and lag", "concepts/offsets-and-lag.md",
 			"LSO lag is readable under read_committed and not yet committed. HWM lag is what other tools call lag. Times are the age of the next unread record. An empty cell is unknown. With sidecars, totals cover the partitions they report, and members is empty.",
 			fullWidth, 10, "HWM lag", []column{
 				{label: "cluster", title: "cluster", width: 100},
@@ -47,7 +47,7 @@ func groupRow() row {
 		graph("HWM lag in time", "runbooks/group-blocked.md",
 			"Age of the next unread record below the high watermark.",
 			halfWidth, unitSeconds, over(behind(hwmSeconds), legend)),
-		graph("Produce rate", "measurements.md",
+		graph("Produce rate", "concepts/offsets-and-lag.md",
 			"Growth of the high watermark in offsets per second, including transaction markers and aborted records. Top 10 topics.",
 			halfWidth, unitPerSec, over(throughput(byTopic, "kafka_topic_high_watermark_offsets", "kafka_partition_high_watermark"), "{{topic}} {{cluster}}")),
 		graph("Consume rate", "runbooks/group-lag.md",
@@ -82,7 +82,7 @@ func groupDetailRow() row {
 			halfWidth, unitOffsets, over(behind("kafka_group_partition_lso_lag"), legend)),
 		graph("HWM lag by partition", "runbooks/group-blocked.md", "Offsets from the committed offset to the high watermark. Top 10."+needsPartitions,
 			halfWidth, unitOffsets, over(behind("kafka_group_partition_hwm_lag"), legend)),
-		stacked(coloured(counts("Groups by state", "measurements.md",
+		stacked(coloured(counts("Groups by state", "concepts/offsets-and-lag.md",
 			"Each group counts once per topic. The states caught_up and consuming are healthy.",
 			over(numberBy("state", groupStates()), "{{state}}")),
 			exactly(stateColours))),

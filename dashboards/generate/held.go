@@ -53,7 +53,7 @@ func heldRow() row {
 			"Time since the last sweep, for the cluster with the oldest data. A cluster drops out after an hour.",
 			4, unitSeconds, steps(good, from(60, attention), from(defaults.Alerts.ExporterStale.Seconds(), bad)),
 			"max(time() - "+most(byCluster, "last_over_time("+of("lso_exporter_last_sweep_timestamp_seconds")+"[1h])")+")"),
-		columns("Blocking transactions", "blocking-transactions.md",
+		columns("Blocking transactions", "concepts/blocking-transactions.md",
 			"One row per blocked partition. A red verdict never times out. Click a verdict for its meaning, or a topic for the partition's history.",
 			fullWidth, tableHeight, "stalled for", blockerColumns()),
 		columns("Stuck groups", "runbooks/group-blocked.md",
@@ -89,7 +89,7 @@ func blockerColumns() []column {
 		{label: "partition", title: "partition", width: 80},
 		{value: ofBlocker(each(age), labels)},
 		{label: "verdict", title: "verdict", width: 110, properties: slices.Concat(
-			inColours(verdictColours), leadsTo("Verdicts", docs+"blocking-transactions.md#verdicts", true))},
+			inColours(verdictColours), leadsTo("Verdicts", docs+"concepts/blocking-transactions.md#verdicts", true))},
 		{label: "transactional_id", title: "transactional ID"},
 		{value: age, title: "age", unit: unitSeconds, width: 90},
 		{value: "1000 * " + deadline, title: "deadline", unit: unitFromNow, width: 150},
@@ -97,7 +97,7 @@ func blockerColumns() []column {
 		{value: most(byPartition, of("kafka_partition_unstable_offsets")) + heldOnly(info), title: "unstable offsets", unit: unitExact, width: 120},
 		{value: numberBy(byPartition, most(byGroupPartition, of("kafka_group_partition_blocked_seconds"))) + heldOnly(info), title: "groups", unit: unitExact, width: 75},
 		{label: "reason", title: "reason", width: 150, properties: slices.Concat(
-			instead(string(lag.ReasonNone), "–"), leadsTo("Reasons", docs+"blocking-transactions.md#reasons", true))},
+			instead(string(lag.ReasonNone), "–"), leadsTo("Reasons", docs+"concepts/blocking-transactions.md#reasons", true))},
 		{label: "producer_id", title: "producer", width: 90},
 		{label: "coordinator", title: "coordinator", width: 100},
 	}

@@ -12,7 +12,7 @@ func partitionRow() row {
 	one := func(query string) string { return top(1, byPartition, query, atTheEnd(stalled)) }
 	offset := func(name string) string { return one(most(byPartition, of(name))) }
 
-	offsets := lines("Partition offsets", "measurements.md",
+	offsets := lines("Partition offsets", "concepts/offsets-and-lag.md",
 		"A flat last stable offset under a rising high watermark is an open transaction. A flat committed offset under a rising last stable offset is a stopped consumer."+which,
 		halfWidth, unitOffsets,
 		over(offset("kafka_partition_log_end_offset"), "log end {{topic}}-{{partition}} {{cluster}}"),
@@ -34,7 +34,7 @@ func partitionRow() row {
 	})
 	return row{title: "Partition history", panels: []cog.Builder[dashboard.Panel]{
 		offsets,
-		stacked(coloured(graph("Lag by cause", "measurements.md",
+		stacked(coloured(graph("Lag by cause", "concepts/offsets-and-lag.md",
 			"Distance from the slowest selected group to the log end. Consumer: readable but unread. Isolation: behind open transactions. Replication: not yet on all in-sync replicas."+which,
 			halfWidth, unitOffsets,
 			over(offset("kafka_group_partition_lso_lag"), "consumer: LSO lag {{topic}}-{{partition}} {{cluster}}"),

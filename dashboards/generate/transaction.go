@@ -18,11 +18,11 @@ var transactionColours = map[string]string{
 func shareRow() row {
 	description := "Also high on healthy topics with overlapping transactions. Use it for tuning, not for alerts." + needsPartitions
 	return row{title: "Time with LSO below HWM", panels: []cog.Builder[dashboard.Panel]{
-		graph("Time with LSO below HWM, by partition", "measurements.md",
+		graph("Time with LSO below HWM, by partition", "concepts/offsets-and-lag.md",
 			description+" Top 10.",
 			halfWidth, unitShare,
 			over(top(graphSeries, byPartition, share(byPartition, "5m"), shareOf("[5m] @ end()")), "{{topic}}-{{partition}} {{cluster}}")).Max(1),
-		bars("Time with LSO below HWM, by topic", "measurements.md",
+		bars("Time with LSO below HWM, by topic", "concepts/offsets-and-lag.md",
 			description+" The worst partition of the top 10 topics, over the whole range.",
 			halfWidth, unitShare, "sort_desc(topk(10, "+share(byTopic, "$__range")+"))", "{{topic}} {{cluster}}"),
 	}}
@@ -41,24 +41,24 @@ func transactionRow() row {
 	ids := most("cluster, state, application", of("kafka_transactional_ids"))
 	longest := "max(" + of("kafka_transactions_max_completing_seconds") + ") or 0 * count(" + of("kafka_transactional_ids") + ")"
 	return row{title: "Transactions", panels: []cog.Builder[dashboard.Panel]{
-		stacked(coloured(counts("Transactional IDs by state", "measurements.md",
+		stacked(coloured(counts("Transactional IDs by state", "concepts/offsets-and-lag.md",
 			"Sampled once a minute, so short transactions appear only by chance."+needsStandalone,
 			over("sum by (state) ("+ids+")", "{{state}}")), exactly(transactionColours))),
-		stacked(counts("Transactional IDs by application", "measurements.md",
+		stacked(counts("Transactional IDs by application", "concepts/offsets-and-lag.md",
 			"Top 10. Steady growth means that an application uses a new ID for each start or task."+needsStandalone,
 			over(top(graphSeries, "application", "sum by (application) ("+ids+")",
 				"sum by (application) ("+most("cluster, state, application", atTheEnd("kafka_transactional_ids"))+")"), "{{application}}"))),
-		stacked(coloured(counts("Blocked partitions by verdict", "blocking-transactions.md",
+		stacked(coloured(counts("Blocked partitions by verdict", "concepts/blocking-transactions.md",
 			"The verdict ongoing, and briefly completing, is normal. The others need attention.",
 			over(numberBy("verdict", ofBlocker(each(age), "verdict")), "{{verdict}}")), exactly(verdictColours))),
-		coloured(graph("Age of blocking transactions", "blocking-transactions.md",
+		coloured(graph("Age of blocking transactions", "concepts/blocking-transactions.md",
 			"Time since each blocking transaction began.",
 			halfWidth, unitSeconds,
 			over(ofBlocker(age, "transactional_id, verdict"), "{{topic}}-{{partition}} {{transactional_id}} {{verdict}} {{cluster}}")), byVerdict()),
-		graph("Unstable offsets", "measurements.md",
+		graph("Unstable offsets", "concepts/offsets-and-lag.md",
 			"Offsets between the last stable offset and the high watermark, which read_committed consumers cannot read yet. Top 10."+needsPartitions,
 			halfWidth, unitOffsets, over(top(graphSeries, byPartition, most(byPartition, of(unstable)), atTheEnd(unstable)), partition)),
-		counts("Open transactions on blocked partitions", "measurements.md",
+		counts("Open transactions on blocked partitions", "concepts/offsets-and-lag.md",
 			"With more than one, ending the first advances the last stable offset only to the next.",
 			over(most(byPartition, of("kafka_partition_open_transactions")), partition)),
 		graph("Time in PrepareCommit or PrepareAbort", "runbooks/coordinator-completing.md",

@@ -1,5 +1,5 @@
 # Alert rules of lso-exporter, printed by "lso-exporter rules". The thresholds are
-# those of the section "alerts" of its configuration; docs/alerts.md explains them.
+# those of the section "alerts" of its configuration; docs/reference/alerts.md explains them.
 groups:
   - name: lso-exporter-partitions
     rules:

@@ -4,7 +4,7 @@
 // The coordinator's current state does not answer that: it describes the
 // transactional ID's latest transaction. This package matches the epochs of the
 // open records with the ID's history in __transaction_state. Whatever it cannot
-// prove is unknown. docs/transaction-outcome.md has the rules and assumptions.
+// prove is unknown. docs/concepts/transaction-outcome.md has the rules and assumptions.
 package evidence
 
 import (

@@ -17,7 +17,7 @@ import (
 )
 
 // A backup is JSON Lines: a header, one line per record and a trailer.
-// docs/repair.md documents the fields.
+// docs/guides/repair.md documents the fields.
 type (
 	backupHeader struct {
 		Type            string         `json:"type"`

@@ -42,7 +42,7 @@ type Plan struct {
 var (
 	ErrNotHanging     = errors.New("only a confirmed hanging or ownerless transaction can be repaired: run lso-exporter diagnose for advice")
 	ErrOtherStart     = errors.New("the blocking transaction does not start at --start-offset: repair that one first")
-	ErrMerged         = errors.New("committed and aborted transactions have merged, so either marker would be wrong: see docs/repair.md")
+	ErrMerged         = errors.New("committed and aborted transactions have merged, so either marker would be wrong: see docs/guides/repair.md")
 	ErrContradiction  = errors.New("the requested marker contradicts the proven outcome")
 	ErrUnknownOutcome = errors.New("the outcome is unknown: check the application's log, then pass --commit (exposes the records) or --abort (loses them, even if they were acknowledged)")
 	ErrNotFenced      = errors.New("the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped")

@@ -42,7 +42,7 @@ func addClusterFlags(command *kingpin.CmdClause) *clusterFlags {
 	f := &clusterFlags{brokers: 3, listen: "127.0.0.1:0"}
 	cli.NumberFlag(command, "brokers", "Number of brokers, 1 to 26. Default: 3.", &f.brokers, 1, maxBrokers)
 	cli.AddressFlag(command, "kafka.listen-address", "Address of the first broker; the others listen on the ports after it. Port 0 lets the system choose. Default: "+f.listen+".", &f.listen)
-	command.Flag("scenario", "Scenario file to run (docs/scenarios.md).").PlaceHolder("FILE").StringVar(&f.scenario)
+	command.Flag("scenario", "Scenario file to run (docs/simulator/scenarios.md).").PlaceHolder("FILE").StringVar(&f.scenario)
 	addPropertyFlags(command, f)
 	return f
 }

@@ -26,9 +26,9 @@ import (
 )
 
 // Scenario adds the commands for texts in the language of
-// docs/scenarios.md.
+// docs/simulator/scenarios.md.
 func Scenario(root *kingpin.Application, p *cli.Process) {
-	parent := root.Command("scenario", "Run or format scenario files (docs/scenarios.md).")
+	parent := root.Command("scenario", "Run or format scenario files (docs/simulator/scenarios.md).")
 
 	run := parent.Command("run", "Run scenarios on the simulator or a real cluster. Exits with 1 if an output differs from the expected one.")
 	flags := addScenarioFlags(run)
@@ -171,7 +171,7 @@ func readTexts(files []string) (texts []text, err error) {
 
 func parseScenario(file, content string) (*scenario.Scenario, error) {
 	if !statement.MatchString(content) {
-		return nil, cli.Usage(fmt.Errorf("%s: is an empty scenario; add at least one command (docs/scenarios.md)", file))
+		return nil, cli.Usage(fmt.Errorf("%s: is an empty scenario; add at least one command (docs/simulator/scenarios.md)", file))
 	}
 	s, err := scenario.Parse(strings.TrimSuffix(filepath.Base(file), filepath.Ext(file)), content)
 	if err != nil {

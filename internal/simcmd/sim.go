@@ -27,7 +27,7 @@ func Sim(root *kingpin.Application, p *cli.Process) {
 	flags := addClusterFlags(command)
 	addOfferFlags(command, flags)
 	var controlAddress string
-	cli.AddressFlag(command, "control.listen-address", "Loopback address of the control API (docs/simulator.md). Default: disabled.", &controlAddress)
+	cli.AddressFlag(command, "control.listen-address", "Loopback address of the control API (docs/simulator/overview.md). Default: disabled.", &controlAddress)
 	users := command.Flag("add-scram", "A SCRAM user, as kafka-storage.sh takes it. May be repeated.").
 		PlaceHolder("MECHANISM=[name=NAME,password=PASSWORD]").Strings()
 	command.Action(func(*kingpin.ParseContext) error {

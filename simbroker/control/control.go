@@ -14,7 +14,7 @@
 //	GET    /export/TOPIC/PARTITION                    the leader's log files, as a tar archive
 //
 // What a client can do by Kafka's own protocol, such as making ACLs and users
-// or moving leaders, it does there. docs/simulator.md describes the documents.
+// or moving leaders, it does there. docs/simulator/overview.md describes the documents.
 //
 // The surface has no authentication: Listen refuses anything but a loopback
 // address.

@@ -1,6 +1,6 @@
 // Package scenario is the project's one language for telling what happens to a
 // Kafka cluster: a text of commands with the output that each must give, and
-// comments that tell the story. docs/scenarios.md describes it.
+// comments that tell the story. docs/simulator/scenarios.md describes it.
 //
 // It promises that a text means the same on every kind of Cluster: the
 // simulator in process under simulated time, the simulator over TCP, and a real

@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the list of commands in docs/scenarios.md")
+var update = flag.Bool("update", false, "write the list of commands in docs/simulator/scenarios.md")
 
 const (
-	page          = "../../docs/scenarios.md"
+	page          = "../../docs/simulator/scenarios.md"
 	commandsBegin = "<!-- begin commands: written by go test ./simbroker/scenario -update -->\n"
 	commandsEnd   = "<!-- end commands -->\n"
 )

@@ -15,7 +15,7 @@ import (
 // fetches can be disturbed. A real Kafka has none.
 type Injector interface {
 	// Inject puts a fault in place, given as the JSON document that the control
-	// surface of "lso-exporter sim" takes (docs/simulator.md), until withdraw is
+	// surface of "lso-exporter sim" takes (docs/simulator/overview.md), until withdraw is
 	// called.
 	Inject(ctx context.Context, document []byte) (withdraw func(context.Context) error, err error)
 }
@@ -25,7 +25,7 @@ func injectVerbs() []Verb {
 		{
 			Name:  "fault",
 			Usage: "fault KIND [PARTITION…|TOPIC|ID] [apis=API,…] [error=NAME] [times=N] [delay=DURATION] [unaware=DURATION] [loading=DURATION] [bytes=N] [every=DURATION] [by=DURATION] [at BROKER]",
-			Doc:   "Puts a fault of the simulator in place, of a kind that docs/simulator.md lists with what it takes. Prints F1, F2, … It ends with the scenario.",
+			Doc:   "Puts a fault of the simulator in place, of a kind that docs/simulator/overview.md lists with what it takes. Prints F1, F2, … It ends with the scenario.",
 			Parse: parseFault,
 		},
 		{

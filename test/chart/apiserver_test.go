@@ -225,7 +225,7 @@ var installs = regexp.MustCompile(`^helm install (\S+) .*?(?:--namespace (\S+) |
 // commandsOfThePages runs what apiserver/commands.txt lists, which a test of the pages
 // holds to what they say.
 func commandsOfThePages(t *testing.T, d *desk) {
-	page := read(t, "../../docs/kubernetes.md")
+	page := read(t, "../../docs/guides/kubernetes.md")
 	d.write(t, "lso-exporter.yml", "kafka: {brokers: [kafka-1.example:9092, kafka-2.example:9092]}\ncluster: main\nalerts: {stalled: 15m}\n")
 	d.must(t, ".", "lso-exporter rules --config.file=lso-exporter.yml > rules.yml")
 	d.write(t, "values.yaml", block(t, page, "# values.yaml\nimage:"))

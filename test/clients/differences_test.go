@@ -22,7 +22,7 @@ type difference struct {
 	tool, exporter string
 }
 
-// differences are all of them. docs/consumer-groups-tool.md has them as rows.
+// differences are all of them. docs/reference/consumer-groups-tool.md has them as rows.
 var differences = []difference{
 	{"below", "below", "2 / 10 / 8", "committed 2, high 10, hwm_lag 2, lso_lag 2, lost_offsets 6"},
 	{"ahead", "ahead", "25 / 10 / -15", "committed 25, high 10, hwm_lag 0, lso_lag 0, ahead_offsets 15"},
@@ -106,7 +106,7 @@ func (c *cluster) join(group, topic string) {
 
 // The page for users has the figures that were seen.
 func TestPageHasDifferences(t *testing.T) {
-	page, err := os.ReadFile("../../docs/consumer-groups-tool.md")
+	page, err := os.ReadFile("../../docs/reference/consumer-groups-tool.md")
 	if err != nil {
 		t.Fatal(err)
 	}

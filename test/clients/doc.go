@@ -3,7 +3,7 @@
 // librdkafka and franz-go, of both group protocols and in both isolation levels,
 // on the simulator and on a real Kafka. There is nothing in it but tests.
 //
-// docs/consumer-groups-tool.md says where the two differ, in the figures that
+// docs/reference/consumer-groups-tool.md says where the two differ, in the figures that
 // these tests demand.
 //
 // They run only when the environment names a version (LSO_KAFKA=4.3.1), as the

@@ -1,6 +1,6 @@
 // Package cost measures what exactly-once costs: the same work at least once and
 // exactly once, in turn and in one run, so that the ratio holds whatever else the
-// machine does. docs/exactly-once-cost.md has the figures.
+// machine does. docs/simulator/exactly-once-cost.md has the figures.
 //
 //	go test ./test/cost -run '^$' -bench . -benchtime 5x
 //

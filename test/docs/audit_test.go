@@ -11,7 +11,7 @@ import (
 // does not exist.
 func TestAuditIsExplained(t *testing.T) {
 	var explained []string
-	for _, m := range row.FindAllStringSubmatch(pages(t)["docs/audit.md"], -1) {
+	for _, m := range row.FindAllStringSubmatch(pages(t)["docs/reference/audit.md"], -1) {
 		explained = append(explained, m[1])
 	}
 	want := []string{string(lag.Good), string(lag.Weak), string(lag.NotChecked)}

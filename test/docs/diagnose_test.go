@@ -15,7 +15,7 @@ var quoted = regexp.MustCompile("`([a-z_]+)`")
 // The page about diagnose has a table for each object of the JSON form, with
 // exactly its fields.
 func TestDiagnoseFormIsDocumented(t *testing.T) {
-	_, form, found := strings.Cut(pages(t)["docs/diagnose.md"], "\n## JSON\n")
+	_, form, found := strings.Cut(pages(t)["docs/guides/diagnose.md"], "\n## JSON\n")
 	if !found {
 		t.Fatal("no section about JSON")
 	}

@@ -67,7 +67,7 @@ func TestMetricsExist(t *testing.T) {
 		known = append(known, m.Name)
 	}
 	for page, content := range pages(t) {
-		if page == "docs/migrating.md" {
+		if page == "docs/guides/migrating.md" {
 			content = withoutFirstColumns(content) // names of others
 		}
 		for _, name := range metricName.FindAllString(content, -1) {

@@ -2,7 +2,7 @@
 // and wrong behaviour of a Kafka differ, each a text in the language of package
 // scenario. Its tests play them on the simulator, in process under simulated
 // time and over TCP, and on a real Kafka. A real Apache Kafka 4.3.1 printed the
-// outputs that stand in the texts; docs/litmus.md says what is left out and why.
+// outputs that stand in the texts; docs/development/litmus.md says what is left out and why.
 package litmus
 
 import (

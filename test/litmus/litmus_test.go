@@ -56,13 +56,13 @@ func TestTextsTellTheirStory(t *testing.T) {
 
 // The page lists every text.
 func TestPageListsTexts(t *testing.T) {
-	page, err := os.ReadFile("../../docs/litmus.md")
+	page, err := os.ReadFile("../../docs/development/litmus.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range scenarios(t) {
-		if link := "(../test/litmus/" + s.Name + ".txt)"; !strings.Contains(string(page), link) {
-			t.Errorf("docs/litmus.md has no link %s", link)
+		if link := "(../../test/litmus/" + s.Name + ".txt)"; !strings.Contains(string(page), link) {
+			t.Errorf("docs/development/litmus.md has no link %s", link)
 		}
 	}
 }

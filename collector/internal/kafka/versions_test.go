@@ -11,7 +11,7 @@ import (
 )
 
 // No broker that offers an API offers it in versions that are all too old: what is
-// absent with a vendor is absent for lack of an API, which docs/compatibility.md names.
+// absent with a vendor is absent for lack of an API, which docs/reference/compatibility.md names.
 func TestVersionsOfVendors(t *testing.T) {
 	newer := []kmsg.Key{kmsg.ConsumerGroupDescribe, kmsg.ShareGroupDescribe, kmsg.StreamsGroupDescribe, kmsg.DescribeShareGroupOffsets}
 	lacks := map[string][]kmsg.Key{

@@ -10,7 +10,7 @@ native: auto
 
 image:
   # The release workflow pushes here. For an image that you build, name your own
-  # registry (docs/image.md).
+  # registry (docs/reference/image.md).
   repository: ghcr.io/lso-exporter/lso-exporter
   # Default: the chart's appVersion. A digest (sha256:...) takes precedence.
   tag: ""
@@ -27,7 +27,7 @@ commandConfig:
   key: client.properties
   mountPath: /etc/lso-exporter/client
 
-# The exporter's configuration file (docs/configuration.md). The chart sets the listen
+# The exporter's configuration file (docs/reference/configuration.md). The chart sets the listen
 # addresses and web.config_file.
 config:
   kafka:
