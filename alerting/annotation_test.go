@@ -38,6 +38,7 @@ func golden(t *testing.T, file, got string) {
 
 // told are stories at whose end alerts are read.
 var told = []story{
+	{name: "a missing shard", minutes: 8, exporters: []*exporter{shardOf("0", "2", always), shardOf("1", "2", between(0, 2))}},
 	{name: "a sidecar without a valid configuration", minutes: 8, exporters: withRejectedSidecar()},
 	{
 		name: "a transaction near its timeout, with a line break in its ID", minutes: 12,

@@ -20,7 +20,7 @@ const (
 const scrapeGap = 150 * time.Second
 
 func exporterAlerts(s scope) []Alert {
-	alerts := []Alert{s.exporterDown(), s.exporterTargetDown(), s.exporterBlind(), s.exporterSelectsNothing()}
+	alerts := []Alert{s.exporterDown(), s.exporterTargetDown(), s.exporterBlind(), s.exporterSelectsNothing(), s.exporterShardMissing()}
 	for _, a := range []Alert{
 		s.exporterStale(), s.exporterIncomplete(), s.exporterAuthenticationFailed(), s.exporterUnauthorized(), s.exporterReloadFailed(),
 		s.exporterConfigRejected(),

@@ -838,6 +838,23 @@ var basicStories = []story{
 		firing:    []firing{{"LSOExporterReloadFailed", exporterA(), 12, 20}},
 	},
 	{
+		name: "a shard that disappears", minutes: 15,
+		exporters: []*exporter{shardOf("0", "2", always), shardOf("1", "2", between(2, 12).not())},
+		firing:    []firing{{"LSOExporterShardMissing", of("shard", "1", "shards", "2"), 7, 11}},
+	},
+	{
+		name: "a shard that never starts", minutes: 8,
+		exporters: []*exporter{shardOf("0", "3", always), shardOf("2", "3", always)},
+		firing:    []firing{{"LSOExporterShardMissing", of("shards", "3"), 5, 8}},
+	},
+	{
+		name: "a shard count that is reduced", minutes: 12,
+		exporters: []*exporter{
+			shardOf("0", "3", between(0, 4)), shardOf("1", "3", between(0, 3)), shardOf("2", "3", between(0, 2)),
+			shardOf("0", "2", from(4)), shardOf("1", "2", from(3)),
+		},
+	},
+	{
 		name: "a sidecar without a valid configuration", minutes: 15,
 		exporters: withRejectedSidecar(),
 		firing:    []firing{{"LSOExporterConfigRejected", map[string]string{"job": "lso-exporter", "instance": "a:10308"}, 7, 11}},
@@ -934,4 +951,9 @@ func objective(l map[string]string, text string) map[string]string {
 // withRejectedSidecar has one sidecar without a configuration from minute 2 to 12.
 func withRejectedSidecar() []*exporter {
 	return []*exporter{misread(blue, "b:10308", never), {of: &cluster{}, instance: "a:10308", misread: between(2, 12), without: []string{alive, lastSweep, partitionsRead}}}
+}
+
+// shardOf returns an exporter that runs as the given shard at the given times.
+func shardOf(shard, shards string, running present) *exporter {
+	return &exporter{of: &cluster{name: blue}, instance: shard + "-of-" + shards, shard: []string{"shard", shard, "shards", shards}, sharded: running}
 }

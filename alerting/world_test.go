@@ -126,6 +126,9 @@ type exporter struct {
 	misread present
 	// selectsNo is the section of its configuration that selects nothing.
 	selectsNo string
+	// shard holds the labels of its shard, which it reports while sharded.
+	shard   []string
+	sharded present
 
 	held   map[string]memory  // by partition
 	since  map[string]float64 // by what began
@@ -230,6 +233,9 @@ func (e *exporter) page(m float64) map[string]float64 {
 		e.errors++
 	}
 	add(boolean(complete), "lso_exporter_last_sweep_success")
+	if e.sharded != nil && e.sharded(m) {
+		add(1, shardInfo, e.shard...)
+	}
 	if e.selectsNo != "" {
 		add(1, selectionEmpty, "selection", e.selectsNo)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/internal/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -105,6 +106,11 @@ type Options struct {
 	// that they write to. No groups are read. It excludes Assigned.
 	TransactionalIDs *regexp.Regexp
 
+	// Shard limits sweeps to the topics and groups of shard Index of Count. Samples also
+	// hold the other topics that these groups consume. Only shard 0 audits, counts
+	// transactional IDs, and reads the transaction log and the log directories.
+	Shard shard.Shard
+
 	// SightID is the prefix of unused IDs that need the same ACL as those in
 	// TransactionalIDs. Default: a prefix that no ID has.
 	SightID string
@@ -149,6 +155,10 @@ func (o Options) Validate() error {
 		return fmt.Errorf("audit period %v is negative", o.AuditPeriod)
 	case o.StillAfter < 0:
 		return fmt.Errorf("still after %v is negative", o.StillAfter)
+	case o.Shard.Index < 0 || o.Shard.Index >= max(o.Shard.Count, 1):
+		return fmt.Errorf("shard %d of %d does not exist", o.Shard.Index, o.Shard.Count)
+	case o.Shard.Partial() && o.scoped():
+		return errors.New("shards cannot be combined with a scope")
 	case o.Assigned != nil && o.TransactionalIDs != nil:
 		return errors.New("a scope of members and one of transactional ids exclude each other")
 	}
@@ -167,6 +177,9 @@ func (o Options) withDefaults() Options {
 	o.SightGroup = cmp.Or(o.SightGroup, kafka.UnusedGroup)
 	o.SightID = cmp.Or(o.SightID, kafka.UnusedID)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
+	if !o.Shard.OwnsCluster() {
+		o.CensusPeriod, o.TransactionLog, o.LogDirs = 0, false, false
+	}
 	all := func(string) bool { return true }
 	if o.Topics == nil {
 		o.Topics = all
@@ -216,6 +229,8 @@ func (o *Options) enabled(c Collector) bool {
 		return o.TransactionLog
 	case ReplicaOffsets:
 		return o.ReplicaOffsets && o.enabled(Offsets)
+	case Audits:
+		return o.Shard.OwnsCluster() && !slices.Contains(o.Disabled, c)
 	case LogDirs:
 		return o.LogDirs
 	case Groups:

@@ -37,7 +37,7 @@ func newReaders(o *Options, clusterID string) *readers {
 	return &readers{
 		clusterID: clusterID,
 		offsets:   offsets.NewReader(offsets.Options{LogEnd: o.enabled(Offsets), OnReadGap: o.Observer.ReadGap}),
-		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Names: o.GroupNames, Assigned: o.Assigned, Probe: o.SightGroup, ReservedRequests: reserved}),
+		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, Names: o.GroupNames, Assigned: o.Assigned, Probe: o.SightGroup, ReservedRequests: reserved}),
 		blockers:  txn.NewReader(txn.Options{LookUpAfter: o.LookUpAfter, ExternalAuthorization: o.ExternalAuthorization}),
 		ids:       ids,
 		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.SightID},

@@ -113,6 +113,9 @@ func (r *Runner) runAudits(ctx context.Context) {
 // Audit audits the cluster once, for callers with their own clock. Views include the
 // result from the next sweep on. It must not run concurrently with another audit.
 func (r *Runner) Audit(ctx context.Context) {
+	if !r.sweeper.options.Shard.OwnsCluster() {
+		return
+	}
 	var cluster lag.Cluster
 	if known := r.cluster.Load(); known != nil {
 		cluster = *known

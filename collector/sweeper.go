@@ -33,6 +33,7 @@ type Sweeper struct {
 	readers  *readers
 	advisor  advisor  // nil disables the lookups that it selects
 	topics   []string // to request in Metadata; nil for all
+	shard    shardTopics
 }
 
 // NewSweeper returns a sweeper. It panics if the options are invalid.
@@ -41,6 +42,9 @@ func NewSweeper(client Client, options Options) *Sweeper {
 	s := &Sweeper{options: o, brokers: broker.NewPool(client, policy), metadata: metadata.NewReader(o.Topics), topics: o.TopicNames}
 	if o.scoped() && s.topics == nil {
 		s.topics = []string{}
+	}
+	if o.Shard.Partial() {
+		s.shard.shard, s.metadata.Needed = o.Shard, s.shard.contains
 	}
 	return s
 }
@@ -77,14 +81,16 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 	}
 
 	committed, scope := s.readClients(ctx, round, topo, sample)
-	topo = s.metadata.Last() // it now includes the topics of the scope
+	first := topo
+	topo = s.metadata.Last() // it now includes the topics of the scope, or of a shard's groups
 	shown, needed := o.selectPartitions(topo, committed, scope)
 	sample.Cluster, sample.Groups = lag.Known(topo.Cluster), committed.Groups
 	watch.lap(Groups)
 
 	if o.readsOffsets() {
-		if pass == nil {
+		if pass == nil || topo != first {
 			pass = s.readers.offsets.ReadStarts(ctx, round, topo, needed)
+			topo.CopyLogStarts(first) // those precede the committed offsets
 		}
 		sample.Offsetless = pass.ReadEnds(ctx, func() *topology.Topology { return s.metadata.Refresh(ctx, round) })
 		watch.lap(Offsets)
@@ -115,7 +121,7 @@ func (s *Sweeper) readTopology(ctx context.Context, round *broker.Round) (*topol
 	if err != nil {
 		return nil, err
 	}
-	if s.options.TopicNames != nil && len(topo.Topics) == 0 {
+	if s.options.TopicNames != nil && topo.Empty() {
 		topo = s.metadata.Extend(ctx, round, nil) // to report which topics exist instead
 	}
 	if s.readers == nil || s.readers.clusterID != topo.Cluster.ID {
@@ -138,6 +144,9 @@ func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *to
 	if o.scoped() && o.TopicNames == nil {
 		s.topics = topicsOf(committed, scope)
 		s.metadata.Extend(ctx, round, s.topics)
+	}
+	if o.Shard.Partial() {
+		s.metadata.Reindex(s.shard.follow(committed))
 	}
 	sample.Unmatched = append(topo.Unmatched(), sample.Unmatched...)
 	s.readers.groups.CheckTopics(ctx, round, s.metadata, committed)
@@ -166,7 +175,7 @@ func (s *Sweeper) readOptIn(ctx context.Context, round *broker.Round, topo *topo
 		}
 	}
 	run(TransactionLog, func(c broker.Caller) { sample.TransactionRecords = s.readers.tail.Read(ctx, c, topo.TransactionState) })
-	run(ReplicaOffsets, func(c broker.Caller) { sample.Storage.Replicas = replicas.Read(ctx, c, topo) })
+	run(ReplicaOffsets, func(c broker.Caller) { sample.Storage.Replicas = replicas.Read(ctx, c, topo, s.options.Shard.Owns) })
 	run(LogDirs, func(c broker.Caller) { sample.Storage.LogDirs = logdirs.Read(ctx, c, topo) })
 }
 

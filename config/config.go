@@ -44,6 +44,8 @@ type Config struct {
 
 	// Scope narrows that selection to this exporter's share.
 	Scope Scope
+	// Shard divides that selection among several exporters by hash.
+	Shard Shard
 
 	Web    Web
 	Reload Reload

@@ -268,6 +268,7 @@ func (l *Loaded) validated(connects bool) (Config, error) {
 	c.resolveTimeouts(complain)
 	c.resolveAlerts(complain)
 	c.checkScope(complain)
+	c.checkShard(complain)
 	for _, s := range settings {
 		if s.verify != nil && connects {
 			if err := s.verify(&c); err != nil {

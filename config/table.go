@@ -24,6 +24,7 @@ var sections = []section{
 	{"groups", "The consumer groups to monitor. Expressions match whole names and apply before requests are sent."},
 	{"compatibility", "Metrics under the names of other exporters."},
 	{"scope", "The part of the filtered topics and groups that this exporter reports, when several exporters share a cluster."},
+	{"shard", "Sharding, for a cluster that is too large for one exporter."},
 	{"web", "The HTTP server."},
 	{"reload", "Configuration reloads."},
 	{"log", "Logging to standard error."},
@@ -46,6 +47,7 @@ var settings = slices.Concat(
 	groupSettings,
 	compatibilitySettings,
 	scopeSettings,
+	shardSettings,
 	processSettings,
 )
 
@@ -64,6 +66,7 @@ func defaults() Config {
 		Topics:       Filter{Include: all},
 		Groups:       Filter{Include: all},
 		Scope:        Scope{Kind: ScopeAll},
+		Shard:        Shard{Count: 1},
 		Web:          Web{ListenAddresses: []string{":10308"}, TelemetryPath: "/metrics"},
 		Reload:       Reload{Interval: 5 * time.Second},
 		Log:          Log{Level: "info", Format: "text"},

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -70,6 +71,7 @@ func TestCatalogueIsWhatPagesShow(t *testing.T) {
 	sidecar := at(0, Options{Cluster: "blue", Scoped: true})
 	sidecar.Publish(view)
 	shown := familiesOf(t, text(t, sidecar))
+	maps.Copy(shown, familiesOf(t, text(t, at(0, Options{Cluster: "blue", Shard: shard.Shard{Count: 2}}))))
 	compact := at(0, Options{Cluster: "blue", Granularity: Compact})
 	compact.Publish(view)
 	maps.Copy(shown, familiesOf(t, text(t, compact)))

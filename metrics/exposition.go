@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/lso-exporter/lso-exporter/internal/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -39,6 +40,8 @@ type Options struct {
 	// OwnIDs says that what the view tells of transactional ids is of those of a
 	// scope: with Scoped, it is kept.
 	OwnIDs bool
+	// Shard leaves out the topics of other shards and, unless its Index is 0, the brokers.
+	Shard shard.Shard
 	// KafkaExporter adds metrics with the names and labels of kafka_exporter.
 	KafkaExporter bool
 	// Build and Fingerprint are shown as metrics.

@@ -48,7 +48,7 @@ func objectsOf(view *lag.View, options *Options) *objects {
 		o.base = []*label{o.pair("cluster", options.Cluster)}
 	}
 	o.views = []labelled[*lag.View]{{view, o.base}}
-	if c, ok := view.Cluster.Get(); ok {
+	if c, ok := view.Cluster.Get(); ok && options.Shard.OwnsCluster() {
 		o.clusters = append(o.clusters, labelled[*lag.Cluster]{&c, o.base})
 		for i := range c.Brokers {
 			ascending("brokers", c.Brokers, i, func(b *lag.Broker) lag.BrokerID { return b.ID })
@@ -58,7 +58,9 @@ func objectsOf(view *lag.View, options *Options) *objects {
 	compact := options.Granularity == Compact
 	for i := range view.Topics {
 		ascending("topics", view.Topics, i, func(t *lag.TopicView) string { return t.Name })
-		o.addTopic(&view.Topics[i], compact)
+		if options.Shard.Owns(view.Topics[i].Name) {
+			o.addTopic(&view.Topics[i], compact)
+		}
 	}
 	for i := range view.Groups {
 		ascending("groups", view.Groups, i, func(g *lag.GroupView) string { return g.Name })

@@ -88,7 +88,12 @@ var selfMetrics = []Metric{
 	sweepDuration, sweepInterval, throttled, sweeps, lastSweepTimestamp, lastSweepSuccess, readGap,
 	collectorSuccess, collectorDuration, requests, auditRequests, requestDuration,
 	partitions, groups, errorsTotal, clockSkew, seriesCut, alteredLabelValues, buildInfo, configInfo,
-	reloadSuccessful, reloadTimestamp,
+	reloadSuccessful, reloadTimestamp, shardInfo,
+}
+
+var shardInfo = Metric{
+	Name: "lso_exporter_shard_info", Type: Gauge, Section: 2, Labels: []string{"shard", "shards"}, Cluster: true,
+	Meaning: "Always 1. The index of this shard and the number of shards.", Sparse: "with shard.count above 1",
 }
 
 // missKinds are the kinds of errors, so that each has a sample from the start.
@@ -182,7 +187,11 @@ func infos(o Options) []prometheus.Collector {
 	build, config := gaugeVec(o, buildInfo), gaugeVec(o, configInfo)
 	build.WithLabelValues(o.Build.Version, o.Build.Revision, o.Build.GoVersion).Set(1)
 	config.WithLabelValues(o.Fingerprint, string(o.Granularity)).Set(1)
-	return []prometheus.Collector{build, config}
+	shard := gaugeVec(o, shardInfo)
+	if o.Shard.Partial() {
+		shard.WithLabelValues(strconv.Itoa(o.Shard.Index), strconv.Itoa(o.Shard.Count)).Set(1)
+	}
+	return []prometheus.Collector{build, config, shard}
 }
 
 // constLabels are the labels that a metric has by configuration.

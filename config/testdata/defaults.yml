@@ -571,6 +571,18 @@ scope:
   # --scope.transactional-ids, LSO_EXPORTER_SCOPE_TRANSACTIONAL_IDS; source: default
   transactional_ids: ""
 
+# Sharding, for a cluster that is too large for one exporter.
+shard:
+  # Number of exporters that share the cluster by hash of topic and group name, from 1 to
+  # 1024. A change requires a restart.
+  # --shard.count, LSO_EXPORTER_SHARD_COUNT; source: default
+  count: "1"
+
+  # Index of this exporter, starting at 0, or a StatefulSet pod name that ends in it.
+  # Shard 0 also exports the cluster-wide series. A change requires a restart.
+  # --shard.index, LSO_EXPORTER_SHARD_INDEX; source: default
+  index: "0"
+
 # The HTTP server.
 web:
   # Addresses to listen on, as host:port. An empty host means all interfaces. A change

@@ -133,6 +133,7 @@ func (d Diagnosis) options(c config.Config) collector.Options {
 	options := collectorOptions(c)
 	options.Policy.HeldAfter, options.Policy.FetchEarly = options.LookUpAfter, true
 	options.LookUpAfter = atOnce
+	options.Shard = config.Shard{} // in a shard's pod too, the command examines the whole cluster
 	options.Logger, options.ReplicaOffsets, options.LogDirs = d.Logger, false, false
 	if len(d.Groups) > 0 {
 		options.Groups = among(d.Groups, options.Groups)

@@ -20,6 +20,7 @@ func collectorOptions(c config.Config) collector.Options {
 		ConnectTimeout: connectTimeout(c),
 		ReplicaOffsets: c.Collectors.ReplicaOffsets,
 		LogDirs:        c.Collectors.LogDirs,
+		Shard:          c.Shard,
 		TopicNames:     literalNames(c.Topics),
 		GroupNames:     literalNames(c.Groups),
 		LookUpAfter:    c.Transactions.LookUpAfter,
@@ -127,6 +128,7 @@ func expositionOptions(c config.Config) metrics.Options {
 	return metrics.Options{
 		Cluster:     c.Cluster,
 		Granularity: metrics.Granularity(c.Granularity),
+		Shard:       c.Shard,
 		Without:     without,
 		Build:       version.Build(),
 		Fingerprint: c.Fingerprint(),

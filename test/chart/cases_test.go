@@ -31,7 +31,7 @@ var toggles = []struct{ name, values string }{
 	{"sections of the configuration without keys", `{config: {kafka: {tls: null, sasl: null}, web: null}, monitor: {kind: PodMonitor}}`},
 	{"another path", `{config: {web: {telemetry_path: /kafka}}, monitor: {kind: PodMonitor}}`},
 	{"client properties", `{enabled: true, exporter: {enabled: true}, bootstrapServer: "PLAINTEXT://a:1,b:2", commandConfig: {existingSecret: client, key: kafka.properties, mountPath: /etc/lso-exporter/kafka}}`},
-	{"restart on change", `{restartOnChange: true}`},
+	{"restart on change", `{restartOnChange: true, shards: 1}`},
 	{"another port", `{port: 9090}`},
 	{"web with TLS", `{web: {existingSecret: web, https: true}, monitor: {kind: PodMonitor, tlsConfig: {ca: {secret: {name: web, key: ca.crt}}, serverName: lso-exporter}}}`},
 	{"web with a password", `{web: {existingSecret: web, healthPort: 9999}, monitor: {kind: ServiceMonitor, basicAuth: {username: {name: web, key: user}, password: {name: web, key: password}}}}`},
@@ -122,7 +122,7 @@ func cases(t *testing.T) []renderCase {
 		all = append(all, renderCase{"standalone, " + toggle.name, standalone, []string{minimal, toggle.values}})
 		everything = append(everything, toggle.values)
 	}
-	all = append(all, renderCase{"standalone, all at once", standalone, everything})
+	all = append(all, renderCase{"standalone, all at once", standalone, everything}, renderCase{"shards", standalone, []string{minimal, `shards: 3`}})
 
 	all = append(all, renderCase{"sidecar", application, []string{minimalSidecar}}, renderCase{"sidecar, example", consumer, nil})
 	everything = []string{minimalSidecar}

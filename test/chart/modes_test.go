@@ -93,3 +93,15 @@ func TestKustomizeComponent(t *testing.T) {
 		t.Errorf("%s", output)
 	}
 }
+
+func TestShards(t *testing.T) {
+	files := mustRender(t, standalone, "1.37.2", minimal, `{shards: 3, service: {enabled: false}, resources: null}`)
+	set := only(t, files, "StatefulSet")
+	if set.at("spec", "replicas") != 3.0 || set.at("spec", "strategy") != nil || set.text("spec", "serviceName") != only(t, files, "Service").text("metadata", "name") {
+		t.Errorf("%v", set)
+	}
+	const want = "[map[name:LSO_EXPORTER_SHARD_COUNT value:3] map[name:LSO_EXPORTER_SHARD_INDEX valueFrom:map[fieldRef:map[fieldPath:metadata.name]]]]"
+	if got := fmt.Sprint(set.at("spec", "template", "spec", "containers", 0, "env")); got != want {
+		t.Errorf("env: %s", got)
+	}
+}

@@ -44,6 +44,7 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		{"a key that the exporter does not know", `config: {kafka: {broker: a}}`, []string{"at '/config/kafka'", "additional properties 'broker' not allowed"}},
 		{"a value that the exporter does not know", `config: {granularity: topics}`, []string{"at '/config/granularity'", "value must be one of 'partition', 'topic', 'group'"}},
 		{"a secret that is not mounted", `config: {kafka: {sasl: {password: "file:/etc/lso-exporter/secrets/login/password"}}}`, []string{"names /etc/lso-exporter/secrets/login, and secrets.login is not set"}},
+		{"replicas of shards", `{shards: 2, replicas: 2}`, []string{"shards cannot be combined"}},
 		{"one port for two", `{web: {existingSecret: web, healthPort: 10308}}`, []string{"port and web.healthPort are the same: choose another one"}},
 		{"a budget for one pod", `podDisruptionBudget: {enabled: true}`, []string{"podDisruptionBudget.enabled: no exporter has more than one replica"}},
 	} {

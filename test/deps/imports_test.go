@@ -29,7 +29,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "the arithmetic is pure: it knows neither the Kafka client, whose types would carry sentinels such as -1 into it, nor Prometheus",
 	},
 	{
-		rooms: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "collector/security"), others: []string{"github.com/twmb/franz-go"},
+		rooms: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "collector/security", "internal/shard"), others: []string{"github.com/twmb/franz-go"},
 		why: "only this package talks to Kafka, and what it hands on is a sample",
 	},
 	{
@@ -38,7 +38,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:    "it opens connections, knows nothing of what is asked on them, and takes secrets from whoever has them",
 	},
 	{
-		rooms: []string{"metrics"}, own: []string{"lag"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
+		rooms: []string{"metrics"}, own: []string{"lag", "internal/shard"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
 		why: "a renderer of views knows nothing of how they were read",
 	},
 	{
@@ -54,6 +54,10 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "conditions are written in Prometheus' language: they know the names of metrics, which a test holds to the catalogue, and thresholds",
 	},
 	{
+		rooms: []string{"internal/shard"},
+		why:   "ownership is a pure function of a name",
+	},
+	{
 		rooms: []string{"dashboards"},
 		why:   "the program carries the dashboard as it was made, and not what makes it",
 	},
@@ -62,7 +66,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "queries name metrics of the catalogue and the words that their labels take, and colours change at the default thresholds of alerts",
 	},
 	{
-		rooms: []string{"config"}, own: []string{"internal/input", "internal/keystore", "internal/properties"},
+		rooms: []string{"config"}, own: []string{"internal/input", "internal/keystore", "internal/properties", "internal/shard"},
 		others: []string{"gopkg.in/yaml.v3", "github.com/prometheus/common/model", "github.com/alecthomas/kingpin/v2", "github.com/prometheus/exporter-toolkit"},
 		why:    "configuration is plain values, so that every room can be used without a file or flags",
 	},
@@ -108,7 +112,7 @@ var collectorLayers = [][]string{
 func layerBoundaries() (rules []boundary) {
 	for i, layer := range collectorLayers {
 		rules = append(rules, boundary{
-			rooms: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "collector/security"), others: []string{"github.com/twmb/franz-go"},
+			rooms: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "collector/security", "internal/shard"), others: []string{"github.com/twmb/franz-go"},
 			why: "a package of the collector imports only lower layers, so no reader depends on another",
 		})
 	}

@@ -20,8 +20,8 @@ var nonZero = regexp.MustCompile(`(^|, )-?[0.]*[1-9]`)
 // metric that is always 0 would pass an assertion of 0.
 func proven(t *testing.T) map[string]bool {
 	t.Helper()
-	// Scenarios cannot express these. See names_test.go and TestBlockersBeyondTheLimit.
-	all := map[string]bool{"lso_exporter_altered_label_values": true, "lso_exporter_series_cut_total": true}
+	// Scenarios cannot express these. See names_test.go, shard_test.go and TestBlockersBeyondTheLimit.
+	all := map[string]bool{"lso_exporter_altered_label_values": true, "lso_exporter_series_cut_total": true, "lso_exporter_shard_info": true}
 	for _, folder := range []string{"both", "long", "simulated"} {
 		for name, text := range texts(t, folder) {
 			story, err := scenario.Parse(name, text, newStage().verbs()...)

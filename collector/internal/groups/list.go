@@ -18,7 +18,7 @@ import (
 const maxDeniedRetries = 5
 
 // list adds the groups that the broker coordinates.
-func (s *session) list(ctx context.Context, filter func(group string) bool) {
+func (s *session) list(ctx context.Context, options Options) {
 	resp, failure := broker.Get[*kmsg.ListGroupsResponse](ctx, s.caller, s.broker, kmsg.NewPtrListGroupsRequest())
 	if s.failed = failure != "" || resp.ErrorCode != 0; failure != "" {
 		return
@@ -28,8 +28,12 @@ func (s *session) list(ctx context.Context, filter func(group string) bool) {
 	}
 	s.listed = len(resp.Groups)
 	for _, g := range resp.Groups {
-		if !filter(g.Group) {
+		if !options.Filter(g.Group) {
 			s.rejected.Add(g.Group)
+			continue
+		}
+		if !options.Shard.Owns(g.Group) {
+			s.foreign = true
 			continue
 		}
 		s.entries[g.Group] = &entry{Group: lag.Group{

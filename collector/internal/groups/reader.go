@@ -28,6 +28,7 @@ type Reader struct {
 
 // NewReader returns a reader.
 func NewReader(options Options) *Reader {
+	options.Names = slices.DeleteFunc(slices.Clone(options.Names), func(name string) bool { return !options.Shard.Owns(name) })
 	return &Reader{options: options, known: make(map[string]knownGroup)}
 }
 
@@ -45,7 +46,7 @@ func (r *Reader) Read(ctx context.Context, round *broker.Round, topo *topology.T
 	r.schedule(v, before)
 
 	// With Describe on the cluster, ListGroups omits nothing.
-	if len(v.groups) == 0 && !round.Errors.Failed(broker.Groups) && !topo.DescribesCluster &&
+	if len(v.groups) == 0 && !v.sawOtherShards() && !round.Errors.Failed(broker.Groups) && !topo.DescribesCluster &&
 		metadata.MayDescribeGroup(ctx, v.caller, round.Any(source), r.options.Probe) == lag.Known(false) {
 		v.caller.Report(lag.Miss{
 			Kind: lag.MissUnauthorized, Resource: lag.Resource{Type: lag.ResourceAllGroups}, API: lag.APIDescribeGroups,
@@ -130,11 +131,21 @@ func (v *survey) result() *Result {
 		}
 	}
 	switch {
-	case len(result.Groups) > 0 || v.caller.Errors.Failed(broker.Groups):
+	case len(result.Groups) > 0 || v.sawOtherShards() || v.caller.Errors.Failed(broker.Groups):
 	case len(v.groups) == 0 && len(rejected) > 0:
 		result.Unmatched = []lag.Unmatched{{Selection: lag.SelectGroups, Examples: rejected}}
 	case v.options.Assigned != nil:
 		result.Unmatched = []lag.Unmatched{{Selection: lag.SelectScope, Examples: members}}
 	}
 	return result
+}
+
+// sawOtherShards reports whether the filter accepted a group of another shard.
+func (v *survey) sawOtherShards() bool {
+	for _, s := range v.sessions {
+		if s.foreign {
+			return true
+		}
+	}
+	return false
 }

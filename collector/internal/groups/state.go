@@ -9,6 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/internal/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -19,6 +20,8 @@ type Options struct {
 	// Names lists every name that Filter accepts, if that is a fixed list. These
 	// groups are read even if no broker lists them.
 	Names []string
+	// Shard selects among the groups that Filter accepts.
+	Shard shard.Shard
 	// Assigned, unless nil, limits the reader to the partitions of these members.
 	Assigned func(lag.Member) bool
 	// Probe is a group name for the ACL probe.
@@ -73,6 +76,7 @@ type session struct {
 	entries  map[string]*entry
 	failed   bool // the broker may coordinate groups that it did not list
 	listed   int  // groups, before filtering
+	foreign  bool // it listed a group of another shard
 	rejected topology.Examples
 	version  int16 // of its OffsetFetch responses
 }

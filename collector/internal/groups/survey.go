@@ -32,7 +32,7 @@ func (v *survey) readBrokers(ctx context.Context, list bool) {
 	for _, s := range broker.Each(v.caller.Round, v.caller.Brokers(), func(id int32) *session {
 		s := v.newSession(id)
 		if list {
-			s.list(ctx, v.options.Filter)
+			s.list(ctx, v.options)
 		}
 		if !list || s.failed {
 			s.assumeKnown()

@@ -43,7 +43,7 @@ func summarize(dir kadm.DescribedLogDir, topo *topology.Topology) lag.LogDir {
 		VolumeBytes: kafka.NonNegative[int64](dir.TotalBytes), UsableBytes: kafka.NonNegative[int64](dir.UsableBytes),
 	}
 	dir.Topics.Each(func(p kadm.DescribedLogDirPartition) {
-		if topo.Topic(p.Topic) != nil {
+		if topo.Monitors(p.Topic) {
 			d.TopicBytes[p.Topic] += p.Size
 		}
 	})

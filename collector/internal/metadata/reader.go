@@ -26,6 +26,8 @@ const seedCheckInterval = time.Minute
 
 // A Reader reads the topology in each sweep.
 type Reader struct {
+	// Needed, unless nil, selects the topics to index. Reindex must then follow each Read.
+	Needed func(topic string) bool
 	filter func(topic string) bool
 
 	last   *topology.Topology
@@ -46,6 +48,9 @@ func NewReader(filter func(topic string) bool) *Reader {
 
 // Last returns the topology of the last successful Read, or nil.
 func (r *Reader) Last() *topology.Topology { return r.last }
+
+// Reindex applies a change of Needed to the last topology, without a request.
+func (r *Reader) Reindex(changed bool) { r.last = r.last.Reindex(r.Needed, changed) }
 
 // Source returns the broker whose response was last accepted.
 func (r *Reader) Source() int32 { return r.source }
@@ -170,7 +175,7 @@ func (r *Reader) fetch(ctx context.Context, c broker.Caller, order []int32, know
 	var best *topology.Topology
 	err := c.Race(ctx, order, r.query.request(c.Number), func(id int32, resp *kmsg.MetadataResponse) bool {
 		r.query.dropMissing(resp, c.Number)
-		topo := topology.New(resp, r.filter)
+		topo := topology.NewPartial(resp, r.filter, r.Needed)
 		stale := known != nil && topo.OlderThan(known)
 		if best == nil || !stale && best.OlderThan(topo) {
 			best, r.source, r.ahead = topo, identify(c.Pool, id, topo.Cluster), -1

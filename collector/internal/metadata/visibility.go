@@ -51,7 +51,7 @@ func (r *Reader) ReportErrors(ctx context.Context, round *broker.Round, probe st
 			round.Errors.Add(broker.CodeError(lag.TopicResource(t.Name), lag.APIMetadata, t.ErrorCode), broker.Offsets)
 		}
 	}
-	if noneRequested := r.query.names != nil && len(r.query.names) == 0; noneRequested || len(r.last.Topics) > 0 {
+	if noneRequested := r.query.names != nil && len(r.query.names) == 0; noneRequested || !r.last.Empty() {
 		return
 	}
 	c := round.Caller(broker.Required, broker.Offsets, broker.Groups).Budgeted(true)

@@ -15,13 +15,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Read returns the replicas that responded, by topic, partition and broker. It reads the
+// Read returns the replicas of owned topics, by topic, partition and broker. It reads the
 // leaders before the followers, so that records produced in between never count as lag.
-func Read(ctx context.Context, c broker.Caller, topo *topology.Topology) (replicas []lag.Replica) {
+func Read(ctx context.Context, c broker.Caller, topo *topology.Topology, owned func(topic string) bool) (replicas []lag.Replica) {
 	c = c.As(lag.APIReplicaOffsets)
 	ends := make(map[replica]lag.Offset)
 	for _, leaders := range []bool{true, false} {
-		broker.SendAll(ctx, c, requests(c.Brokers(), topo, leaders), func(resp *kmsg.ListOffsetsResponse, from broker.Origin) {
+		broker.SendAll(ctx, c, requests(c.Brokers(), topo, owned, leaders), func(resp *kmsg.ListOffsetsResponse, from broker.Origin) {
 			for topic, result := range kafka.Offsets(resp) {
 				if result.ErrorCode != 0 {
 					c.ReportCode(lag.TopicResource(topic), lag.APIReplicaOffsets, result.ErrorCode)
@@ -53,9 +53,12 @@ func (r replica) compare(other replica) int {
 }
 
 // requests returns the requests for either the leaders or the followers that are online.
-func requests(online []int32, topo *topology.Topology, leaders bool) broker.Requests {
+func requests(online []int32, topo *topology.Topology, owned func(string) bool, leaders bool) broker.Requests {
 	queries := make(map[int32]kafka.OffsetQuery)
 	for i, topic := range topo.All() {
+		if !owned(topic.Name) {
+			continue
+		}
 		p := &topo.Partitions[i]
 		if p.HighWatermark.OK() && !p.LogEnd.OK() {
 			continue // the leader ignores the debugging replica ID

@@ -37,6 +37,8 @@ type Topology struct {
 	replicas [][]int32 // by partition index
 	byName   map[string]int
 	rejected Examples
+	skipped  map[string]bool        // accepted, but not needed
+	response *kmsg.MetadataResponse // until Reindex
 	filter   func(topic string) bool
 }
 
@@ -66,7 +68,15 @@ func (c Coordinators) Excludes(broker int32, name string) bool {
 
 // New indexes the topics of resp that filter accepts. It reorders resp.
 func New(resp *kmsg.MetadataResponse, filter func(topic string) bool) *Topology {
-	t := &Topology{Cluster: clusterOf(resp), DescribesCluster: resp.AuthorizedOperations&describeBit != 0, filter: filter}
+	return NewPartial(resp, filter, nil)
+}
+
+// NewPartial is New without the topics that are not needed. A nil function needs all.
+func NewPartial(resp *kmsg.MetadataResponse, filter, needed func(topic string) bool) *Topology {
+	t := &Topology{Cluster: clusterOf(resp), DescribesCluster: resp.AuthorizedOperations&describeBit != 0, filter: filter, skipped: make(map[string]bool)}
+	if needed != nil {
+		t.response = resp
+	}
 	var accepted []*kmsg.MetadataResponseTopic
 	partitions := 0
 	for i := range resp.Topics {
@@ -80,11 +90,17 @@ func New(resp *kmsg.MetadataResponse, filter func(topic string) bool) *Topology 
 		case name == kafka.ConsumerOffsetsTopic:
 			t.ConsumerOffsets = coordinatorsOf(topic.Partitions)
 		}
-		if name != "" && filter(name) {
+		switch {
+		case name == "":
+		case !filter(name):
+			if !isInternal(name) {
+				t.rejected.Add(name)
+			}
+		case needed != nil && !needed(name):
+			t.skipped[name] = true
+		default:
 			accepted = append(accepted, topic)
 			partitions += len(topic.Partitions)
-		} else if name != "" && !isInternal(name) {
-			t.rejected.Add(name)
 		}
 	}
 	slices.SortFunc(accepted, func(a, b *kmsg.MetadataResponseTopic) int { return strings.Compare(*a.Topic, *b.Topic) })
@@ -158,6 +174,32 @@ func (t *Topology) Topic(name string) *Topic {
 	return nil
 }
 
+// Monitors reports whether a topic exists and the filter accepts it, needed or not.
+func (t *Topology) Monitors(name string) bool { return t.Topic(name) != nil || t.skipped[name] }
+
+// Empty reports whether no topic is monitored.
+func (t *Topology) Empty() bool { return len(t.Topics)+len(t.skipped) == 0 }
+
+// CopyLogStarts copies the log start offsets that were read into another topology.
+func (t *Topology) CopyLogStarts(from *Topology) {
+	for i, topic := range from.All() {
+		if j, ok := t.Index(topic.Name, from.Partitions[i].Number); ok && from.Partitions[i].LogStart.OK() {
+			t.Partitions[j].LogStart = from.Partitions[i].LogStart
+		}
+	}
+}
+
+// Reindex applies needed again if it has changed, and releases the response that NewPartial
+// kept for that purpose. It may be called once.
+func (t *Topology) Reindex(needed func(topic string) bool, changed bool) *Topology {
+	next := t
+	if changed {
+		next = NewPartial(t.response, t.filter, needed)
+	}
+	t.response, next.response = nil, nil
+	return next
+}
+
 // Index returns the index of a partition in Partitions.
 func (t *Topology) Index(name string, number int32) (int, bool) {
 	topic := t.Topic(name)
@@ -216,7 +258,7 @@ func (t *Topology) Intern(name string) (shared string, accepted bool) {
 // Unmatched reports a filter that rejects every application topic, unless it selects
 // only internal topics on purpose.
 func (t *Topology) Unmatched() []lag.Unmatched {
-	if len(t.rejected) == 0 || slices.ContainsFunc(t.Topics, func(topic Topic) bool { return !isInternal(topic.Name) }) ||
+	if len(t.rejected) == 0 || len(t.skipped) > 0 || slices.ContainsFunc(t.Topics, func(topic Topic) bool { return !isInternal(topic.Name) }) ||
 		len(t.Topics) > 0 && !t.filter(kafka.UnusedTopic) {
 		return nil
 	}

@@ -50,6 +50,10 @@ config:
 #     resources: {limits: {memory: 512Mi}}
 instances: {}
 
+# With more than 1, a StatefulSet of that many pods shares the cluster by hash of topic
+# and group (docs/guides/scaling.md). It cannot be combined with instances or replicas.
+shards: 1
+
 # Pods per exporter. The rules and the dashboard deduplicate their series.
 replicas: 1
 

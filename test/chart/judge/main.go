@@ -47,6 +47,7 @@ import (
 	_ "k8s.io/kubernetes/pkg/apis/networking/install"
 	_ "k8s.io/kubernetes/pkg/apis/policy/install"
 	"k8s.io/kubernetes/pkg/registry/apps/deployment"
+	"k8s.io/kubernetes/pkg/registry/apps/statefulset"
 	"k8s.io/kubernetes/pkg/registry/networking/networkpolicy"
 	"k8s.io/kubernetes/pkg/registry/policy/poddisruptionbudget"
 )
@@ -58,6 +59,7 @@ var strategies = map[string]rest.RESTCreateStrategy{
 	"Deployment":          deployment.Strategy,
 	"NetworkPolicy":       networkpolicy.Strategy,
 	"PodDisruptionBudget": poddisruptionbudget.Strategy,
+	"StatefulSet":         statefulset.Strategy,
 	"Secret":              validating(validation.ValidateSecret),
 	"Service":             validating(addressed(validation.ValidateServiceCreate)),
 	"ServiceAccount":      validating(validation.ValidateServiceAccount),
@@ -168,8 +170,11 @@ func refused(document []byte, kind schema.GroupVersionKind) []string {
 		return []string{err.Error()}
 	}
 	var problems []string
-	if d, ok := internal.(*apps.Deployment); ok {
-		problems = insecure(d.Spec.Template)
+	switch workload := internal.(type) {
+	case *apps.Deployment:
+		problems = insecure(workload.Spec.Template)
+	case *apps.StatefulSet:
+		problems = insecure(workload.Spec.Template)
 	}
 	return append(problems, created(internal, kind, strategy)...)
 }

@@ -106,6 +106,8 @@ scope.client_id: {kind: regular expression, default: ""}
 scope.host: {kind: text, default: ""}
 scope.kind: {kind: text, default: "all"}
 scope.transactional_ids: {kind: regular expression, default: ""}
+shard.count: {kind: text, default: "1"}
+shard.index: {kind: text, default: "0"}
 sweep.interval: {kind: duration, default: "10s", min: 100, max: 3600000}
 sweep.timeout: {kind: duration, default: "0s", min: 0, max: 3600000}
 topics.exclude: {kind: regular expression, default: ""}

@@ -894,6 +894,36 @@ groups:
           next_step: Compare the settings with the rejected names in the exporter's log.
           runbook_url: __runbooks__exporter-selects-nothing.md
           summary: The {{ $labels.selection }} settings of job {{ $labels.job }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} select nothing
+      - alert: LSOExporterShardMissing
+        expr: |
+          (
+            max_over_time((max by (cluster, shards, shard) (lso_exporter_shard_info))[1d:10m]) > 0
+            or
+            max by (cluster, shards, shard) (max_over_time(lso_exporter_shard_info[15m])) > 0
+          )
+          unless
+          max by (cluster, shards, shard) (lso_exporter_shard_info)
+          and on (cluster, shards)
+          (
+            max by (cluster, shards) (lso_exporter_shard_info)
+            unless
+            count_values by (cluster) ("shards", count by (cluster, shards) (max by (cluster, shards, shard) (lso_exporter_shard_info)))
+          )
+          or on (cluster, shards)
+          # A shard that was not seen within a day has no shard label.
+          (
+            max by (cluster, shards) (lso_exporter_shard_info)
+            unless
+            count_values by (cluster) ("shards", count by (cluster, shards) (max by (cluster, shards, shard) (lso_exporter_shard_info)))
+          )
+        for: __duration/alerts.exporter_down/100/0/0__
+        labels:
+          severity: critical
+        annotations:
+          description: Its topics and groups have no metrics and cannot alert. The other shards do not take them over.
+          next_step: Check the shard's pod and its target in Prometheus.
+          runbook_url: __runbooks__exporter-shard-missing.md
+          summary: '{{ with $labels.shard }}Shard {{ . }}{{ else }}A shard{{ end }} of {{ $labels.shards }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is missing'
       - alert: LSOExporterStale
         expr: |
           lso_exporter:stale_seconds

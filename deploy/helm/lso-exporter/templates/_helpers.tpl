@@ -50,6 +50,16 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- if ne (toString (.Values.exporter).enabled) "false" }}{{ include "lso-exporter.enabled" . }}{{ end -}}
 {{- end -}}
 
+{{/* The number of shards; empty without sharding. */}}
+{{- define "lso-exporter.shards" -}}
+{{- if gt (int .Values.shards) 1 -}}
+  {{- if or .Values.instances (gt (int .Values.replicas) 1) .Values.config.shard (ne ((.Values.config.scope).kind | default "all" | lower) "all") -}}
+    {{- fail "shards cannot be combined with instances, replicas, config.shard or config.scope: remove those" -}}
+  {{- end -}}
+  {{- .Values.shards -}}
+{{- end -}}
+{{- end -}}
+
 {{/*
 The exporters of the release, as JSON under the key "list". Each has component (its
 label), name, replicas, resources and config. Without instances there is one, the
@@ -73,7 +83,7 @@ component "exporter".
   {{- $list = append $list (dict
     "component" "exporter"
     "name" (include "lso-exporter.fullname" $root)
-    "replicas" $root.Values.replicas
+    "replicas" (mul $root.Values.replicas (include "lso-exporter.shards" $root | default 1))
     "resources" $root.Values.resources
     "config" (include "lso-exporter.config" (dict "root" $root "overlay" dict "at" "config") | fromYaml)) -}}
 {{- end -}}

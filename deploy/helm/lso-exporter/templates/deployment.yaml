@@ -1,8 +1,15 @@
+{{- $shards := include "lso-exporter.shards" . }}
+{{- $env := .Values.env | default list }}
+{{- if $shards }}
+  {{- /* Variables, not the file: a new count must replace the pods. */}}
+  {{- $env = append $env (dict "name" "LSO_EXPORTER_SHARD_COUNT" "value" $shards) }}
+  {{- $env = append $env (dict "name" "LSO_EXPORTER_SHARD_INDEX" "valueFrom" (dict "fieldRef" (dict "fieldPath" "metadata.name"))) }}
+{{- end }}
 {{- range (include "lso-exporter.exporters" . | fromJson).list }}
 {{- $component := .component }}
 ---
 apiVersion: apps/v1
-kind: Deployment
+kind: {{ if $shards }}StatefulSet{{ else }}Deployment{{ end }}
 metadata:
   name: {{ .name }}
   labels:
@@ -15,6 +22,10 @@ metadata:
 spec:
   replicas: {{ .replicas }}
   revisionHistoryLimit: 3
+  {{- if $shards }}
+  serviceName: {{ .name }}
+  podManagementPolicy: Parallel
+  {{- else }}
   {{- /*
   Stopping the old pod first loses one sweep. An overlap would duplicate every series.
   */}}
@@ -27,6 +38,7 @@ spec:
     {{- else }}
     type: Recreate
     {{- end }}
+  {{- end }}
   selector:
     matchLabels:
       {{- include "lso-exporter.selectorLabels" $ | nindent 6 }}
@@ -85,7 +97,7 @@ spec:
           {{- with include "lso-exporter.clientPath" $.Values }}
           workingDir: {{ . }}
           {{- end }}
-          {{- with include "lso-exporter.env" (dict "env" $.Values.env "resources" .resources) }}
+          {{- with include "lso-exporter.env" (dict "env" $env "resources" .resources) }}
           env:
             {{- . | nindent 12 }}
           {{- end }}

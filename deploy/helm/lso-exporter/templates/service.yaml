@@ -1,4 +1,4 @@
-{{- if and (include "lso-exporter.runs" .) (or .Values.service.enabled (eq .Values.monitor.kind "ServiceMonitor")) }}
+{{- if and (include "lso-exporter.runs" .) (or .Values.service.enabled (include "lso-exporter.shards" .) (eq .Values.monitor.kind "ServiceMonitor")) }}
 apiVersion: v1
 kind: Service
 metadata:
