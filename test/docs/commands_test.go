@@ -71,7 +71,6 @@ var judges = map[string]string{
 	// The way of an alert is gone by test/alerts, with other addresses.
 	"prometheus":              "test/alerts",
 	"prometheus-alertmanager": "test/alerts",
-	"python3":                 "test/alerts, which has a webhook of its own; that of the page was run by hand",
 
 	"kafka-acls.sh":                kafkaLedger,
 	"kafka-broker-api-versions.sh": kafkaLedger,
@@ -103,9 +102,6 @@ func commands(t *testing.T) []command {
 	var all []command
 	found := pages(t)
 	for _, page := range slices.Sorted(maps.Keys(found)) {
-		if strings.HasPrefix(page, "changelog/") {
-			continue // what was, as it was
-		}
 		all = append(all, commandsOf(t, page, found[page])...)
 	}
 	if len(all) < 80 {

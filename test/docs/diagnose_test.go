@@ -12,15 +12,15 @@ import (
 
 var quoted = regexp.MustCompile("`([a-z_]+)`")
 
-// The page about diagnose has a table for each object of the JSON form, with
+// The report reference has a table for each JSON object, with
 // exactly its fields.
 func TestDiagnoseFormIsDocumented(t *testing.T) {
-	_, form, found := strings.Cut(pages(t)["docs/guides/diagnose.md"], "\n## JSON\n")
+	form, found := pages(t)["docs/reference/report.md"]
 	if !found {
-		t.Fatal("no section about JSON")
+		t.Fatal("the report reference is missing")
 	}
 	documented := make(map[string][]string)
-	for section := range strings.SplitSeq(form, "\n### ") {
+	for section := range strings.SplitSeq(form, "\n## ") {
 		name, table, _ := strings.Cut(section, "\n")
 		for line := range strings.Lines(table) {
 			if cells := strings.Split(line, "|"); len(cells) > 2 {
