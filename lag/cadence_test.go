@@ -20,6 +20,7 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 		{reason: "four outages in a row", cycles: []int{30, 30, 30, 30, 30, 900, 900, 900, 900}, want: 30 * time.Second},
 		{reason: "cycles beyond the bound", cycles: []int{1800, 1800, 1800}},
 		{reason: "an extra commit at a savepoint", cycles: []int{600, 600, 100}, want: 10 * time.Minute},
+		{reason: "one commit after a long idle time", cycles: []int{1800}, idle: true},
 		{reason: "a prompt consumer of rare records", cycles: []int{600, 600}, idle: true, want: tick},
 	} {
 		tracker, now := NewTracker(tick), 0

@@ -78,9 +78,10 @@ func (c *classifier) recordCommits() {
 }
 
 // firstCommit reports whether a committed offset that is new to the tracker was made
-// since the previous sweep. It may also have been unreadable, or out of scope.
+// within the last sweeps. It may also have been unreadable, or out of scope.
 func (c *classifier) firstCommit(topic string, partition int32) bool {
-	return c.memory.uncommitted[topicPartition{topic, partition}] != nil || c.tracker.complete && c.group.Members == Known(0)
+	recently := c.sample.Ended.Sub(c.tracker.complete) <= 2*intervalPeriods*c.tracker.settings.Period
+	return c.memory.uncommitted[topicPartition{topic, partition}] != nil || recently && c.group.Members.value == 0
 }
 
 // classifyTopic fills in the rows of one topic and their aggregates.

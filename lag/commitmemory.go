@@ -70,7 +70,9 @@ func (m *commitMemory) see(committed Offset, at time.Time, s *Settings) (moved b
 	switch {
 	case m.read.IsZero():
 	case committed != m.committed:
-		if m.cycled { // otherwise the cycle began before the first sweep
+		// After a long idle time, a short wait says little: the record may have come just
+		// before a rare commit. It must not become the only sample.
+		if m.cycled && (m.interval.count > 1 || m.watched < longestCycle || m.waited >= 5*s.StillAfter) {
 			m.interval.learn(m.cycle(s.StillAfter) + elapsed)
 		}
 		moved, m.works, m.cycled = true, true, true

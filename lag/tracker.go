@@ -27,7 +27,7 @@ type Tracker struct {
 	settings Settings
 	sweeps   uint64 // how many samples were observed; marks what was seen last
 
-	complete bool // the previous sweep read everything
+	complete time.Time // the end of the last sweep that read everything
 
 	topics       map[string]*topicMemory
 	groups       map[string]*groupMemory
@@ -154,7 +154,9 @@ func (t *Tracker) Observe(s Sample) *View {
 	t.forgetGroups(s.Ended)
 	t.forgetApplications(view)
 	view.holdGroups()
-	t.complete = view.Complete()
+	if view.Complete() {
+		t.complete = view.Ended
+	}
 	return view
 }
 
