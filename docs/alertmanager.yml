@@ -1,15 +1,13 @@
-# An example for Alertmanager, to be merged into its configuration: how alerts of
-# lso-exporter are routed, and which of them silences which. docs/reference/alerts.md lists
-# the alerts. Replace the receivers by your own.
+# Example routes and inhibitions for the alerts in docs/reference/alerts.md.
+# Merge them into your Alertmanager configuration, and replace the receivers.
 route:
   receiver: nobody
   routes:
     - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers|Coordinator|Group).*|LSOExporter.*"]
       receiver: kafka-tickets
-      # One message for all that happens to one topic, or to one exporter: a
-      # transaction that hangs often does so in several partitions.
+      # One notification per topic or exporter: a transaction often spans partitions.
       group_by: [cluster, topic, instance]
-      group_wait: 30s       # so that a cause is there before its consequences are told
+      group_wait: 30s       # lets a cause arrive in time to inhibit its consequences
       group_interval: 5m
       repeat_interval: 12h
       routes:
@@ -18,40 +16,37 @@ route:
           repeat_interval: 2h
 
 inhibit_rules:
-  # Nobody watches the cluster: that one exporter of it is down is no news.
+  # If all exporters are down, do not report each one.
   - source_matchers: [alertname = "LSOExporterDown"]
     target_matchers: [alertname = "LSOExporterTargetDown"]
     equal: [cluster]
 
-  # Nothing of the cluster is read: that not everything is says no more.
+  # Reading nothing implies incomplete sweeps.
   - source_matchers: [alertname = "LSOExporterBlind"]
     target_matchers: [alertname = "LSOExporterIncomplete"]
     equal: [cluster]
 
-  # What an exporter lacks a right for, or a login, or does not read as it is
-  # frozen, it misses.
+  # These failures explain incomplete sweeps.
   - source_matchers: [alertname =~ "LSOExporterUnauthorized|LSOExporterAuthenticationFailed|LSOExporterStale"]
     target_matchers: [alertname = "LSOExporterIncomplete"]
     equal: [cluster, job, instance]
 
-  # The transaction is known and has its own runbook: that it holds the partition
-  # says no more.
+  # An alert on the transaction is more specific than one on the stall.
   - source_matchers: [alertname =~ "KafkaTransaction.*"]
     target_matchers: [alertname = "KafkaLSOStalled"]
     equal: [cluster, topic, partition]
 
-  # A group that is blocked waits for a partition of the topic. Its consumers can
-  # do nothing about it.
+  # A blocked group is a consequence of the stall.
   - source_matchers: [alertname =~ "KafkaTransaction.*|KafkaLSOStalled"]
     target_matchers: [alertname = "KafkaGroupBlockedByTransaction"]
     equal: [cluster, topic]
 
-  # A group that has stopped, or that lost records, falls behind.
+  # A group that has stopped or lost records also lags.
   - source_matchers: [alertname =~ "KafkaGroupStopped|KafkaGroupCommitsLost"]
     target_matchers: [alertname =~ "KafkaGroupLSOLag.*"]
     equal: [cluster, group, topic]
 
-  # Late and far behind is one thing.
+  # Report lag once, as time.
   - source_matchers: [alertname = "KafkaGroupLSOLagSeconds"]
     target_matchers: [alertname = "KafkaGroupLSOLagOffsets"]
     equal: [cluster, group, topic]
