@@ -13,14 +13,14 @@ func aclVerbs() []Verb {
 		{
 			Name:  "acl",
 			Usage: "acl allow|deny USER|* OPERATION RESOURCE",
-			Doc: "Makes an ACL and returns when every broker that runs has it. OPERATION is Kafka's name (READ). RESOURCE is topic T1, " +
-				"group G1, id X1 or cluster; a name with a star behind it, T1*, is a prefix, a lone star stands for all. Prints ok, or the error.",
+			Doc: "Creates an ACL and waits until every running broker has it. OPERATION is Kafka's name, such as READ. RESOURCE is topic T1, " +
+				"group G1, id X1 or cluster. T1* is a prefix, and * matches all names. Prints ok, or the error.",
 			Parse: func(words []string) (Action, error) { return parseACL(words, (*Play).createACL) },
 		},
 		{
 			Name:  "revoke",
 			Usage: "revoke allow|deny USER|* OPERATION RESOURCE",
-			Doc:   "Deletes such an ACL and returns when no broker that runs has it any more. Prints how many were deleted.",
+			Doc:   "Deletes an ACL and waits until no running broker has it. Prints the number deleted.",
 			Parse: func(words []string) (Action, error) { return parseACL(words, (*Play).deleteACL) },
 		},
 	}

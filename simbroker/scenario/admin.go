@@ -34,7 +34,7 @@ func adminVerbs() []Verb {
 		{
 			Name:  "broker",
 			Usage: "broker BROKER",
-			Doc:   "Prints registered or fenced: whether the brokers that run have it in their metadata; or differs, while they do not agree.",
+			Doc:   "Prints registered or fenced, according to the running brokers' metadata, or differs if they disagree.",
 			Parse: parseBroker,
 		},
 	}

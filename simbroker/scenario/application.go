@@ -27,21 +27,21 @@ func applicationVerbs() []Verb {
 		Verb{
 			Name:  "wake",
 			Usage: "wake LIFE [crash=MOMENT[:N]] [pause=MOMENT[:N]]",
-			Doc:   "Lets an instance go on that pause stopped, as one wakes whose machine stood still. Prints all that it has done.",
+			Doc:   "Resumes a paused instance. Prints its totals since it started.",
 			Parse: parseWake,
 		},
 		Verb{
 			Name:  "insert",
 			Usage: "insert STORE N",
-			Doc:   "Adds N rows to a store, which count on from its last one.",
+			Doc:   "Appends N rows with consecutive keys to a store.",
 			Parse: parseInsert,
 		},
 		Verb{
 			Name:  "tally",
 			Usage: "tally STORE|PARTITION|TOPIC of STORE|PARTITION|TOPIC",
-			Doc: "Prints what became of records, which are known by their keys: how many of the second are in the first once, not at all, or more than once, " +
-				"and how many keys are foreign. A topic is all its partitions together; a key that the second has several times is to be in the first as often. " +
-				"Of partitions and topics it counts what read_committed consumers are given; of a store its effects, and behind the word of its rows.",
+			Doc: "Compares a destination with its source by record key. Prints how many source records arrived once, never or repeatedly, and " +
+				"how many keys are foreign. A key that repeats in the source must arrive equally often. Topics and partitions are read with " +
+				"read_committed. A store provides its effects as a destination, and its rows as a source.",
 			Parse: parseTally,
 		})
 }
@@ -80,15 +80,15 @@ type applicationWords struct {
 }
 
 var applicationKinds = []applicationKind{
-	producerKind("send-at-most-once", application.AtMostOnce, "sends nothing again"),
-	producerKind("send-at-least-once", application.AtLeastOnce, "sends again what was not acknowledged"),
-	producerKind("send-once", application.Once, "is idempotent, and sends again what was not acknowledged"),
-	consumerKind("at-most-once", application.AtMostOnce, "and commits before it handles. Its moments: committed, handled."),
-	consumerKind("at-least-once", application.AtLeastOnce, "and commits after it has handled. Its moments: handled, committed."),
-	consumerKind("handle-once", application.Once, "leaves out what the store knows already, and commits after it has handled. Its moments: handled, committed."),
+	producerKind("send-at-most-once", application.AtMostOnce, "never retries"),
+	producerKind("send-at-least-once", application.AtLeastOnce, "retries unacknowledged batches"),
+	producerKind("send-once", application.Once, "is idempotent, and retries unacknowledged batches"),
+	consumerKind("at-most-once", application.AtMostOnce, "and commits before processing. Moments: committed, handled."),
+	consumerKind("at-least-once", application.AtLeastOnce, "and commits after processing. Moments: handled, committed."),
+	consumerKind("handle-once", application.Once, "skips duplicates, and commits after processing. Moments: handled, committed."),
 	{
 		name: "outbox", words: []string{wordStore, wordPartition},
-		doc: "Relays rows of the store to the partition, and marks those that it has sent. Its moments: sent, marked.",
+		doc: "Relays rows of the store to the partition, and marks those that it has sent. Moments: sent, marked.",
 		app: func(a applicationWords) application.App {
 			return application.Outbox{From: a.stores[0], To: a.partitions[0], Batch: a.numbers["batch"]}
 		},
@@ -96,7 +96,7 @@ var applicationKinds = []applicationKind{
 	{
 		name: "transform", words: []string{wordID, wordGroup, wordPartition, wordPartition}, options: []string{"timeout"},
 		doc: "Consumes the first partition and produces to the second, exactly once: the group's offset is part of the transaction. " +
-			"Its moments: started, written, offsets, committed.",
+			"Moments: started, written, offsets, committed.",
 		app: func(a applicationWords) application.App {
 			return application.Transform{TransactionalID: a.ids[0], Group: a.groups[0], From: a.partitions[0], To: a.partitions[1],
 				Batch: a.numbers["batch"], Timeout: a.timeout}
@@ -104,8 +104,8 @@ var applicationKinds = []applicationKind{
 	},
 	{
 		name: "sink", words: []string{wordID, wordPartition, wordStore, wordPartition}, options: []string{"timeout"},
-		doc: "Writes the first partition to the second by two-phase commit, as Flink does, with checkpoints in the store. The transactional id " +
-			"is the prefix of one for each checkpoint. Its moments: written, checkpointed, committed.",
+		doc: "Copies the first partition to the second with two-phase commit, as Flink does, with checkpoints in the store. ID is the " +
+			"prefix of each checkpoint's transactional ID. Moments: written, checkpointed, committed.",
 		app: func(a applicationWords) application.App {
 			return application.Sink{Prefix: a.ids[0], From: a.partitions[0], State: a.stores[0], To: a.partitions[1],
 				Batch: a.numbers["batch"], Timeout: a.timeout}
@@ -113,8 +113,8 @@ var applicationKinds = []applicationKind{
 	},
 	{
 		name: "streams", words: []string{wordID, wordGroup, wordTopic, wordTopic}, options: []string{"threads", "process", "timeout"},
-		doc: "Transforms each partition of the first topic into that of the second, as Kafka Streams does with exactly_once_v2: a transactional id for each thread, " +
-			"made of the id, the process (its name; without one process) and a number. Its moments: started, written, committed.",
+		doc: "Copies the first topic to the second by partition, as Kafka Streams does with exactly_once_v2. Each thread's transactional ID " +
+			"consists of ID, the process name and a number. Moments: started, written, committed.",
 		app: func(a applicationWords) application.App {
 			return application.Streams{ID: a.ids[0], Process: a.process, Group: a.groups[0], From: a.topics[0], To: a.topics[1],
 				Threads: a.numbers["threads"], Batch: a.numbers["batch"], Timeout: a.timeout}
@@ -122,7 +122,7 @@ var applicationKinds = []applicationKind{
 	},
 	{
 		name: "aborter", words: []string{wordID, wordPartition}, options: []string{"transactions", "every", "timeout"},
-		doc: "Writes transactions to the partition and aborts every nth. Its moments: written, committed, aborted.",
+		doc: "Writes transactions to the partition and aborts every nth. Moments: written, committed, aborted.",
 		app: func(a applicationWords) application.App {
 			return application.Aborter{TransactionalID: a.ids[0], To: a.partitions[0], Transactions: a.numbers["transactions"],
 				Every: a.numbers["every"], Batch: a.numbers["batch"], Timeout: a.timeout}
@@ -130,7 +130,7 @@ var applicationKinds = []applicationKind{
 	},
 	{
 		name: "storm", words: []string{wordID, wordPartition}, options: []string{"instances", "turns", "timeout"},
-		doc: "Instances with the same transactional id fence each other in turn, two unless it says otherwise, and begin anew. Its moments: turn.",
+		doc: "Runs instances (two by default) that share a transactional ID, fence each other and restart. Moments: turn.",
 		app: func(a applicationWords) application.App {
 			return application.Storm{TransactionalID: a.ids[0], To: a.partitions[0], Instances: a.numbers["instances"],
 				Turns: a.numbers["turns"], Timeout: a.timeout}
@@ -141,7 +141,7 @@ var applicationKinds = []applicationKind{
 func producerKind(name string, promise application.Promise, what string) applicationKind {
 	return applicationKind{
 		name: name, words: []string{wordStore, wordPartition}, options: []string{"lose-request", "lose-answer"},
-		doc: "Sends every row of the store to the partition; the producer " + what + ". The nth request can be lost on its way, or its answer. Its moments: sent.",
+		doc: "Sends every row of the store to the partition; the producer " + what + ". The options can drop the nth request or response. Moments: sent.",
 		app: func(a applicationWords) application.App {
 			return application.Producer{From: a.stores[0], To: a.partitions[0], Batch: a.numbers["batch"], Promise: promise,
 				LoseRequest: a.numbers["lose-request"], LoseAnswer: a.numbers["lose-answer"]}

@@ -14,14 +14,14 @@ func describeVerbs() []Verb {
 		{
 			Name:  "DescribeGroups",
 			Usage: "DescribeGroups[/vN] GROUP",
-			Doc:   "Prints state, protocol type and protocol of a classic group, and what each member has.",
+			Doc:   "Prints a classic group's state, protocol type, protocol and assignments.",
 			Parse: parseGroupVerb(describeClassic),
 		},
 		{
 			Name:  "ConsumerGroupDescribe",
 			Usage: "ConsumerGroupDescribe GROUP",
-			Doc: "Prints state, group epoch, assignment epoch and assignor of a group of the consumer protocol, and of each member its epoch, " +
-				"what it has and, if that is another thing, what it is to have.",
+			Doc: "Prints a KIP-848 group's state, group epoch, assignment epoch and assignor. For each member, prints its epoch, its assignment " +
+				"and any different target assignment.",
 			Parse: parseGroupVerb(describeConsumer),
 		},
 		{
@@ -45,7 +45,7 @@ func describeVerbs() []Verb {
 		{
 			Name:  "OffsetDelete",
 			Usage: "OffsetDelete GROUP PARTITION",
-			Doc:   "Deletes what a group has committed for a partition.",
+			Doc:   "Deletes a group's committed offset for a partition.",
 			Parse: parseOffsetDelete,
 		},
 	}

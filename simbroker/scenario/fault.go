@@ -11,9 +11,9 @@ func faultVerbs() []Verb {
 	return []Verb{
 		faultVerb("pause", "Stops a broker's process as SIGSTOP does: it is silent, and fenced after its session timeout.",
 			Cluster.Pause, paused),
-		faultVerb("resume", "Lets a paused broker go on.", Cluster.Resume, ""),
+		faultVerb("resume", "Resumes a paused broker.", Cluster.Resume, ""),
 		faultVerb("kill", "Ends a broker's process as SIGKILL does; its disk stays.", Cluster.Kill, down),
-		faultVerb("stop", "Shuts a broker down in the controlled way.", Cluster.Stop, down),
+		faultVerb("stop", "Performs a controlled shutdown.", Cluster.Stop, down),
 		faultVerb("start", "Starts a broker that was killed or stopped, and waits until it serves.", Cluster.Start, ""),
 		{
 			Name:  "wait",

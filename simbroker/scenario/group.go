@@ -15,8 +15,8 @@ func groupVerbs() []Verb {
 		{
 			Name:  "OffsetCommit",
 			Usage: "OffsetCommit[/vN] GROUP PARTITION OFFSET [by MEMBER@EPOCH]",
-			Doc: "Commits an offset for a group without members, or by one of them: of a classic group in its generation, " +
-				"of the consumer protocol in its epoch (rule H4).",
+			Doc: "Commits an offset, for an empty group or as a member. EPOCH is the generation in a classic group, and otherwise the member " +
+				"epoch (rule H4).",
 			Parse: parseOffsetCommit,
 		},
 		{

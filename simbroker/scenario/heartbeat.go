@@ -15,21 +15,21 @@ func heartbeatVerbs() []Verb {
 		{
 			Name:  "ConsumerGroupHeartbeat",
 			Usage: "ConsumerGroupHeartbeat[/vN] GROUP MEMBER EPOCH|join|leave [instance=NAME] [TOPIC…] [owns [PARTITION…]]",
-			Doc: "A member of the consumer protocol (KIP-848) says its epoch, what it subscribes to and, behind owns, what it has. " +
-				"Prints its epoch, and what it is to have if that is new. Who joins owns nothing.",
+			Doc: "Sends a KIP-848 heartbeat with the member's epoch, subscription and owned partitions. Prints the epoch and any new " +
+				"assignment. A joining member owns nothing.",
 			Parse: parseConsumerHeartbeat,
 		},
 		{
 			Name:  "ShareGroupHeartbeat",
 			Usage: "ShareGroupHeartbeat GROUP MEMBER EPOCH|join|leave [TOPIC…]",
-			Doc:   "A member of a share group (KIP-932) says its epoch and what it subscribes to. Prints as ConsumerGroupHeartbeat does.",
+			Doc:   "Sends a KIP-932 heartbeat with the member's epoch and subscription. Prints the epoch and any new assignment.",
 			Parse: parseShareHeartbeat,
 		},
 		{
 			Name:  "StreamsGroupHeartbeat",
 			Usage: "StreamsGroupHeartbeat GROUP MEMBER EPOCH|join|leave [TOPIC…] [owns [TASK…]]",
-			Doc: "A member of a streams group (KIP-1071) says its epoch and, when it joins, its topology: one subtopology 0 that reads the topics. " +
-				"Prints its epoch, the tasks that it is to have if that is new, as 0_1, and what is in the way, as status 1.",
+			Doc: "Sends a KIP-1071 heartbeat. A joining member declares one subtopology, 0, that reads the topics. Prints the epoch, any new " +
+				"tasks (such as 0_1) and any status code.",
 			Parse: parseStreamsHeartbeat,
 		},
 	}

@@ -25,13 +25,13 @@ func injectVerbs() []Verb {
 		{
 			Name:  "fault",
 			Usage: "fault KIND [PARTITION…|TOPIC|ID] [apis=API,…] [error=NAME] [times=N] [delay=DURATION] [unaware=DURATION] [loading=DURATION] [bytes=N] [every=DURATION] [by=DURATION] [at BROKER]",
-			Doc:   "Puts a fault of the simulator in place, of a kind that docs/simulator/overview.md lists with what it takes. Prints F1, F2, … It ends with the scenario.",
+			Doc:   "Injects a simulator fault (docs/simulator/overview.md) until the scenario ends. Prints its symbol, such as F1.",
 			Parse: parseFault,
 		},
 		{
 			Name:  "heal",
 			Usage: "heal FAULT",
-			Doc:   "Takes a fault away.",
+			Doc:   "Removes a fault.",
 			Parse: parseHeal,
 		},
 	}

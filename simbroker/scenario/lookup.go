@@ -16,20 +16,20 @@ func lookupVerbs() []Verb {
 		{
 			Name:  "Metadata",
 			Usage: "Metadata all|TOPIC…",
-			Doc:   "Asks the first broker that runs, and prints the scenario's topics in its answer, each with ok or its error, or none.",
+			Doc:   "Prints the scenario's topics as the first running broker returns them, each with ok or an error, or none.",
 			Parse: parseMetadata,
 		},
 		{
 			Name:  "FindCoordinator",
 			Usage: "FindCoordinator GROUP|ID",
-			Doc:   "Asks the first broker that runs, and prints the coordinator, or the error.",
+			Doc:   "Prints the coordinator that the first running broker returns, or the error.",
 			Parse: parseFindCoordinator,
 		},
 		{
 			Name:  "ListGroups",
 			Usage: "ListGroups [kinds] [state=STATE,…] [type=TYPE,…]",
-			Doc: "Asks every broker that runs and prints the scenario's own groups with their states, or none; with kinds, their types and " +
-				"protocol types as well. The brokers leave out what is in other states or of other types.",
+			Doc: "Lists the scenario's groups and their states on all running brokers, or prints none. 'kinds' adds types and protocol types. " +
+				"The brokers apply the filters.",
 			Parse: parseListGroups,
 		},
 	}

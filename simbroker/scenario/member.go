@@ -17,20 +17,20 @@ func memberVerbs() []Verb {
 		{
 			Name:  "JoinGroup",
 			Usage: "JoinGroup[/vN] GROUP MEMBER [type=TYPE] [TOPIC…]",
-			Doc: "A member joins a classic group, subscribed to topics, with the protocol range of type consumer, or of another type as connect. " +
-				"Prints generation, protocol and leader, or the error. A member whose id is required joins again.",
+			Doc: "Joins a classic group with the protocol range. The protocol type is consumer by default. Retries on MEMBER_ID_REQUIRED. " +
+				"Prints the generation, protocol and leader, or the error.",
 			Parse: parseJoinGroup,
 		},
 		{
 			Name:  "SyncGroup",
 			Usage: "SyncGroup GROUP MEMBER [PARTITION…]",
-			Doc:   "A member asks for its assignment, after it was given the partitions named, if it leads the group. Prints what it has, or nothing.",
+			Doc:   "Prints the member's assignment. The group's leader first assigns itself the named partitions.",
 			Parse: parseSyncGroup,
 		},
 		{
 			Name:  "Heartbeat",
 			Usage: "Heartbeat GROUP MEMBER",
-			Doc:   "A member of a classic group says that it is alive.",
+			Doc:   "Sends a heartbeat to a classic group.",
 			Parse: parseMemberVerb(heartbeat),
 		},
 		{

@@ -16,10 +16,10 @@ func produceVerbs() []Verb {
 	return []Verb{{
 		Name:  batchVerb,
 		Usage: "BATCH[/vN] PARTITION [BATCH PARTITION]… [as ID] [acks=N] [timeout=DURATION] [ts=MILLIS|now±DURATION] [at BROKER]",
-		Doc: "Produce, acks=1 unless it says otherwise, to the partition's leader. Batches: T(P,epoch,sequence,records) transactional, " +
-			"I(…) idempotent, N(records) plain, C(P,epoch) and A(P,epoch) control batches, empty for no batch at all; a+b are two batches in one. " +
-			"Fields follow in braces: N(2){count=3,crc=bad}; also baseOffset, magic. A transactional batch goes under the " +
-			"transactional id of its producer, another one with as ID, none with as null. Prints ok and the base offset, or the error.",
+		Doc: "Produces to the partition's leader, with acks=1 by default. A batch is T(P,epoch,sequence,records) (transactional), I(…) " +
+			"(idempotent), N(records) (plain), C(P,epoch) or A(P,epoch) (control), or empty; a+b sends two. Braces override count, crc, " +
+			"baseOffset and magic: N(2){count=3,crc=bad}. A transactional batch uses its producer's transactional ID, unless 'as ID' or " +
+			"'as null' is given. Prints ok and the base offset, or the error.",
 		Parse: parseProduce,
 	}}
 }

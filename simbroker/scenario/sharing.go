@@ -15,8 +15,8 @@ func sharingVerbs() []Verb {
 		{
 			Name:  "ShareFetch",
 			Usage: "ShareFetch GROUP MEMBER EPOCH PARTITION [max=N]",
-			Doc: "A member of a share group asks the partition's leader for records, in the epoch of its session there, which begins with 0. " +
-				"Prints what it has acquired, as 0-4*1: offsets, and how often they were delivered.",
+			Doc: "Fetches from the partition's leader. EPOCH is the share session's, starting at 0. Prints the acquired offsets and their " +
+				"delivery count, such as 0-4*1.",
 			Parse: parseShareFetch,
 		},
 		{
@@ -34,13 +34,13 @@ func sharingVerbs() []Verb {
 		{
 			Name:  "AlterShareGroupOffsets",
 			Usage: "AlterShareGroupOffsets GROUP PARTITION@OFFSET…",
-			Doc:   "Says where a share group without members goes on; prints the result for each partition.",
+			Doc:   "Sets the start offsets of an empty share group. Prints one result per partition.",
 			Parse: parseAlterShareOffsets,
 		},
 		{
 			Name:  "DeleteShareGroupOffsets",
 			Usage: "DeleteShareGroupOffsets GROUP TOPIC…",
-			Doc:   "Makes a share group without members forget topics; prints the result for each.",
+			Doc:   "Deletes the offsets of an empty share group. Prints one result per topic.",
 			Parse: parseDeleteShareOffsets,
 		},
 	}

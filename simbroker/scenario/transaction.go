@@ -18,14 +18,14 @@ func transactionVerbs() []Verb {
 		{
 			Name:  "InitProducerId",
 			Usage: "InitProducerId[/vN] ID|null [with (P,epoch)] [timeout=DURATION] [N times] [at BROKER]",
-			Doc: "Asks the id's coordinator for a producer, with a transaction timeout of 60s unless it says otherwise. " +
-				"N times stops at the first refusal and prints the last answer.",
+			Doc: "Initializes a producer, with a transaction timeout of 60s by default. 'N times' repeats until the first error and prints the " +
+				"last response.",
 			Parse: parseInitProducerID,
 		},
 		{
 			Name:  "AddPartitionsToTxn",
 			Usage: "AddPartitionsToTxn/v3 ID (P,epoch) PARTITION… [at BROKER]",
-			Doc:   "Adds partitions to the transaction as clients of protocol 1 do (rule G8). Prints one result a partition.",
+			Doc:   "Adds partitions to the transaction, as protocol 1 clients do (rule G8). Prints one result per partition.",
 			Parse: parseAddPartitions,
 		},
 		{
@@ -37,8 +37,8 @@ func transactionVerbs() []Verb {
 		{
 			Name:  "EndTxn",
 			Usage: "EndTxn/vN ID COMMIT|ABORT (P,epoch) [at BROKER]",
-			Doc: "Ends the transaction: v5 and above by protocol 2, which prints the producer to go on with, below by protocol 1. " +
-				"The answer comes before the markers are written (rule G12).",
+			Doc: "Ends the transaction. From v5 it uses protocol 2 and prints the next producer ID and epoch. The response precedes the markers " +
+				"(rule G12).",
 			Parse: parseEndTxn,
 		},
 		{
