@@ -15,12 +15,15 @@ const maxPoints = 128
 // the exporter's before it counts as skewed.
 const clockTolerance = time.Second
 
-// A history that may be asked about the same offset for ever, without success,
-// spends a token for each question and gets one back a minute.
+// A lookup that finds no new offset costs a token, so that a log with unordered
+// timestamps is not searched forever. One token returns per minute.
 const (
 	maxTokens   = 24
 	tokenRefill = time.Minute
 )
+
+// minReach is the least width at which a search brackets an offset instead of finding it.
+const minReach = 5 * time.Second
 
 // history is what is known about when the offsets of one partition were
 // appended. It is fed by what the exporter saw itself (the log's end at a time)
@@ -60,6 +63,7 @@ type history struct {
 	epoch   LeaderEpoch
 
 	tokens   int
+	lookups  int // so far
 	refilled time.Time
 }
 
@@ -111,10 +115,47 @@ func (h *history) see(end Offset, within *Window, least bool) {
 		answered = max(answered, last.after)
 		sent = max(sent, last.after)
 	}
+	h.makeRoom()
 	h.points = append(h.points, point{offset: end, before: answered, after: sent})
 	for len(h.points) > maxPoints {
 		h.thin()
 	}
+}
+
+// makeRoom ensures capacity for one more point. It first drops observed points that
+// interpolation reproduces, as far as ages stay accurate to an eighth.
+func (h *history) makeRoom() {
+	n := len(h.points)
+	if n < cap(h.points) {
+		return
+	}
+	if n > 2 {
+		now, kept := h.points[n-1].after, h.points[:1]
+		for i := 1; i < n; i++ {
+			if i == n-1 || !h.points[i].redundant(kept[len(kept)-1], h.points[i+1], now) {
+				kept = append(kept, h.points[i])
+			}
+		}
+		h.points = kept
+	}
+	h.grow()
+}
+
+// grow adds capacity in small steps, because histories are most of the exporter's memory.
+func (h *history) grow() {
+	if n := len(h.points); n == cap(h.points) {
+		h.points = append(make([]point, 0, n+min(n+2, 8)), h.points...)
+	}
+}
+
+// redundant reports whether p lies close to the line between its neighbours.
+func (p point) redundant(low, high point, now int64) bool {
+	gap := high.before - low.after
+	if p.exact || low.exact || p.skewed || low.skewed || gap > (now-high.before)/8 {
+		return false
+	}
+	onLine := low.after + int64(float64(gap)*float64(p.offset-low.offset)/float64(high.offset-low.offset))
+	return max(p.before, p.after)-onLine <= gap/8 && onLine-min(p.before, p.after) <= gap/8
 }
 
 // truncate takes in that since the last look the log may have been cut off at from
@@ -154,6 +195,7 @@ func (h *history) date(d Dating) bool {
 		return true
 	}
 	h.tokens--
+	h.lookups++
 	asked := d.Asked.UnixMilli()
 	offset, found := d.Offset.Get()
 	switch end := h.points[len(h.points)-1].offset; {
@@ -186,6 +228,10 @@ func (h *history) date(d Dating) bool {
 		p.after, p.exact, p.skewed = known.after, true, known.skewed
 		h.narrow(i, known.before)
 	} else {
+		if len(h.points) < maxPoints && !known.skewed {
+			h.tokens++ // the lookup made progress
+		}
+		h.grow()
 		h.points = slices.Insert(h.points, i, known)
 		h.narrow(i, known.before)
 		if len(h.points) > maxPoints {
@@ -322,8 +368,17 @@ func (h *history) probe(offset Offset, at time.Time) (timestamp time.Time, ok bo
 		return time.Time{}, false
 	}
 	guess := from + int64(float64(offset-low.offset+1)/float64(high.offset-low.offset+1)*float64(to-from))
-	if h.tokens%2 == 0 {
-		now := at.UnixMilli()
+	now := at.UnixMilli()
+	// A span of this width is settled. Close to a known point, one lookup can therefore end
+	// the search, and cover the next positions of a group that moves through old records.
+	reach := (now - guess) / 18
+	bracket := reach >= minReach.Milliseconds() && to-from > reach && h.lookups%4 != 0
+	switch {
+	case bracket && guess-from < reach:
+		guess = from + reach
+	case bracket && to-guess < reach/2:
+		guess = to - reach
+	case h.lookups%2 == 0:
 		guess = now - int64(math.Sqrt(float64(max(1, now-from))*float64(max(1, now-to))))
 	}
 	return time.UnixMilli(min(max(guess, from+1), to)), true

@@ -18,28 +18,50 @@ type WantedDate struct {
 	Recent time.Time
 }
 
-// WantDates returns what to ask time indexes, so that a view after the sample
-// can tell how long ago the next unread record of each group was appended: at
-// most one question a partition, and none where the tracker's own history tells.
-// It takes the Datings that the sample has already into account, so that it can
-// be asked again after each round of answers. It changes nothing.
+// WantDates returns the timestamp lookups that time lags need, at most one per partition.
+// Those for unknown time lags come before those that only refine one. It takes the
+// sample's Datings into account, so it can be called again after each pass. It changes
+// nothing.
 func (t *Tracker) WantDates(s *Sample) []WantedDate {
-	var wants []WantedDate
-	asked := make(map[*Partition]bool)
+	var unknown, refining []WantedDate
+	chosen := make(map[*Partition]int) // index in refining, or -1
 	t.eachUnread(s, func(u *unread) {
-		if asked[u.partition] {
+		if u.settledBefore(t.settings.Period) {
+			return
+		}
+		earlier, taken := chosen[u.partition]
+		if earlier < 0 {
 			return
 		}
 		h := t.rehearse(u)
 		if h.settled(u.position, u.at(), t.settings.Period) {
 			return
 		}
-		if timestamp, ok := h.probe(u.position, u.at()); ok {
-			asked[u.partition] = true
-			wants = append(wants, WantedDate{u.topic, u.partition.Number, timestamp, h.stepBack(u.position, u.at())})
+		_, known := h.age(u.position, u.at(), t.settings.Period)
+		timestamp, ok := h.probe(u.position, u.at())
+		switch want := (WantedDate{u.topic, u.partition.Number, timestamp, h.stepBack(u.position, u.at())}); {
+		case !ok:
+		case !known:
+			if taken {
+				refining[earlier] = WantedDate{}
+			}
+			chosen[u.partition], unknown = -1, append(unknown, want)
+		case !taken:
+			chosen[u.partition], refining = len(refining), append(refining, want)
 		}
 	})
-	return wants
+	return append(unknown, slices.DeleteFunc(refining, func(w WantedDate) bool { return w.Topic == "" })...)
+}
+
+// settledBefore reports whether earlier sweeps settle the position's age, and the sample
+// cannot undo that by a truncation. It saves a copy of the history in the usual case.
+func (u *unread) settledBefore(period time.Duration) bool {
+	if u.memory == nil || u.memory.history == nil {
+		return false
+	}
+	h := u.memory.history
+	return h.told && h.epoch == u.partition.LeaderEpoch && len(h.points) < maxPoints && h.settled(u.position, u.at(), period) &&
+		h.points[len(h.points)-1].offset <= u.view.HighWatermark.value
 }
 
 // WantedConfirmation is a partition of which a view after the sample would say for
@@ -218,7 +240,7 @@ func (m *partitionMemory) stalledFor(u *unread) time.Duration {
 // valid until the next call.
 func (t *Tracker) rehearse(u *unread) *history {
 	h := &t.rehearsal
-	points := h.points[:0]
+	points := slices.Grow(h.points[:0], 2*maxPoints)
 	*h = history{}
 	if u.memory != nil && u.memory.history != nil {
 		*h = *u.memory.history

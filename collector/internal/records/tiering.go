@@ -26,6 +26,9 @@ const (
 	// maxRemoteBatches limits those requests per broker and pass.
 	maxRemoteBatches = 16
 
+	// localBatch limits the other partitions in one request, so that it does not time out.
+	localBatch = 1000
+
 	remoteStorageProperty = "remote.storage.enable"
 	tieringAge            = 10 * time.Minute
 )
@@ -67,15 +70,17 @@ func (r *Reader) learnTiering(ctx context.Context, round *broker.Round, topo *to
 	}
 }
 
-// batch groups partitions into requests by leader, keeping their order. Partitions that
-// are known to be local all go into the first request.
+// batch groups partitions into requests by leader, keeping their order.
 func (r *Reader) batch(topo *topology.Topology, indexes []int, request func(indexes []int) kmsg.Request) broker.Requests {
-	batches, remote := make(map[int32][][]int), make(map[int32]int)
+	batches, local, remote := make(map[int32][][]int), make(map[int32]int), make(map[int32]int)
 	for _, i := range indexes {
 		leader, n := int32(topo.Partitions[i].Leader), 0
 		if r.tiered[topo.TopicAt(i).Name] != lag.Known(false) {
 			n = remote[leader] / RemoteBatch
 			remote[leader]++
+		} else {
+			n = local[leader] / localBatch
+			local[leader]++
 		}
 		if n >= maxRemoteBatches {
 			continue

@@ -17,7 +17,7 @@ const (
 	// maxPasses limits the lookups per partition and sweep. Each depends on the last.
 	maxPasses = 4
 	// maxTimestamps limits the partitions per leader and pass.
-	maxTimestamps = 1000
+	maxTimestamps = 4000
 )
 
 // ReadTimestamps adds Datings to the partitions of topo, calling wants before each pass.
