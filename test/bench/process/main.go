@@ -25,8 +25,8 @@ var (
 	kminion       = flag.String("kminion", "", "path of kminion, to compare with")
 	kafkaExporter = flag.String("kafka-exporter", "", "path of kafka_exporter, to compare with on cluster A")
 	onA           = flag.Duration("a", 80*time.Second, "time on cluster A (2,000 partitions); 0 skips it")
-	onB           = flag.Duration("b", 8*time.Minute, "time on cluster B (20,000 partitions); 40m fills the histories")
-	onC           = flag.Duration("c", 160*time.Second, "time on cluster C (200,000 partitions)")
+	onB           = flag.Duration("b", 7*time.Minute, "time on cluster B (20,000 partitions); 40m fills the histories")
+	onC           = flag.Duration("c", 2*time.Minute, "time on cluster C (200,000 partitions)")
 	only          = flag.String("only", "", "comma-separated names of the exporters to run; default all")
 )
 
@@ -55,7 +55,10 @@ func lineUp() (a, b, c []*exporter) {
 	plain := ours("uncompressed", time.Minute)
 	plain.plain = true
 	a, c = common(), common()
-	b = append(common(), ours("sidecar", 0, scope, client), ours("default-60s", time.Minute), plain)
+	b = append(common(), ours("sidecar", 0, scope, client), ours("default-60s", time.Minute), plain, ours("compact", scrapeInterval, "--granularity=compact"))
+	for i := range 4 {
+		c = append(c, ours(fmt.Sprint("shard-", i), scrapeInterval, "--shard.count=4", fmt.Sprint("--shard.index=", i)))
+	}
 	if *kminion != "" {
 		a = append(a, peerKminion("kminion", scrapeInterval))
 		b = append(b, peerKminion("kminion", scrapeInterval), peerKminion("kminion-60s", time.Minute))
@@ -107,15 +110,12 @@ func shown(d, unit time.Duration) string {
 // measure runs exporters on a new cluster. CPU and traffic cover the second half of the
 // time, everything else all of it.
 func measure(ctx context.Context, s size, length time.Duration, exporters []*exporter) error {
-	cluster, err := simbroker.Start(simbroker.Config{Brokers: brokers, ListenAddress: "127.0.0.1:0", Properties: map[string]string{
-		"group.initial.rebalance.delay.ms": "0", "offsets.topic.replication.factor": "1", "broker.session.timeout.ms": "600000",
-		"group.coordinator.append.linger.ms": "0",
-	}})
+	cluster, err := simbroker.Start(simbroker.Config{Brokers: brokers, ListenAddress: "127.0.0.1:0", Properties: properties})
 	if err != nil {
 		return err
 	}
 	defer cluster.Close()
-	w := &workload{size: s, cluster: cluster}
+	w := &workload{size: s, cluster: cluster, sleep: time.Sleep}
 	if err := w.fill(); err != nil {
 		return err
 	}
@@ -162,7 +162,8 @@ func drive(ctx context.Context, w *workload, exporters []*exporter, length time.
 func printRatios(results map[string]*exporter) {
 	fmt.Println("\n| ratio | CPU | peak RSS | series | slowest scrape | Kafka bytes |\n|---|--:|--:|--:|--:|--:|")
 	for _, pair := range [][2]string{
-		{"B default", "B kminion"}, {"B default-60s", "B kminion-60s"},
+		{"B default", "B kminion"}, {"B default-60s", "B kminion-60s"}, {"B compact", "B kminion"},
+		{"C shard-0", "C default"}, {"C shard-1", "C default"}, {"C shard-2", "C default"}, {"C shard-3", "C default"},
 		{"C sidecar-named", "A sidecar-named"}, {"B sidecar", "B sidecar-named"},
 	} {
 		if x, y := results[pair[0]], results[pair[1]]; x != nil && y != nil {

@@ -29,6 +29,11 @@ var ticksBehind = [10]int{2, 2, 2, 2, 2, 2, 30, 30, 180, stopped}
 
 const stopped = -1
 
+var properties = map[string]string{
+	"group.initial.rebalance.delay.ms": "0", "offsets.topic.replication.factor": "1", "broker.session.timeout.ms": "600000",
+	"group.coordinator.append.linger.ms": "0",
+}
+
 // size is the size of a cluster. Groups read as many topics as there are groups.
 type size struct{ topics, groups int }
 
@@ -37,6 +42,7 @@ type size struct{ topics, groups int }
 type workload struct {
 	size
 	cluster *simbroker.Cluster
+	sleep   func(time.Duration) // on the cluster's clock
 	origin  time.Time
 	random  *rand.Rand
 	ends    [][topicPartitions]int64 // the log end offsets at the start of each tick
@@ -66,7 +72,7 @@ func send[R kmsg.Response](w *workload, client string, broker int32, req kmsg.Re
 		if !kerr.IsRetriable(err) || attempt == 600 {
 			return fmt.Errorf("%s: %w", kmsg.NameForKey(req.Key()), err)
 		}
-		time.Sleep(50 * time.Millisecond)
+		w.sleep(50 * time.Millisecond)
 	}
 }
 
@@ -78,7 +84,7 @@ func (w *workload) fill() error {
 			return err
 		}
 	}
-	w.origin = time.Now().Add(-pastTicks * tick)
+	w.origin = w.cluster.Now().Add(-pastTicks * tick)
 	for range pastTicks / 10 {
 		if err := w.produce(10, w.groups); err != nil {
 			return err
@@ -216,7 +222,7 @@ func (w *workload) commit() error {
 
 // advance produces and commits for the ticks that have passed.
 func (w *workload) advance() error {
-	due := int(time.Since(w.origin)/tick) - (len(w.ends) - 1)
+	due := int(w.cluster.Now().Sub(w.origin)/tick) - (len(w.ends) - 1)
 	if due <= 0 {
 		return nil
 	}
