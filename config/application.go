@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 )
 
 const (
@@ -16,6 +17,10 @@ const (
 
 	// maxApplications bounds the names that patterns make, whatever the ids.
 	maxApplications = 200
+
+	// nameRetention is how long an unused name counts towards maxApplications. It is
+	// longer than any transactions.census_interval.
+	nameRetention = 48 * time.Hour
 )
 
 // withUUID matches a name, a random UUID and any counters after it.
@@ -59,8 +64,9 @@ func defaultApplications() *Applications {
 type Applications struct {
 	patterns []applicationPattern
 
-	mu    sync.Mutex
-	names map[string]bool // that were made
+	mu     sync.Mutex
+	names  map[string]*time.Time // when each was last used
+	pruned time.Time
 }
 
 // applicationPattern is one entry of the setting.
@@ -71,7 +77,7 @@ type applicationPattern struct {
 
 // parseApplications compiles the entries of the setting.
 func parseApplications(entries []string) (*Applications, error) {
-	a := &Applications{names: make(map[string]bool)}
+	a := &Applications{names: make(map[string]*time.Time)}
 	for _, text := range entries {
 		p := applicationPattern{text: text}
 		expressions, ready := readyPatterns[text]
@@ -101,12 +107,18 @@ func (a *Applications) Of(id string) string {
 	name := a.match(id)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	switch {
-	case a.names[name]:
+	now := time.Now()
+	if now.Sub(a.pruned) > time.Hour {
+		maps.DeleteFunc(a.names, func(_ string, used *time.Time) bool { return now.Sub(*used) > nameRetention })
+		a.pruned = now
+	}
+	switch used := a.names[name]; {
+	case used != nil:
+		*used = now
 	case len(a.names) >= maxApplications:
 		return OtherApplication
 	default:
-		a.names[strings.Clone(name)] = true
+		a.names[strings.Clone(name)] = new(now)
 	}
 	return name
 }

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 // The ready patterns take apart what clients make of the application's name.
@@ -69,4 +71,17 @@ func TestApplicationsAreBounded(t *testing.T) {
 	if got := a.Of("id0"); got != "id0" {
 		t.Errorf("one of the first is of %q later", got)
 	}
+}
+
+func TestUnusedApplicationsMakeRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := defaultApplications()
+		for i := range 3 * maxApplications {
+			want := fmt.Sprintf("job%dx", i)
+			if got := a.Of(want + "-0-1"); got != want {
+				t.Fatalf("got %q, want %q", got, want)
+			}
+			time.Sleep(time.Hour)
+		}
+	})
 }

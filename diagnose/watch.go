@@ -1,7 +1,9 @@
 package diagnose
 
 import (
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -66,6 +68,12 @@ func (w *Watch) See(view *lag.View) {
 		w.lacking = time.Time{}
 	case w.lacking.IsZero():
 		w.lacking = view.Ended
+	}
+	if view.Cluster.IsKnown() {
+		maps.DeleteFunc(w.unreadable, func(name string, _ bool) bool {
+			_, exists := slices.BinarySearchFunc(view.Topics, name, func(t lag.TopicView, name string) int { return strings.Compare(t.Name, name) })
+			return !exists
+		})
 	}
 	for _, m := range view.Missed {
 		if topic := m.Resource.Name; m.Resource.Type == lag.ResourceTopic && m.Kind == lag.MissUnauthorized {

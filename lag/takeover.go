@@ -12,6 +12,9 @@ const (
 	// counts as a takeover.
 	takeoverWithin = time.Minute
 
+	// initializationRetention exceeds the duration of a transaction.
+	initializationRetention = 24 * time.Hour
+
 	// coordinatorSkew is the tolerated clock difference between coordinators.
 	coordinatorSkew = 100 * time.Millisecond
 )
@@ -35,6 +38,7 @@ type takeoverMemory struct {
 // observe returns the application of each takeover among the records of a sweep.
 func (m *takeoverMemory) observe(records []TransactionRecord, now time.Time) []string {
 	maps.DeleteFunc(m.inUse, func(_ string, at time.Time) bool { return now.Sub(at) > takeoverWithin })
+	maps.DeleteFunc(m.initialized, func(_ string, at time.Time) bool { return now.Sub(at) > initializationRetention })
 	// The records of different IDs come from different partitions, in no order.
 	initializations := make(map[string][]*TransactionRecord)
 	for i := range records {

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -49,6 +50,9 @@ type logSums struct {
 	registry *prometheus.Registry
 	readable atomic.Bool // the last sweep read the whole log
 
+	mu   sync.Mutex
+	seen map[string]time.Time // by application label
+
 	completed, initialized, takenOver *prometheus.CounterVec
 	duration, completion, partitions  *prometheus.HistogramVec
 }
@@ -56,7 +60,7 @@ type logSums struct {
 // newLogSums returns sums to which nothing was added.
 func newLogSums(o Options) *logSums {
 	s := &logSums{
-		registry:  prometheus.NewRegistry(),
+		registry: prometheus.NewRegistry(), seen: make(map[string]time.Time),
 		completed: counterVec(o, transactionsCompleted), initialized: counterVec(o, idInitializations), takenOver: counterVec(o, idTakeovers),
 		duration:   bothHistograms(o, transactionDuration, transactionBuckets),
 		completion: bothHistograms(o, transactionCompletion, completionBuckets),
@@ -76,10 +80,13 @@ func bothHistograms(o Options, m Metric, buckets []float64) *prometheus.Histogra
 }
 
 // announce starts the counters of the view's applications at 0, so that increase()
-// sees their first event.
+// sees their first event. It removes those of applications that are gone.
 func (s *logSums) announce(view *lag.View) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	start := func(application string) {
 		name, _ := LabelValue(application)
+		s.seen[name] = view.Ended
 		s.initialized.WithLabelValues(name)
 		s.takenOver.WithLabelValues(name)
 		for _, result := range lag.TransactionResults() {
@@ -94,6 +101,26 @@ func (s *logSums) announce(view *lag.View) {
 	if log := view.TransactionLog; log != nil {
 		for _, application := range log.Applications {
 			start(application)
+		}
+	}
+	s.expire(view.Ended)
+}
+
+// applicationRetention is how long an application without transactional IDs and
+// without records keeps its series.
+const applicationRetention = 24 * time.Hour
+
+func (s *logSums) expire(now time.Time) {
+	for name, seen := range s.seen {
+		if now.Sub(seen) <= applicationRetention {
+			continue
+		}
+		delete(s.seen, name)
+		for _, vec := range []*prometheus.MetricVec{
+			s.completed.MetricVec, s.initialized.MetricVec, s.takenOver.MetricVec,
+			s.duration.MetricVec, s.completion.MetricVec, s.partitions.MetricVec,
+		} {
+			vec.DeletePartialMatch(prometheus.Labels{"application": name})
 		}
 	}
 }
