@@ -10,7 +10,7 @@ import (
 
 // advisor selects the lookups of a sweep. *lag.Tracker implements it.
 type advisor interface {
-	WantDates(*lag.Sample) []lag.WantedDate
+	SearchDates(*lag.Sample) func(*lag.Sample) []lag.WantedDate
 	WantFetches(*lag.Sample) []lag.WantedFetch
 	WantConfirmations(*lag.Sample) []lag.WantedConfirmation
 }

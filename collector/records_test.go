@@ -112,6 +112,8 @@ func (f fixed) WantFetches(*lag.Sample) []lag.WantedFetch { return f.fetches }
 
 func (f fixed) WantConfirmations(*lag.Sample) []lag.WantedConfirmation { return nil }
 
+func (f fixed) SearchDates(*lag.Sample) func(*lag.Sample) []lag.WantedDate { return f.WantDates }
+
 func (f fixed) WantDates(s *lag.Sample) []lag.WantedDate {
 	if f.dates == nil {
 		return nil

@@ -162,7 +162,8 @@ func (s *Sweeper) readGroupDetails(ctx context.Context, round *broker.Round, top
 		s.readers.records.ReadReadable(ctx, round, topo, s.advisor.WantFetches(soFar()))
 	}
 	if s.advisor != nil && !s.options.NoTimeIndex {
-		s.readers.records.ReadTimestamps(ctx, round, topo, func() []lag.WantedDate { return s.advisor.WantDates(soFar()) })
+		next := s.advisor.SearchDates(soFar())
+		s.readers.records.ReadTimestamps(ctx, round, topo, func() []lag.WantedDate { return next(soFar()) })
 	}
 }
 

@@ -21,6 +21,10 @@ type classifier struct {
 	readUncommitted bool          // by configuration
 	configured      bool          // the commit interval is configured
 	lateAfter       time.Duration // how long the group may take to commit
+
+	// The topic of the last call to partition.
+	topic       *Topic
+	topicMemory *topicMemory
 }
 
 // classify records the group's committed offsets and fills in its states.
@@ -155,7 +159,10 @@ func (c *classifier) standing(topic string, p *PartitionView, m *commitMemory, r
 
 // partition returns a partition of the sample and its state.
 func (c *classifier) partition(topic string, number int32) (*Partition, *partitionMemory) {
-	return partitionOf(c.sample.topic(topic), number), c.tracker.topics[topic].partition(number)
+	if c.topic == nil || c.topic.Name != topic {
+		c.topic, c.topicMemory = c.sample.topic(topic), c.tracker.topics[topic]
+	}
+	return partitionOf(c.topic, number), c.topicMemory.partition(number)
 }
 
 // history returns the history of a partition, which begins with the first

@@ -310,13 +310,12 @@ func (h *history) appended(offset Offset) (s span, ok bool) {
 // floor returns the place of the last point at or below an offset; −1 if there
 // is none.
 func (h *history) floor(offset Offset) int {
-	i, _ := slices.BinarySearchFunc(h.points, offset, func(p point, o Offset) int {
-		if p.offset <= o {
-			return -1
-		}
-		return 1
-	})
-	return i - 1
+	// Most groups are near the end, where a scan causes fewer cache misses than bisection.
+	i := len(h.points) - 1
+	for i >= 0 && h.points[i].offset > offset {
+		i--
+	}
+	return i
 }
 
 // age returns how long ago an offset was appended, as of a moment. ok is false
@@ -332,8 +331,11 @@ func (h *history) age(offset Offset, at time.Time, period time.Duration) (age ti
 	return age, s.width() <= max(2*period, age/8) && age < plausibleAge
 }
 
-// age is how long ago the best guess was; never negative.
-func (s span) age(at time.Time) time.Duration { return max(0, at.Sub(time.UnixMilli(s.best))) }
+// age is how long ago the best guess was; never negative. It is in whole milliseconds,
+// like Kafka's timestamps: more digits would only make scrapes compress worse.
+func (s span) age(at time.Time) time.Duration {
+	return max(0, at.Sub(time.UnixMilli(s.best))).Truncate(time.Millisecond)
+}
 
 // settled says whether there is nothing to ask about an offset: this exporter
 // saw it being appended, and knows when well enough, or the answers of the time

@@ -26,7 +26,7 @@ func (h *history) take(p *Partition) (skewed int) {
 	}
 	h.refill(within.Answered)
 	if !least && !h.told {
-		h.points, h.told = nil, true // the high watermarks of before were no ends
+		h.points, h.told = h.points[:0], true // the high watermarks of before were no ends
 	}
 	back := !least && len(h.points) > 0 && h.points[len(h.points)-1].offset > end
 	h.follow(p, end, back, within.Answered.UnixMilli())

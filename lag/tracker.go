@@ -38,9 +38,8 @@ type Tracker struct {
 	above        map[groupPartition]struct{} // commits that the last sweep saw above the high watermark
 
 	// Scratch of Observe, kept for its memory.
-	aboveNow  map[groupPartition]struct{}
-	index     map[string]int // topic → place in the view under way
-	rehearsal history        // of WantDates
+	aboveNow map[groupPartition]struct{}
+	index    map[string]int // topic → place in the view under way
 }
 
 // topicMemory is what is remembered of one topic.

@@ -7,63 +7,6 @@ import (
 	"time"
 )
 
-// WantedDate is a question for the time index of a partition's leader, which a
-// Dating answers.
-type WantedDate struct {
-	Topic     string
-	Partition int32
-	Timestamp time.Time
-	// Recent is an alternative to a Timestamp at the start of the log. It takes more
-	// lookups but avoids old segments. It is zero for any other Timestamp.
-	Recent time.Time
-}
-
-// WantDates returns the timestamp lookups that time lags need, at most one per partition.
-// Those for unknown time lags come before those that only refine one. It takes the
-// sample's Datings into account, so it can be called again after each pass. It changes
-// nothing.
-func (t *Tracker) WantDates(s *Sample) []WantedDate {
-	var unknown, refining []WantedDate
-	chosen := make(map[*Partition]int) // index in refining, or -1
-	t.eachUnread(s, func(u *unread) {
-		if u.settledBefore(t.settings.Period) {
-			return
-		}
-		earlier, taken := chosen[u.partition]
-		if earlier < 0 {
-			return
-		}
-		h := t.rehearse(u)
-		if h.settled(u.position, u.at(), t.settings.Period) {
-			return
-		}
-		_, known := h.age(u.position, u.at(), t.settings.Period)
-		timestamp, ok := h.probe(u.position, u.at())
-		switch want := (WantedDate{u.topic, u.partition.Number, timestamp, h.stepBack(u.position, u.at())}); {
-		case !ok:
-		case !known:
-			if taken {
-				refining[earlier] = WantedDate{}
-			}
-			chosen[u.partition], unknown = -1, append(unknown, want)
-		case !taken:
-			chosen[u.partition], refining = len(refining), append(refining, want)
-		}
-	})
-	return append(unknown, slices.DeleteFunc(refining, func(w WantedDate) bool { return w.Topic == "" })...)
-}
-
-// settledBefore reports whether earlier sweeps settle the position's age, and the sample
-// cannot undo that by a truncation. It saves a copy of the history in the usual case.
-func (u *unread) settledBefore(period time.Duration) bool {
-	if u.memory == nil || u.memory.history == nil {
-		return false
-	}
-	h := u.memory.history
-	return h.told && h.epoch == u.partition.LeaderEpoch && len(h.points) < maxPoints && h.settled(u.position, u.at(), period) &&
-		h.points[len(h.points)-1].offset <= u.view.HighWatermark.value
-}
-
 // WantedConfirmation is a partition of which a view after the sample would say for
 // the first time that its transaction hangs, or is ownerless: whether the brokers
 // agree on who leads it, and who coordinates, is answered by Lookup.Confirmed.
@@ -234,19 +177,4 @@ func (m *partitionMemory) stalledFor(u *unread) time.Duration {
 	lso := u.view.LastStable.value
 	stall.Observe(lso, u.view.LogStart, lso < u.view.HighWatermark.value, u.at())
 	return stall.Lasted(u.at())
-}
-
-// rehearse returns the partition's history as it will be with the sample. It is
-// valid until the next call.
-func (t *Tracker) rehearse(u *unread) *history {
-	h := &t.rehearsal
-	points := slices.Grow(h.points[:0], 2*maxPoints)
-	*h = history{}
-	if u.memory != nil && u.memory.history != nil {
-		*h = *u.memory.history
-		points = append(points, u.memory.history.points...)
-	}
-	h.points = points
-	h.take(u.partition)
-	return h
 }

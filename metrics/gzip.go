@@ -22,26 +22,32 @@ type segment struct {
 	size     int    // likewise
 }
 
+// A deflater is a compressor with its output buffer.
+type deflater struct {
+	*flate.Writer
+	out bytes.Buffer
+}
+
 var deflaters = sync.Pool{New: func() any {
 	w, err := flate.NewWriter(io.Discard, flate.BestSpeed)
 	must(err)
-	return w
+	return &deflater{Writer: w}
 }}
 
 // compress returns the segment of the chunks that produce yields.
 func compress(produce func(yield func([]byte))) (s segment) {
-	var out bytes.Buffer
-	deflater := deflaters.Get().(*flate.Writer)
-	defer deflaters.Put(deflater)
-	deflater.Reset(&out)
+	d := deflaters.Get().(*deflater)
+	defer deflaters.Put(d)
+	d.out.Reset()
+	d.Reset(&d.out)
 	produce(func(chunk []byte) {
 		s.crc, s.size = crc32.Update(s.crc, crc32.IEEETable, chunk), s.size+len(chunk)
-		_, err := deflater.Write(chunk)
+		_, err := d.Write(chunk)
 		must(err)
 	})
 	if s.size > 0 {
-		must(deflater.Flush())
-		s.deflated = bytes.Clone(out.Bytes())
+		must(d.Flush())
+		s.deflated = bytes.Clone(d.out.Bytes())
 	}
 	return s
 }

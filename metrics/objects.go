@@ -56,6 +56,9 @@ func objectsOf(view *lag.View, options *Options) *objects {
 		}
 	}
 	compact := options.Granularity == Compact
+	if !compact {
+		o.reserve(view)
+	}
 	for i := range view.Topics {
 		ascending("topics", view.Topics, i, func(t *lag.TopicView) string { return t.Name })
 		if options.Shard.Owns(view.Topics[i].Name) {
@@ -71,6 +74,20 @@ func objectsOf(view *lag.View, options *Options) *objects {
 	o.setBlocked()
 	o.setGroupStates(options.Scoped)
 	return o
+}
+
+// reserve sizes the two long lists. Growing them would allocate five times as much.
+func (o *objects) reserve(view *lag.View) {
+	partitions, commits := 0, 0
+	for i := range view.Topics {
+		partitions += len(view.Topics[i].Partitions)
+	}
+	for i := range view.Groups {
+		for j := range view.Groups[i].Topics {
+			commits += len(view.Groups[i].Topics[j].Partitions)
+		}
+	}
+	o.partitions, o.groupPartitions = slices.Grow(o.partitions, partitions), slices.Grow(o.groupPartitions, commits)
 }
 
 func (o *objects) addTopic(t *lag.TopicView, compact bool) {

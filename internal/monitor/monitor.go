@@ -74,6 +74,7 @@ func (m *Monitor) subscribe() {
 	if m.onView != nil {
 		runner.Subscribe(m.onView)
 	}
+	runner.Subscribe(func(*lag.View) { collectGarbage() })
 }
 
 // Config returns the configuration in effect.

@@ -27,12 +27,14 @@ func inTransit(member int) int { return ^member }
 
 func (a *assignments) add(topic string, partitions []int32, member int) {
 	name, wanted := a.topo.Intern(topic)
-	if !wanted {
+	if !wanted || len(partitions) == 0 {
 		return
 	}
+	owners := slices.Grow(a.owners[name], len(partitions))
 	for _, n := range partitions {
-		a.owners[name] = append(a.owners[name], lag.AssignedPartition{Partition: n, Member: member})
+		owners = append(owners, lag.AssignedPartition{Partition: n, Member: member})
 	}
+	a.owners[name] = owners
 }
 
 // addTasks adds the partitions of Streams tasks. A task stands for one partition of

@@ -106,7 +106,10 @@ func applyFetch(c broker.Caller, topo *topology.Topology, leader int32, resp *km
 func count(result *kmsg.FetchResponseTopicPartition, want lag.WantedFetch, p *lag.Partition) lag.Fetch {
 	lso, _, _, _ := p.Pinned()
 	committed, next := decode(result, int64(want.From), kgo.ReadCommitted())
-	all, _ := decode(result, int64(want.From), kgo.ReadUncommitted())
+	all := committed
+	if len(result.AbortedTransactions) > 0 {
+		all, _ = decode(result, int64(want.From), kgo.ReadUncommitted())
+	}
 	f := lag.Fetch{From: want.From, Until: want.From, Committed: below(committed.Records, lso), All: below(all.Records, lso)}
 	if want.Uncommitted {
 		f.All = below(all.Records, p.HighWatermark.Offset)

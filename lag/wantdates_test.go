@@ -46,8 +46,9 @@ func (l timeline) sweep(tracker *Tracker, now, disorder int) Sample {
 		s.Groups = append(s.Groups, group)
 	}
 	p := &s.Topics[0].Partitions[0]
+	next := tracker.SearchDates(&s)
 	for range 4 {
-		for _, want := range tracker.WantDates(&s) {
+		for _, want := range next(&s) {
 			d := Dating{Asked: want.Timestamp}
 			for second := max(0, int(d.Asked.Sub(start).Seconds())); second < now && !d.Offset.known; second++ {
 				if dated := at(float64(second - second*7919%(disorder+1))).Sent; l[second+1] > l[second] && !dated.Before(d.Asked) {

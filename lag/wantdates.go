@@ -1,0 +1,108 @@
+package lag
+
+import (
+	"slices"
+	"time"
+)
+
+// WantedDate is a question for the time index of a partition's leader, which a
+// Dating answers.
+type WantedDate struct {
+	Topic     string
+	Partition int32
+	Timestamp time.Time
+	// Recent is an alternative to a Timestamp at the start of the log. It takes more
+	// lookups but avoids old segments. It is zero for any other Timestamp.
+	Recent time.Time
+}
+
+// WantDates returns the timestamp lookups that time lags need, at most one per partition.
+// It takes the sample's Datings into account and changes nothing.
+func (t *Tracker) WantDates(s *Sample) []WantedDate { return t.SearchDates(s)(s) }
+
+// SearchDates is WantDates for several passes over one sweep. It visits the committed
+// offsets only once. Call the result before each pass, with the Datings so far.
+func (t *Tracker) SearchDates(s *Sample) func(*Sample) []WantedDate {
+	search := &dateSearch{period: t.settings.Period}
+	t.eachUnread(s, func(u *unread) {
+		if !u.settledBefore(search.period) {
+			search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.memory})
+		}
+	})
+	return search.next
+}
+
+// A dateSearch holds the positions that may need timestamp lookups in one sweep.
+type dateSearch struct {
+	period  time.Duration
+	open    []undated
+	scratch history
+}
+
+type undated struct {
+	topic     string
+	partition int32
+	position  Offset
+	memory    *partitionMemory // nil if the partition is new
+}
+
+// next returns the lookups for unknown time lags, then those that only refine one.
+func (d *dateSearch) next(s *Sample) []WantedDate {
+	var unknown, refining []WantedDate
+	chosen := make(map[*Partition]int) // index in refining, or -1
+	topic := &Topic{}
+	d.open = slices.DeleteFunc(d.open, func(u undated) (done bool) {
+		if topic.Name != u.topic {
+			topic = s.topic(u.topic)
+		}
+		p := partitionOf(topic, u.partition)
+		earlier, taken := chosen[p]
+		if earlier < 0 {
+			return false
+		}
+		h, at := d.preview(u.memory, p), p.LastStable.Within.Answered
+		if h.settled(u.position, at, d.period) {
+			return true
+		}
+		_, known := h.age(u.position, at, d.period)
+		timestamp, ok := h.probe(u.position, at)
+		switch want := (WantedDate{u.topic, u.partition, timestamp, h.stepBack(u.position, at)}); {
+		case !ok:
+			return true
+		case !known:
+			if taken {
+				refining[earlier] = WantedDate{}
+			}
+			chosen[p], unknown = -1, append(unknown, want)
+		case !taken:
+			chosen[p], refining = len(refining), append(refining, want)
+		}
+		return false
+	})
+	return append(unknown, slices.DeleteFunc(refining, func(w WantedDate) bool { return w.Topic == "" })...)
+}
+
+// preview returns a partition's history as it will be with the sample. It is valid until
+// the next call.
+func (d *dateSearch) preview(m *partitionMemory, p *Partition) *history {
+	h := &d.scratch
+	points := slices.Grow(h.points[:0], 2*maxPoints)
+	*h = history{}
+	if m != nil && m.history != nil {
+		*h = *m.history
+	}
+	h.points = append(points, h.points...)
+	h.take(p)
+	return h
+}
+
+// settledBefore reports whether earlier sweeps settle the position's age, and the sample
+// cannot undo that by a truncation. It saves a copy of the history in the usual case.
+func (u *unread) settledBefore(period time.Duration) bool {
+	if u.memory == nil || u.memory.history == nil {
+		return false
+	}
+	h := u.memory.history
+	return h.told && h.epoch == u.partition.LeaderEpoch && len(h.points) < maxPoints && h.settled(u.position, u.at(), period) &&
+		h.points[len(h.points)-1].offset <= u.view.HighWatermark.value
+}
