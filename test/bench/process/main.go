@@ -24,8 +24,8 @@ var (
 	binary        = flag.String("exporter", "dist/lso-exporter", "path of lso-exporter")
 	kminion       = flag.String("kminion", "", "path of kminion, to compare with")
 	kafkaExporter = flag.String("kafka-exporter", "", "path of kafka_exporter, to compare with on cluster A")
-	onA           = flag.Duration("a", 80*time.Second, "time on cluster A (2,000 partitions); 0 skips it")
-	onB           = flag.Duration("b", 7*time.Minute, "time on cluster B (20,000 partitions); 40m fills the histories")
+	onA           = flag.Duration("a", time.Minute, "time on cluster A (2,000 partitions); 0 skips it")
+	onB           = flag.Duration("b", 450*time.Second, "time on cluster B (20,000 partitions); 40m fills the histories")
 	onC           = flag.Duration("c", 2*time.Minute, "time on cluster C (200,000 partitions)")
 	only          = flag.String("only", "", "comma-separated names of the exporters to run; default all")
 )
@@ -107,8 +107,9 @@ func shown(d, unit time.Duration) string {
 	return d.Round(unit).String()
 }
 
-// measure runs exporters on a new cluster. CPU and traffic cover the second half of the
-// time, everything else all of it.
+// measure runs exporters on a new cluster. CPU and traffic cover the last two minutes,
+// or the second half of a short run. That excludes the first fetches of readable lag, which
+// take five minutes on B. Everything else covers the whole run.
 func measure(ctx context.Context, s size, length time.Duration, exporters []*exporter) error {
 	cluster, err := simbroker.Start(simbroker.Config{Brokers: brokers, ListenAddress: "127.0.0.1:0", Properties: properties})
 	if err != nil {
@@ -128,7 +129,8 @@ func measure(ctx context.Context, s size, length time.Duration, exporters []*exp
 		defer func() { cancel(); _ = e.cmd.Wait() }()    // it reports the kill
 		time.Sleep(tick / time.Duration(len(exporters))) // spreads the sweeps
 	}
-	if err := drive(ctx, w, exporters, length/2); err != nil {
+	steady := min(length/2, 2*time.Minute)
+	if err := drive(ctx, w, exporters, length-steady); err != nil {
 		return err
 	}
 	for _, e := range exporters {
@@ -136,7 +138,7 @@ func measure(ctx context.Context, s size, length time.Duration, exporters []*exp
 			return err
 		}
 	}
-	err = drive(ctx, w, exporters, length/2)
+	err = drive(ctx, w, exporters, steady)
 	for _, e := range exporters {
 		err = errors.Join(err, e.finish())
 	}
