@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"syscall"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -46,6 +47,9 @@ func main() {
 	// The rest of the container's memory is for the binary itself. An error means that
 	// there is no cgroup, and so no limit.
 	_, _ = memlimit.Set(memlimit.WithRatio(0.85))
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(60) // containers are sized for the peak; the default of 100 doubles the heap
+	}
 	stop, release := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// A second signal ends the process immediately.
 	context.AfterFunc(stop, release)

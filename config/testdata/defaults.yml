@@ -384,7 +384,7 @@ transactions:
   # Patterns that derive the `application` label from a transactional ID. The first match
   # applies. An entry is a regular expression with one capture group, or one of `streams`,
   # `flink`, `connect`, `spring`, `kubernetes` (pod names) and `plain` (IDs without
-  # digits). Unmatched IDs, and names beyond the first 200, become `other`.
+  # digits). Unmatched IDs, and names beyond 200 within two days, become `other`.
   # --transactions.applications, LSO_EXPORTER_TRANSACTIONS_APPLICATIONS; source: default
   applications: ["streams", "flink", "kubernetes", "connect", "spring", "plain"]
 

@@ -14,9 +14,8 @@ var allocatedAtCollection atomic.Uint64
 
 // collectGarbage runs the garbage collector between two sweeps of a large cluster.
 //
-// Go lets the heap grow to twice what the last collection found live. Left alone, it
-// collects during a sweep, when the sample and two views are live. A lower GOGC would
-// limit the peak too, but with several collections per sweep.
+// Go lets the heap grow in proportion to what the last collection found live. Left alone, it
+// collects during a sweep, when the sample and two views are live.
 func collectGarbage() {
 	samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}}
 	before := allocatedAtCollection.Load()
