@@ -119,12 +119,15 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	if s.found.whole && position < s.lastStable {
 		row.Readable = Known(s.found.committed)
 		row.recordless = s.found.all == 0 && s.lastStable == s.highWatermark
+		if s.found.committed == 0 {
+			m.readableFrom = m.emptyUntil
+		}
 	}
 	read, memory := c.partition(topic.Topic, row.Partition)
 	row.setAges(&s, c.history(memory, read, position), memory.readAt, c.tracker.settings.Period)
-	if row.LSOLagFor.known && m.emptyUntil > position {
+	if row.LSOLagFor.known && m.readableFrom > position {
 		// The oldest readable record lies after the markers and aborted records.
-		if age, known := memory.history.age(m.emptyUntil, memory.readAt, c.tracker.settings.Period); known {
+		if age, known := memory.history.age(m.readableFrom, memory.readAt, c.tracker.settings.Period); known {
 			row.LSOLagFor = Known(min(age, row.LSOLagFor.value))
 		}
 	}

@@ -56,11 +56,13 @@ type commitMemory struct {
 	fetched   fetchMemory
 	// emptyUntil is the end of a range after committed that is known to hold no record.
 	emptyUntil Offset
-	partition  int32
-	interval   cadence
-	unread     bool // the previous sweep saw something to read
-	cycled     bool // the start of the current cycle was seen
-	works      bool // it was seen to move, or with nothing to read
+	// readableFrom is emptyUntil as of the last sweep with a readable lag of 0.
+	readableFrom Offset
+	partition    int32
+	interval     cadence
+	unread       bool // the previous sweep saw something to read
+	cycled       bool // the start of the current cycle was seen
+	works        bool // it was seen to move, or with nothing to read
 }
 
 // see applies the committed offset that a sweep read. Only observed time counts: a
@@ -76,7 +78,7 @@ func (m *commitMemory) see(committed Offset, at time.Time, s *Settings) (moved b
 			m.interval.learn(m.cycle(s.StillAfter) + elapsed)
 		}
 		moved, m.works, m.cycled = true, true, true
-		m.watched, m.waited, m.emptyUntil = 0, 0, 0
+		m.watched, m.waited, m.emptyUntil, m.readableFrom = 0, 0, 0, 0
 	default:
 		m.watched += elapsed
 		if m.unread {
