@@ -17,14 +17,34 @@ const maxMembers = 20_000
 // describe reads the members of the session's groups. Each group type has its own
 // API (KIP-1043). Share and streams groups are not part of the request budget.
 func (s *session) describe(ctx context.Context) {
-	describeType(ctx, s, true, s.applyClassic, func(names []string) kmsg.Request { return &kmsg.DescribeGroupsRequest{Groups: names} }, lag.Classic, lag.UnknownGroup)
-	describeType(ctx, s, true, s.applyConsumer, func(names []string) kmsg.Request { return &kmsg.ConsumerGroupDescribeRequest{Groups: names} }, lag.ConsumerGroup)
-	describeType(ctx, s, false, s.applyShare, func(names []string) kmsg.Request { return &kmsg.ShareGroupDescribeRequest{GroupIDs: names} }, lag.ShareGroup)
-	describeType(ctx, s, false, s.applyStreams, func(names []string) kmsg.Request { return &kmsg.StreamsGroupDescribeRequest{Groups: names} }, lag.StreamsGroup)
+	ofType := func(types ...lag.GroupType) []string {
+		return s.names(func(e *entry) bool { return slices.Contains(types, e.Type) })
+	}
+	classic := func(names []string) kmsg.Request { return &kmsg.DescribeGroupsRequest{Groups: names} }
+	consumer := func(names []string) kmsg.Request { return &kmsg.ConsumerGroupDescribeRequest{Groups: names} }
+	describeType(ctx, s, true, s.applyClassic, classic, ofType(lag.Classic, lag.UnknownGroup))
+	describeType(ctx, s, true, s.applyConsumer, consumer, ofType(lag.ConsumerGroup))
+	describeType(ctx, s, false, s.applyShare, func(names []string) kmsg.Request { return &kmsg.ShareGroupDescribeRequest{GroupIDs: names} }, ofType(lag.ShareGroup))
+	describeType(ctx, s, false, s.applyStreams, func(names []string) kmsg.Request { return &kmsg.StreamsGroupDescribeRequest{Groups: names} }, ofType(lag.StreamsGroup))
+
+	downgraded, upgraded := s.migrated(lag.ConsumerGroup, lag.Classic), s.migrated(lag.Classic, lag.ConsumerGroup)
+	describeType(ctx, s, false, s.applyClassic, classic, downgraded)
+	describeType(ctx, s, false, s.applyConsumer, consumer, upgraded)
 }
 
-func describeType[R kmsg.Response](ctx context.Context, s *session, budgeted bool, apply func(R, broker.Origin), request func([]string) kmsg.Request, types ...lag.GroupType) {
-	names := s.names(func(e *entry) bool { return slices.Contains(types, e.Type) })
+// migrated retypes and returns the groups that were listed with members but not found
+// under their type. Such a group has changed its protocol between the two requests.
+func (s *session) migrated(from, to lag.GroupType) (names []string) {
+	for name, e := range s.entries {
+		if e.deleted && !e.assumed && e.Type == from && e.State != "Empty" {
+			e.deleted, e.Type, names = false, to, append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func describeType[R kmsg.Response](ctx context.Context, s *session, budgeted bool, apply func(R, broker.Origin), request func([]string) kmsg.Request, names []string) {
 	for i, part := range split(names, maxMembers, func(name string) int { return s.known[name].members }) {
 		broker.Send(ctx, s.caller.Budgeted(budgeted && i == 0), s.broker, request(part), apply)
 	}
