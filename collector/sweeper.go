@@ -148,7 +148,7 @@ func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *to
 	if o.Shard.Partial() {
 		s.metadata.Reindex(s.shard.follow(committed))
 	}
-	sample.Unmatched = append(topo.Unmatched(), sample.Unmatched...)
+	sample.Unmatched = append(topo.Unmatched(s.options.SightTopic), sample.Unmatched...)
 	s.readers.groups.CheckTopics(ctx, round, s.metadata, committed)
 	s.metadata.ReportErrors(ctx, round, o.SightTopic)
 	return committed, scope

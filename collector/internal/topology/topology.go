@@ -256,10 +256,10 @@ func (t *Topology) Intern(name string) (shared string, accepted bool) {
 }
 
 // Unmatched reports a filter that rejects every application topic, unless it selects
-// only internal topics on purpose.
-func (t *Topology) Unmatched() []lag.Unmatched {
+// only internal topics on purpose. example has the prefix of all names that it can match.
+func (t *Topology) Unmatched(example string) []lag.Unmatched {
 	if len(t.rejected) == 0 || len(t.skipped) > 0 || slices.ContainsFunc(t.Topics, func(topic Topic) bool { return !isInternal(topic.Name) }) ||
-		len(t.Topics) > 0 && !t.filter(kafka.UnusedTopic) {
+		len(t.Topics) > 0 && isInternal(example) {
 		return nil
 	}
 	return []lag.Unmatched{{Selection: lag.SelectTopics, Examples: t.rejected}}
