@@ -37,6 +37,9 @@ func (r *reporter) coverage() {
 	for _, collector := range r.Disabled {
 		add("disabled", "collector "+collector, fmt.Sprintf("the %[1]s collector is disabled; enable it with --collector.%[1]s", collector))
 	}
+	if r.TopicsFiltered && len(r.TransactionalIDs) > 0 && len(r.Topics) == 0 {
+		add("filtered", "topics", "the topic filter can hide partitions that the transactional ID blocks; remove it, or name the topics with --topic")
+	}
 	r.report.Untold = append(r.report.Untold, r.missingIDs...)
 }
 

@@ -58,6 +58,9 @@ func (r *reporter) explain(t *Transaction) {
 		t.Runbook = unknownRunbook
 		r.explainUnknown(t)
 	}
+	if t.Merged && !t.Verdict.NeedsRepair() {
+		r.warnOfCommitted(t)
+	}
 	if slices.ContainsFunc(t.Partitions, func(p HeldPartition) bool { return p.Topic == offsetsTopic }) {
 		t.meaning("It blocks a partition of %s%s. Consumers that require stable offsets cannot start while their offsets are pending, and compaction of the partition stops.", offsetsTopic, t.storedGroups())
 	}
@@ -119,7 +122,11 @@ func (r *reporter) explainOngoing(t *Transaction) {
 		return
 	}
 	t.remedy(twoPhaseWarning)
-	t.remedy("Otherwise check %s. If it is meant to take this long, do nothing. If it is stuck or dead, restart it with the same transactional ID, which aborts the transaction.", t.owner())
+	if t.Merged {
+		return
+	}
+	t.remedy("If a partition was offline when the stall began, save its records with the inspect command first. They can include a committed transaction that lost its marker.")
+	t.remedy("Check %s. If it is meant to take this long, do nothing. If it is stuck or dead, restart it with the same transactional ID, which aborts the transaction.", t.owner())
 	if t.TransactionalID != "" {
 		t.remedy("Only if the application and its checkpoint are given up, abort the transaction. This discards its records in every partition and fences the producer. It needs the tools of Kafka 4.1 or later:")
 		t.Commands = append(t.Commands, fmt.Sprintf("%s forceTerminateTransaction %s", r.tool("kafka-transactions.sh"), option("--transactionalId", t.TransactionalID)))

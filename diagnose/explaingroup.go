@@ -68,7 +68,8 @@ func (r *reporter) explainGroup(f *Group) {
 		f.remedy("Deleting the offsets loses the group's position. If it will not read this topic again:")
 		f.Commands = append(f.Commands, r.groupsTool(f, "--delete-offsets"))
 	case KindInactive:
-		f.Headline = fmt.Sprintf("%s on %s is inactive: no members and no commit for at least %s (%s behind)", who, where, span(f.view.QuietFor), lagOf(f.LSOLag, "offset"))
+		behind, _ := f.unread()
+		f.Headline = fmt.Sprintf("%s on %s is inactive: no members and no commit for at least %s (%s behind)", who, where, span(f.view.QuietFor), lagOf(behind, "offset"))
 		f.meaning("The group is abandoned, its application is down, or it commits rarely. Flink and Spark commit without members, once per checkpoint.")
 		f.remedy("If it should run, check the application. If it commits rarely, set groups.commit_intervals.")
 	case KindEndMarkers:

@@ -156,9 +156,9 @@ func (r *reporter) groupsWithoutCommits() {
 	}
 }
 
-// seesAllTopics says whether no topic is hidden from this principal.
+// seesAllTopics says whether neither ACLs nor filters hide a topic.
 func (r *reporter) seesAllTopics() bool {
-	if r.audited == nil {
+	if r.audited == nil || r.TopicsFiltered {
 		return false
 	}
 	all, known := r.audited.Sight.AllTopics.Get()

@@ -33,11 +33,11 @@ type Transaction struct {
 	Application  string  `json:"application,omitempty"`
 	UsualSeconds float64 `json:"usual_seconds,omitempty"`
 
-	// Outcome is set for the verdicts hanging and ownerless. Evidence lists the
+	// Outcome is set for the verdicts hanging and ownerless, and with Merged. Evidence lists the
 	// observations behind it.
 	Outcome  lag.Outcome `json:"transaction_outcome,omitempty"`
 	Evidence []string    `json:"outcome_evidence,omitempty"`
-	// Merged reports that committed and aborted records are open together.
+	// Merged reports that committed records are open together with aborted or undecided ones.
 	Merged bool `json:"merged,omitempty"`
 
 	// HeldBack is false while the transaction may still turn out to be normal.
@@ -168,7 +168,10 @@ func (r *reporter) reads(topic string, partition int32) bool {
 
 // keyOf returns the key that groups partitions by transaction.
 func keyOf(b *lag.Blocker, e lag.Evidence) transactionKey {
-	key := transactionKey{b.Verdict, b.Reason, b.TransactionalID, -1, b.State, b.Coordinator, e.Outcome(), e.Merged()}
+	key := transactionKey{b.Verdict, b.Reason, b.TransactionalID, -1, b.State, b.Coordinator, lag.OutcomeUnknown, e.Merged()}
+	if b.Verdict.NeedsRepair() {
+		key.outcome = e.Outcome()
+	}
 	if p, known := b.Producer.Get(); known {
 		key.producer = p.ID
 	}

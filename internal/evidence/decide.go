@@ -101,8 +101,8 @@ func (o *observations) decideShared(m marker, txns []transaction) lag.Evidence {
 	if e := o.cite(possibleOwners(m, txns)); e.Outcome() != lag.OutcomeUnknown {
 		return e
 	}
-	// No allowance for clock skew here: a false merge only makes repair refuse.
-	if e := o.cite(unmarked); e.Merged() {
+	// No allowance for clock skew here: a false merge only causes a refusal or a warning.
+	if e := o.cite(unmarked); e.Merged() || e.Committed && e.Incomplete {
 		return e
 	}
 	return unknown("Transactions with different outcomes share epoch %d (transaction version 1). The open records can belong to any of them, or to several.", txns[0].dataEpoch)

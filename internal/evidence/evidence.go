@@ -8,9 +8,11 @@
 package evidence
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,31 +21,54 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// ForView returns the evidence on every hanging or ownerless blocker of a view.
+// maxOngoing limits the partitions of ongoing transactions that are examined.
+const maxOngoing = 8
+
+// blocked is a partition with its blocker.
+type blocked struct {
+	topic     string
+	partition int32
+	*lag.Blocker
+}
+
+// ForView returns the evidence on the hanging and ownerless blockers of a view, and on
+// the oldest ongoing ones: their open records can begin in an earlier transaction.
 // A failed read makes only the affected outcome unknown.
 func ForView(ctx context.Context, client logread.Client, view *lag.View) map[*lag.Blocker]lag.Evidence {
+	list := candidates(view)
+	if len(list) == 0 {
+		return nil
+	}
 	found := make(map[*lag.Blocker]lag.Evidence)
-	var cluster *logread.Cluster
-	var connectErr error
-	for _, topic := range view.Topics {
-		for i := range topic.Partitions {
-			b := topic.Partitions[i].Blocker
-			if b == nil || !b.Verdict.NeedsRepair() {
-				continue
-			}
-			if len(found) == 0 {
-				cluster, connectErr = logread.Connect(ctx, client)
-			}
-			err := connectErr
-			if err == nil {
-				found[b], err = Gather(ctx, cluster, topic.Name, topic.Partitions[i].Number, b)
-			}
-			if err != nil {
-				found[b] = unreadable(err)
-			}
+	cluster, connectErr := logread.Connect(ctx, client)
+	for _, b := range list {
+		err := connectErr
+		if err == nil {
+			found[b.Blocker], err = Gather(ctx, cluster, b.topic, b.partition, b.Blocker)
+		}
+		if err != nil {
+			found[b.Blocker] = unreadable(err)
 		}
 	}
 	return found
+}
+
+// candidates returns the blockers to examine, most important first.
+func candidates(view *lag.View) []blocked {
+	var broken, ongoing []blocked
+	for _, topic := range view.Topics {
+		for i := range topic.Partitions {
+			switch p := &topic.Partitions[i]; {
+			case p.Blocker == nil:
+			case p.Blocker.Verdict.NeedsRepair():
+				broken = append(broken, blocked{topic.Name, p.Number, p.Blocker})
+			case p.Blocker.Verdict == lag.OngoingTransaction, p.Blocker.Verdict == lag.Overdue:
+				ongoing = append(ongoing, blocked{topic.Name, p.Number, p.Blocker})
+			}
+		}
+	}
+	slices.SortStableFunc(ongoing, func(a, b blocked) int { return cmp.Compare(b.Age, a.Age) })
+	return append(broken, ongoing[:min(len(ongoing), maxOngoing)]...)
 }
 
 // Gather reads the evidence on one blocker. Missing ACLs and read limits give an

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -53,6 +54,14 @@ func (w *world) sweepOptions() collector.Options {
 
 // diagnose returns the report's entry for the hanging transaction.
 func (w *world) diagnose() diagnose.Transaction {
+	found := w.transactions()
+	if len(found) != 1 || found[0].Verdict != lag.Hanging || len(found[0].Evidence) == 0 {
+		w.t.Fatalf("want one hanging transaction with evidence, got %+v", found)
+	}
+	return found[0]
+}
+
+func (w *world) transactions() []diagnose.Transaction {
 	runner := collector.NewRunner(w, w.sweepOptions())
 	watch := diagnose.NewWatch(diagnose.Options{Topics: []string{target}})
 	for range 3 {
@@ -61,11 +70,26 @@ func (w *world) diagnose() diagnose.Transaction {
 		w.settle()
 	}
 	watch.Investigate(func(v *lag.View) map[*lag.Blocker]lag.Evidence { return evidence.ForView(w.t.Context(), w, v) })
-	found := watch.Report().Transactions
-	if len(found) != 1 || found[0].Verdict != lag.Hanging || len(found[0].Evidence) == 0 {
-		w.t.Fatalf("want one hanging transaction with evidence, got %+v", found)
+	return watch.Report().Transactions
+}
+
+func TestOngoingTransactionOverACommittedOne(t *testing.T) {
+	for _, version2 := range []bool{false, true} {
+		for _, lost := range []bool{false, true} {
+			w := newWorld(t, 0, settings{version2: version2})
+			w.write(target)
+			w.commit()
+			if lost {
+				w.hang(w.commit)
+			}
+			w.write(target)
+			got := w.transactions()[0]
+			commands := strings.Join(got.Commands, "\n")
+			if got.Verdict != lag.OngoingTransaction || got.Merged != lost || strings.Contains(commands, " inspect ") != lost || strings.Contains(commands, "forceTerminate") == lost {
+				t.Errorf("version 2 %t, marker lost %t: %+v", version2, lost, got)
+			}
+		}
 	}
-	return found[0]
 }
 
 func TestOutcomeIsNeverWrong(t *testing.T) {
