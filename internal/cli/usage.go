@@ -72,7 +72,7 @@ func CommandLineProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel
 // wordProblem explains an argument that is neither a flag nor a value.
 func wordProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, arguments []string, word, see string) error {
 	for _, f := range command.Flags {
-		if _, value := written(arguments, "--"+f.Name); f.IsBoolFlag() && value == word && value != "" {
+		if _, value := written(arguments, "--"+f.Name); f.IsBoolFlag() && value == word && slices.Contains(arguments, "--"+f.Name+"="+value) {
 			return config.OnCommandLine("--"+f.Name, value, "is not a boolean; write true or false")
 		}
 	}
