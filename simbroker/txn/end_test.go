@@ -26,7 +26,7 @@ func TestG12AnswerBeforeMarkers(t *testing.T) {
 	cl.expect("X1", "CompleteCommit (0,1) start set topics []")
 }
 
-// The lives of observability.md: which records each of them leaves.
+// Each way to end a transaction leaves its own records.
 func TestG2RecordsOfALife(t *testing.T) {
 	tests := []struct {
 		name    string

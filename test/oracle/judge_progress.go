@@ -75,7 +75,7 @@ func (v *verdict) topicState(s sample) {
 	}
 	state, known := states[s.labels["state"]]
 	if !known {
-		v.wrong(s, "a state of section 5", "a group is in a state that does not exist")
+		v.wrong(s, "a documented state", "a group is in a state that does not exist")
 		return
 	}
 	if !v.show(committed) {
