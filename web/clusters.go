@@ -39,6 +39,9 @@ func NewClustersHandler(clusters []Cluster, metrics http.Handler) http.Handler {
 	mux.Handle("GET /healthz", handlers[all[0].Cluster])
 	mux.HandleFunc("GET /readyz", all.serveReadiness)
 	mux.Handle("GET /{$}", secured(http.HandlerFunc(all.serveIndex)))
+	mux.HandleFunc("GET /api/", func(w http.ResponseWriter, _ *http.Request) {
+		plain(w, http.StatusNotFound, "this exporter monitors several clusters: use /clusters/NAME/api/")
+	})
 	mux.HandleFunc("GET /clusters/{name}/{route...}", func(w http.ResponseWriter, r *http.Request) {
 		h, found := handlers[r.PathValue("name")]
 		if !found {

@@ -29,6 +29,7 @@ func TestSeveralClusters(t *testing.T) {
 	r.awaitText("/readyz", "blue: ready")
 	r.awaitText("/clusters/broken/readyz", "not ready")
 	r.awaitText("/clusters/blue/api/v1/topics", `"topic":"orders"`)
+	r.awaitText("/api/v1/status", "use /clusters/NAME/api/")
 	r.awaitText("/", `href="./clusters/blue/"`)
 
 	r.reload(shared+blue+entry("green", "BROKERS", "ledger"), reloaded)
