@@ -3,7 +3,7 @@ name: lso-exporter-sidecar
 description: lso-exporter as a sidecar in the pods of your own chart
 type: library
 version: 0.1.0
-appVersion: 0.1.0
+appVersion: 0.2.0
 kubeVersion: ">=1.28.0-0"
 home: https://github.com/lso-exporter/lso-exporter
 sources:

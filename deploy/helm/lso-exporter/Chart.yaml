@@ -3,7 +3,7 @@ name: lso-exporter
 description: Watches the last stable offsets, high watermarks and consumer groups of Kafka clusters that use transactions
 type: application
 version: 0.1.0
-appVersion: 0.1.0
+appVersion: 0.2.0
 kubeVersion: ">=1.28.0-0"
 home: https://github.com/lso-exporter/lso-exporter
 sources:
