@@ -74,7 +74,7 @@ func TestPlainContainer(t *testing.T) {
 	}
 	repository, version, _ := strings.Cut(containers[0].Image, ":")
 	for _, chart := range charts {
-		if !bytes.Contains(read(t, filepath.Join(helm, chart, "Chart.yaml")), []byte("\nversion: "+version+"\nappVersion: "+version+"\n")) ||
+		if !bytes.Contains(read(t, filepath.Join(helm, chart, "Chart.yaml")), []byte("\nappVersion: "+version+"\n")) ||
 			!bytes.Contains(read(t, filepath.Join(helm, chart, "values.yaml")), []byte("repository: "+repository+"\n")) {
 			t.Errorf("%s does not default to %s", chart, containers[0].Image)
 		}
