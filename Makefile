@@ -33,27 +33,27 @@ kafka: ## Run the tests that need a real Kafka.
 	LSO_KAFKA=$(KAFKA) go test -p 1 -timeout 40m ./test/...
 
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour).
-	cd test/suites && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
+	cd test/conformance/suites && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
 
 frameworks: ## Check the alerts beside real Flink, Streams, Connect and Spring (half an hour; Linux, JDK 17, Maven, Prometheus).
 	mkdir -p dist
-	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 50m -v -artifacts -outputdir $(CURDIR)/dist ./test/frameworks
+	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 50m -v -artifacts -outputdir $(CURDIR)/dist ./test/e2e/frameworks
 
 alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanager.
-	LSO_PROMETHEUS=1 go test -timeout 5m ./alerting ./test/alerts ./test/alertoracle
+	LSO_PROMETHEUS=1 go test -timeout 5m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
 
 oracle: ## Check the alert rules against 200 seeded histories; needs promtool.
-	LSO_PROMETHEUS=1 go test -timeout 60m ./test/alertoracle -histories 200
+	LSO_PROMETHEUS=1 go test -timeout 60m ./test/e2e/alertoracle -histories 200
 
 browser: ## Drive the status page in Chromium; needs Debian's chromium and npm.
 	modules=$$(mktemp -d) && trap 'rm -rf "$$modules"' EXIT && npm install --silent --prefix "$$modules" playwright-core@1.66.1 && \
 		NODE_PATH=$$modules/node_modules LSO_BROWSER=1 go test -count=1 -run Chromium ./web
 
 chart: ## Judge the charts by Helm and Kubernetes (a quarter of an hour to compile, once).
-	cd test/chart && go test -timeout 60m ./...
+	cd test/deploy/chart && go test -timeout 60m ./...
 
 image: ## Build the image twice, compare, and run it; needs Linux, root and buildah.
-	LSO_IMAGE=1 go test -count=1 -timeout 15m -v ./test/image
+	LSO_IMAGE=1 go test -count=1 -timeout 15m -v ./test/deploy/image
 
 bench: ## Run the benchmarks.
 	go test -run '^$$' -bench . -benchmem ./...

@@ -5,7 +5,7 @@
 // no data, never as zero.
 //
 // The output has Grafana's classic format, with the data source as a variable, so
-// the same file can be imported or provisioned. test/alerts runs every query
+// the same file can be imported or provisioned. test/e2e/alerts runs every query
 // against a real Prometheus.
 package generate
 

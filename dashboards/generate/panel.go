@@ -249,7 +249,7 @@ var (
 	toPartition = leadsTo("Open this partition", dashboardURL(transactionsUID, "var-topic=${__data.fields.topic:percentencode}&var-partition=${__data.fields.partition:percentencode}"), false)
 )
 
-// Notes for panels that are empty in some deployments. test/alerts relies on them.
+// Notes for panels that are empty in some deployments. test/e2e/alerts relies on them.
 const (
 	needsStandalone = " Needs a standalone exporter."
 	needsPartitions = " Needs granularity partition to cover all partitions."

@@ -17,7 +17,7 @@ func kafkasOwn(r Resource, name string) bool {
 
 // What 4.3.1's own classes say to values (LogConfig.validate for topics,
 // GroupConfig.validate for groups, KafkaConfig for a broker that starts) is in
-// testdata/values.txt, which test/java writes.
+// testdata/values.txt, which test/conformance/java writes.
 func TestValuesAreThoseOfKafka(t *testing.T) {
 	compared := 0
 	for _, v := range readVerdicts(t) {

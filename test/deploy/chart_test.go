@@ -1,5 +1,5 @@
 // Package deploy generates the parts of the charts that derive from the exporter
-// (with -update) and checks that they are current. test/chart renders the charts.
+// (with -update) and checks that they are current. test/deploy/chart renders the charts.
 package deploy
 
 import (
@@ -151,7 +151,7 @@ func TestValuesAndSchema(t *testing.T) {
 }
 
 // The exporter knows every key and value of the examples' configurations, and finds
-// them to agree. That the charts render them so is seen by test/chart.
+// them to agree. That the charts render them so is seen by test/deploy/chart.
 func TestConfigurationsOfExamples(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(helm, "examples", "values-*.yaml"))
 	if err != nil || len(files) == 0 {

@@ -237,7 +237,7 @@ var rules = map[string]func(*verdict, sample){
 	"kafka_transactional_ids":                   nil,
 	"kafka_transactions_max_completing_seconds": nil,
 	"kafka_group_partition_state":               (*verdict).one1,
-	// Conclusions over many sweeps: scenarios assert the values, and test/alertoracle their effect.
+	// Conclusions over many sweeps: scenarios assert the values, and test/e2e/alertoracle their effect.
 	"kafka_group_commit_interval_seconds":                  nil,
 	"kafka_group_partition_commit_interval_seconds":        nil,
 	"kafka_group_partition_lost_empty_offsets":             nil,

@@ -1,0 +1,107 @@
+package chart
+
+import (
+	"fmt"
+	"maps"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestWithoutAnExporter(t *testing.T) {
+	const extras = `{dashboard: {enabled: true}, monitor: {kind: ServiceMonitor}, rules: {alertLabels: {team: streams}}}`
+	text := manifests(mustRender(t, standalone, "1.37.2", rulesOnly, extras))
+	if got := strings.ReplaceAll(fmt.Sprint(slices.Sorted(maps.Keys(objects(t, text)))), "/kafka-watch-lso-exporter", ""); got != "[ConfigMap-dashboard ConfigMap-dashboard-groups ConfigMap-dashboard-health ConfigMap-dashboard-transactions PrometheusRule]" {
+		t.Errorf("rules and dashboard only: %s", got)
+	}
+	if alerts, labeled := strings.Count(text, "- alert: "), strings.Count(text, "team: streams"); alerts == 0 || labeled != alerts {
+		t.Errorf("%d labels on %d alerts", labeled, alerts)
+	}
+	if files := mustRender(t, standalone, "1.37.2", extras, `{enabled: false, rules: {enabled: true}}`); len(files) > 0 {
+		t.Errorf("disabled: %v", files)
+	}
+	for _, values := range []string{`replicas: 0`, `instances: {a: {replicas: 0}}`} {
+		if got := only(t, mustRender(t, standalone, "1.37.2", minimal, values), "Deployment").at("spec", "replicas"); got != 0.0 {
+			t.Errorf("%s: %v replicas", values, got)
+		}
+	}
+}
+
+func TestMemoryLimitReachesGo(t *testing.T) {
+	for values, want := range map[string]string{
+		`{}`:                                        "[map[name:GOMEMLIMIT value:217MiB]]",
+		`resources: {limits: {memory: 1.5Gi}}`:      "[map[name:GOMEMLIMIT value:1305MiB]]",
+		`resources: {limits: {memory: 500M}}`:       "[map[name:GOMEMLIMIT value:405MiB]]",
+		`resources: {limits: {memory: 1073741824}}`: "[map[name:GOMEMLIMIT value:870MiB]]",
+		`env: [{name: GOMEMLIMIT, value: 1GiB}]`:    "[map[name:GOMEMLIMIT value:1GiB]]",
+		`resources: null`:                           "<nil>",
+	} {
+		d := only(t, mustRender(t, standalone, "1.37.2", minimal, values), "Deployment")
+		if got := fmt.Sprint(d.at("spec", "template", "spec", "containers", 0, "env")); got != want {
+			t.Errorf("%s: %s", values, got)
+		}
+	}
+}
+
+func TestSidecarCredentialsFromASecret(t *testing.T) {
+	d := only(t, mustRender(t, application, "1.37.2", minimalSidecar, library+`:
+  env: [{name: USER, valueFrom: {secretKeyRef: {name: s, key: username}}}, {name: PW, valueFrom: {secretKeyRef: {name: s, key: password}}}]
+  config: {kafka: {sasl: {mechanism: PLAIN, username: "${USER}", password: "${PW}"}}}`), "Deployment")
+	if d.at("spec", "template", "spec", "initContainers", 0, "env", 1, "valueFrom", "secretKeyRef", "optional") != true {
+		t.Error("a missing Secret would keep the pod from starting")
+	}
+}
+
+// Each subchart's pods get their own configuration and PodMonitor.
+func TestUmbrella(t *testing.T) {
+	dir := t.TempDir()
+	stage(t, consumer, filepath.Join(dir, "charts/consumer"))
+	writeFile(t, filepath.Join(dir, "Chart.yaml"), "{apiVersion: v2, name: shop, version: 1.0.0, dependencies: [{name: consumer, version: 0.1.0, alias: a}, {name: consumer, version: 0.1.0, alias: b}]}")
+	text, err := runHelm(t, "template --kube-version=1.37.2", dir, "a: {"+library+": {config: {cluster: a}}}", "b: {"+library+": {config: {cluster: b}}}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, clusters := objects(t, text), map[string]string{}
+	for document := range strings.SplitSeq(text, "\n---\n") {
+		if o := parseYAML(t, document); o.text("kind") == "Deployment" {
+			name, label := o.text("spec", "template", "spec", "volumes", 0, "configMap", "name"), o.text("spec", "template", "metadata", "labels", "lso-exporter/sidecar")
+			if all["PodMonitor/"+name].text("spec", "selector", "matchLabels", "lso-exporter/sidecar") == label {
+				clusters[label] = parseYAML(t, all["ConfigMap/"+name].text("data", "lso-exporter.yml")).text("cluster")
+			}
+		}
+	}
+	if fmt.Sprint(slices.Sorted(maps.Values(clusters))) != "[a b]" {
+		t.Errorf("clusters by pod label: %v", clusters)
+	}
+}
+
+func TestKustomizeComponent(t *testing.T) {
+	build := exec.Command("kustomize", "build", "../../../deploy/sidecar/example")
+	if build.Err != nil {
+		t.Skip("not run: ", build.Err)
+	}
+	output, err := build.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
+	all := objects(t, string(output))
+	pod := object(all["Deployment/consumer"].at("spec", "template", "spec").(map[string]any))
+	settings := all["ConfigMap/"+pod.text("initContainers", 0, "envFrom", 0, "configMapRef", "name")]
+	if pod.text("containers", 0, "name") != "consumer" || pod.text("initContainers", 0, "restartPolicy") != "Always" || settings.text("data", "LSO_EXPORTER_KAFKA_BROKERS") == "" {
+		t.Errorf("%s", output)
+	}
+}
+
+func TestShards(t *testing.T) {
+	files := mustRender(t, standalone, "1.37.2", minimal, `{shards: 3, service: {enabled: false}, resources: null}`)
+	set := only(t, files, "StatefulSet")
+	if set.at("spec", "replicas") != 3.0 || set.at("spec", "strategy") != nil || set.text("spec", "serviceName") != only(t, files, "Service").text("metadata", "name") {
+		t.Errorf("%v", set)
+	}
+	const want = "[map[name:LSO_EXPORTER_SHARD_COUNT value:3] map[name:LSO_EXPORTER_SHARD_INDEX valueFrom:map[fieldRef:map[fieldPath:metadata.name]]]]"
+	if got := fmt.Sprint(set.at("spec", "template", "spec", "containers", 0, "env")); got != want {
+		t.Errorf("env: %s", got)
+	}
+}

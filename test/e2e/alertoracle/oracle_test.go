@@ -1,0 +1,60 @@
+package alertoracle
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+)
+
+var (
+	first = flag.Int("first", 1, "first seed")
+	count = flag.Int("histories", 4, "number of histories; four cover every kind of incident")
+)
+
+// batch is the number of histories that one promtool process evaluates.
+const batch = 4
+
+// check runs histories against a rule file and describes those with violations.
+func check(t *testing.T, rules string, from, to int) (failures []string) {
+	if os.Getenv("LSO_PROMETHEUS") == "" {
+		t.Skip("needs promtool; set LSO_PROMETHEUS=1")
+	}
+	db := newDatabase(t, rules)
+	var histories []*history
+	for seed := from; seed < to; seed++ {
+		h := run(t, seed, db)
+		histories = append(histories, h)
+		t.Logf("seed %d: %d required alerts, %d of %d sweeps incomplete", seed, h.expect(db, false)+h.expect(db, true), h.incomplete, h.sweeps)
+	}
+	for _, violation := range db.violations(t) {
+		for _, h := range histories {
+			if strings.Contains(violation, fmt.Sprintf(`-%d"`, h.seed)) {
+				violation += "\n" + h.String()
+			}
+		}
+		failures = append(failures, violation)
+	}
+	return failures
+}
+
+func TestShippedRules(t *testing.T) {
+	for from, end := *first, *first+*count; from < end; from += batch {
+		t.Run(fmt.Sprint("from seed ", from), func(t *testing.T) {
+			for _, failure := range check(t, "../../../deploy/prometheus/lso-exporter.rules.yml", from, min(from+batch, end)) {
+				t.Error(failure)
+			}
+		})
+	}
+}
+
+// The rules of the first release ignore cadence, gaps and sidecars.
+func TestOracleRejectsTheFirstRules(t *testing.T) {
+	failures := strings.Join(check(t, "testdata/rules-0.1.0.yml", 7, 9), "\n")
+	for _, kind := range []string{"missing", "unexpected"} {
+		if !strings.Contains(failures, fmt.Sprintf("kind=%q", kind)) {
+			t.Errorf("no %s alert was found:\n%s", kind, failures)
+		}
+	}
+}

@@ -1,0 +1,95 @@
+//go:build linux
+
+package frameworks
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/test/kafka"
+)
+
+// site is the Kafka cluster and the directory that all processes share.
+type site struct {
+	t              *testing.T
+	dir, bootstrap string
+}
+
+func newSite(t *testing.T) *site {
+	version := kafka.Version(t)
+	s := &site{t: t, dir: t.ArtifactDir()}
+	s.run("go", "build", "-o", s.path("lso-exporter"), "../../../cmd/lso-exporter")
+	for module, source := range map[string]string{"flink": "FlinkJobs.java", "clients": "ClientJobs.java"} {
+		s.run("mvn", "-q", "-B", "-f", module+"/pom.xml", "dependency:copy-dependencies", "-DoutputDirectory="+s.path(module))
+		s.run("javac", "-proc:none", "-cp", s.path(module)+"/*", "-d", s.path(module), filepath.Join(module, source))
+	}
+	s.bootstrap = kafka.StartFor(t, kafka.Config{Version: version, Brokers: 1, Parent: kafka.InMemory(), Properties: map[string]string{
+		"offsets.topic.replication.factor": "1", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
+	}}).Bootstrap()[0]
+	return s
+}
+
+func (s *site) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *site) path(name string) string { return filepath.Join(s.dir, name) }
+
+func (s *site) write(name, content string) {
+	s.must(os.WriteFile(s.path(name), []byte(content), 0o644))
+}
+
+func (s *site) run(program string, args ...string) string {
+	s.t.Helper()
+	out, err := exec.CommandContext(s.t.Context(), program, args...).CombinedOutput()
+	if err != nil {
+		s.t.Fatalf("%s: %v\n%s", program, err, out)
+	}
+	return string(out)
+}
+
+// start runs a process until the test ends. Its output goes to NAME.log.
+func (s *site) start(name, program string, args ...string) *os.Process {
+	log, err := os.Create(s.path(name + ".log"))
+	s.must(err)
+	defer log.Close()
+	cmd := exec.CommandContext(s.t.Context(), program, args...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = s.dir, log, log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	s.must(cmd.Start())
+	s.t.Cleanup(func() { _ = cmd.Wait() }) // the error is the kill
+	return cmd.Process
+}
+
+// java starts a class, with JVM options that save CPU.
+func (s *site) java(name, module, class string, args ...string) *os.Process {
+	return s.start(name, "java", append([]string{
+		"-Xmx768m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + s.t.TempDir(),
+		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", fmt.Sprintf("%s:%[1]s/*", module), class,
+	}, args...)...)
+}
+
+func (s *site) freeAddress() string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	s.must(err)
+	defer l.Close()
+	return l.Addr().String()
+}
+
+func (s *site) await(what string, done func() bool) {
+	s.t.Helper()
+	for deadline := time.Now().Add(4 * time.Minute); !done(); time.Sleep(time.Second) {
+		if time.Now().After(deadline) {
+			s.t.Fatalf("timed out waiting for %s; the logs are in %s", what, s.dir)
+		}
+	}
+}
