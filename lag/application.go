@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// applicationForgotten is how long a transaction duration is kept after the
+// applicationRetention is how long a transaction duration is kept after the
 // application last held a partition.
-const applicationForgotten = time.Hour
+const applicationRetention = time.Hour
 
-// applicationMemory learns how long an application keeps its transactions open.
+// applicationTracker learns how long an application keeps its transactions open.
 //
 // Only transactions that stall a partition are looked up. The one long transaction
 // of an otherwise fast application would therefore be its only sample. A duration
 // counts only if the next long transaction follows soon, as with checkpoints.
-type applicationMemory struct {
+type applicationTracker struct {
 	duration cadence
 	seen     time.Time // when it last held a partition
 
@@ -35,7 +35,7 @@ type holder struct {
 
 // observeHolder updates the cadence of the application that holds a partition, and
 // fills in the view's Application and UsualTransaction.
-func (t *Tracker) observeHolder(m *partitionMemory, p *PartitionView) {
+func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	if !p.LastStable.known {
 		return
 	}
@@ -61,11 +61,11 @@ func (t *Tracker) observeHolder(m *partitionMemory, p *PartitionView) {
 }
 
 // hold records the transaction that holds a partition in this sweep.
-func (t *Tracker) hold(m *partitionMemory, b *Blocker) {
+func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
 	name := t.settings.Application(b.TransactionalID)
 	a := t.applications[name]
 	if a == nil {
-		a = &applicationMemory{duration: cadence{shortStart: true}} // Flink delays its first checkpoint at random
+		a = &applicationTracker{duration: cadence{shortStart: true}} // Flink delays its first checkpoint at random
 		t.applications[name] = a
 	}
 	a.seen = m.readAt
@@ -83,13 +83,13 @@ func (t *Tracker) hold(m *partitionMemory, b *Blocker) {
 
 // end records a transaction that ended before its deadline. Parallel transactions
 // make one cycle, as long as the longest of them.
-func (a *applicationMemory) end(h *holder) {
+func (a *applicationTracker) end(h *holder) {
 	a.candidate, a.ended = max(a.candidate, h.age), h.seen
 }
 
 // begin records an open transaction by its start time. A two-phase sink starts the
 // next transaction shortly before it commits the previous one.
-func (a *applicationMemory) begin(started time.Time) {
+func (a *applicationTracker) begin(started time.Time) {
 	pause := started.Sub(a.ended)
 	if a.candidate == 0 || pause < -a.candidate/2 {
 		return // a parallel transaction of the same cycle
@@ -104,7 +104,7 @@ func (a *applicationMemory) begin(started time.Time) {
 // transaction log shows to have been aborted.
 func (t *Tracker) forgetApplications(view *View) {
 	for name, a := range t.applications {
-		if view.Ended.Sub(a.seen) > applicationForgotten {
+		if view.Ended.Sub(a.seen) > applicationRetention {
 			delete(t.applications, name)
 		}
 	}

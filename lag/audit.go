@@ -8,45 +8,43 @@ import (
 	"time"
 )
 
-// AuditSample is what one audit read of how a cluster is set up, and no more:
-// what was not read is unknown, with a Gap that says why.
+// AuditSample holds the cluster configuration that one audit read. A value that was not
+// read is unknown and has a Gap.
 type AuditSample struct {
-	// At is when the audit had read all it would.
+	// At is when the audit finished.
 	At time.Time
 
-	// Failure is why nothing at all could be read; empty otherwise.
+	// Failure is the error if nothing could be read.
 	Failure string
 
 	Brokers []AuditedBroker // by id
 	Topics  []AuditedTopic  // by name
 
-	// Features are the finalised feature levels by name (KIP-584). A feature
-	// that is not among them has level 0. FeaturesGap says why they are unknown.
+	// Features are the finalized feature levels by name (KIP-584). An absent feature has
+	// level 0. FeaturesGap is set if they are unknown.
 	Features    Optional[map[string]int16]
 	FeaturesGap Gap
 
 	Sight Sight
 }
 
-// AuditedBroker is what a broker says of itself.
+// AuditedBroker holds the configuration of one broker.
 type AuditedBroker struct {
 	ID BrokerID
 
-	// MaxTransactionTimeout is the longest timeout that a producer may ask for
-	// (transaction.max.timeout.ms).
+	// MaxTransactionTimeout is transaction.max.timeout.ms.
 	MaxTransactionTimeout Optional[time.Duration]
-	// Verification says whether the broker asks the coordinator before it
-	// accepts a transaction's first record in a partition from a client that
-	// does not add partitions by itself (transaction.partition.verification.enable,
-	// KIP-890). Brokers before Kafka 3.6 have no such property.
+	// Verification is transaction.partition.verification.enable (KIP-890, Kafka 3.6 and
+	// later). If it is set, the broker checks with the coordinator before it accepts a
+	// transaction's first record in a partition from an older client.
 	Verification Optional[bool]
 
-	// Gap says why they are unknown; empty where the broker answered, and knows
-	// no such property.
+	// Gap is why the properties are unknown. It is empty if the broker responded without
+	// them.
 	Gap Gap
 }
 
-// gap is why a property of the broker is unknown.
+// gap returns why a broker property is unknown.
 func (b *AuditedBroker) gap() Gap { return cmp.Or(b.Gap, GapAPIMissing) }
 
 // AuditedTopic is a topic as Metadata and its configuration describe it.
@@ -55,8 +53,8 @@ type AuditedTopic struct {
 	Internal   bool
 	Partitions []AuditedPartition // by number
 
-	// MinInSync is min.insync.replicas, Unclean unclean.leader.election.enable,
-	// as they are in effect for the topic. ConfigGap says why they are unknown.
+	// MinInSync and Unclean are the effective min.insync.replicas and
+	// unclean.leader.election.enable. ConfigGap is set if they are unknown.
 	MinInSync Optional[int]
 	Unclean   Optional[bool]
 	ConfigGap Gap
@@ -68,47 +66,45 @@ type AuditedPartition struct {
 	Leader   BrokerID // NoBroker: no leader
 	Replicas int
 
-	// Transactional says whether a transaction has written to the partition, as
-	// far back as its leader remembers producers (producer.id.expiration.ms,
-	// a day by default). It is asked only where Fragile; Gap says why it is
-	// unknown there.
+	// Transactional reports whether a transaction wrote to the partition within
+	// producer.id.expiration.ms (default: one day). It is requested only for Fragile
+	// partitions. Gap is set if that request failed.
 	Transactional Optional[bool]
 	Gap           Gap
 }
 
-// Fragile says whether a partition's whole in-sync set can be lost with one
-// broker, and whether that is known: it has a single replica, or a single one
-// in sync is enough to acknowledge a record.
+// Fragile reports whether one broker failure can lose a partition's whole ISR: the
+// partition has one replica, or min.insync.replicas is 1.
 func (t *AuditedTopic) Fragile(p *AuditedPartition) (fragile, known bool) {
 	minInSync, known := t.MinInSync.Get()
 	return p.Replicas == 1 || known && minInSync <= 1, known || p.Replicas == 1
 }
 
-// Gap is why an audit could not read something: a closed list.
+// Gap is the reason why an audit could not read a value.
 type Gap string
 
-// The gaps. The empty one is none.
+// The gaps. The empty string means no gap.
 const (
-	// GapNoDescribeConfigsOnCluster: brokers tell their properties only to who
-	// has DESCRIBE_CONFIGS on the cluster.
+	// GapNoDescribeConfigsOnCluster: broker configuration needs the DescribeConfigs ACL
+	// on the cluster.
 	GapNoDescribeConfigsOnCluster Gap = "no_describe_configs_on_cluster"
-	// GapNoDescribeConfigsOnTopic: the same for topics.
+	// GapNoDescribeConfigsOnTopic: topic configuration needs the DescribeConfigs ACL on
+	// the topic.
 	GapNoDescribeConfigsOnTopic Gap = "no_describe_configs_on_topic"
-	// GapNoReadOnTopic: DescribeProducers needs READ on the topic.
+	// GapNoReadOnTopic: DescribeProducers needs the Read ACL on the topic.
 	GapNoReadOnTopic Gap = "no_read_on_topic"
-	// GapNotListed: Metadata does not list the topic. It does not exist (no
-	// transaction, or no commit, was ever made), or needs DESCRIBE to be seen.
+	// GapNotListed: Metadata does not list the topic. Either it was never created, or the
+	// principal lacks the Describe ACL.
 	GapNotListed Gap = "not_listed"
-	// GapNoLeader: the partition has no leader to ask.
+	// GapNoLeader: the partition has no leader.
 	GapNoLeader Gap = "no_leader"
-	// GapAPIMissing: the broker does not speak the API, or does not know the
-	// property.
+	// GapAPIMissing: the broker does not support the API or the property.
 	GapAPIMissing Gap = "api_missing"
-	// GapUnreachable: the broker did not answer.
+	// GapUnreachable: the broker did not respond.
 	GapUnreachable Gap = "unreachable"
-	// GapBudget: there is more than an audit asks for.
+	// GapBudget: the audit reached its request limit.
 	GapBudget Gap = "budget"
-	// GapError: the broker answered another error.
+	// GapError: the broker returned another error.
 	GapError Gap = "error"
 )
 
@@ -120,32 +116,31 @@ func Gaps() []Gap {
 	}
 }
 
-// Sight is how much of the cluster this principal may see. Kafka leaves out
-// silently what it may not. Each is found out by asking for a name that nobody
-// uses: who may see everything is told that it does not exist.
+// Sight holds the results of the ACL probes. Kafka silently omits resources that the
+// principal may not describe. Each probe requests an unused name, which returns "not
+// found" only if the principal may describe every name.
 type Sight struct {
-	// AllTopics: DESCRIBE on every topic.
+	// AllTopics reports the Describe ACL on every topic.
 	AllTopics Optional[bool]
-	// AllGroups: DESCRIBE on every group.
+	// AllGroups reports the Describe ACL on every group.
 	AllGroups Optional[bool]
-	// AllTransactionalIDs: DESCRIBE on every transactional id.
+	// AllTransactionalIDs reports the Describe ACL on every transactional ID.
 	AllTransactionalIDs Optional[bool]
 }
 
-// Audit is what is to be said of how a cluster is set up: of all that makes
-// exactly-once weaker than its users think.
+// Audit lists the cluster settings that can weaken exactly-once guarantees.
 type Audit struct {
-	// At is when it was read.
+	// At is when the settings were read.
 	At time.Time
-	// Failure is why nothing at all could be read; empty otherwise.
+	// Failure is the error if nothing could be read.
 	Failure string
-	// Checks has one of each name, in the order of CheckNames.
+	// Checks holds every check, in the order of CheckNames.
 	Checks []Check
 	Sight  Sight
 }
 
-// Coordinating is how many of the topics the audit saw that keep what
-// coordinators know: __transaction_state and __consumer_offsets.
+// Coordinating returns how many of __transaction_state and __consumer_offsets the audit
+// could see.
 func (a *Audit) Coordinating() int {
 	n := 0
 	for i := range a.Checks {
@@ -159,42 +154,39 @@ func (a *Audit) Coordinating() int {
 	return n
 }
 
-// Check is one thing that an audit looks at.
+// Check is the result of one audit check.
 type Check struct {
 	Name   CheckName
 	Result CheckResult
 
-	// Value is what was found, in short: the value that decides, in the
-	// property's own unit, or the number of Subjects. Empty where it is not known,
-	// as it is not while part of it was not looked at and the rest is good.
+	// Value is the deciding value in the property's unit, or the number of Subjects. It
+	// is empty if Result is NotChecked.
 	Value string
 
-	// Subjects are what is weak: topics, partitions or brokers, in order. Empty
-	// where the value says it all.
+	// Subjects are the weak topics, partitions or brokers, sorted. Checks of a single
+	// value have none.
 	Subjects []string
 
-	// Unchecked is how much could not be looked at, and Gap why (the first
-	// reason of several).
+	// Unchecked counts the resources that could not be read. Gap is the first reason.
 	Unchecked int
 	Gap       Gap
 }
 
-// CheckResult is how a check ended.
+// CheckResult is the outcome of a check.
 type CheckResult string
 
 // The results of checks.
 const (
-	// Good: nothing to say.
+	// Good: no weakness was found.
 	Good CheckResult = "good"
-	// Weak: it makes exactly-once weaker. It may be worse than that, as far as
-	// Unchecked goes.
+	// Weak: the setting weakens exactly-once guarantees. Unchecked resources may be weak
+	// too.
 	Weak CheckResult = "weak"
-	// NotChecked: it could not be looked at, or not at all of it, and nothing
-	// weak was found.
+	// NotChecked: no weakness was found, but some resources could not be read.
 	NotChecked CheckResult = "not_checked"
 )
 
-// CheckName names a check: a closed list, each explained in docs/reference/audit.md.
+// CheckName identifies a check. docs/reference/audit.md explains each.
 type CheckName string
 
 // The checks.
@@ -212,26 +204,26 @@ const (
 	GroupVersion                CheckName = "group_version"
 )
 
-// What is looked for.
+// The thresholds of the checks.
 const (
-	// enoughReplicas is Kafka's default for both internal topics: one broker
-	// may be away and another one fail.
-	enoughReplicas = 3
-	// enoughInSync is Kafka's default for __transaction_state: what was
-	// acknowledged survives a broker.
-	enoughInSync = 2
-	// longestTimeout is Kafka's default of transaction.max.timeout.ms.
-	longestTimeout = 15 * time.Minute
-	// completeTransactions is the transaction.version that has all of KIP-890.
+	// recommendedReplicas is Kafka's default for both internal topics. It tolerates one
+	// broker failure while another broker is offline.
+	recommendedReplicas = 3
+	// recommendedMinISR is Kafka's default for __transaction_state. Acknowledged records
+	// then survive a broker failure.
+	recommendedMinISR = 2
+	// defaultMaxTimeout is Kafka's default of transaction.max.timeout.ms.
+	defaultMaxTimeout = 15 * time.Minute
+	// completeTransactions is the transaction.version that implements all of KIP-890.
 	completeTransactions = 2
-	// consumerProtocol is the group.version that has KIP-848.
+	// consumerProtocol is the group.version that enables KIP-848.
 	consumerProtocol = 1
 
 	transactionStateTopic = "__transaction_state"
 	consumerOffsetsTopic  = "__consumer_offsets"
 )
 
-// Judge returns what is to be said of a sample.
+// Judge runs every check on the sample.
 func (s *AuditSample) Judge() *Audit {
 	a := &Audit{At: s.At, Failure: s.Failure, Sight: s.Sight}
 	if s.Failure != "" {
@@ -254,7 +246,7 @@ func (s *AuditSample) Judge() *Audit {
 	return a
 }
 
-// topic returns a topic by name; nil if it is not listed.
+// topic returns a topic by name, or nil if it is not listed.
 func (s *AuditSample) topic(name string) *AuditedTopic {
 	for i := range s.Topics {
 		if s.Topics[i].Name == name {
@@ -264,16 +256,16 @@ func (s *AuditSample) topic(name string) *AuditedTopic {
 	return nil
 }
 
-// lack notes that n things could not be looked at. The first gap stays.
-func (c *Check) lack(n int, gap Gap) {
+// addUnchecked counts n resources that could not be read. It keeps the first gap.
+func (c *Check) addUnchecked(n int, gap Gap) {
 	c.Unchecked += n
 	if c.Gap == "" {
 		c.Gap = gap
 	}
 }
 
-// decide sets the result of a check: weak wins over what is unknown, and what is
-// unknown over what was good.
+// decide sets the result. Weak takes precedence over NotChecked, and NotChecked over
+// Good.
 func (c *Check) decide(weak bool) Check {
 	switch {
 	case weak:
@@ -286,12 +278,11 @@ func (c *Check) decide(weak bool) Check {
 	return *c
 }
 
-// replication checks the replicas of an internal topic: of the partition that
-// has the fewest.
+// replication checks the lowest replica count among an internal topic's partitions.
 func replication(name CheckName, t *AuditedTopic) Check {
 	c := Check{Name: name}
 	if t == nil || len(t.Partitions) == 0 {
-		c.lack(1, GapNotListed)
+		c.addUnchecked(1, GapNotListed)
 		return c.decide(false)
 	}
 	fewest := t.Partitions[0].Replicas
@@ -299,32 +290,32 @@ func replication(name CheckName, t *AuditedTopic) Check {
 		fewest = min(fewest, p.Replicas)
 	}
 	c.Value = strconv.Itoa(fewest)
-	return c.decide(fewest < enoughReplicas)
+	return c.decide(fewest < recommendedReplicas)
 }
 
-// minInSync checks how many replicas of an internal topic must have a record.
+// minInSync checks min.insync.replicas of an internal topic.
 func minInSync(name CheckName, t *AuditedTopic) Check {
 	c := Check{Name: name}
 	if t == nil {
-		c.lack(1, GapNotListed)
+		c.addUnchecked(1, GapNotListed)
 		return c.decide(false)
 	}
 	n, known := t.MinInSync.Get()
 	if !known {
-		c.lack(1, t.ConfigGap)
+		c.addUnchecked(1, t.ConfigGap)
 		return c.decide(false)
 	}
 	c.Value = strconv.Itoa(n)
-	return c.decide(n < enoughInSync)
+	return c.decide(n < recommendedMinISR)
 }
 
-// coordinators looks for partitions of the internal topics without a leader:
-// their ids and groups have no coordinator.
+// coordinators finds leaderless partitions of the internal topics. Their transactional
+// IDs and groups have no coordinator.
 func coordinators(topics ...*AuditedTopic) Check {
 	c := Check{Name: Coordinators}
 	for _, t := range topics {
 		if t == nil {
-			c.lack(1, GapNotListed)
+			c.addUnchecked(1, GapNotListed)
 			continue
 		}
 		for _, p := range t.Partitions {
@@ -337,27 +328,27 @@ func coordinators(topics ...*AuditedTopic) Check {
 	return c.decide(len(c.Subjects) > 0)
 }
 
-// fragilePartitions looks for partitions of users' topics that transactions
-// write to and whose whole in-sync set can be lost with one broker.
+// fragilePartitions finds the Fragile partitions of user topics that transactions write
+// to.
 func (s *AuditSample) fragilePartitions() Check {
 	c := Check{Name: FragilePartitions}
 	found := 0
 	for i := range s.Topics {
 		t := &s.Topics[i]
 		if t.Internal {
-			continue // has checks of its own
+			continue // internal topics have their own checks
 		}
 		n := 0
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
 			fragile, known := t.Fragile(p)
-			transactional, asked := p.Transactional.Get()
+			transactional, read := p.Transactional.Get()
 			switch {
 			case !known:
-				c.lack(1, t.ConfigGap)
+				c.addUnchecked(1, t.ConfigGap)
 			case !fragile:
-			case !asked:
-				c.lack(1, p.Gap)
+			case !read:
+				c.addUnchecked(1, p.Gap)
 			case transactional:
 				n++
 			}
@@ -371,7 +362,7 @@ func (s *AuditSample) fragilePartitions() Check {
 	return c.decide(found > 0)
 }
 
-// fragility says of n partitions of the topic why they are fragile.
+// fragility describes why n partitions of the topic are fragile.
 func (t *AuditedTopic) fragility(n int) string {
 	unit := "partitions"
 	if n == 1 {
@@ -387,15 +378,14 @@ func (t *AuditedTopic) fragility(n int) string {
 	return text
 }
 
-// uncleanElection looks for topics on which a replica may become leader that
-// lacks acknowledged records.
+// uncleanElection finds topics that allow an out-of-sync replica to become leader.
 func (s *AuditSample) uncleanElection() Check {
 	c := Check{Name: UncleanElection}
 	for i := range s.Topics {
 		t := &s.Topics[i]
 		switch unclean, known := t.Unclean.Get(); {
 		case !known:
-			c.lack(1, t.ConfigGap)
+			c.addUnchecked(1, t.ConfigGap)
 		case unclean:
 			c.Subjects = append(c.Subjects, t.Name)
 		}
@@ -412,23 +402,23 @@ func (s *AuditSample) maxTransactionTimeout() Check {
 		b := &s.Brokers[i]
 		d, known := b.MaxTransactionTimeout.Get()
 		if !known {
-			c.lack(1, b.gap())
+			c.addUnchecked(1, b.gap())
 		}
 		longest = max(longest, d)
 	}
 	c.Value = strconv.FormatInt(longest.Milliseconds(), 10)
-	return c.decide(longest > longestTimeout)
+	return c.decide(longest > defaultMaxTimeout)
 }
 
-// verification looks for brokers that accept records of transactions that their
-// coordinator does not know.
+// verification finds brokers that accept transactional records without checking with
+// the coordinator.
 func (s *AuditSample) verification() Check {
 	c := Check{Name: Verification}
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
 		switch on, known := b.Verification.Get(); {
 		case !known:
-			c.lack(1, b.gap())
+			c.addUnchecked(1, b.gap())
 		case !on:
 			c.Subjects = append(c.Subjects, fmt.Sprintf("broker %d", b.ID))
 		}
@@ -437,19 +427,19 @@ func (s *AuditSample) verification() Check {
 	return c.decide(len(c.Subjects) > 0)
 }
 
-// feature checks a finalised feature level.
+// feature checks a finalized feature level.
 func (s *AuditSample) feature(name CheckName, feature string, enough int16) Check {
 	c := Check{Name: name}
 	levels, known := s.Features.Get()
 	if !known {
-		c.lack(1, s.FeaturesGap)
+		c.addUnchecked(1, s.FeaturesGap)
 		return c.decide(false)
 	}
 	c.Value = strconv.Itoa(int(levels[feature]))
 	return c.decide(levels[feature] < enough)
 }
 
-// CheckNames lists every check in the order in which an audit has them.
+// CheckNames lists every check, in the order of Audit.Checks.
 func CheckNames() []CheckName {
 	return []CheckName{
 		TransactionStateReplication, TransactionStateMinInSync, ConsumerOffsetsReplication, ConsumerOffsetsMinInSync,

@@ -12,117 +12,110 @@ type Blocker struct {
 	Verdict Verdict
 	Reason  Reason
 
-	// TransactionalID is empty where it is not known. An unknown verdict keeps
-	// the one that was proven for the same producer id and start offset.
+	// TransactionalID is empty if unknown. An Unknown verdict keeps the ID found earlier
+	// for the same producer ID and start offset.
 	TransactionalID string
-	// State is the coordinator's word for the transactional id in this sweep;
-	// empty where it did not say.
+	// State is the state that the coordinator returned in this sweep, if any.
 	State TransactionState
-	// Coordinator is the broker that listed the transactional id; NoBroker where
-	// none did. An unknown verdict keeps the one that did for as long as it is one
-	// of the cluster's brokers.
+	// Coordinator is the broker that listed the transactional ID, or NoBroker. An Unknown
+	// verdict keeps the previous coordinator while it is in the cluster.
 	Coordinator BrokerID
 
-	// Producer is the producer of the transaction, as the partition's leader
-	// describes it; unknown where that did not say.
+	// Producer is the transaction's producer, from DescribeProducers.
 	Producer Optional[Producer]
 
-	// OpenTransactions is how many producers have a transaction open in the
-	// partition; unknown where the leader did not say.
+	// OpenTransactions counts the producers with an open transaction in the partition.
 	OpenTransactions Optional[Count]
 
-	// Age is how long the transaction has been open, or at least how long the
-	// offset has been held; never below the partition's StalledFor.
+	// Age is how long the transaction has been open, or a lower bound. It is at least the
+	// partition's StalledFor.
 	Age       time.Duration
 	AgeSource AgeSource
 
-	// Deadline is when its coordinator may abort it; known while it is ongoing
-	// or overdue. It is never later than Timeout after the first sweep that heard
-	// of the transaction, however far ahead the coordinator's clock is.
+	// Deadline is when the coordinator may abort the transaction. It is known for the
+	// verdicts OngoingTransaction and Overdue. It is at most Timeout after the first
+	// sweep that found the transaction, even if the coordinator's clock is ahead.
 	Deadline Optional[time.Time]
 	// Timeout is the producer's transaction.timeout.ms. It is known with Deadline.
 	Timeout Optional[time.Duration]
 
-	// Groups are the groups that have read up to the last stable offset and have
-	// nothing to read because of the transaction, by name. Of a partition of
-	// __consumer_offsets, they are the groups that it keeps: one that has a commit
-	// in the transaction waits for it.
+	// Groups are the groups that wait for the transaction at the LSO, sorted. For a
+	// partition of __consumer_offsets they are the groups stored in it, which wait if
+	// they have offsets in the transaction.
 	Groups []string
 }
 
-// Verdict is what is to be said of a transaction that holds a last stable
-// offset.
+// Verdict classifies a blocker.
 type Verdict string
 
-// The verdicts. Each sweep goes through the table of docs/concepts/blocking-transactions.md anew.
+// The verdicts. Every sweep evaluates the table in
+// docs/concepts/blocking-transactions.md.
 const (
-	// Completing: its outcome is decided, end markers are on their way.
+	// Completing: the outcome is decided and the markers are being written.
 	Completing Verdict = "completing"
-	// Owned by nobody: no coordinator knows its producer id. No timeout ends it.
+	// Ownerless: no coordinator knows the producer ID. No timeout ends the transaction.
 	Ownerless Verdict = "ownerless"
-	// OngoingTransaction: it is open and within its timeout.
+	// OngoingTransaction: the transaction is open and within its timeout.
 	OngoingTransaction Verdict = "ongoing"
-	// Overdue: its coordinator should have aborted it by now.
+	// Overdue: the coordinator should already have aborted the transaction.
 	Overdue Verdict = "overdue"
-	// Hanging: its coordinator knows nothing of it being open in this partition.
-	// No timeout ends it.
+	// Hanging: the coordinator does not track the transaction in this partition. No
+	// timeout ends it.
 	Hanging Verdict = "hanging"
-	// Unknown: Reason says why.
+	// Unknown: see Blocker.Reason.
 	Unknown Verdict = "unknown"
 )
 
-// Reason is why a verdict is Unknown, or its transaction not certain: a closed
-// list, each with its remedy in docs/concepts/blocking-transactions.md.
+// Reason explains an Unknown verdict or an uncertain transactional ID.
+// docs/concepts/blocking-transactions.md lists a fix for each.
 type Reason string
 
 // The reasons.
 const (
 	ReasonNone Reason = "none"
-	// ReasonNotYetConfirmed: the first of two sweeps that a proof needs, or too few
-	// brokers have told who leads.
+	// ReasonNotYetConfirmed: the verdict needs a second sweep, or too few brokers
+	// confirmed the leaders.
 	ReasonNotYetConfirmed Reason = "not_yet_confirmed"
-	// ReasonStaleAnswer: the producers that the leader described are not those
-	// of the offsets.
+	// ReasonStaleAnswer: the DescribeProducers response does not match the offsets.
 	ReasonStaleAnswer Reason = "stale_answer"
-	// ReasonAmbiguous: several transactions wait for their end markers; the one
-	// that started first is named.
+	// ReasonAmbiguous: several transactions wait for their markers. The oldest is
+	// reported.
 	ReasonAmbiguous Reason = "ambiguous"
-	// ReasonUnexpectedState: the coordinator's state says neither that the
-	// transaction holds the partition nor that it does not.
+	// ReasonUnexpectedState: the transaction state does not show whether the transaction
+	// holds the partition.
 	ReasonUnexpectedState Reason = "unexpected_state"
 
-	// ReasonNoReadOnTopic: DescribeProducers needs READ on the topic.
+	// ReasonNoReadOnTopic: DescribeProducers needs the Read ACL on the topic.
 	ReasonNoReadOnTopic Reason = "no_read_on_topic"
-	// ReasonNoDescribeOnTransactionalID: without DESCRIBE on all transactional
-	// ids, one that exists looks as if it did not.
+	// ReasonNoDescribeOnTransactionalID: without the Describe ACL on all transactional
+	// IDs, an existing ID can appear absent.
 	ReasonNoDescribeOnTransactionalID Reason = "no_describe_on_transactional_id"
-	// ReasonNoTransactionState: Metadata does not list __transaction_state; it
-	// needs DESCRIBE on it.
+	// ReasonNoTransactionState: Metadata does not list __transaction_state, which needs
+	// the Describe ACL.
 	ReasonNoTransactionState Reason = "no_describe_on_transaction_state"
-	// ReasonNoDescribeOnCluster: without DESCRIBE on the cluster nobody can tell
-	// whether single transactional ids are denied to this principal.
+	// ReasonNoDescribeOnCluster: the Describe ACL on the cluster is needed to rule out
+	// ACLs that deny individual transactional IDs.
 	ReasonNoDescribeOnCluster Reason = "no_describe_on_cluster"
 
-	// ReasonLeaderChanged: the partition's leader changed during the look-up.
+	// ReasonLeaderChanged: the partition's leader changed during the lookup.
 	ReasonLeaderChanged Reason = "leader_changed"
-	// ReasonLeaderUnreachable: the partition's leader did not answer.
+	// ReasonLeaderUnreachable: the partition's leader did not respond.
 	ReasonLeaderUnreachable Reason = "leader_unreachable"
-	// ReasonCoordinatorLoading: a coordinator still loads its part of
+	// ReasonCoordinatorLoading: a coordinator is loading its partition of
 	// __transaction_state.
 	ReasonCoordinatorLoading Reason = "coordinator_loading"
-	// ReasonCoordinatorUnreachable: a coordinator did not answer.
+	// ReasonCoordinatorUnreachable: a coordinator did not respond.
 	ReasonCoordinatorUnreachable Reason = "coordinator_unreachable"
 	// ReasonCoordinatorUnavailable: a partition of __transaction_state has no
 	// leader, or the coordinator has moved.
 	ReasonCoordinatorUnavailable Reason = "coordinator_unavailable"
 
-	// ReasonAPIMissing: a broker does not speak an API that is needed (Kafka
-	// before 3.0, some services).
+	// ReasonAPIMissing: a broker does not support a required API (Kafka before 3.0, some
+	// managed services).
 	ReasonAPIMissing Reason = "api_missing"
-	// ReasonBudget: the sweep was over, or more partitions are pinned than a
-	// sweep looks into.
+	// ReasonBudget: the sweep reached its deadline or its lookup limit.
 	ReasonBudget Reason = "budget"
-	// ReasonError: a broker answered another error.
+	// ReasonError: a broker returned another error.
 	ReasonError Reason = "error"
 )
 
@@ -145,14 +138,13 @@ func Verdicts() []Verdict {
 // AgeSource is where a Blocker's age comes from.
 type AgeSource string
 
-// The sources of ages, the best first.
+// The age sources, most reliable first.
 const (
 	// AgeByCoordinator: the coordinator's start timestamp.
 	AgeByCoordinator AgeSource = "coordinator"
-	// AgeByProducer: the timestamp of the producer's last record, as its client
-	// made it.
+	// AgeByProducer: the client-supplied timestamp of the producer's last record.
 	AgeByProducer AgeSource = "producer_timestamp"
-	// AgeByObservation: since when this exporter has seen it.
+	// AgeByObservation: the time at which this exporter first saw the transaction.
 	AgeByObservation AgeSource = "observed"
 )
 
@@ -164,35 +156,32 @@ const (
 	// transaction.abort.timed.out.transaction.cleanup.interval.ms.
 	defaultScanPeriod = 10 * time.Second
 
-	// overdueGrace is how much later than the coordinator's next scan an open
+	// overdueGrace is the time from the coordinator's next timeout scan until an open
 	// transaction is overdue.
 	overdueGrace = 5 * time.Second
 
-	// plausibleAge bounds the ages that a client's timestamp may give.
+	// plausibleAge is the maximum age accepted from a client-supplied timestamp.
 	plausibleAge = 10 * 365 * 24 * time.Hour
 )
 
-// blockerMemory is what is remembered of the transaction that holds a
-// partition, from the first sweep that saw it.
-type blockerMemory struct {
+// blockerTracker tracks one blocker across sweeps.
+type blockerTracker struct {
 	producer ProducerID
 	start    Offset
 	since    time.Time // first seen by this tracker
-	lso      Offset    // at which it was seen the last time
+	lso      Offset    // when last seen
 
-	// What its leader and coordinators said of it the last time.
+	// The latest responses of the leader and the coordinator.
 	last            Producer
 	transactionalID string
 	coordinator     BrokerID
 
-	// begun is the start of the last transaction that a coordinator said to hold
-	// the partition, by its clock, and begunBy when this tracker first heard of it:
-	// by then it had begun, whatever that clock says.
-	begun, begunBy time.Time
+	// startedAt is the transaction's start by the coordinator's clock. startSeenAt is
+	// when the tracker first saw that start, which bounds it if that clock is ahead.
+	startedAt, startSeenAt time.Time
 
-	// suspected is the proof of which the sweep suspectedIn gave one half, or
-	// more; empty for none. Of a proof that the transaction is ownerless, the
-	// coordinators that know nothing of it did so in suspectedTerms.
+	// suspected is the verdict that sweep suspectedIn supported, if any. For Ownerless,
+	// suspectedTerms are the coordinators' leader epochs in that sweep.
 	suspected      Verdict
 	suspectedIn    uint64
 	suspectedTerms []Term
@@ -201,11 +190,11 @@ type blockerMemory struct {
 	proven Verdict
 }
 
-// evidence is what there is to judge a partition by.
+// evidence holds the inputs for classifying one partition's blocker.
 type evidence struct {
 	topic        string
 	partition    *Partition
-	transactions *Transactions // nil if nobody was asked
+	transactions *Transactions // nil if no coordinator was queried
 	brokers      []Broker      // of the cluster
 	lso          Offset        // as reported
 	logStart     Optional[Offset]
@@ -213,26 +202,26 @@ type evidence struct {
 	sweep        uint64
 }
 
-// finding is one row of the table: what a single sweep says.
+// finding is the result of the verdict table for a single sweep.
 type finding struct {
-	verdict     Verdict // empty: nothing holds the partition any more
+	verdict     Verdict // empty if the partition is no longer stalled
 	reason      Reason
-	suspect     Verdict // what is proven if two sweeps say so
+	suspect     Verdict // proven if two consecutive sweeps agree
 	producer    *Producer
 	transaction *Transaction
-	inTime      bool // the coordinator's start is that of this transaction
+	startValid  bool // the coordinator's start time belongs to this transaction
 }
 
-// unknown is the finding that nothing is known of what holds the partition.
+// unknown returns a finding with the verdict Unknown.
 func unknown(reason Reason) finding { return finding{verdict: Unknown, reason: reason} }
 
-// judge fills in the view's blocker.
-func (m *partitionMemory) judge(v *PartitionView, e evidence) {
+// classifyBlocker sets the view's Blocker.
+func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 	switch {
 	case !v.LastStable.known:
-		return // not read: what is remembered stays
+		return // not read: keep the state
 	case !v.Below || v.StalledFor == 0 && m.blocker != nil && m.blocker.lso != v.LastStable.value:
-		m.blocker = nil // it has let go
+		m.blocker = nil // the transaction ended
 	}
 	if !v.Below || e.partition.Lookup == nil {
 		return
@@ -242,13 +231,13 @@ func (m *partitionMemory) judge(v *PartitionView, e evidence) {
 	if f.verdict == "" {
 		return
 	}
-	b := m.follow(f, e)
-	b.date(f, e)
+	b := m.trackBlocker(f, e)
+	b.recordStart(f, e)
 	v.Blocker = b.conclude(f, e, v.StalledFor)
 }
 
-// find goes through the rows of the table of docs/concepts/blocking-transactions.md, in their order,
-// as far as one sweep can.
+// find evaluates the table in docs/concepts/blocking-transactions.md for one sweep, in
+// row order.
 func (e *evidence) find() finding {
 	l := e.partition.Lookup
 	if l.LastStableFailed == ReasonNone && e.moved() {
@@ -258,28 +247,27 @@ func (e *evidence) find() finding {
 		return unknown(l.ProducersFailed)
 	}
 	if l.LastStableFailed != ReasonNone {
-		return unknown(l.LastStableFailed) // one look proves nothing
+		return unknown(l.LastStableFailed) // a single read does not prove a stall
 	}
 	first, hold := l.holder(e.lso, e.logStart)
 	switch hold {
-	case holdsByMarker:
+	case heldByMarker:
 		if f := e.findCompleted(); f.transaction != nil || !l.StartsUnreliable {
 			return f
 		}
 		return unknown(ReasonAPIMissing) // the transaction may be open
-	case holdsNotThis:
+	case holdStale:
 		return unknown(ReasonStaleAnswer)
 	}
 	f := e.findOwner(first)
 	f.producer = first
 	if c := l.Confirmed; f.suspect != "" && c != "" && c != ReasonNone && c != ReasonNotYetConfirmed {
-		f.reason, f.suspect = c, "" // who says so had lost its office
+		f.reason, f.suspect = c, "" // the responding broker may no longer be the leader
 	}
 	return f
 }
 
-// moved says whether the last stable offset is another one than before, or no
-// longer below the high watermark.
+// moved reports whether the LSO changed between the sweep's two reads.
 func (e *evidence) moved() bool {
 	again := e.partition.Lookup.LastStable.Offset
 	if start, known := e.logStart.Get(); known {
@@ -288,9 +276,8 @@ func (e *evidence) moved() bool {
 	return again != e.lso
 }
 
-// findCompleted is the row for an end marker that is not replicated yet: the
-// transaction is one whose outcome is decided and that waits for this partition.
-// Of several, the one that started first is named.
+// findCompleted handles an LSO that waits for a marker to replicate. It picks the
+// oldest decided transaction that still lists this partition.
 func (e *evidence) findCompleted() finding {
 	f := finding{verdict: Completing, reason: ReasonNone}
 	if e.transactions == nil {
@@ -320,13 +307,13 @@ func (e *evidence) findCompleted() finding {
 		f.reason = e.transactions.Uncovered
 	}
 	if f.transaction != nil {
-		f.inTime = true
+		f.startValid = true
 		f.producer = e.partition.Lookup.producer(f.transaction.Described)
 	}
 	return f
 }
 
-// startedBefore orders transactions by their start, then by id.
+// startedBefore orders transactions by start time, then by ID.
 func (t *Transaction) startedBefore(other *Transaction) bool {
 	a, b := t.Start, other.Start
 	switch {
@@ -338,8 +325,7 @@ func (t *Transaction) startedBefore(other *Transaction) bool {
 	return t.ID < other.ID
 }
 
-// findOwner is the rows that depend on what coordinators know of the producer
-// that holds the partition.
+// findOwner classifies the producer that holds the LSO by the coordinators' responses.
 func (e *evidence) findOwner(holder *Producer) finding {
 	if e.transactions == nil {
 		return unknown(ReasonBudget)
@@ -358,9 +344,9 @@ func (e *evidence) findOwner(holder *Producer) finding {
 	return f
 }
 
-// of returns the transaction of a producer id: of several, as a coordinator
-// that has lost its office may still list it, one that is described, by the
-// coordinator in office before any other. It returns nil if none was found.
+// of returns the transaction of a producer ID, or nil. A former coordinator may still
+// list the ID, so a described transaction takes precedence, and among those the one
+// from the current coordinator.
 func (t *Transactions) of(id ProducerID) *Transaction {
 	weight := func(t *Transaction) int {
 		switch {
@@ -382,7 +368,7 @@ func (t *Transactions) of(id ProducerID) *Transaction {
 	return found
 }
 
-// findState is the rows for what the coordinator says of the transactional id.
+// findState classifies a transaction by its state at the coordinator.
 func (e *evidence) findState(t *Transaction) finding {
 	f := unknown(t.Undescribed)
 	f.transaction = t
@@ -392,22 +378,22 @@ func (e *evidence) findState(t *Transaction) finding {
 	listed := t.lists(e.topic, e.partition.Number)
 	switch {
 	case t.Described != t.Producer:
-		f.reason = ReasonNotYetConfirmed // the id has just got another producer id
+		f.reason = ReasonNotYetConfirmed // the transactional ID just got a new producer ID
 	case t.State == Ongoing && listed:
-		f.verdict, f.reason, f.inTime = OngoingTransaction, ReasonNone, true
+		f.verdict, f.reason, f.startValid = OngoingTransaction, ReasonNone, true
 	case t.State.preparing() && (listed || t.empty()):
-		f.verdict, f.reason, f.inTime = Completing, ReasonNone, listed
+		f.verdict, f.reason, f.startValid = Completing, ReasonNone, listed
 	case !t.State.ended() && t.State != Ongoing && !t.State.preparing():
 		f.reason = ReasonUnexpectedState
 	case t.Displaced:
-		f.reason = ReasonCoordinatorUnavailable // what it does not know proves nothing
+		f.reason = ReasonCoordinatorUnavailable // a former coordinator's state proves nothing
 	default:
 		f.reason, f.suspect = ReasonNotYetConfirmed, Hanging
 	}
 	return f
 }
 
-// scanPeriod is how late the coordinator may find that it should.
+// scanPeriod returns how often the coordinator checks for timed-out transactions.
 func (t *Transaction) scanPeriod() time.Duration {
 	if t.ScanPeriod.known {
 		return t.ScanPeriod.value
@@ -415,27 +401,26 @@ func (t *Transaction) scanPeriod() time.Duration {
 	return defaultScanPeriod
 }
 
-// follow brings the memory into step with a finding, and returns what is
-// remembered of what this finding is about. It begins anew where another
-// transaction holds the partition than before.
-func (m *partitionMemory) follow(f finding, e evidence) *blockerMemory {
+// trackBlocker applies a finding and returns the state of its transaction. The state is
+// reset when a different transaction holds the partition.
+func (m *partitionTracker) trackBlocker(f finding, e evidence) *blockerTracker {
 	b, holder := m.blocker, f.producer
 	if holder != nil && !holder.Start.known {
-		holder = nil // it has finished, and holds nothing by its start
+		holder = nil // its transaction has ended
 	}
 	switch {
 	case holder == nil && b != nil && b.lso == e.lso:
-		// Not seen, but what holds this offset is what held it before.
+		// The producer is unknown, but an unchanged LSO means the same blocker.
 	case holder == nil:
-		fresh := &blockerMemory{producer: -1, since: e.at, lso: e.lso, coordinator: NoBroker}
+		fresh := &blockerTracker{producer: -1, since: e.at, lso: e.lso, coordinator: NoBroker}
 		if b == nil {
 			m.blocker = fresh
 		}
-		// The offset has moved to the log start. Perhaps the next sweep sees the
-		// same transaction there: what is known of it stays.
+		// The LSO moved to the log start offset. Keep the old state, because the next sweep
+		// may find the same transaction there.
 		return fresh
 	case b == nil || !b.isOf(*holder):
-		b = &blockerMemory{producer: holder.ID, start: holder.Start.value, since: e.at, coordinator: NoBroker}
+		b = &blockerTracker{producer: holder.ID, start: holder.Start.value, since: e.at, coordinator: NoBroker}
 		m.blocker = b
 	}
 	b.lso = e.lso
@@ -445,44 +430,44 @@ func (m *partitionMemory) follow(f finding, e evidence) *blockerMemory {
 			b.transactionalID, b.coordinator = f.transaction.ID, f.transaction.Coordinator
 		}
 	}
-	b.weigh(f, e)
+	b.updateProof(f, e)
 	return b
 }
 
-// isOf says whether what is remembered is the transaction that a producer has open.
-func (b *blockerMemory) isOf(p Producer) bool {
+// isOf reports whether b tracks the producer's open transaction.
+func (b *blockerTracker) isOf(p Producer) bool {
 	return p.Start.known && b.producer == p.ID && b.start == p.Start.value
 }
 
-// date notes when the transaction of a finding began.
-func (b *blockerMemory) date(f finding, e evidence) {
-	if !f.inTime || !f.transaction.Start.known {
+// recordStart records the start time of the finding's transaction.
+func (b *blockerTracker) recordStart(f finding, e evidence) {
+	if !f.startValid || !f.transaction.Start.known {
 		return
 	}
-	if start := f.transaction.Start.value; !start.Equal(b.begun) {
-		b.begun, b.begunBy = start, e.at
+	if start := f.transaction.Start.value; !start.Equal(b.startedAt) {
+		b.startedAt, b.startSeenAt = start, e.at
 	}
 }
 
-// startedBy is when the transaction of a finding began at the latest, and whose clock
-// says so: the coordinator's, unless that is ahead.
-func (b *blockerMemory) startedBy() (time.Time, AgeSource) {
-	if b.begun.After(b.begunBy) {
-		return b.begunBy, AgeByObservation
+// startedBy returns the latest possible start time and its source: the coordinator's
+// clock, unless that is ahead.
+func (b *blockerTracker) startedBy() (time.Time, AgeSource) {
+	if b.startedAt.After(b.startSeenAt) {
+		return b.startSeenAt, AgeByObservation
 	}
-	return b.begun, AgeByCoordinator
+	return b.startedAt, AgeByCoordinator
 }
 
-// weigh keeps count of the sweeps that prove a verdict.
+// updateProof tracks the two consecutive sweeps that prove Hanging or Ownerless.
 //
-// That nobody owns a transaction is proven by two look-ups in the same terms of
-// all coordinators: each had loaded its partition when the first ended, so that
-// the list of the second was whole.
+// Ownerless requires the same leader epochs for all coordinators in both lookups. Each
+// coordinator had loaded its partition by the end of the first lookup, so the second
+// listing was complete.
 //
-// The second of two also needs a majority of the brokers to say that those who were
-// asked lead (Lookup.Confirmed): brokers that are cut off from the controller agree
-// with each other on what was.
-func (b *blockerMemory) weigh(f finding, e evidence) {
+// The second sweep also needs a majority of brokers to confirm the leaders
+// (Lookup.Confirmed). Brokers that are partitioned from the controller return the same
+// stale metadata.
+func (b *blockerTracker) updateProof(f finding, e evidence) {
 	if b.proven == Ownerless && e.contradictsOwnerless(f) {
 		b.proven = ""
 	}
@@ -502,9 +487,8 @@ func (b *blockerMemory) weigh(f finding, e evidence) {
 	}
 }
 
-// completes says whether a finding is the second half of a proof that there is not
-// yet.
-func (b *blockerMemory) completes(f finding, e evidence) bool {
+// completes reports whether a finding is the second half of a new proof.
+func (b *blockerTracker) completes(f finding, e evidence) bool {
 	switch {
 	case f.suspect == "" || b.suspected != f.suspect || b.suspectedIn+1 != e.sweep || b.proven == f.suspect:
 		return false
@@ -514,8 +498,8 @@ func (b *blockerMemory) completes(f finding, e evidence) bool {
 	return true
 }
 
-// contradictsOwnerless says whether a coordinator knows the transaction, or one
-// does not speak for its part of __transaction_state.
+// contradictsOwnerless reports whether a coordinator knows the transaction, or a
+// partition of __transaction_state has no working coordinator.
 func (e *evidence) contradictsOwnerless(f finding) bool {
 	if f.transaction != nil {
 		return true
@@ -530,8 +514,8 @@ func (e *evidence) contradictsOwnerless(f finding) bool {
 	return false
 }
 
-// conclude returns what is to be said after this sweep and those before.
-func (b *blockerMemory) conclude(f finding, e evidence, stalled time.Duration) *Blocker {
+// conclude combines this sweep's finding with the earlier ones.
+func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) *Blocker {
 	v := &Blocker{Verdict: f.verdict, Reason: f.reason, Coordinator: NoBroker}
 	if v.Verdict == Unknown && b.proven != "" {
 		v.Verdict, v.Reason = b.proven, ReasonNone
@@ -549,7 +533,7 @@ func (b *blockerMemory) conclude(f finding, e evidence, stalled time.Duration) *
 	case f.verdict == Unknown:
 		v.TransactionalID = b.transactionalID
 		if slices.ContainsFunc(e.brokers, func(broker Broker) bool { return broker.ID == b.coordinator }) {
-			v.Coordinator = b.coordinator // for as long as it is one of the cluster's
+			v.Coordinator = b.coordinator // while it is in the cluster
 		}
 	}
 	if l := e.partition.Lookup; l.ProducersFailed == ReasonNone {
@@ -570,11 +554,11 @@ func (b *blockerMemory) conclude(f finding, e evidence, stalled time.Duration) *
 	return v
 }
 
-// age returns how long a transaction has been open, by the best source that
-// there is. Complete* keeps the start of what has ended, and an Ongoing
-// elsewhere is another transaction: neither counts.
-func (b *blockerMemory) age(f finding, e evidence) (time.Duration, AgeSource) {
-	if f.inTime && f.transaction.Start.known {
+// age returns the transaction's age from the best available source. It ignores the
+// coordinator's start time if that belongs to another transaction: a completed one, or
+// an ongoing one that does not list this partition.
+func (b *blockerTracker) age(f finding, e evidence) (time.Duration, AgeSource) {
+	if f.startValid && f.transaction.Start.known {
 		start, source := b.startedBy()
 		return e.at.Sub(start), source
 	}
@@ -590,11 +574,9 @@ func (b *blockerMemory) age(f finding, e evidence) (time.Duration, AgeSource) {
 	return e.at.Sub(b.since), AgeByObservation
 }
 
-// holdGroups fills in which groups each blocker holds: those that have read up
-// to the last stable offset, or have nothing but end markers before it, and could
-// read on if it moved; of a topic on which a group reads uncommitted records, not
-// that group.
-func (v *View) holdGroups() {
+// setBlockedGroups sets Blocker.Groups. A group waits for a blocker if it has reached the LSO
+// or has only markers before it. A read_uncommitted group never waits.
+func (v *View) setBlockedGroups() {
 	held := make(map[string]*TopicView)
 	for i := range v.Topics {
 		topic := &v.Topics[i]
@@ -615,14 +597,14 @@ func (v *View) holdGroups() {
 		for j := range g.Topics {
 			t := &g.Topics[j]
 			if topic := held[t.Topic]; topic != nil && t.Topic != offsetsTopic {
-				t.addHeld(g.Name, topic)
+				t.addBlockedGroup(g.Name, topic)
 			}
 		}
 	}
 }
 
-// addHeld adds a group to the blockers of a topic that hold it.
-func (t *GroupTopicView) addHeld(group string, topic *TopicView) {
+// addBlockedGroup adds a group to the topic's blockers that it waits for.
+func (t *GroupTopicView) addBlockedGroup(group string, topic *TopicView) {
 	for i := range t.Partitions {
 		row := &t.Partitions[i]
 		p := topic.partition(row.Partition)
@@ -635,8 +617,7 @@ func (t *GroupTopicView) addHeld(group string, topic *TopicView) {
 	}
 }
 
-// waitsFor says whether a group's position is the partition's last stable
-// offset.
+// waitsFor reports whether the group's position is the partition's LSO.
 func (r *GroupPartitionView) waitsFor(p *PartitionView) bool {
 	committed, known := r.Committed.Get()
 	lag, lagKnown := r.LSOLag.Get()

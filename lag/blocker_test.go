@@ -662,7 +662,7 @@ func TestBlockerHoldsByState(t *testing.T) {
 			{Name: "waits", Topics: []GroupTopicView{{Topic: "t", Partitions: row(5, 0, StateCaughtUp)}}},
 		},
 	}
-	v.holdGroups()
+	v.setBlockedGroups()
 	if got, want := v.Topics[0].Partitions[0].Blocker.Groups, []string{"markers", "waits"}; !slices.Equal(got, want) {
 		t.Errorf("holds %v, want %v", got, want)
 	}
@@ -680,7 +680,7 @@ func TestBlockerHoldsTheGroupsThatItKeeps(t *testing.T) {
 		Topics: []TopicView{{Name: "__consumer_offsets", Partitions: partitions}},
 		Groups: []GroupView{{Name: "a"}, {Name: "billing"}, {Name: "zzzzzz", Type: ShareGroup}},
 	}
-	v.holdGroups()
+	v.setBlockedGroups()
 	if got, want := partitions[9].Blocker.Groups, []string{"billing"}; !slices.Equal(got, want) {
 		t.Errorf("9 holds %v, want %v", got, want)
 	}

@@ -50,7 +50,7 @@ func TestTransactionDurationIsLearned(t *testing.T) {
 		{"a loop of timeouts", timeout, tick, 0},
 		{"outages of a fast application", 8 * time.Minute, 5 * time.Minute, 0},
 	} {
-		tracker, m := NewTracker(tick), &partitionMemory{readAt: start}
+		tracker, m := NewTracker(tick), &partitionTracker{readAt: start}
 		var p PartitionView
 		for range 4 {
 			deadline := m.readAt.Add(timeout)

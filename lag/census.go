@@ -6,70 +6,70 @@ import (
 	"time"
 )
 
-// Census is what all coordinators listed at one moment: every transactional id
-// that they know. It is taken far more seldom than sweeps are made.
+// Census is a listing of all transactional IDs at all coordinators. It is taken much
+// less often than sweeps run.
 type Census struct {
 	Taken time.Time
 
-	// IDs counts the transactional ids by state and application, in this order.
-	// It is known only when each partition of __transaction_state had a leader
-	// that told all it keeps, and no id is hidden from this principal.
+	// IDs counts the transactional IDs, sorted by state and application. It is known only
+	// if every partition of __transaction_state was listed in full and no ACL hides an
+	// ID.
 	IDs Optional[[]IDCount]
 
-	// Deciding are the transactions whose outcome was decided and whose end
-	// markers were not all written, of the coordinators that answered.
+	// Deciding are the transactions with unwritten markers, at the coordinators that
+	// responded.
 	Deciding []DecidingTransaction
 }
 
-// IDCount is how many transactional ids of an application are in a state.
+// IDCount is the number of an application's transactional IDs in one state.
 type IDCount struct {
 	State       TransactionState
 	Application string
 	Count       Count
 }
 
-// DecidingTransaction is a transaction in PrepareCommit or PrepareAbort. What
-// tells it from the next one of its transactional id is its start.
+// DecidingTransaction is a transaction in PrepareCommit or PrepareAbort. Its start time
+// distinguishes it from the next transaction with the same ID.
 type DecidingTransaction struct {
 	ID          string
 	Start       time.Time // by the coordinator's clock
 	Coordinator BrokerID
 }
 
-// Completion is for how long the oldest of the transactions that complete at a
-// coordinator has been seen to do so.
+// Completion is the longest time that one of a coordinator's transactions has been seen
+// in PrepareCommit or PrepareAbort.
 type Completion struct {
 	Broker  BrokerID
 	Longest time.Duration
 }
 
-// censusMemory is since when transactions were seen to complete.
-type censusMemory struct {
-	taken time.Time // the last census
-	since map[decidingKey]decidingMemory
+// censusTracker tracks how long transactions have been completing.
+type censusTracker struct {
+	taken time.Time // time of the last census
+	since map[decidingKey]decidingTracker
 	found []Completion
 }
 
-// decidingKey names a transaction; its start in milliseconds.
+// decidingKey identifies a transaction. start is in Unix milliseconds.
 type decidingKey struct {
 	id    string
 	start int64
 }
 
-// decidingMemory is since when a transaction was seen to complete, and how many
-// censuses in a row that were not whole have not seen it.
-type decidingMemory struct {
+// decidingTracker holds when a transaction was first seen completing, and how many
+// consecutive incomplete censuses lacked it.
+type decidingTracker struct {
 	began  time.Time
 	missed int
 }
 
-// maxMissedCensuses is how many censuses that were not whole a transaction may
-// be missing from for the next to take it for the same.
+// maxMissedCensuses is how many incomplete censuses may lack a transaction before it is
+// forgotten.
 const maxMissedCensuses = 3
 
-// observeCensus fills in what the last census of a sample says. How long a
-// transaction has been completing is in no API, so it is told from the first
-// census that saw it, as of the last.
+// observeCensus copies the latest census into the view. No API returns how long a
+// transaction has been completing, so it is measured from the first census that saw the
+// transaction to the latest.
 func (t *Tracker) observeCensus(view *View, census *Census) {
 	if census == nil {
 		return
@@ -77,28 +77,28 @@ func (t *Tracker) observeCensus(view *View, census *Census) {
 	view.TransactionalIDs = census.IDs
 	if m := &t.census; !census.Taken.Equal(m.taken) {
 		m.taken = census.Taken
-		m.take(census)
+		m.record(census)
 	}
 	view.Completing = t.census.found
 }
 
-// take goes through a census.
-func (m *censusMemory) take(census *Census) {
-	since := make(map[decidingKey]decidingMemory, len(census.Deciding))
+// record applies a new census.
+func (m *censusTracker) record(census *Census) {
+	since := make(map[decidingKey]decidingTracker, len(census.Deciding))
 	longest := make(map[BrokerID]time.Duration)
 	for _, d := range census.Deciding {
 		key := decidingKey{d.ID, d.Start.UnixMilli()}
-		memory, before := m.since[key]
+		tracked, before := m.since[key]
 		if !before {
-			memory.began = census.Taken
+			tracked.began = census.Taken
 		}
-		since[key] = decidingMemory{began: memory.began}
-		longest[d.Coordinator] = max(longest[d.Coordinator], census.Taken.Sub(memory.began))
+		since[key] = decidingTracker{began: tracked.began}
+		longest[d.Coordinator] = max(longest[d.Coordinator], census.Taken.Sub(tracked.began))
 	}
 	if !census.IDs.known {
-		for key, memory := range m.since {
-			if _, seen := since[key]; !seen && memory.missed < maxMissedCensuses {
-				since[key] = decidingMemory{memory.began, memory.missed + 1}
+		for key, tracked := range m.since {
+			if _, seen := since[key]; !seen && tracked.missed < maxMissedCensuses {
+				since[key] = decidingTracker{tracked.began, tracked.missed + 1}
 			}
 		}
 	}

@@ -13,7 +13,7 @@ type classifier struct {
 	view    *View
 	sample  *Sample
 	group   *Group
-	memory  *groupMemory
+	tracked *groupTracker
 
 	idle            bool          // no members, and no commit for lateAfter
 	expected        bool          // recently seen running, and not ephemeral
@@ -23,26 +23,26 @@ type classifier struct {
 	lateAfter       time.Duration // how long the group may take to commit
 
 	// The topic of the last call to partition.
-	topic       *Topic
-	topicMemory *topicMemory
+	topic        *Topic
+	topicTracker *topicTracker
 }
 
 // classify records the group's committed offsets and fills in its states.
 func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	policy := &t.settings.Policy
 	c := &classifier{
-		tracker: t, view: view, sample: s, group: g, memory: t.recallGroup(g),
+		tracker: t, view: view, sample: s, group: g, tracked: t.trackGroup(g),
 		readUncommitted: t.settings.ReadUncommitted(g.Name), ephemeral: policy.Ephemeral(g.Name),
 	}
 	c.recordCommits()
 	usual := policy.CommitInterval(g.Name)
 	if c.configured = usual > 0; !c.configured {
-		usual = c.memory.commitInterval()
+		usual = c.tracked.commitInterval()
 	}
 	c.lateAfter = lateAfter(t.settings.StillAfter, usual)
-	c.idle = g.Members == Known(0) && c.memory.quiet >= c.lateAfter
-	c.expected = !c.ephemeral && s.Ended.Sub(c.memory.active) < policy.ActiveFor
-	v.CommitInterval, v.QuietFor = positive(usual), c.memory.quiet
+	c.idle = g.Members == Known(0) && c.tracked.quiet >= c.lateAfter
+	c.expected = !c.ephemeral && s.Ended.Sub(c.tracked.active) < policy.ActiveFor
+	v.CommitInterval, v.QuietFor = positive(usual), c.tracked.quiet
 	v.Abandoned = c.idle && !c.expected
 	v.setOwners(g)
 	for i := range v.Topics {
@@ -53,7 +53,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 
 // recordCommits applies the sweep's committed offsets to the group's state.
 func (c *classifier) recordCommits() {
-	m, at, settings := c.memory, c.sample.Ended, &c.tracker.settings
+	m, at, settings := c.tracked, c.sample.Ended, &c.tracker.settings
 	moved, complete := false, true
 	for i := range c.group.Commits {
 		for k, commit := range c.group.Commits[i].Partitions {
@@ -62,12 +62,12 @@ func (c *classifier) recordCommits() {
 				complete = false
 				continue
 			}
-			memory := &m.topics[i].partitions[k]
-			appeared := memory.read.IsZero() && !m.read.IsZero()
-			if memory.read.IsZero() && c.firstCommit(c.group.Commits[i].Topic, commit.Partition) {
-				memory.cycled = true
+			tracked := &m.topics[i].partitions[k]
+			appeared := tracked.read.IsZero() && !m.read.IsZero()
+			if tracked.read.IsZero() && c.firstCommit(c.group.Commits[i].Topic, commit.Partition) {
+				tracked.cycled = true
 			}
-			moved = memory.see(committed, at, settings) || appeared || moved
+			moved = tracked.observe(committed, at, settings) || appeared || moved
 		}
 	}
 	if moved || c.group.Members.value > 0 {
@@ -78,33 +78,33 @@ func (c *classifier) recordCommits() {
 		m.selfAssigned = members == 0 && (m.selfAssigned || moved && m.empty)
 		m.empty = members == 0
 	}
-	m.end(moved, complete, at, settings.Period)
+	m.endSweep(moved, complete, at, settings.Period)
 }
 
 // firstCommit reports whether a committed offset that is new to the tracker was made
 // within the last sweeps. It may also have been unreadable, or out of scope.
 func (c *classifier) firstCommit(topic string, partition int32) bool {
 	recently := c.sample.Ended.Sub(c.tracker.complete) <= 2*intervalPeriods*c.tracker.settings.Period
-	return c.memory.uncommitted[topicPartition{topic, partition}] != nil || recently && c.group.Members.value == 0
+	return c.tracked.uncommitted[topicPartition{topic, partition}] != nil || recently && c.group.Members.value == 0
 }
 
 // classifyTopic fills in the rows of one topic and their aggregates.
 func (c *classifier) classifyTopic(v *GroupTopicView) {
-	topic, memory := c.tracker.topic(c.view, v.Topic), c.memory.commitsOn(v.Topic)
+	topic, tracked := c.tracker.topic(c.view, v.Topic), c.tracked.commitsOn(v.Topic)
 	at := c.sample.Ended
 	for i := range v.Partitions {
 		row := &v.Partitions[i]
 		p := topic.partition(row.Partition)
 		if committed, ok := row.Committed.Get(); ok && p != nil && p.LastStable.known &&
 			committed > p.LastStable.value && committed <= p.HighWatermark.value {
-			memory.uncommitted = at
+			tracked.uncommitted = at
 		}
 	}
-	v.ReadUncommitted = at.Sub(memory.uncommitted) < evidenceLasts
+	v.ReadUncommitted = at.Sub(tracked.uncommitted) < readUncommittedRetention
 	for i := range v.Partitions {
 		row := &v.Partitions[i]
 		if p := topic.partition(row.Partition); p != nil && row.Committed.known && p.LogStart.known && p.LastStable.known {
-			c.classifyRow(v, row, p, memory.commit(row.Partition))
+			c.classifyRow(v, row, p, tracked.commit(row.Partition))
 		}
 	}
 	v.State = firstState(v.Partitions)
@@ -112,8 +112,8 @@ func (c *classifier) classifyTopic(v *GroupTopicView) {
 }
 
 // classifyRow fills in one row whose offsets are all known.
-func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView, p *PartitionView, m *commitMemory) {
-	s := c.standing(topic.Topic, p, m, c.readUncommitted || topic.ReadUncommitted)
+func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView, p *PartitionView, m *commitTracker) {
+	s := c.inputs(topic.Topic, p, m, c.readUncommitted || topic.ReadUncommitted)
 	s.ahead = row.Ahead.value > 0
 	position := s.position()
 	if s.found.whole && position < s.lastStable {
@@ -123,11 +123,11 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 			m.readableFrom = m.emptyUntil
 		}
 	}
-	read, memory := c.partition(topic.Topic, row.Partition)
-	row.setAges(&s, c.history(memory, read, position), memory.readAt, c.tracker.settings.Period)
+	read, tracked := c.partition(topic.Topic, row.Partition)
+	row.setAges(&s, c.history(tracked, read, position), tracked.readAt, c.tracker.settings.Period)
 	if row.LSOLagFor.known && m.readableFrom > position {
 		// The oldest readable record lies after the markers and aborted records.
-		if age, known := memory.history.age(m.readableFrom, memory.readAt, c.tracker.settings.Period); known {
+		if age, known := tracked.history.age(m.readableFrom, tracked.readAt, c.tracker.settings.Period); known {
 			row.LSOLagFor = Known(min(age, row.LSOLagFor.value))
 		}
 	}
@@ -140,19 +140,19 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	row.setBlocked(m, c.sample.Ended, p.StalledFor)
 }
 
-// standing applies the sweep's fetches and returns the inputs of a group's state.
-func (c *classifier) standing(topic string, p *PartitionView, m *commitMemory, readUncommitted bool) standing {
-	s := standingAt(m.committed, p)
+// inputs applies the sweep's fetches and returns the inputs of a group's state.
+func (c *classifier) inputs(topic string, p *PartitionView, m *commitTracker, readUncommitted bool) stateInputs {
+	s := inputsAt(m.committed, p)
 	s.still, s.waited, s.works = m.watched >= c.lateAfter, m.waited >= c.lateAfter, m.works
 	s.idle, s.expected = c.idle, c.expected
-	s.selfAssigned = !c.ephemeral && (c.group.ProtocolType == "" || c.memory.selfAssigned)
+	s.selfAssigned = !c.ephemeral && (c.group.ProtocolType == "" || c.tracked.selfAssigned)
 	s.stalled, s.readUncommitted = p.Held(c.tracker.settings.Policy.HeldAfter), readUncommitted
 
-	read, memory := c.partition(topic, p.Number)
+	read, tracked := c.partition(topic, p.Number)
 	for i := range read.Fetches {
 		m.fetched.record(&read.Fetches[i], &s, c.tracker.sweeps)
 	}
-	s.found, s.recordAhead = m.fetched.found(&s), memory.hasRecordFrom(s.position())
+	s.found, s.recordAhead = m.fetched.found(&s), tracked.hasRecordFrom(s.position())
 	if m.fetched.covers(&s) && !s.recordSeen() && m.fetched.from <= max(m.committed, m.emptyUntil) {
 		m.emptyUntil = m.fetched.until
 	}
@@ -161,19 +161,19 @@ func (c *classifier) standing(topic string, p *PartitionView, m *commitMemory, r
 }
 
 // partition returns a partition of the sample and its state.
-func (c *classifier) partition(topic string, number int32) (*Partition, *partitionMemory) {
+func (c *classifier) partition(topic string, number int32) (*Partition, *partitionTracker) {
 	if c.topic == nil || c.topic.Name != topic {
-		c.topic, c.topicMemory = c.sample.topic(topic), c.tracker.topics[topic]
+		c.topic, c.topicTracker = c.sample.topic(topic), c.tracker.topics[topic]
 	}
-	return partitionOf(c.topic, number), c.topicMemory.partition(number)
+	return partitionOf(c.topic, number), c.topicTracker.partition(number)
 }
 
-// history returns the history of a partition, which begins with the first
-// group that commits there, and notes what the group needs of it.
-func (c *classifier) history(m *partitionMemory, read *Partition, position Offset) *history {
+// history returns a partition's history and records the lowest position that needs it.
+// The history starts when a group first has a committed offset on the partition.
+func (c *classifier) history(m *partitionTracker, read *Partition, position Offset) *history {
 	if m.history == nil {
 		m.history = &history{}
-		c.view.Skewed += m.history.take(read)
+		c.view.Skewed += m.history.record(read)
 	}
 	if m.neededIn != c.tracker.sweeps {
 		m.neededIn, m.needed = c.tracker.sweeps, position
@@ -182,8 +182,7 @@ func (c *classifier) history(m *partitionMemory, read *Partition, position Offse
 	return m.history
 }
 
-// setOwners fills in who is assigned the partitions on which the group has
-// commits.
+// setOwners sets the assigned member of each partition with a committed offset.
 func (g *GroupView) setOwners(of *Group) {
 	assignment, known := of.Assignment.Get()
 	if !known || !of.assigns() {
@@ -210,7 +209,7 @@ func (g *GroupView) setOwners(of *Group) {
 	}
 }
 
-// assigns says whether the group's protocol assigns partitions to members.
+// assigns reports whether the group's protocol assigns partitions to members.
 func (g *Group) assigns() bool {
 	switch g.Type {
 	case ConsumerGroup, StreamsGroup:
@@ -222,9 +221,9 @@ func (g *Group) assigns() bool {
 	}
 }
 
-// setBlocked fills in since when the group is blocked here: no longer than what
-// holds it has stood still, as it may have come on in a sweep that did not see it.
-func (r *GroupPartitionView) setBlocked(m *commitMemory, at time.Time, stalledFor time.Duration) {
+// setBlocked sets BlockedFor. The timer restarts if it predates the stall, because the
+// group may have advanced between sweeps.
+func (r *GroupPartitionView) setBlocked(m *commitTracker, at time.Time, stalledFor time.Duration) {
 	if r.State != StateBlocked {
 		m.blocked = time.Time{}
 		return
@@ -235,8 +234,8 @@ func (r *GroupPartitionView) setBlocked(m *commitMemory, at time.Time, stalledFo
 	r.BlockedFor = Known(at.Sub(m.blocked))
 }
 
-// dropHistories drops of the histories what no group needs any more. A sweep
-// that lacks something says nothing about what groups need.
+// dropHistories drops the history that no group needs. It skips incomplete sweeps,
+// which may lack groups.
 func (t *Tracker) dropHistories(s *Sample) {
 	if len(s.Missed) > 0 || !s.Cluster.IsKnown() {
 		return
@@ -247,13 +246,13 @@ func (t *Tracker) dropHistories(s *Sample) {
 			case m.history == nil:
 			case m.neededIn == t.sweeps:
 				m.history.forgetBelow(m.needed)
-			case t.sweeps-m.neededIn > historyUnneeded:
+			case t.sweeps-m.neededIn > historyRetentionSweeps:
 				m.history = nil
 			}
 		}
 	}
 }
 
-// historyUnneeded is how many sweeps a history outlasts the last commit on its
-// partition.
-const historyUnneeded = 1000
+// historyRetentionSweeps is how many sweeps a history is kept after the partition's last
+// committed offset disappears.
+const historyRetentionSweeps = 1000

@@ -26,8 +26,8 @@ const (
 	maxFollowed = 100
 )
 
-// fetchMemory accumulates what consecutive fetches found after a group's position.
-type fetchMemory struct {
+// fetchTracker accumulates what consecutive fetches found after a group's position.
+type fetchTracker struct {
 	from, until    Offset // the range that was read
 	committed, all Count
 	asked          uint64 // sweep of the last request; 0: never
@@ -48,7 +48,7 @@ type found struct {
 
 // fetchEnd returns the end of the range to fetch. Only a read_uncommitted group
 // can have something to read at or above the last stable offset.
-func (s *standing) fetchEnd() (end Offset, unstable bool) {
+func (s *stateInputs) fetchEnd() (end Offset, unstable bool) {
 	if s.readUncommitted && s.position() >= s.lastStable {
 		return s.highWatermark, true
 	}
@@ -56,13 +56,13 @@ func (s *standing) fetchEnd() (end Offset, unstable bool) {
 }
 
 // covers reports whether the remembered range still applies to the group.
-func (m *fetchMemory) covers(s *standing) bool {
+func (m *fetchTracker) covers(s *stateInputs) bool {
 	end, unstable := s.fetchEnd()
 	return m.from == s.position() && m.from < m.until && m.until <= end && m.unstable == unstable
 }
 
 // next returns the offset at which the next Fetch starts.
-func (m *fetchMemory) next(s *standing) Offset {
+func (m *fetchTracker) next(s *stateInputs) Offset {
 	if m.covers(s) {
 		return m.until
 	}
@@ -71,7 +71,7 @@ func (m *fetchMemory) next(s *standing) Offset {
 
 // record applies a Fetch if it starts at the group's position or continues the
 // remembered range.
-func (m *fetchMemory) record(f *Fetch, s *standing, sweep uint64) {
+func (m *fetchTracker) record(f *Fetch, s *stateInputs, sweep uint64) {
 	end, unstable := s.fetchEnd()
 	if f.From >= end || f.From != s.position() && f.From != m.next(s) {
 		return
@@ -79,7 +79,7 @@ func (m *fetchMemory) record(f *Fetch, s *standing, sweep uint64) {
 	switch f.Failed {
 	case "":
 		if f.From == s.position() {
-			*m = fetchMemory{from: f.From, unstable: unstable}
+			*m = fetchTracker{from: f.From, unstable: unstable}
 		}
 		m.until, m.short, m.large = min(f.Until, end), f.Until < end, f.Large
 		m.committed += f.Committed
@@ -91,7 +91,7 @@ func (m *fetchMemory) record(f *Fetch, s *standing, sweep uint64) {
 }
 
 // found returns what is known for the group's current position.
-func (m *fetchMemory) found(s *standing) found {
+func (m *fetchTracker) found(s *stateInputs) found {
 	if !m.covers(s) {
 		return found{}
 	}
@@ -101,7 +101,7 @@ func (m *fetchMemory) found(s *standing) found {
 
 // wanted reports whether another Fetch would add anything. A large backlog is not
 // counted: one record proves that there is something to read.
-func (m *fetchMemory) wanted(s *standing, sweep uint64) bool {
+func (m *fetchTracker) wanted(s *stateInputs, sweep uint64) bool {
 	end, unstable := s.fetchEnd()
 	enough := m.covers(s) && s.recordSeen() && (m.short || unstable || m.all > maxFollowed)
 	return m.next(s) < end && !enough && sweep >= m.retry

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// observeGroups fills in the view's groups. The topics must be there already.
+// observeGroups fills in the view's groups. It must run after observeTopics.
 func (t *Tracker) observeGroups(view *View, s *Sample) {
 	clear(t.aboveNow)
 	view.Groups = make([]GroupView, 0, len(s.Groups))
@@ -30,27 +30,27 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group) GroupView {
 		commits := &g.Commits[i]
 		topic := t.topic(view, commits.Topic)
 		if topic == nil {
-			v.orphan(len(commits.Partitions))
+			v.addOrphans(len(commits.Partitions))
 			continue
 		}
-		v.orphan(0)
+		v.addOrphans(0)
 		rows := t.observeCommits(&v, topic, commits)
 		tally.add(topic, rows)
 		if len(rows) > 0 {
 			v.Topics = append(v.Topics, topicSums(commits.Topic, rows))
 		}
 	}
-	v.orphan(0)
+	v.addOrphans(0)
 	t.addAssigned(&tally, view, g)
 	if tally.certain {
 		v.Uncommitted = Known(tally.uncommitted)
 	}
 	t.classify(view, s, g, &v)
-	t.judgePending(view, s, g, &v)
+	t.observePending(view, s, g, &v)
 	return v
 }
 
-// setShares fills in where a share group is.
+// setShares copies a share group's offsets.
 func (g *GroupView) setShares(of *Group) {
 	shares, _ := of.Shares.Get()
 	for i := range shares {
@@ -60,7 +60,7 @@ func (g *GroupView) setShares(of *Group) {
 	}
 }
 
-// topic returns a topic of the view under way; nil if there is none.
+// topic returns a topic of the view being built, or nil.
 func (t *Tracker) topic(view *View, name string) *TopicView {
 	i, ok := t.index[name]
 	if !ok {
@@ -69,20 +69,19 @@ func (t *Tracker) topic(view *View, name string) *TopicView {
 	return &view.Topics[i]
 }
 
-// orphan adds to the number of commits for partitions that do not exist.
-func (g *GroupView) orphan(n int) {
+// addOrphans counts n committed offsets on partitions that do not exist.
+func (g *GroupView) addOrphans(n int) {
 	g.Orphans = Known(g.Orphans.value + Count(n))
 }
 
-// observeCommits returns the rows of a group's commits on one topic. Commits
-// on partitions that do not exist have none and are counted, unless the topic's
-// partitions are not known.
+// observeCommits returns one row per committed offset on a topic. Offsets on partitions
+// that do not exist count as orphans instead, unless the topic is Unreadable.
 func (t *Tracker) observeCommits(g *GroupView, topic *TopicView, commits *TopicCommits) []GroupPartitionView {
 	rows := make([]GroupPartitionView, 0, len(commits.Partitions))
 	for _, c := range commits.Partitions {
 		p := topic.partition(c.Partition)
 		if p == nil && !topic.Unreadable {
-			g.orphan(1)
+			g.addOrphans(1)
 			continue
 		}
 		row := GroupPartitionView{Partition: c.Partition, Committed: c.Offset}
@@ -95,7 +94,7 @@ func (t *Tracker) observeCommits(g *GroupView, topic *TopicView, commits *TopicC
 	return rows
 }
 
-// partition returns a partition of the topic; nil if there is none.
+// partition returns a partition of the topic, or nil.
 func (v *TopicView) partition(number int32) *PartitionView {
 	if i := int(number); i >= 0 && i < len(v.Partitions) && v.Partitions[i].Number == number {
 		return &v.Partitions[i]
@@ -108,8 +107,8 @@ func (v *TopicView) partition(number int32) *PartitionView {
 	return &v.Partitions[i]
 }
 
-// setLags fills in what lies between a commit and the partition's offsets
-// (docs/concepts/offsets-and-lag.md). Without the log start the position is not known.
+// setLags computes the lags (docs/concepts/offsets-and-lag.md). They are unknown
+// without the log start offset, which the position depends on.
 func (r *GroupPartitionView) setLags(committed Offset, p *PartitionView) {
 	start, known := p.LogStart.Get()
 	if !known {
@@ -125,8 +124,8 @@ func (r *GroupPartitionView) setLags(committed Offset, p *PartitionView) {
 	r.Lost = Known(Count(max(0, start-committed)))
 }
 
-// markAhead fills in how far a commit lies above the high watermark, if the
-// sweep before saw it above as well: one sight alone may be a change of leader.
+// markAhead sets Ahead if two consecutive sweeps saw the committed offset above the
+// HWM. A single sweep can see that during a leader change.
 func (t *Tracker) markAhead(r *GroupPartitionView, key groupPartition, committed Offset, highWatermark Optional[Offset]) {
 	hwm, known := highWatermark.Get()
 	if !known {
@@ -142,8 +141,8 @@ func (t *Tracker) markAhead(r *GroupPartitionView, key groupPartition, committed
 	}
 }
 
-// topicSums returns a topic's view with the sums over its rows. A sum that
-// lacks a part is absent: it would be a drop that never was.
+// topicSums returns a topic's view with the sums of its rows. A sum with an unknown
+// part is unknown, because a partial sum would look like a drop in lag.
 func topicSums(topic string, rows []GroupPartitionView) GroupTopicView {
 	v := GroupTopicView{Topic: topic, Partitions: rows, LSOLag: Known(Count(0)), HWMLag: Known(Count(0))}
 	for i := range rows {
@@ -153,7 +152,7 @@ func topicSums(topic string, rows []GroupPartitionView) GroupTopicView {
 	return v
 }
 
-// plus is the sum of two counts where both are known.
+// plus returns a + b if both are known.
 func plus(a, b Optional[Count]) Optional[Count] {
 	if !a.known || !b.known {
 		return Optional[Count]{}
@@ -161,14 +160,14 @@ func plus(a, b Optional[Count]) Optional[Count] {
 	return Known(a.value + b.value)
 }
 
-// commitTally counts a group's partitions without a commit.
+// commitTally counts a group's partitions without a committed offset.
 type commitTally struct {
 	uncommitted Count
 	certain     bool // no part of the count is unknown
 }
 
-// add counts the partitions of a topic of which rows are the commits. A commit
-// that could not be read may be none.
+// add counts the topic's partitions that have no row. An unreadable committed offset
+// makes the count uncertain, because it may not exist.
 func (c *commitTally) add(topic *TopicView, rows []GroupPartitionView) {
 	if topic.Unreadable {
 		c.certain = false
@@ -180,8 +179,7 @@ func (c *commitTally) add(topic *TopicView, rows []GroupPartitionView) {
 	c.uncommitted += Count(len(topic.Partitions) - len(rows))
 }
 
-// addAssigned counts the partitions of the topics that the group is assigned
-// and has no commit on.
+// addAssigned counts the partitions of assigned topics without any committed offset.
 func (t *Tracker) addAssigned(tally *commitTally, view *View, g *Group) {
 	assignment, known := g.Assignment.Get()
 	if !known {

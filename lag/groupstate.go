@@ -2,29 +2,28 @@ package lag
 
 import "slices"
 
-// GroupState is what a group is doing on a partition, or on a topic as the
-// first of its partitions' states (docs/concepts/group-states.md).
+// GroupState is the state of a group on a partition or topic
+// (docs/concepts/group-states.md).
 type GroupState string
 
-// The states, in the order in which the first that holds is the state.
+// The states, in order of precedence.
 const (
-	// StateAhead: committed above the high watermark, second sweep.
+	// StateAhead: the committed offset was above the HWM in two consecutive sweeps.
 	StateAhead GroupState = "ahead"
-	// StateLost: committed below the log start, and still.
+	// StateLost: the committed offset is below the log start offset and does not move.
 	StateLost GroupState = "lost"
-	// StateInactive: no members and no commits, and nothing is expected of the group.
+	// StateInactive: the group has no members, does not commit and is not expected to.
 	StateInactive GroupState = "inactive"
-	// StateBlocked: everything readable was read, and a transaction that stands
-	// still holds the rest.
+	// StateBlocked: the group has read everything up to a stalled LSO.
 	StateBlocked GroupState = "blocked"
-	// StateStopped: a record is there to read, and the commit stands still.
+	// StateStopped: a record is readable, but the committed offset does not move.
 	StateStopped GroupState = "stopped"
-	// StateUndetermined: something may be readable and the commit stands still,
-	// but nobody could look; or it was not watched for long enough.
+	// StateUndetermined: the committed offset does not move and no Fetch has shown
+	// whether a record is readable, or the group was not observed for long enough.
 	StateUndetermined GroupState = "undetermined"
-	// StateConsuming: something to read, and the commit moves.
+	// StateConsuming: the group has records to read and its committed offset moves.
 	StateConsuming GroupState = "consuming"
-	// StateCaughtUp: nothing to read.
+	// StateCaughtUp: the group has nothing to read.
 	StateCaughtUp GroupState = "caught_up"
 )
 
@@ -38,8 +37,8 @@ func GroupStates() []GroupState {
 // groupStateOrder is the order of the states.
 var groupStateOrder = GroupStates()
 
-// standing holds the inputs of a group's state on one partition.
-type standing struct {
+// stateInputs holds the inputs of a group's state on one partition.
+type stateInputs struct {
 	committed                           Offset
 	logStart, lastStable, highWatermark Offset
 
@@ -59,16 +58,17 @@ type standing struct {
 	lostNoRecords bool // no record lay between the committed offset and the log start
 }
 
-// standingAt returns the offsets of a standing. Those of the partition must be known.
-func standingAt(committed Offset, p *PartitionView) standing {
-	return standing{committed: committed, logStart: p.LogStart.value, lastStable: p.LastStable.value, highWatermark: p.HighWatermark.value}
+// inputsAt returns inputs with only the offsets set. The partition's offsets must be
+// known.
+func inputsAt(committed Offset, p *PartitionView) stateInputs {
+	return stateInputs{committed: committed, logStart: p.LogStart.value, lastStable: p.LastStable.value, highWatermark: p.HighWatermark.value}
 }
 
 // position is the next offset that the group would read.
-func (s *standing) position() Offset { return max(s.committed, s.logStart) }
+func (s *stateInputs) position() Offset { return max(s.committed, s.logStart) }
 
 // nothingReadable reports whether it is certain that the group has nothing to read.
-func (s *standing) nothingReadable() bool {
+func (s *stateInputs) nothingReadable() bool {
 	if s.readUncommitted {
 		end, _ := s.fetchEnd()
 		return s.position() >= s.highWatermark || s.found.whole && s.found.all == 0 && end == s.highWatermark
@@ -77,7 +77,7 @@ func (s *standing) nothingReadable() bool {
 }
 
 // recordSeen reports whether it is certain that the group has a record to read.
-func (s *standing) recordSeen() bool {
+func (s *stateInputs) recordSeen() bool {
 	if s.readUncommitted {
 		// An open transaction has its first record at the last stable offset.
 		return s.recordAhead || s.found.all > 0 || s.position() < s.lastStable && s.lastStable < s.highWatermark
@@ -86,7 +86,7 @@ func (s *standing) recordSeen() bool {
 }
 
 // state returns the first state that applies.
-func (s *standing) state() GroupState {
+func (s *stateInputs) state() GroupState {
 	nothing := s.nothingReadable()
 	blocked := nothing && s.stalled && s.lastStable < s.highWatermark && !s.readUncommitted
 	switch {

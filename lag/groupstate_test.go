@@ -70,7 +70,7 @@ func TestStateOfPartition(t *testing.T) {
 		{reason: "an empty log that lost everything, and the group moved on", committed: 5, lso: 10, hwm: 10, moved: true, want: StateCaughtUp},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			s := standing{
+			s := stateInputs{
 				committed: c.committed, logStart: 10, lastStable: c.lso, highWatermark: c.hwm,
 				ahead: c.ahead, still: c.still, waited: c.still, works: c.moved, idle: c.idle, stalled: c.stalled,
 				readUncommitted: c.ru, found: c.found,

@@ -2,9 +2,8 @@ package lag
 
 import "time"
 
-// LSOLag is the sum over the group's topics. It is known only
-// when all its parts are: commits that were not read are one, and a group
-// without any commit has no lag.
+// LSOLag returns the sum over the group's topics. It is unknown if any part is unknown
+// or the group has no committed offset.
 func (g *GroupView) LSOLag() Optional[Count] {
 	return g.sum(func(t *GroupTopicView) Optional[Count] { return t.LSOLag })
 }
@@ -26,8 +25,7 @@ func (g *GroupView) sum(lag func(*GroupTopicView) Optional[Count]) Optional[Coun
 	return sum
 }
 
-// LSOLagFor is the maximum over the partitions of all the group's
-// topics, as that of GroupTopicView over one's.
+// LSOLagFor returns the maximum over all the group's partitions; see GroupTopicView.
 func (g *GroupView) LSOLagFor() Optional[time.Duration] { return g.oldest(lsoAge) }
 
 // HWMLagFor is like LSOLagFor, up to the high watermark.

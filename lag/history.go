@@ -6,13 +6,12 @@ import (
 	"time"
 )
 
-// maxPoints bounds the points of one history. Points that no group needs any
-// more are dropped in any case; what a group far behind needs beyond this many
-// is thinned out, with gaps that grow with their age.
+// maxPoints limits the size of one history. Beyond it, points are thinned so that gaps
+// grow with age.
 const maxPoints = 128
 
-// clockTolerance is by how much the clock that dated a record may be ahead of
-// the exporter's before it counts as skewed.
+// clockTolerance is how far a record's timestamp may be ahead of the exporter's clock
+// before it counts as skewed.
 const clockTolerance = time.Second
 
 // A lookup that finds no new offset costs a token, so that a log with unordered
@@ -25,40 +24,33 @@ const (
 // minReach is the least width at which a search brackets an offset instead of finding it.
 const minReach = 5 * time.Second
 
-// history is what is known about when the offsets of one partition were
-// appended. It is fed by what the exporter saw itself (the log's end at a time)
-// and by what the broker's time index answered (the first offset whose record
-// has at least a timestamp), and says between which moments an offset was
-// appended.
+// history bounds the time at which each offset of a partition was appended. Its inputs
+// are the log end offsets that sweeps read and the results of timestamp lookups.
 //
-// What it was told it keeps as points, in the order of their offsets:
+// It stores points, sorted by offset:
 //
 //	                 before   after
 //	offsets ────────────▶┃     ┃◀──────────── offsets
 //	below the point:     ┃     ┃     at or above it:
 //	appended by then     ┃     ┃     appended no earlier
 //
-// An idle log has one point whose two moments move apart; a busy one has one
-// point a sweep, with both moments at the sweep.
+// An idle log has one point whose two times move apart. A busy log has one point per
+// sweep, with both times at that sweep.
 //
-// A log that loses its tail to a change of leader, and grows again, has other
-// records at the same offsets. What was said of the offsets at or above a point
-// stays true: what lies there now was appended later still. What was said of
-// those below it stays true only as far as nothing was cut off: below the high
-// watermark, which no leader that was in sync begins under (rule F5).
+// A log that is truncated in a leader change reuses offsets. A point's after bound
+// stays valid, because the new records are even younger. Its before bound stays valid
+// only below the HWM, since a clean election never truncates below that.
 //
-// A high watermark that is read alone tells nothing of what lies at or above it: the
-// log may reach further. Of a log whose end was never told it is all there is, and
-// counts as the end.
+// The HWM alone does not bound the offsets at or above it, because the log may extend
+// further. It stands in for the LEO only if the broker has never returned a LEO.
 type history struct {
 	points []point
 
-	// told: the log's end was told at least once.
-	told bool
+	// hasLEO is set once the broker has returned a LEO.
+	hasLEO bool
 
-	// durable is the high watermark as last read: what lies below it is not cut
-	// off, but by an unclean election. epoch is that of the leader who was asked
-	// last.
+	// durable is the last HWM. Only an unclean election truncates below it. epoch is the
+	// last leader epoch.
 	durable Offset
 	epoch   LeaderEpoch
 
@@ -67,36 +59,34 @@ type history struct {
 	refilled time.Time
 }
 
-// point is one piece of knowledge. Moments are Unix milliseconds.
+// point bounds append times around an offset. Times are Unix milliseconds.
 type point struct {
 	offset Offset
 
-	// before: what lies below the offset had been appended by then.
-	// after: what lies at or above it was appended then or later.
+	// Lower offsets were appended no later than before. This offset and higher ones were
+	// appended no earlier than after.
 	before, after int64
 
-	// exact: the record at offset is dated after, to the millisecond.
+	// exact means that after is the timestamp of the record at offset.
 	exact bool
 
-	// skewed: the record at offset is dated later than it was seen. All offsets
-	// behind it look as young, as the time index finds this one first.
+	// skewed means that the record's timestamp is later than its observation. Later
+	// offsets appear equally young, because the time index returns this record first.
 	skewed bool
 }
 
-// Dating is an answer of ListOffsets by timestamp: the first offset of a
-// partition whose record is not older than the timestamp, and the timestamp of
-// that record.
+// Dating is the result of a timestamp lookup: ListOffsets returns the first record
+// whose timestamp is at least Asked.
 type Dating struct {
 	Asked time.Time
-	// Offset is the offset that was found; unknown if every record below the
-	// high watermark is older.
+	// Offset is unknown if every record below the HWM is older than Asked.
 	Offset Optional[Offset]
 	Dated  time.Time // the record's timestamp; only where Offset is known
 }
 
-// see takes in that the log ended at an offset, no lower than the last point, at
-// some moment of a window; or, where least says so, that it reached at least as far.
-func (h *history) see(end Offset, within *Window, least bool) {
+// observe records that the log ended at end at some time within the window. With least,
+// end is only a lower bound. end must not be below the last point.
+func (h *history) observe(end Offset, within *Window, least bool) {
 	sent, answered := within.Sent.UnixMilli(), within.Answered.UnixMilli()
 	n := len(h.points)
 	if n == 0 && least {
@@ -109,22 +99,22 @@ func (h *history) see(end Offset, within *Window, least bool) {
 		}
 		if last.offset == end {
 			last.after = max(last.after, sent)
-			last.exact, last.skewed = false, false // of a record that may be gone
+			last.exact, last.skewed = false, false // the record may have been truncated
 			return
 		}
 		answered = max(answered, last.after)
 		sent = max(sent, last.after)
 	}
-	h.makeRoom()
+	h.reserve()
 	h.points = append(h.points, point{offset: end, before: answered, after: sent})
 	for len(h.points) > maxPoints {
 		h.thin()
 	}
 }
 
-// makeRoom ensures capacity for one more point. It first drops observed points that
-// interpolation reproduces, as far as ages stay accurate to an eighth.
-func (h *history) makeRoom() {
+// reserve ensures capacity for one more point. It first drops observed points that
+// interpolation reproduces, as long as ages stay accurate to an eighth.
+func (h *history) reserve() {
 	n := len(h.points)
 	if n < cap(h.points) {
 		return
@@ -158,15 +148,15 @@ func (p point) redundant(low, high point, now int64) bool {
 	return max(p.before, p.after)-onLine <= gap/8 && onLine-min(p.before, p.after) <= gap/8
 }
 
-// truncate takes in that since the last look the log may have been cut off at from
-// or above, and have grown again; by the moment now it reached as far as end.
+// truncate records that the log may have been truncated to from or above since the last
+// sweep. By now it had grown back to end.
 func (h *history) truncate(from, end Offset, now int64) {
 	i := h.at(from)
 	for n := len(h.points); n > 0 && h.points[n-1].offset > end; n-- {
 		h.points = h.points[:n-1]
 	}
 	if i >= 0 && i < len(h.points) && h.points[i].offset == from {
-		h.points[i].exact, h.points[i].skewed = false, false // of a record that may be gone
+		h.points[i].exact, h.points[i].skewed = false, false // the record may have been truncated
 	}
 	for i++; i < len(h.points); i++ {
 		p := &h.points[i]
@@ -175,8 +165,8 @@ func (h *history) truncate(from, end Offset, now int64) {
 	}
 }
 
-// at returns the place of the last point at or below an offset; −1 if there is
-// none. Between two points it adds one at the offset, which says what they say.
+// at returns the index of the last point at or below an offset, or −1. If the offset
+// lies between two points, it inserts a point with their bounds.
 func (h *history) at(offset Offset) int {
 	i := h.floor(offset)
 	if i < 0 || i+1 == len(h.points) || h.points[i].offset == offset {
@@ -187,10 +177,9 @@ func (h *history) at(offset Offset) int {
 	return i + 1
 }
 
-// date takes in an answer of the broker's time index. It returns false if the
-// answer dates a record later than it was seen here: then the clock of who
-// dated it is ahead of ours.
-func (h *history) date(d Dating) bool {
+// recordLookup applies a timestamp lookup. It returns false if the record's timestamp
+// is later than its observation, which means that the writer's clock is ahead.
+func (h *history) recordLookup(d Dating) bool {
 	if len(h.points) == 0 {
 		return true
 	}
@@ -199,7 +188,7 @@ func (h *history) date(d Dating) bool {
 	asked := d.Asked.UnixMilli()
 	offset, found := d.Offset.Get()
 	switch end := h.points[len(h.points)-1].offset; {
-	case !found: // below the high watermark: the index tells of nothing above it
+	case !found: // the lookup covers only offsets below the HWM
 		if i := h.at(h.durable); i >= 0 {
 			h.narrow(i, asked)
 		}
@@ -241,9 +230,8 @@ func (h *history) date(d Dating) bool {
 	return !known.skewed
 }
 
-// narrow takes in that what lies below a point had been appended by a moment.
-// The moment before which the points below it say that nothing was appended
-// stands.
+// narrow lowers the before bound of point i, but not below the previous point's after
+// bound.
 func (h *history) narrow(i int, before int64) {
 	p := &h.points[i]
 	if i > 0 {
@@ -252,7 +240,7 @@ func (h *history) narrow(i int, before int64) {
 	p.before = min(p.before, before)
 }
 
-// forgetBelow drops what nobody needs who asks about offset and above.
+// forgetBelow drops the points that are not needed for offset and above.
 func (h *history) forgetBelow(offset Offset) {
 	drop := 0
 	for drop+1 < len(h.points) && h.points[drop+1].offset <= offset {
@@ -263,8 +251,8 @@ func (h *history) forgetBelow(offset Offset) {
 	}
 }
 
-// thin drops the point whose loss leaves the shortest gap in relation to its
-// age. The first and the last stay.
+// thin drops the point that leaves the smallest gap relative to its age. It keeps the
+// first and last points.
 func (h *history) thin() {
 	now := h.points[len(h.points)-1].after
 	drop, least := 1, math.Inf(1)
@@ -277,15 +265,14 @@ func (h *history) thin() {
 	h.points = slices.Delete(h.points, drop, drop+1)
 }
 
-// span is a stretch of time in which something happened, and the moment in it
-// that is the best guess.
+// span is a time range with a best estimate.
 type span struct{ from, to, best int64 }
 
-// width is by how much the best guess may be wrong.
+// width returns the maximum error of the estimate.
 func (s span) width() time.Duration { return time.Duration(s.to-s.from) * time.Millisecond }
 
-// appended returns when an offset was appended; ok is false if that is not
-// bounded on both sides.
+// appended returns when an offset was appended. ok is false unless both bounds are
+// known.
 func (h *history) appended(offset Offset) (s span, ok bool) {
 	i := h.floor(offset)
 	if i < 0 || i+1 == len(h.points) {
@@ -301,14 +288,13 @@ func (h *history) appended(offset Offset) (s span, ok bool) {
 	s = span{from: low.after, to: max(low.after, high.before)}
 	part := float64(offset - low.offset)
 	if !low.exact {
-		part += 0.5 // as likely at the beginning of the stretch as at its end
+		part += 0.5 // assume the middle of the offset's interval
 	}
 	s.best = s.from + int64(part/float64(high.offset-low.offset)*float64(s.to-s.from))
 	return s, true
 }
 
-// floor returns the place of the last point at or below an offset; −1 if there
-// is none.
+// floor returns the index of the last point at or below an offset, or −1.
 func (h *history) floor(offset Offset) int {
 	// Most groups are near the end, where a scan causes fewer cache misses than bisection.
 	i := len(h.points) - 1
@@ -318,10 +304,9 @@ func (h *history) floor(offset Offset) int {
 	return i
 }
 
-// age returns how long ago an offset was appended, as of a moment. ok is false
-// while it is not known well enough: to two periods, or to an eighth of itself; and
-// where it is not plausible: clients date records as they like, and one that they
-// date so long ago was not appended then.
+// age returns the time from an offset's append until at. ok is false unless the age is
+// accurate to two periods or to an eighth. It is also false from plausibleAge on,
+// because clients can set arbitrary timestamps.
 func (h *history) age(offset Offset, at time.Time, period time.Duration) (age time.Duration, ok bool) {
 	s, bounded := h.appended(offset)
 	if !bounded {
@@ -331,15 +316,15 @@ func (h *history) age(offset Offset, at time.Time, period time.Duration) (age ti
 	return age, s.width() <= max(2*period, age/8) && age < plausibleAge
 }
 
-// age is how long ago the best guess was; never negative. It is in whole milliseconds,
-// like Kafka's timestamps: more digits would only make scrapes compress worse.
+// age returns the time since the best estimate, at least 0. It is in whole
+// milliseconds, like Kafka's timestamps: more digits would only make scrapes compress
+// worse.
 func (s span) age(at time.Time) time.Duration {
 	return max(0, at.Sub(time.UnixMilli(s.best))).Truncate(time.Millisecond)
 }
 
-// settled says whether there is nothing to ask about an offset: this exporter
-// saw it being appended, and knows when well enough, or the answers of the time
-// index about it are as fine as is worth a request.
+// settled reports whether an offset needs no further lookup. An age from lookups must
+// be accurate to a second or a sixteenth. An age from observation only has to be known.
 func (h *history) settled(offset Offset, at time.Time, period time.Duration) bool {
 	age, ok := h.age(offset, at, period)
 	if !ok || !h.points[h.floor(offset)].exact {
@@ -349,13 +334,12 @@ func (h *history) settled(offset Offset, at time.Time, period time.Duration) boo
 	return s.width() <= max(time.Second, age/16)
 }
 
-// probe returns the timestamp to ask the broker's time index for, so that the
-// answer tells most about when an offset was appended; ok is false if nothing
-// can be learnt, or too much was asked in vain.
+// probe returns the timestamp of the next lookup for an offset. ok is false if no
+// lookup can help or no tokens are left.
 //
-// The first question is for the oldest record. From then on a question is where
-// the offset would be if the log had grown evenly, or where the age is halved:
-// in turn, as the first finds its way fast on an even log, the second on any.
+// The first lookup finds the oldest record. Later ones alternate between linear
+// interpolation, which is fast on an evenly growing log, and bisection of the age,
+// which converges on any log.
 func (h *history) probe(offset Offset, at time.Time) (timestamp time.Time, ok bool) {
 	i := h.floor(offset)
 	if h.tokens <= 0 || i+1 == len(h.points) || i >= 0 && h.points[i].skewed {
@@ -396,7 +380,7 @@ func (h *history) stepBack(offset Offset, at time.Time) time.Time {
 	return time.UnixMilli(max(at.UnixMilli()-8*age, 0))
 }
 
-// refill gives back tokens for the time that has passed.
+// refill adds the tokens for the elapsed time.
 func (h *history) refill(at time.Time) {
 	if h.refilled.IsZero() {
 		h.tokens, h.refilled = maxTokens, at

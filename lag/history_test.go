@@ -53,7 +53,7 @@ func (h *history) learn(l *logbook, offset Offset, at time.Time, period time.Dur
 			return asked, skewed
 		}
 		asked++
-		if !h.date(l.find(timestamp)) {
+		if !h.recordLookup(l.find(timestamp)) {
 			skewed++
 		}
 	}
@@ -62,7 +62,7 @@ func (h *history) learn(l *logbook, offset Offset, at time.Time, period time.Dur
 const tick = 10 * time.Second
 
 // look takes in a look at a log whose records are all replicated.
-func (h *history) look(end Offset, at time.Time) { h.take(looked(0, end, end, at)) }
+func (h *history) look(end Offset, at time.Time) { h.record(looked(0, end, end, at)) }
 
 // looked is a partition as a sweep reads it, at one moment.
 func looked(epoch LeaderEpoch, highWatermark, end Offset, at time.Time) *Partition {
@@ -247,10 +247,10 @@ func TestHistory(t *testing.T) {
 			return second(1010)
 		}, 0, "13.125s"}, // the middle of the first of four records from second 995 to 1010
 		{"so does another leader where the record lies at the high watermark", func(h *history, l *logbook) time.Time {
-			h.take(looked(1, 5, 5, second(990)))
-			h.take(looked(1, 5, 9, second(1000)))
-			h.date(Dating{Asked: second(994), Offset: Known(Offset(5)), Dated: second(995)})
-			h.take(looked(2, 9, 9, second(1010)))
+			h.record(looked(1, 5, 5, second(990)))
+			h.record(looked(1, 5, 9, second(1000)))
+			h.recordLookup(Dating{Asked: second(994), Offset: Known(Offset(5)), Dated: second(995)})
+			h.record(looked(2, 9, 9, second(1010)))
 			return second(1010)
 		}, 5, "13.125s"},
 		{"F23: dated 90 s ahead of now: 0, never less", func(h *history, l *logbook) time.Time {
@@ -359,7 +359,7 @@ func TestHistoryOfATruncatedLog(t *testing.T) {
 				if c.dating > 0 && i == len(c.looks)-1 {
 					p.Datings = []Dating{{Asked: start.Add(time.Duration(c.dating) * time.Second)}}
 				}
-				h.take(p)
+				h.record(p)
 			}
 			got := "unknown"
 			if s, ok := h.appended(c.offset); ok {
@@ -396,10 +396,10 @@ func TestHistoryOfALogWhoseLeadersFail(t *testing.T) {
 				}
 			default:
 				p := looked(epoch, hwm, l.end(), now)
-				if h.told && rnd.IntN(4) == 0 {
+				if h.hasLEO && rnd.IntN(4) == 0 {
 					p.LogEnd = Reading{}
 				}
-				h.take(p)
+				h.record(p)
 				for o := range hwm {
 					if s, ok := h.appended(o); ok && (s.from > l.appended[o].UnixMilli() || s.to < l.appended[o].UnixMilli()) {
 						t.Fatalf("seed %d, step %d, offset %d: appended at %d, told [%d, %d]: %+v", seed, step, o, l.appended[o].UnixMilli(), s.from, s.to, h.points)

@@ -5,26 +5,23 @@ import (
 	"time"
 )
 
-// ProducerID is the id under which a producer's batches stand in the log.
+// ProducerID identifies a producer in record batches.
 type ProducerID int64
 
-// ProducerEpoch is the generation of a producer id. DescribeProducers answers
-// it with 32 bits.
+// ProducerEpoch is the epoch of a producer ID. DescribeProducers returns it as 32 bits.
 type ProducerEpoch int32
 
-// CoordinatorEpoch is the epoch of the coordinator that wrote a producer's last
-// end marker into a partition.
+// CoordinatorEpoch is the epoch of the coordinator that wrote a producer's last marker
+// to a partition.
 type CoordinatorEpoch int32
 
-// Lookup is what a sweep found out about a partition whose last stable offset
-// stands still. Its parts were read in the order of the fields, and those of
-// Transactions between them (docs/concepts/blocking-transactions.md).
+// Lookup holds what a sweep read about a stalled partition. The fields are read in
+// order, with Transactions between Producers and LastStable
+// (docs/concepts/blocking-transactions.md).
 type Lookup struct {
-	// Producers are producers of the partition, as the broker that answered
-	// this sweep's ListOffsets describes them: all that have an open
-	// transaction, and of the others at least those of WantedProducers, as far
-	// as the collector's limit goes. It is known when ProducersFailed is
-	// ReasonNone.
+	// Producers come from the broker that served this sweep's ListOffsets. They include
+	// every producer with an open transaction and, up to the collector's limit, those of
+	// WantedProducers. They are valid if ProducersFailed is ReasonNone.
 	Producers       []Producer
 	ProducersFailed Reason
 
@@ -32,18 +29,18 @@ type Lookup struct {
 	// an open transaction.
 	StartsUnreliable bool
 
-	// LastStable is the last stable offset, read once more from the same leader
-	// in the same epoch after all else. It is read when LastStableFailed is
-	// ReasonNone.
+	// LastStable is a second read of the LSO, from the same leader in the same epoch. It
+	// is valid if LastStableFailed is ReasonNone.
 	LastStable       Reading
 	LastStableFailed Reason
 
-	// Confirmed says whether the brokers agree on who leads the partition and who
-	// coordinates its transaction, asked after all else: ReasonNone when more than
-	// half of them told what the sweep went by and none told a newer leader epoch;
-	// ReasonLeaderChanged or ReasonCoordinatorUnavailable when one did;
-	// ReasonNotYetConfirmed when too few told. Empty where nobody was asked, as for
-	// all but those of Tracker.WantConfirmations.
+	// Confirmed is the result of checking the partition's leader and the coordinator
+	// against all brokers. It is empty unless Tracker.WantConfirmations requested the
+	// check.
+	//
+	//   - ReasonNone: a majority agreed and no broker had a newer leader epoch.
+	//   - ReasonLeaderChanged, ReasonCoordinatorUnavailable: a broker had a newer epoch.
+	//   - ReasonNotYetConfirmed: too few brokers responded.
 	Confirmed Reason
 }
 
@@ -51,10 +48,10 @@ type Lookup struct {
 type Producer struct {
 	ID               ProducerID
 	Epoch            ProducerEpoch
-	CoordinatorEpoch CoordinatorEpoch // −1 before its first end marker
+	CoordinatorEpoch CoordinatorEpoch // −1 before its first marker
 
-	// LastTimestamp is the timestamp of its last record, as the client made it,
-	// or of its end marker; zero where there is none.
+	// LastTimestamp is the timestamp of its last marker or record, or zero. Record
+	// timestamps come from the client.
 	LastTimestamp time.Time
 
 	// Start is the first offset of its open transaction; unknown if none is
@@ -62,79 +59,72 @@ type Producer struct {
 	Start Optional[Offset]
 }
 
-// Transactions is what coordinators answered about the producers of a sweep's
+// Transactions holds the coordinators' responses for the producers in a sweep's
 // Lookups.
 type Transactions struct {
-	// Found holds the transactions that a coordinator listed for one of the
-	// producer ids, by transactional id and coordinator.
+	// Found holds the transactions listed for those producer IDs, sorted by transactional
+	// ID and coordinator.
 	Found []Transaction
 
-	// Uncovered is why a producer id that is not found may be known to some
-	// coordinator all the same. It is ReasonNone only when every partition of
-	// __transaction_state has a leader and each of those leaders answered
-	// ListTransactions without an error and, where a holder's producer id was
-	// not found, spoke after that as the coordinator that has loaded the
-	// partition, in the leader epoch of Terms.
+	// Uncovered is why the listing may be incomplete. ReasonNone requires a successful
+	// ListTransactions from the leader of every partition of __transaction_state. If a
+	// blocker's producer ID was not found, each leader must also show afterwards that it
+	// has loaded its partition, in the leader epoch of Terms.
 	Uncovered Reason
 
-	// Unseen is why transactional ids may be hidden from this principal. It is
-	// ReasonNone only when DescribeTransactions of ids that were never used was
-	// answered with "not found" and not with a lack of rights, for as many ids as
-	// the cluster's ACLs tell apart. It is asked only when a holder's producer id
-	// was not found.
+	// Unseen is why ACLs may hide transactional IDs. ReasonNone requires
+	// DescribeTransactions to return "not found" for an unused ID in every class that the
+	// cluster's ACLs distinguish. The probe runs only if a blocker's producer ID was not
+	// found.
 	Unseen Reason
 
-	// Terms are the leaders of the partitions of __transaction_state, by
-	// partition, that answered for them. Known, where they are needed, when
-	// Uncovered and Unseen are ReasonNone.
+	// Terms are the responding leaders of __transaction_state, by partition. They are set
+	// if a proof needs them and both Uncovered and Unseen are ReasonNone.
 	Terms []Term
 }
 
-// Term is a leadership of a partition: nothing that its leader knows is lost or
-// loaded again within it.
+// Term is a partition's leader and leader epoch. A coordinator neither loses nor
+// reloads its state within one.
 type Term struct {
 	Leader BrokerID
-	Epoch  LeaderEpoch // −1 where the broker does not tell
+	Epoch  LeaderEpoch // −1 if the broker does not return it
 }
 
-// Transaction is one transactional id, as the coordinator that listed it
-// describes it.
+// Transaction is a transactional ID as described by the coordinator that listed it.
 type Transaction struct {
 	ID          string
-	Producer    ProducerID // for which it was listed
+	Producer    ProducerID // from ListTransactions
 	Coordinator BrokerID
 
-	// Displaced says that another broker leads the partition of
-	// __transaction_state that keeps the id, or none, as far as the sweep's
-	// Metadata knows: the coordinator has just taken office, or does not know yet
-	// that it has lost it, and its word is the older one. Where Metadata does not
-	// list that topic, it says that another broker lists the id as well, or may.
+	// Displaced means that, according to the sweep's Metadata, Coordinator does not lead
+	// the ID's coordinator partition. It is either newly elected or stale. If Metadata
+	// does not list __transaction_state, Displaced means that another broker lists or may
+	// list the ID too.
 	Displaced bool
 
-	// Undescribed is why the coordinator's description is not known; if it is
-	// not ReasonNone, all below is empty.
+	// Undescribed is why DescribeTransactions failed. Unless it is ReasonNone, the
+	// following fields are empty.
 	Undescribed Reason
 
 	State TransactionState
-	// Described is the producer id in the description. It is another than
-	// Producer when the id got a new one between the two answers.
+	// Described is the producer ID from DescribeTransactions. It differs from Producer if
+	// the ID changed between the two requests.
 	Described ProducerID
 	Start     Optional[time.Time] // by the coordinator's clock
 	Timeout   time.Duration
-	// Topics are the partitions that the coordinator lists: all of them while
-	// the transaction is Ongoing, those without an end marker while it is
-	// Prepare*, none otherwise. Topics that the principal may not describe are
-	// missing.
+	// Topics are the transaction's partitions: all in Ongoing, those without a marker in
+	// Prepare*, and none otherwise. Kafka omits topics that the principal may not
+	// describe.
 	Topics []TopicPartitions
-	// ScanPeriod is how often this coordinator looks for transactions that are
-	// past their timeout; unknown where it may not be read.
+	// ScanPeriod is how often the coordinator checks for timed-out transactions. It is
+	// unknown if the broker configuration cannot be read.
 	ScanPeriod Optional[time.Duration]
 }
 
-// TransactionState is a transaction's state in Kafka's words.
+// TransactionState is Kafka's name for the state of a transaction.
 type TransactionState string
 
-// The states in which a transaction holds partitions, or has let go of them.
+// The transaction states that the tracker distinguishes.
 const (
 	Empty          TransactionState = "Empty"
 	Ongoing        TransactionState = "Ongoing"
@@ -144,10 +134,10 @@ const (
 	CompleteAbort  TransactionState = "CompleteAbort"
 )
 
-// preparing says whether the outcome is decided and markers are on their way.
+// preparing reports whether the outcome is decided and markers are being written.
 func (s TransactionState) preparing() bool { return s == PrepareCommit || s == PrepareAbort }
 
-// ended says whether nothing is open for the coordinator.
+// ended reports whether the coordinator has no open transaction.
 func (s TransactionState) ended() bool {
 	return s == Empty || s == CompleteCommit || s == CompleteAbort
 }
@@ -158,22 +148,20 @@ type TopicPartitions struct {
 	Partitions []int32
 }
 
-// lists says whether the coordinator counts a partition to the transaction.
+// lists reports whether the transaction includes a partition.
 func (t *Transaction) lists(topic string, partition int32) bool {
 	return slices.ContainsFunc(t.Topics, func(l TopicPartitions) bool {
 		return l.Topic == topic && slices.Contains(l.Partitions, partition)
 	})
 }
 
-// empty says whether the coordinator lists no partition at all.
+// empty reports whether the transaction includes no partition.
 func (t *Transaction) empty() bool {
 	return !slices.ContainsFunc(t.Topics, func(l TopicPartitions) bool { return len(l.Partitions) > 0 })
 }
 
-// Pinned returns the partition's last stable offset and log start as views
-// report them, and whether the sweep proved the last stable offset to be below
-// the high watermark. It returns known false where the readings say nothing of
-// that.
+// Pinned returns the LSO and log start offset as a view reports them, and whether LSO <
+// HWM. known is false if the offsets are missing or inconsistent.
 func (p *Partition) Pinned() (lso Offset, logStart Optional[Offset], below, known bool) {
 	var v PartitionView
 	v.setOffsets(p)
@@ -181,10 +169,9 @@ func (p *Partition) Pinned() (lso Offset, logStart Optional[Offset], below, know
 	return lso, v.LogStart, known && lso < v.HighWatermark.value, known
 }
 
-// WantedProducers returns the ids that coordinators are to be asked about: that
-// of the producer that holds the last stable offset, and true; or, where an end
-// marker above the high watermark holds it, those of the producers without an
-// open transaction, and false.
+// WantedProducers returns the producer IDs to look up at the coordinators. If a
+// producer holds the LSO, it returns that ID and true. If an unreplicated marker holds
+// it, it returns the producers without an open transaction and false.
 func (p *Partition) WantedProducers() (ids []ProducerID, holder bool) {
 	if p.Lookup == nil || p.Lookup.ProducersFailed != ReasonNone {
 		return nil, false
@@ -192,9 +179,9 @@ func (p *Partition) WantedProducers() (ids []ProducerID, holder bool) {
 	lso, logStart, _, _ := p.Pinned()
 	first, hold := p.Lookup.holder(lso, logStart)
 	switch hold {
-	case holdsByProducer:
+	case heldByProducer:
 		return []ProducerID{first.ID}, true
-	case holdsByMarker:
+	case heldByMarker:
 		for i := range p.Lookup.Producers {
 			if q := &p.Lookup.Producers[i]; !q.Start.known {
 				ids = append(ids, q.ID)
@@ -204,24 +191,23 @@ func (p *Partition) WantedProducers() (ids []ProducerID, holder bool) {
 	return ids, false
 }
 
-// hold is what producers say about what holds a last stable offset.
-type hold int
+// holdKind is the cause of a stalled LSO according to DescribeProducers.
+type holdKind int
 
 const (
-	// holdsByMarker: no transaction is open at the last stable offset, so that
-	// it waits for an end marker to be replicated.
-	holdsByMarker hold = iota
-	// holdsByProducer: the transaction with the smallest start offset does.
-	holdsByProducer
-	// holdsNotThis: the answer is from another moment than the offsets.
-	holdsNotThis
+	// heldByMarker: no transaction is open at the LSO, so it waits for a marker to
+	// replicate.
+	heldByMarker holdKind = iota
+	// heldByProducer: the open transaction with the lowest start offset holds the LSO.
+	heldByProducer
+	// holdStale: the response does not match the offsets.
+	holdStale
 )
 
-// holder returns the producer with the smallest open start offset, nil if no
-// transaction is open, and what it has to do with a last stable offset. A start
-// below that is right only where retention or DeleteRecords has moved the
-// offset to the log start.
-func (l *Lookup) holder(lso Offset, logStart Optional[Offset]) (*Producer, hold) {
+// holder returns the producer with the lowest open start offset, or nil, and the cause
+// of the stall. A start offset below the LSO is valid only if retention or
+// DeleteRecords moved the LSO to the log start offset.
+func (l *Lookup) holder(lso Offset, logStart Optional[Offset]) (*Producer, holdKind) {
 	var first *Producer
 	for i := range l.Producers {
 		p := &l.Producers[i]
@@ -231,15 +217,15 @@ func (l *Lookup) holder(lso Offset, logStart Optional[Offset]) (*Producer, hold)
 	}
 	switch start, known := logStart.Get(); {
 	case first == nil || first.Start.value > lso:
-		return first, holdsByMarker
+		return first, heldByMarker
 	case first.Start.value == lso || known && lso == start:
-		return first, holdsByProducer
+		return first, heldByProducer
 	default:
-		return first, holdsNotThis
+		return first, holdStale
 	}
 }
 
-// producer returns a producer by its id; nil if it is not known.
+// producer returns a producer by ID, or nil.
 func (l *Lookup) producer(id ProducerID) *Producer {
 	for i := range l.Producers {
 		if l.Producers[i].ID == id {

@@ -2,16 +2,16 @@ package lag
 
 import "time"
 
-// partitionMemory is what is remembered of one partition.
-type partitionMemory struct {
+// partitionTracker is the state of one partition.
+type partitionTracker struct {
 	number int32
 
 	// The offsets as last published, for regressions.
 	logStart, lastStable, highWatermark, logEnd Optional[Offset]
 	regressions                                 Regressions
 
-	// read is when the last sweep read the last stable offset, zero if it did
-	// not: the interval that begins there is judged by below.
+	// read is when the previous sweep read the LSO, or zero if it did not. below applies
+	// to the interval that starts then.
 	read        time.Time
 	below       bool
 	belowFor    time.Duration
@@ -20,28 +20,27 @@ type partitionMemory struct {
 	stall Stall
 
 	// blocker is nil while no transaction was found to hold the partition.
-	blocker *blockerMemory
+	blocker *blockerTracker
 	holder  *holder
 
 	// recordFrom is the highest offset from which a Fetch found a committed record.
 	recordFrom Optional[Offset]
 
-	// history is nil until a group has a commit here. readAt is the moment of
-	// which ages are told: when the sweep under way read the last stable offset.
-	// needed is the lowest position of a group in the sweep neededIn.
+	// history is nil until a group has a committed offset here. readAt is when the
+	// current sweep read the LSO, and ages refer to it. needed is the lowest group
+	// position in sweep neededIn.
 	history  *history
 	readAt   time.Time
 	needed   Offset
 	neededIn uint64
 }
 
-// observe takes a partition of a sample that ended at a time and returns its
-// view. It returns false, and a view without offsets, when the offsets
-// contradict each other.
-func (m *partitionMemory) observe(p *Partition, ended time.Time, period time.Duration) (PartitionView, bool) {
+// observe applies one partition of a sample and returns its view. If the offsets are
+// inconsistent, it returns false and a view without offsets.
+func (m *partitionTracker) observe(p *Partition, ended time.Time, period time.Duration) (PartitionView, bool) {
 	view := PartitionView{Number: p.Number, Leader: p.Leader, Replicas: p.Replicas, InSync: p.InSync, Preferred: p.Preferred}
 	consistent := view.setOffsets(p)
-	m.regress(&view)
+	m.countRegressions(&view)
 
 	lso, read := view.LastStable.Get()
 	if !read {
@@ -62,7 +61,7 @@ func (m *partitionMemory) observe(p *Partition, ended time.Time, period time.Dur
 }
 
 // recordFetches keeps what one group's Fetch proves for all groups further behind.
-func (m *partitionMemory) recordFetches(fetches []Fetch, lso Offset) {
+func (m *partitionTracker) recordFetches(fetches []Fetch, lso Offset) {
 	if m.recordFrom.value >= lso {
 		m.recordFrom = Optional[Offset]{} // the log was truncated
 	}
@@ -74,17 +73,16 @@ func (m *partitionMemory) recordFetches(fetches []Fetch, lso Offset) {
 }
 
 // hasRecordFrom reports whether a committed record was seen at or after an offset.
-func (m *partitionMemory) hasRecordFrom(offset Offset) bool {
+func (m *partitionTracker) hasRecordFrom(offset Offset) bool {
 	return m != nil && m.recordFrom.known && offset <= m.recordFrom.value
 }
 
-// setOffsets fills in the offsets as they are reported (docs/concepts/sweeps.md):
-// log start and high watermark as read, the last stable offset between them,
-// the log end not below the high watermark. A DeleteRecords inside a batch can
-// leave the broker's last stable offset below the log start; one that was read
-// after the high watermark may lie above it. It returns false, and sets
-// nothing, if the log starts above the high watermark or the log end: then
-// the log was truncated or replaced between the reads.
+// setOffsets clamps the offsets so that log start ≤ LSO ≤ HWM ≤ LEO
+// (docs/concepts/sweeps.md). DeleteRecords inside a batch can leave the LSO below the
+// log start offset, and an LSO read after the HWM can exceed it.
+//
+// It returns false and sets nothing if the log start offset exceeds the HWM or the LEO.
+// The log was then truncated or replaced between the reads.
 func (p *PartitionView) setOffsets(read *Partition) bool {
 	start := offsetOf(read.LogStart)
 	hwm := offsetOf(read.HighWatermark)
@@ -103,13 +101,13 @@ func (p *PartitionView) setOffsets(read *Partition) bool {
 	if hwm.known {
 		lso.value = min(lso.value, hwm.value)
 	} else {
-		lso = Optional[Offset]{} // nothing says that it is not above
+		lso = Optional[Offset]{} // it cannot be clamped without the HWM
 	}
 	p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd = start, lso, hwm, end
 	return true
 }
 
-// offsetOf returns a reading's offset. Negative answers are no offsets.
+// offsetOf returns a reading's offset. A negative offset is unknown.
 func offsetOf(r Reading) Optional[Offset] {
 	if !r.OK() || r.Offset < 0 {
 		return Optional[Offset]{}
@@ -117,8 +115,8 @@ func offsetOf(r Reading) Optional[Offset] {
 	return Known(r.Offset)
 }
 
-// regress counts the offsets that went back and remembers them all.
-func (m *partitionMemory) regress(v *PartitionView) {
+// countRegressions counts the offsets that decreased and stores the new values.
+func (m *partitionTracker) countRegressions(v *PartitionView) {
 	for _, o := range []struct {
 		last  *Optional[Offset]
 		now   Optional[Offset]
@@ -140,10 +138,9 @@ func (m *partitionMemory) regress(v *PartitionView) {
 	v.Regressions = m.regressions
 }
 
-// closeInterval ends the interval that the last sweep began, if it read the
-// partition. One that is longer than three periods is not judged: nobody
-// watched what happened in it.
-func (m *partitionMemory) closeInterval(at time.Time, period time.Duration) {
+// closeInterval ends the interval that the previous sweep started, if any. An interval
+// longer than three periods counts as unobserved.
+func (m *partitionTracker) closeInterval(at time.Time, period time.Duration) {
 	if !m.read.IsZero() {
 		if d := at.Sub(m.read); d > 0 && d <= intervalPeriods*period {
 			m.observedFor += d

@@ -6,16 +6,14 @@ import (
 	"time"
 )
 
-// offsetsTopic keeps the commits of all groups.
+// offsetsTopic stores the committed offsets of all groups.
 const offsetsTopic = "__consumer_offsets"
 
-// pendingMemory is what is remembered of a commit in a transaction that has not
-// ended.
-type pendingMemory struct {
+// pendingTracker tracks an offset commit in an open transaction.
+type pendingTracker struct {
 	since time.Time
-	// until is the high watermark of the group's partition of
-	// __consumer_offsets when the commit was seen first: once its last stable
-	// offset has come this far, a pending commit is another one.
+	// until is the HWM of the group's coordinator partition when the commit was first
+	// seen. Once the LSO reaches it, any pending commit belongs to a new transaction.
 	until Offset
 	// committed is the stable offset at that time. Where __consumer_offsets is hidden,
 	// a change of it is the only sign of a new transaction.
@@ -23,13 +21,12 @@ type pendingMemory struct {
 	seen      uint64 // the last sweep that saw it
 }
 
-// judgePending fills in the group's pending commits, and since when they are
-// there.
-func (t *Tracker) judgePending(view *View, s *Sample, g *Group, v *GroupView) {
+// observePending fills in the group's pending offset commits and their ages.
+func (t *Tracker) observePending(view *View, s *Sample, g *Group, v *GroupView) {
 	m := t.groups[g.Name]
 	pending, known := g.Pending.Get()
 	if !known || m == nil {
-		return // what is remembered stays
+		return // keep the state
 	}
 	log := t.offsetsPartition(view, g)
 	for i := range pending {
@@ -38,14 +35,14 @@ func (t *Tracker) judgePending(view *View, s *Sample, g *Group, v *GroupView) {
 			p, before := m.pending[key]
 			committed := g.committed(key)
 			if !before || log == nil && committed != p.committed || log != nil && log.LastStable.known && log.LastStable.value >= p.until {
-				p = pendingMemory{since: s.Ended, committed: committed}
+				p = pendingTracker{since: s.Ended, committed: committed}
 				if log != nil {
 					p.until = log.HighWatermark.value
 				}
 			}
 			p.seen = t.sweeps
 			if m.pending == nil {
-				m.pending = make(map[topicPartition]pendingMemory)
+				m.pending = make(map[topicPartition]pendingTracker)
 			}
 			m.pending[key] = p
 			v.Pending = append(v.Pending, PendingCommit{key.topic, key.partition, s.Ended.Sub(p.since)})
@@ -74,8 +71,8 @@ func (g *Group) committed(key topicPartition) Optional[Offset] {
 	return Optional[Offset]{}
 }
 
-// offsetsPartition returns the partition that keeps the group's commits; nil if
-// it is not known.
+// offsetsPartition returns the group's partition of __consumer_offsets, or nil if it is
+// unknown.
 func (t *Tracker) offsetsPartition(view *View, g *Group) *PartitionView {
 	if g.OffsetsLog != nil {
 		log := &PartitionView{}

@@ -2,54 +2,48 @@ package lag
 
 import "time"
 
-// Sample is what one sweep read from one cluster, and no more: what was not
-// read is absent, with the reason in Missed. A Tracker keeps nothing of a
-// sample but its numbers; it never changes one.
+// Sample holds the data that one sweep read from a cluster. Data that was not read is
+// absent, with the reason in Missed. A Tracker neither retains nor modifies a sample.
 type Sample struct {
-	// Started is when the sweep began, Ended when it had read all it would.
+	// Started and Ended are the sweep's start and end times.
 	Started, Ended time.Time
 
-	// Cluster is known when the sweep's Metadata request was answered. When it
-	// was not, Topics and Groups are empty, which says nothing about what
-	// exists, and Failure says why.
+	// Cluster is known if the Metadata request succeeded. Otherwise Topics and Groups are
+	// empty and Failure holds the error.
 	Cluster Optional[Cluster]
 
-	// Topics holds every topic that Metadata listed, by name, in order.
+	// Topics holds every topic that Metadata listed, sorted by name.
 	Topics []Topic
 
-	// Groups holds every group that was listed, by name, in order. A group
-	// whose coordinator did not answer is not among them.
+	// Groups holds every listed group, sorted by name. It omits groups whose coordinator
+	// did not respond.
 	Groups []Group
 
-	// Transactions is what coordinators answered about partitions with a Lookup;
-	// nil if there was nothing to ask them.
+	// Transactions holds the coordinators' responses for partitions with a Lookup. It is
+	// nil if no request was needed.
 	Transactions *Transactions
 
-	// TransactionRecords are the records that were appended to
-	// __transaction_state since the sweep before; those of one transactional id
-	// in their order.
+	// TransactionRecords are the records appended to __transaction_state since the
+	// previous sweep. They are in log order for each transactional ID.
 	TransactionRecords []TransactionRecord
 
-	// Census is the last census of transactional ids; nil if there is none that
-	// still counts.
+	// Census is the latest listing of transactional IDs, or nil if there is none or it
+	// has expired.
 	Census *Census
 
-	// Audit is the last audit that had ended when the sweep ended; nil if none
-	// had.
+	// Audit is the latest finished audit, or nil.
 	Audit *Audit
 
 	// Storage holds replica offsets and log directories, if they are collected.
 	Storage Storage
 
-	// Missed counts what should have been read and was not.
+	// Missed lists the collection errors.
 	Missed []Miss
 
-	// Failure is why the sweep could read nothing at all, a line for each address
-	// that was asked; empty otherwise.
+	// Failure is set if the sweep read nothing. It has one line per address tried.
 	Failure string
 
-	// Offsetless is why no offset of any partition could be read, though they
-	// were asked for, a line for each leader; empty otherwise.
+	// Offsetless is set if every offset request failed. It has one line per leader.
 	Offsetless string
 
 	// Unmatched lists the filters and scopes that selected nothing.
@@ -77,8 +71,8 @@ type Topic struct {
 	ID       TopicID
 	Internal bool
 
-	// Unreadable says that Metadata answered an error in place of the topic's
-	// partitions, so that Partitions says nothing about which exist.
+	// Unreadable means that Metadata returned an error for the topic, so its partitions
+	// are unknown.
 	Unreadable bool
 
 	// Partitions is ordered by number.
@@ -94,21 +88,18 @@ type Partition struct {
 	InSync      int
 	Preferred   BrokerID // the first of the replicas; NoBroker: there are none
 
-	// The four offsets, read in this order (docs/concepts/sweeps.md): log start and
-	// commits, high watermark, last stable offset, log end offset. All were
-	// answered by the same leader in the same leader epoch, but for the log
-	// start, which may come from the leader before.
+	// The offsets are read in this order (docs/concepts/sweeps.md): log start offset and
+	// committed offsets, HWM, LSO, LEO. They come from one leader in one leader epoch,
+	// except that the log start offset may come from the previous leader.
 	LogStart, HighWatermark, LastStable, LogEnd Reading
 
-	// Lookup is what was found out about what holds the last stable offset; nil
-	// if it was not looked into.
+	// Lookup is the result of the blocker lookup, or nil if there was none.
 	Lookup *Lookup
 
-	// Datings are what the broker's time index answered for Wants.Dates, in the
-	// order of the questions.
+	// Datings are the results for Tracker.WantDates, in request order.
 	Datings []Dating
 
-	// Fetches are what was found for Wants.Fetches.
+	// Fetches are the results for Tracker.WantFetches.
 	Fetches []Fetch
 }
 
@@ -118,38 +109,37 @@ type Group struct {
 	Type         GroupType
 	ProtocolType string // "consumer", "connect", "" for groups that only commit
 	Coordinator  BrokerID
-	State        string // in Kafka's words; empty where unknown
+	State        string // Kafka's group state; empty if unknown
 
-	// Members is the number of members. It is known when the group was
-	// described; MemberList then says who they are, in the order of the answer.
+	// Members is known if the group was described. MemberList is in response order.
 	Members    Optional[int]
 	MemberList []Member
 
-	// Assignment is which partitions members are assigned, by topic. It is known
-	// when the group was described, but for a classic group in a rebalance; it
-	// is known and empty for groups whose protocol does not assign partitions.
+	// Assignment holds the assigned partitions, sorted by topic. It is known if the group
+	// was described, except for a rebalancing classic group. It is known and empty if the
+	// group's protocol does not assign partitions.
 	Assignment Optional[[]TopicAssignment]
 
-	// CommitsRead says that the group's committed offsets were read.
+	// CommitsRead reports whether the group's committed offsets were read.
 	CommitsRead bool
 
-	// Commits holds the group's commits, by topic, in order.
+	// Commits holds the committed offsets, sorted by topic.
 	Commits []TopicCommits
 
-	// OffsetsPartition is the partition of __consumer_offsets that keeps the
-	// group's commits; unknown where the topic is not read.
+	// OffsetsPartition is the group's partition of __consumer_offsets. It is unknown if
+	// that topic is not read.
 	OffsetsPartition Optional[int32]
 
 	// OffsetsLog is that partition, which a scope leaves out of Sample.Topics. It may
 	// be nil.
 	OffsetsLog *Partition
 
-	// Pending holds the partitions for which the group has a commit in a
-	// transaction that has not ended, by topic. It is known when they were asked
-	// for, and known and empty when OffsetsPartition holds no open transaction.
+	// Pending holds the partitions with an offset commit in an open transaction, sorted
+	// by topic. It is known if it was requested, and known and empty if OffsetsPartition
+	// has no open transaction.
 	Pending Optional[[]TopicPartitions]
 
-	// Shares is where a share group is, by topic; known when it was read.
+	// Shares holds a share group's offsets, sorted by topic.
 	Shares Optional[[]TopicShares]
 }
 
@@ -158,62 +148,60 @@ type Member struct {
 	ID         string
 	InstanceID string // of a static member (KIP-345); empty otherwise
 	ClientID   string
-	Host       string // as Kafka has it, "/10.1.2.3"
+	Host       string // in Kafka's format: "/10.1.2.3"
 }
 
-// TopicAssignment is which partitions of one topic the members of a group are
-// assigned.
+// TopicAssignment holds a group's assigned partitions of one topic.
 type TopicAssignment struct {
 	Topic      string
 	Partitions []AssignedPartition // by number
 }
 
-// AssignedPartition is a partition that a group has assigned.
+// AssignedPartition is a partition that is assigned to a member.
 type AssignedPartition struct {
 	Partition int32
-	// Member is the owner's place in Group.MemberList; while it is on its way,
-	// −1 − the place of its next owner.
+	// Member is the owner's index in Group.MemberList. While the partition moves to the
+	// member with index i, it is −1 − i.
 	Member int
 }
 
-// TopicShares is where a share group is in one topic (KIP-932).
+// TopicShares holds a share group's offsets on one topic (KIP-932).
 type TopicShares struct {
 	Topic      string
 	Partitions []SharePartition // by number
 }
 
-// SharePartition is where a share group is in one partition, as the broker
-// answers it (DescribeShareGroupOffsets). Both values are unknown before the
-// first acknowledgement.
+// SharePartition is one partition of a DescribeShareGroupOffsets response. Both values
+// are unknown before the first acknowledgement.
 type SharePartition struct {
 	Partition int32
-	// Start is the share-partition start offset: everything below it is done.
+	// Start is the share-partition start offset. All records below it are processed.
 	Start Optional[Offset]
-	// Lag is the broker's own figure, against the high watermark. It is not high
-	// watermark − Start: what is done above Start does not count.
+	// Lag is computed by the broker. It is HWM − Start, less the records processed above
+	// Start.
 	Lag Optional[Count]
 }
 
-// GroupType is the kind of protocol that a group speaks, in Kafka's words.
+// GroupType is Kafka's name for a group's protocol.
 type GroupType string
 
 // The group types of Kafka 4.
 const (
 	Classic       GroupType = "classic"
 	ConsumerGroup GroupType = "consumer" // KIP-848
-	ShareGroup    GroupType = "share"    // KIP-932; has no commits
+	ShareGroup    GroupType = "share"    // KIP-932; has no committed offsets
 	StreamsGroup  GroupType = "streams"  // KIP-1071
-	UnknownGroup  GroupType = ""         // the broker does not tell (before ListGroups v5)
+	UnknownGroup  GroupType = ""         // before ListGroups v5
 )
 
-// TopicCommits holds the commits of one group on one topic.
+// TopicCommits holds a group's committed offsets on one topic.
 type TopicCommits struct {
 	Topic      string
 	Partitions []Commit // by partition
 }
 
-// Commit is one committed offset. A partition whose offset could not be read
-// has an unknown one; a partition without a commit has no Commit.
+// Commit is one committed offset. Offset is unknown if it could not be read. A
+// partition without a committed offset has no Commit.
 type Commit struct {
 	Partition int32
 	Offset    Optional[Offset]

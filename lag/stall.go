@@ -2,18 +2,16 @@ package lag
 
 import "time"
 
-// Stall is since when a last stable offset has been seen to stand still below
-// the high watermark (docs/concepts/blocking-transactions.md). The zero value is one that does not.
+// Stall tracks how long an LSO has stayed unchanged below the HWM
+// (docs/concepts/blocking-transactions.md). The zero value is not stalled.
 type Stall struct {
 	since time.Time // zero while there is none
 	at    Offset
 }
 
-// Observe takes what a sweep read: the last stable offset as it is reported,
-// the log start if that was read, whether the offset is proven to be below the
-// high watermark, and when it was answered. A move to the log start is none:
-// retention and DeleteRecords push the offset along under the same open
-// transaction. Observe returns whether a stall begins here.
+// Observe records the LSO read at a time and reports whether a new stall begins. below
+// means LSO < HWM. A move to the log start offset continues the stall, because
+// retention and DeleteRecords advance the LSO while the same transaction stays open.
 func (s *Stall) Observe(lso Offset, logStart Optional[Offset], below bool, at time.Time) (begins bool) {
 	switch start, known := logStart.Get(); {
 	case !below:
@@ -26,7 +24,7 @@ func (s *Stall) Observe(lso Offset, logStart Optional[Offset], below bool, at ti
 	return begins
 }
 
-// Lasted is how long the stall has lasted at a time; 0 if there is none.
+// Lasted returns the duration of the stall at a time, or 0.
 func (s *Stall) Lasted(at time.Time) time.Duration {
 	if s.since.IsZero() {
 		return 0

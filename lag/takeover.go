@@ -23,20 +23,20 @@ const (
 // checkpoint, and only the name tells that from two producers that never get to write.
 var pooledID = regexp.MustCompile(`-\d+-\d+$`)
 
-// takeoverMemory finds initializations of transactional IDs that another producer
+// takeoverTracker finds initializations of transactional IDs that another producer
 // was using.
 //
 // The transaction log has no record of a fenced producer, only of the InitProducerId
 // request that fenced it. A pooling sink such as Flink's also initializes IDs that
 // it has just used. It differs in that it initializes its next ID while the
 // transaction is still open, and then commits.
-type takeoverMemory struct {
+type takeoverTracker struct {
 	inUse       map[string]time.Time // by ID: when it was last seen in use
 	initialized map[string]time.Time // by application: its last initialization
 }
 
 // observe returns the application of each takeover among the records of a sweep.
-func (m *takeoverMemory) observe(records []TransactionRecord, now time.Time) []string {
+func (m *takeoverTracker) observe(records []TransactionRecord, now time.Time) []string {
 	maps.DeleteFunc(m.inUse, func(_ string, at time.Time) bool { return now.Sub(at) > takeoverWithin })
 	maps.DeleteFunc(m.initialized, func(_ string, at time.Time) bool { return now.Sub(at) > initializationRetention })
 	// The records of different IDs come from different partitions, in no order.
@@ -70,7 +70,7 @@ func (m *takeoverMemory) observe(records []TransactionRecord, now time.Time) []s
 
 // handedOver reports whether the application initialized another ID while the
 // completed transaction was open.
-func (m *takeoverMemory) handedOver(completed *TransactionRecord, initializations []*TransactionRecord) bool {
+func (m *takeoverTracker) handedOver(completed *TransactionRecord, initializations []*TransactionRecord) bool {
 	return m.initialized[completed.Application].After(completed.Start) ||
 		slices.ContainsFunc(initializations, func(r *TransactionRecord) bool {
 			return r.ID != completed.ID && r.Appended.After(completed.Start) && r.Appended.Sub(completed.Appended) < coordinatorSkew

@@ -2,9 +2,8 @@ package lag
 
 import "time"
 
-// end returns the log's end as the history counts it, and when it was read: the
-// log end, or the high watermark where the broker does not tell that; least says
-// that the log may reach further. Without either, within is nil.
+// end returns the LEO and when it was read. Without a LEO it returns the HWM and sets
+// least. Without either, within is nil.
 func (p *Partition) end() (end Offset, within *Window, least bool) {
 	hwm, leo := offsetOf(p.HighWatermark), offsetOf(p.LogEnd)
 	switch {
@@ -17,35 +16,33 @@ func (p *Partition) end() (end Offset, within *Window, least bool) {
 	}
 }
 
-// take takes in what a sweep read of a partition, and returns how many of the
-// answers dated a record later than it was seen.
-func (h *history) take(p *Partition) (skewed int) {
+// record applies one partition of a sample and returns the number of skewed timestamps.
+func (h *history) record(p *Partition) (skewed int) {
 	end, within, least := p.end()
 	if within == nil {
 		return 0
 	}
 	h.refill(within.Answered)
-	if !least && !h.told {
-		h.points, h.told = h.points[:0], true // the high watermarks of before were no ends
+	if !least && !h.hasLEO {
+		h.points, h.hasLEO = h.points[:0], true // the earlier points were HWMs, not LEOs
 	}
 	back := !least && len(h.points) > 0 && h.points[len(h.points)-1].offset > end
-	h.follow(p, end, back, within.Answered.UnixMilli())
+	h.trackTruncation(p, end, back, within.Answered.UnixMilli())
 	if n := len(h.points); n == 0 || h.points[n-1].offset <= end {
-		h.see(end, within, least && h.told)
+		h.observe(end, within, least && h.hasLEO)
 	}
 	for _, d := range p.Datings {
-		if !h.date(d) {
+		if !h.recordLookup(d) {
 			skewed++
 		}
 	}
 	return skewed
 }
 
-// follow takes in who leads the partition and how far its log is durable. What
-// was seen above the high watermark may be gone with the leader, or is where the
-// log's end went back. A high watermark that goes back says that an election was
-// unclean: then nothing tells how much is gone.
-func (h *history) follow(p *Partition, end Offset, back bool, now int64) {
+// trackTruncation invalidates the points that a truncation may affect. After a leader
+// change or a drop of the LEO, those are the points above the HWM. A drop of the HWM
+// means an unclean election, which can affect any point.
+func (h *history) trackTruncation(p *Partition, end Offset, back bool, now int64) {
 	hwm := offsetOf(p.HighWatermark)
 	switch {
 	case end < h.durable || hwm.known && hwm.value < h.durable:
@@ -61,7 +58,7 @@ func (h *history) follow(p *Partition, end Offset, back bool, now int64) {
 }
 
 // setAges fills in how long ago the next unread record was appended.
-func (r *GroupPartitionView) setAges(s *standing, h *history, at time.Time, period time.Duration) {
+func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, period time.Duration) {
 	position := s.position()
 	switch {
 	case s.committed >= s.highWatermark:
@@ -82,17 +79,17 @@ func (r *GroupPartitionView) setAges(s *standing, h *history, at time.Time, peri
 	}
 }
 
-// rowAge is one age of a row, and whether nothing is readable there.
+// rowAge returns one time lag of a row, and whether the row has nothing to read.
 type rowAge func(*GroupPartitionView) (age Optional[time.Duration], nothing bool)
 
-// oldest is the greatest of the ages of rows. Rows on which nothing is readable
-// have none. It is unknown if one is unknown, or if none has one.
+// oldest accumulates the maximum time lag of rows, ignoring those with nothing to read.
+// The result is unknown if any time lag is unknown or no row has one.
 type oldest struct {
 	greatest Optional[time.Duration]
 	unknown  bool
 }
 
-// add takes in rows.
+// add includes rows in the maximum.
 func (o *oldest) add(rows []GroupPartitionView, age rowAge) {
 	for i := range rows {
 		a, nothing := age(&rows[i])
@@ -104,7 +101,7 @@ func (o *oldest) add(rows []GroupPartitionView, age rowAge) {
 	}
 }
 
-// age is the greatest age.
+// age returns the maximum.
 func (o *oldest) age() Optional[time.Duration] {
 	if o.unknown {
 		return Optional[time.Duration]{}
@@ -112,21 +109,19 @@ func (o *oldest) age() Optional[time.Duration] {
 	return o.greatest
 }
 
-// maxAge is the greatest of the ages of a topic's partitions.
+// maxAge returns the maximum time lag of a topic's partitions.
 func maxAge(rows []GroupPartitionView, age rowAge) Optional[time.Duration] {
 	var o oldest
 	o.add(rows, age)
 	return o.age()
 }
 
-// lsoAge is the row's age up to the last stable offset, and whether nothing is
-// readable up to there.
+// lsoAge is the rowAge up to the LSO.
 func lsoAge(r *GroupPartitionView) (age Optional[time.Duration], nothing bool) {
 	return r.LSOLagFor, r.LSOLag == Known(Count(0)) || r.Readable == Known(Count(0))
 }
 
-// hwmAge is the row's age up to the high watermark, and whether nothing is
-// readable up to there.
+// hwmAge is the rowAge up to the HWM.
 func hwmAge(r *GroupPartitionView) (age Optional[time.Duration], nothing bool) {
 	return r.HWMLagFor, r.HWMLag == Known(Count(0)) || r.recordless
 }

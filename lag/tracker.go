@@ -1,12 +1,14 @@
-// Package lag turns samples of a cluster into views: offsets, lags, sums and
-// the history that they need. It is the arithmetic of docs/concepts/offsets-and-lag.md and
-// nothing else: no clock, goroutine, I/O, Kafka client or Prometheus.
+// Package lag turns samples of a cluster into views: offsets, lags, group states and
+// blockers (docs/concepts/offsets-and-lag.md). It uses no clock, goroutine, I/O, Kafka
+// client or Prometheus library. Package collector reads samples, and packages metrics
+// and web render views.
 //
-// It promises: log start ≤ last stable ≤ high watermark ≤ log end in every
-// view; no lag is ever negative; a sum that lacks a part is absent; what a
-// sample does not hold is unknown, never 0, −1 or the value before. It leaves
-// out how a sample is read (package collector) and how a view looks (packages
-// metrics and web).
+// Every view satisfies these invariants:
+//
+//   - Log start offset ≤ LSO ≤ HWM ≤ LEO.
+//   - No lag is negative.
+//   - A sum with an unknown part is unknown.
+//   - A value missing from the sample is unknown, never 0, −1 or the previous value.
 package lag
 
 import (
@@ -15,67 +17,65 @@ import (
 	"time"
 )
 
-// intervalPeriods is how many periods an interval between two sweeps may last
-// to be judged: the next one counts for neither below nor observed, and a view
-// older than this has expired.
+// intervalPeriods is the longest interval between sweeps, in periods, that counts as
+// observed. A view older than this has expired.
 const intervalPeriods = 3
 
-// Tracker turns the samples of one cluster into views, one after the other,
-// and keeps what the next view needs from the ones before. The zero value is
-// not usable; see NewTracker. It is not safe for concurrent use.
+// Tracker turns consecutive samples of one cluster into views and keeps the state
+// between them. Create one with NewTracker. It is not safe for concurrent use.
 type Tracker struct {
 	settings Settings
-	sweeps   uint64 // how many samples were observed; marks what was seen last
+	sweeps   uint64 // number of samples observed
 
 	complete time.Time // the end of the last sweep that read everything
 
-	topics       map[string]*topicMemory
-	groups       map[string]*groupMemory
-	census       censusMemory
-	log          logMemory
-	takeovers    takeoverMemory
-	applications map[string]*applicationMemory
-	above        map[groupPartition]struct{} // commits that the last sweep saw above the high watermark
+	topics       map[string]*topicTracker
+	groups       map[string]*groupTracker
+	census       censusTracker
+	log          logTracker
+	takeovers    takeoverTracker
+	applications map[string]*applicationTracker
+	above        map[groupPartition]struct{} // committed offsets above the HWM in the previous sweep
 
-	// Scratch of Observe, kept for its memory.
+	// Buffers that Observe reuses.
 	aboveNow map[groupPartition]struct{}
-	index    map[string]int // topic → place in the view under way
+	index    map[string]int // topic name → index in the view being built
 }
 
-// topicMemory is what is remembered of one topic.
-type topicMemory struct {
+// topicTracker is the state of one topic.
+type topicTracker struct {
 	id         TopicID
-	seen       uint64            // the last sweep that listed it
-	partitions []partitionMemory // by number
+	seen       uint64             // the last sweep that listed it
+	partitions []partitionTracker // by number
 }
 
-// groupPartition names a group's commit on one partition.
+// groupPartition identifies a committed offset.
 type groupPartition struct {
 	group, topic string
 	partition    int32
 }
 
-// Settings are what a tracker judges by. The zero value of each field but Period
-// stands for its default.
+// Settings configure a Tracker. Every field except Period has a default for its zero
+// value.
 type Settings struct {
-	// Period is the time from the beginning of one sweep to that of the next.
+	// Period is the time between the starts of two sweeps.
 	Period time.Duration
 
-	// StillAfter is for how long a commit must have been watched not to move
-	// for it to be still; default 60 s.
+	// StillAfter is how long a committed offset must be observed unchanged to count as
+	// not moving. Default: 60s.
 	StillAfter time.Duration
 
-	// StalledAfter is for how long a last stable offset must have stood still
-	// below the high watermark for groups to count as blocked; default 10 s.
+	// StalledAfter is how long an LSO must be stalled before groups count as blocked.
+	// Default: 10s.
 	StalledAfter time.Duration
 
-	// ReadUncommitted says of which groups it is known that they read
-	// uncommitted; default none.
+	// ReadUncommitted reports whether a group is configured as read_uncommitted. Default:
+	// none.
 	ReadUncommitted func(group string) bool
 
-	// TellsTransaction says of which transactional ids views tell that they hold
-	// a partition; default all. A partition that another one holds has no
-	// Blocker. One that no id is known to hold has.
+	// TellsTransaction filters blockers by transactional ID. A partition held by a
+	// rejected ID has no Blocker. Blockers without a known ID are always kept. Default:
+	// all.
 	TellsTransaction func(id string) bool
 
 	// Application returns the application of a transactional ID. Default: the ID.
@@ -88,13 +88,11 @@ type Settings struct {
 	Policy Policy
 }
 
-// NewTracker returns a tracker without history, with default settings, for
-// sweeps that begin one period after another. It panics if period is not
+// NewTracker returns a tracker with default settings. It panics if period is not
 // positive.
 func NewTracker(period time.Duration) *Tracker { return Settings{Period: period}.NewTracker() }
 
-// NewTracker returns a tracker without history. It panics if the settings make
-// no sense.
+// NewTracker returns a tracker without state. It panics if the settings are invalid.
 func (s Settings) NewTracker() *Tracker {
 	if s.StillAfter == 0 {
 		s.StillAfter = time.Minute
@@ -120,24 +118,23 @@ func (s Settings) NewTracker() *Tracker {
 	}
 	return &Tracker{
 		settings:     s,
-		applications: make(map[string]*applicationMemory),
-		takeovers:    takeoverMemory{inUse: make(map[string]time.Time), initialized: make(map[string]time.Time)},
-		log:          make(logMemory),
-		topics:       make(map[string]*topicMemory),
-		groups:       make(map[string]*groupMemory),
+		applications: make(map[string]*applicationTracker),
+		takeovers:    takeoverTracker{inUse: make(map[string]time.Time), initialized: make(map[string]time.Time)},
+		log:          make(logTracker),
+		topics:       make(map[string]*topicTracker),
+		groups:       make(map[string]*groupTracker),
 		above:        make(map[groupPartition]struct{}),
 		aboveNow:     make(map[groupPartition]struct{}),
 		index:        make(map[string]int),
 	}
 }
 
-// Reconfigure gives the tracker other settings; what it remembers stays. It
-// panics if the settings make no sense.
+// Reconfigure replaces the settings and keeps the state. It panics if the settings are
+// invalid.
 func (t *Tracker) Reconfigure(s Settings) { t.settings = s.NewTracker().settings }
 
-// Observe takes the next sample and returns the view after it. The tracker
-// keeps no reference to the sample, but the view shares its strings, Cluster,
-// Audit and Missed.
+// Observe applies the next sample and returns the resulting view. The tracker keeps no
+// reference to the sample, but the view shares its strings, Cluster, Audit and Missed.
 func (t *Tracker) Observe(s Sample) *View {
 	t.sweeps++
 	view := &View{
@@ -152,7 +149,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	t.dropHistories(&s)
 	t.forgetGroups(s.Ended)
 	t.forgetApplications(view)
-	view.holdGroups()
+	view.setBlockedGroups()
 	if view.Complete() {
 		t.complete = view.Ended
 	}
@@ -171,22 +168,22 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 	inconsistent := 0
 	for i := range s.Topics {
 		topic := &s.Topics[i]
-		memory := t.recall(topic)
+		tracked := t.trackTopic(topic)
 		first := len(backing)
 		for j := range topic.Partitions {
-			p, ok := memory.partitions[j].observe(&topic.Partitions[j], s.Ended, t.settings.Period)
+			p, ok := tracked.partitions[j].observe(&topic.Partitions[j], s.Ended, t.settings.Period)
 			if !ok {
 				inconsistent++
-			} else if h := memory.partitions[j].history; h != nil {
-				view.Skewed += h.take(&topic.Partitions[j])
+			} else if h := tracked.partitions[j].history; h != nil {
+				view.Skewed += h.record(&topic.Partitions[j])
 			}
-			memory.partitions[j].judge(&p, evidence{
+			tracked.partitions[j].classifyBlocker(&p, evidence{
 				topic: topic.Name, partition: &topic.Partitions[j], transactions: s.Transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps,
 			})
 			if b := p.Blocker; b != nil && b.TransactionalID != "" && !t.settings.TellsTransaction(b.TransactionalID) {
 				p.Blocker = nil
 			}
-			t.observeHolder(&memory.partitions[j], &p)
+			t.observeHolder(&tracked.partitions[j], &p)
 			backing = append(backing, p)
 		}
 		t.index[topic.Name] = len(view.Topics)
@@ -199,35 +196,34 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 		view.Missed = append(slices.Clip(view.Missed),
 			Miss{Kind: MissInconsistent, Subject: string(ResourcePartitions), Resource: Resource{Type: ResourcePartitions}, Count: inconsistent})
 	}
-	t.passOver(s)
+	t.handleMissingTopics(s)
 }
 
-// recall returns the memory of a topic with one entry for each of its
-// partitions, in order: new where the topic or the partition is.
-func (t *Tracker) recall(topic *Topic) *topicMemory {
-	memory := t.topics[topic.Name]
-	if memory == nil || recreated(memory.id, topic.ID) {
-		memory = &topicMemory{}
-		t.topics[topic.Name] = memory
+// trackTopic returns a topic's state, with one entry per partition in order. A re-created
+// topic gets new state.
+func (t *Tracker) trackTopic(topic *Topic) *topicTracker {
+	tracked := t.topics[topic.Name]
+	if tracked == nil || recreated(tracked.id, topic.ID) {
+		tracked = &topicTracker{}
+		t.topics[topic.Name] = tracked
 	}
 	if topic.ID != (TopicID{}) {
-		memory.id = topic.ID
+		tracked.id = topic.ID
 	}
 	if !topic.Unreadable {
-		memory.seen = t.sweeps
-		memory.align(topic.Partitions)
+		tracked.seen = t.sweeps
+		tracked.align(topic.Partitions)
 	}
-	return memory
+	return tracked
 }
 
-// recreated says whether two ids of one topic name are of different topics.
-// A broker that does not know topic ids contradicts nothing.
+// recreated reports whether two IDs of one topic name differ. A zero ID matches any.
 func recreated(before, now TopicID) bool {
 	return before != now && before != (TopicID{}) && now != (TopicID{})
 }
 
-// align brings the memory's partitions into step with those of a sample.
-func (m *topicMemory) align(partitions []Partition) {
+// align makes m.partitions match a sample, keeping existing entries.
+func (m *topicTracker) align(partitions []Partition) {
 	inStep := len(m.partitions) == len(partitions)
 	for i := 0; inStep && i < len(partitions); i++ {
 		inStep = m.partitions[i].number == partitions[i].Number
@@ -235,11 +231,11 @@ func (m *topicMemory) align(partitions []Partition) {
 	if inStep {
 		return
 	}
-	aligned := make([]partitionMemory, len(partitions))
+	aligned := make([]partitionTracker, len(partitions))
 	for i, p := range partitions {
 		aligned[i].number = p.Number
 		j, found := slices.BinarySearchFunc(m.partitions, p.Number,
-			func(m partitionMemory, number int32) int { return int(m.number) - int(number) })
+			func(m partitionTracker, number int32) int { return int(m.number) - int(number) })
 		if found {
 			aligned[i] = m.partitions[j]
 		}
@@ -251,20 +247,19 @@ func (m *topicMemory) align(partitions []Partition) {
 // sidecar that fails to read its group has no topics in that sample.
 const topicGrace = 100
 
-// passOver deals with the topics that the sample does not describe: those that
-// are gone are forgotten; of those that may exist all the same, this sweep has
-// read nothing.
-func (t *Tracker) passOver(s Sample) {
-	for name, memory := range t.topics {
-		if memory.seen == t.sweeps {
+// handleMissingTopics handles the topics that the sample does not describe. It drops deleted
+// topics and ends the observed interval of those that may still exist.
+func (t *Tracker) handleMissingTopics(s Sample) {
+	for name, tracked := range t.topics {
+		if tracked.seen == t.sweeps {
 			continue
 		}
-		if _, listed := t.index[name]; !listed && s.Cluster.IsKnown() && (len(s.Missed) == 0 || t.sweeps-memory.seen > topicGrace) {
+		if _, listed := t.index[name]; !listed && s.Cluster.IsKnown() && (len(s.Missed) == 0 || t.sweeps-tracked.seen > topicGrace) {
 			delete(t.topics, name)
 			continue
 		}
-		for i := range memory.partitions {
-			memory.partitions[i].closeInterval(s.Ended, t.settings.Period)
+		for i := range tracked.partitions {
+			tracked.partitions[i].closeInterval(s.Ended, t.settings.Period)
 		}
 	}
 }

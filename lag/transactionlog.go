@@ -6,30 +6,30 @@ import (
 	"time"
 )
 
-// TransactionRecord is one record of __transaction_state: a state in which its
-// coordinator has put a transactional id (rule G2).
+// TransactionRecord is one record of __transaction_state: a state change of a
+// transactional ID.
 type TransactionRecord struct {
 	ID          string
 	Application string
-	// State is empty for the record that removes an id that has expired.
+	// State is empty for the tombstone of an expired ID.
 	State TransactionState
 
-	// Appended is when the record was appended, Start when the transaction began,
-	// and LastUpdate when the last decision about it was persisted: in a record
-	// of Complete* when that of Prepare* was, not when the end markers were
-	// written. All by coordinators' clocks; zero where the record has none.
+	// Appended is the record's timestamp and Start the transaction's start. LastUpdate is
+	// when the last decision was persisted: in a Complete* record it is the time of
+	// Prepare*, not of the markers. All use the coordinator's clock and are zero if
+	// absent.
 	Appended, Start, LastUpdate time.Time
 	Timeout                     time.Duration
 
-	// Partitions is how many partitions the record lists. Those of a transaction
-	// that has ended are in its record of Prepare* only.
+	// Partitions is the number of partitions in the record. A Complete* record has none,
+	// so the count of an ended transaction comes from its Prepare* record.
 	Partitions int
 }
 
 // TransactionResult is how a transaction ended.
 type TransactionResult string
 
-// The results. A producer that was fenced cannot be told from one that aborted
+// The results. The log does not distinguish a fenced producer from one that aborted
 // (docs/concepts/offsets-and-lag.md).
 const (
 	Committed TransactionResult = "committed"
@@ -48,20 +48,19 @@ type EndedTransaction struct {
 	Application string
 	Result      TransactionResult
 
-	// Duration is from its start to its completion, Completion from the decision
-	// to there: the part of it that its consumers wait for. Unknown where two
-	// coordinators dated it and their clocks differ by more than that.
+	// Duration is the time from start to completion. Completion is the time from the
+	// decision to completion. Each is unknown if clock skew between two coordinators
+	// makes it negative.
 	Duration, Completion Optional[time.Duration]
-	// Partitions is in how many partitions it wrote; unknown where its record of
-	// Prepare* was not read.
+	// Partitions is the number of partitions written. It is unknown if the Prepare*
+	// record was not read.
 	Partitions Optional[int]
 }
 
-// TransactionLog is what the records of one sweep say.
+// TransactionLog summarizes the __transaction_state records of one sweep.
 type TransactionLog struct {
 	Ended []EndedTransaction
-	// Initialized are the applications of the transactional ids that a producer
-	// has initialized, once for each time.
+	// Initialized holds the application of each InitProducerId.
 	Initialized []string
 	// TakenOver is like Initialized, for the IDs that another producer was using.
 	TakenOver []string
@@ -69,11 +68,10 @@ type TransactionLog struct {
 	Applications []string
 }
 
-// logMemory is what is remembered of records between sweeps: in how many
-// partitions the transactions wrote that are decided and not completed.
-type logMemory map[string]int
+// logTracker holds the partition count of each transaction in Prepare*, by ID.
+type logTracker map[string]int
 
-// observeLog fills in what the records of a sample say.
+// observeLog fills in the view's TransactionLog.
 func (t *Tracker) observeLog(view *View, records []TransactionRecord) {
 	if len(records) == 0 {
 		return
@@ -81,14 +79,14 @@ func (t *Tracker) observeLog(view *View, records []TransactionRecord) {
 	view.TransactionLog = &TransactionLog{TakenOver: t.takeovers.observe(records, view.Ended)}
 	applications := make(map[string]bool)
 	for i := range records {
-		t.log.take(&records[i], view.TransactionLog)
+		t.log.record(&records[i], view.TransactionLog)
 		applications[records[i].Application] = true
 	}
 	view.TransactionLog.Applications = slices.Sorted(maps.Keys(applications))
 }
 
-// take goes on by one record.
-func (m logMemory) take(r *TransactionRecord, log *TransactionLog) {
+// record applies one record.
+func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
 	partitions, prepared := m[r.ID]
 	if r.State.preparing() {
 		m[r.ID] = r.Partitions
@@ -113,9 +111,9 @@ func (m logMemory) take(r *TransactionRecord, log *TransactionLog) {
 	}
 }
 
-// isEmptyAbort says whether a producer aborted without having begun, which with
-// transaction protocol 2 leaves records as a transaction does: decided as soon
-// as it began, without a partition.
+// isEmptyAbort reports whether a producer aborted without an open transaction. With
+// transaction protocol 2 this writes records too, with no partition and a decision time
+// equal to the start time.
 func (r *TransactionRecord) isEmptyAbort(partitions int, prepared bool) bool {
 	if r.State != CompleteAbort {
 		return false
@@ -126,7 +124,7 @@ func (r *TransactionRecord) isEmptyAbort(partitions int, prepared bool) bool {
 	return r.Start.Equal(r.LastUpdate)
 }
 
-// result is how the transaction of a record of Complete* ended.
+// result returns the result of a Complete* record.
 func (r *TransactionRecord) result() TransactionResult {
 	switch decided := since(r.Start, r.LastUpdate); {
 	case r.State == CompleteCommit:
@@ -137,7 +135,8 @@ func (r *TransactionRecord) result() TransactionResult {
 	return Aborted
 }
 
-// since is the time from one moment to a later one; unknown if it is none.
+// since returns to − from. It is unknown if a time is zero or the difference is
+// negative.
 func since(from, to time.Time) Optional[time.Duration] {
 	if from.IsZero() || to.IsZero() || to.Before(from) {
 		return Optional[time.Duration]{}

@@ -34,7 +34,7 @@ func (c *classifier) classifyUncommitted(v *GroupView) {
 		}
 	}
 	// A member that is stuck on its first record is expelled and joins again.
-	maps.DeleteFunc(c.memory.uncommitted, func(_ topicPartition, m *commitMemory) bool {
+	maps.DeleteFunc(c.tracked.uncommitted, func(_ topicPartition, m *commitTracker) bool {
 		return c.sample.Ended.Sub(m.read) > longestCycle
 	})
 }
@@ -42,11 +42,11 @@ func (c *classifier) classifyUncommitted(v *GroupView) {
 // uncommittedRows returns the rows of one topic.
 func (c *classifier) uncommittedRows(topic *TopicView, assigned []AssignedPartition, commitsElsewhere bool) []GroupPartitionView {
 	var rows []GroupPartitionView
-	commits := c.memory.commitsOn(topic.Name)
+	commits := c.tracked.commitsOn(topic.Name)
 	for _, a := range assigned {
 		key, p := topicPartition{topic.Name, a.Partition}, topic.partition(a.Partition)
 		if commits != nil && commits.commit(a.Partition) != nil {
-			delete(c.memory.uncommitted, key)
+			delete(c.tracked.uncommitted, key)
 			continue
 		}
 		if p == nil || a.Member < 0 || a.Member >= len(c.group.MemberList) || !c.tracker.settings.Assigned(c.group.MemberList[a.Member]) {
@@ -54,7 +54,7 @@ func (c *classifier) uncommittedRows(topic *TopicView, assigned []AssignedPartit
 		}
 		row := GroupPartitionView{Partition: a.Partition, Owner: &c.group.MemberList[a.Member]}
 		if !p.LogStart.known || !p.LastStable.known {
-			if m := c.memory.uncommitted[key]; m != nil && m.unread {
+			if m := c.tracked.uncommitted[key]; m != nil && m.unread {
 				rows = append(rows, row) // a known backlog that this sweep did not read
 			}
 			continue
@@ -63,7 +63,7 @@ func (c *classifier) uncommittedRows(topic *TopicView, assigned []AssignedPartit
 		if p.LastStable == p.LogStart {
 			continue
 		}
-		s := c.standing(topic.Name, p, m, false)
+		s := c.inputs(topic.Name, p, m, false)
 		m.setUnread(!s.nothingReadable())
 		row.State, row.HasUnread, row.WaitingFor = StateUndetermined, m.unread, m.waited
 		if commitsElsewhere && s.waited && s.recordSeen() {
@@ -76,15 +76,15 @@ func (c *classifier) uncommittedRows(topic *TopicView, assigned []AssignedPartit
 
 // baseline returns the state of a partition without a committed offset, updated for
 // this sweep.
-func (c *classifier) baseline(key topicPartition, highWatermark Offset) *commitMemory {
-	m := c.memory.uncommitted[key]
+func (c *classifier) baseline(key topicPartition, highWatermark Offset) *commitTracker {
+	m := c.tracked.uncommitted[key]
 	if m == nil || m.committed > highWatermark {
-		m = &commitMemory{committed: highWatermark}
-		if c.memory.uncommitted == nil {
-			c.memory.uncommitted = make(map[topicPartition]*commitMemory)
+		m = &commitTracker{committed: highWatermark}
+		if c.tracked.uncommitted == nil {
+			c.tracked.uncommitted = make(map[topicPartition]*commitTracker)
 		}
-		c.memory.uncommitted[key] = m
+		c.tracked.uncommitted[key] = m
 	}
-	m.see(m.committed, c.sample.Ended, &c.tracker.settings)
+	m.observe(m.committed, c.sample.Ended, &c.tracker.settings)
 	return m
 }

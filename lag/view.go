@@ -5,62 +5,58 @@ import (
 	"time"
 )
 
-// View is what there is to say after a sweep. It is immutable: renderers share
-// it without locks. All durations are as of the sweep; a renderer does not
-// extrapolate.
+// View is the result of a sweep. It is immutable, so renderers share it without locks.
+// All durations are as of the sweep, and renderers do not extrapolate them.
 type View struct {
 	// Started and Ended are the sweep's; Period is the tracker's.
 	Started, Ended time.Time
 	Period         time.Duration
 
-	// Cluster is known when the sweep's Metadata request was answered.
+	// Cluster is known if the Metadata request succeeded.
 	Cluster Optional[Cluster]
 
 	Topics []TopicView // by name
 	Groups []GroupView // by name
 
-	// Audit is what was last found of how the cluster is set up, at its own
-	// time; nil if nobody looked.
+	// Audit is the latest audit, or nil. It has its own timestamp.
 	Audit *Audit
 
-	// TransactionalIDs counts the transactional ids by state and application, and
-	// Completing tells of each coordinator with transactions that complete for
-	// how long, by broker; both as of the last census.
+	// TransactionalIDs counts the IDs by state and application. Completing has one entry
+	// per coordinator with a completing transaction, sorted by broker. Both are as of the
+	// last census.
 	TransactionalIDs Optional[[]IDCount]
 	Completing       []Completion
 
-	// TransactionLog is what this sweep's records of __transaction_state say; nil
-	// if there were none. It counts once: the next view tells of later records.
+	// TransactionLog summarizes the new records of __transaction_state, or is nil if
+	// there are none. Each record appears in exactly one view.
 	TransactionLog *TransactionLog
 
 	// Storage holds replica offsets and log directories, if they are collected.
 	Storage Storage
 
-	// Missed counts what the sweep should have read and did not. It is empty
-	// after a complete sweep.
+	// Missed lists the collection errors. It is empty after a complete sweep.
 	Missed []Miss
 
-	// Failure is why the sweep could read nothing at all; empty otherwise.
+	// Failure is set if the sweep read nothing.
 	Failure string
 
-	// Offsetless is why no offset of any partition could be read, though they
-	// were asked for, a line for each leader; empty otherwise.
+	// Offsetless is set if every offset request failed. It has one line per leader.
 	Offsetless string
 
 	// Unmatched lists the filters and scopes that selected nothing.
 	Unmatched []Unmatched
 
-	// Skewed counts the answers of the sweep that dated a record later than it
-	// was seen: the clock of who dated it is ahead of the exporter's.
+	// Skewed counts the timestamp lookups whose record timestamp was later than the
+	// record's observation. The writer's clock is then ahead of the exporter's.
 	Skewed int
 }
 
-// Expired says whether the view is too old to be shown at a time: no sweep has
-// ended for three periods (docs/concepts/sweeps.md).
+// Expired reports whether the view is too old to show: it ended more than three periods
+// ago (docs/concepts/sweeps.md).
 func (v *View) Expired(now time.Time) bool { return now.Sub(v.Ended) > intervalPeriods*v.Period }
 
-// Complete says whether the sweep read everything that it should have read.
-// What a broker has no API for is not among it.
+// Complete reports whether the sweep had no collection errors other than unsupported
+// APIs.
 func (v *View) Complete() bool {
 	for i := range v.Missed {
 		if v.Missed[i].Kind != MissAPIMissing {
@@ -70,7 +66,7 @@ func (v *View) Complete() bool {
 	return v.Failure == ""
 }
 
-// FailureTitle is what a Failure comes down to.
+// FailureTitle summarizes Failure.
 func (v *View) FailureTitle() string {
 	for i := range v.Missed {
 		if !v.Missed[i].Kind.silent() {
@@ -80,10 +76,10 @@ func (v *View) FailureTitle() string {
 	return "no broker reachable"
 }
 
-// Silent says whether a miss is of a broker that gave no answer.
+// Silent reports whether the broker did not respond.
 func (m *Miss) Silent() bool { return m.Kind.silent() && m.Kind != MissDeadline }
 
-// silent says whether a kind is of requests without an answer.
+// silent reports whether the kind means that a request got no response.
 func (k MissKind) silent() bool {
 	switch k {
 	case MissUnreachable, MissTimeout, MissSuspended, MissTLS, MissAuthentication, MissWrongCluster, MissDeadline:
@@ -100,12 +96,12 @@ type TopicView struct {
 	Name       string
 	ID         TopicID
 	Internal   bool
-	Unreadable bool            // Metadata answered an error in place of the partitions
+	Unreadable bool            // Metadata returned an error for the topic
 	Partitions []PartitionView // by number
 }
 
-// PartitionView is one partition of a view. Always
-// LogStart ≤ LastStable ≤ HighWatermark ≤ LogEnd, as far as they are known.
+// PartitionView is one partition of a view. Known offsets satisfy LogStart ≤ LastStable
+// ≤ HighWatermark ≤ LogEnd.
 type PartitionView struct {
 	Number    int32
 	Leader    BrokerID // NoBroker: no leader
@@ -116,18 +112,16 @@ type PartitionView struct {
 	// The four offsets; LastStable is known only with HighWatermark.
 	LogStart, LastStable, HighWatermark, LogEnd Optional[Offset]
 
-	// Below, BelowFor, ObservedFor and StalledFor have a meaning only where
-	// LastStable is known (docs/concepts/blocking-transactions.md).
+	// Below, BelowFor, ObservedFor and StalledFor are valid only if LastStable is known
+	// (docs/concepts/blocking-transactions.md).
 	//
-	// Below says that the sweep proved LastStable < HighWatermark.
+	// Below reports whether LastStable < HighWatermark.
 	Below bool
-	// BelowFor is the length of all intervals between two sweeps that began
-	// below, since the tracker first saw the partition.
+	// BelowFor is the total length of the observed intervals that began with Below set.
 	BelowFor time.Duration
-	// ObservedFor is the length of all intervals that were judged.
+	// ObservedFor is the total length of the observed intervals between sweeps.
 	ObservedFor time.Duration
-	// StalledFor is how long this last stable offset has been seen below the
-	// high watermark; 0 when it is not.
+	// StalledFor is how long the LSO has been seen unchanged below the HWM, or 0.
 	StalledFor time.Duration
 
 	// Blocker is the transaction that holds the last stable offset; nil if none
@@ -139,19 +133,19 @@ type PartitionView struct {
 	Application      string
 	UsualTransaction Optional[time.Duration]
 
-	// Regressions counts how often each offset went back in a partition that
-	// stayed the same.
+	// Regressions counts how often each offset decreased. It is reset when the topic is
+	// re-created.
 	Regressions Regressions
 }
 
-// Unstable is HighWatermark − LastStable: written and replicated, unreadable
-// under read_committed until a transaction ends.
+// Unstable returns HighWatermark − LastStable: the replicated offsets that
+// read_committed consumers cannot read until a transaction ends.
 func (p *PartitionView) Unstable() Optional[Count] { return distance(p.LastStable, p.HighWatermark) }
 
-// Unreplicated is LogEnd − HighWatermark: written, not replicated.
+// Unreplicated returns LogEnd − HighWatermark.
 func (p *PartitionView) Unreplicated() Optional[Count] { return distance(p.HighWatermark, p.LogEnd) }
 
-// distance is to − from where both are known.
+// distance returns to − from if both are known.
 func distance(from, to Optional[Offset]) Optional[Count] {
 	if !from.known || !to.known {
 		return Optional[Count]{}
@@ -159,7 +153,7 @@ func distance(from, to Optional[Offset]) Optional[Count] {
 	return Known(Count(to.value - from.value))
 }
 
-// Regressions counts, per offset, how often it went back.
+// Regressions counts how often each offset decreased.
 type Regressions struct {
 	LogStart, LastStable, HighWatermark, LogEnd uint64
 }
@@ -170,20 +164,20 @@ type GroupView struct {
 	Type         GroupType
 	ProtocolType string
 	Coordinator  BrokerID // NoBroker: not known
-	State        string   // in Kafka's words; empty where unknown
+	State        string   // Kafka's group state; empty if unknown
 	Members      Optional[int]
 	MemberList   []Member // as in the sample
 
-	// Uncommitted counts the partitions without a commit among the topics on
-	// which the group has a commit or an assignment. It is known when commits
-	// and assignment are.
+	// Uncommitted counts the partitions without a committed offset, in the topics that
+	// the group commits on or is assigned. It is known if both offsets and assignment
+	// are.
 	Uncommitted Optional[Count]
 
-	// Orphans counts the commits for partitions that do not exist. It is
-	// known when the commits are.
+	// Orphans counts the committed offsets on partitions that do not exist. It is known
+	// if the offsets were read.
 	Orphans Optional[Count]
 
-	// Topics holds the topics on which the group has commits, by name.
+	// Topics holds the topics with committed offsets, sorted by name.
 	Topics []GroupTopicView
 	// UncommittedTopics holds the assigned topics that have records and no committed
 	// offset, by name. Only their Topic, State and Uncommitted are set.
@@ -197,34 +191,33 @@ type GroupView struct {
 	// expected to run.
 	Abandoned bool
 
-	// Pending holds the commits in transactions that have not ended, by topic
-	// and partition.
+	// Pending holds the offset commits in open transactions, sorted by topic and
+	// partition.
 	Pending []PendingCommit
 
-	// Shares is where a share group is, by topic and partition.
+	// Shares holds a share group's offsets, sorted by topic and partition.
 	Shares []ShareView
 }
 
-// PendingCommit is a commit of a group in a transaction that has not ended:
-// consumers of the group that require stable offsets do not start until it has
-// (KIP-447).
+// PendingCommit is an offset commit in an open transaction. Consumers that require
+// stable offsets cannot start until the transaction ends (KIP-447).
 type PendingCommit struct {
 	Topic     string
 	Partition int32
-	// For is how long this tracker has seen it; 0 at the first sight.
+	// For is the time since the tracker first saw the commit.
 	For time.Duration
 }
 
-// ShareView is where a share group is in one partition.
+// ShareView holds a share group's offsets on one partition.
 type ShareView struct {
 	Topic string
 	SharePartition
 }
 
-// GroupTopicView is what a group has committed on one topic.
+// GroupTopicView holds a group's lag and state on one topic.
 type GroupTopicView struct {
 	Topic      string
-	Partitions []GroupPartitionView // those with a commit, by number
+	Partitions []GroupPartitionView // those with a committed offset, by number
 
 	// Uncommitted holds the assigned partitions that have records and no committed
 	// offset, by number. They have a state but no lag.
@@ -234,62 +227,58 @@ type GroupTopicView struct {
 	// all its parts are.
 	LSOLag, HWMLag Optional[Count]
 
-	// LSOLagFor and HWMLagFor are the maxima over Partitions, of those that have
-	// something to read or have read everything. Each is known only when none of
-	// its parts is unknown.
+	// LSOLagFor and HWMLagFor are the maxima over the Partitions that have something to
+	// read or are caught up. Each is unknown if any of its parts is.
 	LSOLagFor, HWMLagFor Optional[time.Duration]
 
-	// State is the first of the partitions' states; empty where one of them is
-	// unknown that might come first.
+	// State is the partition state with the highest precedence. It is empty if an unknown
+	// partition might take precedence.
 	State GroupState
 
-	// ReadUncommitted says that there is evidence of a read_uncommitted reader:
-	// within the last day a commit was seen above the last stable offset.
+	// ReadUncommitted means that a committed offset was above the LSO within the last
+	// day, which indicates a read_uncommitted consumer.
 	ReadUncommitted bool
 }
 
-// GroupPartitionView is what a group has committed on one partition.
+// GroupPartitionView holds a group's lag and state on one partition.
 type GroupPartitionView struct {
 	Partition int32
 
-	// Committed is unknown where the broker refused to tell this partition's.
+	// Committed is unknown if the broker returned an error for this partition.
 	Committed Optional[Offset]
 
-	// LSOLag is what a read_committed consumer can read and has not, HWMLag
-	// what a read_uncommitted one can: from max(Committed, LogStart) to either
-	// end, never negative (docs/concepts/offsets-and-lag.md).
+	// LSOLag is the lag of a read_committed consumer, and HWMLag that of a
+	// read_uncommitted one. Both start at max(Committed, LogStart) and are never negative
+	// (docs/concepts/offsets-and-lag.md).
 	LSOLag, HWMLag Optional[Count]
 
-	// Lost is how much was removed before the group read it: LogStart −
-	// Committed, or 0. Never part of a lag.
+	// Lost counts the offsets deleted before the group read them: max(0, LogStart −
+	// Committed). It is not part of the lag.
 	Lost Optional[Count]
 
-	// Ahead is Committed − HighWatermark, from the second consecutive sweep
-	// on that saw the commit above it; 0 before and otherwise.
+	// Ahead is Committed − HighWatermark if that was positive in two consecutive sweeps,
+	// and 0 otherwise.
 	Ahead Optional[Count]
 
-	// LSOLagFor and HWMLagFor are how long ago the next unread record was
-	// appended, up to either end, as of the sweep: 0 when everything up to the
-	// high watermark was read. Each is unknown where nothing is readable up to
-	// that end, although not everything was read.
+	// LSOLagFor and HWMLagFor are the age of the next unread record below the LSO and the
+	// HWM. Both are 0 if the group has reached the HWM. Otherwise each is unknown if its
+	// range has no readable record.
 	LSOLagFor, HWMLagFor Optional[time.Duration]
 
-	// Readable is the number of records that a read_committed consumer would get
-	// between position and last stable offset: LSOLag without end markers,
-	// aborted records and gaps. It is known where it was looked up.
+	// Readable is LSOLag without markers, aborted records and gaps: the records that a
+	// read_committed consumer would get. It is known only if the range was fetched.
 	Readable Optional[Count]
 
-	// State is what the group is doing here; empty where unknown. BlockedFor is
-	// how long that is StateBlocked; known only while it is.
+	// State is empty if unknown. BlockedFor is the time in StateBlocked, and is known
+	// only in that state.
 	State      GroupState
 	BlockedFor Optional[time.Duration]
 
 	// WaitingFor is how long the group has had something to read without committing.
 	WaitingFor time.Duration
 
-	// Owner is the member that is assigned the partition; nil if none is, or if
-	// it is not known. Unassigned says that the group has members and none of
-	// them is assigned the partition, nor about to be.
+	// Owner is the assigned member, or nil if there is none or it is unknown. Unassigned
+	// means that the group has members but none is a current or target owner.
 	Owner      *Member
 	Unassigned bool
 
@@ -299,7 +288,6 @@ type GroupPartitionView struct {
 	// LostNoRecords means that the Lost offsets are known to have held no record.
 	LostNoRecords bool
 
-	// recordless says that there is no record at all between position and high
-	// watermark, but for end markers.
+	// recordless means that only markers lie between the position and the HWM.
 	recordless bool
 }

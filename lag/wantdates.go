@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// WantedDate is a question for the time index of a partition's leader, which a
-// Dating answers.
+// WantedDate requests a timestamp lookup. A Dating is its result.
 type WantedDate struct {
 	Topic     string
 	Partition int32
@@ -26,7 +25,7 @@ func (t *Tracker) SearchDates(s *Sample) func(*Sample) []WantedDate {
 	search := &dateSearch{period: t.settings.Period}
 	t.eachUnread(s, func(u *unread) {
 		if !u.settledBefore(search.period) {
-			search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.memory})
+			search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.tracked})
 		}
 	})
 	return search.next
@@ -43,7 +42,7 @@ type undated struct {
 	topic     string
 	partition int32
 	position  Offset
-	memory    *partitionMemory // nil if the partition is new
+	tracked   *partitionTracker // nil if the partition is new
 }
 
 // next returns the lookups for unknown time lags, then those that only refine one.
@@ -60,7 +59,7 @@ func (d *dateSearch) next(s *Sample) []WantedDate {
 		if earlier < 0 {
 			return false
 		}
-		h, at := d.preview(u.memory, p), p.LastStable.Within.Answered
+		h, at := d.preview(u.tracked, p), p.LastStable.Within.Answered
 		if h.settled(u.position, at, d.period) {
 			return true
 		}
@@ -84,7 +83,7 @@ func (d *dateSearch) next(s *Sample) []WantedDate {
 
 // preview returns a partition's history as it will be with the sample. It is valid until
 // the next call.
-func (d *dateSearch) preview(m *partitionMemory, p *Partition) *history {
+func (d *dateSearch) preview(m *partitionTracker, p *Partition) *history {
 	h := &d.scratch
 	points := slices.Grow(h.points[:0], 2*maxPoints)
 	*h = history{}
@@ -92,17 +91,17 @@ func (d *dateSearch) preview(m *partitionMemory, p *Partition) *history {
 		*h = *m.history
 	}
 	h.points = append(points, h.points...)
-	h.take(p)
+	h.record(p)
 	return h
 }
 
 // settledBefore reports whether earlier sweeps settle the position's age, and the sample
 // cannot undo that by a truncation. It saves a copy of the history in the usual case.
 func (u *unread) settledBefore(period time.Duration) bool {
-	if u.memory == nil || u.memory.history == nil {
+	if u.tracked == nil || u.tracked.history == nil {
 		return false
 	}
-	h := u.memory.history
-	return h.told && h.epoch == u.partition.LeaderEpoch && len(h.points) < maxPoints && h.settled(u.position, u.at(), period) &&
+	h := u.tracked.history
+	return h.hasLEO && h.epoch == u.partition.LeaderEpoch && len(h.points) < maxPoints && h.settled(u.position, u.at(), period) &&
 		h.points[len(h.points)-1].offset <= u.view.HighWatermark.value
 }

@@ -62,20 +62,20 @@ func (t *Tracker) WantFetches(s *Sample) []WantedFetch {
 
 // fetchFor returns the fetch that one unread position needs, if any.
 func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted bool) {
-	var m commitMemory
+	var m commitTracker
 	if u.commit != nil {
 		m = *u.commit
-		m.see(u.committed, sample.Ended, &t.settings)
+		m.observe(u.committed, sample.Ended, &t.settings)
 	}
 	waiting := m.waited >= t.settings.StillAfter || t.settings.Policy.FetchEarly && m.waited > 0
 	// A range without records is followed in every sweep: its producer may abort everything.
 	empty := m.emptyUntil > u.position && m.emptyUntil == m.fetched.until
-	if !waiting && !empty && u.memory.stalledFor(u) < t.settings.StalledAfter {
+	if !waiting && !empty && u.tracked.stalledFor(u) < t.settings.StalledAfter {
 		return c, false
 	}
-	s := standingAt(u.committed, &u.view)
+	s := inputsAt(u.committed, &u.view)
 	s.readUncommitted = u.readUncommitted
-	s.found, s.recordAhead = m.fetched.found(&s), u.memory.hasRecordFrom(u.position)
+	s.found, s.recordAhead = m.fetched.found(&s), u.tracked.hasRecordFrom(u.position)
 	if !m.fetched.wanted(&s, t.sweeps+1) {
 		return c, false
 	}
@@ -91,16 +91,16 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 // which records have arrived.
 func (t *Tracker) eachUncommitted(s *Sample, f func(*unread)) {
 	for i := range s.Groups {
-		memory := t.groups[s.Groups[i].Name]
-		if memory == nil {
+		tracked := t.groups[s.Groups[i].Name]
+		if tracked == nil {
 			continue
 		}
-		for key, m := range memory.uncommitted {
+		for key, m := range tracked.uncommitted {
 			topic := s.topic(key.topic)
-			if topic == nil || !m.unread || !m.read.Equal(memory.read) {
+			if topic == nil || !m.unread || !m.read.Equal(tracked.read) {
 				continue
 			}
-			u := unread{topic: key.topic, live: true, commit: m, memory: t.topics[key.topic].partition(key.partition)}
+			u := unread{topic: key.topic, live: true, commit: m, tracked: t.topics[key.topic].partition(key.partition)}
 			if u.locate(partitionOf(topic, key.partition), m.committed) {
 				f(&u)
 			}

@@ -7,26 +7,25 @@ import (
 	"time"
 )
 
-// WantedConfirmation is a partition of which a view after the sample would say for
-// the first time that its transaction hangs, or is ownerless: whether the brokers
-// agree on who leads it, and who coordinates, is answered by Lookup.Confirmed.
+// WantedConfirmation requests a leader check for a partition that is about to become
+// Hanging or Ownerless. Lookup.Confirmed is its result.
 type WantedConfirmation struct {
 	Topic     string
 	Partition int32
 
-	// TransactionalID is the id whose coordinator contradicts the partition; empty
-	// where all coordinators count, as none of them knows the transaction.
+	// TransactionalID selects the coordinator to check. It is empty for Ownerless, which
+	// depends on all coordinators.
 	TransactionalID string
 }
 
-// WantConfirmations returns the partitions of which a verdict would be proven by the
-// sample, if the brokers agree on who leads. It changes nothing.
+// WantConfirmations returns the partitions whose verdict the sample proves if the
+// brokers confirm the leaders. It changes nothing.
 func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
 	var wants []WantedConfirmation
 	for i := range s.Topics {
 		topic := &s.Topics[i]
-		memory := t.topics[topic.Name]
-		if memory == nil || recreated(memory.id, topic.ID) {
+		tracked := t.topics[topic.Name]
+		if tracked == nil || recreated(tracked.id, topic.ID) {
 			continue
 		}
 		for j := range topic.Partitions {
@@ -34,7 +33,7 @@ func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
 			if p.Lookup == nil {
 				continue
 			}
-			m := memory.partition(p.Number)
+			m := tracked.partition(p.Number)
 			if m == nil || m.blocker == nil {
 				continue
 			}
@@ -61,9 +60,9 @@ func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
 type unread struct {
 	topic     string
 	partition *Partition
-	memory    *partitionMemory // nil if the partition is new
-	commit    *commitMemory    // before the sample; nil if the committed offset is new
-	view      PartitionView    // its offsets only
+	tracked   *partitionTracker // nil if the partition is new
+	commit    *commitTracker    // before the sample; nil if the committed offset is new
+	view      PartitionView     // its offsets only
 
 	committed, position Offset
 	readUncommitted     bool
@@ -109,27 +108,27 @@ func (t *Tracker) eachUnreadOn(s *Sample, g *Group, commits *TopicCommits, u *un
 	if topic == nil {
 		return
 	}
-	topicMemory := t.topics[topic.Name]
-	if topicMemory != nil && recreated(topicMemory.id, topic.ID) {
-		topicMemory = nil
+	topicTracker := t.topics[topic.Name]
+	if topicTracker != nil && recreated(topicTracker.id, topic.ID) {
+		topicTracker = nil
 	}
-	before := &topicCommitsMemory{}
-	if memory := t.groups[g.Name]; memory != nil {
-		if m := memory.commitsOn(topic.Name); m != nil && !recreated(m.id, topic.ID) {
+	before := &topicCommitsTracker{}
+	if tracked := t.groups[g.Name]; tracked != nil {
+		if m := tracked.commitsOn(topic.Name); m != nil && !recreated(m.id, topic.ID) {
 			before = m
 		}
 	}
-	readUncommitted := t.settings.ReadUncommitted(g.Name) || s.Ended.Sub(before.uncommitted) < evidenceLasts
+	readUncommitted := t.settings.ReadUncommitted(g.Name) || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
 	for _, c := range commits.Partitions {
 		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed) {
-			u.topic, u.memory, u.commit = topic.Name, topicMemory.partition(c.Partition), before.commit(c.Partition)
+			u.topic, u.tracked, u.commit = topic.Name, topicTracker.partition(c.Partition), before.commit(c.Partition)
 			u.readUncommitted = readUncommitted || committed > u.view.LastStable.value
 			f(u)
 		}
 	}
 }
 
-// topic returns a topic of the sample; nil if there is none.
+// topic returns a topic of the sample, or nil.
 func (s *Sample) topic(name string) *Topic {
 	i, found := sort.Find(len(s.Topics), func(i int) int { return strings.Compare(name, s.Topics[i].Name) })
 	if !found {
@@ -138,7 +137,7 @@ func (s *Sample) topic(name string) *Topic {
 	return &s.Topics[i]
 }
 
-// partitionOf returns a partition of a topic; nil if there is none.
+// partitionOf returns a partition of a topic, or nil.
 func partitionOf(topic *Topic, number int32) *Partition {
 	if i := int(number); i >= 0 && i < len(topic.Partitions) && topic.Partitions[i].Number == number {
 		return &topic.Partitions[i]
@@ -151,8 +150,8 @@ func partitionOf(topic *Topic, number int32) *Partition {
 	return &topic.Partitions[i]
 }
 
-// partition returns the memory of a partition; nil if there is none.
-func (m *topicMemory) partition(number int32) *partitionMemory {
+// partition returns the state of a partition, or nil.
+func (m *topicTracker) partition(number int32) *partitionTracker {
 	if m == nil {
 		return nil
 	}
@@ -160,16 +159,15 @@ func (m *topicMemory) partition(number int32) *partitionMemory {
 		return &m.partitions[i]
 	}
 	i, found := slices.BinarySearchFunc(m.partitions, number,
-		func(m partitionMemory, number int32) int { return int(m.number) - int(number) })
+		func(m partitionTracker, number int32) int { return int(m.number) - int(number) })
 	if !found {
 		return nil
 	}
 	return &m.partitions[i]
 }
 
-// stalledFor is for how long the last stable offset will have stood still with
-// the sample.
-func (m *partitionMemory) stalledFor(u *unread) time.Duration {
+// stalledFor returns the stall duration that the tracker will report after the sample.
+func (m *partitionTracker) stalledFor(u *unread) time.Duration {
 	if m == nil {
 		return 0
 	}

@@ -7,26 +7,26 @@ import (
 	"time"
 )
 
-// evidenceLasts is how long a group counts as one that reads uncommitted, after
-// a commit was last seen above the last stable offset.
-const evidenceLasts = 24 * time.Hour
+// readUncommittedRetention is how long a group counts as read_uncommitted after it last committed
+// above the LSO.
+const readUncommittedRetention = 24 * time.Hour
 
-// groupForgotten is after how long without its commits a group is forgotten. A
-// group whose coordinator is away for a while must find its memory again.
-const groupForgotten = time.Hour
+// groupRetention is how long a group's state is kept while its offsets cannot be read.
+// The state must survive a coordinator outage.
+const groupRetention = time.Hour
 
-// groupMemory is what is remembered of one group.
-type groupMemory struct {
-	read   time.Time            // when its commits were read the last time
-	quiet  time.Duration        // for how long it was watched and none of its commits moved
-	topics []topicCommitsMemory // by name
+// groupTracker is the state of one group.
+type groupTracker struct {
+	read   time.Time             // when its offsets were last read
+	quiet  time.Duration         // how long all its offsets were observed unchanged
+	topics []topicCommitsTracker // by name
 
 	active       time.Time // when it last had a member or committed
 	empty        bool      // it had no members when it was last described
 	selfAssigned bool      // it commits without members
 
-	pending     map[topicPartition]pendingMemory // nil while there is none
-	uncommitted map[topicPartition]*commitMemory // assigned partitions without a committed offset
+	pending     map[topicPartition]pendingTracker // nil while there is none
+	uncommitted map[topicPartition]*commitTracker // assigned partitions without a committed offset
 }
 
 // topicPartition names a partition.
@@ -35,25 +35,24 @@ type topicPartition struct {
 	partition int32
 }
 
-// topicCommitsMemory is what is remembered of a group's commits on one topic.
-type topicCommitsMemory struct {
+// topicCommitsTracker is the state of a group's committed offsets on one topic.
+type topicCommitsTracker struct {
 	topic      string
 	id         TopicID
-	partitions []commitMemory // by number
+	partitions []commitTracker // by number
 
-	// uncommitted is when a commit was last seen above the last stable offset;
-	// zero if never, or long ago.
+	// uncommitted is when a committed offset was last seen above the LSO, or zero.
 	uncommitted time.Time
 }
 
-// commitMemory is the state of one committed offset.
-type commitMemory struct {
+// commitTracker is the state of one committed offset.
+type commitTracker struct {
 	committed Offset
 	read      time.Time     // when it was last read; zero: never
 	watched   time.Duration // how long it was observed unchanged
 	waited    time.Duration // the last part of watched in which there was something to read
 	blocked   time.Time     // since when the group is blocked here; zero if it is not
-	fetched   fetchMemory
+	fetched   fetchTracker
 	// emptyUntil is the end of a range after committed that is known to hold no record.
 	emptyUntil Offset
 	// readableFrom is emptyUntil as of the last sweep with a readable lag of 0.
@@ -65,10 +64,10 @@ type commitMemory struct {
 	works        bool // it was seen to move, or with nothing to read
 }
 
-// see applies the committed offset that a sweep read. Only observed time counts: a
+// observe applies the committed offset that a sweep read. Only observed time counts: a
 // gap of more than three periods does not.
-func (m *commitMemory) see(committed Offset, at time.Time, s *Settings) (moved bool) {
-	elapsed := watched(m.read, at, s.Period)
+func (m *commitTracker) observe(committed Offset, at time.Time, s *Settings) (moved bool) {
+	elapsed := observedTime(m.read, at, s.Period)
 	switch {
 	case m.read.IsZero():
 	case committed != m.committed:
@@ -91,7 +90,7 @@ func (m *commitMemory) see(committed Offset, at time.Time, s *Settings) (moved b
 
 // cycle returns the length of the commit cycle that ends now. A consumer that
 // commits promptly after a rare record is not slow, so its idle time does not count.
-func (m *commitMemory) cycle(prompt time.Duration) time.Duration {
+func (m *commitTracker) cycle(prompt time.Duration) time.Duration {
 	if m.waited >= prompt && m.watched < longestCycle {
 		return m.watched
 	}
@@ -99,7 +98,7 @@ func (m *commitMemory) cycle(prompt time.Duration) time.Duration {
 }
 
 // setUnread records whether there is something to read.
-func (m *commitMemory) setUnread(unread bool) {
+func (m *commitTracker) setUnread(unread bool) {
 	m.unread = unread
 	if !unread {
 		m.works, m.waited = true, 0
@@ -108,7 +107,7 @@ func (m *commitMemory) setUnread(unread bool) {
 
 // commitInterval returns the usual commit interval of the group's slowest partition,
 // or 0. A single cycle may be an outage, so it counts only while no partition has more.
-func (m *groupMemory) commitInterval() time.Duration {
+func (m *groupTracker) commitInterval() time.Duration {
 	var confirmed, first time.Duration
 	for i := range m.topics {
 		for j := range m.topics[i].partitions {
@@ -122,27 +121,26 @@ func (m *groupMemory) commitInterval() time.Duration {
 	return cmp.Or(confirmed, first)
 }
 
-// watched is how much of an interval between two sweeps was watched: all of it,
-// or none.
-func watched(from, to time.Time, period time.Duration) time.Duration {
+// observedTime returns the time between two sweeps, or 0 if it exceeds intervalPeriods.
+func observedTime(from, to time.Time, period time.Duration) time.Duration {
 	if d := to.Sub(from); d > 0 && d <= intervalPeriods*period {
 		return d
 	}
 	return 0
 }
 
-// recallGroup returns the memory of a group, with one entry for each of its
-// commits on topics and partitions that exist, in the order of the sample.
-func (t *Tracker) recallGroup(g *Group) *groupMemory {
+// trackGroup returns a group's state, with one entry per committed offset in the order
+// of the sample.
+func (t *Tracker) trackGroup(g *Group) *groupTracker {
 	m := t.groups[g.Name]
 	if m == nil {
-		m = &groupMemory{}
+		m = &groupTracker{}
 		t.groups[g.Name] = m
 	}
-	topics := make([]topicCommitsMemory, 0, len(g.Commits))
+	topics := make([]topicCommitsTracker, 0, len(g.Commits))
 	for i := range g.Commits {
 		c := &g.Commits[i]
-		var now topicCommitsMemory
+		var now topicCommitsTracker
 		if before := m.commitsOn(c.Topic); before != nil {
 			now = *before
 		} else {
@@ -150,7 +148,7 @@ func (t *Tracker) recallGroup(g *Group) *groupMemory {
 		}
 		if topic := t.topics[c.Topic]; topic != nil {
 			if recreated(now.id, topic.id) {
-				now = topicCommitsMemory{topic: c.Topic}
+				now = topicCommitsTracker{topic: c.Topic}
 			}
 			if topic.id != (TopicID{}) {
 				now.id = topic.id
@@ -163,23 +161,22 @@ func (t *Tracker) recallGroup(g *Group) *groupMemory {
 	return m
 }
 
-// commitsOn returns what is remembered of the group's commits on a topic; nil
-// if that is nothing.
-func (m *groupMemory) commitsOn(topic string) *topicCommitsMemory {
+// commitsOn returns the group's state on a topic, or nil.
+func (m *groupTracker) commitsOn(topic string) *topicCommitsTracker {
 	i, found := slices.BinarySearchFunc(m.topics, topic,
-		func(m topicCommitsMemory, name string) int { return strings.Compare(m.topic, name) })
+		func(m topicCommitsTracker, name string) int { return strings.Compare(m.topic, name) })
 	if !found {
 		return nil
 	}
 	return &m.topics[i]
 }
 
-// align brings the memory's partitions into step with commits.
-func (m *topicCommitsMemory) align(commits []Commit) {
-	if slices.EqualFunc(m.partitions, commits, func(m commitMemory, c Commit) bool { return m.partition == c.Partition }) {
+// align makes m.partitions match commits, keeping existing entries.
+func (m *topicCommitsTracker) align(commits []Commit) {
+	if slices.EqualFunc(m.partitions, commits, func(m commitTracker, c Commit) bool { return m.partition == c.Partition }) {
 		return
 	}
-	aligned := make([]commitMemory, len(commits))
+	aligned := make([]commitTracker, len(commits))
 	for i, c := range commits {
 		aligned[i].partition = c.Partition
 		if before := m.commit(c.Partition); before != nil {
@@ -189,36 +186,35 @@ func (m *topicCommitsMemory) align(commits []Commit) {
 	m.partitions = aligned
 }
 
-// commit returns what is remembered of the commit on a partition; nil if that is
-// nothing.
-func (m *topicCommitsMemory) commit(partition int32) *commitMemory {
+// commit returns the state of a partition's committed offset, or nil.
+func (m *topicCommitsTracker) commit(partition int32) *commitTracker {
 	if i := int(partition); i >= 0 && i < len(m.partitions) && m.partitions[i].partition == partition {
 		return &m.partitions[i]
 	}
 	i, found := slices.BinarySearchFunc(m.partitions, partition,
-		func(m commitMemory, number int32) int { return int(m.partition) - int(number) })
+		func(m commitTracker, number int32) int { return int(m.partition) - int(number) })
 	if !found {
 		return nil
 	}
 	return &m.partitions[i]
 }
 
-// end takes in the commits of a sweep as a whole: whether one of them moved, and
-// whether all of them were read.
-func (m *groupMemory) end(moved, sure bool, at time.Time, period time.Duration) {
+// endSweep updates the quiet time. moved means that some offset changed, and complete
+// that all were read.
+func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.Duration) {
 	switch {
 	case moved:
 		m.quiet = 0
-	case sure && !m.read.IsZero():
-		m.quiet += watched(m.read, at, period)
+	case complete && !m.read.IsZero():
+		m.quiet += observedTime(m.read, at, period)
 	}
 	m.read = at
 }
 
-// forgetGroups forgets the groups that have not been read for long.
+// forgetGroups drops the groups that were not read for groupRetention.
 func (t *Tracker) forgetGroups(now time.Time) {
 	for name, m := range t.groups {
-		if now.Sub(m.read) > groupForgotten {
+		if now.Sub(m.read) > groupRetention {
 			delete(t.groups, name)
 		}
 	}

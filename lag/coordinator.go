@@ -2,10 +2,10 @@ package lag
 
 import "unicode/utf16"
 
-// Keeper is the partition of __consumer_offsets that keeps a group, or of
-// __transaction_state that keeps a transactional id, if the topic has so many
-// partitions: Java's hash of the name without its sign, modulo their number
-// (rules G1 and H1). Its leader is the coordinator.
+// Keeper returns the coordinator partition of a group in __consumer_offsets, or of a
+// transactional ID in __transaction_state: the absolute value of Java's
+// String.hashCode, modulo the partition count. That partition's leader is the
+// coordinator.
 func Keeper(name string, partitions int) int32 {
 	hash := int32(0)
 	for _, unit := range utf16.Encode([]rune(name)) {
