@@ -22,44 +22,41 @@ import (
 type Severity string
 
 const (
-	// Critical: records cannot be read, are lost, or nobody would know. Somebody
-	// should look now.
+	// Critical means that records are unreadable or lost, or that monitoring is down. It
+	// needs attention now.
 	Critical Severity = "critical"
-	// Warning: somebody should look today.
+	// Warning needs attention within a day.
 	Warning Severity = "warning"
 )
 
-// Alert is one condition under which somebody should be told.
+// Alert is one alerting rule.
 type Alert struct {
 	// Name is the alert's name; two alerts with one name differ in Labels.
 	Name     string
 	Severity Severity
-	// Subject is what the alert is about: the labels that its series have.
+	// Subject names the labels that identify the alert's series.
 	Subject []string
-	// Labels are further labels, with their values.
+	// Labels are additional static labels.
 	Labels map[string]string
 
-	// Expr is the condition in PromQL, of one series for each thing that is in
-	// trouble.
+	// Expr is the PromQL condition. It returns one series per affected subject.
 	Expr string
 	// Records are the recording rules that must be evaluated before Expr, in order.
 	Records []Record
-	// For is how long the condition must hold, KeepFiring how long the alert goes
-	// on after that; 0 for neither.
+	// For and KeepFiring are the rule's for and keep_firing_for. 0 omits them.
 	For, KeepFiring time.Duration
 
-	// Summary and Description are what is sent, NextStep the first thing to do:
-	// templates of Prometheus.
+	// Summary, Description and NextStep are annotations, as Prometheus templates.
+	// NextStep is the operator's first action.
 	Summary, Description, NextStep string
-	// Extra are further annotations by name, templates too.
+	// Extra holds further annotation templates by name.
 	Extra map[string]string
-	// Runbook is the name of its page in docs/runbooks, without ".md"; RunbookURL
-	// is where alerts link to.
+	// Runbook is the page in docs/runbooks, without ".md". RunbookURL is its link.
 	Runbook, RunbookURL string
 
-	// Meaning is what the alert says, for the reference: a sentence.
+	// Meaning describes the alert in one sentence, for the reference.
 	Meaning string
-	// Thresholds are those of its condition.
+	// Thresholds are the settings that Expr depends on.
 	Thresholds []Threshold
 }
 
@@ -74,15 +71,15 @@ type Record struct {
 
 // Threshold is a setting on which a condition depends.
 type Threshold struct {
-	// Setting is its key in the configuration, Value what it is set to.
+	// Setting is the configuration key, and Value its value.
 	Setting, Value string
 }
 
-// Group is alerts about one kind of thing.
+// Group is a rule group.
 type Group struct {
-	// Name names the group among those of one file.
+	// Name is unique within a rule file.
 	Name string
-	// Title is what its alerts are about.
+	// Title is the heading in the reference.
 	Title  string
 	Alerts []Alert
 	// Records are evaluated before the alerts. Other groups may use them too.

@@ -2,8 +2,7 @@ package alerting
 
 import "github.com/lso-exporter/lso-exporter/config"
 
-// A section is what alerts are about, in the order of the reference. Each is a
-// group of rules.
+// A section is one rule group and one table of the reference.
 type section struct {
 	name    string // of the group of rules
 	title   string // in the reference
@@ -16,11 +15,11 @@ var sections = []section{
 	{"applications", "Transactional applications (with the txnlog collector)", applicationAlerts, nil},
 	{"coordinators", "Transaction coordinators", coordinatorAlerts, nil},
 	{"groups", "Consumer groups", groupAlerts, groupRecords},
-	{"exporter", "The exporter itself", exporterAlerts, memoryRecords},
+	{"exporter", "The exporter itself", exporterAlerts, sharedRecords},
 }
 
-// All lists the alerts with the thresholds of a configuration. With a cluster
-// they are about that one alone, without about all that Prometheus knows.
+// All returns the alerts for the given thresholds. They cover only the named cluster,
+// or all clusters if the name is empty.
 func All(cluster string, thresholds config.Alerts) []Group {
 	s := scope{cluster: cluster, Alerts: thresholds}
 	var groups []Group

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// remembered is how long a cluster or an exporter is missed that is gone.
-const remembered = 24 * time.Hour
+// absentFor is how long a vanished cluster or exporter keeps alerting.
+const absentFor = 24 * time.Hour
 
-// alive is a metric that each exporter has from its start on.
+// alive is a metric that every exporter has from startup.
 const alive = "lso_exporter_last_sweep_success"
 
 const (
@@ -36,9 +36,10 @@ func exporterAlerts(s scope) []Alert {
 func (s scope) exporterDown() Alert {
 	gone := fmt.Sprintf("absent(%s)", s.series(alive))
 	if s.cluster == "" {
-		// Where history names the clusters, that there is none at all says no more.
+		// The alert for no exporter at all is redundant if recorded series name the
+		// clusters.
 		gone = fmt.Sprintf("%s\nunless on (%s)\n%s\nor on ()\n%s",
-			block(s.seen(byCluster, alive, ">= 0", remembered)), byCluster, alive, gone)
+			block(s.seen(byCluster, alive, ">= 0", absentFor)), byCluster, alive, gone)
 	}
 	return Alert{
 		Name: "LSOExporterDown", Severity: Critical, Subject: subject(byCluster),
@@ -55,7 +56,7 @@ func (s scope) exporterDown() Alert {
 func (s scope) exporterTargetDown() Alert {
 	return Alert{
 		Name: "LSOExporterTargetDown", Severity: Warning, Subject: subject(byTarget),
-		Expr: fmt.Sprintf("%s\nand on (job, instance)\nup == 0", block(s.seen(byTarget, alive, ">= 0", remembered))),
+		Expr: fmt.Sprintf("%s\nand on (job, instance)\nup == 0", block(s.seen(byTarget, alive, ">= 0", absentFor))),
 		For:  s.ExporterDown, KeepFiring: 0,
 		Summary:     "Exporter " + ofExporter + " cannot be scraped",
 		Description: "Its metrics are missing, unless another exporter provides them.",
@@ -135,12 +136,12 @@ func (s scope) exporterIncomplete() Alert {
 func (s scope) exporterAuthenticationFailed() Alert {
 	return Alert{
 		Name: "LSOExporterAuthenticationFailed", Severity: Warning, Subject: subject(byTarget), For: s.ExporterDown,
-		// Errors are remembered for five minutes; a password that was wrong for one
-		// is over when a sweep is complete again.
+		// The window keeps errors for five minutes, so a complete sweep resolves the alert
+		// early.
 		Expr: fmt.Sprintf("max by (%s) (increase(%s[5m])) > 0\nand on (%s)\nmax by (%s) (%s) == 0",
-			byTarget, s.series("lso_exporter_errors_total", securing("kind")), byTarget, byTarget, s.series(alive)),
+			byTarget, s.series("lso_exporter_errors_total", authErrors("kind")), byTarget, byTarget, s.series(alive)),
 		Summary:     "Exporter " + ofExporter + " fails SASL authentication or the TLS handshake",
-		Description: s.howRefused() + " Brokers: " + s.refusing() + ". Their partitions and groups cannot alert.",
+		Description: s.authFailures() + " Brokers: " + s.authFailedBrokers() + ". Their partitions and groups cannot alert.",
 		NextStep:    "Find the error in the exporter's log, or run lso-exporter diagnose with its configuration.",
 		Runbook:     "exporter-authentication-failed",
 		Meaning:     "SASL authentication or the TLS handshake with a broker fails.",

@@ -50,7 +50,7 @@ const (
 func (s scope) lagExplainedRecord() Record {
 	age := greatest(byGroupTopic, anyOf(s.series(topicAge), fmt.Sprintf("%s and on (%s) %s", s.series(partitionAge), byGroupPartition, s.series(partitionState))))
 	consumer := fmt.Sprintf("- on (%s) group_left () %s", byGroup, tolerated(block(s.series(commitInterval)+" > 60")))
-	producer := "- on (cluster, topic) group_left () " + tolerated(greatest("cluster, topic", s.last(usualTransaction, recall)+" > 60"))
+	producer := "- on (cluster, topic) group_left () " + tolerated(greatest("cluster, topic", s.last(usualTransaction, maxOutage)+" > 60"))
 	return Record{Name: lagExplained, Expr: block(anyOf(age+"\n"+consumer+"\n"+producer, age+"\n"+consumer, age+"\n"+producer)) + " <= 0"}
 }
 

@@ -147,7 +147,7 @@ func partitionAlerts(s scope) []Alert {
 			"transactional_id": blocker.label("transactional_id"),
 			"verdict":          blocker.label("verdict"),
 			"blocked_groups":   s.blockedGroups(),
-			// What kafka-transactions.sh abort takes as its start offset.
+			// The value for --start-offset of kafka-transactions.sh abort.
 			"last_stable_offset": s.lastStableOffset(),
 		}
 		maps.Copy(extra, a.Extra)

@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// What series are told apart by: every alert is about one of these.
+// The label sets that identify alert subjects.
 const (
 	byPartition      = "cluster, topic, partition"
 	byGroup          = "cluster, group"
@@ -24,7 +24,7 @@ const (
 	byCluster        = "cluster"
 )
 
-// subject is a list of labels as Alert.Subject has it.
+// subject splits a PromQL label list for Alert.Subject.
 func subject(by string) []string { return strings.Split(by, ", ") }
 
 // scope builds queries for the clusters and thresholds of one configuration.
@@ -33,11 +33,10 @@ type scope struct {
 	config.Alerts
 }
 
-// keepFiring is how long an alert goes on when its condition is not seen any more.
-// It is shorter by a tenth for each alert in a row that may be its cause, and
-// silences it (docs/alertmanager.yml): conditions that end with each other are not
-// found to have ended at one moment, and a consequence that outlasts its cause
-// would be told alone.
+// keepFiring returns an alert's keep_firing_for. It is a tenth shorter for each alert
+// in the chain that can inhibit it (docs/alertmanager.yml). Related conditions do not
+// resolve at the same instant, and an alert that outlasted its cause would notify on
+// its own.
 func (s scope) keepFiring(causes int) time.Duration {
 	return s.KeepFiring * time.Duration(10-causes) / 10
 }
@@ -68,8 +67,7 @@ func (s scope) last(metric string, window time.Duration, matchers ...string) str
 	return fmt.Sprintf("last_over_time(%s[%s])", s.series(metric, matchers...), duration(window))
 }
 
-// greatest is one series for each thing, whatever the number of exporters that
-// know it.
+// greatest aggregates by maximum, which removes duplicates from several exporters.
 func greatest(by, query string) string { return fmt.Sprintf("max by (%s) %s", by, block(query)) }
 
 // most is greatest of the fresh series of a metric.
@@ -77,15 +75,15 @@ func (s scope) most(by, metric string, matchers ...string) string {
 	return greatest(by, s.fresh(metric, matchers...))
 }
 
-// before is the last value that a metric had a while ago. It bridges five
-// minutes in which there was none, as nothing was scraped then.
+// before selects a metric's value some time ago. It looks back five more minutes to
+// bridge missed scrapes.
 func (s scope) before(by, metric string, ago time.Duration) string {
 	return fmt.Sprintf("max by (%s) (last_over_time(%s[5m] offset %s))", by, s.series(metric), duration(ago))
 }
 
-// seen is the things of which a metric, within a while, has had a value that
-// passes the test ("> 0"), even if who said so is gone. The whole time is looked
-// through in strides, the last hundredth of it sample by sample.
+// seen selects the subjects whose metric passed a test such as "> 0" within a window,
+// even if their exporter is gone. It samples the window in steps, and its last
+// hundredth in full.
 func (s scope) seen(by, metric, test string, within time.Duration) string {
 	return anyOf(
 		fmt.Sprintf("max_over_time((max by (%s) (%s))[%s:%s]) %s", by, s.series(metric), duration(within), duration(within/144), test),
@@ -93,7 +91,7 @@ func (s scope) seen(by, metric, test string, within time.Duration) string {
 	)
 }
 
-// block puts a query in brackets, on lines of its own if it has several.
+// block wraps a query in parentheses, on separate lines if it has several.
 func block(query string) string {
 	if !strings.Contains(query, "\n") && !strings.HasPrefix(query, "#") {
 		return "(" + query + ")"
@@ -101,7 +99,7 @@ func block(query string) string {
 	return "(\n" + indented(query) + "\n)"
 }
 
-// anyOf is the series of all queries; of those with the same labels, the first.
+// anyOf joins queries with "or". For equal labels, the first query wins.
 func anyOf(queries ...string) string { return strings.Join(queries, "\nor\n") }
 
 func indented(text string) string { return "  " + strings.ReplaceAll(text, "\n", "\n  ") }
@@ -111,11 +109,11 @@ func comment(text, query string) string {
 	return "# " + strings.ReplaceAll(text, "\n", "\n# ") + "\n" + query
 }
 
-// quote is a text in PromQL, whose strings are written as Go's.
+// quote returns a PromQL string literal, which has Go's syntax.
 func quote(text string) string { return strconv.Quote(text) }
 
-// duration is a time in PromQL, for ranges.
+// duration formats a PromQL range.
 func duration(d time.Duration) string { return model.Duration(d.Round(time.Millisecond)).String() }
 
-// seconds is a time in PromQL, as a number.
+// seconds formats a duration as a number of seconds.
 func seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) }

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Reference is the alerts as tables in Markdown, one for each group, for the
-// users' pages. Runbooks are linked in the folder beside the page.
+// Reference returns one Markdown table per group, for the documentation. Runbook links
+// are relative to the page.
 func Reference(groups []Group) string {
 	var b strings.Builder
 	for _, g := range groups {

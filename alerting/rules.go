@@ -9,20 +9,18 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// fileHeader stands at the top of every file of rules.
+// fileHeader starts every rule file.
 const fileHeader = `# Alert rules of lso-exporter, printed by "lso-exporter rules". The thresholds are
 # those of the section "alerts" of its configuration; docs/reference/alerts.md explains them.
 `
 
-// PrometheusRules is the alerts as a file of rules of Prometheus, Thanos or
-// Mimir.
+// PrometheusRules returns a rule file for Prometheus, Thanos or Mimir.
 func PrometheusRules(groups []Group) []byte {
 	return file(mapping("groups", groupNodes(groups)))
 }
 
-// PrometheusRule is the alerts as a custom resource of the Prometheus operator,
-// with the name and labels that it is given; the namespace is that of whoever
-// applies it if it is empty.
+// PrometheusRule returns the rules as a custom resource of the Prometheus Operator. An
+// empty namespace is omitted.
 func PrometheusRule(groups []Group, name, namespace string, labels map[string]string) []byte {
 	metadata := mapping("name", text(name))
 	if namespace != "" {
@@ -64,7 +62,7 @@ func addRecords(rules *yaml.Node, records []Record) {
 	}
 }
 
-// node is the alert as a rule.
+// node returns the alert as a YAML rule.
 func (a *Alert) node() *yaml.Node {
 	rule := mapping("alert", text(a.Name), "expr", text(a.Expr+"\n"))
 	if a.For > 0 {
@@ -82,8 +80,7 @@ func (a *Alert) node() *yaml.Node {
 	return rule
 }
 
-// Annotations are the alert's annotations by name, as templates of Prometheus.
-// There are none that are empty.
+// Annotations returns the alert's non-empty annotation templates by name.
 func (a *Alert) Annotations() map[string]string {
 	all := map[string]string{
 		"summary": a.Summary, "description": a.Description,
@@ -94,19 +91,19 @@ func (a *Alert) Annotations() map[string]string {
 	return all
 }
 
-// file is a document with its header.
+// file encodes a document after fileHeader.
 func file(document *yaml.Node) []byte {
 	var b bytes.Buffer
 	b.WriteString(fileHeader)
 	e := yaml.NewEncoder(&b)
 	e.SetIndent(2)
 	if err := e.Encode(document); err != nil {
-		panic("alerting: encode rules: " + err.Error()) // only for nodes that are none
+		panic("alerting: encode rules: " + err.Error()) // only for an invalid node
 	}
 	return b.Bytes()
 }
 
-// mapping is a mapping of keys and nodes in turns.
+// mapping builds a YAML mapping from alternating keys and nodes.
 func mapping(keysAndNodes ...any) *yaml.Node {
 	m := &yaml.Node{Kind: yaml.MappingNode}
 	for i := 0; i < len(keysAndNodes); i += 2 {
@@ -117,7 +114,7 @@ func mapping(keysAndNodes ...any) *yaml.Node {
 
 func add(m *yaml.Node, key string, value *yaml.Node) { m.Content = append(m.Content, text(key), value) }
 
-// texts is a mapping of texts, in the order of their keys.
+// texts builds a YAML mapping of strings, sorted by key.
 func texts(values map[string]string) *yaml.Node {
 	m := &yaml.Node{Kind: yaml.MappingNode}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
@@ -126,7 +123,7 @@ func texts(values map[string]string) *yaml.Node {
 	return m
 }
 
-// text is a scalar; one of several lines is written as it is.
+// text builds a YAML scalar. A multi-line value uses the literal style.
 func text(value string) *yaml.Node {
 	n := &yaml.Node{}
 	n.SetString(value)

@@ -8,14 +8,14 @@ const (
 	byShardSet = "cluster, shards"
 )
 
-// exporterShardMissing compares the number of shards present with their label
-// "shards". A set of which no shard is left was resized, or is LSOExporterDown.
+// exporterShardMissing compares the number of shards present with their label "shards".
+// If no shard is left, the set was resized or LSOExporterDown fires.
 func (s scope) exporterShardMissing() Alert {
 	present := greatest(byShard, s.series(shardInfo))
 	incomplete := block(fmt.Sprintf("%s\nunless\ncount_values by (cluster) (\"shards\", count by (%s) (%s))", greatest(byShardSet, s.series(shardInfo)), byShardSet, present))
 	return Alert{
 		Name: "LSOExporterShardMissing", Severity: Critical, Subject: subject(byShard), For: s.ExporterDown,
-		Expr: fmt.Sprintf("%s\nunless\n%s\nand on (%[3]s)\n%[4]s\nor on (%[3]s)\n%[5]s", block(s.seen(byShard, shardInfo, "> 0", remembered)), present, byShardSet, incomplete,
+		Expr: fmt.Sprintf("%s\nunless\n%s\nand on (%[3]s)\n%[4]s\nor on (%[3]s)\n%[5]s", block(s.seen(byShard, shardInfo, "> 0", absentFor)), present, byShardSet, incomplete,
 			comment("A shard that was not seen within a day has no shard label.", incomplete)),
 		Summary:     "{{ with $labels.shard }}Shard {{ . }}{{ else }}A shard{{ end }} of {{ $labels.shards }}" + ofCluster + " is missing",
 		Description: "Its topics and groups have no metrics and cannot alert. The other shards do not take them over.",

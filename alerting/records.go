@@ -7,11 +7,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// recall is the longest Prometheus outage that the recorded series survive.
-const recall = time.Hour
+// maxOutage is the longest Prometheus outage that the recorded series survive.
+const maxOutage = time.Hour
 
-// memoryRecords returns the recording rules that several alerts share.
-func memoryRecords(s scope) []Record {
+// sharedRecords returns the recording rules that several alerts share.
+func sharedRecords(s scope) []Record {
 	age := fmt.Sprintf("time() - %s", greatest(byTarget, s.series(lastSweep)))
 	running := anyOf(
 		s.series("kafka_group_members")+" > 0",
@@ -26,18 +26,18 @@ func memoryRecords(s scope) []Record {
 	}, {
 		Name: groupActive,
 		Expr: anyOf("time() + 0 * "+greatest(byGroup, running),
-			fmt.Sprintf("%s > time() - %s", s.last(groupActive, recall), seconds(s.GroupSeen))),
+			fmt.Sprintf("%s > time() - %s", s.last(groupActive, maxOutage), seconds(s.GroupSeen))),
 	}, {
 		Name: commitInterval,
 		Expr: anyOf(greatest(byGroup, s.exportedCommitInterval()),
-			fmt.Sprintf("%s and %s", s.last(commitInterval, recall), s.series(groupActive))),
+			fmt.Sprintf("%s and %s", s.last(commitInterval, maxOutage), s.series(groupActive))),
 	}, {
 		Name: usualTransaction,
 		Expr: greatest(byPartition+", application", s.series("kafka_partition_usual_transaction_seconds")),
 	}, {
 		Name: lostEmpty,
 		Expr: anyOf(greatest(byGroupPartition, s.series("kafka_group_partition_lost_empty_offsets")),
-			fmt.Sprintf("%s == %s", s.last(lostEmpty, recall), greatest(byGroupPartition, s.series(lostOffsets)))),
+			fmt.Sprintf("%s == %s", s.last(lostEmpty, maxOutage), greatest(byGroupPartition, s.series(lostOffsets)))),
 	}}
 }
 
@@ -49,7 +49,7 @@ func (s scope) exportedCommitInterval() string {
 // usualTransaction returns the usual transaction duration of each partition, unless
 // another application holds it now.
 func (s scope) usualTransaction() string {
-	usual, holder := s.last(usualTransaction, recall), s.series(timeout)
+	usual, holder := s.last(usualTransaction, maxOutage), s.series(timeout)
 	return greatest(byPartition, anyOf(
 		fmt.Sprintf("%s and on (%s, application) %s", usual, byPartition, holder),
 		fmt.Sprintf("%s unless on (%s) %s", usual, byPartition, holder)))
