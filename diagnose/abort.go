@@ -24,7 +24,7 @@ type Abort struct {
 // partitions, and none if the transaction was committed.
 func (t *Transaction) aborts() []*Abort {
 	var aborts []*Abort
-	for _, p := range t.Partitions[:min(len(t.Partitions), mostPartitions)] {
+	for _, p := range t.Partitions[:min(len(t.Partitions), maxPartitions)] {
 		if p.Abort != nil && t.Outcome != lag.OutcomeCommitted {
 			aborts = append(aborts, p.Abort)
 		}

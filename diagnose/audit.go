@@ -10,9 +10,9 @@ import (
 
 // Audit lists configuration risks to exactly-once. It does not affect the status.
 type Audit struct {
-	// At is when it was read; absent if it was not.
+	// At is when the audit ran. It is absent if none has.
 	At *time.Time `json:"at,omitempty"`
-	// Failure is why nothing could be read.
+	// Failure is the error if nothing could be read.
 	Failure string    `json:"failure,omitempty"`
 	Checks  []Finding `json:"checks"`
 }
@@ -21,10 +21,10 @@ type Audit struct {
 type Finding struct {
 	Check  lag.CheckName   `json:"check"`
 	Result lag.CheckResult `json:"result"`
-	// Value is what was found, in the property's own unit.
+	// Value is the value found, in the property's unit.
 	Value    string   `json:"value,omitempty"`
 	Subjects []string `json:"subjects,omitempty"`
-	// Unchecked is how much could not be looked at, and Gap why.
+	// Unchecked counts the resources that could not be read, and Gap is the reason.
 	Unchecked int     `json:"unchecked,omitempty"`
 	Gap       lag.Gap `json:"gap,omitempty"`
 
@@ -106,12 +106,12 @@ var checkTexts = map[lag.CheckName]auditTexts{
 		"Set it to true (KIP-890).",
 	},
 	lag.TransactionVersion: {
-		"transaction.version", valued("the finalised transaction.version is %s"),
+		"transaction.version", valued("the finalized transaction.version is %s"),
 		"Transactions share a producer epoch, so a late write can join the next transaction or hang.",
 		"kafka-features.sh upgrade --feature transaction.version=2, once all brokers run Kafka 4.0 (KIP-890).",
 	},
 	lag.GroupVersion: {
-		"group.version", valued("the finalised group.version is %s"),
+		"group.version", valued("the finalized group.version is %s"),
 		"Groups can only use the classic protocol, in which a rebalance stops all members at once, in the middle of their transactions.",
 		"kafka-features.sh upgrade --feature group.version=1, once all brokers run Kafka 4.0 (KIP-848).",
 	},
@@ -119,9 +119,9 @@ var checkTexts = map[lag.CheckName]auditTexts{
 
 // gapSentences has a sentence for every gap.
 var gapSentences = map[lag.Gap]string{
-	lag.GapNoDescribeConfigsOnCluster: "it needs DESCRIBE_CONFIGS on the cluster",
-	lag.GapNoDescribeConfigsOnTopic:   "it needs DESCRIBE_CONFIGS on the topics",
-	lag.GapNoReadOnTopic:              "it needs READ on the topics",
+	lag.GapNoDescribeConfigsOnCluster: "it needs the DescribeConfigs ACL on the cluster",
+	lag.GapNoDescribeConfigsOnTopic:   "it needs the DescribeConfigs ACL on the topics",
+	lag.GapNoReadOnTopic:              "it needs the Read ACL on the topics",
 	lag.GapNotListed:                  "the topic does not exist yet, or its Describe ACL is missing",
 	lag.GapNoLeader:                   "a partition has no leader",
 	lag.GapAPIMissing:                 "the brokers do not support it",

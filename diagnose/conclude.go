@@ -33,7 +33,7 @@ func (r *reporter) holdsSomething() bool {
 		slices.ContainsFunc(r.report.Groups, func(g Group) bool { return g.HeldBack })
 }
 
-// heldSummary counts what is held back.
+// heldSummary counts the blocked partitions and groups.
 func (r *reporter) heldSummary() string {
 	var parts []string
 	var held []Transaction
@@ -76,7 +76,7 @@ func (r *reporter) heldSummary() string {
 		groups map[string]bool
 		what   string
 	}{
-		{blocked, "blocked"}, {byKind[KindPending], "waiting for a commit in a transaction"}, {byKind[KindStopped], "stopped"},
+		{blocked, "blocked"}, {byKind[KindPending], "waiting for a pending offset commit"}, {byKind[KindStopped], "stopped"},
 		{byKind[KindLost], "below the log start offset"}, {byKind[KindAhead], "above the high watermark"},
 	} {
 		if n := len(each.groups); n > 0 {
@@ -86,7 +86,7 @@ func (r *reporter) heldSummary() string {
 	return strings.Join(parts, "; ")
 }
 
-// be is the verb for n things.
+// be returns " is " or " are " for n things.
 func be(n int) string {
 	if n == 1 {
 		return " is "
@@ -94,7 +94,7 @@ func be(n int) string {
 	return " are "
 }
 
-// summaryOf counts transactions by their verdicts, and what they hold.
+// summaryOf counts transactions by verdict, and the partitions that they block.
 func summaryOf(held []Transaction) string {
 	partitions := 0
 	var verdicts []string
@@ -160,7 +160,7 @@ func (r *reporter) uncertainty() string {
 		add(len(unread), "check", "not completed")
 	}
 	if len(parts) == 0 && !r.view.Cluster.IsKnown() {
-		parts = append(parts, "the cluster did not describe itself")
+		parts = append(parts, "the cluster returned no metadata")
 	}
 	return strings.Join(parts, ", ")
 }

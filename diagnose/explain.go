@@ -34,7 +34,7 @@ func Runbooks() []string {
 	}
 }
 
-// explain fills in what a transaction's verdict means and what to do.
+// explain fills in a transaction's explanation and advice.
 func (r *reporter) explain(t *Transaction) {
 	switch t.Verdict {
 	case lag.OngoingTransaction:

@@ -12,17 +12,17 @@ import (
 
 func keys[K comparable, V any](m map[K]V) iter.Seq[K] { return maps.Keys(m) }
 
-// meaning adds a paragraph on what it is.
+// meaning adds a paragraph of explanation.
 func (f *Group) meaning(format string, a ...any) {
 	f.Meaning = append(f.Meaning, fmt.Sprintf(format, a...))
 }
 
-// remedy adds a paragraph on what to do.
+// remedy adds a step for the operator.
 func (f *Group) remedy(format string, a ...any) {
 	f.Remedy = append(f.Remedy, fmt.Sprintf(format, a...))
 }
 
-// lagOf is a lag in a sentence.
+// lagOf formats a lag that may be unknown.
 func lagOf(lag *lag.Count, noun string) string {
 	if lag == nil {
 		return "an unknown number of " + noun + "s"
@@ -30,7 +30,7 @@ func lagOf(lag *lag.Count, noun string) string {
 	return count(*lag, noun)
 }
 
-// explainGroup fills in what an entry means and what to do.
+// explainGroup fills in an entry's headline, explanation and advice.
 func (r *reporter) explainGroup(f *Group) {
 	who, where := "group "+name(f.Group), f.names()
 	if f.Kind != KindShare && f.Partitions[0].Committed == nil {
@@ -76,7 +76,7 @@ func (r *reporter) explainGroup(f *Group) {
 		f.Headline = fmt.Sprintf("%s on %s has read everything: its lag of %s is transaction markers or aborted records", who, where, lagOf(f.LSOLag, "offset"))
 		f.meaning("A transaction marker takes an offset. A consumer that commits its last record plus one keeps this lag until the next record arrives.")
 	case KindShare:
-		f.Headline = fmt.Sprintf("share %s on %s has %s that it has not acknowledged, by its coordinator's own count", who, where, lagOf(f.HWMLag, "offset"))
+		f.Headline = fmt.Sprintf("share %s on %s has %s that it has not acknowledged, according to its coordinator", who, where, lagOf(f.HWMLag, "offset"))
 		f.meaning("Share groups use read_uncommitted by default. Open transactions then do not block them.")
 	case KindCaughtUp:
 		f.Headline = fmt.Sprintf("%s on %s has read everything", who, where)
@@ -127,7 +127,7 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 	}
 }
 
-// most is the greatest of the counts that of picks.
+// most returns the maximum of a count over the entry's partitions.
 func (f *Group) most(of func(*GroupPartition) *lag.Count) lag.Count {
 	greatest := lag.Count(0)
 	for i := range f.Partitions {
@@ -138,7 +138,7 @@ func (f *Group) most(of func(*GroupPartition) *lag.Count) lag.Count {
 	return greatest
 }
 
-// explainOwners says who has the partitions.
+// explainOwners names the assigned members.
 func (r *reporter) explainOwners(f *Group) {
 	var owners []string
 	for _, p := range f.Partitions {
@@ -193,7 +193,7 @@ func (r *reporter) explainCommitInside(f *Group) int {
 	if len(inside) == 0 {
 		return 0
 	}
-	partition, transaction := r.keeper(f.Group)
+	partition, transaction := r.offsetsBlocker(f.Group)
 	if transaction == "" {
 		transaction = "a transaction"
 	}
@@ -227,16 +227,15 @@ func (r *reporter) explainConsuming(f *Group, who, where string) {
 	f.remedy("Add members, up to one per partition, or speed up the processing.")
 }
 
-// explainPending says what a commit that waits for the end of a transaction
-// does.
+// explainPending describes offset commits in an open transaction.
 func (r *reporter) explainPending(f *Group) {
 	since := f.longest(func(p *GroupPartition) float64 { return p.PendingSeconds })
-	f.Headline = fmt.Sprintf("group %s waits for a transaction: its commits on %s are in one that has not ended", name(f.Group), f.names())
+	f.Headline = fmt.Sprintf("group %s waits for a transaction: its commits on %s are in one that is still open", name(f.Group), f.names())
 	if since > 0 {
 		f.Headline += ", seen for " + span(since)
 	}
 	f.meaning("Consumers that require stable offsets (every exactly-once application) do not start on these partitions until it ends, though they may have lag to read.")
-	partition, transaction := r.keeper(f.Group)
+	partition, transaction := r.offsetsBlocker(f.Group)
 	switch {
 	case transaction != "":
 		f.meaning("The group's offsets are stored in %s, which %s blocks. They belong to that transaction or a later one.", partition, transaction)

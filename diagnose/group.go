@@ -19,16 +19,16 @@ const (
 	KindAhead        = Kind(lag.StateAhead)
 	KindLost         = Kind(lag.StateLost)
 	KindBlocked      = Kind(lag.StateBlocked)
-	KindPending      = Kind("pending_offset_commit") // a commit waits for the end of a transaction
+	KindPending      = Kind("pending_offset_commit") // an offset commit is in an open transaction
 	KindStopped      = Kind(lag.StateStopped)
 	KindUndetermined = Kind(lag.StateUndetermined)
 	KindSlow         = Kind("slow")       // consuming, and far behind
-	KindUnassigned   = Kind("unassigned") // no member is assigned the partitions any more
+	KindUnassigned   = Kind("unassigned") // no longer assigned to a member
 	KindInactive     = Kind(lag.StateInactive)
-	KindEndMarkers   = Kind("end_markers") // caught up, and a lag that is no records
+	KindEndMarkers   = Kind("end_markers") // caught up; the lag is only markers or aborted records
 	KindConsuming    = Kind(lag.StateConsuming)
 	KindCaughtUp     = Kind(lag.StateCaughtUp)
-	KindShare        = Kind("share") // a share group: it has no commits
+	KindShare        = Kind("share") // a share group, which has no committed offsets
 )
 
 // Kinds lists all kinds in their order.
@@ -39,7 +39,7 @@ func Kinds() []Kind {
 	}
 }
 
-// heldBack reports whether the kind counts as something that is held back.
+// heldBack reports whether the kind makes a report HeldBack.
 func (k Kind) heldBack() bool {
 	return slices.Index(Kinds(), k) < slices.Index(Kinds(), KindUndetermined)
 }
@@ -54,8 +54,8 @@ type Group struct {
 	State   string        `json:"state,omitempty"`
 	Members *int          `json:"members,omitempty"`
 
-	// LSOLag and HWMLag are the sums over Partitions; absent where a part is not
-	// known.
+	// LSOLag and HWMLag are the sums over Partitions. Each is absent if a part is
+	// unknown.
 	LSOLag *lag.Count `json:"lso_lag,omitempty"`
 	HWMLag *lag.Count `json:"hwm_lag,omitempty"`
 	// LagSeconds is the age of the oldest unread record, if known.
@@ -71,15 +71,15 @@ type Group struct {
 	Commands []string `json:"commands,omitempty"`
 	Runbook  string   `json:"runbook,omitempty"`
 
-	doubtful    bool // it keeps the report from being healthy
-	waiting     bool // another sweep may tell more
-	beyond      bool // a commit lies above the high watermark, for the first time
-	uncommitted bool // the group is known to read uncommitted here
+	doubtful    bool // the report cannot be Healthy
+	waiting     bool // another sweep may settle the state
+	beyond      bool // a committed offset is above the HWM, not yet confirmed
+	uncommitted bool // the group uses read_uncommitted on this topic
 	view        *lag.GroupView
 	pace        float64
 }
 
-// GroupPartition is where a group is on one partition.
+// GroupPartition holds a group's offsets on one partition.
 type GroupPartition struct {
 	Partition int32       `json:"partition"`
 	Committed *lag.Offset `json:"committed_offset,omitempty"`
@@ -91,8 +91,7 @@ type GroupPartition struct {
 	Ahead    *lag.Count `json:"ahead_offsets,omitempty"`
 	// UnmovedSeconds is how long the group has had records to read without committing.
 	UnmovedSeconds float64 `json:"unmoved_seconds,omitempty"`
-	// PendingSeconds is for how long a commit has waited for the end of a
-	// transaction.
+	// PendingSeconds is how long an offset commit has been in an open transaction.
 	PendingSeconds float64 `json:"pending_seconds,omitempty"`
 
 	// Owner is the member that is assigned the partition.
@@ -107,7 +106,7 @@ type Owner struct {
 	Host       string `json:"host"`
 }
 
-// pointer returns a pointer to a value that is known; nil otherwise.
+// pointer returns a pointer to a known value, or nil.
 func pointer[T any](o lag.Optional[T]) *T {
 	if v, known := o.Get(); known {
 		return &v
@@ -119,17 +118,17 @@ func pointer[T any](o lag.Optional[T]) *T {
 func (r *reporter) groups() {
 	for i := range r.view.Groups {
 		g := &r.view.Groups[i]
-		if !picked(r.Groups, g.Name) {
+		if !selected(r.Groups, g.Name) {
 			continue
 		}
 		for j := range g.Topics {
-			if t := &g.Topics[j]; picked(r.Topics, t.Topic) {
+			if t := &g.Topics[j]; selected(r.Topics, t.Topic) {
 				r.addEntries(g, t, t.Partitions)
 				r.addEntries(g, t, t.Uncommitted)
 			}
 		}
 		for j := range g.UncommittedTopics {
-			if t := &g.UncommittedTopics[j]; picked(r.Topics, t.Topic) {
+			if t := &g.UncommittedTopics[j]; selected(r.Topics, t.Topic) {
 				r.addEntries(g, t, t.Uncommitted)
 			}
 		}
@@ -184,7 +183,7 @@ func (r *reporter) worthReporting(f *Group) bool {
 	case f.Kind == KindConsuming, f.Kind == KindCaughtUp, f.Kind == KindShare:
 		return len(r.Groups) > 0
 	case f.Kind == KindBlocked:
-		return !r.named[groupOn{f.Group, f.Topic}] // who holds the partition names the groups that it holds
+		return !r.named[groupOn{f.Group, f.Topic}] // the blocker's entry already lists the group
 	}
 	return true
 }
@@ -238,7 +237,7 @@ func beyond(row *lag.GroupPartitionView, p *lag.PartitionView) bool {
 	return known && hwmKnown && committed > hwm
 }
 
-// lagFor is how long the next record that a group can read has been there.
+// lagFor returns the time lag at the group's isolation level.
 func (r *reporter) lagFor(group string, t *lag.GroupTopicView, row *lag.GroupPartitionView) lag.Optional[time.Duration] {
 	if r.readsUncommitted(group, t) {
 		return row.HWMLagFor
@@ -252,7 +251,7 @@ func (r *reporter) waiting(topic string, p *lag.PartitionView) []string {
 	var names []string
 	for i := range r.view.Groups {
 		g := &r.view.Groups[i]
-		if !picked(r.Groups, g.Name) {
+		if !selected(r.Groups, g.Name) {
 			continue
 		}
 		for j := range g.Topics {
@@ -307,12 +306,12 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 		f.doubtful = f.doubtful || !idle || observed < r.StillAfter
 		f.waiting = f.waiting || observed < r.StillAfter
 	case KindInactive, KindLost:
-		// Somebody who names a group expects it to run.
+		// A group that the user selected by name is expected to run.
 		f.doubtful = f.doubtful || len(r.Groups) > 0 && (row.HasUnread || f.Kind == KindLost)
 	}
 }
 
-// sum is the sum of two counts; nil where one of them is.
+// sum returns a + b, or nil if either is nil.
 func sum(a, b *lag.Count) *lag.Count {
 	if a == nil || b == nil {
 		return nil
@@ -321,11 +320,11 @@ func sum(a, b *lag.Count) *lag.Count {
 	return &s
 }
 
-// pendingOf adds the commits of a group that wait for the end of a transaction.
+// pendingOf adds a group's offset commits in open transactions.
 func (r *reporter) pendingOf(g *lag.GroupView) {
 	byTopic := make(map[string]*Group)
 	for _, c := range g.Pending {
-		if len(r.TransactionalIDs) > 0 || !picked(r.Topics, c.Topic) || !r.isPending(g, c) {
+		if len(r.TransactionalIDs) > 0 || !selected(r.Topics, c.Topic) || !r.isPending(g, c) {
 			continue
 		}
 		f := byTopic[c.Topic]
@@ -345,13 +344,12 @@ func (r *reporter) pendingOf(g *lag.GroupView) {
 // isPending reports whether a transactional offset commit has been pending for too
 // long.
 func (r *reporter) isPending(g *lag.GroupView, c lag.PendingCommit) bool {
-	log := r.partition(offsetsTopic, r.keeperOf(g.Name))
+	log := r.partition(offsetsTopic, r.offsetsPartitionOf(g.Name))
 	usual := log != nil && log.UsualTransaction.IsKnown()
 	return c.For >= r.HeldAfter && !usual || log != nil && log.Held(r.HeldAfter)
 }
 
-// pendingAmong lists those of an entry's partitions on which a commit of the
-// group waits for the end of a transaction.
+// pendingAmong lists the entry's partitions that have a pending offset commit.
 func (r *reporter) pendingAmong(f *Group) []string {
 	var list []string
 	for _, c := range f.view.Pending {
@@ -363,10 +361,10 @@ func (r *reporter) pendingAmong(f *Group) []string {
 	return list
 }
 
-// keeper names the group's partition of __consumer_offsets and, if known, the
+// offsetsBlocker names the group's partition of __consumer_offsets and, if known, the
 // transaction that blocks it.
-func (r *reporter) keeper(group string) (partition, transaction string) {
-	number := r.keeperOf(group)
+func (r *reporter) offsetsBlocker(group string) (partition, transaction string) {
+	number := r.offsetsPartitionOf(group)
 	log := r.partition(offsetsTopic, number)
 	if log == nil {
 		return "its partition of " + offsetsTopic, ""
@@ -383,7 +381,7 @@ func (r *reporter) sharesOf(g *lag.GroupView) {
 	byTopic := make(map[string]*Group)
 	for _, s := range g.Shares {
 		lagging, known := s.Lag.Get()
-		if !known || !picked(r.Topics, s.Topic) {
+		if !known || !selected(r.Topics, s.Topic) {
 			continue
 		}
 		f := byTopic[s.Topic]
@@ -403,7 +401,7 @@ func (r *reporter) sharesOf(g *lag.GroupView) {
 	}
 }
 
-// longest is the greatest of the durations, in seconds, that of picks.
+// longest returns the maximum of a value in seconds over the entry's partitions.
 func (f *Group) longest(of func(*GroupPartition) float64) time.Duration {
 	greatest := 0.0
 	for i := range f.Partitions {

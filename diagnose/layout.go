@@ -70,7 +70,7 @@ func (t *text) steps(steps, commands []string) {
 	for i, s := range steps {
 		t.prose(fmt.Sprintf("%d. ", i+1), s)
 	}
-	for _, c := range commands[:min(len(commands), mostPartitions)] {
+	for _, c := range commands[:min(len(commands), maxPartitions)] {
 		t.command(c)
 	}
 }

@@ -51,12 +51,12 @@ type Options struct {
 	StillAfter time.Duration
 }
 
-// picked reports whether a name is among those that a report is about.
-func picked(names []string, name string) bool {
+// selected reports whether a name is in a selection. An empty selection has all names.
+func selected(names []string, name string) bool {
 	return len(names) == 0 || slices.Contains(names, name)
 }
 
-// narrowed reports whether the report is about a part of the cluster.
+// narrowed reports whether the report covers only a part of the cluster.
 func (o *Options) narrowed() bool {
 	return len(o.Groups)+len(o.Topics)+len(o.TransactionalIDs) > 0
 }
@@ -83,8 +83,8 @@ func (s Status) ExitCode() int {
 	}
 }
 
-// Format is the version of the JSON form. It is raised when a field changes its
-// meaning or goes; new fields do not raise it.
+// Format is the version of the JSON schema. It increases when a field is removed or
+// changes its meaning, but not when one is added.
 const Format = 1
 
 // Report is the result of a diagnosis. docs/guides/diagnose.md documents its JSON form.
@@ -102,7 +102,7 @@ type Report struct {
 
 	Cluster Cluster `json:"cluster"`
 
-	// Transactions are those that hold partitions back, the worst first.
+	// Transactions are the blocking transactions, worst first.
 	Transactions []Transaction `json:"transactions"`
 	// Groups are the findings on groups, worst first.
 	Groups []Group `json:"groups"`
@@ -123,7 +123,7 @@ type Cluster struct {
 	Groups     int    `json:"groups"`
 }
 
-// Untold is something that could not be read.
+// Untold is a collection error other than a missing ACL.
 type Untold struct {
 	// Kind is a kind of lag.Miss, or "failure" if nothing could be read.
 	Kind     string `json:"kind"`
@@ -135,13 +135,13 @@ type Untold struct {
 	Harmless bool `json:"harmless,omitempty"`
 }
 
-// reporter makes a report of what a watch has seen.
+// reporter builds a report from a Watch.
 type reporter struct {
 	Options
 	*Watch
 	view   *lag.View
 	report *Report
-	// audited is the last audit; nil if there is none.
+	// audited is the last audit, or nil.
 	audited *lag.Audit
 	topics  map[string]*lag.TopicView
 	// named holds the groups already listed under a transaction.
@@ -154,7 +154,7 @@ type groupOn struct{ group, topic string }
 // reporter returns a reporter with an empty report.
 func (w *Watch) reporter() *reporter {
 	r := &reporter{Options: w.options, Watch: w, view: w.last, audited: cmp.Or(w.audit, w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
-		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.begun).Seconds(),
+		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
 		Transactions: []Transaction{}, Groups: []Group{}, Missing: []Missing{}, Untold: []Untold{},
 	}}
 	for i := range r.view.Topics {
@@ -169,8 +169,8 @@ func (w *Watch) Report() *Report {
 	r.count()
 	r.transactions()
 	r.groups()
-	r.rights()
-	r.misses()
+	r.collectMissingACLs()
+	r.collectionErrors()
 	r.coverage()
 	r.findings()
 	r.conclude()
@@ -189,7 +189,7 @@ func (r *reporter) count() {
 	}
 }
 
-// partition returns a partition of the view; nil if there is none.
+// partition returns a partition of the view, or nil.
 func (r *reporter) partition(topic string, number int32) *lag.PartitionView {
 	t := r.topics[topic]
 	if t == nil {

@@ -290,7 +290,7 @@ var states = map[string]scene{
 func TestGroupStates(t *testing.T) { play(t, "group", states) }
 
 // sight is an audit of a principal that may see some of it.
-func sight(topics, groups, ids bool) *lag.Audit {
+func probes(topics, groups, ids bool) *lag.Audit {
 	return &lag.Audit{At: noon, Sight: lag.Sight{AllTopics: lag.Known(topics), AllGroups: lag.Known(groups), AllTransactionalIDs: lag.Known(ids)}}
 }
 
@@ -322,12 +322,12 @@ var rightScenes = map[string]scene{
 	"describe-denied-ids": once(func(v *lag.View) {
 		unknownFor(lag.ReasonNoDescribeOnTransactionalID)(v)
 		refused(lag.Miss{Resource: lag.Resource{Type: lag.ResourceTransactionalIDs}}, "DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED")(v)
-	}).audited(sight(true, true, true)),
+	}).audited(probes(true, true, true)),
 	"describe-transaction-state": once(unknownFor(lag.ReasonNoTransactionState)),
 	"describe-cluster":           once(unknownFor(lag.ReasonNoDescribeOnCluster)),
-	"describe-unneeded-ids":      once(func(*lag.View) {}).audited(sight(true, true, false)),
-	"hidden-topics-and-groups":   once(func(*lag.View) {}).audited(sight(false, false, true)),
-	"hidden-but-not-asked-about": once(func(v *lag.View) { group(v, "billing", "orders", 3, 10586, lag.StateCaughtUp) }).audited(sight(false, false, false)).about(func(o *Options) { o.Groups, o.Topics = []string{"billing"}, []string{"orders"} }),
+	"describe-unneeded-ids":      once(func(*lag.View) {}).audited(probes(true, true, false)),
+	"hidden-topics-and-groups":   once(func(*lag.View) {}).audited(probes(false, false, true)),
+	"hidden-but-not-asked-about": once(func(v *lag.View) { group(v, "billing", "orders", 3, 10586, lag.StateCaughtUp) }).audited(probes(false, false, false)).about(func(o *Options) { o.Groups, o.Topics = []string{"billing"}, []string{"orders"} }),
 	"of-another-group":           over(0, refused(lag.Miss{Resource: lag.GroupResource("other")}, "DescribeGroups: GROUP_AUTHORIZATION_FAILED")).about(func(o *Options) { o.Groups = []string{"billing"} }),
 	"of-a-broker":                over(0, refused(lag.Miss{Resource: lag.BrokerResource(2)}, "ListGroups: CLUSTER_AUTHORIZATION_FAILED")),
 	"not-listed":                 once(func(*lag.View) {}).about(func(o *Options) { o.Groups, o.Topics = []string{"biling"}, []string{"order"} }),
@@ -337,7 +337,7 @@ func TestRights(t *testing.T) { play(t, "right", rightScenes) }
 
 // wholeAudit is an audit in which every check has a result.
 func wholeAudit(result func(lag.CheckName) lag.Check) *lag.Audit {
-	a := sight(true, true, true)
+	a := probes(true, true, true)
 	for _, name := range lag.CheckNames() {
 		c := result(name)
 		c.Name = name
@@ -418,7 +418,7 @@ func TestReasons(t *testing.T) {
 // healthy.
 func TestMisses(t *testing.T) {
 	s := once(func(v *lag.View) {
-		for i, kind := range slices.Sorted(keys(missSentences)) {
+		for i, kind := range slices.Sorted(keys(errorSentences)) {
 			subject := "topic orders"
 			switch kind {
 			case lag.MissInconsistent:
@@ -432,7 +432,7 @@ func TestMisses(t *testing.T) {
 		}
 	})
 	golden(t, "misses.txt", s.report())
-	for kind := range missSentences {
+	for kind := range errorSentences {
 		r := once(func(v *lag.View) {
 			v.Missed = []lag.Miss{{Kind: kind, Subject: "topic orders", Resource: lag.TopicResource("orders"), Count: 1}}
 		}).watch().Report()
@@ -689,7 +689,7 @@ func TestPatienceWithWhatLacks(t *testing.T) {
 		"a broker":    func(v *lag.View) { v.Missed = []lag.Miss{{Kind: lag.MissUnreachable, Subject: "broker 2", Count: 1}} },
 		"the cluster": func(v *lag.View) { *v = lag.View{Ended: v.Ended, Failure: "connection refused"} },
 	} {
-		for since, want := range map[time.Duration]string{9 * time.Second: "what could not be read", 10 * time.Second: ""} {
+		for since, want := range map[time.Duration]string{9 * time.Second: "a retry of failed requests", 10 * time.Second: ""} {
 			w := scene{sweeps: []time.Duration{time.Minute, since, 0}, change: func(v *lag.View, n int) {
 				if n > 0 {
 					lack(v)

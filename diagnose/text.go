@@ -14,9 +14,9 @@ import (
 
 // Limits of the text form. The JSON form is complete.
 const (
-	fullEntries    = 5  // entries per section that are written in full
-	briefEntries   = 50 // further entries that are written briefly
-	mostPartitions = 10 // partitions per transaction
+	fullEntries   = 5  // entries per section that are written in full
+	briefEntries  = 50 // further entries that are written briefly
+	maxPartitions = 10 // partitions per transaction
 )
 
 // JSON writes the report as one JSON document. The error is w's.
@@ -27,8 +27,7 @@ func (r *Report) JSON(w io.Writer) error {
 	return encoder.Encode(r)
 }
 
-// Text writes the report for a person: with colours for a terminal, without for
-// a pipe. The error is w's.
+// Text writes the report as text, optionally with terminal colours. The error is w's.
 func (r *Report) Text(w io.Writer, colours bool) error {
 	t := &text{colours: colours}
 	t.status(r)
@@ -94,7 +93,7 @@ func (t *text) entries(n int, full, brief func(i int), hasCommands func(i int) b
 	}
 }
 
-// held writes what is held back, transactions first.
+// held writes the entries that are held back, transactions first.
 func (t *text) held(r *Report) {
 	transactions := slices.DeleteFunc(slices.Clone(r.Transactions), func(x Transaction) bool { return !x.HeldBack })
 	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return !g.HeldBack })

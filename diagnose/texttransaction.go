@@ -55,7 +55,7 @@ func (t *Transaction) title() string {
 func (t *Transaction) partitionFacts() []string {
 	var facts []string
 	for i, p := range t.Partitions {
-		if i == mostPartitions {
+		if i == maxPartitions {
 			return append(facts, omitted(len(t.Partitions)-i))
 		}
 		fact := p.name()

@@ -22,7 +22,7 @@ type Transaction struct {
 	State           lag.TransactionState `json:"state,omitempty"`
 	Coordinator     *lag.BrokerID        `json:"coordinator,omitempty"`
 
-	// AgeSeconds is the greatest age that is known, from AgeSource.
+	// AgeSeconds is the maximum age over Partitions, and AgeSource is its source.
 	AgeSeconds float64       `json:"age_seconds"`
 	AgeSource  lag.AgeSource `json:"age_source"`
 	// Deadline is when its coordinator may abort it.
@@ -84,7 +84,7 @@ type HeldPartition struct {
 	Abort *Abort `json:"abort,omitempty"`
 }
 
-// name is the partition as people write it.
+// name returns "topic-partition".
 func (p *HeldPartition) name() string { return fmt.Sprintf("%s-%d", name(p.Topic), p.Partition) }
 
 // severity orders verdicts, the worst first.
@@ -104,9 +104,9 @@ type transactionKey struct {
 	merged      bool
 }
 
-// transactions fills in what holds partitions back.
+// transactions fills in the blocking transactions.
 func (r *reporter) transactions() {
-	places := make(map[transactionKey]int)
+	indexes := make(map[transactionKey]int)
 	list := r.report.Transactions
 	for i := range r.view.Topics {
 		topic := &r.view.Topics[i]
@@ -116,10 +116,10 @@ func (r *reporter) transactions() {
 				continue
 			}
 			key := keyOf(p.Blocker, r.evidence[p.Blocker])
-			at, known := places[key]
+			at, known := indexes[key]
 			if !known {
 				at = len(list)
-				places[key] = at
+				indexes[key] = at
 				list = append(list, newTransaction(p.Blocker))
 			}
 			r.addHeld(&list[at], topic.Name, p)
@@ -142,14 +142,13 @@ func (r *reporter) wants(topic string, p *lag.PartitionView) bool {
 
 // about reports whether a blocked partition is selected.
 func (r *reporter) about(topic string, p *lag.PartitionView) bool {
-	if id := p.Blocker.TransactionalID; id != "" && !picked(r.TransactionalIDs, id) {
+	if id := p.Blocker.TransactionalID; id != "" && !selected(r.TransactionalIDs, id) {
 		return false
 	}
-	return r.keepsPicked(topic, p.Number) || picked(r.Topics, topic) && (len(r.Groups) == 0 || r.reads(topic, p.Number))
+	return r.storesSelectedOffsets(topic, p.Number) || selected(r.Topics, topic) && (len(r.Groups) == 0 || r.reads(topic, p.Number))
 }
 
-// reads reports whether one of the groups that the report is about has a commit on
-// a partition.
+// reads reports whether a selected group has a committed offset on a partition.
 func (r *reporter) reads(topic string, partition int32) bool {
 	for i := range r.view.Groups {
 		g := &r.view.Groups[i]
@@ -178,7 +177,7 @@ func keyOf(b *lag.Blocker, e lag.Evidence) transactionKey {
 	return key
 }
 
-// newTransaction returns what is the same for all partitions.
+// newTransaction returns a Transaction without partitions.
 func newTransaction(b *lag.Blocker) Transaction {
 	t := Transaction{
 		Verdict: b.Verdict, Reason: b.Reason, TransactionalID: b.TransactionalID, State: b.State,
@@ -257,8 +256,8 @@ func byDeadline(a, b *time.Time) int {
 	return 0
 }
 
-// headline says of a held partition which groups are blocked, by what, since
-// when, and until when.
+// headline summarizes a stalled partition: the blocked groups, the transaction, its age
+// and its deadline.
 func (r *reporter) headline(t *Transaction, p *HeldPartition, b *lag.Blocker) string {
 	var s strings.Builder
 	switch {
@@ -289,7 +288,7 @@ func (r *reporter) headline(t *Transaction, p *HeldPartition, b *lag.Blocker) st
 	return s.String()
 }
 
-// subject is the transaction in a sentence.
+// subject names the transaction in a sentence.
 func (t *Transaction) subject(p *HeldPartition) string {
 	producer := ""
 	if t.ProducerID != nil {
@@ -322,40 +321,40 @@ func ageClause(b *lag.Blocker) string {
 
 // verdictClause ends a headline.
 func (r *reporter) verdictClause(t *Transaction, p *HeldPartition, b *lag.Blocker) string {
-	says := ""
+	state := ""
 	switch {
 	case t.Coordinator != nil && t.State != "":
-		says = fmt.Sprintf(", coordinator %d says %s", *t.Coordinator, printable(string(t.State)))
+		state = fmt.Sprintf(", coordinator %d reports %s", *t.Coordinator, printable(string(t.State)))
 	case t.State != "":
-		says = fmt.Sprintf(", its coordinator says %s", printable(string(t.State)))
+		state = fmt.Sprintf(", its coordinator reports %s", printable(string(t.State)))
 	}
 	deadline, dated := b.Deadline.Get()
 	switch t.Verdict {
 	case lag.OngoingTransaction:
 		switch left := deadline.Sub(r.view.Ended); {
 		case !dated:
-			return says
+			return state
 		case left > 0:
-			return fmt.Sprintf("%s, will be aborted in %s", says, span(left))
+			return fmt.Sprintf("%s, will be aborted in %s", state, span(left))
 		}
-		return says + ", will be aborted at any moment"
+		return state + ", will be aborted at any moment"
 	case lag.Overdue:
 		if !dated {
-			return says + ", should have been aborted already"
+			return state + ", should have been aborted already"
 		}
-		return fmt.Sprintf("%s, should have been aborted %s ago", says, span(r.view.Ended.Sub(deadline)))
+		return fmt.Sprintf("%s, should have been aborted %s ago", state, span(r.view.Ended.Sub(deadline)))
 	case lag.Completing:
 		if p.StartOffset != nil {
-			return says + ", and its end marker is not written here"
+			return state + ", and its marker is not written here"
 		}
-		return says + ", and its end marker is not replicated here"
+		return state + ", and its marker is not replicated here"
 	case lag.Hanging:
-		if says == "" {
-			return ", and its coordinator knows nothing of it being open here: it hangs, and no timeout ends it"
+		if state == "" {
+			return ", and its coordinator does not track it here: it is hanging and will never time out"
 		}
-		return says + ": it hangs here, and no timeout ends it"
+		return state + ": it is hanging here and will never time out"
 	case lag.Ownerless:
-		return ", and no coordinator knows it: no timeout ends it"
+		return ", and no coordinator knows it: it will never time out"
 	}
-	return says + ": what becomes of it could not be told"
+	return state + ": its verdict is unknown"
 }

@@ -15,23 +15,24 @@ import (
 // For a quick report, run the tracker with [lag.Policy.FetchEarly].
 type Watch struct {
 	options Options
-	begun   time.Time // when the first sweep ended
+	started time.Time // when the first sweep ended
 	last    *lag.View
 	sweeps  int
 	audit   *lag.Audit
 
 	evidence map[*lag.Blocker]lag.Evidence // on blockers of the last view
 
-	// reached says that a broker has answered in some sweep.
+	// reached is set once a broker has responded.
 	reached bool
-	// lacking is the start of the current run of sweeps with transient errors, or zero.
-	lacking time.Time
+	// failingSince is the start of the current run of sweeps with transient errors, or
+	// zero.
+	failingSince time.Time
 
 	// first holds the first observation of each committed offset, for consume rates.
 	first      map[commitKey]observation
 	missingIDs []Untold
-	// unreadable are the topics of which this principal may not read records:
-	// that is not asked in every sweep.
+	// unreadable holds the topics without the Read ACL. It is kept across sweeps because
+	// a denied Fetch is not repeated in every sweep.
 	unreadable map[string]bool
 }
 
@@ -55,19 +56,19 @@ func NewWatch(o Options) *Watch {
 // Audited sets the report's audit. The default is the last view's.
 func (w *Watch) Audited(a *lag.Audit) { w.audit = a }
 
-// See takes the view of the next sweep.
+// See records the view of the next sweep.
 func (w *Watch) See(view *lag.View) {
 	if w.sweeps == 0 {
-		w.begun = view.Ended
+		w.started = view.Ended
 	}
 	w.last = view
 	w.sweeps++
 	w.reached = w.reached || view.Failure == ""
 	switch {
-	case !w.lacks(view):
-		w.lacking = time.Time{}
-	case w.lacking.IsZero():
-		w.lacking = view.Ended
+	case !w.hasTransientError(view):
+		w.failingSince = time.Time{}
+	case w.failingSince.IsZero():
+		w.failingSince = view.Ended
 	}
 	if view.Cluster.IsKnown() {
 		maps.DeleteFunc(w.unreadable, func(name string, _ bool) bool {
@@ -99,13 +100,13 @@ func (w *Watch) recordFirst(g *lag.GroupView) {
 	}
 }
 
-// readsUncommitted reports whether a group is known to read uncommitted on a topic.
+// readsUncommitted reports whether a group is known to use read_uncommitted on a topic.
 func (w *Watch) readsUncommitted(group string, topic *lag.GroupTopicView) bool {
 	return topic.ReadUncommitted || w.options.ReadUncommitted != nil && w.options.ReadUncommitted(group)
 }
 
 // watched is the time from the first sweep to the last.
-func (w *Watch) watched() time.Duration { return w.last.Ended.Sub(w.begun) }
+func (w *Watch) watched() time.Duration { return w.last.Ended.Sub(w.started) }
 
 // pace returns how many offsets per second a group has committed; 0 if unknown.
 func (w *Watch) pace(group, topic string, row *lag.GroupPartitionView) float64 {
@@ -127,9 +128,9 @@ var transient = []lag.MissKind{
 // broker that timed out is in backoff for the next two.
 const retryFor = 10 * time.Second
 
-// lacks reports whether a view has a relevant transient error. A cluster that never
-// responded is not retried.
-func (w *Watch) lacks(view *lag.View) bool {
+// hasTransientError reports whether a view has a relevant transient error. A cluster
+// that never responded is not retried.
+func (w *Watch) hasTransientError(view *lag.View) bool {
 	if view.Failure != "" {
 		return w.reached
 	}
@@ -154,7 +155,7 @@ func (w *Watch) Pending() []string {
 		}
 	}
 	if verdicts > 0 {
-		pending = append(pending, "what holds "+count(verdicts, "partition"))
+		pending = append(pending, "the blocker of "+count(verdicts, "partition"))
 	}
 	var groups []string
 	for _, g := range r.report.Groups {
@@ -165,8 +166,8 @@ func (w *Watch) Pending() []string {
 	if len(groups) > 0 {
 		pending = append(pending, "the next commit of "+count(len(groups), "group"))
 	}
-	if !w.lacking.IsZero() && w.last.Ended.Sub(w.lacking) < retryFor {
-		pending = append(pending, "what could not be read")
+	if !w.failingSince.IsZero() && w.last.Ended.Sub(w.failingSince) < retryFor {
+		pending = append(pending, "a retry of failed requests")
 	}
 	return pending
 }
@@ -183,37 +184,37 @@ func (r *reporter) unsettled(topic string, p *lag.PartitionView) bool {
 	case lag.Completing:
 		return !p.Held(r.HeldAfter)
 	case lag.Unknown:
-		return !p.Held(r.HeldAfter) || mayPass[b.Reason] && r.watched() < r.HeldAfter+time.Minute/2
+		return !p.Held(r.HeldAfter) || transientReasons[b.Reason] && r.watched() < r.HeldAfter+time.Minute/2
 	}
 	return false
 }
 
-// mayPass are the reasons that the next look-up may not have.
-var mayPass = map[lag.Reason]bool{
+// transientReasons are the reasons that the next lookup may resolve.
+var transientReasons = map[lag.Reason]bool{
 	lag.ReasonNotYetConfirmed: true, lag.ReasonStaleAnswer: true, lag.ReasonUnexpectedState: true,
 	lag.ReasonLeaderChanged: true, lag.ReasonCoordinatorLoading: true, lag.ReasonCoordinatorUnavailable: true,
 	lag.ReasonBudget: true,
 }
 
-// keeperOf returns a group's partition of __consumer_offsets, or -1 if unknown.
-func (r *reporter) keeperOf(group string) int32 {
+// offsetsPartitionOf returns a group's partition of __consumer_offsets, or -1 if unknown.
+func (r *reporter) offsetsPartitionOf(group string) int32 {
 	if t := r.topics[offsetsTopic]; t != nil && len(t.Partitions) > 0 {
 		return lag.Keeper(group, len(t.Partitions))
 	}
 	return -1
 }
 
-// keepsPicked reports whether a partition of __consumer_offsets stores the offsets of
+// storesSelectedOffsets reports whether a partition of __consumer_offsets stores the offsets of
 // a selected group, or pending offsets for a selected topic.
-func (r *reporter) keepsPicked(topic string, partition int32) bool {
+func (r *reporter) storesSelectedOffsets(topic string, partition int32) bool {
 	if topic != offsetsTopic {
 		return false
 	}
-	if slices.ContainsFunc(r.Groups, func(g string) bool { return r.keeperOf(g) == partition }) {
+	if slices.ContainsFunc(r.Groups, func(g string) bool { return r.offsetsPartitionOf(g) == partition }) {
 		return true
 	}
 	return len(r.Topics) > 0 && slices.ContainsFunc(r.view.Groups, func(g lag.GroupView) bool {
-		return picked(r.Groups, g.Name) && r.keeperOf(g.Name) == partition &&
-			slices.ContainsFunc(g.Pending, func(c lag.PendingCommit) bool { return picked(r.Topics, c.Topic) })
+		return selected(r.Groups, g.Name) && r.offsetsPartitionOf(g.Name) == partition &&
+			slices.ContainsFunc(g.Pending, func(c lag.PendingCommit) bool { return selected(r.Topics, c.Topic) })
 	})
 }

@@ -354,7 +354,7 @@ func TestDiagnoseRights(t *testing.T) {
 
 	s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTransactionalId, kmsg.ACLOperationDescribe)
 	s.awaitDiagnosis("1 ongoing transaction").mustSay(t, 1,
-		`^  DESCRIBE_CONFIGS on the cluster hides `, acls+`DescribeConfigs --cluster$`, `^  - not checked: verification; it needs DESCRIBE_CONFIGS on the cluster$`)
+		`^  DESCRIBE_CONFIGS on the cluster hides `, acls+`DescribeConfigs --cluster$`, `^  - not checked: verification; it needs the DescribeConfigs ACL on the cluster$`)
 }
 
 // The audit is part of the report, and not of the answer.
@@ -386,7 +386,7 @@ func TestDiagnoseUnreachable(t *testing.T) {
 	} {
 		begun := time.Now()
 		d := diagnoseAt(brokers, "--kafka.request-timeout=500ms")
-		d.mustSay(t, 2, `^COULD NOT TELL: no broker answered: .*(`+reason+`)`)
+		d.mustSay(t, 2, `^COULD NOT TELL: no broker responded: .*(`+reason+`)`)
 		if took := time.Since(begun); took > 5*time.Second {
 			t.Errorf("it took %v to say so", took)
 		}

@@ -9,22 +9,19 @@ import (
 	"unicode/utf8"
 )
 
-// Span writes a duration as reports do: 12 m, 2 h 4 m, 3 d.
+// Span formats a duration as reports do: 12 m, 2 h 4 m, 3 d.
 func Span(d time.Duration) string { return span(d) }
 
-// Number writes n as reports do: 1,200.
+// Number formats n as reports do: 1,200.
 func Number(n int64) string { return number(n) }
 
-// Count writes n with the noun that it counts as reports do: 1 partition, 1,200
-// partitions.
+// Count formats n with a noun as reports do: 1 partition, 1,200 partitions.
 func Count(n int, noun string) string { return count(n, noun) }
 
-// Name writes a name of Kafka's as reports do: in quotes where it holds
-// characters that would break a sentence.
+// Name formats a topic, group or ID as reports do: quoted if it has special characters.
 func Name(s string) string { return name(s) }
 
-// span writes a duration in at most two units, as people say it: 12 m, 2 h 4 m,
-// 3 d.
+// span formats a duration in at most two units: 12 m, 2 h 4 m, 3 d.
 func span(d time.Duration) string {
 	d = d.Abs()
 	units := []struct {
@@ -50,7 +47,7 @@ func span(d time.Duration) string {
 	return "0 s"
 }
 
-// number writes n with commas between thousands.
+// number formats n with thousands separators.
 func number[T ~int | ~int64](n T) string {
 	text := strconv.FormatInt(int64(n), 10)
 	sign := ""
@@ -63,7 +60,7 @@ func number[T ~int | ~int64](n T) string {
 	return sign + text
 }
 
-// count writes n with the noun that it counts: "1 partition", "1,200 partitions".
+// count formats n with a noun: "1 partition", "1,200 partitions".
 func count[T ~int | ~int64](n T, noun string) string {
 	if n != 1 {
 		noun = plural(noun)
@@ -79,11 +76,10 @@ func plural(noun string) string {
 	return noun + "s"
 }
 
-// plainName matches names that need no quotes in a sentence, nor in a shell.
+// plainName matches names that need no quotes in a sentence or a shell.
 var plainName = regexp.MustCompile(`^[A-Za-z0-9_.:/=+,@-]+$`)
 
-// name is a name of Kafka's in a sentence: in quotes where it holds characters
-// that would break it.
+// name quotes a name if it has special characters.
 func name(s string) string {
 	if plainName.MatchString(s) {
 		return s
@@ -91,8 +87,8 @@ func name(s string) string {
 	return strconv.Quote(s)
 }
 
-// shell is an argument in a command line for a POSIX shell; with characters that
-// do not print, for one that knows $'…' (POSIX.1-2024, bash, zsh).
+// shell quotes an argument for a POSIX shell. Non-printing characters need a shell with
+// $'…' quoting (POSIX.1-2024, bash, zsh).
 func shell(s string) string {
 	switch {
 	case plainName.MatchString(s):
@@ -121,8 +117,8 @@ func shell(s string) string {
 	return b.String()
 }
 
-// option is an option with its value in a command line. One that begins like an
-// option is given with =, as a tool would take it for one otherwise.
+// option formats a flag with its value. A value that starts with "-" is joined with "="
+// so that it is not parsed as a flag.
 func option(name, value string) string {
 	if strings.HasPrefix(value, "-") {
 		return name + "=" + shell(value)
@@ -130,7 +126,7 @@ func option(name, value string) string {
 	return name + " " + shell(value)
 }
 
-// prints reports whether a character of some bytes is one that a terminal shows.
+// prints reports whether a decoded rune is valid and printable.
 func prints(r rune, size int) bool {
 	return strconv.IsPrint(r) && !(r == utf8.RuneError && size == 1)
 }
@@ -150,7 +146,7 @@ func printable(s string) string {
 	return b.String()
 }
 
-// enumerate writes a list with "and", cut to a few.
+// enumerate joins names with commas and "and". It truncates a long list.
 func enumerate(names []string) string {
 	const most = 5
 	shown := names
@@ -163,5 +159,5 @@ func enumerate(names []string) string {
 	return strings.Join(shown[:len(shown)-1], ", ") + " and " + shown[len(shown)-1]
 }
 
-// clock writes a moment.
+// clock formats a time in UTC.
 func clock(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") }

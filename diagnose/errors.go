@@ -6,8 +6,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// missSentences has a sentence for every kind of collection error except a missing ACL.
-var missSentences = map[lag.MissKind]string{
+// errorSentences has a sentence for every kind of collection error except a missing ACL.
+var errorSentences = map[lag.MissKind]string{
 	lag.MissUnreachable:        "%s could not be reached",
 	lag.MissTLS:                "the TLS handshake with %s failed",
 	lag.MissAuthentication:     "authentication with %s failed",
@@ -58,7 +58,7 @@ var apiGaps = map[lag.API]apiGap{
 	lag.APITransactionLogEnds:        {"the end of its transaction log", true},
 }
 
-// gapOf returns what an unsupported API hides.
+// gapOf returns the data that an unsupported API hides.
 func gapOf(m *lag.Miss) (gap apiGap, known bool) {
 	if m.Kind == lag.MissAPIMissing {
 		gap, known = apiGaps[m.API]
@@ -66,22 +66,22 @@ func gapOf(m *lag.Miss) (gap apiGap, known bool) {
 	return gap, known
 }
 
-// misses fills in what else could not be read.
-func (r *reporter) misses() {
+// collectionErrors lists the errors other than missing ACLs.
+func (r *reporter) collectionErrors() {
 	if r.view.Failure != "" {
 		r.report.Untold = append(r.report.Untold, Untold{
 			Kind: "failure", Subject: "the cluster", Count: 1, Detail: r.view.FailureLine(),
-			Sentence: "no broker answered: " + printable(r.view.FailureLine()),
+			Sentence: "no broker responded: " + printable(r.view.FailureLine()),
 		})
 		return
 	}
 	for _, m := range r.view.Missed {
 		if m.Kind == lag.MissUnauthorized {
-			continue // a right, see there
+			continue // reported by missingACLs
 		}
-		form, ok := missSentences[m.Kind]
+		form, ok := errorSentences[m.Kind]
 		if !ok {
-			panic(fmt.Sprintf("diagnose: no sentence for misses of the kind %q", m.Kind))
+			panic(fmt.Sprintf("diagnose: no sentence for the error kind %q", m.Kind))
 		}
 		sentence := fmt.Sprintf(form, subject(m))
 		gap, known := gapOf(&m)
@@ -97,14 +97,14 @@ func (r *reporter) misses() {
 		})
 	}
 	for _, g := range r.Groups {
-		if !r.seesGroup(g) && !r.lacksGroup(g) {
-			r.report.Untold = append(r.report.Untold, notThere("group", g))
+		if !r.seesGroup(g) && !r.hasGroupError(g) {
+			r.report.Untold = append(r.report.Untold, notListed("group", g))
 		}
 	}
 	r.groupsWithoutCommits()
 	for _, t := range r.Topics {
 		if r.topics[t] == nil {
-			r.report.Untold = append(r.report.Untold, notThere("topic", t))
+			r.report.Untold = append(r.report.Untold, notListed("topic", t))
 		}
 	}
 }
@@ -117,16 +117,16 @@ func subject(m lag.Miss) string {
 	return printable(m.Subject)
 }
 
-// notThere says of something that was asked about that it is not there.
-func notThere(kind, object string) Untold {
+// notListed returns the error for a selected topic or group that Kafka did not list.
+func notListed(kind, object string) Untold {
 	return Untold{
 		Kind: "not_listed", Subject: kind + " " + object, Count: 1,
 		Sentence: fmt.Sprintf("%s %s is not listed: it does not exist, or this principal may not describe it", kind, name(object)),
 	}
 }
 
-// lacksGroup says whether it is told already why a group is not there.
-func (r *reporter) lacksGroup(group string) bool {
+// hasGroupError reports whether a collection error already explains a group's absence.
+func (r *reporter) hasGroupError(group string) bool {
 	for _, m := range r.view.Missed {
 		if m.Resource == lag.GroupResource(group) {
 			return true
@@ -137,26 +137,25 @@ func (r *reporter) lacksGroup(group string) bool {
 
 // elsewhere reports whether a resource is a topic or group outside the report.
 func (o *Options) elsewhere(r lag.Resource) bool {
-	return r.Type == lag.ResourceTopic && !picked(o.Topics, r.Name) || r.Type == lag.ResourceGroup && !picked(o.Groups, r.Name)
+	return r.Type == lag.ResourceTopic && !selected(o.Topics, r.Name) || r.Type == lag.ResourceGroup && !selected(o.Groups, r.Name)
 }
 
-// groupsWithoutCommits says of groups that were asked about, and whose commits
-// were read, that they have none to see: Kafka leaves out those on topics that
-// this principal may not describe.
+// groupsWithoutCommits reports the selected groups that have no visible committed
+// offset. Kafka omits offsets on topics that the principal may not describe.
 func (r *reporter) groupsWithoutCommits() {
 	for i := range r.view.Groups {
 		g := &r.view.Groups[i]
-		if len(r.Groups) == 0 || !picked(r.Groups, g.Name) || len(g.Topics) > 0 || g.Type == lag.ShareGroup || !g.Orphans.IsKnown() || r.lacksGroup(g.Name) {
+		if len(r.Groups) == 0 || !selected(r.Groups, g.Name) || len(g.Topics) > 0 || g.Type == lag.ShareGroup || !g.Orphans.IsKnown() || r.hasGroupError(g.Name) {
 			continue
 		}
 		r.report.Untold = append(r.report.Untold, Untold{
 			Kind: "no_commits", Subject: "group " + g.Name, Count: 1,
-			Sentence: fmt.Sprintf("group %s has no commits on topics that can be seen", name(g.Name)), Harmless: r.seesAllTopics(),
+			Sentence: fmt.Sprintf("group %s has no committed offsets on visible topics", name(g.Name)), Harmless: r.seesAllTopics(),
 		})
 	}
 }
 
-// seesAllTopics says whether neither ACLs nor filters hide a topic.
+// seesAllTopics reports whether neither ACLs nor filters hide a topic.
 func (r *reporter) seesAllTopics() bool {
 	if r.audited == nil || r.TopicsFiltered {
 		return false
