@@ -5,8 +5,8 @@ import "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 // Listeners are the names of the brokers' listeners, in order.
 func (c *Cluster) Listeners() []string {
 	var names []string
-	for _, e := range c.brokers[0].entrances {
-		names = append(names, e.name)
+	for _, l := range c.brokers[0].Listeners {
+		names = append(names, l.Name)
 	}
 	return names
 }
@@ -20,9 +20,9 @@ func (c *Cluster) Bootstrap() []string { return c.BootstrapOf(c.Listeners()[0]) 
 func (c *Cluster) BootstrapOf(listener string) []string {
 	var addresses []string
 	for _, b := range c.brokers {
-		for _, e := range b.entrances {
-			if e.name == listener && e.address != nil {
-				addresses = append(addresses, e.address.String())
+		for _, l := range b.Listeners {
+			if l.Name == listener && l.Address != nil {
+				addresses = append(addresses, l.Address.String())
 			}
 		}
 	}
@@ -33,7 +33,7 @@ func (c *Cluster) BootstrapOf(listener string) []string {
 func (c *Cluster) Brokers() []kafka.BrokerID {
 	ids := make([]kafka.BrokerID, len(c.brokers))
 	for i, b := range c.brokers {
-		ids[i] = b.id
+		ids[i] = b.ID
 	}
 	return ids
 }
@@ -42,8 +42,8 @@ func (c *Cluster) Brokers() []kafka.BrokerID {
 // an unknown broker.
 func (c *Cluster) Addr(id kafka.BrokerID) string {
 	b := c.broker(id)
-	if b == nil || b.entrances[0].address == nil {
+	if b == nil || b.Listeners[0].Address == nil {
 		return ""
 	}
-	return b.entrances[0].address.String()
+	return b.Listeners[0].Address.String()
 }

@@ -15,7 +15,7 @@ type Call struct {
 	broker   kafka.BrokerID
 	key      int16
 	loop     *clock.Loop
-	under    *underWay
+	pending  *pendingCalls
 	finished chan struct{}
 	done     bool
 	resp     kmsg.Response
@@ -48,7 +48,7 @@ func (call *Call) GiveUp() {
 
 // finish ends the call, unless it is Done.
 func (call *Call) finish(resp kmsg.Response, err error) {
-	call.under.forget(call)
+	call.pending.forget(call)
 	if !call.done {
 		call.done, call.resp, call.err = true, resp, err
 		close(call.finished)
@@ -57,20 +57,20 @@ func (call *Call) finish(resp kmsg.Response, err error) {
 
 // underWay are the calls that a broker has not answered yet, to be told when it
 // dies. It belongs to events.
-type underWay struct{ calls []*Call }
+type pendingCalls struct{ calls []*Call }
 
-func (u *underWay) add(call *Call) { u.calls = append(u.calls, call) }
+func (p *pendingCalls) add(call *Call) { p.calls = append(p.calls, call) }
 
-func (u *underWay) forget(call *Call) {
-	if i := slices.Index(u.calls, call); i >= 0 {
-		u.calls = slices.Delete(u.calls, i, i+1)
+func (p *pendingCalls) forget(call *Call) {
+	if i := slices.Index(p.calls, call); i >= 0 {
+		p.calls = slices.Delete(p.calls, i, i+1)
 	}
 }
 
 // fail ends all of them.
-func (u *underWay) fail(err error) {
-	calls := u.calls
-	u.calls = nil
+func (p *pendingCalls) fail(err error) {
+	calls := p.calls
+	p.calls = nil
 	for _, call := range calls {
 		call.finish(nil, err)
 	}

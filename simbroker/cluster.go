@@ -28,6 +28,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/simbroker/clock"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/node"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
@@ -35,7 +37,8 @@ import (
 // on a simulated clock from one at a time if the history is to be the same
 // each time.
 type Cluster struct {
-	*commons
+	loop    *clock.Loop
+	shared  *node.Shared
 	cfg     Config
 	brokers []*broker // by id, from 1
 	closed  chan struct{}
@@ -83,11 +86,11 @@ func (c *Cluster) Close() error {
 		first = true
 		close(c.closed)
 		for _, b := range c.brokers {
-			if b.replicas != nil {
-				broken = append(broken, b.check())
+			if b.Replicas != nil {
+				broken = append(broken, b.Check())
 			}
-			if b.alive {
-				b.end(Stopped)
+			if b.Alive {
+				b.End(Stopped)
 			}
 		}
 	})
@@ -95,7 +98,7 @@ func (c *Cluster) Close() error {
 		return nil
 	}
 	for _, b := range c.brokers {
-		b.server.Close()
+		b.Server.Close()
 	}
 	c.loop.Close()
 	return errors.Join(broken...)

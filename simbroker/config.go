@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/simbroker/clock"
 	"github.com/lso-exporter/lso-exporter/simbroker/controller"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
@@ -28,6 +29,13 @@ func Wall() Clock { return Clock{} }
 // what waits for brokers (Start, Stop, Request), which runs what is due until
 // its answer is there.
 func Simulated(start time.Time) Clock { return Clock{simulated: true, start: start} }
+
+func (c Clock) newLoop() *clock.Loop {
+	if c.simulated {
+		return clock.NewSimulated(c.start)
+	}
+	return clock.NewWall()
+}
 
 // Config says what cluster to start.
 type Config struct {

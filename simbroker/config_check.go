@@ -1,12 +1,15 @@
 package simbroker
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/listener"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/node"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
@@ -17,7 +20,7 @@ import (
 const controllerID = 0
 
 // check is each node's properties, by its id, and each broker's listeners.
-func (cfg Config) check() ([]property.Values, [][]listenerSetting, error) {
+func (cfg Config) check() ([]property.Values, []listener.List, error) {
 	if cfg.Brokers < 0 {
 		return nil, nil, fmt.Errorf("%d brokers", cfg.Brokers)
 	}
@@ -59,7 +62,7 @@ func (cfg Config) nodeProperties(id kafka.BrokerID) (property.Values, error) {
 	}
 	cfg.boundReplication(values)
 	if v, ok := wire.VendorNamed(cfg.Vendor); ok && v.NoVerification {
-		values[verificationProperty] = "false"
+		values[node.VerificationProperty] = "false"
 	}
 	values["node.id"] = strconv.Itoa(int(id))
 	values["broker.id"] = values["node.id"] // its older name
@@ -95,3 +98,32 @@ func collect(given map[string]string) (property.Values, error) {
 	}
 	return property.Collect(settings...)
 }
+
+// checkSecurity reads the listeners of all brokers, and finds what is wrong with
+// them and with authorizers. The listeners must have the same names: a client is
+// told of the one that it came by.
+func checkSecurity(static []property.Values) ([]listener.List, error) {
+	var all []listener.List
+	var names []string
+	for i, values := range static {
+		if _, err := node.NewAuthorizer(values); err != nil {
+			return nil, fmt.Errorf("broker %d: %w", i+1, err)
+		}
+		listeners, err := listener.Parse(values)
+		if err != nil {
+			return nil, fmt.Errorf("broker %d: %w", i+1, err)
+		}
+		all = append(all, listeners)
+		var own []string
+		for _, l := range listeners {
+			own = append(own, l.Name)
+		}
+		if i > 0 && !slices.Equal(own, names) {
+			return nil, fmt.Errorf("broker %d: listeners %v where broker 1 has %v: %w", i+1, own, names, errListenersDiffer)
+		}
+		names = own
+	}
+	return all, nil
+}
+
+var errListenersDiffer = errors.New("all brokers must have the same listeners")

@@ -20,12 +20,12 @@ func (c *Cluster) Export(tp kafka.TopicPartition) ([]File, error) {
 	var files []File
 	var exists bool
 	c.loop.Do(func() {
-		p, ok := c.controller.Image().Partition(tp)
+		p, ok := c.shared.Controller.Image().Partition(tp)
 		if exists = ok; !exists {
 			return
 		}
-		if b := c.broker(p.Leader); b != nil && b.replicas != nil {
-			files = b.replicas.Export(tp)
+		if b := c.broker(p.Leader); b != nil && b.Replicas != nil {
+			files = b.Replicas.Export(tp)
 		}
 	})
 	switch {

@@ -47,7 +47,13 @@ var rooms = map[string][]string{
 	"controller": {"kafka", "clock", "property", "acl", "sasl"},
 	"wire":       {"kafka", "clock", "producer", "commitlog", "replica", "share", "group", "group/coordinator", "txn", "controller", "property", "acl", "sasl"},
 	"control":    {"kafka"},
-	".":          {"kafka", "clock", "producer", "commitlog", "replica", "share", "group", "group/coordinator", "txn", "controller", "property", "acl", "sasl", "wire"},
+
+	// The internal packages assemble the components into brokers. The root is the public API.
+	"internal/network":  {"kafka", "clock", "controller"},
+	"internal/listener": {"kafka", "controller", "property", "sasl", "wire"},
+	"internal/fault":    {"kafka", "clock", "replica", "txn", "wire"},
+	"internal/node":     {"kafka", "clock", "producer", "commitlog", "replica", "share", "group", "group/coordinator", "txn", "controller", "property", "acl", "sasl", "wire", "internal/network", "internal/listener", "internal/fault"},
+	".":                 {"kafka", "clock", "commitlog", "group", "txn", "controller", "property", "sasl", "wire", "internal/listener", "internal/fault", "internal/node"},
 }
 
 // outside are packages from elsewhere that only some rooms may import, with the
@@ -57,8 +63,8 @@ var outside = []struct {
 	rooms    []string
 	reason   string
 }{
-	{[]string{"github.com/twmb/franz-go/"}, []string{"wire", "."}, "the protocol's shapes and codes stay at the wire"},
-	{[]string{"net", "net/"}, []string{"wire", "control", "."}, "sockets stay at the wire"},
+	{[]string{"github.com/twmb/franz-go/"}, []string{"wire", "internal/fault", "internal/node", "."}, "the protocol's shapes and codes stay at the wire"},
+	{[]string{"net", "net/"}, []string{"wire", "control", "internal/listener", "."}, "sockets stay at the wire"},
 	{[]string{"sync", "sync/"}, []string{"clock", "wire"}, "rooms run on one loop and need no lock"},
 	{[]string{"os"}, []string{"property", "wire"}, "rooms have no files"},
 	{[]string{"math/rand"}, nil, "chance comes from the seed, by math/rand/v2"},

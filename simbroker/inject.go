@@ -3,6 +3,9 @@ package simbroker
 import (
 	"errors"
 	"fmt"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/fault"
 )
 
 // Install puts a fault in place until remove is called. Those that were
@@ -29,12 +32,12 @@ func (c *Cluster) Inject(f Fault) (id int, err error) {
 			err = fmt.Errorf("%v: %w: no coordinator that runs has it", f, ErrUnknownTransactionalID)
 			return
 		}
-		id = c.faults.install(f)
+		id = c.shared.Faults.Install(f)
 		if _, ok := f.(HoldFetches); ok {
-			c.fetchAnew()
+			c.restartFetches()
 		}
-		c.setNodes(f)
-		c.logf("fault %d: %s", id, f)
+		c.applyToNodes(f)
+		c.cfg.logf("fault %d: %s", id, f)
 	})
 	return id, err
 }
@@ -43,13 +46,13 @@ func (c *Cluster) Inject(f Fault) (id int, err error) {
 func (c *Cluster) Withdraw(id int) error {
 	err := fmt.Errorf("fault %d: %w", id, ErrUnknownFault)
 	c.loop.Do(func() {
-		removed := c.faults.remove(id)
+		removed := c.shared.Faults.Remove(id)
 		if removed == nil {
 			return
 		}
-		c.setNodes(removed.fault)
-		removed.release()
-		c.logf("fault %d withdrawn: %s", id, removed.fault)
+		c.applyToNodes(removed.Fault)
+		removed.Release()
+		c.cfg.logf("fault %d withdrawn: %s", id, removed.Fault)
 		err = nil
 	})
 	return err
@@ -72,8 +75,8 @@ type Injection struct {
 func (c *Cluster) Injections() []Injection {
 	var list []Injection
 	c.loop.Do(func() {
-		for _, i := range c.faults.installed {
-			list = append(list, Injection{i.id, i.fault})
+		for _, i := range c.shared.Faults.Installed() {
+			list = append(list, Injection{i.ID, i.Fault})
 		}
 	})
 	return list
@@ -90,23 +93,23 @@ func (c *Cluster) Faults() []Fault {
 
 // fetchAnew has every follower say what it fetches, so that a fault can keep it
 // from it.
-func (c *Cluster) fetchAnew() {
+func (c *Cluster) restartFetches() {
 	for _, b := range c.brokers {
-		if b.alive {
-			b.replicas.FetchAnew()
+		if b.Alive {
+			b.Replicas.FetchAnew()
 		}
 	}
 }
 
 // setNodes sets the clocks of brokers and cuts them off by what is installed, when
 // a fault that is about that has come or gone.
-func (c *Cluster) setNodes(changed Fault) {
+func (c *Cluster) applyToNodes(changed Fault) {
 	for _, b := range c.brokers {
 		switch changed.(type) {
 		case SkewClock:
-			b.host.Skew(c.faults.skew(b.id))
+			b.Host.Skew(c.shared.Faults.Skew(b.ID))
 		case CutOff:
-			b.setCut(c.faults.cut(b.id))
+			b.SetPartitioned(c.shared.Faults.Partitioned(b.ID))
 		}
 	}
 }
@@ -115,9 +118,20 @@ func (c *Cluster) setNodes(changed Fault) {
 // knew it.
 func (c *Cluster) forget(id string) (known bool) {
 	for _, b := range c.brokers {
-		if b.alive && b.txn.Forget(id) {
+		if b.Alive && b.Txn.Forget(id) {
 			known = true
 		}
 	}
 	return known
+}
+
+// checkFault says whether a fault can strike in this cluster.
+func (c *Cluster) checkFault(f Fault) error {
+	if err := fault.Check(f); err != nil {
+		return err
+	}
+	if id := fault.BrokerOf(f); id != 0 && !slices.Contains(c.Brokers(), id) {
+		return fmt.Errorf("broker %d: %w (ids are 1 to %d)", id, ErrUnknownBroker, c.cfg.Brokers)
+	}
+	return nil
 }

@@ -21,29 +21,29 @@ func (c *Cluster) listen() error {
 		return fmt.Errorf("listen address %s: port %q is no number from 0 to 65535", c.cfg.ListenAddress, portText)
 	}
 	for i, b := range c.brokers {
-		_, own := b.static["listeners"]
+		_, own := b.Static["listeners"]
 		var settings []string
-		for n := range b.entrances {
-			e := &b.entrances[n]
+		for n := range b.Listeners {
+			l := &b.Listeners[n]
 			if !own {
-				e.host, e.port = host, int(port)
+				l.Host, l.Port = host, int(port)
 			}
-			if e.host == "" {
-				e.host = host
+			if l.Host == "" {
+				l.Host = host
 			}
-			if e.port > 0 {
-				e.port += i
+			if l.Port > 0 {
+				l.Port += i
 			}
-			if _, single := c.cfg.BrokerProperties[b.id]["advertised.listeners"]; e.advertised != nil && e.advertised.port > 0 && !single {
-				e.advertised.port += i
+			if _, single := c.cfg.BrokerProperties[b.ID]["advertised.listeners"]; l.Advertised != nil && l.Advertised.Port > 0 && !single {
+				l.Advertised.Port += i
 			}
-			if e.address, err = b.server.Listen(b.listener(e.listenerSetting, c.chance), net.JoinHostPort(e.host, strconv.Itoa(e.port))); err != nil {
-				return fmt.Errorf("broker %d: listener %s: %w", b.id, e.name, err)
+			if err := b.Listen(l); err != nil {
+				return fmt.Errorf("broker %d: listener %s: %w", b.ID, l.Name, err)
 			}
-			settings = append(settings, e.name+"://"+e.address.String())
+			settings = append(settings, l.Name+"://"+l.Address.String())
 		}
-		c.loop.Do(b.server.Stop) // until it is started
-		b.static["listeners"] = strings.Join(settings, ",")
+		c.loop.Do(b.Server.Stop) // until it is started
+		b.Static["listeners"] = strings.Join(settings, ",")
 	}
 	return nil
 }

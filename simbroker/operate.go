@@ -10,14 +10,14 @@ import (
 
 // patience is how long a start or a controlled shutdown may take, by the
 // cluster's clock.
-const patience = time.Minute
+const operationTimeout = time.Minute
 
 // State is what a broker's process does; zero for an unknown broker.
 func (c *Cluster) State(id kafka.BrokerID) State {
 	var s State
 	c.loop.Do(func() {
 		if b := c.broker(id); b != nil {
-			s = b.state
+			s = b.State
 		}
 	})
 	return s
@@ -27,7 +27,7 @@ func (c *Cluster) State(id kafka.BrokerID) State {
 func (c *Cluster) Fenced(id kafka.BrokerID) bool {
 	fenced := true
 	c.loop.Do(func() {
-		if b, ok := c.controller.Image().Broker(id); ok {
+		if b, ok := c.shared.Controller.Image().Broker(id); ok {
 			fenced = b.Fenced
 		}
 	})
@@ -44,23 +44,23 @@ func (c *Cluster) Describe(id kafka.BrokerID) (address, state string, fenced boo
 // timers stand still, and the controller fences it after its session timeout.
 func (c *Cluster) Pause(id kafka.BrokerID) error {
 	return c.act("pause", id, func(b *broker) {
-		b.host.Pause()
-		b.state = Paused
+		b.Host.Pause()
+		b.State = Paused
 	}, Running)
 }
 
 // Resume lets a paused broker work off what reached it meanwhile.
 func (c *Cluster) Resume(id kafka.BrokerID) error {
 	return c.act("resume", id, func(b *broker) {
-		b.state = Running
-		b.host.Resume()
+		b.State = Running
+		b.Host.Resume()
 	}, Paused)
 }
 
 // Kill ends a broker as SIGKILL does: connections are reset, memory is lost,
 // the log on its disk stays.
 func (c *Cluster) Kill(id kafka.BrokerID) error {
-	return c.act("kill", id, func(b *broker) { b.end(Killed) }, Running, Paused)
+	return c.act("kill", id, func(b *broker) { b.End(Killed) }, Running, Paused)
 }
 
 // Start starts a broker that was killed or stopped and returns when it is
@@ -76,7 +76,7 @@ func (c *Cluster) Start(id kafka.BrokerID) error {
 
 // BeginStart is Start that does not wait.
 func (c *Cluster) BeginStart(id kafka.BrokerID) error {
-	return c.act("start", id, func(b *broker) { b.boot(func() {}) }, Killed, Stopped)
+	return c.act("start", id, func(b *broker) { b.Boot(func() {}) }, Killed, Stopped)
 }
 
 // Stop shuts a broker down in the controlled way: what it leads moves away
@@ -86,12 +86,12 @@ func (c *Cluster) Stop(id kafka.BrokerID) error {
 	if err := c.act("stop", id, func(b *broker) { stopping = b }, Running); err != nil {
 		return err
 	}
-	return c.await(fmt.Sprintf("stop broker %d", id), stopping.stop)
+	return c.await(fmt.Sprintf("stop broker %d", id), stopping.Stop)
 }
 
 // BeginStop is Stop that does not wait: the broker is Running until it is Stopped.
 func (c *Cluster) BeginStop(id kafka.BrokerID) error {
-	return c.act("stop", id, func(b *broker) { b.stop(func() {}) }, Running)
+	return c.act("stop", id, func(b *broker) { b.Stop(func() {}) }, Running)
 }
 
 // boot starts brokers and waits until all are unfenced.
@@ -99,7 +99,7 @@ func (c *Cluster) boot(brokers ...*broker) error {
 	err := c.await("start", func(done func()) {
 		left := len(brokers)
 		for _, b := range brokers {
-			b.boot(func() {
+			b.Boot(func() {
 				if left--; left == 0 {
 					done()
 				}
@@ -108,7 +108,7 @@ func (c *Cluster) boot(brokers ...*broker) error {
 	})
 	for _, b := range brokers {
 		if err == nil {
-			err = b.startErr
+			err = b.StartErr
 		}
 	}
 	return err
@@ -127,14 +127,14 @@ func (c *Cluster) act(what string, id kafka.BrokerID, do func(*broker), states .
 			return
 		}
 		for _, s := range states {
-			if b.state == s {
+			if b.State == s {
 				do(b)
-				c.logf("broker %d: %s", id, what)
+				c.cfg.logf("broker %d: %s", id, what)
 				err = nil
 				return
 			}
 		}
-		err = fmt.Errorf("%s broker %d: it is %s: %w", what, id, b.state, ErrState)
+		err = fmt.Errorf("%s broker %d: it is %s: %w", what, id, b.State, ErrState)
 	})
 	return err
 }
@@ -145,7 +145,7 @@ func (c *Cluster) await(what string, begin func(done func())) error {
 	isDone := false
 	var limit time.Time
 	c.loop.Do(func() {
-		limit = c.loop.Now().Add(patience)
+		limit = c.loop.Now().Add(operationTimeout)
 		begin(func() {
 			if !isDone {
 				isDone = true
@@ -161,7 +161,7 @@ func (c *Cluster) await(what string, begin func(done func())) error {
 	}
 	late := make(chan struct{})
 	var timer *clock.Timer
-	c.loop.Do(func() { timer = c.loop.After(patience, func() { close(late) }) })
+	c.loop.Do(func() { timer = c.loop.After(operationTimeout, func() { close(late) }) })
 	defer c.loop.Do(func() { timer.Stop() })
 	select {
 	case <-finished:

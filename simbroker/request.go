@@ -109,10 +109,10 @@ func (c *Cluster) send(client Client, id kafka.BrokerID, req kmsg.Request) (*Cal
 	if b == nil {
 		return nil, ErrUnknownBroker
 	}
-	if err := b.server.Versions().Check(req.Key(), req.GetVersion()); err != nil {
+	if err := b.Server.Versions().Check(req.Key(), req.GetVersion()); err != nil {
 		return nil, err
 	}
-	call := &Call{broker: id, key: req.Key(), loop: c.loop, under: &b.underWay, finished: make(chan struct{})}
+	call := &Call{broker: id, key: req.Key(), loop: c.loop, pending: &b.pending, finished: make(chan struct{})}
 	c.loop.Do(func() {
 		if c.isClosed() {
 			call.finish(nil, ErrClosed)

@@ -3,6 +3,7 @@ package simbroker
 import (
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/simbroker/controller"
 	"github.com/lso-exporter/lso-exporter/simbroker/group"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/txn"
@@ -78,13 +79,13 @@ type GroupState struct {
 func (c *Cluster) Snapshot() Snapshot {
 	var s Snapshot
 	c.loop.Do(func() {
-		image := c.controller.Image()
+		image := c.shared.Controller.Image()
 		s = Snapshot{
 			Now: c.loop.Now(), Brokers: []BrokerState{}, Topics: []TopicState{}, Transactions: []TransactionState{},
 			Groups: []GroupState{}, ACLs: []string{}, Users: []string{},
 		}
 		for _, b := range c.brokers {
-			s.Brokers = append(s.Brokers, b.snapshot())
+			s.Brokers = append(s.Brokers, b.snapshot(image))
 			s.Transactions = append(s.Transactions, b.transactions()...)
 			s.Groups = append(s.Groups, b.groupStates()...)
 		}
@@ -108,14 +109,14 @@ func (c *Cluster) Snapshot() Snapshot {
 	return s
 }
 
-func (b *broker) snapshot() BrokerState {
-	s := BrokerState{ID: b.id, State: b.state.String(), Fenced: true, Listeners: make(map[string]string)}
-	if known, ok := b.common.controller.Image().Broker(b.id); ok {
+func (b *broker) snapshot(image *controller.Image) BrokerState {
+	s := BrokerState{ID: b.ID, State: b.State.String(), Fenced: true, Listeners: make(map[string]string)}
+	if known, ok := image.Broker(b.ID); ok {
 		s.Fenced = known.Fenced
 	}
-	for _, e := range b.entrances {
-		if e.address != nil {
-			s.Listeners[e.name] = e.address.String()
+	for _, l := range b.Listeners {
+		if l.Address != nil {
+			s.Listeners[l.Name] = l.Address.String()
 		}
 	}
 	return s
@@ -124,32 +125,32 @@ func (b *broker) snapshot() BrokerState {
 func (c *Cluster) logs(tp kafka.TopicPartition) []LogState {
 	logs := []LogState{}
 	for _, b := range c.brokers {
-		if b.replicas == nil {
+		if b.Replicas == nil {
 			continue
 		}
-		if l, ok := b.replicas.Status(tp); ok {
-			logs = append(logs, LogState{b.id, l.LogStartOffset, l.LastStableOffset, l.HighWatermark, l.LogEndOffset})
+		if l, ok := b.Replicas.Status(tp); ok {
+			logs = append(logs, LogState{b.ID, l.LogStartOffset, l.LastStableOffset, l.HighWatermark, l.LogEndOffset})
 		}
 	}
 	return logs
 }
 
 func (b *broker) transactions() []TransactionState {
-	if !b.alive {
+	if !b.Alive {
 		return nil
 	}
-	listed, err := b.txn.List(txn.ListRequest{Duration: -1})
+	listed, err := b.Txn.List(txn.ListRequest{Duration: -1})
 	if err != nil {
 		return nil // one of its partitions is loading: it lists nothing
 	}
 	var states []TransactionState
 	for _, l := range listed.Transactions {
-		d, err := b.txn.Describe(l.TransactionalID)
+		d, err := b.Txn.Describe(l.TransactionalID)
 		if err != nil {
 			continue
 		}
 		s := TransactionState{
-			TransactionalID: l.TransactionalID, Coordinator: b.id, State: d.State.String(),
+			TransactionalID: l.TransactionalID, Coordinator: b.ID, State: d.State.String(),
 			ProducerID: int64(d.Producer.ID), ProducerEpoch: int16(d.Producer.Epoch), Partitions: []string{},
 		}
 		for _, tp := range d.Partitions {
@@ -161,16 +162,16 @@ func (b *broker) transactions() []TransactionState {
 }
 
 func (b *broker) groupStates() []GroupState {
-	if !b.alive {
+	if !b.Alive {
 		return nil
 	}
-	listed, err := b.groups.List(group.ListRequest{})
+	listed, err := b.Groups.List(group.ListRequest{})
 	if err != nil {
 		return nil // one of its partitions is loading: it lists nothing
 	}
 	var states []GroupState
 	for _, l := range listed {
-		states = append(states, GroupState{Group: l.GroupID, Coordinator: b.id, Type: l.Kind.String(), State: l.State.String()})
+		states = append(states, GroupState{Group: l.GroupID, Coordinator: b.ID, Type: l.Kind.String(), State: l.State.String()})
 	}
 	return states
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/listener"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/node"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
@@ -49,18 +51,18 @@ func (c *Cluster) prepare() error {
 }
 
 // newCluster is a cluster whose brokers were never started.
-func newCluster(cfg Config, static []property.Values, listeners [][]listenerSetting) *Cluster {
-	common := newCommons(cfg)
-	c := &Cluster{commons: common, cfg: cfg, closed: make(chan struct{})}
+func newCluster(cfg Config, static []property.Values, listeners []listener.List) *Cluster {
+	loop := cfg.Clock.newLoop()
+	c := &Cluster{loop: loop, shared: node.NewShared(loop, cfg.Latency, cfg.Seed, cfg.logf), cfg: cfg, closed: make(chan struct{})}
 	c.loop.Do(func() {
-		c.controller = controller.New(c.loop, static[controllerID], cfg.levels(), cfg.Seed, c.nodes.update)
+		c.shared.Controller = controller.New(c.loop, static[controllerID], cfg.levels(), cfg.Seed, c.shared.Publish)
 		if v, ok := wire.VendorNamed(cfg.Vendor); ok {
-			c.controller.Support(v.Supported)
+			c.shared.Controller.Support(v.Supported)
 		}
 		for id, values := range static[1:] {
-			b := newBroker(common, kafka.BrokerID(id+1), values, listeners[id], cfg.Vendor)
+			b := &broker{}
+			b.Broker = node.NewBroker(c.shared, kafka.BrokerID(id+1), values, listeners[id], cfg.Vendor, func() { b.pending.fail(ErrConnectionRefused) })
 			c.brokers = append(c.brokers, b)
-			c.nodes.all = append(c.nodes.all, b.node)
 		}
 	})
 	return c
@@ -73,7 +75,7 @@ func (c *Cluster) reportUnknown(static []property.Values) {
 		for _, e := range property.NewConfig(values).Describe(nil) {
 			if !property.Known(e.Name) && !reported[e.Name] {
 				reported[e.Name] = true
-				c.logf("property %s is not known to Kafka and has no effect", e.Name)
+				c.cfg.logf("property %s is not known to Kafka and has no effect", e.Name)
 			}
 		}
 	}

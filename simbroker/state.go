@@ -1,17 +1,14 @@
 package simbroker
 
+import "github.com/lso-exporter/lso-exporter/simbroker/internal/node"
+
 // State is what a broker's process does.
-type State int8
+type State = node.State
 
 // The states of a broker.
 const (
-	Running State = iota + 1
-	Paused
-	Stopped // after a controlled shutdown
-	Killed
+	Running = node.Running
+	Paused  = node.Paused
+	Stopped = node.Stopped // after a controlled shutdown
+	Killed  = node.Killed
 )
-
-// String names the state in lower case.
-func (s State) String() string {
-	return [...]string{"unknown", "running", "paused", "stopped", "killed"}[s]
-}

@@ -1,0 +1,85 @@
+package listener
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/simbroker/property"
+)
+
+// listenersOf are the listeners that a broker's properties ask for, in order.
+// Without the property listeners it is one, PLAINTEXT, with neither host nor
+// port.
+func Parse(static property.Values) (List, error) {
+	config := property.NewConfig(static)
+	entries := []string{plaintext + "://:0"}
+	if _, ok := static["listeners"]; ok {
+		entries = config.List("listeners")
+	}
+	protocols, err := protocolMap(config)
+	if err != nil {
+		return nil, err
+	}
+	var listeners []Listener
+	for _, entry := range entries {
+		l, err := parseListener("listeners", strings.TrimSpace(entry))
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(listeners, func(other Listener) bool { return other.Name == l.Name }) {
+			return nil, fmt.Errorf("listeners: Each listener must have a different name, %s comes twice", l.Name)
+		}
+		if l.protocol = protocols[l.Name]; l.protocol == "" {
+			return nil, fmt.Errorf("listeners: no security protocol is defined for listener %s; expected one in listener.security.protocol.map", l.Name)
+		}
+		if err := l.parseSecurity(config); err != nil {
+			return nil, err
+		}
+		listeners = append(listeners, l)
+	}
+	return listeners, advertise(listeners, config)
+}
+
+// advertise reads where clients are to find listeners, if that is not where they
+// listen.
+func advertise(listeners []Listener, config *property.Config) error {
+	const name = "advertised.listeners"
+	if config.Static()[name] == "" {
+		return nil
+	}
+	for _, entry := range config.List(name) {
+		advertised, err := parseListener(name, strings.TrimSpace(entry))
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(listeners, func(l Listener) bool { return l.Name == advertised.Name })
+		switch {
+		case i < 0:
+			return fmt.Errorf("%s: there is no listener %s; expected those of listeners", name, advertised.Name)
+		case listeners[i].Advertised != nil:
+			return fmt.Errorf("%s: Each listener must have a different name, %s comes twice", name, advertised.Name)
+		case advertised.Host == "" || advertised.Host == "0.0.0.0" || advertised.Host == "::":
+			return fmt.Errorf("%s: %q: clients cannot connect to all addresses; expected one of them, or a name", name, entry)
+		}
+		listeners[i].Advertised = &HostPort{Host: advertised.Host, Port: advertised.Port}
+	}
+	for _, l := range listeners {
+		if l.Advertised == nil {
+			return fmt.Errorf("%s: listener %s is missing, and every listener is for clients", name, l.Name)
+		}
+	}
+	return nil
+}
+
+func protocolMap(config *property.Config) (map[string]string, error) {
+	protocols := make(map[string]string)
+	for _, entry := range config.List("listener.security.protocol.map") {
+		name, protocol, ok := strings.Cut(strings.TrimSpace(entry), ":")
+		if !ok {
+			return nil, fmt.Errorf("listener.security.protocol.map: %q is no NAME:PROTOCOL", entry)
+		}
+		protocols[strings.ToUpper(name)] = strings.ToUpper(protocol)
+	}
+	return protocols, nil
+}

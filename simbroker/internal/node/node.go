@@ -1,0 +1,40 @@
+// Package node assembles a simulated broker from its components: the replica
+// manager, the coordinators, the share partitions and the controller agent.
+//
+// A Node holds the components and their network port. The *_environment files give
+// each component access to the others and to other brokers. A Broker adds the
+// process lifecycle and the server for clients. Mutable state is accessed only on
+// the cluster's event loop.
+package node
+
+import (
+	"github.com/lso-exporter/lso-exporter/simbroker/acl"
+	"github.com/lso-exporter/lso-exporter/simbroker/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/group/coordinator"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/network"
+	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/simbroker/property"
+	"github.com/lso-exporter/lso-exporter/simbroker/replica"
+	"github.com/lso-exporter/lso-exporter/simbroker/share"
+	"github.com/lso-exporter/lso-exporter/simbroker/txn"
+)
+
+// node is a broker as the other brokers meet it: its place in the network and the
+// rooms of its process. The rooms are made anew when the broker starts, but for
+// replicas, which keeps its disk. It belongs to events.
+type Node struct {
+	*network.Port
+	ID kafka.BrokerID
+
+	agent      *controller.Agent
+	Replicas   *replica.Broker
+	Txn        *txn.Coordinator
+	Groups     *coordinator.Coordinator
+	shares     *share.Broker
+	authorizer *acl.Authorizer // nil without one
+}
+
+// groupConfig is the configuration of a group.
+func (n *Node) groupConfig(id string) property.Inherited {
+	return n.agent.Config().Group(n.agent.Image().GroupConfig(id))
+}
