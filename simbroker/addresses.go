@@ -2,7 +2,7 @@ package simbroker
 
 import "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 
-// Listeners are the names of the brokers' listeners, in order.
+// Listeners returns the names of the brokers' listeners, in configuration order.
 func (c *Cluster) Listeners() []string {
 	var names []string
 	for _, l := range c.brokers[0].Listeners {
@@ -11,12 +11,12 @@ func (c *Cluster) Listeners() []string {
 	return names
 }
 
-// Bootstrap lists the brokers' addresses, host:port, by id; nil without TCP. It
-// is that of the first listener.
+// Bootstrap returns the host:port of each broker's first listener, ordered by broker
+// ID. It returns nil without TCP.
 func (c *Cluster) Bootstrap() []string { return c.BootstrapOf(c.Listeners()[0]) }
 
-// BootstrapOf is Bootstrap of one listener; nil also where there is none of
-// that name.
+// BootstrapOf is like Bootstrap for the named listener. It returns nil for an unknown
+// listener.
 func (c *Cluster) BootstrapOf(listener string) []string {
 	var addresses []string
 	for _, b := range c.brokers {
@@ -29,7 +29,7 @@ func (c *Cluster) BootstrapOf(listener string) []string {
 	return addresses
 }
 
-// Brokers lists the ids.
+// Brokers returns the broker IDs in ascending order.
 func (c *Cluster) Brokers() []kafka.BrokerID {
 	ids := make([]kafka.BrokerID, len(c.brokers))
 	for i, b := range c.brokers {
@@ -38,8 +38,8 @@ func (c *Cluster) Brokers() []kafka.BrokerID {
 	return ids
 }
 
-// Addr is one broker's address, of its first listener; empty without TCP or for
-// an unknown broker.
+// Addr returns the address of a broker's first listener. It returns "" without TCP or
+// for an unknown broker.
 func (c *Cluster) Addr(id kafka.BrokerID) string {
 	b := c.broker(id)
 	if b == nil || b.Listeners[0].Address == nil {

@@ -13,7 +13,8 @@ type broker struct {
 	pending pendingCalls
 }
 
-// serve hands a request in process to the broker, unless it is dead.
+// serve passes an in-process request to the broker. The call fails if the broker is
+// down.
 func (b *broker) serve(call *Call, conn wire.ConnInfo, req kmsg.Request) {
 	if !b.Alive {
 		call.finish(nil, ErrConnectionRefused)

@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Call is a request in process that is under way, or answered.
+// Call is a pending or completed in-process request.
 type Call struct {
 	broker   kafka.BrokerID
 	key      int16
@@ -22,7 +22,7 @@ type Call struct {
 	err      error
 }
 
-// Done says whether the request is answered, or given up.
+// Done reports whether the call has completed or been abandoned.
 func (call *Call) Done() bool {
 	select {
 	case <-call.finished:
@@ -32,7 +32,7 @@ func (call *Call) Done() bool {
 	}
 }
 
-// Answer is what RequestBy returns. The call must be Done.
+// Answer returns the call's result, as RequestBy does. The call must be Done.
 func (call *Call) Answer() (kmsg.Response, error) {
 	if call.err != nil {
 		return nil, fmt.Errorf("request %s broker=%d: %w", kmsg.NameForKey(call.key), call.broker, call.err)
@@ -40,13 +40,12 @@ func (call *Call) Answer() (kmsg.Response, error) {
 	return call.resp, nil
 }
 
-// GiveUp ends the call with ErrTimeout, unless it is Done. The broker does what it
-// was asked all the same.
+// GiveUp ends a pending call with ErrTimeout. The broker still processes the request.
 func (call *Call) GiveUp() {
 	call.loop.Do(func() { call.finish(nil, ErrTimeout) })
 }
 
-// finish ends the call, unless it is Done.
+// finish records the result, unless the call is already Done.
 func (call *Call) finish(resp kmsg.Response, err error) {
 	call.pending.forget(call)
 	if !call.done {
@@ -55,8 +54,8 @@ func (call *Call) finish(resp kmsg.Response, err error) {
 	}
 }
 
-// underWay are the calls that a broker has not answered yet, to be told when it
-// dies. It belongs to events.
+// pendingCalls holds the calls that a broker has not answered. It is used only on the
+// event loop.
 type pendingCalls struct{ calls []*Call }
 
 func (p *pendingCalls) add(call *Call) { p.calls = append(p.calls, call) }
@@ -67,7 +66,7 @@ func (p *pendingCalls) forget(call *Call) {
 	}
 }
 
-// fail ends all of them.
+// fail ends every pending call with err.
 func (p *pendingCalls) fail(err error) {
 	calls := p.calls
 	p.calls = nil

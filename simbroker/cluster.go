@@ -1,27 +1,22 @@
-// Package simbroker is a Kafka cluster to test against: several brokers with
-// replicas of their own, over the real wire protocol on TCP and by synchronous
-// calls in process, on the wall clock or on a simulated one that moves only
-// when it is told to. It promises the rules of Kafka 4.3's transactional log
-// (offsets, replication, transactions, consumer groups), and on the simulated
-// clock the same history for the same seed and requests.
+// Package simbroker simulates a multi-broker Kafka cluster for tests. It follows Kafka
+// 4.3's rules for offsets, replication, transactions and consumer groups. Clients use
+// the Kafka protocol over TCP or make in-process calls.
 //
-// Brokers can be paused, killed, stopped and started, and faults installed,
-// while clients use them. Close checks every replica's invariants.
+// A cluster runs on the wall clock or on a simulated clock. On a simulated clock, the
+// same seed and requests produce the same history. Tests can pause, kill, stop and
+// start brokers and inject faults while clients are connected. Close checks every
+// replica's invariants.
 //
 //	clients ──TCP──▶ wire ──▶ txn, group, replica ◀──messages──▶ other brokers
 //	Request ──────────▲            commitlog                      controller
 //
-// Everything is kept in memory. Rights between brokers, quotas, tiered storage,
-// share coordinators (what share groups were delivered is kept beside the
-// brokers) and a failing controller are left out.
+// All data is kept in memory. Inter-broker authorization, quotas, tiered storage and
+// controller failures are not simulated. One cluster-wide store replaces the share
+// coordinators.
 //
-// Each file knows those below it only. At the bottom are Config and what it says
-// of nodes and listeners, the network, and faults as values. A node is a broker's
-// rooms at their port of the network; on it stands what each room needs from
-// elsewhere (replicaEnvironment, txnEnvironment, groupEnvironment and
-// shareEnvironment). A broker is a node with its life and its clients, and a
-// Cluster all of them, with a file for each kind of thing that it can be asked for;
-// Start is at the top.
+// This package holds the public API; begin with [Start] and [Config]. Package
+// internal/node assembles the brokers, using internal/network, internal/listener and
+// internal/fault.
 package simbroker
 
 import (
@@ -33,18 +28,17 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Cluster is a running cluster. Its methods may be called from any goroutine,
-// on a simulated clock from one at a time if the history is to be the same
-// each time.
+// Cluster is a running cluster. Its methods are safe for concurrent use. A history on
+// a simulated clock is reproducible only if calls do not overlap.
 type Cluster struct {
 	loop    *clock.Loop
 	shared  *node.Shared
 	cfg     Config
-	brokers []*broker // by id, from 1
+	brokers []*broker // ordered by ID, starting at 1
 	closed  chan struct{}
 }
 
-// broker is the one with an id, nil if there is none.
+// broker returns the broker with the given ID, or nil.
 func (c *Cluster) broker(id kafka.BrokerID) *broker {
 	if id < 1 || int(id) > len(c.brokers) {
 		return nil
@@ -61,21 +55,21 @@ func (c *Cluster) isClosed() bool {
 	}
 }
 
-// Now is the cluster's time.
+// Now returns the cluster's current time.
 func (c *Cluster) Now() time.Time {
 	var now time.Time
 	c.loop.Do(func() { now = c.loop.Now() })
 	return now
 }
 
-// Advance moves the clock forward by d, running what falls due on the way, each
-// at its own moment. The wall clock is d ahead from then on.
+// Advance moves the clock forward by d and runs each due event at its scheduled time.
+// A cluster on the wall clock stays d ahead of real time afterwards.
 func (c *Cluster) Advance(d time.Duration) { c.loop.Advance(d) }
 
-// Close ends every goroutine and socket, and checks each replica's invariant:
-// LogStartOffset ≤ LastStableOffset ≤ HighWatermark ≤ LogEndOffset (but for
-// rule B9). The error names every partition that breaks it. A second Close
-// does nothing.
+// Close stops all goroutines, closes all sockets and checks each replica's invariant:
+// LogStartOffset ≤ LastStableOffset ≤ HighWatermark ≤ LogEndOffset (rule B9 is the
+// exception). The error names every partition that violates it. Later calls do
+// nothing.
 func (c *Cluster) Close() error {
 	var broken []error
 	first := false

@@ -16,18 +16,18 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// Clock is the kind of time a cluster lives in. The zero Clock is the wall's.
+// Clock selects a cluster's time source. The zero value is the wall clock.
 type Clock struct {
 	simulated bool
 	start     time.Time
 }
 
-// Wall is the wall clock: the cluster runs by itself.
+// Wall returns the wall clock. A cluster on it runs in real time.
 func Wall() Clock { return Clock{} }
 
-// Simulated is a clock that starts at a moment and moves only by Advance and by
-// what waits for brokers (Start, Stop, Request), which runs what is due until
-// its answer is there.
+// Simulated returns a clock that begins at start. It moves only during Advance,
+// RunUntil and calls that wait for a broker (Start, Stop, Request). Those calls run
+// due events until they complete.
 func Simulated(start time.Time) Clock { return Clock{simulated: true, start: start} }
 
 func (c Clock) newLoop() *clock.Loop {
@@ -37,52 +37,49 @@ func (c Clock) newLoop() *clock.Loop {
 	return clock.NewWall()
 }
 
-// Config says what cluster to start.
+// Config describes the cluster to start.
 type Config struct {
-	// Brokers is how many there are, with ids from 1. Zero means 1.
+	// Brokers is the number of brokers. IDs start at 1. Zero means one broker.
 	Brokers int
-	// Properties are broker properties by Kafka's names, as in
-	// server.properties; BrokerProperties are laid over them for one broker.
-	// node.id and broker.id are the cluster's own to set.
+	// Properties are broker properties, named as in server.properties. BrokerProperties
+	// override them for individual brokers. The cluster sets node.id and broker.id itself.
 	Properties       map[string]string
 	BrokerProperties map[kafka.BrokerID]map[string]string
-	// Features are the levels to finalise, by name; they are laid over
-	// controller.DefaultFeatures. Level 0 leaves a feature out.
+	// Features maps feature names to finalized levels. It overrides
+	// controller.DefaultFeatures. Level 0 disables a feature.
 	Features map[string]int16
-	// Vendor is whose brokers they seem to be, by what they offer: one of Vendors.
-	// Empty means Kafka 4.3's. Features, where they are given, are laid over the
-	// vendor's.
+	// Vendor selects the product whose APIs and features the brokers offer. It is one of
+	// Vendors, or empty for Kafka 4.3. Features overrides the vendor's levels.
 	Vendor string
-	// ListenAddress is host:port of the first broker, the others listen on the
-	// ports after it; port 0 lets the system choose each. Empty means no TCP:
-	// the cluster answers Request only. Where the property listeners is set, its
-	// listeners have their own addresses (and this host if they name none), with
-	// ports that count up in the same way, as those of advertised.listeners do
-	// where they are not one broker's own.
+	// ListenAddress is the first broker's host:port. The other brokers use the following
+	// ports. With port 0, the system chooses each port. An empty address disables TCP, so
+	// the cluster serves only in-process requests.
+	//
+	// If the listeners property is set, each listener uses its own address, and this host
+	// is the default. Those ports also increase by one per broker. So do the ports of
+	// advertised.listeners, unless BrokerProperties sets them.
 	ListenAddress string
-	// Users are given their SCRAM credentials when the cluster is formatted.
+	// Users receive SCRAM credentials before the brokers start.
 	Users []sasl.NewUser
-	// Clock is the wall clock unless it is Simulated, which excludes TCP.
+	// Clock defaults to the wall clock. A simulated clock cannot be used with TCP.
 	Clock Clock
-	// Seed decides what Kafka leaves to chance (topic ids, member ids, where
-	// first replicas go).
+	// Seed determines Kafka's random choices: topic IDs, member IDs and replica placement.
 	Seed uint64
-	// Latency is how long a message between two nodes takes; zero means
+	// Latency is the delivery time of a message between two nodes. Zero means
 	// DefaultLatency.
 	Latency time.Duration
-	// Log receives what an operator would find in the brokers' logs: one line a
-	// call, without its line break. Nil drops it. It must not call the cluster.
+	// Log receives the brokers' log, one line per call, without a newline. Nil discards
+	// the log. The function must not call the cluster.
 	Log func(line string)
 }
 
-// DefaultLatency is the time between a message's sending and its arrival at
-// another node.
+// DefaultLatency is the default delivery time of a message between two nodes.
 const DefaultLatency = 200 * time.Microsecond
 
-// Vendors lists the names that Config.Vendor takes.
+// Vendors returns the valid values of Config.Vendor.
 func Vendors() []string { return wire.VendorNames() }
 
-// levels are the levels of features to finalise.
+// levels returns the feature levels to finalize.
 func (cfg Config) levels() map[string]int16 {
 	levels := controller.DefaultFeatures()
 	if v, ok := wire.VendorNamed(cfg.Vendor); ok {
@@ -95,14 +92,13 @@ func (cfg Config) levels() map[string]int16 {
 	return levels
 }
 
-// Check says whether Start would take the configuration, addresses aside. The error
-// names what is wrong with it.
+// Check validates the configuration as Start does, except for the listen addresses.
 func (cfg Config) Check() error {
 	_, _, err := cfg.check()
 	return err
 }
 
-// checkFeatures says whether the levels given are those that brokers know.
+// checkFeatures verifies that the brokers support the configured feature levels.
 func (cfg Config) checkFeatures() error {
 	supported := controller.SupportedFeatures()
 	for _, name := range slices.Sorted(maps.Keys(cfg.Features)) {
@@ -118,11 +114,11 @@ func (cfg Config) checkFeatures() error {
 	return nil
 }
 
-// Vendor is whose brokers they seem to be: Config.Vendor.
+// Vendor returns Config.Vendor.
 func (c *Cluster) Vendor() string { return c.cfg.Vendor }
 
-// CheckTopicProperty says whether a topic can have a property of its own, by
-// Kafka's name, with a value. The error says what would be right.
+// CheckTopicProperty validates the name and value of a topic-level property. The error
+// describes the valid input.
 func CheckTopicProperty(name, value string) error {
 	if _, known := property.Lookup(property.Topic, name); !known {
 		return fmt.Errorf("%s is no property of topics; expected one of Kafka's, such as retention.ms", name)

@@ -15,11 +15,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// controllerID is the node id of the controller, a process of its own that has
-// the properties which all brokers share.
+// controllerID is the controller's node ID. The controller is a separate node that
+// uses Config.Properties.
 const controllerID = 0
 
-// check is each node's properties, by its id, and each broker's listeners.
+// check validates the configuration. It returns each node's properties, indexed by
+// node ID, and each broker's listeners.
 func (cfg Config) check() ([]property.Values, []listener.List, error) {
 	if cfg.Brokers < 0 {
 		return nil, nil, fmt.Errorf("%d brokers", cfg.Brokers)
@@ -46,7 +47,7 @@ func (cfg Config) check() ([]property.Values, []listener.List, error) {
 	return static, listeners, err
 }
 
-// nodeProperties are what a node would find in its server.properties.
+// nodeProperties returns the equivalent of a node's server.properties.
 func (cfg Config) nodeProperties(id kafka.BrokerID) (property.Values, error) {
 	all := maps.Clone(cfg.Properties)
 	if all == nil {
@@ -65,20 +66,20 @@ func (cfg Config) nodeProperties(id kafka.BrokerID) (property.Values, error) {
 		values[node.VerificationProperty] = "false"
 	}
 	values["node.id"] = strconv.Itoa(int(id))
-	values["broker.id"] = values["node.id"] // its older name
+	values["broker.id"] = values["node.id"] // legacy name
 	return values, nil
 }
 
-// internalReplication are the properties that say how many replicas the
-// internal topics have, with a default of three.
+// internalReplication lists the replication factor properties of the internal topics.
+// Each defaults to 3.
 var internalReplication = []string{
 	"offsets.topic.replication.factor",
 	"transaction.state.log.replication.factor",
 	"share.coordinator.state.topic.replication.factor",
 }
 
-// boundReplication lowers what was not set to the number of brokers: in a Kafka
-// of fewer than three brokers, groups and transactions would never start.
+// boundReplication caps unset replication factors at the number of brokers. Otherwise
+// groups and transactions would not work with fewer than three brokers.
 func (cfg Config) boundReplication(values property.Values) {
 	brokers := int64(max(cfg.Brokers, 1))
 	config := property.NewConfig(values)
@@ -89,8 +90,7 @@ func (cfg Config) boundReplication(values property.Values) {
 	}
 }
 
-// collect checks properties in the order of their names, so that of several
-// wrong ones the same is reported each time.
+// collect validates properties in name order, so the first error is deterministic.
 func collect(given map[string]string) (property.Values, error) {
 	settings := make([]property.Setting, 0, len(given))
 	for _, name := range slices.Sorted(maps.Keys(given)) {
@@ -99,9 +99,9 @@ func collect(given map[string]string) (property.Values, error) {
 	return property.Collect(settings...)
 }
 
-// checkSecurity reads the listeners of all brokers, and finds what is wrong with
-// them and with authorizers. The listeners must have the same names: a client is
-// told of the one that it came by.
+// checkSecurity validates each broker's authorizer and returns its listeners. All
+// brokers must have the same listener names, because metadata responses return the
+// endpoints of the client's listener.
 func checkSecurity(static []property.Values) ([]listener.List, error) {
 	var all []listener.List
 	var names []string

@@ -2,21 +2,20 @@ package simbroker
 
 import "errors"
 
-// Errors of operations on brokers.
+// Errors returned by broker operations and requests.
 var (
-	// ErrUnknownBroker is returned for an id that no broker has.
+	// ErrUnknownBroker means that no broker has the given ID.
 	ErrUnknownBroker = errors.New("no such broker")
-	// ErrState is wrapped by what a broker's state does not allow, such as
-	// resuming one that is not paused.
+	// ErrState means that the broker's state does not allow the operation, such as
+	// resuming a broker that is not paused.
 	ErrState = errors.New("not possible in the broker's state")
-	// ErrConnectionRefused is what Request returns for a broker that is dead,
-	// or that dies before it answers.
+	// ErrConnectionRefused means that the broker is down or went down before it responded.
 	ErrConnectionRefused = errors.New("connection refused")
-	// ErrTimeout is what waiting for a broker ends in, as for the answer of one
-	// that is paused.
+	// ErrTimeout means that a request or operation did not complete in time, for example
+	// because the broker is paused.
 	ErrTimeout = errors.New("timed out")
-	// ErrNoAnswer is what Request returns where the broker sends no response:
-	// for Produce with acks=0, and where it would close the connection.
+	// ErrNoAnswer means that the broker sends no response. This happens for Produce with
+	// acks=0, and when the broker would close the connection.
 	ErrNoAnswer = errors.New("no answer")
 	// ErrClosed is returned after Close.
 	ErrClosed = errors.New("cluster is closed")

@@ -7,76 +7,80 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/fault"
 )
 
-// Fault is something that goes wrong while it is installed. Faults are values:
-// they compose, and print themselves. The types of this package are all there
-// are.
+// Fault is a failure that lasts while it is installed. Faults are printable values and
+// can be combined. Only the types in this package implement Fault.
+//
+// The fields Broker, Topic, Partitions and APIs select what a fault affects. A zero or
+// empty value matches everything.
 type Fault = fault.Fault
 
-// HoldMarkers keeps end-of-transaction markers of the matching partitions on
-// their way from coordinator to leader. Removing it lets them arrive, in order,
-// also those that their coordinator has given up meanwhile.
+// HoldMarkers holds back transaction markers for Topic and Partitions between the
+// coordinator and the leader. Removing the fault delivers them in order, including
+// those that the coordinator has abandoned.
 type HoldMarkers = fault.HoldMarkers
 
-// DropMarkers loses end-of-transaction markers of the matching partitions; the
-// coordinator sends them again and again until it is removed.
+// DropMarkers drops transaction markers for Topic and Partitions. The coordinator
+// retries until the fault is removed.
 type DropMarkers = fault.DropMarkers
 
-// HoldFetches keeps followers from fetching the matching partitions, as a
-// fetcher thread that has stopped does: the log end goes on, the high watermark
-// stands still, until replica.lag.time.max.ms has put them out of the ISR.
+// HoldFetches stops the follower Broker from fetching Topic and Partitions, like a
+// stalled fetcher thread. The log end offset advances. The high watermark stalls until
+// the follower leaves the ISR after replica.lag.time.max.ms.
 type HoldFetches = fault.HoldFetches
 
-// DelayRequests makes a broker start on a client's request only after Delay.
+// DelayRequests makes Broker wait for Delay before it processes a client request to
+// one of APIs.
 type DelayRequests = fault.DelayRequests
 
-// FailRequests answers clients' requests with an error without having done
-// anything.
+// FailRequests makes Broker reject client requests to APIs with Err, without
+// processing them. Times limits the number of failures; 0 means no limit.
 type FailRequests = fault.FailRequests
 
-// LoseRequests loses clients' requests: there is no answer, and the connection
-// stays open and silent, also when the fault is removed, as one of which the other
-// end is gone without a word (a half-open connection), until it has been idle for
-// connections.max.idle.ms.
+// LoseRequests makes Broker drop client requests to APIs. The connection stays open
+// and silent, like a half-open connection, even after the fault is removed. It closes
+// after being idle for connections.max.idle.ms.
 type LoseRequests = fault.LoseRequests
 
-// TrickleAnswers sends answers to clients a few bytes at a time.
+// TrickleAnswers makes Broker send responses to APIs slowly: Bytes at a time, at
+// intervals of Every.
 type TrickleAnswers = fault.TrickleAnswers
 
-// CutAnswers closes a client's connection amid an answer, of which Bytes have been
-// sent.
+// CutAnswers makes Broker close the connection after the first Bytes of a response to
+// one of APIs. Times limits the number of truncated responses; 0 means no limit.
 type CutAnswers = fault.CutAnswers
 
-// SkewClock sets a broker's clock ahead, or back if By is negative: timestamps that
-// it gives, and deadlines that it compares with those of others.
+// SkewClock shifts the clock of Broker by the duration By, which may be negative. It
+// affects the timestamps that the broker assigns and the deadlines that it compares
+// with other brokers' times.
 type SkewClock = fault.SkewClock
 
-// CutOff keeps a broker and the controller from hearing of each other; clients and
-// other brokers reach it. The controller fences it after its session timeout and
-// elects others in its place, and the broker, which does not learn of that, goes on
-// leading, coordinating and telling what it knew. When the fault is removed, what was
-// on its way arrives, in order.
+// CutOff partitions Broker from the controller. Clients and other brokers can still
+// reach it. The controller fences the broker after its session timeout and elects new
+// leaders. The broker keeps acting as leader and coordinator and returns stale
+// metadata. Removing the fault delivers the held messages in order.
 type CutOff = fault.CutOff
 
-// DelayLoading makes coordinators take their time after an election: a broker
-// that has come to lead a partition of __transaction_state or
-// __consumer_offsets answers NOT_COORDINATOR for as long as it is Unaware, and
-// lists nothing of it, and then COORDINATOR_LOAD_IN_PROGRESS while it is
-// Loading (rule G18). It is about elections that come after it.
+// DelayLoading slows coordinator failover. It applies when Broker becomes the leader
+// of one of Partitions of Topic (__transaction_state or __consumer_offsets). For the
+// duration Unaware, the broker returns NOT_COORDINATOR and lists nothing from the
+// partition. For the duration Loading, it then returns COORDINATOR_LOAD_IN_PROGRESS
+// (rule G18). Only elections after the installation are affected.
 type DelayLoading = fault.DelayLoading
 
-// ForgetTransactionalID makes the coordinator lose what it knows of a
-// transactional id, as if its log had lost it (litmus test 29). It happens when
-// it is installed; removing it brings nothing back.
+// ForgetTransactionalID deletes the coordinator's state for the transactional ID in
+// the field ID, as if the log had lost it (litmus test 29). It takes effect on
+// installation. Removing the fault does not restore the state.
 type ForgetTransactionalID = fault.ForgetTransactionalID
 
-// ErrFaultDocument is wrapped by what ParseFault returns.
+// ErrFaultDocument is wrapped by every error from ParseFault.
 var ErrFaultDocument = errors.New("not the description of a fault")
 
-// ParseFault reads a fault from JSON; docs/simulator/overview.md lists the kinds:
+// ParseFault decodes and validates a fault in JSON form. docs/simulator/overview.md
+// lists the kinds. For example:
 //
 //	{"fault": "hold_markers", "topic": "orders", "partitions": [0]}
 //
-// The error says what is wrong and wraps ErrFaultDocument.
+// Errors wrap ErrFaultDocument.
 func ParseFault(document []byte) (Fault, error) {
 	f, err := fault.Parse(document)
 	if err != nil {
@@ -85,5 +89,5 @@ func ParseFault(document []byte) (Fault, error) {
 	return f, nil
 }
 
-// Document is a fault as ParseFault reads it.
+// Document encodes a fault as the JSON that ParseFault accepts.
 func Document(f Fault) ([]byte, error) { return fault.Marshal(f) }

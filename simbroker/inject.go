@@ -8,21 +8,20 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/fault"
 )
 
-// Install puts a fault in place until remove is called. Those that were
-// installed first strike first. It panics where Inject has an error: a test whose
-// fault never strikes would tell nothing.
+// Install activates a fault until remove is called. Faults apply in installation
+// order. Install panics if Inject would fail, so that a test cannot pass with an
+// ineffective fault.
 func (c *Cluster) Install(f Fault) (remove func()) {
 	id, err := c.Inject(f)
 	if err != nil {
 		panic("simbroker: " + err.Error())
 	}
-	return func() { _ = c.Withdraw(id) } // it may have been withdrawn before
+	return func() { _ = c.Withdraw(id) } // the fault may already be withdrawn
 }
 
-// Inject is Install for callers that keep a number: the id by which Withdraw
-// removes the fault. Errors: ErrUnknownBroker, ErrUnknownTransactionalID, or what
-// keeps the fault from ever striking, such as a negative delay; it is not installed
-// then.
+// Inject installs a fault and returns its ID for Withdraw. It fails with
+// ErrUnknownBroker, ErrUnknownTransactionalID or a validation error, such as for a
+// negative delay. Nothing is installed on failure.
 func (c *Cluster) Inject(f Fault) (id int, err error) {
 	if err := c.checkFault(f); err != nil {
 		return 0, fmt.Errorf("%v: %w", f, err)
@@ -42,7 +41,7 @@ func (c *Cluster) Inject(f Fault) (id int, err error) {
 	return id, err
 }
 
-// Withdraw removes an installed fault. Errors: ErrUnknownFault.
+// Withdraw removes an installed fault. It returns ErrUnknownFault for any other ID.
 func (c *Cluster) Withdraw(id int) error {
 	err := fmt.Errorf("fault %d: %w", id, ErrUnknownFault)
 	c.loop.Do(func() {
@@ -58,20 +57,19 @@ func (c *Cluster) Withdraw(id int) error {
 	return err
 }
 
-// ErrUnknownTransactionalID is returned for a transactional id that no coordinator
-// has.
+// ErrUnknownTransactionalID means that no coordinator knows the transactional ID.
 var ErrUnknownTransactionalID = errors.New("no such transactional id")
 
-// ErrUnknownFault is returned for an id that no installed fault has.
+// ErrUnknownFault means that no installed fault has the given ID.
 var ErrUnknownFault = errors.New("no such fault is installed")
 
-// Injection is an installed fault with its id.
+// Injection is an installed fault and its ID.
 type Injection struct {
 	ID    int
 	Fault Fault
 }
 
-// Injections lists what is installed, in that order.
+// Injections returns the installed faults and their IDs, in installation order.
 func (c *Cluster) Injections() []Injection {
 	var list []Injection
 	c.loop.Do(func() {
@@ -82,7 +80,7 @@ func (c *Cluster) Injections() []Injection {
 	return list
 }
 
-// Faults lists what is installed.
+// Faults returns the installed faults, in installation order.
 func (c *Cluster) Faults() []Fault {
 	var list []Fault
 	for _, i := range c.Injections() {
@@ -91,8 +89,8 @@ func (c *Cluster) Faults() []Fault {
 	return list
 }
 
-// fetchAnew has every follower say what it fetches, so that a fault can keep it
-// from it.
+// restartFetches makes every follower list its partitions in a new fetch, so that
+// HoldFetches can match them.
 func (c *Cluster) restartFetches() {
 	for _, b := range c.brokers {
 		if b.Alive {
@@ -101,8 +99,8 @@ func (c *Cluster) restartFetches() {
 	}
 }
 
-// setNodes sets the clocks of brokers and cuts them off by what is installed, when
-// a fault that is about that has come or gone.
+// applyToNodes updates the brokers' clock skew or controller connectivity after a
+// fault is installed or removed.
 func (c *Cluster) applyToNodes(changed Fault) {
 	for _, b := range c.brokers {
 		switch changed.(type) {
@@ -114,8 +112,8 @@ func (c *Cluster) applyToNodes(changed Fault) {
 	}
 }
 
-// forget makes every coordinator lose a transactional id, and says whether one
-// knew it.
+// forget deletes a transactional ID from every running coordinator. It reports whether
+// any of them knew the ID.
 func (c *Cluster) forget(id string) (known bool) {
 	for _, b := range c.brokers {
 		if b.Alive && b.Txn.Forget(id) {
@@ -125,7 +123,7 @@ func (c *Cluster) forget(id string) (known bool) {
 	return known
 }
 
-// checkFault says whether a fault can strike in this cluster.
+// checkFault validates a fault and verifies that its broker exists.
 func (c *Cluster) checkFault(f Fault) error {
 	if err := fault.Check(f); err != nil {
 		return err

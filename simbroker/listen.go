@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// listen gives each broker its addresses, which it opens when it is started.
+// listen binds each broker's listeners. They accept connections once the broker
+// starts.
 func (c *Cluster) listen() error {
 	if c.cfg.ListenAddress == "" {
 		return nil
@@ -42,7 +43,7 @@ func (c *Cluster) listen() error {
 			}
 			settings = append(settings, l.Name+"://"+l.Address.String())
 		}
-		c.loop.Do(b.Server.Stop) // until it is started
+		c.loop.Do(b.Server.Stop) // until the broker starts
 		b.Static["listeners"] = strings.Join(settings, ",")
 	}
 	return nil

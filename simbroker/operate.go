@@ -8,11 +8,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// patience is how long a start or a controlled shutdown may take, by the
-// cluster's clock.
+// operationTimeout limits a start or controlled shutdown, on the cluster's clock.
 const operationTimeout = time.Minute
 
-// State is what a broker's process does; zero for an unknown broker.
+// State returns the state of a broker's process, or zero for an unknown broker.
 func (c *Cluster) State(id kafka.BrokerID) State {
 	var s State
 	c.loop.Do(func() {
@@ -23,7 +22,8 @@ func (c *Cluster) State(id kafka.BrokerID) State {
 	return s
 }
 
-// Fenced says whether the controller takes a broker for dead.
+// Fenced reports whether the controller has fenced a broker. An unknown broker counts
+// as fenced.
 func (c *Cluster) Fenced(id kafka.BrokerID) bool {
 	fenced := true
 	c.loop.Do(func() {
@@ -34,14 +34,15 @@ func (c *Cluster) Fenced(id kafka.BrokerID) bool {
 	return fenced
 }
 
-// Describe is a broker's address, the name of its state, and whether it is
+// Describe returns a broker's address, the name of its state, and whether it is
 // fenced.
 func (c *Cluster) Describe(id kafka.BrokerID) (address, state string, fenced bool) {
 	return c.Addr(id), c.State(id).String(), c.Fenced(id)
 }
 
-// Pause stops a broker as SIGSTOP does: its sockets accept and stay silent, its
-// timers stand still, and the controller fences it after its session timeout.
+// Pause suspends a broker like SIGSTOP. Its sockets accept connections but do not
+// respond, and its timers do not fire. The controller fences it after its session
+// timeout.
 func (c *Cluster) Pause(id kafka.BrokerID) error {
 	return c.act("pause", id, func(b *broker) {
 		b.Host.Pause()
@@ -49,7 +50,8 @@ func (c *Cluster) Pause(id kafka.BrokerID) error {
 	}, Running)
 }
 
-// Resume lets a paused broker work off what reached it meanwhile.
+// Resume continues a paused broker. The broker then processes what it received during
+// the pause.
 func (c *Cluster) Resume(id kafka.BrokerID) error {
 	return c.act("resume", id, func(b *broker) {
 		b.State = Running
@@ -57,14 +59,14 @@ func (c *Cluster) Resume(id kafka.BrokerID) error {
 	}, Paused)
 }
 
-// Kill ends a broker as SIGKILL does: connections are reset, memory is lost,
-// the log on its disk stays.
+// Kill terminates a broker like SIGKILL. Its connections are reset and its in-memory
+// state is lost. Its logs survive.
 func (c *Cluster) Kill(id kafka.BrokerID) error {
 	return c.act("kill", id, func(b *broker) { b.End(Killed) }, Running, Paused)
 }
 
-// Start starts a broker that was killed or stopped and returns when it is
-// unfenced and listening (on a simulated clock, time moves until it is).
+// Start restarts a killed or stopped broker and waits until it is unfenced and
+// listening. A simulated clock advances during the wait.
 func (c *Cluster) Start(id kafka.BrokerID) error {
 	var starting *broker
 	err := c.act("start", id, func(b *broker) { starting = b }, Killed, Stopped)
@@ -74,13 +76,12 @@ func (c *Cluster) Start(id kafka.BrokerID) error {
 	return c.boot(starting)
 }
 
-// BeginStart is Start that does not wait.
+// BeginStart is like Start but does not wait.
 func (c *Cluster) BeginStart(id kafka.BrokerID) error {
 	return c.act("start", id, func(b *broker) { b.Boot(func() {}) }, Killed, Stopped)
 }
 
-// Stop shuts a broker down in the controlled way: what it leads moves away
-// first.
+// Stop performs a controlled shutdown. Leadership moves to other brokers first.
 func (c *Cluster) Stop(id kafka.BrokerID) error {
 	var stopping *broker
 	if err := c.act("stop", id, func(b *broker) { stopping = b }, Running); err != nil {
@@ -89,7 +90,8 @@ func (c *Cluster) Stop(id kafka.BrokerID) error {
 	return c.await(fmt.Sprintf("stop broker %d", id), stopping.Stop)
 }
 
-// BeginStop is Stop that does not wait: the broker is Running until it is Stopped.
+// BeginStop is like Stop but does not wait. The broker stays Running until the
+// shutdown completes.
 func (c *Cluster) BeginStop(id kafka.BrokerID) error {
 	return c.act("stop", id, func(b *broker) { b.Stop(func() {}) }, Running)
 }
@@ -114,7 +116,7 @@ func (c *Cluster) boot(brokers ...*broker) error {
 	return err
 }
 
-// act does something to a broker that is in one of some states.
+// act runs an operation on a broker if the broker is in one of the given states.
 func (c *Cluster) act(what string, id kafka.BrokerID, do func(*broker), states ...State) error {
 	err := ErrClosed
 	c.loop.Do(func() {
@@ -139,7 +141,7 @@ func (c *Cluster) act(what string, id kafka.BrokerID, do func(*broker), states .
 	return err
 }
 
-// await begins something and waits until it has called done, on either clock.
+// await runs begin and waits until it calls done. It works on both clocks.
 func (c *Cluster) await(what string, begin func(done func())) error {
 	finished := make(chan struct{})
 	isDone := false

@@ -12,23 +12,23 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// DefaultRequestTimeout bounds Request when its context has no deadline: a
-// client's request.timeout.ms.
+// DefaultRequestTimeout limits a request whose context has no deadline. It corresponds
+// to a client's request.timeout.ms.
 const DefaultRequestTimeout = 30 * time.Second
 
-// Client says who makes a request in process.
+// Client identifies the sender of an in-process request.
 type Client struct {
-	// ID is the client id.
+	// ID is the client ID.
 	ID string
-	// User is the name of the user, who is believed without a login; empty is
+	// User is the user name, which the broker accepts without authentication. Empty means
 	// the anonymous user of a plaintext listener.
 	User string
-	// Listener is the one that the client came by, which decides the addresses
-	// that it is told; empty is the first.
+	// Listener names the listener that the client uses. It determines the addresses in
+	// responses. Empty means the first listener.
 	Listener string
 }
 
-// connection is what the broker takes the client's connection for.
+// connection returns the connection details that the broker sees.
 func (client Client) connection() wire.ConnInfo {
 	conn := wire.ConnInfo{ClientID: client.ID, ClientHost: "/127.0.0.1", Principal: wire.AnonymousPrincipal, Listener: client.Listener}
 	if client.User != "" {
@@ -37,24 +37,25 @@ func (client Client) connection() wire.ConnInfo {
 	return conn
 }
 
-// Request sends one request to a broker and waits for its answer, on either
-// clock, as a client without an id; see RequestBy.
+// Request is like RequestBy for an anonymous client without a client ID.
 func (c *Cluster) Request(ctx context.Context, broker kafka.BrokerID, req kmsg.Request) (kmsg.Response, error) {
 	return c.RequestBy(ctx, Client{}, broker, req)
 }
 
-// RequestAs is RequestBy an anonymous client with an id.
+// RequestAs is like RequestBy for an anonymous client with a client ID.
 func (c *Cluster) RequestAs(ctx context.Context, clientID string, broker kafka.BrokerID, req kmsg.Request) (kmsg.Response, error) {
 	return c.RequestBy(ctx, Client{ID: clientID}, broker, req)
 }
 
-// RequestBy sends one request to a broker and waits for its answer. The request's
-// version must be set, and the request not be used again before the answer. On a
-// simulated clock, time moves until the answer is there, at most by the time that
-// ctx has left in whole hundredths of a second (so that what the call itself takes
-// of it does not count), or by DefaultRequestTimeout without a deadline. Errors:
-// ErrUnknownBroker, ErrConnectionRefused, ErrTimeout, ErrNoAnswer, ErrClosed, the
-// context's, or that the broker does not offer the version.
+// RequestBy sends a request to a broker and waits for the response. The caller must
+// set the request's version and must not reuse the request before the response.
+//
+// A simulated clock advances until the response arrives. The limit is the time left on
+// ctx, or DefaultRequestTimeout without a deadline. It is rounded up to 10 ms, so the
+// call's own running time does not affect the history.
+//
+// Errors: ErrUnknownBroker, ErrConnectionRefused, ErrTimeout, ErrNoAnswer, ErrClosed,
+// the context's error, or an unsupported version.
 func (c *Cluster) RequestBy(ctx context.Context, client Client, broker kafka.BrokerID, req kmsg.Request) (kmsg.Response, error) {
 	resp, err := c.request(ctx, client, broker, req)
 	if err != nil {
@@ -93,9 +94,9 @@ func (c *Cluster) request(ctx context.Context, client Client, id kafka.BrokerID,
 	return call.resp, call.err
 }
 
-// Send sends one request to a broker as RequestBy does, and does not wait for its
-// answer, so that several can be under way on a simulated clock: RunUntil moves it.
-// Errors: ErrUnknownBroker, or that the broker does not offer the version.
+// Send is like RequestBy but does not wait, so several requests can be pending on a
+// simulated clock. Use RunUntil to advance the clock. Errors: ErrUnknownBroker, or an
+// unsupported version.
 func (c *Cluster) Send(client Client, broker kafka.BrokerID, req kmsg.Request) (*Call, error) {
 	call, err := c.send(client, broker, req)
 	if err != nil {
@@ -123,9 +124,9 @@ func (c *Cluster) send(client Client, id kafka.BrokerID, req kmsg.Request) (*Cal
 	return call, nil
 }
 
-// RunUntil moves a simulated clock from one event to the next until done holds,
-// which is asked after each, or time has moved by d. It reports whether done holds.
-// It must not be called on the wall clock.
+// RunUntil advances a simulated clock event by event until done returns true or d has
+// passed. It calls done after each event and returns the last result. It must not be
+// used with the wall clock.
 func (c *Cluster) RunUntil(done func() bool, d time.Duration) bool {
 	return c.loop.RunUntil(done, c.Now().Add(d))
 }

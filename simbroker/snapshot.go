@@ -9,36 +9,35 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
-// Snapshot is the state of a cluster at one moment, as nobody can see it from
-// outside: the controller's metadata, and what each broker keeps.
+// Snapshot is a cluster's internal state at one moment: the controller's metadata and
+// each broker's own state.
 type Snapshot struct {
 	Now     time.Time     `json:"now"`
 	Brokers []BrokerState `json:"brokers"`
 	Topics  []TopicState  `json:"topics"`
-	// Transactions and Groups are those that a living broker coordinates and has
-	// loaded.
+	// Transactions and Groups include only those that a live coordinator has loaded.
 	Transactions []TransactionState `json:"transactions"`
 	Groups       []GroupState       `json:"groups"`
 	ACLs         []string           `json:"acls"`
-	// Users are those with a SCRAM credential, each with its mechanism.
+	// Users lists each SCRAM credential as a user name and mechanism.
 	Users []string `json:"users"`
 }
 
-// BrokerState is a broker's process as it is, and as the controller takes it.
+// BrokerState describes a broker's process and whether the controller has fenced it.
 type BrokerState struct {
 	ID        kafka.BrokerID    `json:"id"`
 	State     string            `json:"state"`
 	Fenced    bool              `json:"fenced"`
-	Listeners map[string]string `json:"listeners"` // addresses by name; none without TCP
+	Listeners map[string]string `json:"listeners"` // addresses by name; empty without TCP
 }
 
-// TopicState is a topic.
+// TopicState describes a topic.
 type TopicState struct {
 	Name       string           `json:"name"`
 	Partitions []PartitionState `json:"partitions"`
 }
 
-// PartitionState is a partition with all replicas of it that are on a disk.
+// PartitionState describes a partition and the log of each existing replica.
 type PartitionState struct {
 	Partition   int32             `json:"partition"`
 	Leader      kafka.BrokerID    `json:"leader"` // -1 for none
@@ -48,7 +47,7 @@ type PartitionState struct {
 	Logs        []LogState        `json:"logs"`
 }
 
-// LogState is one replica's log.
+// LogState holds the offsets of one replica's log.
 type LogState struct {
 	Broker           kafka.BrokerID `json:"broker"`
 	LogStartOffset   kafka.Offset   `json:"log_start_offset"`
@@ -57,7 +56,7 @@ type LogState struct {
 	LogEndOffset     kafka.Offset   `json:"log_end_offset"`
 }
 
-// TransactionState is a transactional id.
+// TransactionState is a coordinator's state for a transactional ID.
 type TransactionState struct {
 	TransactionalID string         `json:"transactional_id"`
 	Coordinator     kafka.BrokerID `json:"coordinator"`
@@ -67,7 +66,7 @@ type TransactionState struct {
 	Partitions      []string       `json:"partitions"`
 }
 
-// GroupState is a group.
+// GroupState is a coordinator's state for a group.
 type GroupState struct {
 	Group       string         `json:"group"`
 	Coordinator kafka.BrokerID `json:"coordinator"`
@@ -75,7 +74,7 @@ type GroupState struct {
 	State       string         `json:"state"`
 }
 
-// Snapshot takes one.
+// Snapshot returns the cluster's current state.
 func (c *Cluster) Snapshot() Snapshot {
 	var s Snapshot
 	c.loop.Do(func() {
@@ -141,7 +140,7 @@ func (b *broker) transactions() []TransactionState {
 	}
 	listed, err := b.Txn.List(txn.ListRequest{Duration: -1})
 	if err != nil {
-		return nil // one of its partitions is loading: it lists nothing
+		return nil // a partition is still loading
 	}
 	var states []TransactionState
 	for _, l := range listed.Transactions {
@@ -167,7 +166,7 @@ func (b *broker) groupStates() []GroupState {
 	}
 	listed, err := b.Groups.List(group.ListRequest{})
 	if err != nil {
-		return nil // one of its partitions is loading: it lists nothing
+		return nil // a partition is still loading
 	}
 	var states []GroupState
 	for _, l := range listed {

@@ -11,8 +11,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// Start starts a cluster and returns when its brokers are registered, unfenced
-// and listening. The error names what is wrong with the Config or the address.
+// Start starts a cluster and waits until its brokers are registered, unfenced and
+// listening. It fails if the Config is invalid or an address cannot be bound.
 func Start(cfg Config) (*Cluster, error) {
 	if cfg.Brokers == 0 {
 		cfg.Brokers = 1
@@ -40,7 +40,7 @@ func Start(cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// prepare is what comes before the brokers start: users and addresses.
+// prepare creates the users and binds the listeners before the brokers start.
 func (c *Cluster) prepare() error {
 	var err error
 	c.loop.Do(func() { err = c.addUsers() })
@@ -50,7 +50,7 @@ func (c *Cluster) prepare() error {
 	return c.listen()
 }
 
-// newCluster is a cluster whose brokers were never started.
+// newCluster builds a cluster without starting its brokers.
 func newCluster(cfg Config, static []property.Values, listeners []listener.List) *Cluster {
 	loop := cfg.Clock.newLoop()
 	c := &Cluster{loop: loop, shared: node.NewShared(loop, cfg.Latency, cfg.Seed, cfg.logf), cfg: cfg, closed: make(chan struct{})}
@@ -68,7 +68,7 @@ func newCluster(cfg Config, static []property.Values, listeners []listener.List)
 	return c
 }
 
-// reportUnknown logs the properties that Kafka does not know, each once.
+// reportUnknown logs each unknown property once.
 func (c *Cluster) reportUnknown(static []property.Values) {
 	reported := make(map[string]bool)
 	for _, values := range static {

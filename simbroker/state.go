@@ -2,10 +2,11 @@ package simbroker
 
 import "github.com/lso-exporter/lso-exporter/simbroker/internal/node"
 
-// State is what a broker's process does.
+// State is the state of a broker's process. Its String method returns the name in
+// lower case.
 type State = node.State
 
-// The states of a broker.
+// Broker states.
 const (
 	Running = node.Running
 	Paused  = node.Paused

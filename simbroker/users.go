@@ -7,8 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 
-// addUsers gives the users that the cluster is formatted with their
-// credentials.
+// addUsers creates the SCRAM credentials for Config.Users.
 func (c *Cluster) addUsers() error {
 	var changes []controller.CredentialChange
 	for _, u := range c.cfg.Users {

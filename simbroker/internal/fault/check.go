@@ -12,8 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// checkFault says whether a fault can strike in any cluster. The error names the
-// field as documents do.
+// Check validates a fault independently of any cluster. Errors use the JSON field
+// names.
 func Check(f Fault) error {
 	switch f := f.(type) {
 	case HoldMarkers:
@@ -119,7 +119,7 @@ func checkPositive(field string, d time.Duration) error {
 	return nil
 }
 
-// brokerOf is the broker that a fault is about, 0 if it is about every one.
+// BrokerOf returns the broker that a fault targets, or 0 for all brokers.
 func BrokerOf(f Fault) kafka.BrokerID {
 	switch f := f.(type) {
 	case HoldFetches:

@@ -14,111 +14,88 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Fault is something that goes wrong while it is installed. Faults are values:
-// they compose, and print themselves. The types of this package are all there
-// are.
+// Fault is a failure that lasts while it is installed.
 type Fault interface {
 	fmt.Stringer
 	fault()
 }
 
-// HoldMarkers keeps end-of-transaction markers of the matching partitions on
-// their way from coordinator to leader. Removing it lets them arrive, in order,
-// also those that their coordinator has given up meanwhile.
+// HoldMarkers holds back transaction markers until it is removed.
 type HoldMarkers struct {
 	Topic      string  // empty matches every topic
 	Partitions []int32 // empty matches every partition
 }
 
-// DropMarkers loses end-of-transaction markers of the matching partitions; the
-// coordinator sends them again and again until it is removed.
+// DropMarkers drops transaction markers.
 type DropMarkers struct {
 	Topic      string
 	Partitions []int32
 }
 
-// HoldFetches keeps followers from fetching the matching partitions, as a
-// fetcher thread that has stopped does: the log end goes on, the high watermark
-// stands still, until replica.lag.time.max.ms has put them out of the ISR.
+// HoldFetches stops followers from fetching.
 type HoldFetches struct {
 	Broker     kafka.BrokerID // the follower; 0 matches every broker
 	Topic      string
 	Partitions []int32
 }
 
-// DelayRequests makes a broker start on a client's request only after Delay.
+// DelayRequests delays the processing of client requests.
 type DelayRequests struct {
 	Broker kafka.BrokerID // 0 matches every broker
 	APIs   []kmsg.Key     // empty matches every API
 	Delay  time.Duration
 }
 
-// FailRequests answers clients' requests with an error without having done
-// anything.
+// FailRequests rejects client requests without processing them.
 type FailRequests struct {
 	Broker kafka.BrokerID
 	APIs   []kmsg.Key
 	Err    kafka.Error
-	Times  int // how many are failed; 0 means all
+	Times  int // number of failures; 0 means no limit
 }
 
-// LoseRequests loses clients' requests: there is no answer, and the connection
-// stays open and silent, also when the fault is removed, as one of which the other
-// end is gone without a word (a half-open connection), until it has been idle for
-// connections.max.idle.ms.
+// LoseRequests drops client requests and leaves the connection open.
 type LoseRequests struct {
 	Broker kafka.BrokerID // 0 matches every broker
 	APIs   []kmsg.Key     // empty matches every API
 }
 
-// TrickleAnswers sends answers to clients a few bytes at a time.
+// TrickleAnswers sends responses in small chunks.
 type TrickleAnswers struct {
 	Broker kafka.BrokerID
 	APIs   []kmsg.Key
-	Bytes  int           // at a time
-	Every  time.Duration // between two times
+	Bytes  int           // chunk size
+	Every  time.Duration // interval between chunks
 }
 
-// CutAnswers closes a client's connection amid an answer, of which Bytes have been
-// sent.
+// CutAnswers closes the connection after the first Bytes of a response.
 type CutAnswers struct {
 	Broker kafka.BrokerID
 	APIs   []kmsg.Key
 	Bytes  int
-	Times  int // how many are cut; 0 means all
+	Times  int // number of truncated responses; 0 means no limit
 }
 
-// SkewClock sets a broker's clock ahead, or back if By is negative: timestamps that
-// it gives, and deadlines that it compares with those of others.
+// SkewClock shifts a broker's clock.
 type SkewClock struct {
 	Broker kafka.BrokerID // 0 matches every broker
 	By     time.Duration
 }
 
-// CutOff keeps a broker and the controller from hearing of each other; clients and
-// other brokers reach it. The controller fences it after its session timeout and
-// elects others in its place, and the broker, which does not learn of that, goes on
-// leading, coordinating and telling what it knew. When the fault is removed, what was
-// on its way arrives, in order.
+// CutOff partitions a broker from the controller.
 type CutOff struct {
 	Broker kafka.BrokerID // 0 matches every broker
 }
 
-// DelayLoading makes coordinators take their time after an election: a broker
-// that has come to lead a partition of __transaction_state or
-// __consumer_offsets answers NOT_COORDINATOR for as long as it is Unaware, and
-// lists nothing of it, and then COORDINATOR_LOAD_IN_PROGRESS while it is
-// Loading (rule G18). It is about elections that come after it.
+// DelayLoading delays a coordinator's loading of a partition after an election.
 type DelayLoading struct {
 	Broker           kafka.BrokerID // 0 matches every broker
-	Topic            string         // empty matches both
+	Topic            string         // empty matches both internal topics
 	Partitions       []int32
 	Unaware, Loading time.Duration
 }
 
-// ForgetTransactionalID makes the coordinator lose what it knows of a
-// transactional id, as if its log had lost it (litmus test 29). It happens when
-// it is installed; removing it brings nothing back.
+// ForgetTransactionalID deletes the coordinator's state for a transactional ID.
 type ForgetTransactionalID struct{ ID string }
 
 func (HoldMarkers) fault()           {}

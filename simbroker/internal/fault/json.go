@@ -15,8 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// faultDocument is a fault as JSON: its kind under "fault", and of the rest what
-// the kind has.
+// document is the JSON form of a fault. Kind determines which other fields apply.
 type document struct {
 	Kind            string         `json:"fault"`
 	Broker          kafka.BrokerID `json:"broker,omitempty"`
@@ -34,7 +33,7 @@ type document struct {
 	By              duration       `json:"by,omitempty"`
 }
 
-// duration is one in Go's notation, 1m30s or -5m.
+// duration is encoded in Go's notation, such as 1m30s or -5m.
 type duration time.Duration
 
 // UnmarshalText implements encoding.TextUnmarshaler.
@@ -47,7 +46,7 @@ func (d *duration) UnmarshalText(text []byte) error {
 // MarshalText implements encoding.TextMarshaler.
 func (d duration) MarshalText() ([]byte, error) { return []byte(time.Duration(d).String()), nil }
 
-// faultKind is what a kind of fault takes besides its kind, and how it is made.
+// kindSpec holds the JSON fields and the constructor of one kind of fault.
 type kindSpec struct {
 	fields []string
 	build  func(document) (Fault, error)
@@ -95,6 +94,7 @@ var kinds = map[string]kindSpec{
 	}},
 }
 
+// Parse decodes and validates a fault in JSON form.
 func Parse(data []byte) (Fault, error) {
 	var given map[string]json.RawMessage
 	if err := json.Unmarshal(data, &given); err != nil || given == nil {
@@ -123,7 +123,7 @@ func Parse(data []byte) (Fault, error) {
 	return f, err
 }
 
-// place says where JSON goes wrong, if it does.
+// syntaxPosition describes a JSON syntax error. It returns "" for any other error.
 func syntaxPosition(err error) string {
 	var syntax *json.SyntaxError
 	if errors.As(err, &syntax) {
@@ -132,7 +132,7 @@ func syntaxPosition(err error) string {
 	return ""
 }
 
-// set gives a field its value. A value that is not there leaves it as it is.
+// set decodes a value into the named field. A nil value leaves the field unchanged.
 func (d *document) set(field string, value json.RawMessage) error {
 	const text, number, period = `a text in quotes`, "a whole number", `a duration in quotes, such as "5s"`
 	target := map[string]struct {
@@ -163,7 +163,7 @@ func (d *document) set(field string, value json.RawMessage) error {
 	return nil
 }
 
-// parseAPIs finds APIs by Kafka's names.
+// parseAPIs converts Kafka API names to keys.
 func parseAPIs(names []string) ([]kmsg.Key, error) {
 	var keys []kmsg.Key
 	for _, name := range names {
@@ -176,7 +176,7 @@ func parseAPIs(names []string) ([]kmsg.Key, error) {
 	return keys, nil
 }
 
-// Document is a fault as ParseFault reads it.
+// Marshal encodes a fault as the JSON that Parse accepts.
 func Marshal(f Fault) ([]byte, error) { return json.Marshal(documentOf(f)) }
 
 func documentOf(f Fault) document {

@@ -9,10 +9,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
-// markers lets a marker on its way from a coordinator meet the faults, and
-// sends what is left of it. Where a fault meets some partitions of a marker
-// only, the answer for those is REQUEST_TIMED_OUT, on which the coordinator
-// sends them again, by themselves.
+// Markers applies the faults to a coordinator's marker and sends it to the unaffected
+// partitions. If a fault matches only some partitions, those fail with
+// REQUEST_TIMED_OUT. The coordinator then retries them separately.
 func (s *Set) Markers(from *clock.Host, m txn.Marker, done func([]error, error), send func(txn.Marker, func([]error, error))) {
 	for _, i := range s.installed {
 		var met func(kafka.TopicPartition) bool
@@ -34,7 +33,7 @@ func (s *Set) Markers(from *clock.Host, m txn.Marker, done func([]error, error),
 			s.Markers(from, rest, timedOut(m, met, done), send)
 		case hold:
 			i.held = append(i.held, from.Bind(func() { s.Markers(from, m, done, send) }))
-		default: // lost, as with a connection that breaks
+		default: // dropped, as on a broken connection
 			from.After(s.latency, func() { done(nil, kafka.ErrBrokerNotAvailable) })
 		}
 		return
@@ -42,7 +41,7 @@ func (s *Set) Markers(from *clock.Host, m txn.Marker, done func([]error, error),
 	send(m, done)
 }
 
-// timedOut completes the results of a marker's other partitions.
+// timedOut wraps done to add REQUEST_TIMED_OUT results for the matched partitions.
 func timedOut(m txn.Marker, met func(kafka.TopicPartition) bool, done func([]error, error)) func([]error, error) {
 	return func(rest []error, err error) {
 		if err != nil {
@@ -61,10 +60,9 @@ func timedOut(m txn.Marker, met func(kafka.TopicPartition) bool, done func([]err
 	}
 }
 
-// fetches lets a follower's fetch meet the faults, and sends what is left of it.
-// The held partitions go out of the session and are answered with
-// REQUEST_TIMED_OUT, on which the follower asks again after
-// replica.fetch.backoff.ms.
+// Fetches applies the faults to a follower's fetch and sends it for the unaffected
+// partitions. Held partitions leave the fetch session and fail with REQUEST_TIMED_OUT.
+// The follower retries them after replica.fetch.backoff.ms.
 func (s *Set) Fetches(by kafka.BrokerID, req replica.FetchRequest, done func(replica.FetchResult, error), send func(replica.FetchRequest, func(replica.FetchResult, error))) {
 	held := func(at replica.FetchPartition) bool {
 		return slices.ContainsFunc(s.installed, func(i *Installation) bool {
@@ -78,7 +76,7 @@ func (s *Set) Fetches(by kafka.BrokerID, req replica.FetchRequest, done func(rep
 	}
 	rest, session := req, *req.Session
 	rest.Partitions, rest.Session = nil, &session
-	rest.MaxWait = 0 // the follower is told at once
+	rest.MaxWait = 0 // respond immediately
 	session.Forget = slices.Clone(session.Forget)
 	var timedOut []replica.FetchedPartition
 	for _, at := range req.Partitions {

@@ -11,7 +11,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// intercept lets a client's request to a broker meet the faults.
+// Intercept applies the faults to a client request. It calls handle or refuse,
+// possibly after a delay. It calls neither for a lost request.
 func (s *Set) Intercept(id kafka.BrokerID, host *clock.Host, req kmsg.Request, handle func(), refuse func(error)) {
 	var delay time.Duration
 	failed := false
@@ -40,8 +41,7 @@ func (s *Set) Intercept(id kafka.BrokerID, host *clock.Host, req kmsg.Request, h
 	handle()
 }
 
-// shape says how a broker's answer is to be written, by the first fault that meets
-// it.
+// Shape returns how a broker must write a response. The first matching fault decides.
 func (s *Set) Shape(id kafka.BrokerID, req kmsg.Request) wire.Shape {
 	for _, i := range s.installed {
 		switch fault := i.Fault.(type) {
@@ -59,7 +59,8 @@ func (s *Set) Shape(id kafka.BrokerID, req kmsg.Request) wire.Shape {
 	return wire.Shape{}
 }
 
-// isMet says whether a fault is about a request to a broker.
+// matchesRequest reports whether a fault's broker and APIs match a request to broker
+// id.
 func matchesRequest(broker kafka.BrokerID, apis []kmsg.Key, id kafka.BrokerID, req kmsg.Request) bool {
 	return (broker == 0 || broker == id) && (len(apis) == 0 || slices.Contains(apis, kmsg.Key(req.Key())))
 }

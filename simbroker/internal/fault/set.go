@@ -7,19 +7,21 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// faults are those that are installed, in that order. It belongs to events.
+// Set holds the installed faults in installation order. It is used only on the event
+// loop.
 type Set struct {
 	installed []*Installation
-	last      int // the id that was given out last
-	// latency is how long a message between two nodes takes.
+	last      int // most recently assigned ID
+	// latency is the delivery time of a message between two nodes.
 	latency time.Duration
 }
 
+// Installation is an installed fault and its state.
 type Installation struct {
 	ID    int
 	Fault Fault
-	times int      // how often it has struck
-	held  []func() // markers on their way
+	times int      // number of requests affected so far
+	held  []func() // deliveries of held markers
 }
 
 // NewSet returns an empty set for a network with the given latency.
@@ -28,15 +30,17 @@ func NewSet(latency time.Duration) *Set { return &Set{latency: latency} }
 // Installed returns the faults in installation order. The caller must not modify the slice.
 func (s *Set) Installed() []*Installation { return s.installed }
 
+// Empty reports whether no fault is installed.
 func (s *Set) Empty() bool { return len(s.installed) == 0 }
 
+// Install adds a fault and returns its ID.
 func (s *Set) Install(fault Fault) (id int) {
 	s.last++
 	s.installed = append(s.installed, &Installation{ID: s.last, Fault: fault})
 	return s.last
 }
 
-// remove takes out the fault with an id; nil if there is none.
+// Remove removes and returns the fault with the given ID, or returns nil.
 func (s *Set) Remove(id int) *Installation {
 	at := slices.IndexFunc(s.installed, func(i *Installation) bool { return i.ID == id })
 	if at < 0 {
@@ -47,14 +51,14 @@ func (s *Set) Remove(id int) *Installation {
 	return removed
 }
 
-// release lets what was held go on its way.
+// Release sends the markers that the fault held back.
 func (i *Installation) Release() {
 	for _, send := range i.held {
 		send()
 	}
 }
 
-// skew is how far a broker's clock is ahead.
+// Skew returns a broker's total clock offset.
 func (s *Set) Skew(of kafka.BrokerID) time.Duration {
 	var skew time.Duration
 	for _, i := range s.installed {
@@ -65,7 +69,7 @@ func (s *Set) Skew(of kafka.BrokerID) time.Duration {
 	return skew
 }
 
-// cut says whether a broker is cut off from the controller.
+// Partitioned reports whether a broker is partitioned from the controller.
 func (s *Set) Partitioned(broker kafka.BrokerID) bool {
 	return slices.ContainsFunc(s.installed, func(i *Installation) bool {
 		c, ok := i.Fault.(CutOff)
@@ -73,8 +77,8 @@ func (s *Set) Partitioned(broker kafka.BrokerID) bool {
 	})
 }
 
-// loading is how long a broker that has come to lead a partition of an internal
-// topic goes on without noticing, and how long it then takes to load it.
+// Loading returns the delays for a new leader of an internal partition: the time until
+// it notices the election, and the time to load the partition.
 func (s *Set) Loading(by kafka.BrokerID, tp kafka.TopicPartition) (unaware, loading time.Duration) {
 	for _, i := range s.installed {
 		d, ok := i.Fault.(DelayLoading)
@@ -85,7 +89,7 @@ func (s *Set) Loading(by kafka.BrokerID, tp kafka.TopicPartition) (unaware, load
 	return unaware, loading
 }
 
-// matches says whether a fault is about a partition.
+// matches reports whether a fault's topic and partitions match tp.
 func matches(topic string, partitions []int32, tp kafka.TopicPartition) bool {
 	return (topic == "" || topic == tp.Topic) && (len(partitions) == 0 || slices.Contains(partitions, tp.Partition))
 }

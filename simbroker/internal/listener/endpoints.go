@@ -7,11 +7,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// entrances are the listeners of a broker, at least one.
+// List holds a broker's listeners. It has at least one.
 type List []Listener
 
-// endpoints are where clients are told to find the listeners of a broker. Without
-// TCP they have made-up addresses, which no two share.
+// Endpoints returns the endpoints that a broker advertises. Without TCP, each listener
+// gets a unique placeholder address.
 func (e List) Endpoints(id kafka.BrokerID) []controller.Endpoint {
 	endpoints := make([]controller.Endpoint, len(e))
 	for i := range e {
@@ -23,7 +23,7 @@ func (e List) Endpoints(id kafka.BrokerID) []controller.Endpoint {
 	return endpoints
 }
 
-// endpoint is where clients are told to find a listener that has an address.
+// endpoint returns the advertised endpoint of a bound listener.
 func (e *Listener) endpoint() controller.Endpoint {
 	at := controller.Endpoint{Listener: e.Name, Host: e.Address.IP.String(), Port: int32(e.Address.Port)}
 	if advertised := e.Advertised; advertised != nil {

@@ -14,29 +14,29 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// listenerSetting is a listener as a broker's properties describe it.
+// Listener is one listener of a broker.
 type Listener struct {
 	Name, Host   string
 	Port         int          // 0 lets the system choose
-	Advertised   *HostPort    // nil for where it listens
-	Address      *net.TCPAddr // nil without TCP
+	Advertised   *HostPort    // nil advertises the bound address
+	Address      *net.TCPAddr // bound address; nil without TCP
 	protocol     string
-	mechanisms   []sasl.Mechanism // none without SASL
+	mechanisms   []sasl.Mechanism // empty without SASL
 	sessions     map[sasl.Mechanism]time.Duration
 	saslMaxBytes int32
 	passwords    map[string]string
 	tokens       sasl.TokenValidator // nil without OAUTHBEARER
-	tls          *tls.Config         // nil in clear
+	tls          *tls.Config         // nil without TLS
 	principals   wire.PrincipalRules
 }
 
-// advertisement is where clients are told to find a listener.
+// HostPort is a listener's advertised address.
 type HostPort struct {
 	Host string
-	Port int // 0 for the port on which it listens
+	Port int // 0 advertises the bound port
 }
 
-// The security protocols that there are.
+// Kafka's security protocols.
 const (
 	plaintext     = "PLAINTEXT"
 	ssl           = "SSL"
@@ -44,7 +44,7 @@ const (
 	saslSSL       = "SASL_SSL"
 )
 
-// parseListener reads an entry of a property.
+// parseListener parses one NAME://HOST:PORT entry of the named property.
 func parseListener(property, entry string) (Listener, error) {
 	fail := func(why string) (Listener, error) {
 		return Listener{}, fmt.Errorf("%s: %q: %s; expected NAME://HOST:PORT", property, entry, why)

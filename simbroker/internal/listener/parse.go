@@ -8,9 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// listenersOf are the listeners that a broker's properties ask for, in order.
-// Without the property listeners it is one, PLAINTEXT, with neither host nor
-// port.
+// Parse returns the listeners that a broker's properties define, in order. The default
+// is one PLAINTEXT listener without a host or port.
 func Parse(static property.Values) (List, error) {
 	config := property.NewConfig(static)
 	entries := []string{plaintext + "://:0"}
@@ -41,8 +40,7 @@ func Parse(static property.Values) (List, error) {
 	return listeners, advertise(listeners, config)
 }
 
-// advertise reads where clients are to find listeners, if that is not where they
-// listen.
+// advertise applies advertised.listeners, if it is set.
 func advertise(listeners []Listener, config *property.Config) error {
 	const name = "advertised.listeners"
 	if config.Static()[name] == "" {

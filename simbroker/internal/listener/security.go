@@ -11,14 +11,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// How brokers judge tokens, besides Kafka's default.
+// The property and class names that select validation of signed tokens.
 const (
 	callbackHandlerProperty = "sasl.server.callback.handler.class"
 	tokenHandler            = "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler"
 	legacyTokenHandler      = "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler"
 )
 
-// secure reads who may come in by a listener, and how.
+// parseSecurity reads the listener's TLS and SASL properties.
 func (l *Listener) parseSecurity(config *property.Config) error {
 	scope := scope{config, "listener.name." + strings.ToLower(l.Name) + "."}
 	switch l.protocol {
@@ -54,7 +54,7 @@ func (l *Listener) parseSecurity(config *property.Config) error {
 	return nil
 }
 
-// encrypt reads what TLS needs.
+// parseTLS reads the listener's TLS properties.
 func (l *Listener) parseTLS(scope scope) error {
 	stores := wire.Stores{
 		KeyStore: scope.text("ssl.keystore.location"), Key: scope.text("ssl.keystore.key"), Chain: scope.text("ssl.keystore.certificate.chain"),
@@ -62,8 +62,7 @@ func (l *Listener) parseTLS(scope scope) error {
 		ClientAuth: scope.text("ssl.client.auth"), Protocols: scope.text("ssl.enabled.protocols"),
 	}
 	if l.protocol == saslSSL {
-		// Kafka takes the certificates of those who log in only where the listener
-		// itself asks for them.
+		// On SASL_SSL, Kafka honors ssl.client.auth only with the listener's prefix.
 		stores.ClientAuth = scope.config.Static()[scope.prefix+"ssl.client.auth"]
 		if stores.ClientAuth == "" {
 			stores.ClientAuth = "none"
@@ -83,7 +82,7 @@ func (l *Listener) parseTLS(scope scope) error {
 	return err
 }
 
-// enable reads what a mechanism needs.
+// parseMechanism reads the properties of one SASL mechanism.
 func (l *Listener) parseMechanism(m sasl.Mechanism, scope scope) error {
 	prefix := strings.ToLower(string(m)) + "."
 	name := scope.prefix + prefix + "sasl.jaas.config"
@@ -109,7 +108,8 @@ func (l *Listener) parseMechanism(m sasl.Mechanism, scope scope) error {
 	return nil
 }
 
-// tokenValidator judges tokens as Kafka does by default, or by keys.
+// tokenValidator returns the validator for OAUTHBEARER. It accepts unsecured tokens by
+// default, and checks signatures if the validator callback handler is configured.
 func tokenValidator(scope scope, prefix string, options map[string]string) (sasl.TokenValidator, error) {
 	text := func(name string) string { return scope.mechanismText(prefix, name) }
 	switch class := text(callbackHandlerProperty); class {
@@ -140,8 +140,8 @@ func tokenValidator(scope scope, prefix string, options map[string]string) (sasl
 	return validator, nil
 }
 
-// own are properties as one listener sees them: those with its prefix count
-// before those without.
+// scope resolves properties for one listener. A property with the listener's prefix
+// overrides the unprefixed one.
 type scope struct {
 	config *property.Config
 	prefix string // listener.name.NAME.
@@ -154,7 +154,7 @@ func (s scope) text(name string) string {
 	return s.config.String(name)
 }
 
-// mechanismText is a property as one mechanism of the listener sees it.
+// mechanismText resolves a property for one SASL mechanism of the listener.
 func (s scope) mechanismText(mechanism, name string) string {
 	if value, ok := s.config.Static()[s.prefix+mechanism+name]; ok {
 		return value

@@ -7,7 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// listener is what the server of a broker is told of a listener.
+// Wire returns the listener's configuration for a wire.Server. The arguments supply
+// SCRAM credentials, SCRAM nonces and the time for token validation.
 func (l Listener) Wire(credential func(m sasl.Mechanism, user string) (sasl.Credential, bool), nonce func() string, now func() time.Time) wire.Listener {
 	return wire.Listener{
 		Name:       l.Name,

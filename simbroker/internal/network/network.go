@@ -12,11 +12,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// network takes messages between the nodes of a cluster. Each takes the same
-// time, so those of one pair of nodes arrive in the order of their sending. A
-// paused node gets its messages when it is resumed. Those for a node that has
-// died since are lost, and whoever waits for its answer is told, as by a
-// connection that is reset.
+// Network delivers messages between nodes. Latency is constant, so messages between
+// two nodes arrive in order. A paused node receives its messages when it resumes.
+// Messages to a dead node are lost, and callers get an error, as after a connection
+// reset.
 type Network struct {
 	loop    *clock.Loop
 	latency time.Duration
@@ -27,20 +26,20 @@ func New(loop *clock.Loop, latency time.Duration) *Network {
 	return &Network{loop: loop, latency: latency}
 }
 
-// port is where a node is attached.
+// Port attaches a node to the network.
 type Port struct {
 	Host  *clock.Host
 	Alive bool
-	// waiting are the calls of those who have asked this node and not been
-	// answered, in the order of asking.
+	// waiting holds the calls that this node has not answered, keyed by arrival number.
 	waiting map[uint64]*Call
 	asked   uint64
-	// cut says that nothing passes between this node and the controller. updates and
-	// requests are what would have, in its order.
+	// partitioned blocks traffic between this node and the controller. updates and
+	// requests queue the blocked messages in order.
 	partitioned       bool
 	updates, requests []func()
 }
 
+// NewPort returns the port of a node that is not yet alive.
 func NewPort(loop *clock.Loop) *Port {
 	return &Port{Host: clock.NewHost(loop), waiting: make(map[uint64]*Call)}
 }
@@ -48,10 +47,11 @@ func NewPort(loop *clock.Loop) *Port {
 // Pending returns the number of calls that the node has received and not answered.
 func (p *Port) Pending() int { return len(p.waiting) }
 
-// send runs f at a node, a latency from now.
+// Send runs f on a node after the latency.
 func (n *Network) Send(to *Port, f func()) { to.Host.After(n.latency, f) }
 
-// publish runs f at a node, a latency from now, on behalf of the controller.
+// Publish is like Send for a message from the controller. It queues the message while
+// the node is partitioned.
 func (n *Network) Publish(to *Port, f func()) {
 	if !to.partitioned {
 		n.Send(to, f)
@@ -61,8 +61,9 @@ func (n *Network) Publish(to *Port, f func()) {
 	to.updates = append(to.updates, func() { life.After(n.latency, f) })
 }
 
-// setCut cuts the node off from the controller, or connects it again: then what was
-// held goes on its way, the updates first, as what follows from a request is newer.
+// SetPartitioned disconnects the node from the controller or reconnects it.
+// Reconnecting releases the queued updates before the queued requests, because those
+// requests cause newer updates.
 func (p *Port) SetPartitioned(partitioned bool) {
 	p.partitioned = partitioned
 	if partitioned {
@@ -75,10 +76,11 @@ func (p *Port) SetPartitioned(partitioned bool) {
 	}
 }
 
-// call takes a request to another node: serve runs there, and must give its
-// answer to reply, once, now or later; what reply is given runs here. Instead,
-// lost runs here when the other node is dead or dies, and after timeout (0 for
-// none) with nothing heard. If this node dies meanwhile, nothing does.
+// Call sends a request to another node. serve runs on that node and must call reply
+// once, immediately or later. The function passed to reply runs on the caller.
+//
+// lost runs instead if the other node is dead, dies, or does not respond within
+// timeout (0 means no timeout). Neither function runs if the caller dies first.
 func (n *Network) Call(from, to *Port, timeout time.Duration, serve func(reply func(func())), lost func(error)) {
 	c := &Call{To: to, Lost: lost}
 	c.Serve = func() { serve(c.Reply) }
@@ -88,23 +90,22 @@ func (n *Network) Call(from, to *Port, timeout time.Duration, serve func(reply f
 	c.Send(n, from)
 }
 
-// call is a request under way from one node to another, and then its answer.
+// Call is a request between two nodes and its response.
 type Call struct {
 	network *Network
-	from    clock.Life // an answer finds the life that asked for it, or nobody
+	from    clock.Life // only the process that sent the request gets the response
 	To      *Port
-	Serve   func()       // runs at the other node, and ends in a reply
-	Lost    func(error)  // runs here, in place of the reply's function
-	answer  func()       // runs here; nil until there is a reply
-	settle  func()       // takes the answer in, unless the wait is over
-	message *clock.Timer // the request on its way, then the answer
-	timer   *clock.Timer // of the wait for an answer
-	number  uint64       // among those that have asked the other node
+	Serve   func()       // runs on the receiver and must lead to a Reply
+	Lost    func(error)  // runs on the caller if the call fails
+	answer  func()       // runs on the caller; nil before Reply
+	settle  func()       // delivers the response unless the call has timed out
+	message *clock.Timer // delivers the request, then the response
+	timer   *clock.Timer // response timeout
+	number  uint64       // arrival number at the receiver
 	settled bool
 }
 
-// send sends the request on its way. A call that is settled by its answer may be sent
-// again.
+// Send sends the request. A call can be sent again after its response has arrived.
 func (c *Call) Send(n *Network, from *Port) {
 	c.network, c.from, c.answer, c.settled = n, from.Host.Life(), nil, false
 	if c.message != nil {
@@ -124,7 +125,7 @@ func (c *Call) Send(n *Network, from *Port) {
 // Settled reports whether the caller has received a response or an error.
 func (c *Call) Settled() bool { return c.settled }
 
-// arrive is the moment of a message: of the request, and then of the answer.
+// arrive delivers the call's current message: first the request, then the response.
 func (c *Call) arrive() {
 	switch {
 	case c.answer != nil:
@@ -139,7 +140,7 @@ func (c *Call) arrive() {
 	}
 }
 
-// reply sends the answer back, the first that there is.
+// Reply sends the response. Only the first reply counts.
 func (c *Call) Reply(f func()) {
 	if c.answer != nil {
 		return
@@ -149,10 +150,10 @@ func (c *Call) Reply(f func()) {
 	c.message.Reset(c.network.latency)
 }
 
-// reset tells the asking node that there is nobody to answer.
+// reset fails the call because the receiver is dead.
 func (c *Call) reset() { c.Reply(func() { c.Lost(kafka.ErrBrokerNotAvailable) }) }
 
-// lose gives up the wait for an answer.
+// lose fails the call unless it is settled.
 func (c *Call) lose(err error) {
 	if !c.settled {
 		c.settled = true
@@ -160,7 +161,7 @@ func (c *Call) lose(err error) {
 	}
 }
 
-// die ends a node's life: its events vanish and its callers are told.
+// Die marks the node as dead, cancels its events and fails the calls waiting on it.
 func (p *Port) Die() {
 	p.Alive = false
 	p.updates, p.requests = nil, nil
@@ -172,7 +173,8 @@ func (p *Port) Die() {
 	}
 }
 
-// link is a broker's way to the controller, which never fails, though it may be cut.
+// Link returns a broker's connection to the controller. The connection never fails,
+// but it queues requests while the broker is partitioned.
 func (n *Network) Link(from *Port, c *controller.Controller) controller.Link {
 	return func(request func(*controller.Controller) func()) {
 		life := from.Host.Life()

@@ -8,17 +8,17 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// standardAuthorizer is the only authorizer that there is: Kafka's own.
+// standardAuthorizer is the only supported authorizer class.
 const standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
-// Properties that are not Kafka's but its authorizer's.
+// Properties defined by StandardAuthorizer, not by the broker.
 const (
 	superUsersProperty   = "super.users"
 	allowIfNoACLProperty = "allow.everyone.if.no.acl.found"
 )
 
-// newAuthorizer is the authorizer that a broker's properties ask for; nil if
-// they ask for none.
+// NewAuthorizer returns the authorizer that a broker's properties configure, or nil if
+// they configure none.
 func NewAuthorizer(static property.Values) (*acl.Authorizer, error) {
 	switch class := static["authorizer.class.name"]; class {
 	case "":

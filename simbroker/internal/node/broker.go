@@ -18,7 +18,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// broker is one broker: a node with its life and its clients. It belongs to events.
+// Broker is a Node with a process lifecycle and a server for clients.
 type Broker struct {
 	*Node
 	shared *Shared
@@ -26,18 +26,19 @@ type Broker struct {
 	State  State
 
 	Server    *wire.Server
-	served    *wire.Broker // what server serves
+	served    *wire.Broker // the components behind Server
 	Listeners listener.List
 	elections *elections
 	exited    func() // called each time the process ends
 
-	cleanEpoch int64  // the registration that ended by a controlled shutdown, else -1
-	started    func() // called once it is unfenced after a start; then nil
+	cleanEpoch int64  // broker epoch at the last clean shutdown, or -1
+	started    func() // called once when the broker is unfenced after Boot
 	StartErr   error
 }
 
-// newBroker is a broker that was never started. Its properties have passed the
-// check.
+// NewBroker adds a broker to the cluster without starting it. Brokers must be added in
+// ID order, and their properties must be valid. exited is called each time the
+// broker's process ends.
 func NewBroker(c *Shared, id kafka.BrokerID, static property.Values, listeners listener.List, vendor string, exited func()) *Broker {
 	b := &Broker{Node: &Node{Port: network.NewPort(c.Loop), ID: id}, shared: c, Static: static, Listeners: listeners, exited: exited, cleanEpoch: -1}
 	config := property.NewConfig(static)
@@ -58,7 +59,7 @@ func NewBroker(c *Shared, id kafka.BrokerID, static property.Values, listeners l
 	return b
 }
 
-// secure sets up listeners and the authorizer.
+// setAuthorizer installs the configured authorizer, if any.
 func (b *Broker) setAuthorizer() {
 	var err error
 	if b.authorizer, err = NewAuthorizer(b.Static); err != nil {
@@ -78,8 +79,8 @@ func (b *Broker) Listen(l *listener.Listener) (err error) {
 	return err
 }
 
-// boot starts the broker's process, on the disk of the one before. started is
-// called when it is registered, unfenced and listening.
+// Boot starts the broker's process and keeps the logs of the previous run. It calls
+// started when the broker is registered, unfenced and listening.
 func (b *Broker) Boot(started func()) {
 	b.Alive, b.State, b.started = true, Running, started
 	b.elections = newElections(b.Node, b.shared.Faults)
@@ -106,7 +107,7 @@ func (b *Broker) registration() controller.Registration {
 	return controller.Registration{ID: b.ID, Endpoints: b.Listeners.Endpoints(b.ID), PreviousEpoch: b.cleanEpoch, Rack: b.Static["broker.rack"]}
 }
 
-// end ends the process: at once, or after a controlled shutdown.
+// End terminates the process. The state is Killed or Stopped.
 func (b *Broker) End(state State) {
 	b.State = state
 	b.Die()
@@ -118,9 +119,9 @@ func (b *Broker) End(state State) {
 	b.exited()
 }
 
-// stop begins a controlled shutdown, which calls done in the end. Where that is
-// switched off (controlled.shutdown.enable), the broker ends without a word to
-// the controller, which fences it when its session is over.
+// Stop begins a controlled shutdown and calls done when it completes. If
+// controlled.shutdown.enable is false, the broker exits without notifying the
+// controller. The controller then fences it when its session expires.
 func (b *Broker) Stop(done func()) {
 	if !b.agent.Config().Bool("controlled.shutdown.enable") {
 		b.cleanEpoch = b.agent.Epoch()
@@ -135,8 +136,8 @@ func (b *Broker) Stop(done func()) {
 	})
 }
 
-// changed takes an update of the metadata to the rooms, and opens the broker to
-// clients once it is unfenced.
+// changed applies a metadata update and opens the listeners once the broker is
+// unfenced.
 func (b *Broker) changed(u *controller.Update) {
 	b.applyUpdate(u, b.shared.shareStates)
 	if reconfigures(u) {
@@ -147,7 +148,7 @@ func (b *Broker) changed(u *controller.Update) {
 	}
 }
 
-// ready opens the listener of a broker that was started and is unfenced.
+// ready opens the listeners and completes a pending Boot.
 func (b *Broker) ready() {
 	if b.started == nil {
 		return

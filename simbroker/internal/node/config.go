@@ -14,7 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// verificationProperty says whether brokers verify partitions (rule G10).
+// VerificationProperty enables partition verification for transactions (rule G10).
 const VerificationProperty = "transaction.partition.verification.enable"
 
 func replicaConfig(c *property.Config) replica.Config {
@@ -39,10 +39,10 @@ func replicaConfig(c *property.Config) replica.Config {
 	}
 }
 
-// rackAwareSelector is the replica selector that Kafka brings along.
+// rackAwareSelector is Kafka's built-in replica selector class.
 const rackAwareSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 
-// cleanerBackoff is how often the cleaner looks at the logs; 0 without one.
+// cleanerBackoff returns the log cleaner's interval, or 0 if the cleaner is disabled.
 func cleanerBackoff(c *property.Config) time.Duration {
 	if !c.Bool("log.cleaner.enable") {
 		return 0
@@ -89,7 +89,7 @@ func topicConfig(t property.Inherited) *replica.TopicConfig {
 	}
 }
 
-// compression is a compression.type; the property's table allows no other.
+// compression converts a validated compression.type value.
 func compression(name string) commitlog.Compression {
 	switch name {
 	case "uncompressed":
@@ -137,7 +137,8 @@ func groupConfig(c *property.Config) group.Config {
 	}
 }
 
-// assignorNames are the names of assignors, which may be given by their classes.
+// assignorNames converts assignor class names to short names. Other names are
+// unchanged.
 func assignorNames(assignors []string) []string {
 	names := slices.Clone(assignors)
 	for i, name := range names {
@@ -164,8 +165,8 @@ func groupSettings(c property.Inherited) group.Settings {
 	}
 }
 
-// shareSettings are what a group does with what it shares. A reset that makes no
-// sense is the default.
+// shareSettings returns a share group's settings. An invalid share.auto.offset.reset
+// selects the default.
 func shareSettings(c property.Inherited) share.Settings {
 	reset, _ := share.ParseReset(c.String("share.auto.offset.reset"))
 	return share.Settings{

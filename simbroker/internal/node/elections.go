@@ -8,14 +8,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
-// elections make a broker the coordinator of the partitions of internal topics
-// that it has come to lead, and take from it what it has lost. They end with the
-// broker's process.
+// elections loads and unloads coordinator state as the broker gains and loses
+// leadership of internal partitions. Each Boot creates a new one.
 type elections struct {
 	*Node
 	faults *fault.Set
-	// changes are how often the broker's role in a partition has changed: what is due
-	// for an older role is not done any more.
+	// changes counts the role changes per partition. A delayed load is skipped if the
+	// count has changed.
 	changes map[kafka.TopicPartition]int
 }
 
@@ -23,8 +22,8 @@ func newElections(n *Node, f *fault.Set) *elections {
 	return &elections{Node: n, faults: f, changes: make(map[kafka.TopicPartition]int)}
 }
 
-// changed follows a change of the broker's role: at once unless DelayLoading is in
-// place.
+// changed handles a role change. Loading begins immediately unless a DelayLoading
+// fault applies.
 func (e *elections) changed(r replica.RoleChange) {
 	tp := r.Partition
 	if !kafka.IsInternal(tp.Topic) {

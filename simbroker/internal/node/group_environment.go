@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
-// groupEnvironment is what the group coordinator of a broker needs from elsewhere.
+// groupEnvironment returns the group coordinator's dependencies.
 func groupEnvironment(n *Node, net *network.Network, store *share.Store, uuid func() string) group.Environment {
 	return group.Environment{
 		Log:      offsetsLog{n},
@@ -96,8 +96,8 @@ func (b groupTopics) Names() []string {
 
 func (b groupTopics) Version() int64 { return b.agent.Image().Offset() }
 
-// shareStates implements group.ShareStates: a message to the store, which is
-// everywhere.
+// shareStates implements group.ShareStates. Each call reaches the cluster-wide store
+// after one network latency.
 type shareStates struct {
 	at      *network.Port
 	network *network.Network

@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// entries reads the local log of an internal partition from start to end.
+// entries iterates over the local log of an internal partition.
 func (n *Node) entries(tp kafka.TopicPartition) iter.Seq[group.Entry] {
 	return func(yield func(group.Entry) bool) {
 		log := n.Replicas.Log(tp)
@@ -34,7 +34,7 @@ func yieldBatch(batch commitlog.Batch, yield func(group.Entry) bool) bool {
 	}
 	records, err := batch.Records()
 	if err != nil {
-		return true // what cannot be read stays unread, as in Kafka
+		return true // skip an unreadable batch, as Kafka does
 	}
 	for _, r := range records {
 		e.Offset, e.Record = r.Offset, group.Record{Key: r.Key, Value: r.Value}

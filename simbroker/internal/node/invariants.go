@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
-// check finds what is wrong with the broker's logs: every partition whose
-// offsets are out of order, and batches that do not follow each other.
+// Check verifies the broker's logs. It reports every partition whose offsets are out
+// of order or whose batches are not contiguous.
 func (n *Node) Check() error {
 	var wrong []error
 	for _, tp := range n.Replicas.Partitions() {
@@ -23,7 +23,7 @@ func (n *Node) Check() error {
 	return errors.Join(append(wrong, n.Replicas.Check())...)
 }
 
-// firstBatch is the base offset of the batch that holds an offset.
+// firstBatch returns the base offset of the batch that contains offset.
 func (n *Node) firstBatch(tp kafka.TopicPartition, offset kafka.Offset) kafka.Offset {
 	for batch := range n.Replicas.Log(tp).Batches(offset) {
 		return batch.BaseOffset
@@ -31,10 +31,9 @@ func (n *Node) firstBatch(tp kafka.TopicPartition, offset kafka.Offset) kafka.Of
 	return offset
 }
 
-// inOrder says whether LogStartOffset ≤ LastStableOffset ≤ HighWatermark ≤
-// LogEndOffset. Where DeleteRecords has cut into a batch of an open
-// transaction, the LSO may be the base offset of that batch, before the log
-// start (rule B9).
+// inOrder reports whether LogStartOffset ≤ LastStableOffset ≤ HighWatermark ≤
+// LogEndOffset. DeleteRecords can move the log start into a batch of an open
+// transaction. The LSO may then be that batch's base offset (rule B9).
 func inOrder(s replica.PartitionStatus, firstBatch kafka.Offset) bool {
 	stable := s.LogStartOffset <= s.LastStableOffset || s.LastStableOffset == firstBatch
 	return stable && s.LastStableOffset <= s.HighWatermark && s.HighWatermark <= s.LogEndOffset && s.LogStartOffset <= s.HighWatermark

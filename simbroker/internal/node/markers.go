@@ -33,9 +33,9 @@ func (b markerChannel) Write(leader kafka.BrokerID, m txn.Marker, done func([]er
 	})
 }
 
-// writeMarker serves WriteTxnMarkers of a coordinator, one error a partition.
-// Those of __consumer_offsets pass the group coordinator, which applies the
-// pending offsets (rule H6).
+// writeMarker serves a coordinator's WriteTxnMarkers request and returns one result
+// per partition. Markers for __consumer_offsets go through the group coordinator,
+// which applies the pending offsets (rule H6).
 func (n *Node) writeMarker(m txn.Marker, done func([]error)) {
 	results := make([]error, len(m.Partitions))
 	left := len(m.Partitions)

@@ -19,9 +19,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
-// node is a broker as the other brokers meet it: its place in the network and the
-// rooms of its process. The rooms are made anew when the broker starts, but for
-// replicas, which keeps its disk. It belongs to events.
+// Node holds a broker's components and its network port. Each start recreates the
+// agent, the coordinators and the share partitions. Replicas survives a restart
+// because it holds the logs.
 type Node struct {
 	*network.Port
 	ID kafka.BrokerID
@@ -31,10 +31,10 @@ type Node struct {
 	Txn        *txn.Coordinator
 	Groups     *coordinator.Coordinator
 	shares     *share.Broker
-	authorizer *acl.Authorizer // nil without one
+	authorizer *acl.Authorizer // nil if authorization is disabled
 }
 
-// groupConfig is the configuration of a group.
+// groupConfig returns a group's effective configuration.
 func (n *Node) groupConfig(id string) property.Inherited {
 	return n.agent.Config().Group(n.agent.Image().GroupConfig(id))
 }

@@ -6,13 +6,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// nodes are the brokers of a cluster on their network.
+// registry holds a cluster's nodes and their network.
 type registry struct {
 	*network.Network
-	all []*Node // by id, from 1
+	all []*Node // ordered by ID, starting at 1
 }
 
-// node is the one with an id, nil if there is none.
+// node returns the node with the given ID, or nil.
 func (n *registry) node(id kafka.BrokerID) *Node {
 	if id < 1 || int(id) > len(n.all) {
 		return nil
@@ -20,7 +20,7 @@ func (n *registry) node(id kafka.BrokerID) *Node {
 	return n.all[id-1]
 }
 
-// update takes an update of the metadata from the controller to a broker.
+// update sends a metadata update from the controller to a live broker.
 func (n *registry) update(to kafka.BrokerID, u *controller.Update) {
 	if b := n.node(to); b.Alive {
 		n.Publish(b.Port, func() { b.agent.Update(u) })

@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
-// replicaEnvironment is what the replicas of a broker need from elsewhere.
+// replicaEnvironment returns the replica manager's dependencies.
 func replicaEnvironment(n *Node, brokers *registry, f *fault.Set, roleChanged func(replica.RoleChange)) replica.Deps {
 	return replica.Deps{
 		Clock:       n.Host,
@@ -19,8 +19,7 @@ func replicaEnvironment(n *Node, brokers *registry, f *fault.Set, roleChanged fu
 	}
 }
 
-// peers implements replica.Peers: fetches from leaders, and what leaders ask the
-// controller for.
+// peers implements replica.Peers: follower fetches and AlterPartition requests.
 type peers struct {
 	*Node
 	brokers *registry
@@ -48,9 +47,8 @@ func (b peers) fetch(leader kafka.BrokerID, req replica.FetchRequest, done func(
 	c.Send(b.brokers.Network, b.Port)
 }
 
-// fetchCall is a follower's fetch and its answer: most of what passes between
-// brokers. It is used again for the next fetch, unless the follower does not wait for
-// the answer.
+// fetchCall is a follower's fetch and its response. Fetches are most of the
+// inter-broker traffic, so a settled call is reused for the next fetch.
 type fetchCall struct {
 	network.Call
 	req    replica.FetchRequest

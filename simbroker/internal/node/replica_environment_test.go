@@ -13,16 +13,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
-// nothing is metadata of a cluster without topics.
+// nothing is the metadata of a cluster without topics.
 type nothing struct{}
 
 func (nothing) Exists(kafka.TopicPartition) bool { return false }
 func (nothing) Unfenced(kafka.BrokerID) bool     { return true }
 func (nothing) Rack(kafka.BrokerID) string       { return "" }
 
-// Fetches between brokers use one call again and again. One that is given up, since
-// its leader is paused or has died, is answered by itself or not at all, and what
-// comes after it is answered once.
+// Follower fetches reuse one call. A fetch abandoned because its leader paused or died
+// gets its own response or none. Each later fetch gets exactly one response.
 func TestFetchesBetweenBrokers(t *testing.T) {
 	loop := clock.NewSimulated(time.UnixMilli(1_700_000_000_000))
 	brokers := &registry{Network: network.New(loop, time.Millisecond)}

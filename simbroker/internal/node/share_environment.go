@@ -6,7 +6,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
-// shareEnvironment is what the share partitions of a broker need from elsewhere.
+// shareEnvironment returns the share partitions' dependencies.
 func shareEnvironment(n *Node, brokers *registry, store *share.Store) share.Environment {
 	return share.Environment{
 		Replicas:    n.Replicas,
@@ -18,7 +18,7 @@ func shareEnvironment(n *Node, brokers *registry, store *share.Store) share.Envi
 	}
 }
 
-// topicName is the name that a topic's id has now.
+// topicName returns the current name of a topic ID.
 func (n *Node) topicName(id kafka.TopicID) (string, bool) {
 	t, ok := n.agent.Image().TopicByID(id)
 	if !ok {
@@ -27,7 +27,7 @@ func (n *Node) topicName(id kafka.TopicID) (string, bool) {
 	return t.Name, true
 }
 
-// endOffset asks a partition's leader for the high watermark, on behalf of a broker.
+// endOffset requests a partition's high watermark from its leader.
 func (n *registry) endOffset(from *Node, tp kafka.TopicPartition, done func(kafka.Offset, error)) {
 	p, ok := from.agent.Image().Partition(tp)
 	if !ok || p.Leader == kafka.NoBroker {

@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
-// commons is what the brokers of a cluster have in common.
+// Shared is the state that all brokers of a cluster share.
 type Shared struct {
 	Loop        *clock.Loop
 	nodes       *registry

@@ -1,9 +1,9 @@
 package node
 
-// State is what a broker's process does.
+// State is the state of a broker's process.
 type State int8
 
-// The states of a broker.
+// Broker states.
 const (
 	Running State = iota + 1
 	Paused
@@ -11,7 +11,7 @@ const (
 	Killed
 )
 
-// String names the state in lower case.
+// String returns the state's name in lower case.
 func (s State) String() string {
 	return [...]string{"unknown", "running", "paused", "stopped", "killed"}[s]
 }

@@ -11,8 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
-// txnEnvironment is what the transaction coordinator of a broker needs from
-// elsewhere.
+// txnEnvironment returns the transaction coordinator's dependencies.
 func txnEnvironment(n *Node, brokers *registry, f *fault.Set) txn.Environment {
 	return txn.Environment{
 		Log:      transactionLog{n},

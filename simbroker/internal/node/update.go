@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
-// take takes an update of the metadata to the rooms.
+// applyUpdate passes a metadata update to the components.
 func (n *Node) applyUpdate(u *controller.Update, store *share.Store) {
 	image := n.agent.Image()
 	reconfigured := reconfigures(u)
@@ -34,12 +34,12 @@ func (n *Node) applyUpdate(u *controller.Update, store *share.Store) {
 	}
 }
 
-// reconfigures says whether an update may change properties of the broker.
+// reconfigures reports whether an update may change broker properties.
 func reconfigures(u *controller.Update) bool {
 	return u.Snapshot || slices.ContainsFunc(u.Configs, func(c controller.ConfigState) bool { return c.Resource.Type == property.Broker })
 }
 
-// configure hands dynamic properties to the rooms.
+// configure passes the current dynamic properties to the components.
 func (n *Node) configure() {
 	config := n.agent.Config()
 	n.Replicas.Configure(replicaConfig(config))
@@ -47,7 +47,7 @@ func (n *Node) configure() {
 	n.Groups.Configure(groupConfig(config))
 }
 
-// drop forgets the partitions of topics that were deleted.
+// drop removes the partitions of deleted topics.
 func (n *Node) drop(u *controller.Update, image *controller.Image, store *share.Store) {
 	var gone []group.DeletedTopic
 	for _, t := range u.Deleted {
@@ -69,7 +69,7 @@ func (n *Node) drop(u *controller.Update, image *controller.Image, store *share.
 	}
 }
 
-// apply hands changed partitions to the replica manager.
+// apply passes changed partitions to the replica manager.
 func (n *Node) apply(u *controller.Update, image *controller.Image) {
 	for _, t := range u.Topics {
 		if current, ok := image.Topic(t.Name); ok {

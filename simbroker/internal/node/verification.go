@@ -39,8 +39,8 @@ func (b transactionVerifier) Verify(req replica.VerifyRequest, done func([]error
 	}, func(error) { done(all(kafka.ErrCoordinatorNotAvailable)) })
 }
 
-// verify serves AddPartitionsToTxn of another broker: with one error for each
-// partition, or one for all.
+// verify serves another broker's AddPartitionsToTxn request. It returns either one
+// result per partition or one for the whole request.
 func (n *Node) verify(req replica.VerifyRequest, done func([]error, error)) {
 	if req.Add {
 		n.Txn.AddPartitions(txn.AddPartitionsRequest{
