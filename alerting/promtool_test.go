@@ -152,9 +152,11 @@ func promtool(t *testing.T) string {
 	return path
 }
 
-// Every story is told to promtool, which says whether the alerts fire as they
-// should.
+// promtool evaluates every story and compares the alerts that fire.
 func TestStories(t *testing.T) {
+	if os.Getenv("LSO_PROMETHEUS") == "" {
+		t.Skip("not run: use make alerts")
+	}
 	tool := promtool(t)
 	folder := t.TempDir()
 	var files []string

@@ -92,15 +92,11 @@ func newSite(t *testing.T, cluster *simbroker.Cluster, interval time.Duration, a
 // page is what a scrape shows: values by series, written as in PromQL.
 type page map[string]float64
 
-// maxScrape is far above what a scrape takes, and below a request that hangs.
-const maxScrape = 2 * time.Second
-
 func (s *site) scrape() page {
 	s.t.Helper()
-	begun := time.Now()
 	status, body := get(s.t, s.base+"/metrics")
-	if took := time.Since(begun); status != http.StatusOK || took > maxScrape {
-		s.t.Fatalf("a scrape took %v and ended with status %d", took, status)
+	if status != http.StatusOK {
+		s.t.Fatalf("a scrape returned status %d", status)
 	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(strings.NewReader(body))

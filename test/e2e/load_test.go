@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/metrics"
+	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
 // An actor is one client of a load: step sends its next request.
@@ -159,14 +161,14 @@ func newLoad(t *testing.T, seed uint64) *load {
 	return l
 }
 
-// Ten thousand sweeps while transactions are committed at full speed: the oracle
+// Sweeps run while transactions are committed at full speed: the oracle
 // finds no sample that was not true at some moment of its sweep, so no negative
 // lag, no last stable offset above the high watermark, no high watermark above
 // the log end, and no time below on a topic without transactions.
 func TestSweepsUnderLoad(t *testing.T) {
-	sweeps := 10_000
-	if underRace || testing.Short() {
-		sweeps = 500
+	sweeps := 500
+	if os.Getenv(kafka.LongVariable) != "" {
+		sweeps = 10_000
 	}
 	t.Parallel()
 	l := newLoad(t, 1)

@@ -11,6 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
@@ -87,9 +88,7 @@ func (tt *timetable) transactions(p *producer, from time.Time, length time.Durat
 // The share of time below is that of the transactions, within 5 points, whatever
 // the share and however long a request takes.
 func TestShareOfTimeBelow(t *testing.T) {
-	if underRace || testing.Short() {
-		t.Skip("not run: a share to the percent takes its time")
-	}
+	kafka.Long(t)
 	const sweeps = 600
 	for _, share := range []float64{0, 0.1, 0.5, 1} {
 		for _, latency := range []time.Duration{0, time.Millisecond} {
@@ -107,11 +106,11 @@ func TestShareOfTimeBelow(t *testing.T) {
 				tt.until(w.Now().Add(2 * cycle))
 				rnd := rand.New(rand.NewPCG(1, uint64(latency)))
 				from := w.Now()
-				var page page
 				for range sweeps {
 					tt.until(w.Now().Add(2*time.Second + time.Duration(rnd.Int64N(int64(2*cycle)))))
-					page = parsePage(e.sweep())
+					e.runner.Sweep(t.Context())
 				}
+				page := parsePage(e.scrape())
 				below := value(t, page, "kafka_partition_lso_below_hwm_seconds_total", "topic", "t")
 				seen := value(t, page, "kafka_partition_observed_seconds_total", "topic", "t")
 				truth, err := oracle.Learn(w.witness.Acts())

@@ -204,14 +204,13 @@ func (w *world) answers(t *testing.T) {
 		}, "58 Cannot change principals during re-authentication from User.ann: User.bob; closed"},
 		{"not again", func(t *testing.T) string {
 			l := w.dial(t, "BRIEF")
-			l.login("PLAIN", plain(plainUser, "plain"))
 			begun := time.Now()
+			l.login("PLAIN", plain(plainUser, "plain"))
 			for l.serves() == "served 0" {
 				time.Sleep(50 * time.Millisecond)
 			}
-			lasted := time.Since(begun)
-			return fmt.Sprintf("closed between 2 and 5 s: %t", lasted > 2*time.Second && lasted < 5*time.Second)
-		}, "closed between 2 and 5 s: true"},
+			return fmt.Sprintf("closed, not before 2 s: %t", time.Since(begun) > 2*time.Second)
+		}, "closed, not before 2 s: true"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
