@@ -4,7 +4,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// auditSources are the metrics of how the cluster is set up.
+// auditSources are the metrics of the cluster audit.
 var auditSources = []source{
 	declare(Metric{
 		Name: "kafka_cluster_audit_info", Type: Gauge, Section: 7, Collector: "audit",

@@ -8,13 +8,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// MaxBlockingTransactions is how many partitions of one page have a series
-// with the transaction that holds them: transactional ids can be unbounded.
-// Those that are held the longest are shown.
+// MaxBlockingTransactions limits the partitions per scrape that have a series naming
+// their blocker, because transactional IDs are unbounded. The oldest are kept.
 const MaxBlockingTransactions = 1000
 
-// blockingTransactionInfo is the name of the metric that is cut to
-// MaxBlockingTransactions.
+// blockingTransactionInfo is the metric that MaxBlockingTransactions limits.
 const blockingTransactionInfo = "kafka_partition_blocking_transaction_info"
 
 // ofBlocked declares a metric of each partition that a transaction holds.
@@ -85,8 +83,8 @@ var blockerSources = []source{
 	}, func(p *lag.PartitionView, add emit) { known(p.Blocker.OpenTransactions, add) }),
 }
 
-// setBlocked lists the partitions that a transaction holds, and those of them
-// that are named.
+// setBlocked lists the partitions with a blocker, and those within
+// MaxBlockingTransactions.
 func (o *objects) setBlocked() {
 	for _, l := range o.partitions {
 		if l.object.Blocker != nil {

@@ -1,24 +1,19 @@
-// Package metrics declares every metric of the exporter once and renders views
-// as Prometheus pages.
+// Package metrics declares the exporter's metrics and renders views as Prometheus
+// scrape responses.
 //
-// A declaration holds name, help, type, labels and, for what is said of Kafka,
-// the function that reads the value from a view (partition.go, group.go,
-// cluster.go); the exporter's own metrics stand in self.go. [Catalogue] lists
-// them all; docs/reference/metrics.md is made from it.
+// Each metric is declared once, with its name, help, type and labels. A Kafka metric
+// also has a function that reads its value from a view. The exporter's own metrics are
+// in self.go. [Catalogue] lists them all, and docs/reference/metrics.md is generated
+// from it. Package lag computes every Kafka value.
 //
-// What the package guarantees:
+// The package guarantees:
 //
-//   - What a view does not know has no sample: never 0, −1, NaN or the value
-//     before.
-//   - No series stands twice on a page, and every page can be parsed, whatever
-//     the names in the cluster (see [LabelValue]).
-//   - A scrape writes bytes that were encoded and compressed when the view was
-//     published or first asked for. It waits for no sweep.
-//   - When a view has expired, or there is none yet, the exporter's own metrics
-//     are still served.
-//
-// It leaves out the arithmetic: every number but the exporter's own comes from
-// package lag as it is.
+//   - An unknown value has no sample. It is never 0, −1, NaN or the previous value.
+//   - A response has no duplicate series and always parses, whatever the names in the
+//     cluster (see [LabelValue]).
+//   - A scrape never waits for a sweep. Each view is compressed once per encoding, when
+//     it is published or first requested.
+//   - The exporter's own metrics are served even if the view is missing or expired.
 package metrics
 
 import (
@@ -26,7 +21,7 @@ import (
 	"strings"
 )
 
-// Type is a metric's type, in Prometheus' words.
+// Type is a Prometheus metric type.
 type Type string
 
 // The types in use.
@@ -41,27 +36,27 @@ type Metric struct {
 	// Name is the full name.
 	Name string
 	Type Type
-	// Meaning is the first part of the help text: whole sentences.
+	// Meaning is the first part of the help text, in whole sentences.
 	Meaning string
-	// Unit is what the value counts: "offsets", "seconds". Empty for metrics
-	// whose value is always 1.
+	// Unit is the unit of the value, such as "offsets" or "seconds". It is empty for
+	// metrics whose value is always 1.
 	Unit string
 	// Section is the subject: 1 offsets, 2 sweeps, 3 lag, 4 stalls, 5 groups,
 	// 6 transactions, 7 the cluster; 0 for none.
 	Section int
-	// Labels are the labels in order, but for "cluster", which every metric
-	// with Cluster has where it is configured.
+	// Labels are the label names in order, without "cluster".
 	Labels []string
-	// Cluster says that the metric is about the cluster, not the process.
+	// Cluster marks a metric of the cluster rather than the process. It gets the label
+	// "cluster" if that is configured.
 	Cluster bool
-	// Sparse says when there is a sample at all, as the end of a sentence:
-	// "while it is not zero". Empty: whenever the value is known.
+	// Sparse is the condition for a sample, as the end of a sentence: "while it is not
+	// zero". Empty means whenever the value is known.
 	Sparse string
-	// Collector is what must be switched on for it; empty for none.
+	// Collector is the collector that must be enabled, if any.
 	Collector string
 }
 
-// Help is the help text on the page: meaning, unit and when it is present.
+// Help returns the help text: meaning, unit and condition.
 func (m Metric) Help() string {
 	var b strings.Builder
 	b.WriteString(m.Meaning)
@@ -74,9 +69,8 @@ func (m Metric) Help() string {
 	return b.String()
 }
 
-// Catalogue lists every metric that the exporter can show, by name. The
-// metrics of the Go runtime and of the process (go_*, process_*) are those of
-// Prometheus' client library and not in it.
+// Catalogue lists the exporter's metrics, sorted by name. It omits go_* and process_*,
+// which come from Prometheus' client library.
 func Catalogue() []Metric {
 	var all []Metric
 	for _, s := range sources {

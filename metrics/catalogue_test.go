@@ -35,7 +35,7 @@ func TestReferencePage(t *testing.T) {
 	}
 	golden(t, page, before+begin+Reference()+end+after)
 
-	for _, kind := range missKinds {
+	for _, kind := range errorKinds {
 		if !strings.Contains(after, "| `"+string(kind)+"` |") {
 			t.Errorf("%s does not explain the error kind %s", page, kind)
 		}
@@ -164,7 +164,7 @@ func TestEveryKindOfMissHasASeries(t *testing.T) {
 		t.Fatal("package lag declares no kinds")
 	}
 	for _, kind := range declared {
-		if !slices.Contains(missKinds, kind) {
+		if !slices.Contains(errorKinds, kind) {
 			t.Errorf("no series for %s", kind)
 		}
 	}

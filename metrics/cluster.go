@@ -31,7 +31,7 @@ var clusterSources = []source{
 		func(t *lag.TopicView, add emit) { add(1, topicID(t.ID), strconv.FormatBool(t.Internal)) }),
 }
 
-// topicID is a topic's id as Kafka's tools print it.
+// topicID formats a topic ID as Kafka's tools do.
 func topicID(id lag.TopicID) string {
 	if id == (lag.TopicID{}) {
 		return ""

@@ -13,7 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Granularity is the finest level at which a group has series of its own.
+// Granularity is the finest level of group series.
 type Granularity string
 
 // The granularities.
@@ -25,35 +25,35 @@ const (
 	Compact Granularity = "compact"
 )
 
-// Options say what a page looks like.
+// Options configure an Exposition.
 type Options struct {
 	// Cluster is the value of the label "cluster"; empty for no such label.
 	Cluster string
-	// Granularity; empty stands for PerPartition.
+	// Granularity defaults to PerPartition.
 	Granularity Granularity
-	// Without names the collectors whose metrics are left out. A view may hold
-	// what they would show, as others need it too.
+	// Without names the collectors whose metrics are omitted. A view may still hold their
+	// data, because other collectors need it.
 	Without []string
-	// Scoped leaves out all that is not about one partition: what N exporters
-	// that share a group between them would each show.
+	// Scoped omits every series that is not about one partition. Exporters that share a
+	// group would otherwise duplicate them.
 	Scoped bool
-	// OwnIDs says that what the view tells of transactional ids is of those of a
-	// scope: with Scoped, it is kept.
+	// OwnIDs means that the view's transactional IDs belong to the scope, so Scoped keeps
+	// their metrics.
 	OwnIDs bool
-	// Shard leaves out the topics of other shards and, unless its Index is 0, the brokers.
+	// Shard omits the topics of other shards and, unless its Index is 0, the brokers.
 	Shard shard.Shard
 	// KafkaExporter adds metrics with the names and labels of kafka_exporter.
 	KafkaExporter bool
 	// Build and Fingerprint are shown as metrics.
 	Build       Build
 	Fingerprint string
-	// Process has the metrics of the process and the Go runtime; nil for none.
+	// Process gathers the process and Go runtime metrics. It may be nil.
 	Process prometheus.Gatherer
-	// Now is the clock by which views expire; nil stands for time.Now.
+	// Now is the clock by which views expire. Default: time.Now.
 	Now func() time.Time
 }
 
-// shows says whether a metric has series under these options.
+// shows reports whether a metric has series under these options.
 func (o Options) shows(s source) bool {
 	switch {
 	case slices.Contains(o.Without, s.Collector), s.kafkaExporter && !o.KafkaExporter:
@@ -72,13 +72,11 @@ func (o Options) shows(s source) bool {
 	return true
 }
 
-// Exposition serves the last view that was published, and the exporter's own
-// metrics with it. It is safe for concurrent use.
-//
-// It is an http.Handler for scrapes, and a prometheus.TransactionalGatherer for
-// whoever wants the families themselves.
+// Exposition serves the last published view and the exporter's own metrics. It
+// implements http.Handler and prometheus.TransactionalGatherer, and is safe for
+// concurrent use.
 type Exposition struct {
-	// Self counts what the exporter itself does.
+	// Self holds the exporter's own metrics.
 	Self *Self
 
 	options Options
@@ -93,9 +91,8 @@ func NewExposition(options Options) *Exposition {
 	return newExposition(options, newSelf(options))
 }
 
-// Succeed returns an exposition under other options that goes on where e is:
-// with its counters, if the value of the label cluster is the same, and with its
-// last view until another one is published.
+// Succeed returns a replacement for e with new options. It keeps e's counters if the
+// cluster label is unchanged, and serves e's last view until the next is published.
 func (e *Exposition) Succeed(options Options) *Exposition {
 	options = options.withDefaults()
 	self := e.Self
@@ -110,7 +107,7 @@ func (e *Exposition) Succeed(options Options) *Exposition {
 	return next
 }
 
-// withDefaults fills in what was left zero.
+// withDefaults fills in the zero fields.
 func (o Options) withDefaults() Options {
 	if o.Granularity == "" || o.Granularity == Compact && o.Scoped { // a scope has no totals
 		o.Granularity = PerPartition
@@ -136,7 +133,7 @@ func newExposition(options Options, self *Self) *Exposition {
 	return e
 }
 
-// Withdraw leaves out the last view until another one is published.
+// Withdraw stops serving the last view.
 func (e *Exposition) Withdraw() { e.page.Store(nil) }
 
 // longestScrapeInterval is how long views are compressed ahead of the next scrape.
@@ -155,7 +152,7 @@ func (e *Exposition) Publish(view *lag.View) {
 	e.Self.log.add(view.TransactionLog)
 }
 
-// show is Publish without counting; it returns how many series were cut.
+// show is Publish without updating counters. It returns the number of omitted series.
 func (e *Exposition) show(view *lag.View) (cut int) {
 	next := newPage(view, &e.options)
 	for format := range encodings {
@@ -167,8 +164,7 @@ func (e *Exposition) show(view *lag.View) (cut int) {
 	return max(0, next.objects.cut)
 }
 
-// current is the page to be served now; nil when the last view has expired or
-// there is none yet.
+// current returns the page to serve, or nil if the view is missing or expired.
 func (e *Exposition) current() *page {
 	p := e.page.Load()
 	if p == nil || p.view.Expired(e.options.Now()) {
@@ -177,15 +173,14 @@ func (e *Exposition) current() *page {
 	return p
 }
 
-// Gather implements prometheus.TransactionalGatherer: all families of the
-// page, those of the view first. They must not be changed.
+// Gather implements prometheus.TransactionalGatherer. The view's families come first.
+// Callers must not modify them.
 func (e *Exposition) Gather() ([]*dto.MetricFamily, func(), error) {
 	return combined{e}.Gather()
 }
 
-// gather returns the page to be served now, nil for none, with the exporter's
-// own metrics, among which is when that page's sweep ended: both are of one
-// view, though another one may be published meanwhile.
+// gather returns the current page, or nil, and the exporter's own metrics. The last
+// sweep's timestamp belongs to that page, even if another view is published meanwhile.
 func (e *Exposition) gather() (*page, []*dto.MetricFamily, error) {
 	for {
 		p := e.current()
@@ -196,8 +191,7 @@ func (e *Exposition) gather() (*page, []*dto.MetricFamily, error) {
 	}
 }
 
-// gatherLog returns what the transaction log has said so far, unless nothing is
-// to be said of Kafka now.
+// gatherLog returns the transaction log metrics, unless there is no current data.
 func (e *Exposition) gatherLog() ([]*dto.MetricFamily, error) {
 	if p := e.current(); p == nil || p.view.Failure != "" {
 		return nil, nil
@@ -209,7 +203,7 @@ func (e *Exposition) gatherLog() ([]*dto.MetricFamily, error) {
 // promhttp.
 func (e *Exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) { combined{e}.ServeHTTP(w, r) }
 
-// pageCollector makes the metrics that describe the page itself.
+// pageCollector collects the metrics that describe the current view.
 type pageCollector struct {
 	exposition *Exposition
 

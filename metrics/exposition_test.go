@@ -239,10 +239,9 @@ func TestFailedSweepShowsNothing(t *testing.T) {
 	}
 }
 
-// Deleted groups and topics are gone with the next view (field report F14); a
-// group without members keeps its lag.
-// A page is of one view, with the time at which that view's sweep ended, though
-// others are published while it is made.
+// Deleted groups and topics disappear with the next view. A group without members keeps
+// its lag. A scrape shows one view with that view's timestamp, even while others are
+// published.
 func TestPageIsOfOneView(t *testing.T) {
 	var e *Exposition
 	published := 0
@@ -357,8 +356,7 @@ func familiesOf(t *testing.T, page string) map[string]*dto.MetricFamily {
 	return families
 }
 
-// Names with odd characters give pages that can be parsed, and come back as
-// they were (field report F25).
+// Names with unusual characters give parsable responses and round-trip unchanged.
 func TestOddNames(t *testing.T) {
 	names := []string{
 		"", " ", `"`, `\`, `\"`, "\n", `\n`, "\r\n", "\t", "{}", `a="b",c`, "#", "\x00", "\u2028", "ünïcödé", "日本語", "\U0001F600",

@@ -6,18 +6,16 @@ import (
 	"strings"
 )
 
-// emit adds a sample to a family. extra are the values of the labels that the
-// metric has beyond those of the object, in the order of its declaration; they
-// must differ between two samples of one object.
+// emit adds a sample to a family. extra holds the values of the metric's additional
+// labels, in declaration order. They must differ between samples of one object.
 type emit func(value float64, extra ...string)
 
-// A source is a metric and how its family is read from the objects of a view.
+// A source is a metric with the function that reads its samples from a view.
 type source struct {
 	Metric
-	// level is the finest thing of a group that the metric tells apart.
+	// level is the granularity that the metric needs.
 	level level
-	// kafkaExporter says that the metric is only there for those who come from
-	// kafka_exporter.
+	// kafkaExporter marks a compatibility metric.
 	kafkaExporter bool
 	// everyScope keeps the metric in a scoped exporter, although it has no partition.
 	everyScope bool
@@ -25,7 +23,7 @@ type source struct {
 	each func(*objects, func([]*label, float64))
 }
 
-// level is what a granularity keeps or drops.
+// level is the detail of a group metric. Granularity filters by it.
 type level int
 
 const (

@@ -29,33 +29,32 @@ func ofPending(m Metric, samples func(*lag.PendingCommit, emit)) source {
 	return s
 }
 
-// groupProgressSources are the metrics of what groups are doing, beyond their
-// lags.
+// groupProgressSources are the group metrics other than offset lags.
 var groupProgressSources = []source{
 	ofGroupTopic(Metric{
 		Name: "kafka_group_topic_max_lso_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
-		Meaning: "Greatest kafka_group_partition_lso_lag_seconds of the topic's partitions, without those on which nothing is readable. No sample while one is unknown, or if there is none.",
+		Meaning: "Maximum kafka_group_partition_lso_lag_seconds over the topic's partitions that have readable records or are caught up. Absent if one is unknown or there is none.",
 	}, func(t *lag.GroupTopicView, add emit) { seconds(t.LSOLagFor, add) }),
 
 	ofGroupTopic(Metric{
 		Name: "kafka_group_topic_max_hwm_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
-		Meaning: "Greatest kafka_group_partition_hwm_lag_seconds of the topic's partitions, without those on which nothing is readable. No sample while one is unknown, or if there is none.",
+		Meaning: "Maximum kafka_group_partition_hwm_lag_seconds over the topic's partitions that have readable records or are caught up. Absent if one is unknown or there is none.",
 	}, func(t *lag.GroupTopicView, add emit) { seconds(t.HWMLagFor, add) }),
 
 	ofGroup(Metric{
 		Name: "kafka_group_max_lso_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
-		Meaning: "Greatest kafka_group_partition_lso_lag_seconds of the group's partitions, without those on which nothing is readable. No sample while one is unknown, or if there is none.",
+		Meaning: "Maximum kafka_group_partition_lso_lag_seconds over the group's partitions that have readable records or are caught up. Absent if one is unknown or there is none.",
 	}, func(g *lag.GroupView, add emit) { seconds(g.LSOLagFor(), add) }),
 
 	ofGroup(Metric{
 		Name: "kafka_group_max_hwm_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
-		Meaning: "Greatest kafka_group_partition_hwm_lag_seconds of the group's partitions, without those on which nothing is readable. No sample while one is unknown, or if there is none.",
+		Meaning: "Maximum kafka_group_partition_hwm_lag_seconds over the group's partitions that have readable records or are caught up. Absent if one is unknown or there is none.",
 	}, func(g *lag.GroupView, add emit) { seconds(g.HWMLagFor(), add) }),
 
 	ofGroupTopic(Metric{
 		Name: "kafka_group_read_uncommitted_evidence", Type: Gauge, Section: 5,
 		Meaning: "Always 1. In the last 24 hours the group committed an offset between the last stable offset and the high watermark. It is treated as read_uncommitted on this topic.",
-		Sparse:  "while there is such evidence",
+		Sparse:  "in that case",
 	}, func(t *lag.GroupTopicView, add emit) {
 		if t.ReadUncommitted {
 			add(1)
@@ -75,19 +74,19 @@ var groupProgressSources = []source{
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_readable_lag", Type: Gauge, Unit: "records", Section: 5,
 		Meaning: "Records that a read_committed consumer can still read: the LSO lag without transaction markers, aborted records and gaps. Counted for groups that do not commit or whose partition is stalled.",
-		Sparse:  "while it is looked up and the whole range could be read",
+		Sparse:  "if the whole range was fetched",
 	}, func(p *lag.GroupPartitionView, add emit) { known(p.Readable, add) }),
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_blocked_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
 		Meaning: "How long this exporter has seen the group blocked by a transaction on this partition.",
-		Sparse:  "while the state lasts, 0 at first sight included",
+		Sparse:  "while the group is blocked, starting at 0",
 	}, func(p *lag.GroupPartitionView, add emit) { seconds(p.BlockedFor, add) }),
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_unassigned", Type: Gauge, Section: 5,
 		Meaning: "Always 1. The group has members and a committed offset here, but no member is assigned the partition.",
-		Sparse:  "while that is so",
+		Sparse:  "in that case",
 	}, func(p *lag.GroupPartitionView, add emit) {
 		if p.Unassigned {
 			add(1)
@@ -97,12 +96,12 @@ var groupProgressSources = []source{
 	ofPending(Metric{
 		Name: "kafka_group_partition_pending_offset_commit_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 6,
 		Meaning: "How long this exporter has seen an offset commit in an open transaction. A starting consumer waits for it.",
-		Sparse:  "while there is one, 0 at first sight included",
+		Sparse:  "while a commit is pending, starting at 0",
 	}, func(p *lag.PendingCommit, add emit) { add(p.For.Seconds()) }),
 
 	ofShare(Metric{
 		Name: "kafka_share_group_partition_start_offset", Type: Gauge, Unit: "offsets", Section: 5,
-		Meaning: "Share-partition start offset of a share group: everything below it is done. No sample before the first acknowledgement.",
+		Meaning: "Share-partition start offset of a share group. All records below it are processed. Absent before the first acknowledgement.",
 	}, func(p *lag.ShareView, add emit) { known(p.Start, add) }),
 
 	ofShare(Metric{

@@ -6,19 +6,19 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// compatible marks a metric that has the name and labels of one of kafka_exporter
-// (github.com/danielqsj/kafka_exporter), so that dashboards and rules which were
-// made for that one go on. Lags are against the high watermark, and where
-// kafka_exporter shows −1 for what it does not know there is no sample.
+// compatible marks a metric with the name and labels of kafka_exporter
+// (github.com/danielqsj/kafka_exporter), so that its dashboards and rules keep working.
+// Lags are against the HWM. An unknown value has no sample, where kafka_exporter has
+// −1.
 func compatible(s source) source {
 	s.kafkaExporter = true
 	return s
 }
 
-// onlyCompatible says when the metrics of this file are there.
+// onlyCompatible ends the help text of these metrics.
 const onlyCompatible = " Only with compatibility.kafka_exporter."
 
-// asConsumerGroup are objects of groups with their label called consumergroup.
+// asConsumerGroup renames the label group to consumergroup.
 func asConsumerGroup[T any](objects []labelled[T]) []labelled[T] {
 	renamed := make([]labelled[T], len(objects))
 	for i, l := range objects {
@@ -35,8 +35,8 @@ func asConsumerGroup[T any](objects []labelled[T]) []labelled[T] {
 	return renamed
 }
 
-// lagWithLost is what kafka_exporter calls the lag: high watermark minus commit,
-// with what was removed from the log before it was read.
+// lagWithLost returns kafka_exporter's lag: HWM minus committed offset. It includes
+// offsets below the log start offset.
 func lagWithLost(p *lag.GroupPartitionView) lag.Optional[lag.Count] {
 	behind, ok := p.HWMLag.Get()
 	lost, known := p.Lost.Get()
@@ -46,7 +46,7 @@ func lagWithLost(p *lag.GroupPartitionView) lag.Optional[lag.Count] {
 	return lag.Known(behind + lost)
 }
 
-// sum adds up a value over the partitions of a topic; unknown if one of them is.
+// sum adds a value over a topic's partitions. It is unknown if any part is.
 func sum[T ~int64](t *lag.GroupTopicView, of func(*lag.GroupPartitionView) lag.Optional[T]) lag.Optional[T] {
 	var total T
 	for i := range t.Partitions {
@@ -71,7 +71,7 @@ func oneIf(b bool) float64 {
 var kafkaExporterSources = []source{
 	compatible(declare(Metric{
 		Name: "kafka_brokers", Type: Gauge, Section: 7, Unit: "brokers",
-		Meaning: "Brokers that the cluster lists as alive." + onlyCompatible,
+		Meaning: "Number of live brokers." + onlyCompatible,
 	}, nil, nil, func(o *objects) []labelled[*lag.Cluster] { return o.clusters },
 		func(c *lag.Cluster, add emit) { add(float64(len(c.Brokers))) })),
 
@@ -113,12 +113,12 @@ var kafkaExporterSources = []source{
 
 	compatible(ofPartition(Metric{
 		Name: "kafka_topic_partition_replicas", Type: Gauge, Section: 7, Unit: "replicas", Collector: "replicas",
-		Meaning: "Replicas that are assigned." + onlyCompatible,
+		Meaning: "Number of assigned replicas." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { add(float64(p.Replicas)) })),
 
 	compatible(ofPartition(Metric{
 		Name: "kafka_topic_partition_in_sync_replica", Type: Gauge, Section: 7, Unit: "replicas", Collector: "replicas",
-		Meaning: "Replicas that are in sync." + onlyCompatible,
+		Meaning: "Number of in-sync replicas." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { add(float64(p.InSync)) })),
 
 	compatible(ofPartition(Metric{
@@ -133,19 +133,19 @@ var kafkaExporterSources = []source{
 
 	compatible(ofConsumerGroupPartition(Metric{
 		Name: "kafka_consumergroup_lag", Type: Gauge, Section: 3, Unit: "offsets",
-		Meaning: "High watermark minus committed offset, with what was removed from the log before the group read it; never negative. Absent without a committed offset." + onlyCompatible,
+		Meaning: "High watermark minus committed offset, including offsets deleted before the group read them. Never negative. Absent without a committed offset." + onlyCompatible,
 	}, func(p *lag.GroupPartitionView, add emit) { known(lagWithLost(p), add) })),
 
 	compatible(ofConsumerGroupTopic(Metric{
 		Name: "kafka_consumergroup_current_offset_sum", Type: Gauge, Section: 3, Unit: "offsets",
-		Meaning: "Sum of kafka_consumergroup_current_offset over the topic's partitions with a commit. No sample while one of its parts is unknown." + onlyCompatible,
+		Meaning: "Sum of kafka_consumergroup_current_offset over the topic's partitions with a committed offset. Absent if one is unknown." + onlyCompatible,
 	}, func(t *lag.GroupTopicView, add emit) {
 		known(sum(t, func(p *lag.GroupPartitionView) lag.Optional[lag.Offset] { return p.Committed }), add)
 	})),
 
 	compatible(ofConsumerGroupTopic(Metric{
 		Name: "kafka_consumergroup_lag_sum", Type: Gauge, Section: 3, Unit: "offsets",
-		Meaning: "Sum of kafka_consumergroup_lag over the topic's partitions with a commit. No sample while one of its parts is unknown." + onlyCompatible,
+		Meaning: "Sum of kafka_consumergroup_lag over the topic's partitions with a committed offset. Absent if one is unknown." + onlyCompatible,
 	}, func(t *lag.GroupTopicView, add emit) { known(sum(t, lagWithLost), add) })),
 
 	compatible(declare(Metric{

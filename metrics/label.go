@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// MaxLabelValue is the greatest length of a label value, in characters.
+// MaxLabelValue is the maximum length of a label value, in characters.
 const MaxLabelValue = 1024
 
 // alteredSuffix ends every altered value: "~" and 128 bits of a hash.
@@ -16,19 +16,16 @@ var alteredSuffix = regexp.MustCompile(`~[0-9a-f]{32}$`)
 
 const alteredSuffixLength = 33
 
-// LabelValue is the label value that shows a name of Kafka's, and whether it
-// had to be altered. Names of up to MaxLabelValue characters that are valid
-// UTF-8 are shown as they are, whatever the characters. Any other is shown
-// with invalid bytes replaced by U+FFFD, cut so that with "~" and 32
-// hexadecimal digits of the SHA-256 of the whole name it has at most
-// MaxLabelValue characters.
+// LabelValue returns the label value for a Kafka name, and whether it had to be
+// altered. Valid UTF-8 of up to MaxLabelValue characters is unchanged. In any other
+// name, invalid bytes become U+FFFD, and "~" and 32 hex digits of the name's SHA-256
+// are appended. The name is truncated to fit MaxLabelValue.
 //
-// Different names have different label values: a name that itself ends like
-// an altered one is altered too, so that an altered value is never also
-// somebody's name.
+// Different names get different values. A name that already ends like an altered value
+// is therefore altered too.
 func LabelValue(name string) (value string, altered bool) {
 	if len(name) < alteredSuffixLength && utf8.ValidString(name) {
-		return name, false // nearly all of them
+		return name, false // the common case
 	}
 	if utf8.RuneCountInString(name) <= MaxLabelValue && utf8.ValidString(name) && !alteredSuffix.MatchString(name) {
 		return name, false

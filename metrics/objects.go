@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// objects are the things of a view that have samples, each with its labels.
+// objects holds the parts of a view that have samples, each with its labels.
 type objects struct {
 	views           []labelled[*lag.View]
 	clusters        []labelled[*lag.Cluster]
@@ -21,8 +21,8 @@ type objects struct {
 	partitions      []labelled[*lag.PartitionView]
 	cadenced        []labelled[*lag.PartitionView] // with a usual transaction duration
 	blocked         []labelled[*lag.PartitionView] // held by a transaction
-	named           []labelled[*lag.PartitionView] // those of them that are shown with it
-	cut             int                            // how many are not; not above 0 for none
+	named           []labelled[*lag.PartitionView] // the blocked ones within MaxBlockingTransactions
+	cut             int                            // how many exceed it; 0 or less for none
 	groups          []labelled[*lag.GroupView]
 	groupTopics     []labelled[*lag.GroupTopicView]
 	groupPartitions []labelled[*lag.GroupPartitionView]
@@ -33,7 +33,7 @@ type objects struct {
 	partitionStates    []labelled[lag.GroupState]
 	partitionIntervals []labelled[time.Duration]
 
-	// altered counts, per label, the values that could not be shown as they are.
+	// altered counts the altered values by label.
 	altered map[string]int
 
 	numbers        map[int32]*label // the labels of partitions
@@ -126,13 +126,13 @@ func (o *objects) addGroup(g *lag.GroupView, compact bool) {
 		}
 	}
 	for i, p := range g.Pending {
-		ascending("pending commits", g.Pending, i, func(p *lag.PendingCommit) string { return place(p.Topic, p.Partition) })
+		ascending("pending commits", g.Pending, i, func(p *lag.PendingCommit) string { return sortKey(p.Topic, p.Partition) })
 		if !compact || p.For > 0 {
 			o.pending = append(o.pending, labelled[*lag.PendingCommit]{&g.Pending[i], o.labels(group, o.partition(p.Partition), o.pair("topic", p.Topic))})
 		}
 	}
 	for i, p := range g.Shares {
-		ascending("share partitions", g.Shares, i, func(p *lag.ShareView) string { return place(p.Topic, p.Partition) })
+		ascending("share partitions", g.Shares, i, func(p *lag.ShareView) string { return sortKey(p.Topic, p.Partition) })
 		o.shares = append(o.shares, labelled[*lag.ShareView]{&g.Shares[i], o.labels(group, o.partition(p.Partition), o.pair("topic", p.Topic))})
 	}
 }
@@ -147,26 +147,27 @@ func (o *objects) partition(n int32) *label {
 	return l
 }
 
-// place is a key by which partitions of several topics are in order.
-func place(topic string, partition int32) string { return fmt.Sprintf("%s\x00%010d", topic, partition) }
+// sortKey orders partitions by topic and number.
+func sortKey(topic string, partition int32) string {
+	return fmt.Sprintf("%s\x00%010d", topic, partition)
+}
 
-// ascending panics unless the key of list[i] is above that of list[i-1]: a
-// thing that stands twice would make a series that stands twice, and Prometheus
-// refuses such a page as a whole.
+// ascending panics unless the key of list[i] is above that of list[i-1]. A duplicate
+// object would produce a duplicate series, and Prometheus rejects such a scrape.
 func ascending[T any, K int32 | lag.BrokerID | string](what string, list []T, i int, key func(*T) K) {
 	if i > 0 && key(&list[i-1]) >= key(&list[i]) {
 		panic(fmt.Sprintf("metrics: %s of a view are not in order: %v before %v", what, key(&list[i-1]), key(&list[i])))
 	}
 }
 
-// note counts a name that cannot be shown as it is.
+// note counts a name that LabelValue alters.
 func (o *objects) note(label, name string) {
 	if _, altered := LabelValue(name); altered {
 		o.altered[label]++
 	}
 }
 
-// labels are pairs, given by name, after the ones that every metric has.
+// labels returns the common labels followed by pairs, which must be sorted by name.
 func (o *objects) labels(pairs ...*label) []*label {
 	all := slices.Concat(o.base, pairs)
 	sortPairs(all)

@@ -117,11 +117,11 @@ var partitionSources = []source{
 
 	ofPartition(Metric{
 		Name: "kafka_partition_replicas", Type: Gauge, Unit: "replicas", Section: 7, Collector: "replicas",
-		Meaning: "Replicas that are assigned.",
+		Meaning: "Number of assigned replicas.",
 	}, func(p *lag.PartitionView, add emit) { add(float64(p.Replicas)) }),
 
 	ofPartition(Metric{
 		Name: "kafka_partition_in_sync_replicas", Type: Gauge, Unit: "replicas", Section: 7, Collector: "replicas",
-		Meaning: "Replicas that are in sync.",
+		Meaning: "Number of in-sync replicas.",
 	}, func(p *lag.PartitionView, add emit) { add(float64(p.InSync)) }),
 }

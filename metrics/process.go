@@ -8,19 +8,16 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// clashing is a counter of the Go runtime beside which there is a gauge of the
-// same name but for "_total". In OpenMetrics that ending is no part of a
-// counter's name, so that the two would be one metric of two types, and strict
-// parsers refuse the page. runtimeAllocated has the same value.
+// clashing is a Go runtime counter whose name without "_total" is also a gauge.
+// OpenMetrics strips that suffix, so strict parsers see one metric with two types and
+// reject the scrape. runtimeAllocated has the same value.
 const clashing = "go_memstats_alloc_bytes_total"
 
-// runtimeAllocated is the Go runtime's own name for what clashing shows; it is
-// shown as go_gc_heap_allocs_bytes_total.
+// runtimeAllocated selects go_gc_heap_allocs_bytes_total, which replaces clashing.
 var runtimeAllocated = collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile(`^/gc/heap/allocs:bytes$`)}
 
-// Process has the metrics of the process and of the Go runtime, as Prometheus'
-// client library names them, but for the one that cannot stand on a page in
-// OpenMetrics.
+// Process returns the process and Go runtime metrics of Prometheus' client library,
+// without go_memstats_alloc_bytes_total, which is invalid in OpenMetrics.
 func Process() prometheus.Gatherer {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Reference is the catalogue as a table in Markdown, for the users' pages.
+// Reference returns the catalogue as a Markdown table, for the documentation.
 func Reference() string {
 	var b strings.Builder
 	b.WriteString("| metric | type | labels | unit | collector | meaning |\n|---|---|---|---|---|---|\n")

@@ -153,15 +153,14 @@ func segmentsOf(pages []*page, e encoding) []segment {
 	return all
 }
 
-// acceptsGzip says whether the client takes a gzip-encoded answer (RFC 9110,
-// 12.5.3).
+// acceptsGzip reports whether the client accepts a gzip response (RFC 9110, 12.5.3).
 func acceptsGzip(header http.Header) bool {
 	wildcard := false
 	for part := range strings.SplitSeq(strings.Join(header.Values("Accept-Encoding"), ","), ",") {
 		coding, parameters, _ := strings.Cut(part, ";")
 		weight := 1.0
 		if q, ok := strings.CutPrefix(strings.TrimSpace(parameters), "q="); ok {
-			weight, _ = strconv.ParseFloat(q, 64) // what is no number is 0: not wanted
+			weight, _ = strconv.ParseFloat(q, 64) // an invalid weight counts as 0
 		}
 		switch strings.ToLower(strings.TrimSpace(coding)) {
 		case "gzip", "x-gzip":

@@ -22,9 +22,9 @@ func ofProcess(m Metric) Metric {
 
 var (
 	sweepDuration = own("lso_exporter_sweep_duration_seconds", Histogram, "seconds",
-		"How long sweeps took from beginning to end. Skipped ones do not count.")
+		"Duration of sweeps, excluding skipped ones.")
 	sweeps = own("lso_exporter_sweeps_total", Counter, "sweeps",
-		"Sweeps by result: complete, partial (something is missing), failed (nothing could be read) or skipped (the one before still ran).", "result")
+		"Total sweeps, by result: complete, partial (some data is missing), failed (no data) or skipped (the previous sweep was still running).", "result")
 	lastSweepTimestamp = Metric{
 		Name: "lso_exporter_last_sweep_timestamp_seconds", Type: Gauge, Unit: "seconds since the epoch", Section: 2, Cluster: true,
 		Meaning: "Time at which the last sweep ended.",
@@ -78,7 +78,7 @@ var (
 	reloadSuccessful = ofProcess(own("lso_exporter_config_last_reload_successful", Gauge, "",
 		"1 if the last configuration load succeeded, otherwise 0."))
 	reloadTimestamp = ofProcess(own("lso_exporter_config_last_reload_success_timestamp_seconds", Gauge, "seconds since the epoch",
-		"When the configuration in effect was read."))
+		"Time of the last successful configuration load."))
 	configInfo = ofProcess(own("lso_exporter_config_info", Gauge, "",
 		"Always 1. Fingerprint of the configuration in effect, and the granularity of group metrics.", "fingerprint", "granularity"))
 )
@@ -96,32 +96,31 @@ var shardInfo = Metric{
 	Meaning: "Always 1. The index of this shard and the number of shards.", Sparse: "with shard.count above 1",
 }
 
-// missKinds are the kinds of errors, so that each has a sample from the start.
-var missKinds = []lag.MissKind{
+// errorKinds lists the error kinds, so that each has a sample from startup.
+var errorKinds = []lag.MissKind{
 	lag.MissUnreachable, lag.MissTLS, lag.MissAuthentication, lag.MissTimeout, lag.MissSuspended, lag.MissNoLeader, lag.MissLeaderChanged,
 	lag.MissOffsetNotAvailable, lag.MissTopicGone, lag.MissInconsistent, lag.MissNoCoordinator, lag.MissUnauthorized,
 	lag.MissAPIMissing, lag.MissThrottled, lag.MissWrongCluster, lag.MissDeadline, lag.MissOther,
 }
 
-// SweepResults are the results of a sweep, so that each has a sample from the
-// start.
+// SweepResults lists the sweep results, so that each has a sample from startup.
 var SweepResults = []string{"complete", "partial", "failed", "skipped"}
 
 // alterableLabels are the labels whose values are names that clients choose.
 var alterableLabels = []string{"application", "group", "protocol_type", "topic", "transactional_id"}
 
-// durationBuckets reach from a loopback answer to the longest deadline.
+// durationBuckets range from a loopback response to the longest deadline.
 var durationBuckets = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 
-// Build says what was built.
+// Build describes the running binary.
 type Build struct {
-	// Version is a release or Go's pseudo-version, Revision the commit, each
-	// empty where unknown; GoVersion is the compiler's.
+	// Version is a release or a Go pseudo-version, and Revision is the commit. Each is
+	// empty if unknown. GoVersion is the compiler's version.
 	Version, Revision, GoVersion string
 }
 
-// Self counts what the exporter itself does. Its methods are safe for
-// concurrent use and quick.
+// Self holds the exporter's own metrics. Its methods are fast and safe for concurrent
+// use.
 type Self struct {
 	registry *prometheus.Registry
 	log      *logSums
@@ -143,8 +142,7 @@ type Self struct {
 	reloadTimestamp   *prometheus.GaugeVec
 }
 
-// newSelf registers the exporter's own metrics, but for those that describe a
-// page.
+// newSelf registers the exporter's own metrics, except those of pageCollector.
 func newSelf(o Options) *Self {
 	s := &Self{
 		registry:          prometheus.NewRegistry(),
@@ -173,7 +171,7 @@ func newSelf(o Options) *Self {
 		s.sweeps.WithLabelValues(result)
 	}
 	s.seriesCut.WithLabelValues(blockingTransactionInfo)
-	for _, kind := range missKinds {
+	for _, kind := range errorKinds {
 		s.errors.WithLabelValues(string(kind))
 	}
 	s.registry.MustRegister(s.sweepDuration, s.sweepInterval, s.throttled, s.sweeps, s.readGap, s.collectorSuccess, s.collectorDuration,
@@ -182,7 +180,7 @@ func newSelf(o Options) *Self {
 	return s
 }
 
-// infos are the metrics that say what was built and how it is configured.
+// infos returns the build and configuration info metrics.
 func infos(o Options) []prometheus.Collector {
 	build, config := gaugeVec(o, buildInfo), gaugeVec(o, configInfo)
 	build.WithLabelValues(o.Build.Version, o.Build.Revision, o.Build.GoVersion).Set(1)
@@ -194,7 +192,7 @@ func infos(o Options) []prometheus.Collector {
 	return []prometheus.Collector{build, config, shard}
 }
 
-// constLabels are the labels that a metric has by configuration.
+// constLabels returns a metric's configured labels.
 func constLabels(o Options, m Metric) prometheus.Labels {
 	if o.Cluster == "" || !m.Cluster {
 		return nil
@@ -221,8 +219,8 @@ func histogramVec(o Options, m Metric) *prometheus.HistogramVec {
 	}, m.Labels)
 }
 
-// Request counts one request to a broker, negative for a bootstrap address. An
-// empty failure is a request that was answered.
+// Request counts one request. broker is negative for a bootstrap address. failure is
+// empty if a response arrived.
 func (s *Self) Request(api string, broker int32, took time.Duration, failure lag.MissKind) {
 	outcome := "none"
 	if failure != "" {
@@ -245,13 +243,13 @@ func (s *Self) Throttle(broker int32, throttle time.Duration) {
 	s.throttled.WithLabelValues(brokerLabel(broker)).Add(throttle.Seconds())
 }
 
-// AuditRequest counts one request as one of an audit.
+// AuditRequest counts one request of an audit.
 func (s *Self) AuditRequest() { s.auditRequests.WithLabelValues().Inc() }
 
-// ReadGap counts one gap between the answers for two offsets.
+// ReadGap records the time between a broker's HWM and LSO responses.
 func (s *Self) ReadGap(took time.Duration) { s.readGap.WithLabelValues().Observe(took.Seconds()) }
 
-// Collector records how a collector fared in the sweep.
+// Collector records a collector's result in the last sweep.
 func (s *Self) Collector(name string, success bool, took time.Duration) {
 	value := 0.0
 	if success {
@@ -264,8 +262,7 @@ func (s *Self) Collector(name string, success bool, took time.Duration) {
 	s.collectorDuration.WithLabelValues(name).Set(took.Seconds())
 }
 
-// Sweep counts a sweep with one of SweepResults. One that was skipped has no
-// duration.
+// Sweep counts a sweep with one of SweepResults. A skipped sweep has no duration.
 func (s *Self) Sweep(result string, took time.Duration) {
 	s.sweeps.WithLabelValues(result).Inc()
 	if took > 0 {
@@ -278,7 +275,7 @@ func (s *Self) Errors(kind lag.MissKind, n int) {
 	s.errors.WithLabelValues(string(kind)).Add(float64(n))
 }
 
-// forget leaves out how collectors fared that are switched off.
+// forget removes the series of disabled collectors.
 func (s *Self) forget(collectors []string) {
 	for _, name := range collectors {
 		s.collectorSuccess.DeleteLabelValues(name)
@@ -286,8 +283,7 @@ func (s *Self) forget(collectors []string) {
 	}
 }
 
-// Reloaded records that a configuration was read at a time, and whether it is in
-// effect.
+// Reloaded records the time and result of a configuration load.
 func (s *Self) Reloaded(at time.Time, success bool) {
 	if !success {
 		s.reloadSuccessful.WithLabelValues().Set(0)
@@ -297,5 +293,5 @@ func (s *Self) Reloaded(at time.Time, success bool) {
 	s.reloadTimestamp.WithLabelValues().Set(float64(at.UnixMilli()) / 1000)
 }
 
-// Skew counts n answers that dated a record later than it was seen.
+// Skew counts n record timestamps that are ahead of the exporter's clock.
 func (s *Self) Skew(n int) { s.clockSkew.WithLabelValues().Add(float64(n)) }

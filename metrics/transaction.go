@@ -6,8 +6,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// transactionSources are the metrics of transactions as their coordinators list
-// them.
+// transactionSources are the metrics from the coordinators' transaction listings.
 var transactionSources = []source{
 	declare(Metric{
 		Name: "kafka_transactional_ids", Type: Gauge, Unit: "transactional ids", Section: 6, Collector: "transactions",
@@ -23,7 +22,7 @@ var transactionSources = []source{
 		func(c *lag.Completion, add emit) { add(c.Longest.Seconds()) }),
 }
 
-// setTransactions lists what the last census says.
+// setTransactions lists the objects of the last census.
 func (o *objects) setTransactions(view *lag.View) {
 	counts, _ := view.TransactionalIDs.Get()
 	for i := range counts {

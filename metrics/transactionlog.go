@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// txnlog is the collector of what is read of __transaction_state.
+// txnlog is the collector that reads __transaction_state.
 const txnlog = "txnlog"
 
 // ofLog declares a metric of the transactions in the log.
@@ -36,16 +36,16 @@ var (
 // logMetrics are the metrics of the transaction log.
 var logMetrics = []Metric{transactionsCompleted, idInitializations, idTakeovers, transactionDuration, transactionCompletion, transactionPartitions}
 
-// Bounds of the classic buckets: a transaction lasts from milliseconds to the 15
-// minutes that brokers allow by default, its completion rarely more than one, and
-// it writes to a few partitions or to all that an application has.
+// Classic bucket bounds. A transaction lasts from milliseconds to the default limit of
+// 15 minutes. Its completion rarely takes more than a minute. It writes to a few
+// partitions, or to all of an application's.
 var (
 	transactionBuckets = []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 300, 900}
 	completionBuckets  = []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 60}
 	partitionBuckets   = []float64{1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024}
 )
 
-// logSums counts what the transaction log says.
+// logSums accumulates the transaction log metrics.
 type logSums struct {
 	registry *prometheus.Registry
 	readable atomic.Bool // the last sweep read the whole log
@@ -57,7 +57,7 @@ type logSums struct {
 	duration, completion, partitions  *prometheus.HistogramVec
 }
 
-// newLogSums returns sums to which nothing was added.
+// newLogSums returns empty sums.
 func newLogSums(o Options) *logSums {
 	s := &logSums{
 		registry: prometheus.NewRegistry(), seen: make(map[string]time.Time),
@@ -70,8 +70,8 @@ func newLogSums(o Options) *logSums {
 	return s
 }
 
-// bothHistograms is a histogram with classic buckets, and native ones for who
-// scrapes them, of at most 160 with a growth of a tenth.
+// bothHistograms returns a histogram with classic and native buckets. It has at most
+// 160 native buckets, with a growth factor of 1.1.
 func bothHistograms(o Options, m Metric, buckets []float64) *prometheus.HistogramVec {
 	return prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name: m.Name, Help: m.Help(), ConstLabels: constLabels(o, m), Buckets: buckets,
@@ -125,7 +125,7 @@ func (s *logSums) expire(now time.Time) {
 	}
 }
 
-// add counts what a view says; nil for nothing.
+// add counts the records of one view. log may be nil.
 func (s *logSums) add(log *lag.TransactionLog) {
 	if log == nil {
 		return
