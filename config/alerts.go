@@ -12,51 +12,45 @@ import (
 // Alerts are the thresholds of the alert rules that "lso-exporter rules" prints.
 // Only GroupSeen and EphemeralGroups also affect a running exporter.
 type Alerts struct {
-	// Stalled is for how long a transaction may hold a last stable offset.
+	// Stalled is how long a transaction may hold an LSO.
 	Stalled time.Duration
-	// Overdue and Completing are for how long a blocking transaction may have
-	// that verdict.
+	// Overdue and Completing are how long a blocker may have that verdict.
 	Overdue, Completing time.Duration
-	// CoordinatorCompleting is for how long a coordinator may have a decided
-	// transaction that is not completed.
+	// CoordinatorCompleting is how long a transaction may stay in PrepareCommit or
+	// PrepareAbort.
 	CoordinatorCompleting time.Duration
 	// PendingCommit is how long a transactional offset commit may be pending.
 	PendingCommit time.Duration
 
-	// GroupBlocked is for how long a transaction may hold a group back,
-	// GroupStopped how long a group may stand still with something to read.
+	// GroupBlocked and GroupStopped are how long a group may be in that state.
 	GroupBlocked, GroupStopped time.Duration
-	// GroupLag holds the objectives of groups; the first that picks a group
-	// counts. GroupLagFor is how long one may be missed.
+	// GroupLag holds the lag objectives; the first match applies. GroupLagFor is how long
+	// a group may exceed its objective.
 	GroupLag    []LagObjective
 	GroupLagFor time.Duration
-	// Commits is for how long a commit may be ahead of the high watermark, or
-	// lost below the log start.
+	// Commits is how long a committed offset may be above the HWM or below the log start
+	// offset.
 	Commits time.Duration
-	// GroupSeen is how long after its last member or commit a group is still
-	// missed.
+	// GroupSeen is how long a group is expected to run after its last member or commit.
 	GroupSeen time.Duration
 	// EphemeralGroups matches the groups that may leave for good; nil for none.
 	EphemeralGroups *regexp.Regexp
 	// ProducersFailing is how long an application may keep aborting or fencing.
 	ProducersFailing time.Duration
 
-	// ExporterDown is how long a cluster may go without an exporter, and an
-	// exporter without a login or a right; ExporterIncomplete for how long sweeps
-	// may miss something.
+	// ExporterDown is how long an exporter may be down, fail authentication or lack an
+	// ACL. ExporterIncomplete is how long sweeps may have collection errors.
 	ExporterDown, ExporterIncomplete time.Duration
-	// ExporterReload is for how long the configuration in effect may be another
-	// than the one that was read last, as that was bad.
+	// ExporterReload is how long an exporter may keep its previous configuration after a
+	// failed reload.
 	ExporterReload time.Duration
-	// ExporterStale is the age from which on a sweep is not relied upon; at
-	// least three times Sweep.Interval.
+	// ExporterStale is the age at which a sweep is stale. It is at least three times
+	// Sweep.Interval.
 	ExporterStale time.Duration
 
-	// KeepFiring is how long an alert goes on when its condition is not seen
-	// any more; 0 to end at once.
+	// KeepFiring is the rules' keep_firing_for. 0 omits it.
 	KeepFiring time.Duration
-	// Runbooks is what the address of a runbook begins with; it ends with a
-	// slash.
+	// Runbooks is the base URL of the runbooks. It ends with a slash.
 	Runbooks string
 }
 
@@ -109,7 +103,7 @@ var alertSettings = []setting{
 	duration("alerts.keep_firing", "alerts.keep-firing", "How long an alert keeps firing after its condition was last seen. This covers gaps and exporter restarts. Use `0s` for Prometheus before 2.42.",
 		func(c *Config) *time.Duration { return &c.Alerts.KeepFiring }, 0, week),
 	namesHost(text("alerts.runbooks", "alerts.runbooks", "Base URL of the runbooks that alerts link to.",
-		func(c *Config) *string { return &c.Alerts.Runbooks }, folder)),
+		func(c *Config) *string { return &c.Alerts.Runbooks }, baseURL)),
 }
 
 func defaultAlerts() Alerts {
@@ -117,7 +111,7 @@ func defaultAlerts() Alerts {
 		Stalled: 10 * time.Minute, Overdue: time.Minute, Completing: time.Minute, PendingCommit: 5 * time.Minute,
 		CoordinatorCompleting: 5 * time.Minute,
 		GroupBlocked:          5 * time.Minute, GroupStopped: 5 * time.Minute,
-		GroupLag:    []LagObjective{{Groups: regexp.MustCompile(everything), Offsets: 100_000, Age: 10 * time.Minute}},
+		GroupLag:    []LagObjective{{Groups: regexp.MustCompile(matchAll), Offsets: 100_000, Age: 10 * time.Minute}},
 		GroupLagFor: 5 * time.Minute,
 		Commits:     5 * time.Minute, GroupSeen: 24 * time.Hour,
 		ExporterDown: 5 * time.Minute, ExporterIncomplete: 15 * time.Minute, ExporterReload: 10 * time.Minute,
@@ -133,17 +127,17 @@ func (c *Config) resolveAlerts(complain func(key, fault string)) {
 		c.Alerts.ExporterStale = 3*c.Sweep.Interval + 2*time.Minute
 	}
 	if least := 3 * c.Sweep.Interval; c.Alerts.ExporterStale < least {
-		complain("alerts.exporter_stale", fmt.Sprintf("is shorter than three times sweep.interval (%s), and views of that age are served; lengthen it", brief(least)))
+		complain("alerts.exporter_stale", fmt.Sprintf("is shorter than three times sweep.interval (%s), the age at which views expire; increase it", brief(least)))
 	}
 }
 
-// folder accepts an address to which a file's name can be added.
-func folder(text string) error {
+// baseURL accepts a URL to which a file name can be appended.
+func baseURL(text string) error {
 	if !strings.HasSuffix(text, "/") {
-		return errors.New("does not end with a slash; write such as https://wiki.example/runbooks/")
+		return errors.New("does not end with a slash; write, for example, https://wiki.example/runbooks/")
 	}
 	if u, err := url.Parse(text); err == nil && u.User != nil {
-		return errors.New("has a user before its host, whom everybody who gets an alert would see; write the address alone")
+		return errors.New("contains credentials, which every alert would expose; remove them")
 	}
 	return oneLine(text)
 }

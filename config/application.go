@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// OtherApplication is the application of the transactional ids that no
-	// pattern matches, and of those beyond maxApplications.
+	// OtherApplication is the application of transactional IDs that match no pattern or
+	// exceed maxApplications.
 	OtherApplication = "other"
 
-	// maxApplications bounds the names that patterns make, whatever the ids.
+	// maxApplications limits the number of distinct application names.
 	maxApplications = 200
 
 	// nameRetention is how long an unused name counts towards maxApplications. It is
@@ -26,41 +26,40 @@ const (
 // withUUID matches a name, a random UUID and any counters after it.
 const withUUID = `(.+?)[-._:]?(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})[-._:\d]*`
 
-// readyPatterns are the patterns that go by a name: how clients make
-// transactional ids of the application's name.
-var readyPatterns = map[string][]string{
+// builtinPatterns match the transactional IDs that common clients generate.
+var builtinPatterns = map[string][]string{
 	// <application.id>-<random UUID>-<thread>, and with a producer for each task
 	// <application.id>-<subtopology>_<partition>.
 	"streams": {withUUID, `(.+)-\d+_\d+`},
-	// <prefix>-<subtask>-<checkpoint>, and before that sink
-	// <operators>-<operator id>-<number>.
-	// Tasks of the default Connect cluster can have the same shape, and are not Flink's.
+	// <prefix>-<subtask>-<checkpoint>, or <operators>-<operator id>-<number> in the
+	// legacy sink. The first pattern excludes Connect tasks, which can have the same
+	// shape.
 	"flink": {`(connect-cluster-.+-\d+)-\d+`, `(.+)-[0-9a-f]{32}-\d+`, `(.+)-\d+-\d+`},
 	// connect-cluster-<group.id> of the leader, <group.id>-<connector>-<task>.
 	"connect": {`(connect-cluster-.+)`, `(.+)-\d+`},
 	// <prefix><number>, <prefix><group>.<topic>.<partition>.
 	"spring": {withUUID, `(.*[^-._\d])[-._]?\d+`},
-	// The names of pods: of a Deployment <name>-<hash>-<random>, of a StatefulSet
-	// <name>-<index>; perhaps with a number behind them.
+	// Pod names: <name>-<hash>-<random> in a Deployment, <name>-<index> in a StatefulSet.
+	// A number may follow.
 	"kubernetes": {`(.+)-[bcdf-hj-np-tv-z2456789]{6,10}-[bcdf-hj-np-tv-z2456789]{5}(?:[-._]\d+)?`, `(.+)-\d+(?:[-._]\d+)?`},
-	// An id without a digit is the application's name.
+	// An ID without digits is the application name.
 	"plain": {`(\D+)`},
 }
 
-// defaultPatterns are in the order in which the more special comes first.
+// defaultPatterns are ordered from most to least specific.
 var defaultPatterns = []string{"streams", "flink", "kubernetes", "connect", "spring", "plain"}
 
-// defaultApplications are those of the default patterns.
+// defaultApplications compiles defaultPatterns.
 func defaultApplications() *Applications {
 	a, err := parseApplications(defaultPatterns)
 	if err != nil {
-		panic("config: a ready pattern " + err.Error())
+		panic("config: a built-in pattern " + err.Error())
 	}
 	return a
 }
 
-// Applications makes the names of applications of transactional ids, which can be
-// unbounded. Its method is safe for concurrent use.
+// Applications maps unbounded transactional IDs to a bounded set of application names.
+// It is safe for concurrent use.
 type Applications struct {
 	patterns []applicationPattern
 
@@ -80,7 +79,7 @@ func parseApplications(entries []string) (*Applications, error) {
 	a := &Applications{names: make(map[string]*time.Time)}
 	for _, text := range entries {
 		p := applicationPattern{text: text}
-		expressions, ready := readyPatterns[text]
+		expressions, ready := builtinPatterns[text]
 		if !ready {
 			expressions = []string{text}
 		}
@@ -90,8 +89,8 @@ func parseApplications(entries []string) (*Applications, error) {
 				return nil, fmt.Errorf("has the entry %q, which %w", text, err)
 			}
 			if re.NumSubexp() != 1 {
-				known := slices.Sorted(maps.Keys(readyPatterns))
-				return nil, fmt.Errorf("has the entry %q, which has not one group; put parentheses, and no others but (?:…), around the part that names the application, or write one of %s%s",
+				known := slices.Sorted(maps.Keys(builtinPatterns))
+				return nil, fmt.Errorf("has the entry %q, which must have exactly one capture group; put parentheses around the application name and use (?:…) elsewhere, or write one of %s%s",
 					text, strings.Join(known, ", "), Suggestion(text, known, ""))
 			}
 			p.all = append(p.all, re)
@@ -101,8 +100,8 @@ func parseApplications(entries []string) (*Applications, error) {
 	return a, nil
 }
 
-// Of returns the application of a transactional id: what the group of the first
-// pattern matches that matches the id.
+// Of returns the application of a transactional ID: the capture group of the first
+// matching pattern.
 func (a *Applications) Of(id string) string {
 	name := a.match(id)
 	a.mu.Lock()
@@ -123,7 +122,7 @@ func (a *Applications) Of(id string) string {
 	return name
 }
 
-// match is Of without a bound.
+// match is Of without the limit on names.
 func (a *Applications) match(id string) string {
 	for _, p := range a.patterns {
 		for _, re := range p.all {
@@ -135,7 +134,7 @@ func (a *Applications) match(id string) string {
 	return OtherApplication
 }
 
-// applications declares the patterns of applications.
+// applications declares a list of application patterns.
 func applications(key, flag, help string, field func(*Config) **Applications) setting {
 	return setting{
 		key: key, flag: flag, help: help, kind: patternList,

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// Collectors says which parts of a sweep are made.
+// Collectors selects the parts of a sweep.
 type Collectors struct {
 	// Offsets reads the four offsets of each partition.
 	Offsets bool
 	// Groups reads groups, their members and their committed offsets.
 	Groups bool
-	// Transactions looks up what holds last stable offsets that stand still.
+	// Transactions looks up the blockers of stalled partitions.
 	Transactions bool
-	// Audit reads how the cluster is set up.
+	// Audit reads the cluster's configuration.
 	Audit bool
 	// Replicas reads leader, replicas and in-sync replicas of each partition.
 	Replicas bool

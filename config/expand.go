@@ -10,8 +10,8 @@ var reference = regexp.MustCompile(`\$?\$\{[^}]*\}?`)
 
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// expand replaces each ${NAME} by the variable's value, and $${ by a plain ${.
-// A dollar sign without a brace stays as it is: regular expressions end in one.
+// expand replaces ${NAME} with the variable's value, and $${ with a literal ${. Any
+// other dollar sign is kept, because regular expressions use it.
 func expand(text string, environment map[string]string) (string, error) {
 	var fault error
 	expanded := reference.ReplaceAllStringFunc(text, func(match string) string {

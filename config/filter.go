@@ -2,24 +2,22 @@ package config
 
 import "regexp"
 
-// Filter picks topics or groups by name. A name is picked when Include matches
-// it and Exclude does not; both match the whole name.
+// Filter selects topics or groups by name. A name is selected if Include matches it and
+// Exclude does not. Both match the whole name.
 type Filter struct {
-	// Include matches what is picked; never nil.
+	// Include is never nil.
 	Include *regexp.Regexp
-	// Exclude matches what is not picked although Include matches it; nil when
-	// nothing is excluded.
+	// Exclude is nil if nothing is excluded.
 	Exclude *regexp.Regexp
 }
 
-// All reports whether the filter picks every name, as it does by default.
-func (f Filter) All() bool { return f.Exclude == nil && f.Include.String() == everything }
+// All reports whether the filter selects every name, which is the default.
+func (f Filter) All() bool { return f.Exclude == nil && f.Include.String() == matchAll }
 
-// everything is the expression of a filter that picks every name. A name may
-// hold line breaks, which a dot must match too.
-const everything = "^(?s:.*)$"
+// matchAll is the expression that selects every name, including names with line breaks.
+const matchAll = "^(?s:.*)$"
 
-// Match reports whether the filter picks name.
+// Match reports whether the filter selects name.
 func (f Filter) Match(name string) bool {
 	return f.Include.MatchString(name) && (f.Exclude == nil || !f.Exclude.MatchString(name))
 }

@@ -8,16 +8,16 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 )
 
-// Flags records the flags of a command that hold settings.
+// Flags records a command's setting flags.
 type Flags struct {
-	// File is the value of --config.file, empty when that was not given.
+	// File is the value of --config.file, or empty.
 	File string
 
 	assignments []assignment
 }
 
-// AddFlags gives command one flag for each setting, and --config.file. After
-// the command line was parsed, the result can be handed to [Load].
+// AddFlags adds --config.file and one flag per setting to a command. After parsing,
+// pass the result to [Load].
 func AddFlags(command *kingpin.CmdClause) *Flags {
 	flags := &Flags{}
 	command.Flag("config.file", "Configuration file (YAML). Environment variable "+configFileVariable+".").
@@ -34,8 +34,8 @@ func AddFlags(command *kingpin.CmdClause) *Flags {
 	return flags
 }
 
-// AddFlagsOf gives command the flags of some settings, by their keys, with help
-// texts of its own. It panics if there is no such setting.
+// AddFlagsOf adds the flags of the given setting keys, with custom help texts. It
+// panics on an unknown key.
 func AddFlagsOf(command *kingpin.CmdClause, help map[string]string) *Flags {
 	flags := &Flags{}
 	for _, key := range slices.Sorted(maps.Keys(help)) {

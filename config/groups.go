@@ -5,22 +5,20 @@ import (
 	"time"
 )
 
-// GroupStates is how it is found out what groups are doing.
+// GroupStates configures how group states are determined.
 type GroupStates struct {
-	// StillAfter is for how long a commit must not have moved for the group to
-	// stand still.
+	// StillAfter is how long a group may have records to read without committing before
+	// it is stopped.
 	StillAfter time.Duration
 	// CommitIntervals replaces the learned commit interval of matching groups.
 	CommitIntervals *Cadences
-	// ReadUncommitted matches the groups that are known to read uncommitted;
-	// nil for none.
+	// ReadUncommitted matches the groups that use read_uncommitted; nil for none.
 	ReadUncommitted *regexp.Regexp
-	// ReadableLag looks into the logs behind groups that stand still.
+	// ReadableLag fetches records to check whether a waiting group has anything to read.
 	ReadableLag bool
-	// TimeIndex asks brokers when records were appended that the exporter has
-	// not seen coming.
+	// TimeIndex looks up the timestamps of records written before the exporter started.
 	TimeIndex bool
-	// PendingCommits asks for commits in transactions that have not ended.
+	// PendingCommits requests the offset commits in open transactions.
 	PendingCommits bool
 }
 

@@ -12,10 +12,9 @@ import (
 type Kafka struct {
 	// Brokers are the bootstrap addresses, host:port each; at least one.
 	Brokers []string
-	// ClientID is the client id that the brokers see in every request.
+	// ClientID is the client ID of every request.
 	ClientID string
-	// RequestTimeout is how long a broker may take to answer one request.
-	// Never longer than Sweep.Timeout.
+	// RequestTimeout limits the wait for one response. It is at most Sweep.Timeout.
 	RequestTimeout time.Duration
 	// ConnectTimeout limits the opening of one connection. 0 selects the default.
 	ConnectTimeout time.Duration

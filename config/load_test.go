@@ -317,7 +317,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "objective without its age",
 			file: brokers + "alerts:\n  group_lag: [.* 5]\n",
-			want: []string{`exporter.yml:3: alerts.group_lag = "[.* 5]" has the entry ".* 5", which is no objective; write a regular expression for groups, offsets and an age, such as "billing-.* 10000 5m", with - for no limit`},
+			want: []string{`exporter.yml:3: alerts.group_lag = "[.* 5]" has the entry ".* 5", which is not an objective; write a regular expression for groups, offsets and an age, such as "billing-.* 10000 5m", with - for no limit`},
 		},
 		{
 			name: "objectives that are none",
@@ -341,12 +341,12 @@ func TestProblems(t *testing.T) {
 			name: "two objectives for the same groups",
 			file: brokers,
 			args: []string{"--alerts.group-lag=a 1 -", "--alerts.group-lag=a 2 -"},
-			want: []string{`command line: --alerts.group-lag = "a 1 -,a 2 -" has two entries for a, of which the second would never count; remove one`},
+			want: []string{`command line: --alerts.group-lag = "a 1 -,a 2 -" has two entries for a, and the second would never apply; remove one`},
 		},
 		{
 			name: "stale before a view expires",
 			file: brokers + "alerts: {exporter_stale: 20s}\n",
-			want: []string{`exporter.yml:2: alerts.exporter_stale = "20s" is shorter than three times sweep.interval (30s), and views of that age are served; lengthen it`},
+			want: []string{`exporter.yml:2: alerts.exporter_stale = "20s" is shorter than three times sweep.interval (30s), the age at which views expire; increase it`},
 		},
 		{
 			name: "a scope of members that nothing tells",
@@ -396,12 +396,12 @@ func TestProblems(t *testing.T) {
 		{
 			name: "runbooks behind a login",
 			file: brokers + "alerts: {runbooks: 'https://reader:hush@wiki.example/@team/'}\n",
-			want: []string{`exporter.yml:2: alerts.runbooks = "https://<secret>@team/" has a user before its host, whom everybody who gets an alert would see; write the address alone`},
+			want: []string{`exporter.yml:2: alerts.runbooks = "https://<secret>@team/" contains credentials, which every alert would expose; remove them`},
 		},
 		{
 			name: "runbooks that are no folder",
 			file: brokers + "alerts: {runbooks: https://wiki.example}\n",
-			want: []string{`exporter.yml:2: alerts.runbooks = "https://wiki.example" does not end with a slash; write such as https://wiki.example/runbooks/`},
+			want: []string{`exporter.yml:2: alerts.runbooks = "https://wiki.example" does not end with a slash; write, for example, https://wiki.example/runbooks/`},
 		},
 		{
 			name: "number for text",
@@ -469,7 +469,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "request that may take longer than the sweep",
 			file: "kafka: {brokers: [a:1], request_timeout: 8s}\n",
-			want: []string{`exporter.yml:1: kafka.request_timeout = "8s" is longer than sweep.timeout (7.5s), when nobody waits for an answer; shorten it or lengthen that`},
+			want: []string{`exporter.yml:1: kafka.request_timeout = "8s" is longer than sweep.timeout (7.5s); shorten it or lengthen sweep.timeout`},
 		},
 		{
 			name: "bad regular expression",

@@ -11,22 +11,22 @@ import (
 	"time"
 )
 
-// LagObjective is how far groups may be behind the last stable offset on a
-// topic before an alert says so.
+// LagObjective is the maximum LSO lag of matching groups on a topic before an alert
+// fires.
 type LagObjective struct {
-	// Groups matches the whole names of the groups that it is for; never nil.
+	// Groups matches whole group names; never nil.
 	Groups *regexp.Regexp
-	// Offsets is the greatest LSO lag; 0 for no such limit.
+	// Offsets is the maximum LSO lag; 0 for no limit.
 	Offsets int64
-	// Age is the greatest age of the next unread record; 0 for no such limit.
+	// Age is the maximum age of the next unread record; 0 for no limit.
 	Age time.Duration
 }
 
 // Pattern is the expression for group names as it was written, without anchors.
 func (o LagObjective) Pattern() string { return bare(o.Groups) }
 
-// String is the objective as it is configured: expression, offsets and age with
-// spaces between them, a limit that there is not as a dash.
+// String returns the configured form: expression, offsets and age, separated by spaces.
+// A dash means no limit.
 func (o LagObjective) String() string {
 	offsets, age := none, none
 	if o.Offsets > 0 {
@@ -38,16 +38,16 @@ func (o LagObjective) String() string {
 	return o.Pattern() + " " + offsets + " " + age
 }
 
-// none stands for a limit that there is not.
+// none means no limit.
 const none = "-"
 
-// objectiveForm is what an objective looks like, for messages.
+// objectiveForm describes the syntax, for errors.
 const objectiveForm = `a regular expression for groups, offsets and an age, such as "billing-.* 10000 5m", with - for no limit`
 
 func parseObjective(text string) (LagObjective, error) {
 	fields := strings.Fields(text)
 	if len(fields) != 3 {
-		return LagObjective{}, errors.New("is no objective; write " + objectiveForm)
+		return LagObjective{}, errors.New("is not an objective; write " + objectiveForm)
 	}
 	var o LagObjective
 	var err error
@@ -81,7 +81,7 @@ func objectives(key, flag, help string, field func(*Config) *[]LagObjective) set
 					return fmt.Errorf("has the entry %s, which %w", quote(text), err)
 				}
 				if slices.ContainsFunc(parsed, func(before LagObjective) bool { return before.Pattern() == o.Pattern() }) {
-					return fmt.Errorf("has two entries for %s, of which the second would never count; remove one", cut(o.Pattern()))
+					return fmt.Errorf("has two entries for %s, and the second would never apply; remove one", cut(o.Pattern()))
 				}
 				parsed = append(parsed, o)
 			}

@@ -1,6 +1,6 @@
 package config
 
-// Granularity is the finest level at which a group has series of its own.
+// Granularity is the finest level of group series.
 type Granularity string
 
 const (
@@ -15,8 +15,7 @@ const (
 	GranularityCompact Granularity = "compact"
 )
 
-// Compatibility says which metrics are served under the names of other
-// exporters.
+// Compatibility selects metrics that are served under other exporters' names.
 type Compatibility struct {
 	// KafkaExporter adds those of kafka_exporter.
 	KafkaExporter bool

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Reference is the table of all settings in Markdown, for the users' pages.
+// Reference returns all settings as a Markdown table, for the documentation.
 func Reference() string {
 	var b strings.Builder
 	c := defaults()

@@ -14,8 +14,7 @@ type Scope struct {
 	// Kafka's leading slash) and by client ID. At least one is set.
 	Host     string
 	ClientID *regexp.Regexp
-	// TransactionalIDs matches the ids that count under ScopeTransactionalID; it
-	// matches whole ids. nil for none.
+	// TransactionalIDs matches whole IDs for ScopeTransactionalID; nil for none.
 	TransactionalIDs *regexp.Regexp
 }
 
@@ -23,11 +22,12 @@ type Scope struct {
 type ScopeKind string
 
 const (
-	// ScopeAll is everything that the filters pick.
+	// ScopeAll selects everything that passes the filters.
 	ScopeAll ScopeKind = "all"
-	// ScopeAssigned is the partitions that some members of groups are assigned.
+	// ScopeAssigned selects the partitions assigned to matching group members.
 	ScopeAssigned ScopeKind = "assigned"
-	// ScopeTransactionalID is the partitions that some transactional ids write.
+	// ScopeTransactionalID selects the partitions that matching transactional IDs write
+	// to.
 	ScopeTransactionalID ScopeKind = "transactional-id"
 )
 
@@ -76,7 +76,7 @@ func (c *Config) checkScope(complain func(key, fault string)) {
 	}
 }
 
-// address accepts an IP address, as brokers show where clients connect from.
+// address accepts an IP address.
 func address(text string) error {
 	if text != "" && net.ParseIP(text) == nil {
 		return errors.New("is not an IP address; write, for example, 10.1.2.3")

@@ -102,8 +102,8 @@ const secretFilePrefix = "file:"
 
 var secretKind = kind{name: "secret", tag: "!!str", secret: true}
 
-// secret declares a secret: literal, or by reference to a file. A reference to
-// an environment variable has been replaced before.
+// secret declares a secret, given literally or as a file reference. Environment
+// references are already expanded.
 func secret(key, flag, help string, field func(*Config) *Secret) setting {
 	return setting{
 		key: key, flag: flag, help: help, kind: secretKind, secret: field,

@@ -222,7 +222,7 @@ func TestUsersInAddresses(t *testing.T) {
 		{"listen address", "", nil, []string{"--web.health-listen-address=u:hush@h:9"},
 			`command line: --web.health-listen-address = "<secret>@h:9"` + user},
 		{"runbooks", "alerts: {runbooks: 'https://u:hush@wiki'}\n", nil, nil,
-			`exporter.yml:1: alerts.runbooks = "https://<secret>@wiki" does not end with a slash; write such as https://wiki.example/runbooks/`},
+			`exporter.yml:1: alerts.runbooks = "https://<secret>@wiki" does not end with a slash; write, for example, https://wiki.example/runbooks/`},
 		{"a section", "kafka: {brokers: {a: 'u:hush@h:9'}}\n", nil, nil,
 			`exporter.yml:1: kafka.brokers = "{…}" is a section, not a list of addresses; write the value on the same line as the key`},
 		{"an unknown key", "kafka: {broker: 'u:hush@h:9'}\n", nil, nil,

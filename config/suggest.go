@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// Suggestion is "; did you mean …?" for the option that is nearest to text, and
-// empty when none is near. The option is shown with prefix before it.
+// Suggestion returns "; did you mean …?" with the option closest to text, or "" if none
+// is close. prefix precedes the option.
 func Suggestion(text string, options []string, prefix string) string {
 	best, distance := "", near(text)+1
 	if len(text) > longestWord {
@@ -24,7 +24,7 @@ func Suggestion(text string, options []string, prefix string) string {
 	return fmt.Sprintf("; did you mean %s%s?", prefix, best)
 }
 
-// longestWord is more than any key, variable or flag has, in bytes.
+// longestWord exceeds the length of every key, variable and flag, in bytes.
 const longestWord = 100
 
 // near is the number of typos tolerated in a word of this length.

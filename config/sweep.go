@@ -48,6 +48,6 @@ func (c *Config) resolveTimeouts(complain func(key, fault string)) {
 		c.Kafka.RequestTimeout = min(tenth, c.Sweep.Timeout/4)
 	}
 	if c.Kafka.RequestTimeout > c.Sweep.Timeout {
-		complain("kafka.request_timeout", fmt.Sprintf("is longer than sweep.timeout (%s), when nobody waits for an answer; shorten it or lengthen that", brief(c.Sweep.Timeout)))
+		complain("kafka.request_timeout", fmt.Sprintf("is longer than sweep.timeout (%s); shorten it or lengthen sweep.timeout", brief(c.Sweep.Timeout)))
 	}
 }

@@ -51,9 +51,9 @@ var settings = slices.Concat(
 	processSettings,
 )
 
-// defaults is the configuration in which nothing was set.
+// defaults returns the default configuration.
 func defaults() Config {
-	all := regexp.MustCompile(everything)
+	all := regexp.MustCompile(matchAll)
 	return Config{
 		Granularity:  GranularityPartition,
 		Kafka:        Kafka{ClientID: "lso-exporter", SASL: SASL{Mechanism: noMechanism}},

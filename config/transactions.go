@@ -4,13 +4,11 @@ import "time"
 
 // Transactions is how transactions are looked up and counted.
 type Transactions struct {
-	// LookUpAfter is how long a last stable offset must have stood still before
-	// what holds it is looked up.
+	// LookUpAfter is how long an LSO must be stalled before its blocker is looked up.
 	LookUpAfter time.Duration
-	// CensusInterval is the least time from one census of transactional ids to
-	// the next.
+	// CensusInterval is the minimum time between two counts of transactional IDs.
 	CensusInterval time.Duration
-	// Applications names the application of a transactional id; never nil.
+	// Applications maps transactional IDs to applications; never nil.
 	Applications *Applications
 	// Durations replaces the learned transaction duration of matching applications.
 	Durations *Cadences
