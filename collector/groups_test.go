@@ -354,7 +354,8 @@ func TestGroupsThatMoveLeaveTheOffsetsTheirRequests(t *testing.T) {
 	}
 }
 
-// TestDeletedGroup is F14 a: gone at the next sweep, and asked about once.
+// TestDeletedGroup checks that a deleted group is gone at the next sweep and is
+// requested only once.
 func TestDeletedGroup(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 1)

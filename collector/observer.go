@@ -63,10 +63,10 @@ const (
 	Complete Result = "complete" // everything was read
 	Partial  Result = "partial"  // something is missing
 	Failed   Result = "failed"   // nothing could be read
-	Skipped  Result = "skipped"  // it was due while the one before still ran
+	Skipped  Result = "skipped"  // the previous sweep was still running
 )
 
-// Unobserved is an Observer that takes no notice.
+// Unobserved is an Observer that ignores all events.
 type Unobserved struct{}
 
 // Request implements Observer.

@@ -148,7 +148,7 @@ func (o Options) Validate() error {
 	case o.ConnectTimeout < 0:
 		return fmt.Errorf("connect timeout %v is negative", o.ConnectTimeout)
 	case o.LookUpAfter < 0:
-		return fmt.Errorf("look-up after %v is negative", o.LookUpAfter)
+		return fmt.Errorf("lookup delay %v is negative", o.LookUpAfter)
 	case o.CensusPeriod < 0:
 		return fmt.Errorf("census period %v is negative", o.CensusPeriod)
 	case o.AuditPeriod < 0:
@@ -160,7 +160,7 @@ func (o Options) Validate() error {
 	case o.Shard.Partial() && o.scoped():
 		return errors.New("shards cannot be combined with a scope")
 	case o.Assigned != nil && o.TransactionalIDs != nil:
-		return errors.New("a scope of members and one of transactional ids exclude each other")
+		return errors.New("a member scope cannot be combined with a transactional ID scope")
 	}
 	return nil
 }

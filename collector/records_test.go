@@ -193,10 +193,10 @@ func stepping() func() time.Time {
 	}
 }
 
-// TestF08 is field report F08: on a fresh start 300 groups' partitions have
-// nothing left below the high watermark, and 60 wait at a last stable offset.
-// Nothing is fetched for any of them, no sweep waits, no age is 0.
-func TestF08(t *testing.T) {
+// TestIdleGroupsAtStartup checks that idle groups do not slow the first sweeps. 300
+// have nothing left below the HWM, and 60 wait at an LSO. No Fetch is sent for them, no
+// sweep waits, and no age is 0.
+func TestIdleGroupsAtStartup(t *testing.T) {
 	f := newFake(3)
 	topic := f.topic("orders", 360)
 	g := f.group("g", 1)

@@ -7,9 +7,7 @@ import (
 	"time"
 )
 
-// gate applies exponential backoff to addresses at which TLS or authentication
-// failed records a failure. Without hold it keeps only the explanation and starts
-// no backoff.
+// gate applies exponential backoff to addresses at which TLS or authentication failed.
 type gate struct {
 	now func() time.Time
 
@@ -54,8 +52,8 @@ func times(n int) string {
 	return fmt.Sprintf("%d times", n)
 }
 
-// failed closes the gate of an address. Without hold it stays open, and only
-// the explanation is kept.
+// failed records a failure and starts a backoff. Without hold it keeps only the
+// explanation.
 func (g *gate) failed(address string, raw error, err *Error, credentials revision, hold bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
