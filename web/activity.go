@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Activity counts what an exporter has done since its start, for people: what a
-// view does not hold. It is safe for concurrent use.
+// Activity counts sweeps and errors since startup, for the status page. It is safe for
+// concurrent use.
 type Activity struct {
 	mu         sync.Mutex
 	sweeps     map[string]int
@@ -19,18 +19,18 @@ type Activity struct {
 	errors     map[lag.MissKind]int
 }
 
-// collectorRun is how a collector fared in the last sweep.
+// collectorRun is a collector's result in the last sweep.
 type collectorRun struct {
 	Success bool
 	Took    time.Duration
 }
 
-// NewActivity returns one of an exporter that has done nothing yet.
+// NewActivity returns an empty Activity.
 func NewActivity() *Activity {
 	return &Activity{sweeps: make(map[string]int), collectors: make(map[string]collectorRun), errors: make(map[lag.MissKind]int)}
 }
 
-// Sweep counts a sweep with its result. One that was skipped took no time.
+// Sweep counts a sweep by result. A skipped sweep has no duration.
 func (a *Activity) Sweep(result string, took time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -40,7 +40,7 @@ func (a *Activity) Sweep(result string, took time.Duration) {
 	}
 }
 
-// Collector takes down how a collector fared in the sweep.
+// Collector records a collector's result in the last sweep.
 func (a *Activity) Collector(name string, success bool, took time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -54,13 +54,13 @@ func (a *Activity) Errors(kind lag.MissKind, n int) {
 	a.errors[kind] += n
 }
 
-// counted is a number of things of one kind.
+// counted is the count of one kind.
 type counted struct {
 	What string
 	N    int
 }
 
-// sorted are the counts that are not 0, by what they count.
+// sorted returns the non-zero counts, sorted by key.
 func sorted[K ~string](counts map[K]int) []counted {
 	var list []counted
 	for _, key := range slices.Sorted(maps.Keys(counts)) {

@@ -1,18 +1,16 @@
-// Package web is the exporter's HTTP side: which page is where, whether the
-// exporter is healthy and ready, and listening with or without TLS and basic
+// Package web serves the exporter's HTTP routes, with optional TLS and basic
 // authentication.
 //
-//	/             the status page, for people
-//	/metrics      the metrics (the path can be configured)
-//	/healthz      200 while the process serves, whatever the cluster does
+//	/             the status page
+//	/metrics      the metrics (the path is configurable)
+//	/healthz      200 while the process runs, whatever the cluster's state
 //	/readyz       200 while the last view is fresh, else 503 with the reason
-//	/api/report   what the status page says, as JSON
+//	/api/report   the diagnose report, as JSON
 //	/api/v1/…     the status page's tables, as paged JSON
 //	/config       the configuration in effect, without secrets
 //
-// No request to any page makes a request to Kafka, and none waits for a sweep.
-// What the pages say is made elsewhere: the metrics by package metrics, what is
-// held back by package diagnose.
+// No route sends a request to Kafka or waits for a sweep. Package metrics renders the
+// metrics, and package diagnose builds the report.
 package web
 
 import (
@@ -23,20 +21,20 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Options say what the pages show.
+// Options hold the sources of the routes.
 type Options struct {
 	// Metrics serves TelemetryPath, which starts with a slash.
 	Metrics       http.Handler
 	TelemetryPath string
 	// View returns the last view, nil before the first.
 	View func() *lag.View
-	// Status serves what NewStatus says.
+	// Status serves the routes of NewStatus.
 	Status http.Handler
-	// Now is the clock by which views expire; nil stands for time.Now.
+	// Now is the clock by which views expire. Default: time.Now.
 	Now func() time.Time
 }
 
-// NewHandler returns the handler of all pages.
+// NewHandler returns the handler of all routes.
 func NewHandler(o Options) http.Handler {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -57,8 +55,8 @@ func NewHandler(o Options) http.Handler {
 	return mux
 }
 
-// HealthOnly returns the part of the pages that is for the probes of an
-// orchestrator, which have no certificate and no password: /healthz and /readyz.
+// HealthOnly restricts a handler to /healthz and /readyz, for probes that have no
+// certificate or password.
 func HealthOnly(pages http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /healthz", pages)
@@ -66,11 +64,11 @@ func HealthOnly(pages http.Handler) http.Handler {
 	return mux
 }
 
-// plain answers with text that no cache keeps.
+// plain writes an uncacheable text response.
 func plain(w http.ResponseWriter, status int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
-	// An error is a client that went away; there is nobody to tell.
+	// The write fails only if the client has gone.
 	_, _ = io.WriteString(w, text+"\n")
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// ready is what is said of a view that can be relied on: the rights that it
-// lacks, and the brokers that did not answer, a line each.
+// ready returns the body of a successful readiness check. It has one line per missing
+// ACL and per broker that did not respond.
 func ready(view *lag.View) string {
 	text := "ready"
 	for _, m := range view.Missed {
@@ -18,18 +18,18 @@ func ready(view *lag.View) string {
 		case m.Kind == lag.MissUnauthorized:
 			text += "\nmissing: " + oneLine(m.Subject+": "+m.Detail)
 		case m.Silent():
-			text += "\nmissing: " + oneLine(fmt.Sprintf("%s: %s (%s)", m.Subject, cmp.Or(m.Detail, "no answer"), m.Kind))
+			text += "\nmissing: " + oneLine(fmt.Sprintf("%s: %s (%s)", m.Subject, cmp.Or(m.Detail, "no response"), m.Kind))
 		}
 	}
 	return text
 }
 
-// oneLine is a text without line breaks and doubled spaces.
+// oneLine collapses whitespace to single spaces.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// NotReady says why a view is not to be relied on at a time; empty when it is. A
-// cluster of which nothing may be seen looks empty, and cannot be relied on.
-// A view that lacks something is ready: it says itself what is missing.
+// NotReady returns why a view is unusable at a time, or "" if it is ready. A view in
+// which ACLs hide everything is not ready, because the cluster would look empty. A
+// partial view is ready, because it reports its own collection errors.
 func NotReady(view *lag.View, now time.Time) string {
 	switch {
 	case view == nil:
@@ -43,7 +43,7 @@ func NotReady(view *lag.View, now time.Time) string {
 	}
 	for _, m := range view.Missed {
 		if m.Kind == lag.MissUnauthorized && m.Subject == lag.AllTopics {
-			return "nothing of the cluster may be seen: " + m.Detail
+			return "not authorized to describe the cluster's resources: " + m.Detail
 		}
 	}
 	if view.PartitionsRead() > 0 {
@@ -61,7 +61,8 @@ func NotReady(view *lag.View, now time.Time) string {
 	return ""
 }
 
-// indented puts the lines of a text behind a colon: one beside it, several below.
+// indented formats text to follow a colon: on the same line, or indented below if it
+// has several lines.
 func indented(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	if len(lines) == 1 {

@@ -12,8 +12,8 @@ import (
 	toolkit "github.com/prometheus/exporter-toolkit/web"
 )
 
-// Listen listens on addresses, host:port each. Its error names the address;
-// then it listens on none of them.
+// Listen listens on each host:port address. On an error it closes all listeners and
+// names the address.
 func Listen(addresses []string) ([]net.Listener, error) {
 	var listeners []net.Listener
 	for _, address := range addresses {
@@ -29,16 +29,15 @@ func Listen(addresses []string) ([]net.Listener, error) {
 	return listeners, nil
 }
 
-// stopTimeout is how long requests may go on after the server was told to stop.
+// stopTimeout is how long requests may continue during shutdown.
 const stopTimeout = 5 * time.Second
 
-// Serve serves handler on listeners until ctx is done; then it lets the
-// requests under way finish, for five seconds at most, and returns nil. It
-// returns an error when serving fails before that. configFile is a web
-// configuration file of Prometheus' exporter toolkit, empty for plain HTTP.
+// Serve serves handler on the listeners until ctx is done. It then waits up to five
+// seconds for active requests and returns nil. It returns an error if serving fails
+// earlier. configFile is a web configuration file of Prometheus' exporter toolkit, or
+// empty for plain HTTP.
 func Serve(ctx context.Context, listeners []net.Listener, handler http.Handler, configFile string, logger *slog.Logger) error {
-	// Each listener has a server of its own: the toolkit changes the one that
-	// it is given.
+	// Each listener needs its own server, because the toolkit modifies it.
 	servers := make([]*http.Server, len(listeners))
 	failed := make(chan error, len(listeners))
 	for i, l := range listeners {
@@ -70,7 +69,7 @@ func Serve(ctx context.Context, listeners []net.Listener, handler http.Handler, 
 		if s.Shutdown(stop) != nil {
 			s.Close()
 		}
-		listeners[i].Close() // where the toolkit failed before it served
+		listeners[i].Close() // in case the toolkit failed before serving
 	}
 	for range running {
 		err = errors.Join(err, <-failed)
