@@ -5,7 +5,7 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 )
 
-// exporterRow shows how the exporters themselves fare.
+// exporterRow shows the health of the exporters.
 func exporterRow() row {
 	const reload = "lso_exporter_config_last_reload_successful"
 	sum := func(by, name string) string { return "sum by (" + by + ") (" + rate(of(name)) + ")" }

@@ -27,7 +27,7 @@ const (
 	healthUID       = UID + "-health"
 )
 
-// docs is where the users' pages are.
+// docs is the base URL of the documentation.
 const docs = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/"
 
 // A row is a title with panels under it.
@@ -53,8 +53,7 @@ func layouts() []layout {
 	}
 }
 
-// board is the classic form of a dashboard. Grafana imports and provisions the
-// next one from version 12 on only.
+// board is Grafana's classic dashboard schema. The newer schema needs Grafana 12.
 //
 //lint:ignore SA1019 see above
 type board = dashboard.Dashboard
@@ -150,7 +149,7 @@ func (l layout) encode() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// source is the data source that the variable picks.
+// source is the data source that the variable selects.
 var source = common.DataSourceRef{Type: cog.ToPtr("prometheus"), Uid: cog.ToPtr("${datasource}")}
 
 // variables returns the selectors above the panels. Each depends only on earlier

@@ -140,7 +140,7 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 					t.Errorf("%s asks for %s by %s, which it has not", q.panel, name, label)
 				}
 				if variable, ok := strings.CutPrefix(value, "$"); ok {
-					if variable != label || !slices.Contains(picked, label) || matcher[2] != "=~" {
+					if variable != label || !slices.Contains(variableLabels, label) || matcher[2] != "=~" {
 						t.Errorf("%s asks for %s with %s", q.panel, name, matcher[0])
 					}
 					continue
@@ -153,7 +153,7 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 			}
 			// What can be picked is picked everywhere, but where it is asked whether
 			// a group has topics at all.
-			for _, label := range picked {
+			for _, label := range variableLabels {
 				if label == "topic" && strings.Contains(q.expr, "unless on ("+byGroup+") "+m[0]) {
 					continue
 				}

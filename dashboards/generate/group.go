@@ -95,7 +95,7 @@ func groupDetailRow() row {
 	}}
 }
 
-// exactly gives lines with these names their colours.
+// exactly turns series names into patterns that match only those names.
 func exactly(colours map[string]string) map[string]string {
 	whole := make(map[string]string)
 	for name, colour := range colours {

@@ -10,24 +10,23 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// verdictColours are those of verdicts: red for what no timeout ends.
+// verdictColours maps verdicts to colours. Red means that no timeout applies.
 var verdictColours = map[string]string{
 	string(lag.Hanging): bad, string(lag.Ownerless): bad, string(lag.Overdue): worrying,
 	string(lag.Completing): attention, string(lag.OngoingTransaction): neutral, string(lag.Unknown): unknown,
 }
 
-// stateColours are those of the states of groups.
+// stateColours maps group states to colours.
 var stateColours = map[string]string{
 	string(lag.StateAhead): bad, string(lag.StateLost): bad, string(lag.StateStopped): bad, string(lag.StateBlocked): worrying,
 	string(lag.StateUndetermined): unknown, string(lag.StateInactive): quiet,
 	string(lag.StateConsuming): neutral, string(lag.StateCaughtUp): good,
 }
 
-// stuckStates are the states of groups that do not go on although no transaction
-// holds them back.
+// stuckStates are the states of groups that make no progress without being blocked.
 var stuckStates = []lag.GroupState{lag.StateStopped, lag.StateLost, lag.StateAhead}
 
-// heldRow says what is held back at the end of the time shown, and by whom.
+// heldRow shows the blockers and stuck groups at the end of the time range.
 func heldRow() row {
 	held := fmt.Sprintf("(%s >= %v or %s and on (%s) %s)", most(byPartition, of(stalled)), heldAfter, most(byPartition, of(stalled)), byPartition, of(info))
 	endless := fmt.Sprintf("verdict=~%q", string(lag.Hanging)+"|"+string(lag.Ownerless))
@@ -68,7 +67,7 @@ func heldRow() row {
 	}}
 }
 
-// byVerdict gives lines whose names hold a verdict its colour.
+// byVerdict colours each series by the verdict in its name.
 func byVerdict() map[string]string {
 	colours := make(map[string]string)
 	for verdict, colour := range verdictColours {
@@ -77,7 +76,7 @@ func byVerdict() map[string]string {
 	return colours
 }
 
-// blockerColumns are those of the table of transactions that hold partitions.
+// blockerColumns returns the columns of the table of blockers.
 func blockerColumns() []column {
 	const labels = "transactional_id, verdict, reason, producer_id, coordinator"
 	heldOnly := func(name string) string { return "\nand on (" + byPartition + ") " + of(name) }
@@ -103,7 +102,7 @@ func blockerColumns() []column {
 	}
 }
 
-// stuckColumns are those of the table of groups that do not go on.
+// stuckColumns returns the columns of the table of stuck groups.
 func stuckColumns() []column {
 	const waits = "kafka_group_partition_blocked_seconds"
 	blocked := each(most(byGroupPartition, of(waits)))

@@ -47,12 +47,12 @@ const (
 	colourRead = "green"
 )
 
-// over is a query over the time that is shown.
+// over returns a range query.
 func over(expr, legend string) *prometheus.DataqueryBuilder {
 	return prometheus.NewDataqueryBuilder().Datasource(source).Expr(expr).LegendFormat(legend).Range()
 }
 
-// atEnd is a query at the end of the time that is shown.
+// atEnd returns an instant query at the end of the time range.
 func atEnd(expr, legend string) *prometheus.DataqueryBuilder {
 	return prometheus.NewDataqueryBuilder().Datasource(source).Expr(expr).LegendFormat(legend).
 		Instant().Format(prometheus.PromQueryFormatTimeSeries)
@@ -72,19 +72,19 @@ func link(page string) []cog.Builder[dashboard.DashboardLink] {
 	}
 }
 
-// steps are thresholds: a colour from each value on, the first from below.
+// steps returns thresholds. first is the base colour.
 func steps(first string, then ...dashboard.Threshold) *dashboard.ThresholdsConfigBuilder {
 	return dashboard.NewThresholdsConfigBuilder().Mode(dashboard.ThresholdsModeAbsolute).
 		Steps(append([]dashboard.Threshold{{Color: first}}, then...))
 }
 
-// from is a colour from a value on.
+// from returns a threshold.
 func from(value float64, colour string) dashboard.Threshold {
 	return dashboard.Threshold{Value: &value, Color: colour}
 }
 
-// figure is a panel with one figure, of the end of the time that is shown: of an
-// exporter that is gone it shows nothing rather than what was.
+// figure returns a stat panel for the end of the time range. An exporter that is gone
+// shows no data instead of its last value.
 func figure(title, page, description string, width uint32, unit string, thresholds *dashboard.ThresholdsConfigBuilder, expr string) *stat.PanelBuilder {
 	return stat.NewPanelBuilder().Title(title).Description(description).Links(link(page)).Datasource(source).
 		Span(width).Height(statHeight).Unit(unit).NoValue("unknown").
@@ -98,12 +98,12 @@ func byThreshold() *dashboard.FieldColorBuilder {
 	return dashboard.NewFieldColorBuilder().Mode(dashboard.FieldColorModeIdThresholds)
 }
 
-// graph is a panel with lines over time, above zero.
+// graph returns a time series panel whose axis starts at zero.
 func graph(title, page, description string, width uint32, unit string, targets ...*prometheus.DataqueryBuilder) *timeseries.PanelBuilder {
 	return lines(title, page, description, width, unit, targets...).AxisSoftMin(0)
 }
 
-// lines is a graph whose axis begins where the lines do.
+// lines returns a time series panel whose axis fits the data.
 func lines(title, page, description string, width uint32, unit string, targets ...*prometheus.DataqueryBuilder) *timeseries.PanelBuilder {
 	b := timeseries.NewPanelBuilder().Title(title).Description(description).Links(link(page)).Datasource(source).
 		Span(width).Height(graphHeight).Unit(unit).
@@ -117,31 +117,30 @@ func lines(title, page, description string, width uint32, unit string, targets .
 	return b
 }
 
-// counts is a graph of numbers of things.
+// counts returns a graph of integer counts.
 func counts(title, page, description string, targets ...*prometheus.DataqueryBuilder) *timeseries.PanelBuilder {
 	return graph(title, page, description, halfWidth, unitExact, targets...).Decimals(0).AxisSoftMax(1)
 }
 
-// below is a legend for many lines, with last and greatest values; by one of them
-// it is sorted.
+// below returns a legend for many series, with last and maximum values.
 func below(sortBy string) *common.VizLegendOptionsBuilder {
 	return common.NewVizLegendOptionsBuilder().ShowLegend(true).DisplayMode(common.LegendDisplayModeTable).
 		Placement(common.LegendPlacementBottom).Calcs([]string{"lastNotNull", "max"}).SortBy(sortBy).SortDesc(true)
 }
 
-// beside is a legend for a few lines, with their last values.
+// beside returns a legend for a few series, with their last values.
 func beside() *common.VizLegendOptionsBuilder {
 	return common.NewVizLegendOptionsBuilder().ShowLegend(true).DisplayMode(common.LegendDisplayModeTable).
 		Placement(common.LegendPlacementRight).Width(340).Calcs([]string{"lastNotNull"})
 }
 
-// stacked has the lines of a graph stand on each other.
+// stacked stacks a graph's series.
 func stacked(b *timeseries.PanelBuilder) *timeseries.PanelBuilder {
 	return b.FillOpacity(45).LineWidth(0).
 		Stacking(common.NewStackingConfigBuilder().Mode(common.StackingModeNormal).Group("A"))
 }
 
-// coloured gives the lines of a graph, by their names, colours of their own.
+// coloured sets the colours of series by name.
 func coloured(b *timeseries.PanelBuilder, colours map[string]string) *timeseries.PanelBuilder {
 	for _, name := range slices.Sorted(maps.Keys(colours)) {
 		b.OverrideByRegexp(name, []dashboard.DynamicConfigValue{
@@ -151,19 +150,18 @@ func coloured(b *timeseries.PanelBuilder, colours map[string]string) *timeseries
 	return b
 }
 
-// A column is one of a table: a label, or the value of a query.
+// A column is a table column: a label, or the value of a query.
 type column struct {
 	label string // empty for a value
 	value string // its query
 	title string
 	unit  string // empty for text
-	width int    // 0 for what is left
+	width int    // 0 for automatic
 
 	properties []dashboard.DynamicConfigValue
 }
 
-// field is the name under which Grafana knows the column after the tables of
-// several queries have been merged.
+// field returns the column's name after Grafana has merged the query results.
 func (c column) field(values int) string {
 	if c.label != "" {
 		return c.label
@@ -171,8 +169,8 @@ func (c column) field(values int) string {
 	return "Value #" + refID(values)
 }
 
-// columns is a table with a row for each thing. The first query tells which
-// there are; all queries have one series for each.
+// columns returns a table panel. The first query determines the rows, and every query
+// has one series per row.
 func columns(title, page, description string, width, height uint32, sortBy string, list []column) *table.PanelBuilder {
 	b := table.NewPanelBuilder().Title(title).Description(description).Links(link(page)).Datasource(source).
 		Span(width).Height(height).NoValue("").Filterable(true).ShowHeader(true).
@@ -212,7 +210,7 @@ func columns(title, page, description string, width, height uint32, sortBy strin
 	}})
 }
 
-// inColours has the words in a column stand on their colours.
+// inColours sets cell backgrounds by value.
 func inColours(colours map[string]string) []dashboard.DynamicConfigValue {
 	options := make(map[string]dashboard.ValueMappingResult)
 	for i, word := range slices.Sorted(maps.Keys(colours)) {
@@ -224,14 +222,14 @@ func inColours(colours map[string]string) []dashboard.DynamicConfigValue {
 	}
 }
 
-// instead has a word in a column shown as another.
+// instead displays one cell value as another.
 func instead(word, shown string) []dashboard.DynamicConfigValue {
 	return []dashboard.DynamicConfigValue{{Id: "mappings", Value: []dashboard.ValueMap{{
 		Type: dashboard.MappingTypeValueToText, Options: map[string]dashboard.ValueMappingResult{word: {Text: &shown, Index: cog.ToPtr(int32(0))}},
 	}}}}
 }
 
-// leadsTo has the cells of a column lead to a page.
+// leadsTo links the cells of a column to a URL.
 func leadsTo(title, url string, elsewhere bool) []dashboard.DynamicConfigValue {
 	return []dashboard.DynamicConfigValue{{Id: "links", Value: []map[string]any{
 		{"title": title, "url": url, "targetBlank": elsewhere},
@@ -256,7 +254,7 @@ const (
 	needsLog        = " Needs a standalone exporter with the txnlog collector."
 )
 
-// bars is a panel with a bar for each thing, at the end of the time shown.
+// bars returns a bar gauge for the end of the time range.
 func bars(title, page, description string, width uint32, unit, expr, legend string) *bargauge.PanelBuilder {
 	return bargauge.NewPanelBuilder().Title(title).Description(description).Links(link(page)).Datasource(source).
 		Span(width).Height(graphHeight).Unit(unit).Min(0).Max(1).

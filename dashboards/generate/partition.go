@@ -5,8 +5,8 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 )
 
-// partitionRow shows one partition: that which is picked, or of several the one
-// that is held the longest at the end of the time shown.
+// partitionRow shows one partition: among those selected, the one with the longest
+// stall at the end of the time range.
 func partitionRow() row {
 	const which = " Shows the selected partition with the longest stall." + needsPartitions
 	one := func(query string) string { return top(1, byPartition, query, atTheEnd(stalled)) }

@@ -2,8 +2,7 @@ package generate
 
 import "github.com/lso-exporter/lso-exporter/config"
 
-// defaults is the configuration of who sets nothing. Colours change where its
-// alerts would fire.
+// defaults is the default configuration. Panels change colour at its alert thresholds.
 var defaults = func() config.Config {
 	loaded, err := config.Load(config.Sources{})
 	if err != nil {
@@ -16,7 +15,6 @@ var defaults = func() config.Config {
 	return c
 }()
 
-// heldAfter is for how many seconds a last stable offset must have stood still
-// for the partition to count as held back: from then on the exporter looks for
-// the transaction, too.
+// heldAfter is the stall duration, in seconds, from which a partition counts as
+// blocked. The exporter starts its lookup at the same time.
 var heldAfter = defaults.Transactions.LookUpAfter.Seconds()

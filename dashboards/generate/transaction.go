@@ -7,14 +7,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// transactionColours are those of the states of transactions.
+// transactionColours maps transaction states to colours.
 var transactionColours = map[string]string{
 	string(lag.Empty): quiet, string(lag.Ongoing): neutral,
 	string(lag.PrepareCommit): attention, string(lag.PrepareAbort): worrying,
 	string(lag.CompleteCommit): good, string(lag.CompleteAbort): "dark-green",
 }
 
-// shareRow shows for how much of the time transactions held something back.
+// shareRow shows the fraction of time with the LSO below the HWM.
 func shareRow() row {
 	description := "Also high on healthy topics with overlapping transactions. Use it for tuning, not for alerts." + needsPartitions
 	return row{title: "Time with LSO below HWM", panels: []cog.Builder[dashboard.Panel]{
@@ -28,8 +28,7 @@ func shareRow() row {
 	}}
 }
 
-// transactionRow shows transactions that hold partitions over time, and what
-// keeps end markers from arriving.
+// transactionRow shows blockers over time, and the causes of delayed markers.
 func transactionRow() row {
 	const (
 		unstable     = "kafka_partition_unstable_offsets"

@@ -6,8 +6,8 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/timeseries"
 )
 
-// logRow shows how transactions end, as the log of the coordinators tells. It
-// is closed, as the collector is off by default.
+// logRow shows transaction outcomes from the transaction log. It is collapsed, because
+// the collector is off by default.
 func logRow() row {
 	const (
 		completed = "kafka_transactions_completed_total"
@@ -16,7 +16,7 @@ func logRow() row {
 	perSecond := func(by, name, known string) string {
 		return "sum by (" + by + ") (" + most(known, rate(of(name))) + ")"
 	}
-	// The ten applications that complete the most at the end of the time shown.
+	// The ten applications with the most completions at the end of the time range.
 	busiest := func(query string) string {
 		return query + "\nand on (application) topk(10, sum by (application) (" + most(results, "rate("+of(completed)+"[5m] @ end())") + "))"
 	}
