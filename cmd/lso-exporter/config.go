@@ -10,8 +10,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
-// configCommand adds the commands that look at the configuration and start
-// nothing. They take the sources that serve takes.
+// configCommand adds the commands that check and print the configuration. They read the
+// same sources as serve.
 func configCommand(root *kingpin.Application, p *cli.Process) {
 	parent := root.Command("config", "Check or print the configuration.")
 
@@ -25,7 +25,7 @@ func configCommand(root *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintln(p.Stdout, "the configuration is good")
+		fmt.Fprintln(p.Stdout, "the configuration is valid")
 		return nil
 	})
 

@@ -18,7 +18,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 )
 
-// diagnoseFlags are what can be asked for besides settings.
+// diagnoseFlags are the flags of diagnose other than settings.
 type diagnoseFlags struct {
 	output string
 	groups []string
@@ -90,8 +90,7 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	return cli.ExitStatus(report.Status.ExitCode())
 }
 
-// noColour reports whether an environment entry disables colours (https://no-
-// color.org).
+// noColour reports whether an environment entry sets NO_COLOR (no-color.org).
 func noColour(entry string) bool {
 	value, named := strings.CutPrefix(entry, "NO_COLOR=")
 	return named && value != ""
@@ -115,7 +114,7 @@ func (p *progress) show(text string) {
 	}
 }
 
-// end takes the line away.
+// end clears the line.
 func (p *progress) end() {
 	if p.terminal != nil {
 		fmt.Fprint(p.terminal, "\r\x1b[K")

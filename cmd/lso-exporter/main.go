@@ -1,8 +1,8 @@
-// Command lso-exporter watches the last stable offsets, high watermarks and
-// consumer groups of a Kafka cluster and serves them as Prometheus metrics.
+// Command lso-exporter monitors the last stable offsets, high watermarks and consumer
+// groups of a Kafka cluster and serves them as Prometheus metrics.
 //
-// Each subcommand is a file of this package: a function that adds the command
-// with its flags and its action, listed in subcommands.
+// Each subcommand has a function that adds its flags and action. The variable
+// subcommands lists them.
 package main
 
 import (

@@ -109,7 +109,7 @@ func TestCommandLineMistakes(t *testing.T) {
 		"sim --kafka.listen-address=x":      `--kafka.listen-address = "x" is not host:port (the port is missing); write, for example, :10308 or 127.0.0.1:10308`,
 		"sim --kafka.listen-address=:65534": `--kafka.listen-address = ":65534" leaves too few ports for 3 brokers; write a lower one`,
 		"sim --control.listen-address=x":    `--control.listen-address = "x" is not host:port (the port is missing); write, for example, :10308 or 127.0.0.1:10308`,
-		"sim --control.listen-address=:1":   `--control.listen-address = ":1" is not a loopback address, and anybody could use what has no authentication; write 127.0.0.1, [::1] or localhost`,
+		"sim --control.listen-address=:1":   `--control.listen-address = ":1" is not a loopback address, and the control API has no authentication; write 127.0.0.1, [::1] or localhost`,
 		"sim --vendor=kafka-39":             `--vendor = "kafka-39" is not one of ` + strings.Join(simbroker.Vendors(), ", ") + `; choose one of them; did you mean kafka-3.9?`,
 		"demo --for=x":                      `--for = "x" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`,
 		"demo --for=-1s":                    `--for = "-1s" is too short; write at least 0s`,
@@ -118,7 +118,7 @@ func TestCommandLineMistakes(t *testing.T) {
 		"@missing":                          `"@missing" names a file of arguments that cannot be read (open missing: no such file or directory); check the path, or remove the @`,
 		"sim --scenario=missing":            `--scenario = "missing" cannot be read (no such file or directory); check the path`,
 		"sim --server.properties=missing":   `--server.properties = "missing" cannot be read (no such file or directory); check the path`,
-		"sim --property=x":                  `--property = "x" is no property (`,
+		"sim --property=x":                  `--property = "x" is not a property (`,
 		"diagnose --output=xml":             `--output = "xml" is not one of text, json; choose one of them`,
 		"diagnose --wait=soon":              `--wait = "soon" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`,
 	} {

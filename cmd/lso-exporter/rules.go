@@ -12,23 +12,22 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
-// The forms in which alert rules are printed.
+// The output formats of rules.
 const (
 	formatPrometheus     = "prometheus"
 	formatPrometheusRule = "prometheusrule"
 )
 
-// defaultName is the resource's name unless another is given.
+// defaultName is the default resource name.
 const defaultName = "lso-exporter"
 
-// rulesFlags are what can be chosen for rules besides their thresholds.
+// rulesFlags are the flags of rules other than settings.
 type rulesFlags struct {
 	format, name, namespace string
 	labels                  map[string]string
 }
 
-// What Kubernetes takes for the name of a resource and for that of a namespace
-// (RFC 1123).
+// Valid Kubernetes resource and namespace names (RFC 1123).
 var (
 	resourceName  = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
 	namespaceName = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
@@ -65,7 +64,7 @@ func rulesCommand(app *kingpin.Application, p *cli.Process) {
 	})
 }
 
-// label takes NAME=VALUE for a label of the resource.
+// label parses a NAME=VALUE resource label.
 func (f *rulesFlags) label(text string) error {
 	name, value, ok := strings.Cut(text, "=")
 	if !ok || name == "" {
@@ -75,7 +74,7 @@ func (f *rulesFlags) label(text string) error {
 	return nil
 }
 
-// rules is the alerts in the form that the flags say.
+// rules renders the alerts in the selected format.
 func (f *rulesFlags) rules(groups []alerting.Group) ([]byte, error) {
 	if f.format == formatPrometheus {
 		if f.name != defaultName || f.namespace != "" || len(f.labels) > 0 {

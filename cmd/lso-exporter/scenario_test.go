@@ -60,17 +60,17 @@ func TestScenarioRun(t *testing.T) {
 		status           int
 		ends, complaints string
 	}{
-		{"in simulated time", "good.txt", cli.ExitOK, "T1-0 LEO/HWM/LSO => 2/2/2\n# 1 of 1 scenarios gave their outputs\n", ""},
-		{"over TCP", "--tcp good.txt", cli.ExitOK, "# 1 of 1 scenarios gave their outputs\n", ""},
-		{"on a cluster that runs", running + " --control.url=" + surface.URL + " good.txt", cli.ExitOK, "# 1 of 1 scenarios gave their outputs\n", ""},
-		{"the same once more", running + " --control.url=" + surface.URL + " good.txt", cli.ExitOK, "# 1 of 1 scenarios gave their outputs\n", ""},
-		{"without its control surface", running + " good.txt", cli.ExitFailed, "# 0 of 1 scenarios gave their outputs\n",
+		{"in simulated time", "good.txt", cli.ExitOK, "T1-0 LEO/HWM/LSO => 2/2/2\n# 1 of 1 scenarios passed\n", ""},
+		{"over TCP", "--tcp good.txt", cli.ExitOK, "# 1 of 1 scenarios passed\n", ""},
+		{"on a cluster that runs", running + " --control.url=" + surface.URL + " good.txt", cli.ExitOK, "# 1 of 1 scenarios passed\n", ""},
+		{"the same once more", running + " --control.url=" + surface.URL + " good.txt", cli.ExitOK, "# 1 of 1 scenarios passed\n", ""},
+		{"without its control surface", running + " good.txt", cli.ExitFailed, "# 0 of 1 scenarios passed\n",
 			"good.txt:5: stop B: this cluster's processes cannot be controlled\n"},
-		{"another output", "wrong.txt good.txt", cli.ExitFailed, "# 1 of 2 scenarios gave their outputs\n",
+		{"another output", "wrong.txt good.txt", cli.ExitFailed, "# 1 of 2 scenarios passed\n",
 			"wrong.txt:5: T1-0 LEO/HWM/LSO\n  want 2/2/2\n  got  3/3/3\n"},
-		{"what the cluster lacks", "demanding.txt", cli.ExitFailed, "# 0 of 1 scenarios gave their outputs\n",
+		{"what the cluster lacks", "demanding.txt", cli.ExitFailed, "# 0 of 1 scenarios passed\n",
 			"demanding.txt:2: requires Produce v99: not offered by this cluster: Produce 99\n"},
-		{"properties that Kafka has not", "--property=log.retention=1 --server.properties=server.properties misspelt.txt", cli.ExitOK, "# 1 of 1 scenarios gave their outputs\n",
+		{"properties that Kafka has not", "--property=log.retention=1 --server.properties=server.properties misspelt.txt", cli.ExitOK, "# 1 of 1 scenarios passed\n",
 			"command line: property log.retention is not known to Kafka and has no effect\n" +
 				"server.properties: property log.rolls is not known to Kafka and has no effect\n" +
 				"misspelt.txt:1: property num.partition is not known to Kafka and has no effect\n"},

@@ -13,8 +13,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 )
 
-// serveCommand adds the default command: watch a cluster and serve its metrics
-// until told to stop.
+// serveCommand adds the default command, which monitors a cluster and serves its
+// metrics.
 func serveCommand(root *kingpin.Application, p *cli.Process) {
 	command := root.Command("serve", "Monitor a cluster and serve metrics (the default command).").Default()
 	flags := config.AddFlags(command)
@@ -55,12 +55,12 @@ func rejectCommandLine(p *cli.Process, command *kingpin.CmdModel, arguments []st
 	return cli.ExitOK
 }
 
-// loadConfig reads what flags, environment and file say.
+// loadConfig loads the flags, environment and configuration file.
 func loadConfig(p *cli.Process, flags *config.Flags) (*config.Loaded, error) {
 	return config.LoadContext(p.Stop, config.Sources{File: flags.File, Environment: p.Environment, Flags: flags})
 }
 
-// validConfig loads and validates what flags, environment and file say.
+// validConfig is loadConfig with validation.
 func validConfig(p *cli.Process, flags *config.Flags) (config.Config, error) {
 	loaded, err := loadConfig(p, flags)
 	if err != nil {

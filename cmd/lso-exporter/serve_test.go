@@ -258,8 +258,8 @@ func TestRecoversWhenBrokersCome(t *testing.T) {
 	s.await(has(page{"lso_exporter_last_sweep_success{}": 1}))
 }
 
-// A partition without a leader has no offsets and is counted; the others are as
-// ever, and scrapes are not slower (field report F15).
+// A leaderless partition has no offsets and counts as an error. It neither affects
+// other partitions nor slows scrapes.
 func TestLeaderlessPartition(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, newCluster(t), 500*time.Millisecond)
@@ -357,8 +357,8 @@ func TestHungBroker(t *testing.T) {
 	s.await(has(page{other: 10, hung: 10, "lso_exporter_last_sweep_success{}": 1}))
 }
 
-// What is deleted has no series after the next sweep, and a group that lost its
-// members keeps its lag (field report F14).
+// Deleted topics and groups have no series after the next sweep. A group that lost its
+// members keeps its lag.
 func TestSeriesLiveAsLongAsTheirObject(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, newCluster(t), 500*time.Millisecond)
@@ -407,8 +407,7 @@ func TestSeriesLiveAsLongAsTheirObject(t *testing.T) {
 	})
 }
 
-// Names with odd characters come through from the cluster to the page (field
-// report F25).
+// Names with unusual characters reach the scrape response unchanged.
 func TestOddNamesOfGroups(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, newCluster(t), 500*time.Millisecond)

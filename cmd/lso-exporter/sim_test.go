@@ -55,7 +55,7 @@ func TestSim(t *testing.T) {
 		t.Fatalf("output %q", lines)
 	}
 	address, isListener := strings.CutPrefix(lines[1], "listener SASL on ")
-	control, isControl := strings.CutPrefix(lines[2], "control surface on ")
+	control, isControl := strings.CutPrefix(lines[2], "control API on ")
 	if !isListener || !isControl {
 		t.Fatalf("output %q", lines)
 	}

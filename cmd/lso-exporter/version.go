@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/version"
 )
 
-// versionCommand adds the command that says what was built.
+// versionCommand adds the command that prints the version.
 func versionCommand(app *kingpin.Application, p *cli.Process) {
 	app.Command("version", "Print the version.").Action(func(*kingpin.ParseContext) error {
 		_, err := fmt.Fprintln(p.Stdout, version.Text())

@@ -43,9 +43,9 @@ func NewExporter(clusters []Cluster, logger zerolog.Logger, onView func(*lag.Vie
 // config returns a configuration with the settings of the process.
 func (e *Exporter) config() config.Config { return e.monitors[0].Config() }
 
-// Run sweeps the cluster and serves the pages on listeners until ctx is done,
-// and returns when the last sweep and the last request have ended. Its error
-// is why it could not serve. reload, unless nil, runs meanwhile.
+// Run sweeps and serves HTTP until ctx is done. It returns after the last sweep and
+// request have ended, or with an error if serving fails. reload, if not nil, runs
+// concurrently.
 func (e *Exporter) Run(ctx context.Context, listeners []net.Listener, reload func(context.Context)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

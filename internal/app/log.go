@@ -14,14 +14,13 @@ import (
 // NewLogger returns the logger that c describes, writing to w.
 func NewLogger(w io.Writer, c config.Log) zerolog.Logger { return newLogOutput(w, c).logger() }
 
-// A logOutput is where log lines go. Which of them, and in what form, can change
-// while it is used.
+// A logOutput is a log writer whose level and format can change while it is in use.
 type logOutput struct {
 	out     io.Writer
 	present atomic.Pointer[logForm]
 }
 
-// logForm is what a configuration says about log lines.
+// logForm holds the configured level and format.
 type logForm struct {
 	level  zerolog.Level
 	writer io.Writer
@@ -33,7 +32,7 @@ func newLogOutput(w io.Writer, c config.Log) *logOutput {
 	return o
 }
 
-// use goes on as c describes.
+// use applies a log configuration.
 func (o *logOutput) use(c config.Log) {
 	level, err := zerolog.ParseLevel(c.Level)
 	if err != nil {

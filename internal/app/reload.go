@@ -9,20 +9,18 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// A reloader replaces the configuration of an exporter while it runs: when one of
-// the files has changed, and on SIGHUP. What is bad is logged once, and the
-// configuration before stays in effect as a whole.
+// A reloader replaces a running exporter's configuration after a file change or SIGHUP.
+// An invalid configuration is logged once, and the whole previous one stays in effect.
 type reloader struct {
 	environment []string
 	flags       *config.Flags
 	exporter    *Exporter
 	output      *logOutput
-	loaded      *config.Loaded // what is in effect
+	loaded      *config.Loaded // the configuration in effect
 	hangUps     <-chan os.Signal
 }
 
-// readTimeout is how long the configuration file may take to come, which is a
-// while only through a pipe.
+// readTimeout limits the wait for a configuration file that is a pipe.
 const readTimeout = 5 * time.Second
 
 // run watches for changes until ctx is done.
@@ -51,7 +49,7 @@ func (r *reloader) run(ctx context.Context) {
 	}
 }
 
-// reload reads everything anew and has it in effect, or says that it is bad.
+// reload loads and applies the configuration. It logs a failure and reports success.
 func (r *reloader) reload(ctx context.Context) (good bool) {
 	before, logger := r.exporter.config(), r.exporter.logger
 	loaded, clusters, err := r.read(ctx, before)
@@ -92,7 +90,7 @@ func (r *reloader) changes(clusters []Cluster) (keys []string) {
 // inOneLine joins the lines of an error for the log.
 func inOneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
 
-// read loads a configuration that can follow the one in effect.
+// read loads a configuration and checks that it needs no restart.
 func (r *reloader) read(ctx context.Context, inEffect config.Config) (*config.Loaded, []Cluster, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()

@@ -11,8 +11,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
-// Serve runs an exporter until the process is told to stop. It reloads the
-// configuration when a file changes or a signal arrives on hangUps.
+// Serve runs an exporter until p.Stop is done. It reloads the configuration when a file
+// changes or a signal arrives on hangUps.
 func Serve(p *cli.Process, loaded *config.Loaded, clusters []Cluster, flags *config.Flags, hangUps <-chan os.Signal) error {
 	c := clusters[0]
 	output := newLogOutput(p.Stderr, c.Log)

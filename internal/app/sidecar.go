@@ -29,7 +29,7 @@ type Sidecar struct {
 	Prepare func() (serve func() error, err error)
 }
 
-// Run returns when the process is told to stop.
+// Run returns when the process receives a termination signal.
 func (s Sidecar) Run() {
 	var waiting *standby
 	defer func() { waiting.close() }()

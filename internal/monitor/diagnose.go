@@ -35,12 +35,11 @@ type Diagnosis struct {
 	Colours bool
 }
 
-// Between two sweeps of a diagnosis.
+// Timing of a diagnosis.
 const (
-	// diagnosePause is the time from the end of a sweep to the next one, or that
-	// of sweep.interval if it is shorter.
+	// diagnosePause is the pause between sweeps, unless sweep.interval is shorter.
 	diagnosePause = 2 * time.Second
-	// atOnce has everything looked up that has not moved since the sweep before.
+	// atOnce triggers a lookup for anything unchanged since the previous sweep.
 	atOnce = time.Nanosecond
 )
 
@@ -58,7 +57,7 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	about.Groups, about.Topics, about.TransactionalIDs = d.Groups, d.Topics, d.TransactionalIDs
 	watch := diagnose.NewWatch(about)
 	if !d.watch(ctx, watch, kafka, c) {
-		return nil, errors.New("interrupted before the cluster was seen")
+		return nil, errors.New("interrupted before the first sweep finished")
 	}
 	if err := d.checkIDs(ctx, c, watch); err != nil {
 		return nil, err
@@ -76,9 +75,8 @@ func gatherEvidence(ctx context.Context, client collector.Client) func(*lag.View
 	}
 }
 
-// watch sweeps the cluster, and audits it once, until nothing is pending, the
-// time is over, or the process is told to stop. It returns whether a sweep has
-// ended.
+// watch audits the cluster once and sweeps it until nothing is pending, the wait ends
+// or ctx is done. It reports whether any sweep finished.
 func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *collector.Kafka, c config.Config) bool {
 	options := d.options(c)
 	runner := collector.NewRunner(kafka, options)
@@ -117,7 +115,7 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 	}
 }
 
-// auditOnce audits the cluster; nil if the process was told to stop.
+// auditOnce audits the cluster. It returns nil if ctx is done.
 func auditOnce(ctx context.Context, kafka *collector.Kafka, options collector.Options) *lag.Audit {
 	sample := collector.NewAuditor(kafka, options).Audit(ctx)
 	if ctx.Err() != nil {
@@ -126,9 +124,8 @@ func auditOnce(ctx context.Context, kafka *collector.Kafka, options collector.Op
 	return sample.Judge()
 }
 
-// options are those of the configuration, for what is asked about. A topic that
-// is asked about takes the one that keeps commits with it, as a commit in a
-// transaction that has not ended shows there.
+// options returns the collector options for the selected names. A topic selection also
+// includes __consumer_offsets, where pending offset commits show.
 func (d Diagnosis) options(c config.Config) collector.Options {
 	options := collectorOptions(c)
 	options.Policy.HeldAfter, options.Policy.FetchEarly = options.LookUpAfter, true
@@ -150,7 +147,7 @@ func among(names []string, filter func(string) bool) func(string) bool {
 	return func(name string) bool { return slices.Contains(names, name) && (filter == nil || filter(name)) }
 }
 
-// checkIDs tells the watch which of the requested transactional IDs do not exist.
+// checkIDs reports to the watch the requested transactional IDs that do not exist.
 func (d Diagnosis) checkIDs(ctx context.Context, c config.Config, watch *diagnose.Watch) error {
 	if len(d.TransactionalIDs) == 0 || watch.Report().Cluster.Brokers == 0 {
 		return nil

@@ -13,7 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// collectorOptions are what the configuration says about reading the cluster.
+// collectorOptions maps the configuration to the collector's options.
 func collectorOptions(c config.Config) collector.Options {
 	options := collector.Options{
 		Period:         c.Sweep.Interval,
@@ -68,7 +68,7 @@ func collectorOptions(c config.Config) collector.Options {
 			options.Disabled = append(options.Disabled, each.name)
 		}
 	}
-	// What is said of the whole cluster is for others to say.
+	// A scoped exporter leaves cluster-wide data to a standalone one.
 	others := []collector.Collector{collector.Audits}
 	switch c.Scope.Kind {
 	case config.ScopeAll:
@@ -90,8 +90,8 @@ func collectorOptions(c config.Config) collector.Options {
 	return options
 }
 
-// assigned says which members a scope tells. Brokers show where a member
-// connects from with a slash before it, and IPv6 addresses in their long form.
+// assigned returns the member filter of a scope. Brokers report a member's host with a
+// leading slash, and IPv6 addresses in their long form.
 func assigned(s config.Scope) func(lag.Member) bool {
 	host := net.ParseIP(s.Host)
 	return func(m lag.Member) bool {
@@ -100,8 +100,8 @@ func assigned(s config.Scope) func(lag.Member) bool {
 	}
 }
 
-// matcher is a filter as the collector takes it: nil for one that picks all,
-// which then need not be asked.
+// matcher converts a filter for the collector. It returns nil if the filter selects
+// all.
 func matcher(f config.Filter) func(string) bool {
 	if f.All() {
 		return nil
@@ -109,7 +109,7 @@ func matcher(f config.Filter) func(string) bool {
 	return f.Match
 }
 
-// expositionOptions are what the configuration says about the page.
+// expositionOptions maps the configuration to the metrics options.
 func expositionOptions(c config.Config) metrics.Options {
 	options := collectorOptions(c)
 	var without []string
@@ -140,8 +140,7 @@ func expositionOptions(c config.Config) metrics.Options {
 	}
 }
 
-// diagnoseOptions are what the configuration, and who the client is, say of
-// reports.
+// diagnoseOptions maps the configuration and the client's principal to report options.
 func diagnoseOptions(c config.Config, kafka *collector.Kafka) diagnose.Options {
 	return diagnose.Options{
 		Bootstrap: strings.Join(c.Kafka.Brokers, ","), Principal: kafka.Principal, CommandConfig: commandConfig(c.Kafka),

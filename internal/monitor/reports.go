@@ -9,23 +9,22 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// reports makes the report of the last view, once it is asked for. It is safe for
-// concurrent use.
+// reports builds the report of the last view on demand. It is safe for concurrent use.
 type reports struct {
 	mu    sync.Mutex
 	watch *diagnose.Watch
 	seen  bool
-	last  *diagnose.Report // of the last view; nil until it is asked for
+	last  *diagnose.Report // nil until the last view's report is requested
 }
 
-// newReports returns one that has seen nothing yet.
+// newReports returns a reports without a view.
 func newReports(c config.Config, kafka *collector.Kafka) *reports {
 	o := diagnoseOptions(c, kafka)
 	o.Unending = true
 	return &reports{watch: diagnose.NewWatch(o)}
 }
 
-// see takes the view of the next sweep.
+// see records the view of the next sweep.
 func (r *reports) see(view *lag.View) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -33,7 +32,7 @@ func (r *reports) see(view *lag.View) {
 	r.seen, r.last = true, nil
 }
 
-// report is what there is to say of the last view; nil before the first.
+// report returns the report of the last view, or nil before the first.
 func (r *reports) report() *diagnose.Report {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -75,8 +75,8 @@ func byName(entries []string) map[string]string {
 	return values
 }
 
-// NewKafka returns a client of the configured cluster. It does not connect. What
-// an operator should know of how it does goes to warn.
+// NewKafka returns a client of the configured cluster. It does not connect. warn
+// receives connection warnings.
 func NewKafka(c config.Config, warn func(message string)) (*collector.Kafka, error) {
 	connector, err := NewConnector(c, warn)
 	if err != nil {

@@ -11,17 +11,17 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// sweepLog logs how sweeps fare: once when that changes, not at each sweep.
+// sweepLog logs the result of a sweep when it differs from the previous one.
 type sweepLog struct {
 	logger    zerolog.Logger
 	last      string // see sweepState
 	unmatched []lag.Unmatched
 }
 
-// shownMisses is how many of the things that a sweep missed are logged.
-const shownMisses = 5
+// maxLoggedErrors limits the collection errors in one log line.
+const maxLoggedErrors = 5
 
-// observe takes the next view.
+// observe logs the next view, if its result has changed.
 func (l *sweepLog) observe(view *lag.View) {
 	l.warnUnmatched(view)
 	state := sweepState(view)
@@ -33,8 +33,8 @@ func (l *sweepLog) observe(view *lag.View) {
 	case view.Failure != "":
 		l.logger.Error().Str("reason", view.FailureLine()).Msg(view.FailureTitle())
 	case !view.Complete():
-		missed := make([]string, 0, shownMisses)
-		for _, m := range view.Missed[:min(len(view.Missed), shownMisses)] {
+		missed := make([]string, 0, maxLoggedErrors)
+		for _, m := range view.Missed[:min(len(view.Missed), maxLoggedErrors)] {
 			text := fmt.Sprintf("%s: %s", m.Subject, m.Kind)
 			if m.Detail != "" {
 				text += " (" + m.Detail + ")"
@@ -64,9 +64,8 @@ func (l *sweepLog) warnUnmatched(view *lag.View) {
 	}
 }
 
-// sweepState is equal for views that need no second line: how many things of a
-// kind are missing may change, what is missing may not. That a broker is there
-// and refuses the exporter is worth a line after one that nobody was there.
+// sweepState is equal for views that need no new log line. It ignores error counts. It
+// distinguishes an unreachable broker from one that rejects the exporter.
 func sweepState(view *lag.View) string {
 	if view.Failure != "" {
 		if slices.ContainsFunc(view.Missed, func(m lag.Miss) bool { return m.Kind == lag.MissTLS || m.Kind == lag.MissAuthentication }) {
@@ -79,5 +78,5 @@ func sweepState(view *lag.View) string {
 		missing[i] = string(m.Kind) + " " + m.Subject
 	}
 	slices.Sort(missing)
-	return "read but for: " + strings.Join(missing, ", ")
+	return "incomplete: " + strings.Join(missing, ", ")
 }

@@ -34,8 +34,7 @@ type clusterFlags struct {
 	vendor     string
 }
 
-// maxBrokers is how many brokers one process may be asked for: as many as
-// scenarios have letters for.
+// maxBrokers is the number of letters with which scenarios name brokers.
 const maxBrokers = 26
 
 func addClusterFlags(command *kingpin.CmdClause) *clusterFlags {
@@ -52,14 +51,14 @@ func addPropertyFlags(command *kingpin.CmdClause, f *clusterFlags) {
 	command.Flag("property", "Broker property that overrides the file. May be repeated.").PlaceHolder("NAME=VALUE").StringsVar(&f.properties)
 }
 
-// addOfferFlags adds what decides which versions and features clients find. The demo
-// has none of it: its story needs what some of these lack.
-func addOfferFlags(command *kingpin.CmdClause, f *clusterFlags) {
+// addVersionFlags adds the flags for API versions and features. The demo omits them,
+// because its workload needs the defaults.
+func addVersionFlags(command *kingpin.CmdClause, f *clusterFlags) {
 	command.Flag("feature", "Finalized feature level, such as transaction.version=1. Level 0 disables the feature. May be repeated.").PlaceHolder("NAME=LEVEL").StringsVar(&f.features)
 	cli.ChoiceFlag(command, "vendor", "Product whose API versions the brokers offer: "+strings.Join(simbroker.Vendors(), ", ")+". Default: those of Kafka 4.3.", &f.vendor, simbroker.Vendors()...)
 }
 
-// ownFeatures are those of the flags.
+// ownFeatures parses the --feature flags.
 func (f *clusterFlags) ownFeatures() (map[string]int16, error) {
 	levels := map[string]int16{}
 	for _, text := range f.features {
@@ -75,14 +74,14 @@ func (f *clusterFlags) ownFeatures() (map[string]int16, error) {
 	return levels, nil
 }
 
-// clusterSettings are what the flags say.
+// clusterSettings are the parsed cluster flags.
 type clusterSettings struct {
 	cluster  simbroker.Config
 	scenario *scenario.Scenario // nil if none was given
 }
 
-// settings reads and checks what the flags name. Properties are laid over
-// defaults in this order: the scenario's, the file's, the flags'.
+// settings reads and validates the flags. Properties override the defaults in this
+// order: scenario, file, flags.
 func (f *clusterFlags) settings(defaults map[string]string) (clusterSettings, error) {
 	s := clusterSettings{}
 	properties := maps.Clone(defaults)
@@ -126,7 +125,7 @@ func (f *clusterFlags) settings(defaults map[string]string) (clusterSettings, er
 	return s, nil
 }
 
-// ownProperties are those of the file and of the flags.
+// ownProperties returns the properties of the file and the flags.
 func (f *clusterFlags) ownProperties() (property.Values, error) {
 	var settings []property.Setting
 	if f.file != "" {
@@ -141,7 +140,7 @@ func (f *clusterFlags) ownProperties() (property.Values, error) {
 	for _, text := range f.properties {
 		setting, err := property.ParseAssignment(text)
 		if err != nil {
-			return nil, config.OnCommandLine("--property", text, "is no property ("+err.Error()+"); write NAME=VALUE")
+			return nil, config.OnCommandLine("--property", text, "is not a property ("+err.Error()+"); write NAME=VALUE")
 		}
 		settings = append(settings, setting)
 	}
@@ -153,9 +152,8 @@ func (f *clusterFlags) ownProperties() (property.Values, error) {
 	return values, err
 }
 
-// play plays a scenario on a running cluster and prints its text with the
-// outputs that came, step by step. That an output is not the expected one is an
-// error, once all is played.
+// play runs a scenario on a running cluster and prints each step with its actual
+// output. It returns an error at the end if any output was unexpected.
 func play(ctx context.Context, p *cli.Process, s *scenario.Scenario, cluster *simbroker.Cluster, features map[string]int16) error {
 	stage, release, err := overTCP(ctx, cluster)
 	if err != nil {
@@ -166,8 +164,7 @@ func play(ctx context.Context, p *cli.Process, s *scenario.Scenario, cluster *si
 	return err
 }
 
-// propertiesOf are the properties of a text. A simulated cluster for it was started
-// with them, or with what the flags put in their place.
+// propertiesOf returns a scenario's broker properties. Flags may override them.
 func propertiesOf(s *scenario.Scenario) map[string]string {
 	properties := map[string]string{}
 	for _, p := range s.Properties {
@@ -176,8 +173,8 @@ func propertiesOf(s *scenario.Scenario) map[string]string {
 	return properties
 }
 
-// overTCP is a simulated cluster for a scenario to play on over TCP. Where it has
-// a second listener, users log in there.
+// overTCP returns a TCP scenario target for a simulated cluster. Users authenticate at
+// its second listener, if it has one.
 func overTCP(ctx context.Context, cluster *simbroker.Cluster) (stage scenario.Cluster, release func(), err error) {
 	if listeners := cluster.Listeners(); len(listeners) > 1 {
 		secured, err := simulated.DialSecured(ctx, cluster, listeners[1])
@@ -193,7 +190,7 @@ func overTCP(ctx context.Context, cluster *simbroker.Cluster) (stage scenario.Cl
 	return network, network.Close, nil
 }
 
-// playOn plays a scenario on a cluster, as play does.
+// playOn is play for any scenario target.
 func playOn(ctx context.Context, p *cli.Process, s *scenario.Scenario, stage scenario.Cluster, opts scenario.Options) (*scenario.Result, error) {
 	opts.Observe = func(r scenario.StepResult) { fmt.Fprintln(p.Stdout, r) }
 	result, err := s.Run(ctx, stage, opts)

@@ -25,17 +25,17 @@ import (
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
-// demoFlags are what can be chosen for a demo besides its cluster.
+// demoFlags are the flags of demo other than the cluster's.
 type demoFlags struct {
 	settings *config.Flags
 	length   time.Duration
 }
 
-// demoAddress is where the demo's pages are, or on a port that the system
-// chooses if another program is there.
+// demoAddress is the default HTTP address. If it is in use, the system chooses a port.
 const demoAddress = "127.0.0.1:10308"
 
-// Demo adds the exporter on a simulated cluster with a storyline.
+// Demo adds the command that runs the exporter on a simulated cluster with a demo
+// workload.
 func Demo(root *kingpin.Application, p *cli.Process) {
 	command := root.Command("demo", "Monitor a built-in simulated cluster with typical incidents. Needs no Kafka.")
 	cluster := addClusterFlags(command)
@@ -58,8 +58,8 @@ func Demo(root *kingpin.Application, p *cli.Process) {
 	})
 }
 
-// config is the exporter's configuration, but for the brokers' addresses, which
-// are not known yet.
+// config returns the exporter's configuration without broker addresses, which are not
+// known yet.
 func (f *demoFlags) config() (config.Config, error) {
 	loaded, err := config.Load(config.Sources{Flags: f.settings, Environment: []string{
 		"LSO_EXPORTER_KAFKA_BROKERS=127.0.0.1:9092",
@@ -67,7 +67,7 @@ func (f *demoFlags) config() (config.Config, error) {
 		"LSO_EXPORTER_LOG_LEVEL=error",
 		"LSO_EXPORTER_SWEEP_INTERVAL=1s",
 		"LSO_EXPORTER_WEB_LISTEN_ADDRESS=" + demoAddress,
-		"LSO_EXPORTER_GROUPS_STILL_AFTER=15s", // the storyline is a quick one
+		"LSO_EXPORTER_GROUPS_STILL_AFTER=15s", // the demo is short
 		"LSO_EXPORTER_TRANSACTIONS_LOOK_UP_AFTER=5s",
 		"LSO_EXPORTER_COLLECTORS_TXNLOG=true",
 	}})
@@ -75,13 +75,13 @@ func (f *demoFlags) config() (config.Config, error) {
 		return config.Config{}, err
 	}
 	c, err := loaded.Validated()
-	// Here no other cluster's coordinators are asked, and a minute is long.
+	// The default of a minute is too slow for a demo, and no real coordinator is loaded.
 	c.Transactions.CensusInterval = 5 * time.Second
 	return c, err
 }
 
-// runDemo runs cluster, storyline and exporter until the process is told to stop
-// or the time is over.
+// runDemo runs the cluster, the workload and the exporter until it is interrupted or
+// --for has elapsed.
 func runDemo(p *cli.Process, s clusterSettings, c config.Config, flags *demoFlags) (err error) {
 	ctx := p.Stop
 	if flags.length > 0 {
@@ -139,7 +139,7 @@ func runDemo(p *cli.Process, s clusterSettings, c config.Config, flags *demoFlag
 	return errors.Join(err, untold, unshown)
 }
 
-// listenForDemo listens on addresses, or near the usual one if that is taken.
+// listenForDemo listens on the addresses, with a fallback if demoAddress is in use.
 func listenForDemo(addresses []string) ([]net.Listener, error) {
 	listeners, err := web.Listen(addresses)
 	if err != nil && slices.Equal(addresses, []string{demoAddress}) {
@@ -148,14 +148,14 @@ func listenForDemo(addresses []string) ([]net.Listener, error) {
 	return listeners, err
 }
 
-// demoHeader says where things are and what there is to see.
-func demoHeader(pages net.Addr, bootstrap []string, told bool) demo.Header {
+// demoHeader returns the demo's addresses and description.
+func demoHeader(pages net.Addr, bootstrap []string, withStory bool) demo.Header {
 	header := demo.Header{Where: []string{
 		fmt.Sprintf("status   http://%s/", pages),
 		fmt.Sprintf("metrics  http://%s/metrics", pages),
 		"brokers  " + strings.Join(bootstrap, ","),
 	}}
-	if told {
+	if withStory {
 		for _, c := range storyline.Chapters {
 			header.Story = append(header.Story, fmt.Sprintf("%-9s %s", c.Topic, c.Text))
 		}
@@ -163,8 +163,8 @@ func demoHeader(pages net.Addr, bootstrap []string, told bool) demo.Header {
 	return header
 }
 
-// terminalSize returns what tells the size of a terminal, 0 where it is not
-// known; nil if w is none.
+// terminalSize returns a function for the terminal's size, which is 0 if unknown. It
+// returns nil if w is not a terminal.
 func terminalSize(w io.Writer) func() (width, height int) {
 	if !cli.IsTerminal(w) {
 		return nil

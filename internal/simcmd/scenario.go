@@ -25,8 +25,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
 )
 
-// Scenario adds the commands for texts in the language of
-// docs/simulator/scenarios.md.
+// Scenario adds the commands for scenario files (docs/simulator/scenarios.md).
 func Scenario(root *kingpin.Application, p *cli.Process) {
 	parent := root.Command("scenario", "Run or format scenario files (docs/simulator/scenarios.md).")
 
@@ -36,11 +35,11 @@ func Scenario(root *kingpin.Application, p *cli.Process) {
 		if err := flags.check(); err != nil {
 			return cli.Usage(err)
 		}
-		texts, err := readTexts(flags.files)
+		texts, err := readScenarios(flags.files)
 		if err != nil {
 			return err
 		}
-		if err := flags.checkTexts(texts); err != nil {
+		if err := flags.checkFiles(texts); err != nil {
 			return cli.Usage(err)
 		}
 		warnUnknownProperties(p, texts, flags)
@@ -55,7 +54,7 @@ func Scenario(root *kingpin.Application, p *cli.Process) {
 	})
 }
 
-// scenarioFlags are what can be chosen for playing scenarios.
+// scenarioFlags are the flags of "scenario run".
 type scenarioFlags struct {
 	cluster    *clusterFlags
 	features   map[string]int16 // --feature
@@ -67,8 +66,8 @@ type scenarioFlags struct {
 	existing   map[string]string // --property and --server.properties
 }
 
-// settleFor is how long an output must stay the same to be the one that --update
-// writes behind an await without one.
+// settleFor is how long an output must be stable before --update records it for an
+// await without an expected output.
 const settleFor = time.Second
 
 func addScenarioFlags(command *kingpin.CmdClause) *scenarioFlags {
@@ -76,7 +75,7 @@ func addScenarioFlags(command *kingpin.CmdClause) *scenarioFlags {
 	command.Arg("file", "Scenarios.").Required().StringsVar(&f.files)
 	cli.NumberFlag(command, "brokers", "Minimum number of simulated brokers, 1 to 26. Default: as the scenario requires.", &f.cluster.brokers, 1, maxBrokers)
 	addPropertyFlags(command, f.cluster)
-	addOfferFlags(command, f.cluster)
+	addVersionFlags(command, f.cluster)
 	command.Flag("tcp", "Run the simulator over TCP in real time, instead of in process with a simulated clock.").BoolVar(&f.overTCP)
 	f.connection = config.AddFlagsOf(command, map[string]string{
 		"kafka.brokers":        "Bootstrap servers of a running cluster to use instead of the simulator. It must have the given broker properties. Alias: --bootstrap-server.",
@@ -87,13 +86,13 @@ func addScenarioFlags(command *kingpin.CmdClause) *scenarioFlags {
 	return f
 }
 
-// check finds flags that exclude each other, and reads the properties.
+// check rejects conflicting flags and reads the properties.
 func (f *scenarioFlags) check() (err error) {
 	switch {
 	case f.overTCP && f.connection.Given():
 		return errors.New("command line: --tcp is for a simulated cluster; remove it or --kafka.brokers")
 	case f.control != "" && !f.connection.Given():
-		return config.OnCommandLine("--control.url", f.control, "is for a cluster that runs; write its addresses as --kafka.brokers")
+		return config.OnCommandLine("--control.url", f.control, "needs a running cluster; set --kafka.brokers")
 	case f.connection.Given() && len(f.cluster.features) > 0:
 		return config.OnCommandLine("--feature", strings.Join(f.cluster.features, " "), "is for a simulated cluster; remove it or --kafka.brokers")
 	case f.connection.Given() && f.cluster.vendor != "":
@@ -106,9 +105,9 @@ func (f *scenarioFlags) check() (err error) {
 	return err
 }
 
-// checkTexts finds what is wrong with a text for a simulated cluster, or in its
-// faults if the cluster runs elsewhere, which knows best what else it takes.
-func (f *scenarioFlags) checkTexts(texts []text) error {
+// checkFiles validates scenarios for the simulator. For a running cluster it checks
+// only their faults and leaves the rest to that cluster.
+func (f *scenarioFlags) checkFiles(texts []scenarioFile) error {
 	for _, t := range texts {
 		var err error
 		if !f.connection.Given() {
@@ -123,9 +122,9 @@ func (f *scenarioFlags) checkTexts(texts []text) error {
 	return nil
 }
 
-// warnUnknownProperties names the properties of flags and texts that Kafka does not
-// know. They are no mistake, as a broker starts with them.
-func warnUnknownProperties(p *cli.Process, texts []text, f *scenarioFlags) {
+// warnUnknownProperties warns about properties that Kafka does not know. They are not
+// errors, because a broker starts with them.
+func warnUnknownProperties(p *cli.Process, texts []scenarioFile, f *scenarioFlags) {
 	tell := func(at, name string) {
 		if !property.Known(name) {
 			fmt.Fprintf(p.Stderr, "%s: property %s is not known to Kafka and has no effect\n", at, name)
@@ -134,7 +133,7 @@ func warnUnknownProperties(p *cli.Process, texts []text, f *scenarioFlags) {
 	for _, name := range slices.Sorted(maps.Keys(f.existing)) {
 		at := f.cluster.file
 		if slices.ContainsFunc(f.cluster.properties, func(text string) bool {
-			setting, _ := property.ParseAssignment(text) // check has read it
+			setting, _ := property.ParseAssignment(text) // already validated by check
 			return setting.Name == name
 		}) {
 			at = "command line"
@@ -148,13 +147,13 @@ func warnUnknownProperties(p *cli.Process, texts []text, f *scenarioFlags) {
 	}
 }
 
-// text is a scenario with the file that it came from.
-type text struct {
+// scenarioFile is a scenario with its file name.
+type scenarioFile struct {
 	file string
 	*scenario.Scenario
 }
 
-func readTexts(files []string) (texts []text, err error) {
+func readScenarios(files []string) (texts []scenarioFile, err error) {
 	for _, file := range files {
 		content, err := readText(file)
 		if err != nil {
@@ -164,7 +163,7 @@ func readTexts(files []string) (texts []text, err error) {
 		if err != nil {
 			return nil, err
 		}
-		texts = append(texts, text{file, s})
+		texts = append(texts, scenarioFile{file, s})
 	}
 	return texts, nil
 }
@@ -192,7 +191,7 @@ func readText(file string) (string, error) {
 	return string(input.Text(content)), nil
 }
 
-// inFile has a mistake in a text name the whole file.
+// inFile adds the file's full path to a scenario error.
 func inFile(file string, err error) error {
 	var mistake *scenario.SyntaxError
 	if !errors.As(err, &mistake) {
@@ -202,9 +201,9 @@ func inFile(file string, err error) error {
 	return err
 }
 
-// runScenarios plays each text and says at the end how many gave their outputs.
-// What differs, and why a text could not be played, is told as it comes.
-func runScenarios(p *cli.Process, texts []text, f *scenarioFlags) error {
+// runScenarios runs each scenario and prints a summary. It reports differences and
+// errors as they occur.
+func runScenarios(p *cli.Process, texts []scenarioFile, f *scenarioFlags) error {
 	stage, release, err := f.running(p)
 	if err != nil {
 		return cli.Failed(err)
@@ -219,14 +218,14 @@ func runScenarios(p *cli.Process, texts []text, f *scenarioFlags) error {
 		}
 		good++
 	}
-	fmt.Fprintf(p.Stdout, "# %d of %d scenarios gave their outputs\n", good, len(texts))
+	fmt.Fprintf(p.Stdout, "# %d of %d scenarios passed\n", good, len(texts))
 	if good < len(texts) {
 		return cli.ExitStatus(cli.ExitFailed)
 	}
 	return nil
 }
 
-// running is the cluster that the flags name, nil if none.
+// running returns the cluster that the flags name, or nil.
 func (f *scenarioFlags) running(p *cli.Process) (stage scenario.Cluster, release func(), err error) {
 	if !f.connection.Given() {
 		return nil, func() {}, nil
@@ -258,8 +257,8 @@ func (f *scenarioFlags) running(p *cli.Process) (stage scenario.Cluster, release
 	return network, func() { network.Close(); connector.Close() }, nil
 }
 
-// runScenario plays one text, on a cluster of its own if there is none yet.
-func runScenario(p *cli.Process, t text, stage scenario.Cluster, f *scenarioFlags) (err error) {
+// runScenario runs one scenario. Without a stage it starts a simulated cluster.
+func runScenario(p *cli.Process, t scenarioFile, stage scenario.Cluster, f *scenarioFlags) (err error) {
 	opts := scenario.Options{Given: f.existing, Features: f.features}
 	if f.update {
 		opts.Settle = settleFor
@@ -289,8 +288,7 @@ func runScenario(p *cli.Process, t text, stage scenario.Cluster, f *scenarioFlag
 	return err
 }
 
-// simulated starts a cluster for a text: what the text names, and over it what the
-// flags do.
+// simulated starts a cluster with a scenario's settings. Flags override them.
 func (f *scenarioFlags) simulated(s *scenario.Scenario) (*simbroker.Cluster, error) {
 	settings, err := simulated.Config(s)
 	if err != nil {
@@ -311,8 +309,8 @@ func (f *scenarioFlags) simulated(s *scenario.Scenario) (*simbroker.Cluster, err
 // simulatedStart is when simulated time begins.
 var simulatedStart = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// formatScenarios writes each file in its canonical form and names those that
-// were in another one; with check it names them only.
+// formatScenarios rewrites files in canonical form and lists those that changed. With
+// check it only lists them.
 func formatScenarios(p *cli.Process, files []string, check bool) error {
 	different := false
 	for _, file := range files {
@@ -342,7 +340,7 @@ func formatScenarios(p *cli.Process, files []string, check bool) error {
 	return nil
 }
 
-// filePermissions are those that a file has.
+// filePermissions returns a file's permission bits.
 func filePermissions(file string) fs.FileMode {
 	info, err := os.Stat(file)
 	if err != nil {

@@ -21,11 +21,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 
-// Sim adds the simulated cluster without an exporter, for other clients.
+// Sim adds the command that runs a simulated cluster without an exporter.
 func Sim(root *kingpin.Application, p *cli.Process) {
 	command := root.Command("sim", "Run a simulated Kafka cluster. The first line of output lists its bootstrap servers.")
 	flags := addClusterFlags(command)
-	addOfferFlags(command, flags)
+	addVersionFlags(command, flags)
 	var controlAddress string
 	cli.AddressFlag(command, "control.listen-address", "Loopback address of the control API (docs/simulator/overview.md). Default: disabled.", &controlAddress)
 	users := command.Flag("add-scram", "A SCRAM user, as kafka-storage.sh takes it. May be repeated.").
@@ -42,12 +42,12 @@ func Sim(root *kingpin.Application, p *cli.Process) {
 			}
 			s.cluster.Users = append(s.cluster.Users, user)
 		}
-		s.cluster.Seed = rand.Uint64() // each is a cluster of its own, with its own ids
+		s.cluster.Seed = rand.Uint64() // each run gets its own cluster and topic IDs
 		return cli.Failed(runSim(p, s, controlAddress))
 	})
 }
 
-// runSim runs a cluster until the process is told to stop.
+// runSim runs a cluster until p.Stop is done.
 func runSim(p *cli.Process, s clusterSettings, controlAddress string) error {
 	logger := app.NewLogger(p.Stderr, config.Log{Level: "info", Format: "text"})
 	var surface net.Listener
@@ -55,7 +55,7 @@ func runSim(p *cli.Process, s clusterSettings, controlAddress string) error {
 		var err error
 		switch surface, err = control.Listen(controlAddress); {
 		case errors.Is(err, control.ErrNotLoopback):
-			return cli.Usage(config.OnCommandLine("--control.listen-address", controlAddress, "is not a loopback address, and anybody could use what has no authentication; write 127.0.0.1, [::1] or localhost"))
+			return cli.Usage(config.OnCommandLine("--control.listen-address", controlAddress, "is not a loopback address, and the control API has no authentication; write 127.0.0.1, [::1] or localhost"))
 		case err != nil:
 			return err
 		}
@@ -71,11 +71,11 @@ func runSim(p *cli.Process, s clusterSettings, controlAddress string) error {
 		fmt.Fprintf(p.Stdout, "listener %s on %s\n", listener, strings.Join(cluster.BootstrapOf(listener), ","))
 	}
 	if surface != nil {
-		fmt.Fprintf(p.Stdout, "control surface on http://%s\n", surface.Addr())
+		fmt.Fprintf(p.Stdout, "control API on http://%s\n", surface.Addr())
 		server := &http.Server{Handler: control.Handler(cluster), BaseContext: func(net.Listener) context.Context { return p.Stop }}
 		go func() {
 			if err := server.Serve(surface); !errors.Is(err, http.ErrServerClosed) {
-				logger.Error().Err(err).Msg("control surface")
+				logger.Error().Err(err).Msg("control API failed")
 			}
 		}()
 		defer server.Close()

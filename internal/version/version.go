@@ -14,8 +14,8 @@ import (
 // the same version as its image and charts.
 var release string
 
-// Build returns what the Go tool recorded of this build: the module's version (a
-// tag, or a pseudo-version from the commit) and the commit.
+// Build returns the module version and commit that the Go tool recorded. The version is
+// a tag or a pseudo-version.
 func Build() metrics.Build {
 	build := metrics.Build{GoVersion: runtime.Version()}
 	info, ok := debug.ReadBuildInfo()

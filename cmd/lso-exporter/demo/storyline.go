@@ -1,6 +1,5 @@
-// Package demo plays the storyline on a simulated cluster, in which everything
-// that the exporter tells apart happens within a minute or two, and shows it as
-// a table.
+// Package demo runs a workload on a simulated cluster and shows the exporter's views as
+// a table. Every kind of incident occurs within a minute or two.
 package demo
 
 import (
@@ -19,11 +18,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/workload"
 )
 
-// Play tells the storyline on a cluster until ctx is done. What goes wrong at
-// its beginning is returned; applications live through what happens later.
+// Play runs the demo workload until ctx is done. It returns setup errors. The
+// applications tolerate later errors.
 func Play(ctx context.Context, cluster *simbroker.Cluster) error {
 	brokers := len(cluster.Brokers())
-	s := story{Story: storyline.Of(brokers, cluster.Bootstrap()), cluster: cluster}
+	s := script{Story: storyline.Of(brokers, cluster.Bootstrap()), cluster: cluster}
 	if err := s.createTopics(ctx); ctx.Err() != nil {
 		return nil
 	} else if err != nil {
@@ -62,13 +61,13 @@ func Play(ctx context.Context, cluster *simbroker.Cluster) error {
 	}
 }
 
-// story is the storyline on one cluster.
-type story struct {
+// script is the demo workload on one cluster.
+type script struct {
 	storyline.Story
 	cluster *simbroker.Cluster
 }
 
-func (s story) createTopics(ctx context.Context) error {
+func (s script) createTopics(ctx context.Context) error {
 	cl, err := kgo.NewClient(kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.ClientID("demo"))
 	if err != nil {
 		return err
@@ -83,8 +82,8 @@ func (s story) createTopics(ctx context.Context) error {
 	return nil
 }
 
-// applications are those that do the same all the time.
-func (s story) applications() []workload.App {
+// applications returns the applications with a steady workload.
+func (s script) applications() []workload.App {
 	apps := []workload.App{s.Invoicing, s.Mailer}
 	for _, p := range s.Producers {
 		apps = append(apps, p)
@@ -95,9 +94,8 @@ func (s story) applications() []workload.App {
 	return apps
 }
 
-// hang makes the transaction in ledger that nobody will end, once bookkeeping
-// has had something to read and commit.
-func (s story) hang(ctx context.Context) error {
+// hang creates a hanging transaction in ledger, after group bookkeeping has committed.
+func (s script) hang(ctx context.Context) error {
 	if !wait(ctx, s.Readable) {
 		return nil
 	}
@@ -105,17 +103,16 @@ func (s story) hang(ctx context.Context) error {
 	return workload.Hang(ctx, s.cluster.Bootstrap(), h.Topic, h.Partition, h.TransactionalID, h.Records)
 }
 
-// leave leaves transactions open in shipments, once dispatch has had something to
-// read and commit.
-func (s story) leave(ctx context.Context) error {
+// leave leaves transactions open in shipments, after group dispatch has committed.
+func (s script) leave(ctx context.Context) error {
 	if !wait(ctx, s.Readable) {
 		return nil
 	}
 	return s.CarrierSync.Run(ctx)
 }
 
-// settle has group settlement slow for a while, then fast.
-func (s story) settle(ctx context.Context) error {
+// settle makes group settlement slow for a while, then fast.
+func (s script) settle(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := during(ctx, s.Settlement.SlowFor, s.Settlement.Slow.Run); err != nil {
 			return err
@@ -127,8 +124,8 @@ func (s story) settle(ctx context.Context) error {
 	return nil
 }
 
-// stick has group refunds commit a little, and then stand still over one record.
-func (s story) stick(ctx context.Context) error {
+// stick makes group refunds commit a few offsets and then stop at one record.
+func (s script) stick(ctx context.Context) error {
 	group := s.Refunds.Reading
 	if err := during(ctx, s.Refunds.ReadingFor, group.Run); err != nil {
 		return err
@@ -137,16 +134,16 @@ func (s story) stick(ctx context.Context) error {
 	return group.Run(ctx)
 }
 
-// holdFollower keeps audit's followers from fetching now and then.
-func (s story) holdFollower(ctx context.Context) error {
+// holdFollower periodically stops the followers of audit from fetching.
+func (s script) holdFollower(ctx context.Context) error {
 	for {
 		if !wait(ctx, s.Held.Fetching) {
 			return nil
 		}
 		remove := s.cluster.Install(simbroker.HoldFetches{Topic: s.Held.Topic})
-		goesOn := wait(ctx, s.Held.Standing)
+		notableState := wait(ctx, s.Held.Standing)
 		remove()
-		if !goesOn {
+		if !notableState {
 			return nil
 		}
 	}
@@ -159,7 +156,7 @@ func during(ctx context.Context, d time.Duration, f func(context.Context) error)
 	return f(ctx)
 }
 
-// wait waits for d, or until ctx is done; it reports whether d is over.
+// wait waits for d, or until ctx is done. It reports whether d elapsed.
 func wait(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()

@@ -13,31 +13,30 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Table shows views to a person: on a terminal one table that is drawn over and
-// over and fits into it, elsewhere one plain line for each row whose state has
-// changed.
+// Table displays views. On a terminal it redraws one table that fits the screen.
+// Otherwise it prints one line for each row whose state has changed.
 type Table struct {
 	out    io.Writer
-	size   func() (width, height int) // nil if this is no terminal
+	size   func() (width, height int) // nil if out is not a terminal
 	header Header
 	drawn  bool              // something is on the screen
-	before map[string]string // states of rows in the view before, by name
-	shown  map[string]string // as they were printed last
+	before map[string]string // row states in the previous view, by name
+	shown  map[string]string // row states as last printed
 }
 
-// Header is what stands above the table on a terminal.
+// Header is the text above the table on a terminal.
 type Header struct {
-	Where []string // where things are; the first line is always there
-	Story []string // what there is to see, if there is room
+	Where []string // addresses; the first line is always shown
+	Story []string // a description of the demo, shown if it fits
 }
 
-// NewTable returns a table on out. size is the size of the terminal that out is,
-// in characters, 0 for what is not known; nil if it is none.
+// NewTable returns a table that writes to out. size returns the terminal's size in
+// characters, or 0 if unknown. It is nil if out is not a terminal.
 func NewTable(out io.Writer, size func() (width, height int), header Header) *Table {
 	return &Table{out: out, size: size, header: header, before: map[string]string{}, shown: map[string]string{}}
 }
 
-// Show shows a view. An error of the writer is returned.
+// Show displays a view. It returns the writer's error.
 func (t *Table) Show(v *lag.View) error {
 	partitions, groups := partitionRows(v), groupRows(v)
 	if t.size != nil {
@@ -46,19 +45,18 @@ func (t *Table) Show(v *lag.View) error {
 	return t.print(v, append(partitions, groups...))
 }
 
-// row is one line of the table: what it is about, and its columns.
+// row is one line of the table.
 type row struct {
 	name  string
 	cells []cell
-	// state is what the row says but for what changes all the time; empty if all
-	// is well.
+	// state summarizes the row without its changing numbers. It is empty if healthy.
 	state string
 }
 
-// cell is one column of a row; a value that is not known is empty.
+// cell is one column of a row. An unknown value is empty.
 type cell struct {
 	column, value string
-	wide          bool // left out where there is little room
+	wide          bool // omitted on a narrow terminal
 }
 
 func partitionRows(v *lag.View) []row {
@@ -84,8 +82,8 @@ func partitionRows(v *lag.View) []row {
 	return rows
 }
 
-// partitionState says in words what the offsets mean. state is that but for ages,
-// and for what comes and goes on every healthy partition with transactions.
+// partitionState describes the offsets. state omits ages and the brief stalls of
+// healthy transactional partitions.
 func partitionState(p *lag.PartitionView) (text, state string) {
 	switch {
 	case p.Leader == lag.NoBroker:
@@ -110,7 +108,7 @@ func partitionState(p *lag.PartitionView) (text, state string) {
 	return strings.Join(texts, ", "), state
 }
 
-// blocker names a transaction, with what is to be said of it.
+// blocker describes a blocking transaction.
 func blocker(b *lag.Blocker) string {
 	name := "a transaction"
 	if p, ok := b.Producer.Get(); ok {
@@ -131,7 +129,7 @@ func groupRows(v *lag.View) []row {
 	for _, g := range v.Groups {
 		for _, topic := range g.Topics {
 			rows = append(rows, row{
-				name: g.Name + " on " + topic.Topic, state: goesOn(topic.State),
+				name: g.Name + " on " + topic.Topic, state: notableState(topic.State),
 				cells: []cell{
 					{"LSO LAG", count(topic.LSOLag), false}, {"HWM LAG", count(topic.HWMLag), false}, {"WAITING", age(topic.HWMLagFor), false},
 					{"STATE", string(topic.State), false}, {"GROUP", groupState(g), true},
@@ -142,9 +140,8 @@ func groupRows(v *lag.View) []row {
 	return rows
 }
 
-// goesOn is a group's state, empty for those between which a group that reads
-// goes to and fro.
-func goesOn(state lag.GroupState) string {
+// notableState returns a group's state, or "" for the states of a healthy group.
+func notableState(state lag.GroupState) string {
 	switch state {
 	case lag.StateCaughtUp, lag.StateConsuming, lag.StateUndetermined:
 		return ""
@@ -164,7 +161,7 @@ func groupState(g lag.GroupView) string {
 	return fmt.Sprintf("%s, %d %s", g.State, members, noun)
 }
 
-// age is how long the next unread record has been there, to the second.
+// age formats a time lag, in whole seconds.
 func age(d lag.Optional[time.Duration]) string {
 	if v, ok := d.Get(); ok {
 		return v.Round(time.Second).String()
@@ -186,8 +183,7 @@ func count(c lag.Optional[lag.Count]) string {
 	return ""
 }
 
-// What a terminal understands (ECMA-48). Drawing over what is there, line by
-// line, does not flicker.
+// Terminal control sequences (ECMA-48). Overwriting line by line avoids flicker.
 const (
 	home        = "\x1b[H"
 	clearScreen = "\x1b[2J"
@@ -195,7 +191,7 @@ const (
 	clearBelow  = "\x1b[J"
 )
 
-// draw puts the whole table in the place of the one before.
+// draw replaces the table on the screen.
 func (t *Table) draw(v *lag.View, partitions, groups []row) error {
 	var screen bytes.Buffer
 	if !t.drawn {
@@ -212,11 +208,10 @@ func (t *Table) draw(v *lag.View, partitions, groups []row) error {
 	return err
 }
 
-// narrow is the width below which wide columns are left out.
+// narrow is the width below which wide columns are omitted.
 const narrow = 110
 
-// fit returns the lines of the table, with as much as there is room for: what is
-// held back and who does it stays longest.
+// fit returns the lines that fit the terminal. Blocked rows are dropped last.
 func (t *Table) fit(v *lag.View, partitions, groups []row, width, height int) []string {
 	sweep := fmt.Sprintf("%s  sweep of %v%s", v.Ended.Format(time.TimeOnly), v.Ended.Sub(v.Started).Round(100*time.Microsecond), missed(v))
 	wide := width == 0 || width >= narrow
@@ -228,7 +223,7 @@ func (t *Table) fit(v *lag.View, partitions, groups []row, width, height int) []
 		paragraphs(t.header.Where, []string{sweep}, all, group),
 		paragraphs(append(slices.Clone(first), sweep), all, group),
 	} {
-		// The cursor stands below the last line.
+		// The cursor needs one more line.
 		if height == 0 || len(lines) < height {
 			return lines
 		}
@@ -257,7 +252,7 @@ func paragraphs(parts ...[]string) []string {
 	return lines
 }
 
-// cut is a line as far as it fits.
+// cut truncates a line to a width.
 func cut(line string, width int) string {
 	runes := []rune(line)
 	if width == 0 || len(runes) <= width {
@@ -308,8 +303,8 @@ func columns(heading string, rows []row, wide bool) []string {
 	return lines
 }
 
-// print writes the rows that are there for the first time, those whose state has
-// changed and stayed so for two views, and those that are gone.
+// print writes new rows, removed rows, and rows whose state has changed and then stayed
+// the same for two views.
 func (t *Table) print(v *lag.View, rows []row) error {
 	var b strings.Builder
 	at := v.Ended.Format(time.TimeOnly)

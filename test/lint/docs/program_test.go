@@ -173,7 +173,7 @@ type process struct {
 }
 
 // serving is what says so: the exporter, the demo, the simulated cluster.
-var serving = regexp.MustCompile(`Listening on address=|^status +http|^control surface on`)
+var serving = regexp.MustCompile(`Listening on address=|^status +http|^control API on`)
 
 // start gives a command to a shell, in a folder with the program.
 func start(t *testing.T, folder, text string) *process {
@@ -267,7 +267,7 @@ func sit(t *testing.T) desk {
 		t.Fatal(err)
 	}
 	const sim = "lso-exporter sim --brokers 3 --control.listen-address 127.0.0.1:0"
-	says := regexp.MustCompile(`(?ms)^(127\.0\.0\.1:\d+,\S+)$.*^control surface on (\S+)$`)
+	says := regexp.MustCompile(`(?ms)^(127\.0\.0\.1:\d+,\S+)$.*^control API on (\S+)$`)
 	cluster := d.serve(t, sim, says)
 	d.cluster = cluster[1]
 	d.control = d.serve(t, sim, says)[2]
