@@ -1,7 +1,7 @@
-# What there is to run. "go test ./..." needs nothing but Go; what needs more has
-# a target of its own and says "not run" where that is missing.
+# "go test ./..." needs only Go. Tests that need more have their own targets, and
+# report "not run" if a requirement is missing.
 
-# Kafka is the version of the real Kafka that judges (Java 17 and Maven).
+# KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
 KAFKA ?= 4.3.1
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
@@ -14,10 +14,10 @@ help: ## Show this list.
 build: ## Build ./lso-exporter.
 	go build -trimpath -o lso-exporter ./cmd/lso-exporter
 
-test: ## Run the tests that need nothing but Go.
+test: ## Run the tests that need only Go.
 	go test ./...
 
-race: ## The same with the race detector.
+race: ## Run them with the race detector.
 	go test -race ./...
 
 lint: ## Check formatting, go vet and staticcheck.
@@ -25,9 +25,9 @@ lint: ## Check formatting, go vet and staticcheck.
 	go vet ./...
 	go run $(STATICCHECK) ./...
 
-generate: ## Make golden files and the generated parts of docs/ anew.
+generate: ## Regenerate golden files and the generated parts of docs/.
 	go test ./config ./metrics ./alerting ./dashboards/generate ./web -update
-	go test ./test/deploy -update # what the charts take over from these
+	go test ./test/deploy -update # the chart files derived from them
 
 kafka: ## Run the tests that need a real Kafka.
 	LSO_KAFKA=$(KAFKA) go test -p 1 -timeout 40m ./test/...
@@ -49,7 +49,7 @@ browser: ## Drive the status page in Chromium; needs Debian's chromium and npm.
 	modules=$$(mktemp -d) && trap 'rm -rf "$$modules"' EXIT && npm install --silent --prefix "$$modules" playwright-core@1.66.1 && \
 		NODE_PATH=$$modules/node_modules LSO_BROWSER=1 go test -count=1 -run Chromium ./web
 
-chart: ## Judge the charts by Helm and Kubernetes (a quarter of an hour to compile, once).
+chart: ## Validate the charts with Helm and Kubernetes (the first build takes 15 minutes).
 	cd test/deploy/chart && go test -timeout 60m ./...
 
 image: ## Build the image twice, compare, and run it; needs Linux, root and buildah.
@@ -62,11 +62,11 @@ bench-process: ## Measure whole processes for a quarter of an hour (Linux). Add 
 	go build -o dist/lso-exporter ./cmd/lso-exporter
 	go run ./test/bench/process $(ARGS)
 
-vuln: ## Look for known vulnerabilities in what is built.
+vuln: ## Check for known vulnerabilities.
 	go run $(GOVULNCHECK) ./...
 
-ci: ## Run what must pass before anything lands.
+ci: ## Run the checks required before a merge.
 	.ci/run
 
-judge: ## Run everything there is, without a limit of time.
+judge: ## Run all checks, without a time limit.
 	.ci/run --all

@@ -10,7 +10,7 @@ config:
   kafka:
     brokers: [kafka.example:9093]
     tls:
-      enabled: true   # by the CAs that the image holds
+      enabled: true   # verified with the image's CA certificates
     sasl:
       mechanism: OAUTHBEARER
       oauth:

@@ -1,5 +1,5 @@
-# A large cluster, watched by two exporters of one release: one for the topics and
-# groups of payments, one for all others.
+# Two exporters in one release share a large cluster: one monitors the topics and
+# groups of payments, and the other the rest.
 image:
   repository: registry.example/lso-exporter
 

@@ -22,7 +22,7 @@ secrets:
   # whole directory, which also holds the previous CA during a key replacement.
   cluster-ca:
     existingSecret: my-cluster-cluster-ca-cert
-  # Made by the user operator for the KafkaUser of the same name.
+  # The User Operator creates this Secret for the KafkaUser of the same name.
   user:
     existingSecret: lso-exporter
 

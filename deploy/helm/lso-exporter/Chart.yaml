@@ -1,6 +1,6 @@
 apiVersion: v2
 name: lso-exporter
-description: Watches the last stable offsets, high watermarks and consumer groups of Kafka clusters that use transactions
+description: Monitors the last stable offsets, high watermarks and consumer groups of Kafka clusters that use transactions
 type: application
 # Charts that depend on a copy of this directory name this version, so it does not
 # change. deploy/release/build gives the packaged chart the release's version.

@@ -136,7 +136,8 @@ podDisruptionBudget:
 
 serviceAccount:
   create: true
-  # Defaults to the release's name; the ServiceAccount to use where create is false.
+  # Default: the release name. If create is false, the existing ServiceAccount to
+  # use.
   name: ""
   annotations: {}
 
@@ -178,7 +179,7 @@ podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 affinity: {}
-# How the replicas of an exporter are spread; the label selector is the chart's.
+# Topology spread of an exporter's replicas. The chart sets the label selector.
 topologySpread:
   - topologyKey: kubernetes.io/hostname
     maxSkew: 1

@@ -343,7 +343,7 @@ func life(t *testing.T, d *desk) {
 	}
 	notes := d.must(t, ".", "helm install"+chart)
 	for _, part := range []string{
-		"watch-lso-exporter watches kafka-1:9092.", "kubectl --namespace life port-forward deployment/watch-lso-exporter 10308:10308 &",
+		"watch-lso-exporter monitors kafka-1:9092.", "kubectl --namespace life port-forward deployment/watch-lso-exporter 10308:10308 &",
 		"curl --silent http://localhost:10308/readyz", "Nothing scrapes it yet.", "helm upgrade watch CHART --namespace life --reuse-values --set monitor.kind=PodMonitor",
 	} {
 		if !strings.Contains(notes, part) {

@@ -262,8 +262,8 @@ func TestNotes(t *testing.T) {
 	}{
 		{"nothing scrapes", `{}`, []string{"kubectl --namespace monitoring port-forward", "monitor.kind=PodMonitor", "rules.enabled=true"}},
 		{"everything is on", `{monitor: {kind: PodMonitor}, rules: {enabled: true}, dashboard: {enabled: true}}`, []string{"PodMonitor kafka-watch-lso-exporter", "podMonitorSelector"}},
-		{"brokers as a text", `config: {kafka: {brokers: "kafka-1:9092,kafka-2:9092"}}`, []string{"watches kafka-1:9092,kafka-2:9092."}},
-		{"instances", `instances: {a: {}, b: {}}`, []string{"kafka-watch-lso-exporter-a", "kafka-watch-lso-exporter-b", "no series of a group is in two of them"}},
+		{"brokers as a text", `config: {kafka: {brokers: "kafka-1:9092,kafka-2:9092"}}`, []string{"monitors kafka-1:9092,kafka-2:9092."}},
+		{"instances", `instances: {a: {}, b: {}}`, []string{"kafka-watch-lso-exporter-a", "kafka-watch-lso-exporter-b", "no two exporters have the same series"}},
 	} {
 		notes := renderNotes(t, minimal, c.values)
 		for _, part := range c.says {

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: consumer
-description: An application that consumes from Kafka, with lso-exporter beside each of its pods
+description: A Kafka consumer with an lso-exporter sidecar in each pod
 type: application
 version: 0.1.0
 dependencies:

@@ -24,6 +24,6 @@ spec:
 {{- end }}
 {{- end }}
 {{- if not $protected }}
-  {{- fail "podDisruptionBudget.enabled: no exporter has more than one replica, so that a budget would protect nothing or keep nodes from being drained: set replicas, or leave the budget out" }}
+  {{- fail "podDisruptionBudget.enabled: no exporter has more than one replica, so a budget would protect nothing or block node drains: set replicas, or disable the budget" }}
 {{- end }}
 {{- end }}
