@@ -577,7 +577,8 @@ func TestBlockersAreForgotten(t *testing.T) {
 	}
 }
 
-// F01: one partition of many, and F22: an internal one like any other.
+// A blocker is found on one partition of many, and on an internal topic as on any
+// other.
 func TestOnlyTheHeldPartitionHasABlocker(t *testing.T) {
 	var partitions []Partition
 	for i := range int32(15) {
@@ -618,8 +619,8 @@ func TestOnlyTheHeldPartitionHasABlocker(t *testing.T) {
 	}
 }
 
-// F02: group A waits for the transaction, B has read on without regard to it, C
-// has something to read before it.
+// Group A waits for the transaction, B has read past it, and C has records to read
+// before it.
 func TestBlockerHoldsTheGroupsThatWaitForIt(t *testing.T) {
 	l := lookedUp{at: 20, lso: 200, hwm: 1663, producers: []Producer{open(1, 0, 200, none)}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}}
 	group := func(name string, offset Offset) Group {

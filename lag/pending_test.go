@@ -65,7 +65,8 @@ func TestPendingCommits(t *testing.T) {
 	}
 }
 
-// TestOwners: whose partition it is, and what is not assigned any more (F13).
+// TestOwners checks partition owners, and committed offsets on partitions that are no
+// longer assigned.
 func TestOwners(t *testing.T) {
 	at := func(member int, partitions ...int32) Optional[[]TopicAssignment] {
 		a := TopicAssignment{Topic: "t"}

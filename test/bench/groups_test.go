@@ -14,10 +14,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
-// BenchmarkManyGroups is field report F19: the program itself watches 5,000 groups with
-// 4 commits each and 20,000 partitions, on brokers that take 10 ms for a request. It
-// reports the mean time of a sweep, and the most that it saw of resident memory and of
-// the time of /healthz. The report wants 5 s, 256 MiB and 1 s at most.
+// BenchmarkManyGroups checks that many groups neither slow sweeps nor exhaust memory.
+// The binary monitors 5,000 groups with 4 committed offsets each and 20,000 partitions,
+// at 10 ms per request. It reports the mean sweep time, peak resident memory and the
+// slowest /healthz response. The targets are 5 s, 256 MiB and 1 s.
 func BenchmarkManyGroups(b *testing.B) {
 	sim, _ := start(b)
 	fillLarge(b, sim, 20_000/largeTopics, 5000, 4)

@@ -1,5 +1,5 @@
-// Package certificates makes authorities and certificates for tests, as PEM: for
-// the exporter, and in the form in which Kafka takes a store (KIP-651).
+// Package certificates creates CAs and certificates for tests, as PEM files for the
+// exporter and as PEM stores for Kafka (KIP-651).
 package certificates
 
 import (

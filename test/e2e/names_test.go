@@ -10,8 +10,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// Field report F25: odd characters in names. Every series parses and gives back
-// the very name; what no page can carry is altered by the documented limit, and
+// Unusual characters in names must not break a scrape. Every series parses and returns
+// the exact name. A name that the format cannot carry is altered as documented and
 // stays unique.
 func TestOddNames(t *testing.T) {
 	names := []string{

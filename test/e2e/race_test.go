@@ -8,10 +8,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// Field report F10: commits that race with the reads of a sweep. A consumer
-// reads and commits whatever has just been written, between any two requests of
-// the exporter: no lag is negative, none is above what was ever unread, and no
-// commit is called ahead.
+// Offset commits that race with a sweep must not distort the lag. A consumer reads and
+// commits between any two requests of the exporter. No lag is negative or above what
+// was ever unread, and no committed offset is reported as ahead.
 func TestCommitsRaceWithReads(t *testing.T) {
 	w := newWorld(t, 2, nil)
 	w.createTopic("t", []int32{1}, []int32{2})

@@ -66,10 +66,10 @@ func steady(t *testing.T, brokers int, s size) map[string]int {
 	return counts
 }
 
-// A sweep makes the same requests for 20 and for 2,000 partitions, for 1 and for
-// 100 groups, at most 2 + 8 B of them; a scrape makes none. A broker that
-// coordinates no group is not asked about groups that it has not. (Field report F19,
-// whose time and memory BenchmarkManyGroups of test/bench measures.)
+// A sweep sends the same requests for 20 or 2,000 partitions and for 1 or 100 groups:
+// at most 2 + 8 B. A scrape sends none. A broker that coordinates no group gets no
+// request about other brokers' groups. BenchmarkManyGroups in test/bench measures time
+// and memory.
 func TestRequestsOfASweep(t *testing.T) {
 	each := func(brokers, coordinators int) map[string]int {
 		return map[string]int{"Metadata": 1, "ListGroups": brokers, "ListOffsets": 4 * brokers,

@@ -1,9 +1,8 @@
-// Package histories plays random histories of a whole cluster, each from a seed:
-// producers, transactions of both protocols, an exactly-once pipeline, consumers,
-// an administrator, brokers that come and go, faults, and the exporter among them.
+// Package histories runs seeded random histories of a whole cluster: producers,
+// transactions of both protocols, an exactly-once pipeline, consumers, an
+// administrator, broker restarts, faults and the exporter.
 //
-// A history is judged from outside. Package check follows records, offsets and the
-// pipeline by the answers that clients got, and shares no code with the simulator;
-// test/oracle judges every page of the exporter by the record of what clients did.
-// The same seed gives the same history, to the byte of every request and answer.
+// Package check verifies records, offsets and the pipeline from the clients' responses.
+// test/oracle verifies every scrape against the clients' actions. The same seed gives
+// the same requests and responses, byte for byte.
 package histories

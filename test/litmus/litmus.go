@@ -1,8 +1,7 @@
-// Package litmus holds the litmus tests: the shortest histories on which right
-// and wrong behaviour of a Kafka differ, each a text in the language of package
-// scenario. Its tests play them on the simulator, in process under simulated
-// time and over TCP, and on a real Kafka. A real Apache Kafka 4.3.1 printed the
-// outputs that stand in the texts; docs/development/litmus.md says what is left out and why.
+// Package litmus holds the litmus tests: minimal scenarios that distinguish correct
+// Kafka behaviour from incorrect. They run on the simulator, in process with simulated
+// time and over TCP, and on a real Kafka. The expected outputs come from Apache Kafka
+// 4.3.1. docs/development/litmus.md explains what is not covered.
 package litmus
 
 import (

@@ -1,27 +1,23 @@
-// Package oracle judges scrapes. It is a model of what is true of a cluster,
-// fed by nothing but the record of what a scenario did to it, and it says of
-// every sample whether it was true at some moment of the sweep it comes from,
-// and of every sample that is missing whether it may be.
+// Package oracle verifies scrapes against a model of the cluster. The model's only
+// input is the record of a scenario's actions. Every sample must have been true at some
+// instant of its sweep, and every missing sample must be allowed to be missing.
 //
-// A client knows of its act only when it was sent and when it was answered; the
-// act itself happened at some moment between, and what follows from it (an end
-// marker, replication, an ISR that shrinks) at a later one still. So the truth
-// is, for every quantity, a set of values over time, and a sample is wrong only
-// when no order of events that agrees with the record makes it true. Offsets
-// that the brokers answered (a batch's base offset) put the events of one
-// partition in order, which makes these sets small: a log's end is always the
-// end of a batch, and a last stable offset below the high watermark is always
-// the first offset of a transaction that may be open.
+// A client knows only when it sent a request and when it got the response. The action
+// happened in between, and its effects (a marker, replication, an ISR shrink) later
+// still. The model therefore keeps a set of possible values over time for each
+// quantity. A sample is wrong only if no order of events consistent with the record
+// produces it. The base offsets in responses order the events of a partition, which
+// keeps the sets small: a log always ends at a batch boundary, and an LSO below the HWM
+// is always the first offset of a transaction that may be open.
 //
-// The package shares no code with the simulator or the exporter: it imports the
-// standard library and a parser of the exposition format, and knows metrics by
-// their names only. It judges the four offsets, commits, lags, sums, states and
-// counters against the record, the seconds below, observed and stalled by
-// bounds, and everything else by its type: no sample is negative or NaN, no
-// counter falls, no state has two values.
+// The package shares no code with the simulator or the exporter. It imports only the
+// standard library and an exposition parser, and knows metrics by name. It checks the
+// four offsets, committed offsets, lags, sums, states and counters against the record,
+// and the below, observed and stalled seconds against bounds. It checks other metrics
+// by type: no sample is negative or NaN, no counter decreases, and no state has two
+// values.
 //
-// What it leaves out: the content of Kafka's internal topics (their samples
-// are held to the order of the four offsets only), records lost by unclean
-// elections, and offsets that expire. A scenario that does such things must
-// record what came of them, or not use the oracle.
+// The model omits the content of internal topics (it checks only the order of their
+// four offsets), records lost in unclean elections, and expired offsets. A scenario
+// that causes these must record the result itself, or not use the oracle.
 package oracle

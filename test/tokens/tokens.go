@@ -1,6 +1,5 @@
-// Package tokens is an OAuth 2.0 server for tests: a token endpoint for clients
-// with an id and a secret (RFC 6749, section 4.4), and the keys with which its
-// tokens can be checked (RFC 7517).
+// Package tokens is an OAuth 2.0 server for tests. It serves the client credentials
+// grant (RFC 6749, section 4.4) and the keys that verify its tokens (RFC 7517).
 package tokens
 
 import (

@@ -1,12 +1,9 @@
-// Package witness writes the oracle's record of what clients do to a cluster. It
-// looks at their requests and answers on the way: on a scenario.Cluster that it
-// wraps, or on the connections of any client that lets it dial.
+// Package witness records clients' actions for the oracle. It observes requests and
+// responses, either by wrapping a scenario.Cluster or as a client's dialer.
 //
-// It promises that an act is recorded with the moments at which the client sent
-// it and had its answer, and that an act without an answer is recorded as one
-// that may have happened. It leaves out what no exchange shows: members whose
-// session ends, and log starts that retention moves; who causes such things
-// adds them by hand. It judges nothing.
+// Each action has the times of its request and response. An action without a response
+// is recorded as one that may have happened. Session timeouts and retention appear in
+// no request, so a test that causes them must record them itself.
 package witness
 
 import (

@@ -1,10 +1,10 @@
-// Package cost measures what exactly-once costs: the same work at least once and
-// exactly once, in turn and in one run, so that the ratio holds whatever else the
-// machine does. docs/simulator/exactly-once-cost.md has the figures.
+// Package cost measures the cost of exactly-once processing. It alternates the same
+// work at least once and exactly once in one run, so their ratio holds on a busy
+// machine. docs/simulator/exactly-once-cost.md has the results.
 //
 //	go test ./test/bench/cost -run '^$' -bench . -benchtime 5x
 //
-// The simulator is measured always, a real Kafka where LSO_KAFKA names its
-// version. Each side has its time per operation (least-ms, exactly-ms), and
-// "times" is how many times as long exactly-once takes.
+// It always measures the simulator, and also a real Kafka if LSO_KAFKA names a version.
+// It reports the time per operation of each side (least-ms, exactly-ms) and their ratio
+// (times).
 package cost

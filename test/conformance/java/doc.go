@@ -1,16 +1,16 @@
-// Package java holds the simulator to a real Kafka by programs on Kafka's Java
-// libraries: clients, Streams and Kafka's own tools, run unchanged on both.
+// Package java compares the simulator with a real Kafka by running the same Java
+// programs on both: clients, Streams and Kafka's own tools.
 //
-// The programs are in programs/, each a class with a main method. A text in
-// testdata/ runs them and the tools:
+// Each program in programs/ is a class with a main method. A transcript in testdata/
+// runs programs and tools:
 //
-//	# What comes next, for the reader.
+//	# A comment.
 //	$ kafka-topics.sh --create --topic orders --partitions 3
 //	Created topic orders.
 //	$ Fencing
 //	...
 //
-// Behind each command stands what a real Kafka 4.3.1 made it print, which the
-// simulator must print too, line by line. Ids, times and the like are symbols
-// there: see symbols. What comes after "status" is an exit status other than 0.
+// Each command is followed by its output on Kafka 4.3.1, which the simulator must match
+// line by line. Placeholders replace IDs and times; see symbols. A "status" line gives
+// a non-zero exit status.
 package java

@@ -1,5 +1,5 @@
-// Package image judges the container image: built twice from two clones it is the
-// same, it holds what it should and no more, and it runs as Kubernetes would run it,
-// as a number that is not root, on a root that cannot be written, without a
-// capability. It needs Linux, root and buildah, and says so where they are missing.
+// Package image tests the container image. Builds from two clones must be identical and
+// contain only the expected files. The image must run as a numeric non-root user, with
+// a read-only root file system and no capabilities. The tests need Linux, root and
+// buildah, and are skipped otherwise.
 package image

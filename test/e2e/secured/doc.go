@@ -1,5 +1,5 @@
-// Package secured proves the exporter on secured clusters: every way to secure a
-// connection, and every way in which it can go wrong, on the simulator and on a
-// real Kafka (LSO_KAFKA=VERSION), by one table and the same words. The program
-// runs as its users run it, and nothing that it says or serves may hold a secret.
+// Package secured tests the exporter binary on clusters with TLS and SASL. One table
+// covers every mechanism and failure, with the same expected messages on the simulator
+// and on a real Kafka (LSO_KAFKA=VERSION). No log line or response may contain a
+// secret.
 package secured

@@ -1,13 +1,10 @@
-// Package check judges what clients of a cluster were told, by nothing but that:
-// the answers to their requests, in order. It knows Kafka's record format and what
-// Kafka promises, and shares no code with the simulator that it is used on.
+// Package check verifies Kafka's guarantees from the responses that clients received.
+// It shares no code with the simulator that it tests.
 //
-// A Ledger follows every record from its producer to all who read it, and says
-// which were lost, doubled, shown though they were aborted, or hidden though they
-// were committed. Offsets holds the answers about a partition's offsets to their
-// order. Pipeline compares what an exactly-once pipeline has read with what it has
-// written. All of them gather complaints, which Complaints lists: none is the
-// only good result.
+// A Ledger follows each record from its producer to its consumers. It reports lost and
+// duplicate records, visible aborted ones and hidden committed ones. Offsets checks the
+// order of a partition's offsets. Pipeline compares the input and output of an
+// exactly-once pipeline. Each lists its violations in Complaints, which must be empty.
 package check
 
 import "fmt"

@@ -1,12 +1,12 @@
-// Command apiserver is Kubernetes' API server and the etcd that it stores in, in one
-// process on loopback: what decides whether an object is taken, and nothing that
-// would act on one. There is no node, no controller and no scheduler.
+// Command apiserver runs the Kubernetes API server and etcd in one process on loopback.
+// It validates and stores objects. There is no node, controller or scheduler to act on
+// them.
 //
 //	apiserver FOLDER
 //
-// keeps everything in an empty folder, writes FOLDER/kubeconfig for an administrator,
-// and prints its path once requests are answered. Interrupted, it ends. Its version is
-// given by the linker (k8s.io/component-base/version), as Kubernetes' own is.
+// It keeps its data in the empty FOLDER and writes an administrator's
+// FOLDER/kubeconfig. It prints that path once it serves requests, and exits on an
+// interrupt. The linker sets its version (k8s.io/component-base/version).
 package main
 
 import (

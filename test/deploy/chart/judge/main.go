@@ -1,16 +1,14 @@
-// Command judge says what Kubernetes would refuse of rendered manifests.
+// Command judge reports why Kubernetes would reject rendered manifests.
 //
-// It is built of Kubernetes' own code, once for each version that is asked:
-// go.mod is the current one, kubernetes-1.28.mod and kubernetes-1.29.mod are the
-// others (go build -modfile). It does what the API server does with a request to
-// create an object, up to the point of storing it: strict decoding, defaults,
-// preparation and validation. A field that the preparation takes away, because a
-// feature gate of that version is off, counts as refused. Pods are held to the
-// restricted level of pod security besides.
+// It is built from Kubernetes' own code, once per version: go.mod is the current one,
+// and kubernetes-1.28.mod and kubernetes-1.29.mod are older ones (go build -modfile).
+// It runs the API server's steps for a create request: strict decoding, defaulting,
+// preparation and validation. A field dropped because of a disabled feature gate is an
+// error. Pods must also meet the restricted Pod Security Standard.
 //
-// Input is a JSON object of manifests by name, many documents a text; output is
-// one of the problems by name, with no entry for what Kubernetes takes. Kinds that
-// are not its own are not looked at; they are listed under "foreign".
+// The input is a JSON object that maps names to multi-document manifests. The output
+// maps names to problems and omits valid manifests. Kinds that are not built in are not
+// validated and are listed under "foreign".
 package main
 
 import (
