@@ -20,7 +20,7 @@ const (
 )
 
 // pooledID matches Flink's IDs. An idle pooling sink initializes the same ID at every
-// checkpoint, and only the name tells that from two producers that never get to write.
+// checkpoint, and only the name distinguishes it from two producers that never get to write.
 var pooledID = regexp.MustCompile(`-\d+-\d+$`)
 
 // takeoverTracker finds initializations of transactional IDs that another producer
