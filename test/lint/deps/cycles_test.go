@@ -17,20 +17,19 @@ import (
 	"testing"
 )
 
-// A file uses another if something in it names what the other declares: a function, a
-// type, a field, a method. Files that use each other in a circle can only be read
-// together.
-func TestFilesOfRoomsCanBeReadAlone(t *testing.T) {
+// A file depends on another if it names one of that file's declarations. The files in a
+// dependency cycle can only be understood together.
+func TestFileCyclesAreSmall(t *testing.T) {
 	packages, exports := listed(t, "./simbroker/...", "./cmd/...")
 	for _, p := range packages {
-		room := strings.TrimPrefix(p.ImportPath, module+"/")
-		tolerated := 3 // files, which can still be read together
-		if within(room, "simbroker") || within(room, "collector") {
+		pkg := strings.TrimPrefix(p.ImportPath, module+"/")
+		tolerated := 3 // files in a cycle
+		if within(pkg, "simbroker") || within(pkg, "collector") {
 			tolerated = 1
 		}
 		cycle := largestCycle(p.GoFiles, p.uses(t, exports))
-		if len(cycle) > max(tolerated, entangled[room]) && 4*len(cycle) > len(p.GoFiles) {
-			t.Errorf("%s: %d of %d files can only be read together, more than a quarter: %v", room, len(cycle), len(p.GoFiles), cycle)
+		if len(cycle) > max(tolerated, entangled[pkg]) && 4*len(cycle) > len(p.GoFiles) {
+			t.Errorf("%s: %d of %d files form a dependency cycle, more than a quarter: %v", pkg, len(cycle), len(p.GoFiles), cycle)
 		}
 	}
 }
@@ -39,15 +38,15 @@ func TestFilesOfRoomsCanBeReadAlone(t *testing.T) {
 // table over their files. These sizes must not grow.
 var entangled = map[string]int{"collector/security": 9, "config": 33, "diagnose": 17, "lag": 21, "metrics": 22}
 
-// goPackage is what "go list" says of a package.
+// goPackage is one package in the output of "go list".
 type goPackage struct {
 	ImportPath, Dir, Export string
 	GoFiles                 []string
 	Standard                bool
 }
 
-// listed returns the module's packages that the patterns need, and the compiled form of each package
-// that they need.
+// listed returns the module's packages that the patterns depend on, and the export data
+// file of every dependency.
 func listed(t *testing.T, patterns ...string) (packages []goPackage, exports map[string]string) {
 	t.Helper()
 	list := exec.Command("go", append([]string{"list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles,Standard"}, patterns...)...)
@@ -71,7 +70,7 @@ func listed(t *testing.T, patterns ...string) (packages []goPackage, exports map
 	}
 }
 
-// uses says of each file of a package which of the others it uses.
+// uses returns the files that each file of the package depends on.
 func (p goPackage) uses(t *testing.T, exports map[string]string) map[string][]string {
 	t.Helper()
 	set := token.NewFileSet()
@@ -102,7 +101,7 @@ func (p goPackage) uses(t *testing.T, exports map[string]string) map[string][]st
 	return uses
 }
 
-// largestCycle is the largest set of files of which each reaches each other.
+// largestCycle returns the largest strongly connected set of files.
 func largestCycle(files []string, uses map[string][]string) []string {
 	reached := map[string]map[string]bool{}
 	for _, from := range files {

@@ -1,6 +1,6 @@
-// Package deps holds the rooms of the project apart: which package may import
-// which, and what the simulator's rooms may use, each rule with its reason. It
-// reads source files and runs nothing.
+// Package deps enforces the project's architecture: which packages may import which,
+// which must be deterministic, and which files may depend on each other. Each rule
+// states its reason.
 package deps
 
 import (
@@ -18,15 +18,15 @@ const module = "github.com/lso-exporter/lso-exporter"
 
 // A source is one Go file of the project.
 type source struct {
-	path    string // from the module's root, slashes
+	path    string // relative to the module root, with slashes
 	test    bool   // a _test.go file
 	imports []string
 	syntax  *ast.File
 	set     *token.FileSet
 }
 
-// room is the folder of the file.
-func (s source) room() string {
+// pkg returns the file's directory.
+func (s source) pkg() string {
 	dir := filepath.ToSlash(filepath.Dir(s.path))
 	if dir == "." {
 		return ""
@@ -34,7 +34,7 @@ func (s source) room() string {
 	return dir
 }
 
-// at is a place in the file, for messages.
+// at formats a position as path:line.
 func (s source) at(pos token.Pos) string {
 	return s.path + ":" + strconv.Itoa(s.set.Position(pos).Line)
 }
@@ -83,5 +83,5 @@ func tree(t *testing.T) []source {
 	return all
 }
 
-// within says whether a folder or import path is root or lies below it.
+// within reports whether a directory or import path is root or below it.
 func within(path, root string) bool { return path == root || strings.HasPrefix(path, root+"/") }

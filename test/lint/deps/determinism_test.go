@@ -6,13 +6,11 @@ import (
 	"testing"
 )
 
-// isRoom says whether a package is one of the simulator's state machines: given
-// state, a request and the time, they return answers and effects, so that a history
-// replays byte for byte from its seed. All of the simulator is, but for the clock,
-// the sockets, and what puts rooms together; scenarios play from outside. Which
-// packages a room may import is told by a test of simbroker; here is what it may not
-// do.
-func isRoom(path string) bool {
+// isStateMachine reports whether a package is one of the simulator's state machines.
+// They map state, a request and the time to responses and effects, so a history replays
+// byte for byte from its seed. The clock, the network, the top-level package and the
+// scenarios are exempt.
+func isStateMachine(path string) bool {
 	return within(path, "simbroker") && !within(path, "simbroker/scenario") &&
 		!slices.Contains([]string{"simbroker", "simbroker/clock", "simbroker/control", "simbroker/wire"}, path)
 }
@@ -21,21 +19,21 @@ func isRoom(path string) bool {
 // others draw from the global one.
 var seeded = []string{"New", "NewPCG", "NewChaCha8", "NewZipf", "Rand", "Source", "PCG", "ChaCha8", "Zipf"}
 
-func TestRoomsAreStateMachines(t *testing.T) {
+func TestSimulatorIsDeterministic(t *testing.T) {
 	for _, s := range tree(t) {
-		if s.test || !isRoom(s.room()) {
+		if s.test || !isStateMachine(s.pkg()) {
 			continue
 		}
 		ast.Inspect(s.syntax, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.GoStmt:
-				t.Errorf("%s: a room starts no goroutine: what happens later is an event of the clock", s.at(n.Pos()))
+				t.Errorf("%s: a state machine must not start a goroutine: schedule a clock event instead", s.at(n.Pos()))
 			case *ast.SelectStmt, *ast.ChanType, *ast.SendStmt:
-				t.Errorf("%s: a room uses no channel: it runs on one goroutine", s.at(n.Pos()))
+				t.Errorf("%s: a state machine must not use a channel: it runs on one goroutine", s.at(n.Pos()))
 			case *ast.SelectorExpr:
 				of, ok := n.X.(*ast.Ident)
 				if ok && of.Name == "rand" && slices.Contains(s.imports, "math/rand/v2") && !slices.Contains(seeded, n.Sel.Name) {
-					t.Errorf("%s: rand.%s: chance comes from the cluster's seed, not from a global source", s.at(n.Pos()), n.Sel.Name)
+					t.Errorf("%s: rand.%s: use the cluster's seeded random source, not the global one", s.at(n.Pos()), n.Sel.Name)
 				}
 			}
 			return true
@@ -43,17 +41,15 @@ func TestRoomsAreStateMachines(t *testing.T) {
 	}
 }
 
-// impure are packages that package lag must not use, as a view follows from
-// samples alone.
+// impure are packages that lag must not import, because a view depends only on samples.
 var impure = []string{"context", "io", "math/rand", "math/rand/v2", "net", "net/http", "os", "sync", "sync/atomic"}
 
-// wallClock are the functions of package time that look at the real clock, or
-// wait for it.
+// wallClock are the functions of package time that read or wait for the real clock.
 var wallClock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick"}
 
 func TestLagIsPure(t *testing.T) {
 	for _, s := range tree(t) {
-		if s.test || !within(s.room(), "lag") {
+		if s.test || !within(s.pkg(), "lag") {
 			continue
 		}
 		for _, imported := range s.imports {
@@ -67,7 +63,7 @@ func TestLagIsPure(t *testing.T) {
 				t.Errorf("%s: lag starts no goroutine", s.at(n.Pos()))
 			case *ast.SelectorExpr:
 				if of, ok := n.X.(*ast.Ident); ok && of.Name == "time" && slices.Contains(wallClock, n.Sel.Name) {
-					t.Errorf("%s: time.%s: the time is that of the sample", s.at(n.Pos()), n.Sel.Name)
+					t.Errorf("%s: time.%s: use the sample's time", s.at(n.Pos()), n.Sel.Name)
 				}
 			}
 			return true
