@@ -402,10 +402,10 @@ func TestStartRefuses(t *testing.T) {
 		{"bad value", simbroker.Config{Properties: map[string]string{"broker.session.timeout.ms": "4s"}}, "broker.session.timeout.ms=4s"},
 		{"bad value of one broker", simbroker.Config{Brokers: 2, BrokerProperties: map[kafka.BrokerID]map[string]string{2: {"num.partitions": "0"}}}, "broker 2: num.partitions=0"},
 		{"properties of no broker", simbroker.Config{BrokerProperties: map[kafka.BrokerID]map[string]string{2: {}}}, "no such broker"},
-		{"fewer than no brokers", simbroker.Config{Brokers: -1}, "-1 brokers"},
+		{"fewer than no brokers", simbroker.Config{Brokers: -1}, "invalid broker count -1"},
 		{"address without a port", simbroker.Config{ListenAddress: "127.0.0.1"}, "missing port"},
 		{"port that is no number", simbroker.Config{ListenAddress: "127.0.0.1:kafka"}, `port "kafka"`},
-		{"simulated clock over TCP", simbroker.Config{ListenAddress: "127.0.0.1:0", Clock: simbroker.Simulated(epoch)}, "excludes TCP"},
+		{"simulated clock over TCP", simbroker.Config{ListenAddress: "127.0.0.1:0", Clock: simbroker.Simulated(epoch)}, "cannot be used with TCP"},
 	} {
 		cluster, err := simbroker.Start(c.config)
 		if err == nil || !strings.Contains(err.Error(), c.want) {

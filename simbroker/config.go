@@ -106,9 +106,9 @@ func (cfg Config) checkFeatures() error {
 		levels, known := supported[name]
 		switch {
 		case !known:
-			return fmt.Errorf("feature %s is none; expected one of %s", name, strings.Join(slices.Sorted(maps.Keys(supported)), ", "))
+			return fmt.Errorf("unknown feature %s; expected one of %s", name, strings.Join(slices.Sorted(maps.Keys(supported)), ", "))
 		case level != 0 && (level < levels.Min || level > levels.Max):
-			return fmt.Errorf("feature %s has no level %d; expected 0 for none, or %d to %d", name, level, max(levels.Min, 1), levels.Max)
+			return fmt.Errorf("feature %s: invalid level %d; expected 0 (disabled) or %d to %d", name, level, max(levels.Min, 1), levels.Max)
 		}
 	}
 	return nil
@@ -121,7 +121,7 @@ func (c *Cluster) Vendor() string { return c.cfg.Vendor }
 // describes the valid input.
 func CheckTopicProperty(name, value string) error {
 	if _, known := property.Lookup(property.Topic, name); !known {
-		return fmt.Errorf("%s is no property of topics; expected one of Kafka's, such as retention.ms", name)
+		return fmt.Errorf("unknown topic property %s; expected a Kafka topic property such as retention.ms", name)
 	}
 	err := property.CheckValue(property.Topic, name, value)
 	var bad *property.ValueError

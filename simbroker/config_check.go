@@ -23,17 +23,17 @@ const controllerID = 0
 // node ID, and each broker's listeners.
 func (cfg Config) check() ([]property.Values, []listener.List, error) {
 	if cfg.Brokers < 0 {
-		return nil, nil, fmt.Errorf("%d brokers", cfg.Brokers)
+		return nil, nil, fmt.Errorf("invalid broker count %d: must not be negative", cfg.Brokers)
 	}
 	if _, ok := wire.VendorNamed(cfg.Vendor); cfg.Vendor != "" && !ok {
-		return nil, nil, fmt.Errorf("vendor %q is none; expected one of %s", cfg.Vendor, strings.Join(Vendors(), ", "))
+		return nil, nil, fmt.Errorf("unknown vendor %q; expected one of %s", cfg.Vendor, strings.Join(Vendors(), ", "))
 	}
 	if err := cfg.checkFeatures(); err != nil {
 		return nil, nil, err
 	}
 	for id := range cfg.BrokerProperties {
 		if id < 1 || int(id) > cfg.Brokers {
-			return nil, nil, fmt.Errorf("properties of broker %d: %w (ids are 1 to %d)", id, ErrUnknownBroker, cfg.Brokers)
+			return nil, nil, fmt.Errorf("properties of broker %d: %w (IDs are 1 to %d)", id, ErrUnknownBroker, cfg.Brokers)
 		}
 	}
 	static := make([]property.Values, 1+cfg.Brokers)
@@ -119,7 +119,7 @@ func checkSecurity(static []property.Values) ([]listener.List, error) {
 			own = append(own, l.Name)
 		}
 		if i > 0 && !slices.Equal(own, names) {
-			return nil, fmt.Errorf("broker %d: listeners %v where broker 1 has %v: %w", i+1, own, names, errListenersDiffer)
+			return nil, fmt.Errorf("broker %d: listeners are %v, but broker 1 has %v: %w", i+1, own, names, errListenersDiffer)
 		}
 		names = own
 	}

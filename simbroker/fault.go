@@ -73,7 +73,7 @@ type DelayLoading = fault.DelayLoading
 type ForgetTransactionalID = fault.ForgetTransactionalID
 
 // ErrFaultDocument is wrapped by every error from ParseFault.
-var ErrFaultDocument = errors.New("not the description of a fault")
+var ErrFaultDocument = errors.New("invalid fault")
 
 // ParseFault decodes and validates a fault in JSON form. docs/simulator/overview.md
 // lists the kinds. For example:

@@ -28,7 +28,7 @@ func (c *Cluster) Inject(f Fault) (id int, err error) {
 	}
 	c.loop.Do(func() {
 		if forget, ok := f.(ForgetTransactionalID); ok && !c.forget(forget.ID) {
-			err = fmt.Errorf("%v: %w: no coordinator that runs has it", f, ErrUnknownTransactionalID)
+			err = fmt.Errorf("%v: %w: no running coordinator knows it", f, ErrUnknownTransactionalID)
 			return
 		}
 		id = c.shared.Faults.Install(f)
@@ -58,7 +58,7 @@ func (c *Cluster) Withdraw(id int) error {
 }
 
 // ErrUnknownTransactionalID means that no coordinator knows the transactional ID.
-var ErrUnknownTransactionalID = errors.New("no such transactional id")
+var ErrUnknownTransactionalID = errors.New("no such transactional ID")
 
 // ErrUnknownFault means that no installed fault has the given ID.
 var ErrUnknownFault = errors.New("no such fault is installed")
@@ -129,7 +129,7 @@ func (c *Cluster) checkFault(f Fault) error {
 		return err
 	}
 	if id := fault.BrokerOf(f); id != 0 && !slices.Contains(c.Brokers(), id) {
-		return fmt.Errorf("broker %d: %w (ids are 1 to %d)", id, ErrUnknownBroker, c.cfg.Brokers)
+		return fmt.Errorf("broker %d: %w (IDs are 1 to %d)", id, ErrUnknownBroker, c.cfg.Brokers)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ func (c *Cluster) listen() error {
 	}
 	port, err := strconv.ParseUint(portText, 10, 16)
 	if err != nil {
-		return fmt.Errorf("listen address %s: port %q is no number from 0 to 65535", c.cfg.ListenAddress, portText)
+		return fmt.Errorf("listen address %s: invalid port %q: must be an integer from 0 to 65535", c.cfg.ListenAddress, portText)
 	}
 	for i, b := range c.brokers {
 		_, own := b.Static["listeners"]

@@ -136,7 +136,7 @@ func (c *Cluster) act(what string, id kafka.BrokerID, do func(*broker), states .
 				return
 			}
 		}
-		err = fmt.Errorf("%s broker %d: it is %s: %w", what, id, b.State, ErrState)
+		err = fmt.Errorf("%s broker %d: broker is %s: %w", what, id, b.State, ErrState)
 	})
 	return err
 }

@@ -222,21 +222,21 @@ func TestSecurityMistakes(t *testing.T) {
 		change map[string]string
 		want   string
 	}{
-		{"another authorizer", map[string]string{"authorizer.class.name": "com.example.Authorizer"}, "there is no such authorizer"},
+		{"another authorizer", map[string]string{"authorizer.class.name": "com.example.Authorizer"}, "unsupported authorizer"},
 		{"a super user without a type", map[string]string{"super.users": "admin"}, "principalType:principalName"},
-		{"a protocol that there is not", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_TLS"}, "there is no security protocol SASL_TLS"},
+		{"a protocol that there is not", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_TLS"}, "unknown security protocol SASL_TLS"},
 		{"TLS without a certificate", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_SSL"}, "there is no key store"},
 		{"TLS with Java's store", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_SSL", "ssl.keystore.location": "server.jks"}, "ssl.keystore.type=JKS; expected PEM"},
 		{"TLS with a store that is not there", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_SSL", "ssl.keystore.type": "PEM", "ssl.keystore.location": "missing.pem"}, "key store: open missing.pem"},
 		{"TLS with a bad rule", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_SSL", "ssl.principal.mapping.rules": "RULE:a"}, "invalid rule"},
 		{"a listener without a protocol", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT"}, "no security protocol is defined for listener SASL"},
-		{"a mechanism that there is not", map[string]string{"sasl.enabled.mechanisms": "PLAIN,GSSAPI"}, "there is no mechanism GSSAPI"},
+		{"a mechanism that there is not", map[string]string{"sasl.enabled.mechanisms": "PLAIN,GSSAPI"}, "unsupported mechanism GSSAPI"},
 		{"tokens without a line", map[string]string{"sasl.enabled.mechanisms": "OAUTHBEARER"}, "no JAAS configuration for mechanism OAUTHBEARER"},
 		{"tokens with another handler", map[string]string{
 			"sasl.enabled.mechanisms":                         "OAUTHBEARER",
 			"listener.name.sasl.oauthbearer.sasl.jaas.config": "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
 			"sasl.server.callback.handler.class":              "com.example.Handler",
-		}, "there is no such handler"},
+		}, "unsupported handler"},
 		{"tokens without keys", map[string]string{
 			"sasl.enabled.mechanisms":                                           "OAUTHBEARER",
 			"listener.name.sasl.oauthbearer.sasl.jaas.config":                   "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
@@ -245,13 +245,13 @@ func TestSecurityMistakes(t *testing.T) {
 		}, "sasl.oauthbearer.jwks.endpoint.url: open /missing.json"},
 		{"a session of no length", map[string]string{"listener.name.sasl.connections.max.reauth.ms": "long"}, "connections.max.reauth.ms"},
 		{"no users of PLAIN", map[string]string{"listener.name.sasl.plain.sasl.jaas.config": "user_alice=alicepw;"}, "login module of PLAIN"},
-		{"a listener twice", map[string]string{"listeners": "SASL://:0,SASL://:0"}, "comes twice"},
-		{"an address for no listener", map[string]string{"advertised.listeners": "PLAINTEXT://a:1,SASL://a:2,SSL://a:3"}, "there is no listener SSL"},
-		{"an address twice", map[string]string{"advertised.listeners": "PLAINTEXT://a:1,SASL://a:2,SASL://a:3"}, "comes twice"},
+		{"a listener twice", map[string]string{"listeners": "SASL://:0,SASL://:0"}, "appears twice"},
+		{"an address for no listener", map[string]string{"advertised.listeners": "PLAINTEXT://a:1,SASL://a:2,SSL://a:3"}, "unknown listener SSL"},
+		{"an address twice", map[string]string{"advertised.listeners": "PLAINTEXT://a:1,SASL://a:2,SASL://a:3"}, "appears twice"},
 		{"a listener without an address", map[string]string{"advertised.listeners": "PLAINTEXT://a:1"}, "listener SASL is missing"},
-		{"an address that is all of them", map[string]string{"advertised.listeners": "PLAINTEXT://a:1,SASL://0.0.0.0:2"}, "cannot connect to all addresses"},
-		{"an address without a port", map[string]string{"advertised.listeners": "PLAINTEXT://a:1,SASL://a"}, "advertised.listeners: \"SASL://a\": it has no port"},
-		{"a listener without a port", map[string]string{"listeners": "SASL://127.0.0.1"}, "has no port"},
+		{"an address that is all of them", map[string]string{"advertised.listeners": "PLAINTEXT://a:1,SASL://0.0.0.0:2"}, "cannot connect to a wildcard address"},
+		{"an address without a port", map[string]string{"advertised.listeners": "PLAINTEXT://a:1,SASL://a"}, "advertised.listeners: \"SASL://a\": missing port"},
+		{"a listener without a port", map[string]string{"listeners": "SASL://127.0.0.1"}, "missing port"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c, err := simbroker.Start(simbroker.Config{Properties: with(secured, test.change), Clock: simbroker.Simulated(epoch)})

@@ -21,7 +21,7 @@ func Start(cfg Config) (*Cluster, error) {
 		cfg.Latency = DefaultLatency
 	}
 	if cfg.Clock.simulated && cfg.ListenAddress != "" {
-		return nil, fmt.Errorf("start cluster: a simulated clock excludes TCP, but the listen address is %s", cfg.ListenAddress)
+		return nil, fmt.Errorf("start cluster: a simulated clock cannot be used with TCP, but the listen address is %s", cfg.ListenAddress)
 	}
 	static, listeners, err := cfg.check()
 	if err != nil {

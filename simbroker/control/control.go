@@ -142,7 +142,7 @@ func (h handler) brokers(w http.ResponseWriter, _ *http.Request) {
 func (h handler) act(w http.ResponseWriter, r *http.Request) {
 	a, ok := acts[r.PathValue("act")]
 	if !ok {
-		http.Error(w, fmt.Sprintf("no such act %q: pause, resume, kill, start or stop", r.PathValue("act")), http.StatusNotFound)
+		http.Error(w, fmt.Sprintf("unknown action %q; expected pause, resume, kill, start or stop", r.PathValue("act")), http.StatusNotFound)
 		return
 	}
 	id, ok := brokerID(h.cluster, r.PathValue("id"))
@@ -244,12 +244,12 @@ func (h handler) advance(w http.ResponseWriter, r *http.Request) {
 	decoder := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxDocument))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&document); err != nil {
-		http.Error(w, `no time to advance by; expected a JSON object with nothing but a duration in quotes, such as {"by": "10m"}`, http.StatusBadRequest)
+		http.Error(w, `invalid request body; expected a JSON object with only the field "by", such as {"by": "10m"}`, http.StatusBadRequest)
 		return
 	}
 	by, err := time.ParseDuration(document.By)
 	if err != nil || by < 0 || by > longestAdvance {
-		http.Error(w, fmt.Sprintf(`by %q is no time to advance by; expected a duration such as 10m, up to %v, not negative`,
+		http.Error(w, fmt.Sprintf(`invalid duration %q in "by"; expected 0s to %v, such as 10m`,
 			document.By, longestAdvance), http.StatusBadRequest)
 		return
 	}
@@ -281,7 +281,7 @@ func Listen(address string) (net.Listener, error) {
 		return net.Listen("tcp", address)
 	}
 	if ip := net.ParseIP(host); ip == nil || !ip.IsLoopback() {
-		return nil, fmt.Errorf("control listen address %q: %w: it has no authentication; use 127.0.0.1, [::1] or localhost", address, ErrNotLoopback)
+		return nil, fmt.Errorf("control listen address %q: %w: the control API has no authentication; use 127.0.0.1, [::1] or localhost", address, ErrNotLoopback)
 	}
 	return net.Listen("tcp", address)
 }

@@ -107,7 +107,7 @@ func TestBrokers(t *testing.T) {
 		{"POST", "/brokers/2/stop", "", 200, "broker 2 stopped\n"},
 		{"POST", "/brokers/3/stop", "", 404, "no such broker \"3\"\n"},
 		{"POST", "/brokers/01/stop", "", 404, "no such broker \"01\"\n"},
-		{"POST", "/brokers/1/explode", "", 404, "no such act \"explode\": pause, resume, kill, start or stop\n"},
+		{"POST", "/brokers/1/explode", "", 404, "unknown action \"explode\"; expected pause, resume, kill, start or stop\n"},
 		{"GET", "/brokers/1/pause", "", 405, "Method Not Allowed\n"},
 	} {
 		s.play(t, h)
@@ -132,9 +132,9 @@ func TestFaults(t *testing.T) {
 		{"DELETE", "/faults", "", 200, "fault 2 withdrawn\n"},
 		{"GET", "/faults", "", 200, "[]\n"},
 		{"POST", "/faults", `{"fault": "cut_off", "broker": 9}`, 404, "no such broker\n"},
-		{"POST", "/faults", `{"fault": "forget_transactional_id", "transactional_id": "x"}`, 404, "no such transactional id\n"},
-		{"POST", "/faults", `{"fault": "cut_off", "broker": "2"}`, 400, `not the description of a fault: broker cannot be "2"; expected the id of a broker, a whole number` + "\n"},
-		{"POST", "/faults", `{"fault": "flood"}`, 400, `not the description of a fault: fault "flood" is none; expected one of cut_answers, cut_off, delay_loading, delay_requests, drop_markers, fail_requests, forget_transactional_id, hold_fetches, hold_markers, lose_requests, skew_clock, trickle_answers` + "\n"},
+		{"POST", "/faults", `{"fault": "forget_transactional_id", "transactional_id": "x"}`, 404, "no such transactional ID\n"},
+		{"POST", "/faults", `{"fault": "cut_off", "broker": "2"}`, 400, `invalid fault: field broker: invalid value "2"; expected an integer broker ID` + "\n"},
+		{"POST", "/faults", `{"fault": "flood"}`, 400, `invalid fault: unknown kind "flood"; expected one of cut_answers, cut_off, delay_loading, delay_requests, drop_markers, fail_requests, forget_transactional_id, hold_fetches, hold_markers, lose_requests, skew_clock, trickle_answers` + "\n"},
 	} {
 		s.play(t, h)
 	}
@@ -146,11 +146,11 @@ func TestClock(t *testing.T) {
 		{"GET", "/clock", "", 200, `{"now":"2026-01-01T00:00:00Z"}` + "\n"},
 		{"POST", "/clock/advance", `{"by": "1h30m"}`, 200, `{"now":"2026-01-01T01:30:00Z"}` + "\n"},
 		{"GET", "/clock", "", 200, `{"now":"2026-01-01T01:30:00Z"}` + "\n"},
-		{"POST", "/clock/advance", `{"by": "-1h"}`, 400, `by "-1h" is no time to advance by; expected a duration such as 10m, up to 480h0m0s, not negative` + "\n"},
-		{"POST", "/clock/advance", `{"by": "soon"}`, 400, `by "soon" is no time to advance by; expected a duration such as 10m, up to 480h0m0s, not negative` + "\n"},
-		{"POST", "/clock/advance", `{"by": "481h"}`, 400, `by "481h" is no time to advance by; expected a duration such as 10m, up to 480h0m0s, not negative` + "\n"},
-		{"POST", "/clock/advance", `{"to": "noon"}`, 400, `no time to advance by; expected a JSON object with nothing but a duration in quotes, such as {"by": "10m"}` + "\n"},
-		{"POST", "/clock/advance", `{"by": 10}`, 400, `no time to advance by; expected a JSON object with nothing but a duration in quotes, such as {"by": "10m"}` + "\n"},
+		{"POST", "/clock/advance", `{"by": "-1h"}`, 400, `invalid duration "-1h" in "by"; expected 0s to 480h0m0s, such as 10m` + "\n"},
+		{"POST", "/clock/advance", `{"by": "soon"}`, 400, `invalid duration "soon" in "by"; expected 0s to 480h0m0s, such as 10m` + "\n"},
+		{"POST", "/clock/advance", `{"by": "481h"}`, 400, `invalid duration "481h" in "by"; expected 0s to 480h0m0s, such as 10m` + "\n"},
+		{"POST", "/clock/advance", `{"to": "noon"}`, 400, `invalid request body; expected a JSON object with only the field "by", such as {"by": "10m"}` + "\n"},
+		{"POST", "/clock/advance", `{"by": 10}`, 400, `invalid request body; expected a JSON object with only the field "by", such as {"by": "10m"}` + "\n"},
 	} {
 		s.play(t, h)
 	}

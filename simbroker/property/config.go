@@ -57,7 +57,7 @@ func (c *Config) List(name string) []string { return split(c.String(name)) }
 func (c *Config) definition(name string) *Definition {
 	d, ok := index[Broker][name]
 	if !ok {
-		panic("no broker property " + name)
+		panic("unknown broker property " + name)
 	}
 	return d
 }
@@ -169,7 +169,7 @@ func (e Entry) hide() Entry {
 func parseInt(name, value string) int64 {
 	n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
 	if err != nil {
-		panic(fmt.Sprintf("property %s is no number: %q", name, value))
+		panic(fmt.Sprintf("property %s is not a number: %q", name, value))
 	}
 	return n
 }
@@ -177,7 +177,7 @@ func parseInt(name, value string) int64 {
 func parseFloat(name, value string) float64 {
 	f, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
 	if err != nil {
-		panic(fmt.Sprintf("property %s is no number: %q", name, value))
+		panic(fmt.Sprintf("property %s is not a number: %q", name, value))
 	}
 	return f
 }
@@ -189,7 +189,7 @@ func parseBool(name, value string) bool {
 	case strings.EqualFold(v, "false"):
 		return false
 	}
-	panic(fmt.Sprintf("property %s is no boolean: %q", name, value))
+	panic(fmt.Sprintf("property %s is not a boolean: %q", name, value))
 }
 
 func duration(ms int64) time.Duration {

@@ -39,7 +39,7 @@ var endpoint = regexp.MustCompile(`^.+://\[?[0-9a-zA-Z\-._:%]*\]?:-?[0-9]+$`)
 // checkEndpoints looks at the form of each NAME://HOST:PORT.
 func checkEndpoints(value string) error {
 	d := index[Broker]["listeners"]
-	const remedy = "NAME://HOST:PORT, with commas between"
+	const remedy = "a comma-separated list of NAME://HOST:PORT"
 	entries := split(value)
 	for _, e := range entries {
 		if !endpoint.MatchString(e) {

@@ -85,7 +85,7 @@ func Parse(file string, r io.Reader) ([]Setting, error) {
 func ParseAssignment(s string) (Setting, error) {
 	name, value, ok := strings.Cut(s, "=")
 	if name = strings.TrimSpace(name); !ok || name == "" {
-		return Setting{}, &SettingError{Setting: Setting{Name: name, Value: value}, Reason: fmt.Sprintf("%q is no assignment", s), Remedy: "NAME=VALUE"}
+		return Setting{}, &SettingError{Setting: Setting{Name: name, Value: value}, Reason: fmt.Sprintf("%q is not an assignment", s), Remedy: "NAME=VALUE"}
 	}
 	return Setting{Name: name, Value: strings.TrimSpace(value)}, nil
 }

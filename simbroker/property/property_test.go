@@ -221,7 +221,7 @@ func TestErrorsNamePlaceValueAndRemedy(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = Collect(settings...)
-	const want = "s.properties:2: broker.session.timeout.ms=soon: Not a number of type INT; expected a whole number of 32 bits"
+	const want = "s.properties:2: broker.session.timeout.ms=soon: Not a number of type INT; expected a 32-bit integer"
 	if err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
@@ -237,7 +237,7 @@ func TestErrorsNamePlaceValueAndRemedy(t *testing.T) {
 	}
 	_, err = Collect(settings...)
 	const disagree = "s.properties:1: group.consumer.session.timeout.ms=9000: group.consumer.session.timeout.ms must be greater than or equal to group.consumer.min.session.timeout.ms; " +
-		"expected them to agree: group.consumer.session.timeout.ms is 9000, and group.consumer.min.session.timeout.ms is 9001"
+		"expected consistent values: group.consumer.session.timeout.ms is 9000 and group.consumer.min.session.timeout.ms is 9001"
 	if err == nil || err.Error() != disagree {
 		t.Errorf("got %v, want %s", err, disagree)
 	}

@@ -150,7 +150,7 @@ func checkOrders(orders []order, number func(c *Config, name string) int64) func
 			name := c.blamed(o.name, o.other)
 			reason := fmt.Sprintf("%s %s %s", o.name, o.relation, o.other)
 			return &ValueError{Name: name, Value: strconv.FormatInt(number(c, name), 10), Reason: reason, whole: true,
-				Remedy: fmt.Sprintf("them to agree: %s is %d, and %s is %d", o.name, a, o.other, b)}
+				Remedy: fmt.Sprintf("consistent values: %s is %d and %s is %d", o.name, a, o.other, b)}
 		}
 		return nil
 	}
@@ -215,10 +215,10 @@ func checkFollowers(c *Config) *ValueError {
 	switch longest := c.Int(wait); {
 	case longest > c.Int(socket):
 		return c.require(socket+" should always be at least "+wait+" to prevent unnecessary socket timeouts",
-			fmt.Sprintf("%s of %d at most", wait, c.Int(socket)), socket, wait)
+			fmt.Sprintf("%s of at most %d", wait, c.Int(socket)), socket, wait)
 	case longest > c.Int(lag):
 		return c.require(wait+" should always be less than or equal to "+lag+" to prevent frequent changes in ISR",
-			fmt.Sprintf("%s of %d at most", wait, c.Int(lag)), lag, wait)
+			fmt.Sprintf("%s of at most %d", wait, c.Int(lag)), lag, wait)
 	}
 	return nil
 }
@@ -246,7 +246,7 @@ func checkLogDirs(c *Config) *ValueError {
 		return nil
 	}
 	return c.require("All entries in "+cordoned+" must be present in log.dirs or log.dir. Missing entries : "+strings.Join(missing, ", "),
-		"some of "+strings.Join(dirs, ", "), cordoned)
+		"one or more of "+strings.Join(dirs, ", "), cordoned)
 }
 
 func checkConnections(c *Config) *ValueError {

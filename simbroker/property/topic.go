@@ -36,7 +36,7 @@ func (t Inherited) List(name string) []string { return split(t.String(name)) }
 func (t Inherited) String(name string) string {
 	d, ok := index[t.resource][name]
 	if !ok {
-		panic("no topic or group property " + name)
+		panic("unknown topic or group property " + name)
 	}
 	v, _ := t.value(d)
 	return v

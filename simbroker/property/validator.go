@@ -37,7 +37,7 @@ func throttledReplicas(d *Definition, text string) *ValueError {
 	}
 	return d.bad("["+strings.Join(elements, ", ")+"]",
 		d.Name+" must be the literal '*' or a list of replicas in the following format: [partitionId]:[brokerId],[partitionId]:[brokerId],...",
-		"*, or PARTITION:BROKER with commas between")
+		"* or a comma-separated list of PARTITION:BROKER")
 }
 
 // isoDuration is what Java's Duration.parse reads, in capitals and without signs.
@@ -51,7 +51,7 @@ func offsetReset(d *Definition, text string) *ValueError {
 		return nil
 	}
 	return d.bad(text, fmt.Sprintf("Invalid value `%s` for configuration %s. The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.", text, d.Name),
-		"earliest, latest, or by_duration: and a time such as PT1H")
+		"earliest, latest, or by_duration: followed by a duration such as PT1H")
 }
 
 // assignors are the names of Kafka's own, and their classes.
@@ -59,7 +59,7 @@ func assignors(names ...string) func(d *Definition, text string) *ValueError {
 	return func(d *Definition, text string) *ValueError {
 		for _, e := range elementsOf(text) {
 			if !slices.Contains(names, e) {
-				return d.refuse(text, fmt.Sprintf("Class %s cannot be found", e), "some of "+strings.Join(names, ", "))
+				return d.refuse(text, fmt.Sprintf("Class %s cannot be found", e), "one or more of "+strings.Join(names, ", "))
 			}
 		}
 		return nil
@@ -71,12 +71,12 @@ func classicProtocol(d *Definition, text string) *ValueError {
 	if slices.Contains(elementsOf(text), "classic") {
 		return nil
 	}
-	return d.refuse(text, "Disabling the 'classic' protocol is not supported.", "classic among them")
+	return d.refuse(text, "Disabling the 'classic' protocol is not supported.", "a list that includes classic")
 }
 
 // connectionOverrides are host:number, with commas between.
 func connectionOverrides(d *Definition, text string) *ValueError {
-	const remedy = "HOST:CONNECTIONS, with commas between"
+	const remedy = "a comma-separated list of HOST:CONNECTIONS"
 	for _, e := range elementsOf(text) {
 		i := strings.LastIndexByte(e, ':')
 		switch {

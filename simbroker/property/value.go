@@ -78,14 +78,14 @@ func (d *Definition) checkList(text string) *ValueError {
 		if len(d.Values) > 0 {
 			legal = "[" + strings.Join(d.Values, ", ") + "]"
 		}
-		return d.refuse(text, fmt.Sprintf("Configuration '%s' must not be empty. Valid values include: %s", d.Name, legal), "one at least")
+		return d.refuse(text, fmt.Sprintf("Configuration '%s' must not be empty. Valid values include: %s", d.Name, legal), "at least one value")
 	}
 	for _, e := range elements {
 		switch {
 		case e == "" && !d.emptyElements:
 			return d.refuse(text, fmt.Sprintf("Configuration '%s' values must not be empty.", d.Name), "a value before and after each comma")
 		case len(d.Values) > 0 && !slices.Contains(d.Values, e):
-			return d.bad(e, d.oneOf(), "some of "+strings.Join(d.Values, ", ")+", with commas between")
+			return d.bad(e, d.oneOf(), "a comma-separated list of "+strings.Join(d.Values, ", "))
 		}
 	}
 	return nil
@@ -93,7 +93,7 @@ func (d *Definition) checkList(text string) *ValueError {
 
 // number says what number a property wants.
 func (d *Definition) number() string {
-	kind := map[Type]string{Short: "a whole number of 16 bits", Int: "a whole number of 32 bits", Long: "a whole number of 64 bits", Double: "a number such as 0.5"}[d.Type]
+	kind := map[Type]string{Short: "a 16-bit integer", Int: "a 32-bit integer", Long: "a 64-bit integer", Double: "a number such as 0.5"}[d.Type]
 	if !d.Range.bounded {
 		return kind
 	}

@@ -49,7 +49,7 @@ const star = "*"
 
 func parseACL(words []string, do func(*Play, context.Context, aclRef) (string, error)) (Action, error) {
 	if len(words) < 4 || len(words) > 5 {
-		return nil, fmt.Errorf("%d words where 4 or 5 are wanted", len(words))
+		return nil, fmt.Errorf("expected 4 or 5 arguments, got %d", len(words))
 	}
 	var ref aclRef
 	switch words[0] {
@@ -58,23 +58,23 @@ func parseACL(words []string, do func(*Play, context.Context, aclRef) (string, e
 	case "deny":
 		ref.permission = kmsg.ACLPermissionTypeDeny
 	default:
-		return nil, fmt.Errorf("%s is neither allow nor deny", words[0])
+		return nil, fmt.Errorf("invalid permission %s; expected allow or deny", words[0])
 	}
 	if ref.user = words[1]; ref.user != star && !userSymbol.MatchString(ref.user) {
-		return nil, fmt.Errorf("%s is no user", ref.user)
+		return nil, fmt.Errorf("invalid user %s", ref.user)
 	}
 	var err error
 	if ref.operation, err = kmsg.ParseACLOperation(words[2]); err != nil {
-		return nil, fmt.Errorf("%s is no operation; expected Kafka's name of one, such as READ", words[2])
+		return nil, fmt.Errorf("unknown operation %s; expected a Kafka ACL operation such as READ", words[2])
 	}
 	kind, ok := aclKinds[words[3]]
 	if !ok || (len(words) == 5) == (words[3] == "cluster") {
-		return nil, fmt.Errorf("a resource is topic T1, group G1, id X1 or cluster")
+		return nil, fmt.Errorf("invalid resource; expected topic T1, group G1, id X1 or cluster")
 	}
 	ref.kind = kind.kind
 	if len(words) == 5 {
 		if ref.resource = words[4]; ref.resource != star && !kind.symbol(strings.TrimSuffix(ref.resource, star)) {
-			return nil, fmt.Errorf("%s is no %s", ref.resource, words[3])
+			return nil, fmt.Errorf("invalid %s %s", words[3], ref.resource)
 		}
 	}
 	return func(ctx context.Context, p *Play) (string, error) { return do(p, ctx, ref) }, nil

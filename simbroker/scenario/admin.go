@@ -22,7 +22,7 @@ func adminVerbs() []Verb {
 		{
 			Name:  "ElectLeaders",
 			Usage: "ElectLeaders preferred|unclean PARTITION",
-			Doc:   "Asks for an election and prints its result.",
+			Doc:   "Requests a leader election and prints its result.",
 			Parse: parseElectLeaders,
 		},
 		{
@@ -45,7 +45,7 @@ const allBrokers = "brokers"
 
 func parseConfig(words []string) (Action, error) {
 	if len(words) < 2 {
-		return nil, fmt.Errorf("config wants a topic, or brokers, and NAME=VALUE")
+		return nil, fmt.Errorf("config requires a topic, a group or brokers, followed by NAME=VALUE")
 	}
 	target := words[0]
 	if target != allBrokers && !topicSymbol.MatchString(target) && !groupSymbol.MatchString(target) {
@@ -55,7 +55,7 @@ func parseConfig(words []string) (Action, error) {
 	for _, word := range words[1:] {
 		name, value, found := strings.Cut(word, "=")
 		if !found {
-			return nil, fmt.Errorf("%s is no NAME=VALUE", word)
+			return nil, fmt.Errorf("invalid setting %s; expected NAME=VALUE", word)
 		}
 		properties = append(properties, Property{name, value})
 	}
@@ -188,7 +188,7 @@ func (p *Play) configAt(ctx context.Context, broker int32, kind kmsg.ConfigResou
 
 func parseElectLeaders(words []string) (Action, error) {
 	if len(words) != 2 || words[0] != "preferred" && words[0] != "unclean" {
-		return nil, fmt.Errorf("an election is preferred or unclean")
+		return nil, fmt.Errorf("election type must be preferred or unclean")
 	}
 	ref, err := parsePartition(words[1])
 	if err != nil {
@@ -225,7 +225,7 @@ func parseElectLeaders(words []string) (Action, error) {
 
 func parseReassign(words []string) (Action, error) {
 	if len(words) != 3 || words[1] != "to" {
-		return nil, fmt.Errorf("reassign wants a partition and its new brokers")
+		return nil, fmt.Errorf("reassign requires a partition and its new brokers")
 	}
 	ref, err := parsePartition(words[0])
 	if err != nil {
@@ -234,7 +234,7 @@ func parseReassign(words []string) (Action, error) {
 	letters := strings.Split(words[2], ",")
 	for _, letter := range letters {
 		if !brokerLetter.MatchString(letter) {
-			return nil, fmt.Errorf("%s is no broker; expected A, B, …", letter)
+			return nil, fmt.Errorf("invalid broker %s; expected A, B, …", letter)
 		}
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
@@ -273,7 +273,7 @@ func parseReassign(words []string) (Action, error) {
 
 func parseBroker(words []string) (Action, error) {
 	if len(words) != 1 || !brokerLetter.MatchString(words[0]) {
-		return nil, fmt.Errorf("broker wants A, B, …")
+		return nil, fmt.Errorf("broker requires a broker letter: A, B, …")
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		id, err := p.broker(words[0])

@@ -222,7 +222,7 @@ func checkWord(kind, word string) error {
 		wordStore:     storeSymbol.MatchString,
 	}
 	if !matches[kind](word) {
-		return fmt.Errorf("%s is no %s", word, kind)
+		return fmt.Errorf("invalid %s %s", kind, word)
 	}
 	return nil
 }
@@ -253,7 +253,7 @@ const maxCount = 1_000_000
 func parseCount(what, word string) (int, error) {
 	n, err := strconv.Atoi(word)
 	if err != nil || n < 1 || n > maxCount {
-		return 0, fmt.Errorf("%s wants a number from 1 to %d, not %s", what, maxCount, word)
+		return 0, fmt.Errorf("%s must be an integer from 1 to %d, got %s", what, maxCount, word)
 	}
 	return n, nil
 }
@@ -310,13 +310,13 @@ func parseStop(named map[string]string) (s stop, err error) {
 		where = crash
 	}
 	if pause && crashes {
-		return s, fmt.Errorf("an instance crashes or pauses, not both")
+		return s, fmt.Errorf("crash and pause cannot be combined")
 	}
 	moment, number, counted := strings.Cut(where, ":")
 	s = stop{application.Moment(moment), 1, pause}
 	if counted {
 		if s.nth, err = strconv.Atoi(number); err != nil || s.nth < 1 {
-			return s, fmt.Errorf("%s is no moment and number, such as written:2", where)
+			return s, fmt.Errorf("invalid moment %s; expected MOMENT[:N], such as written:2", where)
 		}
 	}
 	return s, nil
@@ -354,7 +354,7 @@ func parseWake(words []string) (Action, error) {
 		return nil, err
 	}
 	if !lifeSymbol.MatchString(args.position[0]) {
-		return nil, fmt.Errorf("%s is no instance", args.position[0])
+		return nil, fmt.Errorf("invalid instance %s", args.position[0])
 	}
 	n, err := strconv.Atoi(args.position[0][1:])
 	if err != nil {
@@ -366,7 +366,7 @@ func parseWake(words []string) (Action, error) {
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		if n < 1 || n > len(p.lives) || p.lives[n-1] == nil {
-			return "", fmt.Errorf("no instance L%d is paused", n)
+			return "", fmt.Errorf("instance L%d is not paused", n)
 		}
 		l := p.lives[n-1]
 		p.lives[n-1] = nil
@@ -376,7 +376,7 @@ func parseWake(words []string) (Action, error) {
 
 func parseInsert(words []string) (Action, error) {
 	if len(words) != 2 || !storeSymbol.MatchString(words[0]) {
-		return nil, fmt.Errorf("insert wants a store and a number")
+		return nil, fmt.Errorf("insert requires a store and a number")
 	}
 	n, err := parseCount("insert", words[1])
 	if err != nil {
@@ -390,11 +390,11 @@ func parseInsert(words []string) (Action, error) {
 
 func parseTally(words []string) (Action, error) {
 	if len(words) != 3 || words[1] != "of" {
-		return nil, fmt.Errorf("tally wants where records are, of, and where they came from")
+		return nil, fmt.Errorf("tally requires DESTINATION of SOURCE")
 	}
 	for _, word := range []string{words[0], words[2]} {
 		if !storeSymbol.MatchString(word) && !topicSymbol.MatchString(word) && !partitionWord.MatchString(word) {
-			return nil, fmt.Errorf("%s is no store, partition or topic", word)
+			return nil, fmt.Errorf("%s is not a store, partition or topic", word)
 		}
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
@@ -425,7 +425,7 @@ func (p *Play) keysOf(ctx context.Context, word string, of func(*application.Sto
 	}
 	i := slices.IndexFunc(p.topics, func(t Topic) bool { return t.Symbol == word })
 	if i < 0 {
-		return nil, fmt.Errorf("the text has no topic %s", word)
+		return nil, fmt.Errorf("topic %s is not declared", word)
 	}
 	var all []string
 	for n := range p.topics[i].Partitions {

@@ -125,7 +125,7 @@ func readBatches(data []byte) ([]batch, error) {
 	for len(data) >= headerSize {
 		size := lengthOverhead + int(int32(binary.BigEndian.Uint32(data[posLength:])))
 		if size < headerSize {
-			return nil, fmt.Errorf("batch of %d bytes", size)
+			return nil, fmt.Errorf("invalid batch size %d", size)
 		}
 		if size > len(data) {
 			break
@@ -156,7 +156,7 @@ func readBatch(data []byte) (batch, error) {
 		return b, fmt.Errorf("batch at %d has magic %d", b.baseOffset, b.magic)
 	}
 	if want, got := be.Uint32(data[posCRC:]), crc32.Checksum(data[posAttributes:], castagnoli); want != got {
-		return b, fmt.Errorf("batch at %d has CRC %08x, its bytes have %08x", b.baseOffset, want, got)
+		return b, fmt.Errorf("batch at %d has CRC %08x, computed %08x", b.baseOffset, want, got)
 	}
 	if b.attributes&attrControl != 0 {
 		m, err := readMarker(data[headerSize:])
@@ -177,7 +177,7 @@ func readMarker(record []byte) (marker, error) {
 	r.varint() // offset delta
 	key, value := r.bytes(), r.bytes()
 	if r.failed || len(key) != 4 || len(value) != 6 || binary.BigEndian.Uint16(key[2:]) > 1 {
-		return marker{}, errors.New("no end-of-transaction marker")
+		return marker{}, errors.New("not a transaction marker")
 	}
 	return marker{commit: key[3] == 1, coordinatorEpoch: int32(binary.BigEndian.Uint32(value[2:]))}, nil
 }

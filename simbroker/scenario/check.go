@@ -35,7 +35,7 @@ func (s *Scenario) checkBroker(name string) error {
 	if int(name[0]-'A') < s.Brokers {
 		return nil
 	}
-	return fmt.Errorf("no broker %s: the text has %d, up to %s; the directive for more is brokers %d", name, s.Brokers, letter(s.Brokers-1), name[0]-'A'+1)
+	return fmt.Errorf("unknown broker %s: the scenario has %d (up to %s); use the directive brokers %d", name, s.Brokers, letter(s.Brokers-1), name[0]-'A'+1)
 }
 
 func (s *Scenario) checkStep(step Step, before []Step) error {
@@ -63,7 +63,7 @@ func (s *Scenario) checkStep(step Step, before []Step) error {
 	case "tally":
 		for _, word := range step.words {
 			if topicSymbol.MatchString(word) && s.LineOf("topic", word) == 0 {
-				return fmt.Errorf("the text has no topic %s; topic %s is the directive for it", word, word)
+				return fmt.Errorf("topic %s is not declared; add the directive topic %s", word, word)
 			}
 		}
 	}
@@ -86,7 +86,7 @@ func checkMade(symbol, what string, before []Step, makes func(Step) bool) error 
 		}
 	}
 	if n > made {
-		return fmt.Errorf("there is no %s %s: the lines before make %d", what, symbol, made)
+		return fmt.Errorf("unknown %s %s: earlier steps create %d", what, symbol, made)
 	}
 	return nil
 }

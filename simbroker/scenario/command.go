@@ -48,17 +48,17 @@ func parseArguments(words []string, known ...string) (arguments, error) {
 		word := words[i]
 		if key, value, ok := strings.Cut(word, "="); ok && !strings.ContainsAny(key, "({") {
 			if !slices.Contains(known, key) {
-				return a, fmt.Errorf("no option %s", key)
+				return a, fmt.Errorf("unknown option %s", key)
 			}
 			a.named[key] = value
 			continue
 		}
 		if slices.Contains(known, word+" ") {
 			if i+1 == len(words) {
-				return a, fmt.Errorf("%s needs a word after it", word)
+				return a, fmt.Errorf("%s requires a value", word)
 			}
 			if word == "at" && !brokerLetter.MatchString(words[i+1]) {
-				return a, fmt.Errorf("%s is no broker; expected A, B, …", words[i+1])
+				return a, fmt.Errorf("invalid broker %s; expected A, B, …", words[i+1])
 			}
 			a.named[word] = words[i+1]
 			i++
@@ -73,7 +73,7 @@ func parseArguments(words []string, known ...string) (arguments, error) {
 // is not negative.
 func (a arguments) want(minimum, maximum int) error {
 	if n := len(a.position); n < minimum || maximum >= 0 && n > maximum {
-		return fmt.Errorf("%d words where %d are wanted", n, minimum)
+		return fmt.Errorf("wrong number of arguments: expected %d, got %d", minimum, n)
 	}
 	return nil
 }

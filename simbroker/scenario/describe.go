@@ -33,7 +33,7 @@ func describeVerbs() []Verb {
 		{
 			Name:  "StreamsGroupDescribe",
 			Usage: "StreamsGroupDescribe GROUP",
-			Doc:   "Prints a streams group as ConsumerGroupDescribe does, with its subtopologies and what they read; tasks in place of partitions.",
+			Doc:   "Prints a streams group as ConsumerGroupDescribe does, with tasks instead of partitions. Also prints its subtopologies and their source topics.",
 			Parse: parseGroupVerb(describeStreams),
 		},
 		{
@@ -209,7 +209,7 @@ func deleteGroup(ctx context.Context, p *Play, broker int32, name string, _ int1
 
 func parseOffsetDelete(words []string) (Action, error) {
 	if len(words) != 2 {
-		return nil, fmt.Errorf("a group and a partition are wanted")
+		return nil, fmt.Errorf("expected a group and a partition")
 	}
 	group, err := parseGroup(words[0])
 	if err != nil {

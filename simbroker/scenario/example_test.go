@@ -40,7 +40,7 @@ func (b *biller) verb() scenario.Verb {
 		Doc:   "Lets the biller work through a partition. Prints how many orders it has billed.",
 		Parse: func(words []string) (scenario.Action, error) {
 			if len(words) != 1 {
-				return nil, errors.New("bill wants a partition")
+				return nil, errors.New("bill requires a partition")
 			}
 			return func(ctx context.Context, p *scenario.Play) (string, error) {
 				topic, number, err := p.Partition(ctx, words[0]) // T1-0 by its real name

@@ -9,12 +9,12 @@ import (
 
 func faultVerbs() []Verb {
 	return []Verb{
-		faultVerb("pause", "Stops a broker's process as SIGSTOP does: it is silent, and fenced after its session timeout.",
+		faultVerb("pause", "Suspends a broker like SIGSTOP. It stops responding and is fenced after its session timeout.",
 			Cluster.Pause, paused),
 		faultVerb("resume", "Resumes a paused broker.", Cluster.Resume, ""),
-		faultVerb("kill", "Ends a broker's process as SIGKILL does; its disk stays.", Cluster.Kill, down),
+		faultVerb("kill", "Terminates a broker like SIGKILL. Its logs survive.", Cluster.Kill, down),
 		faultVerb("stop", "Performs a controlled shutdown.", Cluster.Stop, down),
-		faultVerb("start", "Starts a broker that was killed or stopped, and waits until it serves.", Cluster.Start, ""),
+		faultVerb("start", "Starts a broker that was killed or stopped, and waits until it serves requests.", Cluster.Start, ""),
 		{
 			Name:  "wait",
 			Usage: "wait DURATION",
@@ -35,7 +35,7 @@ func faultVerb(name, doc string, act func(Cluster, context.Context, int32) error
 		Name: name, Usage: name + " BROKER", Doc: doc,
 		Parse: func(words []string) (Action, error) {
 			if len(words) != 1 || !brokerLetter.MatchString(words[0]) {
-				return nil, fmt.Errorf("%s wants a broker", name)
+				return nil, fmt.Errorf("%s requires a broker", name)
 			}
 			return func(ctx context.Context, p *Play) (string, error) {
 				broker, err := p.broker(words[0])
@@ -58,7 +58,7 @@ func faultVerb(name, doc string, act func(Cluster, context.Context, int32) error
 
 func parseWait(words []string) (Action, error) {
 	if len(words) != 1 {
-		return nil, errors.New("wait wants a duration")
+		return nil, errors.New("wait requires a duration")
 	}
 	d, err := parsePeriod(words[0])
 	if err != nil {
@@ -75,7 +75,7 @@ const maxPeriod = 20 * 24 * time.Hour
 func parsePeriod(word string) (time.Duration, error) {
 	d, err := time.ParseDuration(word)
 	if err != nil || d <= 0 || d > maxPeriod {
-		return 0, fmt.Errorf("%s is no time that passes; expected one such as 5s, up to %v", word, maxPeriod)
+		return 0, fmt.Errorf("invalid duration %s; expected a value such as 5s, up to %v", word, maxPeriod)
 	}
 	return d, nil
 }
@@ -85,7 +85,7 @@ func parsePeriod(word string) (time.Duration, error) {
 func parseTimeout(word string) (time.Duration, error) {
 	d, err := time.ParseDuration(word)
 	if err != nil || d.Abs() > maxPeriod {
-		return 0, fmt.Errorf("timeout %s is none; expected one such as 5s, up to %v", word, maxPeriod)
+		return 0, fmt.Errorf("invalid timeout %s; expected a duration such as 5s, up to %v", word, maxPeriod)
 	}
 	return d, nil
 }

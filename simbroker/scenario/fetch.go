@@ -14,21 +14,21 @@ func fetchVerbs() []Verb {
 		{
 			Name:  "Fetch",
 			Usage: "Fetch[/vN] ru|rc PARTITION@OFFSET [maxBytes=N] [at BROKER]",
-			Doc: "One Fetch that does not wait. Prints the batches with their offsets, or empty; ab, the list of aborted transactions " +
-				"(producer, first offset), null for ru; and the high watermark, LSO and log start offset of the answer.",
+			Doc: "Sends one Fetch without waiting. Prints the batches with their offsets, or empty. Then prints ab, the aborted transactions " +
+				"(producer, first offset), which is null for ru. Ends with the high watermark, LSO and log start offset.",
 			Parse: parseFetch,
 		},
 		{
 			Name:  "consume",
 			Usage: "consume PARTITION from OFFSET",
-			Doc: "Reads as a read_committed consumer does (rule D6), up to where it would wait. Prints the offsets that it would hand to the " +
-				"application, one range a batch, and its position.",
+			Doc: "Reads as a read_committed consumer does (rule D6), until it would block. Prints the offsets delivered to the " +
+				"application, one range per batch, and the consumer's position.",
 			Parse: parseConsume,
 		},
 		{
 			Name:  "markers",
 			Usage: "markers PARTITION",
-			Doc:   "Prints the end-of-transaction markers of the whole log with their coordinator epochs.",
+			Doc:   "Prints the transaction markers of the whole log with their coordinator epochs.",
 			Parse: parseMarkers,
 		},
 	}
@@ -55,7 +55,7 @@ func parseFetch(words []string) (Action, error) {
 	}
 	q := fetchQuery{version: -1, committed: args.position[0] == "rc", maxBytes: fetchBytes, at: args.named["at"]}
 	if !q.committed && args.position[0] != "ru" {
-		return nil, fmt.Errorf("isolation is ru or rc")
+		return nil, fmt.Errorf("isolation level must be ru or rc")
 	}
 	where, offset, _ := strings.Cut(args.position[1], "@")
 	ref, err := parsePartition(where)
@@ -63,7 +63,7 @@ func parseFetch(words []string) (Action, error) {
 		return nil, err
 	}
 	if q.offset, err = strconv.ParseInt(offset, 10, 64); err != nil {
-		return nil, fmt.Errorf("%s is no PARTITION@OFFSET", args.position[1])
+		return nil, fmt.Errorf("invalid position %s; expected PARTITION@OFFSET", args.position[1])
 	}
 	if value, given := args.named["maxBytes"]; given {
 		n, err := strconv.ParseInt(value, 10, 32)
@@ -160,7 +160,7 @@ func parseConsume(words []string) (Action, error) {
 	}
 	from, err := strconv.ParseInt(args.named["from"], 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("from wants an offset")
+		return nil, fmt.Errorf("from requires an offset")
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		log, err := p.locate(ctx, ref)
@@ -232,7 +232,7 @@ func surfaced(batches []batch, aborted []kmsg.FetchResponseTopicPartitionAborted
 
 func parseMarkers(words []string) (Action, error) {
 	if len(words) != 1 {
-		return nil, fmt.Errorf("%d words where 1 is wanted", len(words))
+		return nil, fmt.Errorf("expected 1 argument, got %d", len(words))
 	}
 	ref, err := parsePartition(words[0])
 	if err != nil {

@@ -150,9 +150,9 @@ func TestFormat(t *testing.T) {
 		})
 	}
 	for text, want := range map[string]string{
-		"  | a\n":         `text:1: output without a command; each line of it begins with two spaces, | and one space, below a command and a lone =>: "  | a"`,
-		"a\n=> b\n":       `text:2: no command: "=> b"`,
-		"a => b\n  | c\n": `text:1: several lines of output begin under a lone =>: "a => b"`,
+		"  | a\n":         `text:1: output without a command; output lines must follow a command that ends in => and begin with two spaces, | and one space: "  | a"`,
+		"a\n=> b\n":       `text:2: missing command: "=> b"`,
+		"a => b\n  | c\n": `text:1: multi-line output must start on the line after a trailing =>: "a => b"`,
 	} {
 		if _, err := Format("text", text); err == nil || err.Error() != want {
 			t.Errorf("%q: %v, want %s", text, err, want)

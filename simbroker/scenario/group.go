@@ -22,13 +22,13 @@ func groupVerbs() []Verb {
 		{
 			Name:  "TxnOffsetCommit",
 			Usage: "TxnOffsetCommit/vN ID (P,epoch) GROUP PARTITION OFFSET",
-			Doc:   "Commits an offset within a transaction (rule H5); v5 adds the group's partition to it, below v5 AddOffsetsToTxn comes first.",
+			Doc:   "Commits an offset within a transaction (rule H5). v5 adds the group's partition to the transaction. Earlier versions need AddOffsetsToTxn first.",
 			Parse: parseTxnOffsetCommit,
 		},
 		{
 			Name:  "OffsetFetch",
 			Usage: "OffsetFetch[/vN] GROUP stable=true|false all|PARTITION…",
-			Doc:   "Prints the group's committed offsets, of all partitions or of those named, with require-stable or without (rule H7).",
+			Doc:   "Prints the group's committed offsets for all or the named partitions. stable sets RequireStable (rule H7).",
 			Parse: parseOffsetFetch,
 		},
 	}
@@ -56,7 +56,7 @@ func parseOffsetCommit(words []string) (Action, error) {
 	}
 	offset, err := strconv.ParseInt(args.position[2], 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("%s is no offset", args.position[2])
+		return nil, fmt.Errorf("invalid offset %s", args.position[2])
 	}
 	version, err := versionOf(args)
 	if err != nil {
@@ -100,7 +100,7 @@ func parseCommitter(word string) (c committer, err error) {
 	member, epoch, _ := strings.Cut(word, "@")
 	n, err := strconv.ParseInt(epoch, 10, 32)
 	if err != nil || !memberSymbol.MatchString(member) {
-		return c, fmt.Errorf("%s is no MEMBER@EPOCH", word)
+		return c, fmt.Errorf("invalid member %s; expected MEMBER@EPOCH", word)
 	}
 	return committer{member, int32(n)}, nil
 }
@@ -135,10 +135,10 @@ func parseTxnOffsetCommit(words []string) (Action, error) {
 		return nil, err
 	}
 	if c.offset, err = strconv.ParseInt(args.position[4], 10, 64); err != nil {
-		return nil, fmt.Errorf("%s is no offset", args.position[4])
+		return nil, fmt.Errorf("invalid offset %s", args.position[4])
 	}
 	if c.version, err = versionOf(args); err != nil || c.version < 0 {
-		return nil, fmt.Errorf("TxnOffsetCommit wants a version, which decides the protocol")
+		return nil, fmt.Errorf("TxnOffsetCommit requires a version, which selects the transaction protocol")
 	}
 	return c.run, nil
 }
@@ -195,7 +195,7 @@ func parseOffsetFetch(words []string) (Action, error) {
 	}
 	stable, err := strconv.ParseBool(args.named["stable"])
 	if err != nil {
-		return nil, fmt.Errorf("stable is true or false")
+		return nil, fmt.Errorf("stable must be true or false")
 	}
 	var refs []partitionRef
 	if args.position[1] != "all" {
@@ -205,7 +205,7 @@ func parseOffsetFetch(words []string) (Action, error) {
 	}
 	version, err := versionOf(args)
 	if err != nil || version >= 0 && version < firstManyGroups {
-		return nil, fmt.Errorf("OffsetFetch begins at v%d, which takes many groups", firstManyGroups)
+		return nil, fmt.Errorf("OffsetFetch requires v%d or later, which supports multiple groups", firstManyGroups)
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		broker, name, refusal, err := p.coordinator(ctx, group, "")

@@ -66,7 +66,7 @@ func parseBeat(words []string) (b beat, err error) {
 	if !known {
 		n, err := strconv.ParseInt(args.position[2], 10, 32)
 		if err != nil {
-			return b, fmt.Errorf("%s is no epoch", args.position[2])
+			return b, fmt.Errorf("invalid epoch %s", args.position[2])
 		}
 		epoch = int32(n)
 	}
@@ -189,7 +189,7 @@ func parseShareHeartbeat(words []string) (Action, error) {
 		return nil, err
 	}
 	if b.instance != "" || len(b.owns) > 0 {
-		return nil, fmt.Errorf("members of share groups have neither an instance nor partitions of their own")
+		return nil, fmt.Errorf("instance and owns are not valid for share group members")
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		req := kmsg.NewPtrShareGroupHeartbeatRequest()
@@ -282,7 +282,7 @@ func parseTasks(words []string) ([]kmsg.TaskIDs, error) {
 		subtopology, number, found := strings.Cut(word, "_")
 		n, err := strconv.ParseInt(number, 10, 32)
 		if !found || err != nil {
-			return nil, fmt.Errorf("%s is no task", word)
+			return nil, fmt.Errorf("invalid task %s", word)
 		}
 		i := slices.IndexFunc(tasks, func(t kmsg.TaskIDs) bool { return t.SubtopologyID == subtopology })
 		if i < 0 {

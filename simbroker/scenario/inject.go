@@ -67,13 +67,13 @@ func parseFaultOrder(words []string) (o faultOrder, err error) {
 	for _, name := range []string{"times", "bytes"} {
 		if value, ok := args.named[name]; ok {
 			if o.document[name], err = strconv.Atoi(value); err != nil {
-				return o, fmt.Errorf("%s wants a number", name)
+				return o, fmt.Errorf("%s requires a number", name)
 			}
 		}
 	}
 	for _, target := range o.targets {
 		if !idSymbol.MatchString(target) && !topicSymbol.MatchString(target) && !partitionWord.MatchString(target) {
-			return o, fmt.Errorf("%s is no partition, topic or id", target)
+			return o, fmt.Errorf("%s is not a partition, topic or transactional ID", target)
 		}
 	}
 	return o, nil
@@ -150,7 +150,7 @@ func (p *Play) aim(ctx context.Context, document map[string]any, targets []strin
 				return err
 			}
 			if topic, given := document["topic"]; given && topic != log.topic {
-				return fmt.Errorf("a fault is about partitions of one topic")
+				return fmt.Errorf("all partitions of a fault must belong to one topic")
 			}
 			document["topic"] = log.topic
 			partitions = append(partitions, log.partition)
@@ -181,16 +181,16 @@ func (p *Play) inject(ctx context.Context, document map[string]any) (string, err
 
 func parseHeal(words []string) (Action, error) {
 	if len(words) != 1 {
-		return nil, fmt.Errorf("heal wants a fault, F1")
+		return nil, fmt.Errorf("heal requires a fault symbol such as F1")
 	}
 	number, isSymbol := strings.CutPrefix(words[0], "F")
 	n, err := strconv.Atoi(number)
 	if !isSymbol || err != nil || n < 1 {
-		return nil, fmt.Errorf("%s is no fault", words[0])
+		return nil, fmt.Errorf("invalid fault %s", words[0])
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		if n > len(p.injected) || p.injected[n-1] == nil {
-			return "", fmt.Errorf("fault F%d is not in place", n)
+			return "", fmt.Errorf("fault F%d is not installed", n)
 		}
 		withdraw := p.injected[n-1]
 		p.injected[n-1] = nil

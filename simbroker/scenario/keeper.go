@@ -18,7 +18,7 @@ func (p *Play) locate(ctx context.Context, ref partitionRef) (keeper, error) {
 	if symbol[0] == 'T' {
 		var partition int32
 		if _, err := fmt.Sscan(rest, &partition); err != nil {
-			return keeper{}, fmt.Errorf("%s is no partition", ref)
+			return keeper{}, fmt.Errorf("invalid partition %s", ref)
 		}
 		return keeper{topicPartition: topicPartition{p.topicName(symbol), partition}}, nil
 	}
@@ -51,7 +51,7 @@ func (p *Play) name(ctx context.Context, symbol string) (string, error) {
 			return name, nil
 		}
 	}
-	return "", fmt.Errorf("no name for %s has its coordinator at %s", symbol, p.coordinators[symbol])
+	return "", fmt.Errorf("cannot find a name for %s that maps to coordinator %s", symbol, p.coordinators[symbol])
 }
 
 func (p *Play) fitting(ctx context.Context, symbol, name string) (log keeper, fits bool, err error) {

@@ -37,12 +37,12 @@ func lookupVerbs() []Verb {
 
 func parseMetadata(words []string) (Action, error) {
 	if len(words) == 0 {
-		return nil, fmt.Errorf("all, or topics, are wanted")
+		return nil, fmt.Errorf("expected all or a list of topics")
 	}
 	all := len(words) == 1 && words[0] == "all"
 	for _, word := range words {
 		if !all && !topicSymbol.MatchString(word) {
-			return nil, fmt.Errorf("%s is no topic", word)
+			return nil, fmt.Errorf("invalid topic %s", word)
 		}
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
@@ -91,7 +91,7 @@ func rowsOf(rows []string) string {
 
 func parseFindCoordinator(words []string) (Action, error) {
 	if len(words) != 1 || !idSymbol.MatchString(words[0]) && !groupSymbol.MatchString(words[0]) {
-		return nil, fmt.Errorf("FindCoordinator wants a group or an id")
+		return nil, fmt.Errorf("FindCoordinator requires a group or a transactional ID")
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		name, err := p.name(ctx, words[0])
@@ -113,7 +113,7 @@ func parseListGroups(words []string) (Action, error) {
 	}
 	kinds := len(args.position) == 1 && args.position[0] == "kinds"
 	if len(args.position) > 0 && !kinds {
-		return nil, fmt.Errorf("ListGroups wants nothing but kinds")
+		return nil, fmt.Errorf("ListGroups accepts no argument other than kinds")
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		var rows []string

@@ -30,7 +30,7 @@ func parseWriteTxnMarkers(words []string) (Action, error) {
 		return nil, err
 	}
 	if len(batches) != 1 || batches[0].kind != 'C' && batches[0].kind != 'A' {
-		return nil, fmt.Errorf("%s is no marker", args.position[0])
+		return nil, fmt.Errorf("invalid marker %s", args.position[0])
 	}
 	ref, err := parsePartition(args.position[1])
 	if err != nil {
@@ -38,11 +38,11 @@ func parseWriteTxnMarkers(words []string) (Action, error) {
 	}
 	version, err := versionOf(args)
 	if err != nil || version < 1 {
-		return nil, fmt.Errorf("WriteTxnMarkers wants a version")
+		return nil, fmt.Errorf("WriteTxnMarkers requires a version")
 	}
 	epoch, given := args.named["ce"]
 	if !given {
-		return nil, fmt.Errorf("a marker has a coordinator epoch")
+		return nil, fmt.Errorf("a marker requires a coordinator epoch")
 	}
 	c := writeMarker{version: version, batch: batches[0], epoch: epoch, partition: ref}
 	return c.run, nil

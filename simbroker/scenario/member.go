@@ -36,7 +36,7 @@ func memberVerbs() []Verb {
 		{
 			Name:  "LeaveGroup",
 			Usage: "LeaveGroup GROUP MEMBER",
-			Doc:   "A member leaves a classic group.",
+			Doc:   "Removes a member from a classic group.",
 			Parse: parseMemberVerb(leaveGroup),
 		},
 	}
@@ -49,14 +49,14 @@ type memberOf struct{ group, member string }
 
 func parseMember(words []string) (memberOf, error) {
 	if len(words) < 2 {
-		return memberOf{}, fmt.Errorf("a group and a member are wanted")
+		return memberOf{}, fmt.Errorf("expected a group and a member")
 	}
 	group, err := parseGroup(words[0])
 	if err != nil {
 		return memberOf{}, err
 	}
 	if !memberSymbol.MatchString(words[1]) {
-		return memberOf{}, fmt.Errorf("%s is no member", words[1])
+		return memberOf{}, fmt.Errorf("invalid member %s", words[1])
 	}
 	return memberOf{group, words[1]}, nil
 }
@@ -135,7 +135,7 @@ func parseJoinGroup(words []string) (Action, error) {
 func parseTopics(words []string) ([]string, error) {
 	for _, word := range words {
 		if !topicSymbol.MatchString(word) {
-			return nil, fmt.Errorf("%s is no topic", word)
+			return nil, fmt.Errorf("invalid topic %s", word)
 		}
 	}
 	return words, nil
@@ -249,7 +249,7 @@ func parseMemberVerb(do func(ctx context.Context, p *Play, m memberOf, member cl
 	return func(words []string) (Action, error) {
 		m, err := parseMember(words)
 		if err != nil || len(words) > 2 {
-			return nil, fmt.Errorf("a group and a member are wanted")
+			return nil, fmt.Errorf("expected a group and a member")
 		}
 		return func(ctx context.Context, p *Play) (string, error) { return do(ctx, p, m, p.members[m.member]) }, nil
 	}

@@ -135,7 +135,7 @@ func (n *Network) Request(ctx context.Context, broker int32, client string, req 
 // address.
 func (n *Network) request(ctx context.Context, address string, key connKey, req kmsg.Request) (kmsg.Response, error) {
 	if address == "" {
-		return nil, fmt.Errorf("no broker %d", key.broker)
+		return nil, fmt.Errorf("unknown broker %d", key.broker)
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
@@ -182,7 +182,7 @@ func (d Dialer) open(ctx context.Context, address, user string) (*conn, error) {
 	c := &conn{Conn: raw, in: bufio.NewReader(raw), used: time.Now()}
 	if d.SASL != nil {
 		if err := c.authenticate(ctx, d.SASL, address); err != nil {
-			return nil, errors.Join(fmt.Errorf("log in as %s: %w", cmp.Or(user, "the configured user"), err), c.Close())
+			return nil, errors.Join(fmt.Errorf("authenticate as %s: %w", cmp.Or(user, "the configured user"), err), c.Close())
 		}
 	}
 	return c, nil
@@ -272,7 +272,7 @@ func (c *conn) readFrame() ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n < 4 || n > maxFrame {
-		return nil, fmt.Errorf("answer of %d bytes", n)
+		return nil, fmt.Errorf("invalid response size %d", n)
 	}
 	body := make([]byte, n)
 	_, err := io.ReadFull(c.in, body)
@@ -284,13 +284,13 @@ const apiVersions = 18
 
 func (c *conn) decode(body []byte, req kmsg.Request, resp kmsg.Response) error {
 	if got := int32(binary.BigEndian.Uint32(body)); got != c.correlation {
-		return fmt.Errorf("answer to request %d where %d was sent", got, c.correlation)
+		return fmt.Errorf("response has correlation ID %d, expected %d", got, c.correlation)
 	}
 	body = body[4:]
 	if resp.IsFlexible() && req.Key() != apiVersions {
 		tags, n := binary.Uvarint(body)
 		if n <= 0 || tags != 0 {
-			return fmt.Errorf("answer with %d tags in its header", tags)
+			return fmt.Errorf("response header has %d unexpected tagged fields", tags)
 		}
 		body = body[n:]
 	}

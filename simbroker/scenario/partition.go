@@ -18,16 +18,16 @@ func partitionVerbs() []Verb {
 			Name:  partitionVerb,
 			Usage: "PARTITION LEO/HWM/LSO [at BROKER] or PARTITION leader",
 			Doc: "LEO/HWM/LSO prints ListOffsets LATEST as replica -2, as a read_uncommitted and as a read_committed consumer (rule E1). " +
-				"leader prints the leader, its epoch and the ISR from the metadata of the first broker that runs. " +
-				"G1-log and X1-log are the partitions of the internal topics that keep G1 and X1; their offsets count from the log's end when the scenario began.",
+				"leader prints the leader, its epoch and the ISR from the metadata of the first running broker. " +
+				"G1-log and X1-log are the partitions of the internal topics that store G1 and X1. Their offsets are relative to the log end offset at the start of the scenario.",
 			Parse: parsePartitionVerb,
 		},
 		{
 			Name:  "ListOffsets",
 			Usage: "ListOffsets[/vN] ru|rc PARTITION… TIMESTAMP [replica=ID] [leaderEpoch=N] [at BROKER]",
-			Doc: "ListOffsets as a read_uncommitted or read_committed consumer, or as another replica id. TIMESTAMP is LATEST, EARLIEST, MAX, EARLIEST_LOCAL, " +
-				"LATEST_TIERED, EARLIEST_PENDING_UPLOAD or a number of milliseconds. Prints the offset, with its timestamp for MAX and numbers, " +
-				"with its leader epoch if leaderEpoch is given.",
+			Doc: "Sends ListOffsets as a read_uncommitted or read_committed consumer, or with another replica ID. TIMESTAMP is LATEST, EARLIEST, MAX, EARLIEST_LOCAL, " +
+				"LATEST_TIERED, EARLIEST_PENDING_UPLOAD or a number of milliseconds. Prints the offset. Adds its timestamp for MAX and numbers, " +
+				"and its leader epoch if leaderEpoch is given.",
 			Parse: parseListOffsets,
 		},
 		{
@@ -45,8 +45,8 @@ func partitionVerbs() []Verb {
 		{
 			Name:  "DescribeProducers",
 			Usage: "DescribeProducers PARTITION [at BROKER]",
-			Doc: "Prints the producer states of the leader's replica, or of the broker's: epoch, last sequence, coordinator epoch (ce), " +
-				"first offset of the open transaction (start); or none.",
+			Doc: "Prints the producer states on the leader or the given broker: epoch, last sequence, coordinator epoch (ce), " +
+				"first offset of the open transaction (start). Prints none if there are no producers.",
 			Parse: parseDescribeProducers,
 		},
 	}
@@ -73,7 +73,7 @@ func parsePartitionVerb(words []string) (Action, error) {
 	case "leader":
 		return func(ctx context.Context, p *Play) (string, error) { return p.leader(ctx, ref) }, nil
 	}
-	return nil, fmt.Errorf("a partition has LEO/HWM/LSO and leader")
+	return nil, fmt.Errorf("expected LEO/HWM/LSO or leader after a partition")
 }
 
 func (p *Play) threeOffsets(ctx context.Context, ref partitionRef, at string) (string, error) {
@@ -124,7 +124,7 @@ func parseListOffsets(words []string) (Action, error) {
 	}
 	isolation, last := args.position[0], len(args.position)-1
 	if isolation != "ru" && isolation != "rc" {
-		return nil, fmt.Errorf("isolation is ru or rc")
+		return nil, fmt.Errorf("isolation level must be ru or rc")
 	}
 	refs, err := parsePartitions(args.position[1:last])
 	if err != nil {
@@ -135,7 +135,7 @@ func parseListOffsets(words []string) (Action, error) {
 	var named bool
 	if q.timestamp, named = timestampNames[name]; !named {
 		if q.timestamp, err = strconv.ParseInt(name, 10, 64); err != nil {
-			return nil, fmt.Errorf("%s is no timestamp", name)
+			return nil, fmt.Errorf("invalid timestamp %s", name)
 		}
 	}
 	for option, field := range map[string]func(int64){
@@ -202,7 +202,7 @@ func renderTime(millis int64, now time.Time) string {
 
 func parseOffsetForLeaderEpoch(words []string) (Action, error) {
 	if len(words) != 2 {
-		return nil, fmt.Errorf("%d words where 2 are wanted", len(words))
+		return nil, fmt.Errorf("expected 2 arguments, got %d", len(words))
 	}
 	ref, err := parsePartition(words[0])
 	if err != nil {
@@ -210,7 +210,7 @@ func parseOffsetForLeaderEpoch(words []string) (Action, error) {
 	}
 	epoch, err := strconv.ParseInt(words[1], 10, 32)
 	if err != nil {
-		return nil, fmt.Errorf("%s is no leader epoch", words[1])
+		return nil, fmt.Errorf("invalid leader epoch %s", words[1])
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		log, err := p.locate(ctx, ref)
@@ -238,7 +238,7 @@ func parseOffsetForLeaderEpoch(words []string) (Action, error) {
 
 func parseDeleteRecords(words []string) (Action, error) {
 	if len(words) != 2 {
-		return nil, fmt.Errorf("%d words where 2 are wanted", len(words))
+		return nil, fmt.Errorf("expected 2 arguments, got %d", len(words))
 	}
 	ref, err := parsePartition(words[0])
 	if err != nil {
@@ -246,7 +246,7 @@ func parseDeleteRecords(words []string) (Action, error) {
 	}
 	offset, err := strconv.ParseInt(words[1], 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("%s is no offset", words[1])
+		return nil, fmt.Errorf("invalid offset %s", words[1])
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		log, err := p.locate(ctx, ref)

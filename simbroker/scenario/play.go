@@ -177,7 +177,7 @@ func (p *Play) lookUp(ctx context.Context, broker int32, req kmsg.Request) (kmsg
 func (p *Play) broker(letter string) (int32, error) {
 	i := int(letter[0] - 'A')
 	if !brokerLetter.MatchString(letter) || i >= len(p.brokers) {
-		return 0, fmt.Errorf("no broker %s", letter)
+		return 0, fmt.Errorf("unknown broker %s", letter)
 	}
 	return p.brokers[i], nil
 }
@@ -208,7 +208,7 @@ func (p *Play) anyBroker() (int32, error) {
 			return b, nil
 		}
 	}
-	return 0, fmt.Errorf("%w: no broker is left", ErrNoAnswer)
+	return 0, fmt.Errorf("%w: no broker is running", ErrNoAnswer)
 }
 
 // renderError prints an error as Kafka names it, with its code.
@@ -269,7 +269,7 @@ func (p *Play) count() error {
 		return nil // of the preparation, which has its deadlines
 	}
 	if p.requests >= p.most {
-		err := fmt.Errorf("%w: %d requests were made, as many as a step may make; what it reads must not grow by what it does, and what it repeats must be fewer", errEndless, p.most)
+		err := fmt.Errorf("%w: reached the limit of %d requests per step; make sure that the step does not write to its own input, or reduce its repetitions", errEndless, p.most)
 		p.giveUp(err)
 		return err
 	}
@@ -278,7 +278,7 @@ func (p *Play) count() error {
 }
 
 // errEndless is why a step is given up that makes more and more requests.
-var errEndless = errors.New("it has no end")
+var errEndless = errors.New("step does not terminate")
 
 // How long a cluster is waited for.
 const (
@@ -298,7 +298,7 @@ func (p *Play) until(ctx context.Context, what string, try func() (bool, error))
 			return nil
 		}
 		if !p.cluster.Now().Before(deadline) {
-			return fmt.Errorf("%s: not within %v (%v)", what, prepareWithin, err)
+			return fmt.Errorf("%s: timed out after %v (%v)", what, prepareWithin, err)
 		}
 		if err := p.cluster.Wait(ctx, pollPeriod); err != nil {
 			return err

@@ -139,7 +139,7 @@ func parseBatches(word string) ([]batchRef, error) {
 	for _, part := range strings.Split(word, "+") {
 		m := batchForm.FindStringSubmatch(part)
 		if m == nil {
-			return nil, fmt.Errorf("%s is no batch", part)
+			return nil, fmt.Errorf("invalid batch %s", part)
 		}
 		ref, err := parseBatch(m[1][0], m[2])
 		if err != nil {
@@ -163,7 +163,7 @@ func parseBatch(kind byte, inside string) (batchRef, error) {
 	numbers := fields
 	wanted := map[byte]int{'T': 4, 'I': 4, 'N': 1, 'C': 2, 'A': 2}[kind]
 	if len(fields) != wanted {
-		return ref, fmt.Errorf("%c takes %d fields", kind, wanted)
+		return ref, fmt.Errorf("batch type %c requires %d fields", kind, wanted)
 	}
 	if kind != 'N' {
 		var err error
@@ -176,7 +176,7 @@ func parseBatch(kind byte, inside string) (batchRef, error) {
 	for i, number := range numbers {
 		v, err := strconv.ParseInt(number, 10, 32)
 		if err != nil {
-			return ref, fmt.Errorf("%s is no number", number)
+			return ref, fmt.Errorf("invalid number %s", number)
 		}
 		values[i] = int32(v)
 	}
@@ -187,7 +187,7 @@ func parseBatch(kind byte, inside string) (batchRef, error) {
 		ref.sequence, ref.n = values[0], values[1]
 	}
 	if ref.n < 0 || ref.n > maxRecords {
-		return ref, fmt.Errorf("a batch has 0 to %d records, not %d", maxRecords, ref.n)
+		return ref, fmt.Errorf("a batch must have 0 to %d records, got %d", maxRecords, ref.n)
 	}
 	return ref, nil
 }
@@ -204,7 +204,7 @@ func (r *batchRef) parseFields(braces string) error {
 		}
 		n, err := strconv.ParseInt(value, 10, 32)
 		if err != nil {
-			return fmt.Errorf("%s is no field of a batch", field)
+			return fmt.Errorf("invalid batch field %s", field)
 		}
 		small := int32(n)
 		switch name {
@@ -215,7 +215,7 @@ func (r *batchRef) parseFields(braces string) error {
 		case "baseOffset":
 			r.baseOffset = n
 		default:
-			return fmt.Errorf("%s is no field of a batch", field)
+			return fmt.Errorf("invalid batch field %s", field)
 		}
 	}
 	return nil

@@ -28,11 +28,11 @@ var producerForm = regexp.MustCompile(`^\((P\d+|-?\d+),(-?\d+)\)$`)
 func parseProducer(word string) (producerRef, error) {
 	m := producerForm.FindStringSubmatch(word)
 	if m == nil {
-		return producerRef{}, fmt.Errorf("%s is no (PRODUCER,EPOCH)", word)
+		return producerRef{}, fmt.Errorf("invalid producer %s; expected (PRODUCER,EPOCH)", word)
 	}
 	epoch, err := strconv.ParseInt(m[2], 10, 16)
 	if err != nil {
-		return producerRef{}, fmt.Errorf("%s is no producer epoch", m[2])
+		return producerRef{}, fmt.Errorf("invalid producer epoch %s", m[2])
 	}
 	return producerRef{m[1], int16(epoch)}, nil
 }
@@ -44,7 +44,7 @@ type partitionRef string
 
 func parsePartition(word string) (partitionRef, error) {
 	if !partitionWord.MatchString(word) {
-		return "", fmt.Errorf("%s is no partition", word)
+		return "", fmt.Errorf("invalid partition %s", word)
 	}
 	return partitionRef(word), nil
 }
@@ -77,14 +77,14 @@ func parseID(word string) (string, error) {
 	if word == nullWord || idSymbol.MatchString(word) {
 		return word, nil
 	}
-	return "", fmt.Errorf("%s is no transactional id", word)
+	return "", fmt.Errorf("invalid transactional ID %s", word)
 }
 
 func parseGroup(word string) (string, error) {
 	if groupSymbol.MatchString(word) {
 		return word, nil
 	}
-	return "", fmt.Errorf("%s is no group", word)
+	return "", fmt.Errorf("invalid group %s", word)
 }
 
 // nullWord stands for an absent transactional id.

@@ -165,7 +165,7 @@ func TestRequestsOfAStepAreBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = s.Run(context.Background(), &quiet{now: time.Unix(0, 0)}, Options{Requests: 50})
-		if want := "text:2: ask: it has no end: 50 requests were made"; err == nil || !strings.HasPrefix(err.Error(), want) {
+		if want := "text:2: ask: step does not terminate: reached the limit of 50 requests"; err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v, want %s…", err, want)
 		}
 	}

@@ -121,8 +121,8 @@ func (e *SyntaxError) Error() string {
 
 // What is wrong with lines, whatever the verbs.
 var (
-	errStrayOutput = errors.New("output without a command; each line of it begins with two spaces, | and one space, below a command and a lone =>")
-	errNoCommand   = errors.New("no command")
+	errStrayOutput = errors.New("output without a command; output lines must follow a command that ends in => and begin with two spaces, | and one space")
+	errNoCommand   = errors.New("missing command")
 )
 
 // Parse reads a text. Commands are those of this package and of extra, which
@@ -143,7 +143,7 @@ func Parse(name, text string, extra ...Verb) (*Scenario, error) {
 			return fail(errStrayOutput)
 		case directiveLine:
 			if len(s.Steps) > 0 {
-				return fail(fmt.Errorf("directives come before the first step"))
+				return fail(fmt.Errorf("directives must come before the first step"))
 			}
 			if err := s.directive(i+1, strings.Fields(line)); err != nil {
 				return fail(err)
@@ -224,7 +224,7 @@ func splitStep(lines []string, at int) (step Step, words []string, err error) {
 	step.arrow, step.Want = found, strings.TrimSpace(want)
 	for at+step.extent < len(lines) && strings.HasPrefix(lines[at+step.extent], continuation) {
 		if !found || strings.TrimSpace(want) != "" {
-			return step, nil, fmt.Errorf("several lines of output begin under a lone %s", arrow)
+			return step, nil, fmt.Errorf("multi-line output must start on the line after a trailing %s", arrow)
 		}
 		if step.extent > 1 {
 			step.Want += "\n"
@@ -270,7 +270,7 @@ var directives = map[string]bool{"brokers": true, "property": true, "feature": t
 func (s *Scenario) directive(line int, words []string) error {
 	name, args := words[0], words[1:]
 	if strings.Contains(name, arrow) {
-		return fmt.Errorf("a directive has no output")
+		return fmt.Errorf("a directive cannot have output")
 	}
 	if len(args) == 0 {
 		return fmt.Errorf("%s needs an argument", name)
@@ -280,13 +280,13 @@ func (s *Scenario) directive(line int, words []string) error {
 	case "brokers":
 		n, err := strconv.Atoi(args[0])
 		if err != nil || n < 1 || n > 26 || len(args) > 1 {
-			return fmt.Errorf("brokers wants one number from 1 to 26")
+			return fmt.Errorf("brokers requires one integer from 1 to 26")
 		}
 		s.Brokers, about = n, ""
 	case "property":
 		key, value, ok := strings.Cut(strings.Join(args, " "), "=")
 		if !ok || key == "" {
-			return fmt.Errorf("property wants NAME=VALUE")
+			return fmt.Errorf("property requires NAME=VALUE")
 		}
 		s.Properties = append(s.Properties, Property{key, value})
 		about = key
@@ -299,7 +299,7 @@ func (s *Scenario) directive(line int, words []string) error {
 		about = feature.Name
 	case "vendor":
 		if len(args) > 1 {
-			return fmt.Errorf("vendor wants one name")
+			return fmt.Errorf("vendor requires one name")
 		}
 		s.Vendor, about = args[0], ""
 	case "topic":
@@ -321,7 +321,7 @@ func (s *Scenario) directive(line int, words []string) error {
 	}
 	key := name + " " + about
 	if before, twice := s.declared[key]; twice {
-		return fmt.Errorf("%s stands in line %d already", strings.TrimSpace(key), before)
+		return fmt.Errorf("%s is already set on line %d", strings.TrimSpace(key), before)
 	}
 	s.declared[key] = line
 	return nil
@@ -334,7 +334,7 @@ func (s *Scenario) coordinatorDirective(name string, args []string) error {
 	}
 	letter, ok := strings.CutPrefix(args[len(args)-1], "coordinator=")
 	if !ok || len(args) != 2 || !symbol.MatchString(args[0]) || !brokerLetter.MatchString(letter) {
-		return fmt.Errorf("%s wants a symbol and coordinator=BROKER", name)
+		return fmt.Errorf("%s requires a symbol and coordinator=BROKER", name)
 	}
 	s.coordinators[args[0]] = letter
 	return nil
@@ -345,7 +345,7 @@ var features = []string{"eligible.leader.replicas.version", "group.version", "kr
 
 func checkFeature(name string) error {
 	if !slices.Contains(features, name) {
-		return fmt.Errorf("%s is no feature; expected one of %s", name, strings.Join(features, ", "))
+		return fmt.Errorf("unknown feature %s; expected one of %s", name, strings.Join(features, ", "))
 	}
 	return nil
 }
@@ -354,11 +354,11 @@ func checkFeature(name string) error {
 func ParseFeature(text string) (Feature, error) {
 	name, level, ok := strings.Cut(text, "=")
 	if !ok {
-		return Feature{}, fmt.Errorf("a feature is NAME=LEVEL, such as transaction.version=1")
+		return Feature{}, fmt.Errorf("a feature must be NAME=LEVEL, such as transaction.version=1")
 	}
 	n, err := strconv.ParseInt(level, 10, 16)
 	if err != nil || n < 0 {
-		return Feature{}, fmt.Errorf("%s is at no level %q; expected a number from 0", name, level)
+		return Feature{}, fmt.Errorf("%s: invalid level %q; expected a non-negative integer", name, level)
 	}
 	return Feature{name, int16(n)}, checkFeature(name)
 }
@@ -367,14 +367,14 @@ func parseRequirement(args []string) (Requirement, error) {
 	number, isVersion := strings.CutPrefix(args[len(args)-1], "v")
 	level, err := strconv.ParseInt(number, 10, 16)
 	if err != nil || len(args) != 2 || level < 0 {
-		return Requirement{}, fmt.Errorf("requires wants an API and a version, or a feature and a level")
+		return Requirement{}, fmt.Errorf("requires must be followed by an API and a version, or a feature and a level")
 	}
 	r := Requirement{args[0], int16(level)}
 	if apiKey(r.Name) >= 0 {
 		return r, nil
 	}
 	if isVersion {
-		return r, fmt.Errorf("%s is no API; expected one of Kafka's names, such as Produce", r.Name)
+		return r, fmt.Errorf("unknown API %s; expected a Kafka API name such as Produce", r.Name)
 	}
 	return r, checkFeature(r.Name)
 }
@@ -385,25 +385,25 @@ const maxPartitions = 100_000
 func parseTopic(args []string) (Topic, error) {
 	t := Topic{Symbol: args[0], Partitions: 1, Replicas: []string{"A"}}
 	if !topicSymbol.MatchString(t.Symbol) {
-		return t, fmt.Errorf("topics are called T1, T2, …")
+		return t, fmt.Errorf("topic names must be T1, T2, …")
 	}
 	for _, arg := range args[1:] {
 		key, value, ok := strings.Cut(arg, "=")
 		if !ok {
-			return t, fmt.Errorf("topic wants NAME=VALUE, not %s", arg)
+			return t, fmt.Errorf("invalid topic setting %s; expected NAME=VALUE", arg)
 		}
 		switch key {
 		case "partitions":
 			n, err := strconv.ParseInt(value, 10, 32)
 			if err != nil || n < 1 || n > maxPartitions {
-				return t, fmt.Errorf("partitions wants a number from 1 to %d", maxPartitions)
+				return t, fmt.Errorf("partitions must be an integer from 1 to %d", maxPartitions)
 			}
 			t.Partitions = int32(n)
 		case "replicas":
 			t.Replicas = strings.Split(value, ",")
 			for i, letter := range t.Replicas {
 				if !brokerLetter.MatchString(letter) || slices.Contains(t.Replicas[:i], letter) {
-					return t, fmt.Errorf("replicas are brokers A, B, …, each once")
+					return t, fmt.Errorf("replicas must be distinct brokers: A, B, …")
 				}
 			}
 		default:

@@ -22,13 +22,13 @@ func sharingVerbs() []Verb {
 		{
 			Name:  "ShareAcknowledge",
 			Usage: "ShareAcknowledge GROUP MEMBER EPOCH|close PARTITION [FIRST-LAST:gap|accept|release|reject…]",
-			Doc:   "A member acknowledges records at the partition's leader, and closes its session with close. Prints the result for the partition.",
+			Doc:   "Acknowledges a member's records at the partition's leader. 'close' also closes the share session. Prints the result for the partition.",
 			Parse: parseShareAcknowledge,
 		},
 		{
 			Name:  "DescribeShareGroupOffsets",
 			Usage: "DescribeShareGroupOffsets GROUP all|PARTITION…",
-			Doc:   "Prints start offset and lag of a share group in its partitions, or in those named.",
+			Doc:   "Prints a share group's start offset and lag for all or the named partitions.",
 			Parse: parseShareOffsets,
 		},
 		{
@@ -62,7 +62,7 @@ func (p *Play) leaderOf(ctx context.Context, ref partitionRef) (broker int32, lo
 	t := meta.Topics[0]
 	i := slices.IndexFunc(t.Partitions, func(part kmsg.MetadataResponseTopicPartition) bool { return part.Partition == log.partition })
 	if i < 0 {
-		return 0, log, id, fmt.Errorf("%s is not there", ref)
+		return 0, log, id, fmt.Errorf("partition %s does not exist", ref)
 	}
 	return t.Partitions[i].Leader, log, t.TopicID, nil
 }
@@ -76,7 +76,7 @@ type sharing struct {
 
 func parseSharing(words []string) (s sharing, err error) {
 	if len(words) < 4 {
-		return s, fmt.Errorf("group, member, epoch and partition are wanted")
+		return s, fmt.Errorf("expected a group, a member, an epoch and a partition")
 	}
 	if s.memberOf, err = parseMember(words); err != nil {
 		return s, err
@@ -86,7 +86,7 @@ func parseSharing(words []string) (s sharing, err error) {
 		epoch, err = -1, nil
 	}
 	if err != nil {
-		return s, fmt.Errorf("%s is no epoch", words[2])
+		return s, fmt.Errorf("invalid epoch %s", words[2])
 	}
 	s.epoch = int32(epoch)
 	s.partition, err = parsePartition(words[3])
@@ -108,7 +108,7 @@ func parseShareFetch(words []string) (Action, error) {
 	most := int64(500)
 	if value, given := args.named["max"]; given {
 		if most, err = strconv.ParseInt(value, 10, 32); err != nil {
-			return nil, fmt.Errorf("%s is no number", value)
+			return nil, fmt.Errorf("invalid number %s", value)
 		}
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
@@ -171,7 +171,7 @@ func parseShareAcknowledge(words []string) (Action, error) {
 		offsets, kind, _ := strings.Cut(word, ":")
 		t, known := ackTypes[kind]
 		if _, err := fmt.Sscanf(offsets, "%d-%d", &b.FirstOffset, &b.LastOffset); err != nil || !known {
-			return nil, fmt.Errorf("%s is no acknowledgement", word)
+			return nil, fmt.Errorf("invalid acknowledgement %s", word)
 		}
 		b.AcknowledgeTypes = []int8{t}
 		part.AcknowledgementBatches = append(part.AcknowledgementBatches, b)
@@ -207,7 +207,7 @@ func parseShareAcknowledge(words []string) (Action, error) {
 
 func parseShareOffsets(words []string) (Action, error) {
 	if len(words) < 2 {
-		return nil, fmt.Errorf("a group and all, or partitions, are wanted")
+		return nil, fmt.Errorf("expected a group, followed by all or a list of partitions")
 	}
 	group, err := parseGroup(words[0])
 	if err != nil {
@@ -278,14 +278,14 @@ func parseShareStart(word string) (shareStart, error) {
 	}
 	at, err := strconv.ParseInt(offset, 10, 64)
 	if err != nil {
-		return shareStart{}, fmt.Errorf("%s has no offset: PARTITION@OFFSET is wanted", word)
+		return shareStart{}, fmt.Errorf("%s has no offset; expected PARTITION@OFFSET", word)
 	}
 	return shareStart{ref, at}, nil
 }
 
 func parseAlterShareOffsets(words []string) (Action, error) {
 	if len(words) < 2 {
-		return nil, fmt.Errorf("a group and partitions with offsets are wanted")
+		return nil, fmt.Errorf("expected a group and partitions with offsets")
 	}
 	group, err := parseGroup(words[0])
 	if err != nil {
@@ -340,7 +340,7 @@ func parseAlterShareOffsets(words []string) (Action, error) {
 
 func parseDeleteShareOffsets(words []string) (Action, error) {
 	if len(words) < 2 {
-		return nil, fmt.Errorf("a group and topics are wanted")
+		return nil, fmt.Errorf("expected a group and topics")
 	}
 	group, err := parseGroup(words[0])
 	if err != nil {

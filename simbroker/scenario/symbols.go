@@ -54,11 +54,11 @@ func (s *symbols) producerID(symbol string) (int64, error) {
 	n, err := strconv.ParseInt(number, 10, 64)
 	switch {
 	case err != nil:
-		return 0, fmt.Errorf("%s is no producer", symbol)
+		return 0, fmt.Errorf("invalid producer %s", symbol)
 	case !isSymbol:
 		return n, nil
 	case n < 1 || n > int64(len(s.producers))+1:
-		return 0, fmt.Errorf("producer P%d is named before P%d", n, len(s.producers)+1)
+		return 0, fmt.Errorf("producer P%d is used before P%d", n, len(s.producers)+1)
 	case n == int64(len(s.producers))+1:
 		s.producers = append(s.producers, inventedProducers+n)
 	}
@@ -92,7 +92,7 @@ func (s *symbols) epochOf(producer int64, symbol string) (int32, error) {
 	n, err := strconv.ParseInt(number, 10, 32)
 	switch {
 	case err != nil:
-		return 0, fmt.Errorf("%s is no coordinator epoch", symbol)
+		return 0, fmt.Errorf("invalid coordinator epoch %s", symbol)
 	case !isSymbol:
 		return int32(n), nil
 	case n < 1 || int(n) > len(s.epochs[producer]):

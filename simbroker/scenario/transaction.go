@@ -51,13 +51,13 @@ func transactionVerbs() []Verb {
 		{
 			Name:  "ListTransactions",
 			Usage: "ListTransactions all|STATE…",
-			Doc:   "Asks every running broker and prints the scenario's own transactional ids with producer and state, or none.",
+			Doc:   "Queries every running broker and prints the scenario's transactional IDs with producer and state, or none.",
 			Parse: parseListTransactions,
 		},
 		{
 			Name:  "tombstone",
 			Usage: "tombstone ID",
-			Doc: "Writes a tombstone for the id into its __transaction_state partition. The coordinator learns of it when it loads that " +
+			Doc: "Writes a tombstone for the ID to its __transaction_state partition. The coordinator applies it when it loads that " +
 				"partition again.",
 			Parse: parseTombstone,
 		},
@@ -98,7 +98,7 @@ func parseInitProducerID(words []string) (Action, error) {
 	}
 	if len(args.position) > 1 {
 		if c.times, err = strconv.Atoi(args.position[1]); err != nil || len(args.position) != 3 || args.position[2] != "times" {
-			return nil, fmt.Errorf("repetition is N times")
+			return nil, fmt.Errorf("invalid repetition; expected N times")
 		}
 	}
 	if with, given := args.named["with"]; given {
@@ -195,7 +195,7 @@ func parseAddPartitions(words []string) (Action, error) {
 	}
 	version, err := versionOf(args)
 	if err != nil || version < 0 || version > 3 {
-		return nil, fmt.Errorf("clients send v0 to v3")
+		return nil, fmt.Errorf("version must be v0 to v3, the versions that clients send")
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		req := kmsg.NewPtrAddPartitionsToTxnRequest()
@@ -313,11 +313,11 @@ func parseEndTxn(words []string) (Action, error) {
 	}
 	commit := args.position[1] == "COMMIT"
 	if !commit && args.position[1] != "ABORT" {
-		return nil, fmt.Errorf("a transaction ends by COMMIT or ABORT")
+		return nil, fmt.Errorf("transaction result must be COMMIT or ABORT")
 	}
 	version, err := versionOf(args)
 	if err != nil || version < 0 {
-		return nil, fmt.Errorf("EndTxn wants a version, which decides the protocol")
+		return nil, fmt.Errorf("EndTxn requires a version, which selects the transaction protocol")
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		req := kmsg.NewPtrEndTxnRequest()
@@ -391,7 +391,7 @@ func (p *Play) renderTransaction(t kmsg.DescribeTransactionsResponseTransactionS
 
 func parseListTransactions(words []string) (Action, error) {
 	if len(words) == 0 {
-		return nil, fmt.Errorf("all, or the states that are wanted")
+		return nil, fmt.Errorf("expected all or a list of states")
 	}
 	states := words
 	if len(words) == 1 && words[0] == "all" {
@@ -432,7 +432,7 @@ func parseListTransactions(words []string) (Action, error) {
 
 func parseTombstone(words []string) (Action, error) {
 	if len(words) != 1 || !idSymbol.MatchString(words[0]) {
-		return nil, fmt.Errorf("tombstone wants a transactional id")
+		return nil, fmt.Errorf("tombstone requires a transactional ID")
 	}
 	id := words[0]
 	return func(ctx context.Context, p *Play) (string, error) {

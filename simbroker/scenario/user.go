@@ -41,7 +41,7 @@ func (p *performance) createUsers(ctx context.Context) error {
 	p.created = symbols
 	for _, symbol := range symbols {
 		for _, broker := range p.brokers {
-			err := p.until(ctx, fmt.Sprintf("wait for %s to log in at broker %d", symbol, broker), func() (bool, error) {
+			err := p.until(ctx, fmt.Sprintf("wait for %s to authenticate at broker %d", symbol, broker), func() (bool, error) {
 				req := kmsg.NewPtrApiVersionsRequest()
 				req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = 3, clientID, "1"
 				_, err := p.cluster.(Users).RequestAs(ctx, broker, p.userName(symbol), clientID, req)

@@ -95,7 +95,7 @@ func (c *compiled) need(version string) error {
 	highest := kmsg.RequestForKey(key).MaxVersion()
 	n, err := strconv.ParseInt(version, 10, 16)
 	if err != nil || int16(n) > highest {
-		return fmt.Errorf("%s has no version %s; expected one from 0 to %d", api, version, highest)
+		return fmt.Errorf("%s has no version %s; expected 0 to %d", api, version, highest)
 	}
 	c.needs = Requirement{api, int16(n)}
 	return nil
@@ -108,7 +108,7 @@ const asUser = "as"
 // leaders and coordinators is not part of it.
 func compileAs(words []string, verbs map[string]Verb) (compiled, error) {
 	if len(words) < 3 || !userSymbol.MatchString(words[1]) {
-		return compiled{}, fmt.Errorf("as wants a user, U1, and a command")
+		return compiled{}, fmt.Errorf("as requires a user such as U1 and a command")
 	}
 	c, err := compile(words[2:], verbs)
 	if err != nil {

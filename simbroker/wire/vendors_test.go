@@ -57,7 +57,7 @@ func TestVendors(t *testing.T) {
 			useVendor(t, cluster)
 		})
 	}
-	if _, err := simbroker.Start(simbroker.Config{Vendor: "nobody"}); err == nil || !strings.Contains(err.Error(), `vendor "nobody" is none; expected one of event-hubs, kafka-2.8`) {
+	if _, err := simbroker.Start(simbroker.Config{Vendor: "nobody"}); err == nil || !strings.Contains(err.Error(), `unknown vendor "nobody"; expected one of event-hubs, kafka-2.8`) {
 		t.Errorf("an unknown vendor: %v", err)
 	}
 }

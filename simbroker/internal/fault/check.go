@@ -58,14 +58,14 @@ func (f DelayLoading) check() error {
 	case f.Unaware+f.Loading == 0:
 		return errors.New("unaware and loading are missing; expected at least one of them, a duration such as 5s")
 	case f.Topic != "" && f.Topic != kafka.TransactionStateTopic && f.Topic != kafka.ConsumerOffsetsTopic:
-		return fmt.Errorf("topic %q has no coordinators; expected %s, %s, or none for both", f.Topic, kafka.TransactionStateTopic, kafka.ConsumerOffsetsTopic)
+		return fmt.Errorf("topic %q has no coordinators; expected %s, %s, or no topic for both", f.Topic, kafka.TransactionStateTopic, kafka.ConsumerOffsetsTopic)
 	}
 	return cmp.Or(checkBroker(f.Broker), checkPartitions(f.Partitions))
 }
 
 func checkBroker(id kafka.BrokerID) error {
 	if id < 0 {
-		return fmt.Errorf("broker %d is none; expected an id from 1, or none for all brokers", id)
+		return fmt.Errorf("invalid broker %d; expected a positive ID, or omit it for all brokers", id)
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func checkBroker(id kafka.BrokerID) error {
 func checkPartitions(partitions []int32) error {
 	for _, p := range partitions {
 		if p < 0 {
-			return fmt.Errorf("partitions: %d is none; expected numbers from 0, or none for all partitions", p)
+			return fmt.Errorf("partitions: invalid partition %d; expected non-negative integers, or omit the field for all partitions", p)
 		}
 	}
 	return nil
@@ -82,7 +82,7 @@ func checkPartitions(partitions []int32) error {
 func checkRequests(broker kafka.BrokerID, apis []kmsg.Key) error {
 	for _, api := range apis {
 		if _, served := wire.APINamed(api.Name()); !served {
-			return fmt.Errorf("apis: %s (%d) is none that a broker serves; expected Kafka's, such as ListOffsets", api.Name(), api.Int16())
+			return fmt.Errorf("apis: unsupported API %s (%d); expected a Kafka API such as ListOffsets", api.Name(), api.Int16())
 		}
 	}
 	return checkBroker(broker)
@@ -90,21 +90,21 @@ func checkRequests(broker kafka.BrokerID, apis []kmsg.Key) error {
 
 func checkCode(e kafka.Error) error {
 	if _, ok := wire.ErrorNamed(string(e)); !ok {
-		return fmt.Errorf("error %q is none; expected one of Kafka's names, such as COORDINATOR_NOT_AVAILABLE", string(e))
+		return fmt.Errorf("unknown error %q; expected a Kafka error name such as COORDINATOR_NOT_AVAILABLE", string(e))
 	}
 	return nil
 }
 
 func checkTimes(n int) error {
 	if n < 0 {
-		return fmt.Errorf("times is %d; expected how often it strikes, from 1, or none for always", n)
+		return fmt.Errorf("invalid times %d; expected a positive count, or omit it for no limit", n)
 	}
 	return nil
 }
 
 func checkBytes(n, least int) error {
 	if n < least {
-		return fmt.Errorf("bytes is %d; expected how many are sent, from %d", n, least)
+		return fmt.Errorf("invalid bytes %d; expected at least %d", n, least)
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func checkPositive(field string, d time.Duration) error {
 	case d == 0:
 		return fmt.Errorf("%s is missing; expected a duration such as 5s", field)
 	case d < 0:
-		return fmt.Errorf("%s is %v; expected a duration that is not negative, such as 5s", field, d)
+		return fmt.Errorf("invalid %s %v; expected a positive duration such as 5s", field, d)
 	}
 	return nil
 }

@@ -157,12 +157,12 @@ func (f LoseRequests) String() string { return "lose " + requestsOf(f.Broker, f.
 
 // String implements fmt.Stringer.
 func (f TrickleAnswers) String() string {
-	return fmt.Sprintf("trickle answers to %s, %d bytes every %v", requestsOf(f.Broker, f.APIs), f.Bytes, f.Every)
+	return fmt.Sprintf("trickle responses to %s, %d bytes every %v", requestsOf(f.Broker, f.APIs), f.Bytes, f.Every)
 }
 
 // String implements fmt.Stringer.
 func (f CutAnswers) String() string {
-	s := fmt.Sprintf("cut answers to %s after %d bytes", requestsOf(f.Broker, f.APIs), f.Bytes)
+	s := fmt.Sprintf("cut responses to %s after %d bytes", requestsOf(f.Broker, f.APIs), f.Bytes)
 	if f.Times > 0 {
 		s += fmt.Sprintf(", %d times", f.Times)
 	}
@@ -181,9 +181,9 @@ func (f SkewClock) String() string {
 // String implements fmt.Stringer.
 func (f CutOff) String() string {
 	if f.Broker == 0 {
-		return "cut all brokers off from the controller"
+		return "partition all brokers from the controller"
 	}
-	return fmt.Sprintf("cut broker %d off from the controller", f.Broker)
+	return fmt.Sprintf("partition broker %d from the controller", f.Broker)
 }
 
 func ofPartitions(topic string, partitions []int32) string {

@@ -98,7 +98,7 @@ var kinds = map[string]kindSpec{
 func Parse(data []byte) (Fault, error) {
 	var given map[string]json.RawMessage
 	if err := json.Unmarshal(data, &given); err != nil || given == nil {
-		return nil, fmt.Errorf(`no JSON object; expected one such as {"fault": "hold_markers", "topic": "orders"}%s`, syntaxPosition(err))
+		return nil, fmt.Errorf(`not a JSON object; expected one such as {"fault": "hold_markers", "topic": "orders"}%s`, syntaxPosition(err))
 	}
 	var d document
 	if err := d.set("fault", given["fault"]); err != nil {
@@ -106,11 +106,11 @@ func Parse(data []byte) (Fault, error) {
 	}
 	kind, ok := kinds[d.Kind]
 	if !ok {
-		return nil, fmt.Errorf("fault %q is none; expected one of %s", d.Kind, strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
+		return nil, fmt.Errorf("unknown kind %q; expected one of %s", d.Kind, strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
 	}
 	for _, field := range slices.Sorted(maps.Keys(given)) {
 		if field != "fault" && !slices.Contains(kind.fields, field) {
-			return nil, fmt.Errorf("%s has no %s; it has %s", d.Kind, field, strings.Join(kind.fields, ", "))
+			return nil, fmt.Errorf("%s has no field %s; valid fields: %s", d.Kind, field, strings.Join(kind.fields, ", "))
 		}
 		if err := d.set(field, given[field]); err != nil {
 			return nil, err
@@ -134,15 +134,15 @@ func syntaxPosition(err error) string {
 
 // set decodes a value into the named field. A nil value leaves the field unchanged.
 func (d *document) set(field string, value json.RawMessage) error {
-	const text, number, period = `a text in quotes`, "a whole number", `a duration in quotes, such as "5s"`
+	const text, number, period = "a string", "an integer", `a duration string such as "5s"`
 	target := map[string]struct {
 		value    any
 		expected string
 	}{
 		"fault":            {&d.Kind, text},
-		"broker":           {&d.Broker, "the id of a broker, a whole number"},
+		"broker":           {&d.Broker, "an integer broker ID"},
 		"topic":            {&d.Topic, text},
-		"partitions":       {&d.Partitions, "a list of whole numbers, such as [0, 2]"},
+		"partitions":       {&d.Partitions, "a list of integers, such as [0, 2]"},
 		"apis":             {&d.APIs, `a list of names, such as ["Produce", "Fetch"]`},
 		"delay":            {&d.Delay, period},
 		"error":            {&d.Error, text},
@@ -152,13 +152,13 @@ func (d *document) set(field string, value json.RawMessage) error {
 		"transactional_id": {&d.TransactionalID, text},
 		"bytes":            {&d.Bytes, number},
 		"every":            {&d.Every, period},
-		"by":               {&d.By, `a duration in quotes, such as "5m" or "-5m"`},
+		"by":               {&d.By, `a duration string such as "5m" or "-5m"`},
 	}[field]
 	if value == nil {
 		return nil
 	}
 	if err := json.Unmarshal(value, target.value); err != nil {
-		return fmt.Errorf("%s cannot be %s; expected %s", field, value, target.expected)
+		return fmt.Errorf("field %s: invalid value %s; expected %s", field, value, target.expected)
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func parseAPIs(names []string) ([]kmsg.Key, error) {
 	for _, name := range names {
 		key, ok := wire.APINamed(name)
 		if !ok {
-			return nil, fmt.Errorf("apis: %q is none that a broker serves; expected Kafka's names, such as ListOffsets", name)
+			return nil, fmt.Errorf("apis: unsupported API %q; expected a Kafka API name such as ListOffsets", name)
 		}
 		keys = append(keys, key)
 	}

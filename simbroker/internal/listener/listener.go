@@ -51,15 +51,15 @@ func parseListener(property, entry string) (Listener, error) {
 	}
 	name, address, ok := strings.Cut(entry, "://")
 	if !ok || name == "" {
-		return fail("it has no name")
+		return fail("missing name")
 	}
 	host, portText, err := net.SplitHostPort(address)
 	if err != nil {
-		return fail("it has no port")
+		return fail("missing port")
 	}
 	port, err := strconv.ParseUint(portText, 10, 16)
 	if err != nil {
-		return fail("its port is no number from 0 to 65535")
+		return fail("port must be an integer from 0 to 65535")
 	}
 	return Listener{Name: strings.ToUpper(name), Host: host, Port: int(port)}, nil
 }

@@ -27,7 +27,7 @@ func Parse(static property.Values) (List, error) {
 			return nil, err
 		}
 		if slices.ContainsFunc(listeners, func(other Listener) bool { return other.Name == l.Name }) {
-			return nil, fmt.Errorf("listeners: Each listener must have a different name, %s comes twice", l.Name)
+			return nil, fmt.Errorf("listeners: Each listener must have a different name, %s appears twice", l.Name)
 		}
 		if l.protocol = protocols[l.Name]; l.protocol == "" {
 			return nil, fmt.Errorf("listeners: no security protocol is defined for listener %s; expected one in listener.security.protocol.map", l.Name)
@@ -54,17 +54,17 @@ func advertise(listeners []Listener, config *property.Config) error {
 		i := slices.IndexFunc(listeners, func(l Listener) bool { return l.Name == advertised.Name })
 		switch {
 		case i < 0:
-			return fmt.Errorf("%s: there is no listener %s; expected those of listeners", name, advertised.Name)
+			return fmt.Errorf("%s: unknown listener %s; expected a name from the listeners property", name, advertised.Name)
 		case listeners[i].Advertised != nil:
-			return fmt.Errorf("%s: Each listener must have a different name, %s comes twice", name, advertised.Name)
+			return fmt.Errorf("%s: Each listener must have a different name, %s appears twice", name, advertised.Name)
 		case advertised.Host == "" || advertised.Host == "0.0.0.0" || advertised.Host == "::":
-			return fmt.Errorf("%s: %q: clients cannot connect to all addresses; expected one of them, or a name", name, entry)
+			return fmt.Errorf("%s: %q: clients cannot connect to a wildcard address; expected a specific address or a host name", name, entry)
 		}
 		listeners[i].Advertised = &HostPort{Host: advertised.Host, Port: advertised.Port}
 	}
 	for _, l := range listeners {
 		if l.Advertised == nil {
-			return fmt.Errorf("%s: listener %s is missing, and every listener is for clients", name, l.Name)
+			return fmt.Errorf("%s: listener %s is missing; every listener must be advertised", name, l.Name)
 		}
 	}
 	return nil
@@ -75,7 +75,7 @@ func protocolMap(config *property.Config) (map[string]string, error) {
 	for _, entry := range config.List("listener.security.protocol.map") {
 		name, protocol, ok := strings.Cut(strings.TrimSpace(entry), ":")
 		if !ok {
-			return nil, fmt.Errorf("listener.security.protocol.map: %q is no NAME:PROTOCOL", entry)
+			return nil, fmt.Errorf("listener.security.protocol.map: invalid entry %q; expected NAME:PROTOCOL", entry)
 		}
 		protocols[strings.ToUpper(name)] = strings.ToUpper(protocol)
 	}

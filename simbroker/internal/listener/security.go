@@ -28,7 +28,7 @@ func (l *Listener) parseSecurity(config *property.Config) error {
 			return fmt.Errorf("listener %s: %w", l.Name, err)
 		}
 	default:
-		return fmt.Errorf("listener.security.protocol.map: listener %s: there is no security protocol %s; expected %s, %s, %s or %s",
+		return fmt.Errorf("listener.security.protocol.map: listener %s: unknown security protocol %s; expected %s, %s, %s or %s",
 			l.Name, l.protocol, plaintext, ssl, saslPlaintext, saslSSL)
 	}
 	if l.protocol == plaintext || l.protocol == ssl {
@@ -44,7 +44,7 @@ func (l *Listener) parseSecurity(config *property.Config) error {
 	for _, text := range strings.Split(scope.text("sasl.enabled.mechanisms"), ",") {
 		m := sasl.Mechanism(strings.TrimSpace(text))
 		if !m.Known() {
-			return fmt.Errorf("sasl.enabled.mechanisms: listener %s: there is no mechanism %s; expected some of %v", l.Name, m, sasl.Mechanisms())
+			return fmt.Errorf("sasl.enabled.mechanisms: listener %s: unsupported mechanism %s; expected one or more of %v", l.Name, m, sasl.Mechanisms())
 		}
 		if err := l.parseMechanism(m, scope); err != nil {
 			return err
@@ -117,7 +117,7 @@ func tokenValidator(scope scope, prefix string, options map[string]string) (sasl
 		return sasl.NewUnsecured(options)
 	case tokenHandler, legacyTokenHandler:
 	default:
-		return nil, fmt.Errorf("%s=%s: there is no such handler; expected %s", callbackHandlerProperty, class, tokenHandler)
+		return nil, fmt.Errorf("%s=%s: unsupported handler; expected %s", callbackHandlerProperty, class, tokenHandler)
 	}
 	const address = "sasl.oauthbearer.jwks.endpoint.url"
 	keys, err := wire.ReadKeys(text(address))

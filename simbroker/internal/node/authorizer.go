@@ -25,7 +25,7 @@ func NewAuthorizer(static property.Values) (*acl.Authorizer, error) {
 		return nil, nil
 	case standardAuthorizer:
 	default:
-		return nil, fmt.Errorf("authorizer.class.name=%s: there is no such authorizer; expected %s", class, standardAuthorizer)
+		return nil, fmt.Errorf("authorizer.class.name=%s: unsupported authorizer; expected %s", class, standardAuthorizer)
 	}
 	super, err := acl.ParseSuperUsers(static[superUsersProperty])
 	if err != nil {

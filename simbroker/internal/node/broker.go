@@ -63,7 +63,7 @@ func NewBroker(c *Shared, id kafka.BrokerID, static property.Values, listeners l
 func (b *Broker) setAuthorizer() {
 	var err error
 	if b.authorizer, err = NewAuthorizer(b.Static); err != nil {
-		panic(fmt.Sprintf("broker %d: properties passed the check: %v", b.ID, err))
+		panic(fmt.Sprintf("broker %d: invalid authorizer after validation: %v", b.ID, err))
 	}
 	if b.authorizer != nil {
 		b.served.Authorizer = b.authorizer

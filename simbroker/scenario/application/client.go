@@ -115,7 +115,7 @@ func (c *client) retried(what string, try func() (int16, error)) error {
 			return fmt.Errorf("%s: %w", what, err)
 		}
 		if !c.cluster.Now().Before(deadline) {
-			return fmt.Errorf("%s: not within %v: %w", what, patience, err)
+			return fmt.Errorf("%s: timed out after %v: %w", what, patience, err)
 		}
 		if err := c.cluster.Wait(c.ctx, again); err != nil {
 			return err

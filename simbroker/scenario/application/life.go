@@ -25,7 +25,7 @@ type App interface {
 var errStopped = errors.New("stopped")
 
 // errReplaced is a Store's refusal of an instance that has a successor.
-var errReplaced = errors.New("another instance has the checkpoints")
+var errReplaced = errors.New("another instance owns the checkpoints")
 
 // Life is an instance of an application, from its start to its end. It is used
 // from one goroutine, and must have ended when it is let go: by itself, or by

@@ -18,16 +18,16 @@ func TestConfigMistakes(t *testing.T) {
 	for text, want := range map[string]string{
 		"property log.retention.ms=abc":                                    "text:1: log.retention.ms=abc: Not a number",
 		"topic T1 retention.ms=x":                                          "text:1: Invalid value x for configuration retention.ms: Not a number of type LONG; expected ",
-		"\ntopic T1 retention.m=1":                                         "text:2: retention.m is no property of topics",
-		"feature transaction.version=9":                                    "text:1: feature transaction.version has no level 9; expected 0 for none, or 1 to 2",
-		"vendor kafka-1.0":                                                 `text:1: vendor "kafka-1.0" is none; expected one of event-hubs`,
-		"topic T1\nfault hold_marker T1 => F1":                             `text:2: not the description of a fault: fault "hold_marker" is none; expected one of cut_answers`,
-		"topic T1\nfault fail_requests T1 error=NOT_COORDINATOR => F1":     "text:2: not the description of a fault: fail_requests has no topic",
-		"fault fail_requests apis=List error=NOT_COORDINATOR => F1":        `"List" is none that a broker serves`,
-		"fault fail_requests error=NOPE => F1":                             `error "NOPE" is none`,
+		"\ntopic T1 retention.m=1":                                         "text:2: unknown topic property retention.m",
+		"feature transaction.version=9":                                    "text:1: feature transaction.version: invalid level 9; expected 0 (disabled) or 1 to 2",
+		"vendor kafka-1.0":                                                 `text:1: unknown vendor "kafka-1.0"; expected one of event-hubs`,
+		"topic T1\nfault hold_marker T1 => F1":                             `text:2: invalid fault: unknown kind "hold_marker"; expected one of cut_answers`,
+		"topic T1\nfault fail_requests T1 error=NOT_COORDINATOR => F1":     "text:2: invalid fault: fail_requests has no field topic",
+		"fault fail_requests apis=List error=NOT_COORDINATOR => F1":        `unsupported API "List"`,
+		"fault fail_requests error=NOPE => F1":                             `unknown error "NOPE"`,
 		"fault fail_requests error=NOT_COORDINATOR times=-1 => F1":         "times",
 		"property listeners=PLAINTEXT://:0,SASL://:0":                      "SASL",
-		"id X1 coordinator=A\nfault delay_loading G1-log loading=0s => F1": "text:2: not the description of a fault",
+		"id X1 coordinator=A\nfault delay_loading G1-log loading=0s => F1": "text:2: invalid fault",
 	} {
 		s, err := scenario.Parse("text", text)
 		if err != nil {

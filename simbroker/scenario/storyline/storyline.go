@@ -17,13 +17,13 @@ type Chapter struct{ Topic, Text string }
 
 // Chapters are the parts of the storyline, which are all told at the same time.
 var Chapters = []Chapter{
-	{"orders", "a pipeline makes invoices of orders, exactly once: healthy"},
+	{"orders", "an exactly-once pipeline turns orders into invoices: healthy"},
 	{"payments", "group settlement is slow, then catches up: its LSO lag is real"},
-	{"shipments", "transaction carrier-sync is left open: it holds group dispatch back"},
-	{"ledger", "transaction ledger-import hangs: it holds bookkeeping back for good"},
-	{"returns", "group refunds stands still over one record: no transaction is to blame"},
-	{"campaigns", "an application aborts half its work: offsets with nothing to read"},
-	{"audit", "the follower stops fetching now and then: HWM stays behind LEO"},
+	{"shipments", "transaction carrier-sync is left open: it blocks group dispatch"},
+	{"ledger", "transaction ledger-import hangs: it blocks group bookkeeping indefinitely"},
+	{"returns", "group refunds is stuck on one record: no transaction blocks it"},
+	{"campaigns", "an application aborts half its transactions: offsets with nothing to read"},
+	{"audit", "the follower periodically stops fetching: HWM stays behind LEO"},
 }
 
 // Properties are the broker properties that the storyline needs on top of
