@@ -1,8 +1,7 @@
-// Package clock owns time in the simulator. A Loop runs every event of a
-// cluster one after the other, ordered by time and then by the order in which
-// they were asked for, on either of two clocks: the wall clock, or a simulated
-// one that moves only when it is told to. Nothing else in the simulator may
-// read the wall clock, start a goroutine for its own ends, or take a lock.
+// Package clock provides time for the simulator. A Loop runs a cluster's events one at
+// a time, ordered by time and then by scheduling order. It uses either the wall clock
+// or a simulated clock that advances only on request. The simulator's state machines
+// must not read the wall clock, start goroutines or take locks.
 package clock
 
 import (

@@ -1,21 +1,21 @@
-// Package commitlog is a partition's log on one replica: batches in segments
-// with their sparse indexes, the four offsets, the aborted transactions index
-// and the leader epoch cache (sections A, B, D and E of the semantics; KIP-98,
-// KIP-101). Kafka calls it UnifiedLog.
+// Package commitlog implements one replica's partition log, like Kafka's UnifiedLog.
+// It holds batches in segments with sparse indexes, the four offsets, the aborted
+// transaction index and the leader epoch cache (KIP-98, KIP-101; sections A, B, D and
+// E of docs/development/kafka-semantics.md).
 //
 //	log start          last stable        high watermark        log end
 //	    │ read_committed    │ read_uncommitted    │ replicas only    │
 //	    ├───────────────────┼─────────────────────┼──────────────────┤
 //
-// It guarantees log start ≤ high watermark ≤ log end and last stable ≤ high
-// watermark; the last stable offset may lie before the log start after a
-// deletion that ends within a batch of an open transaction (rule B9). Batches
-// keep the bytes that the producer sent: the leader stamps base offset and
-// epoch, and rewrites timestamps under LogAppendTime only.
+// The log guarantees log start ≤ high watermark ≤ log end, and last stable ≤ high
+// watermark. The last stable offset can precede the log start after a deletion that
+// ends inside a batch of an open transaction (rule B9). Batches keep the producer's
+// bytes. The leader sets the base offset and epoch, and rewrites timestamps only with
+// LogAppendTime.
 //
-// Everything is kept in memory, also what counts as being on disk: Recover
-// forgets what a restart forgets. It leaves out tiered storage.
-// It does not lock; a Log belongs to one event loop.
+// All data is in memory, including the simulated disk. Recover discards the state that
+// a restart loses. Tiered storage is not simulated. A Log has no locks and belongs to
+// one event loop.
 package commitlog
 
 import (

@@ -1,23 +1,21 @@
-// Package control is the HTTP surface of a simulated cluster, on which its
-// brokers are paused, resumed, killed, started and stopped, faults put in place
-// and taken away, and the clock moved on:
+// Package control serves the HTTP control API of a simulated cluster. The API controls
+// broker processes, injects faults and advances the clock:
 //
-//	POST   /brokers/ID/pause|resume|kill|start|stop   answered when it has happened
-//	GET    /brokers                                   the brokers' states
-//	POST   /faults                                    a fault, as JSON; answers its id
-//	GET    /faults                                    those in place
-//	DELETE /faults/ID                                 takes one away
-//	DELETE /faults                                    takes all away
-//	GET    /clock                                     the cluster's time
+//	POST   /brokers/ID/pause|resume|kill|start|stop   responds when the action is complete
+//	GET    /brokers                                   lists the brokers' states
+//	POST   /faults                                    installs a JSON fault and returns its ID
+//	GET    /faults                                    lists the installed faults
+//	DELETE /faults/ID                                 removes one fault
+//	DELETE /faults                                    removes all faults
+//	GET    /clock                                     returns the cluster's time
 //	POST   /clock/advance                             {"by": "10m"}
-//	GET    /state                                     everything that brokers and controller keep
-//	GET    /export/TOPIC/PARTITION                    the leader's log files, as a tar archive
+//	GET    /state                                     returns broker and controller state
+//	GET    /export/TOPIC/PARTITION                    returns the leader's log files as a tar archive
 //
-// What a client can do by Kafka's own protocol, such as making ACLs and users
-// or moving leaders, it does there. docs/simulator/overview.md describes the documents.
+// Use the Kafka protocol for everything that it supports, such as creating ACLs and
+// users or moving leaders. docs/simulator/overview.md describes the JSON documents.
 //
-// The surface has no authentication: Listen refuses anything but a loopback
-// address.
+// The API has no authentication, so Listen accepts only loopback addresses.
 package control
 
 import (

@@ -1,21 +1,20 @@
-// Package controller is the quorum controller of the simulated cluster: it owns
-// the metadata (topics, partitions, replicas, ISR, ELR, leaders and their
-// epochs, registered brokers, configurations, rights, credentials of users,
-// blocks of producer ids), elects leaders, and fences brokers that it does not
-// hear from. What it decides is published as Updates, from which each broker's
-// Agent keeps an Image of its own, a moment behind.
+// Package controller implements the simulated cluster's quorum controller. It owns the
+// metadata: topics, partitions, replicas, ISR, ELR, leaders, leader epochs, broker
+// registrations, configurations, ACLs, user credentials and producer ID blocks. It
+// elects leaders and fences brokers that miss their heartbeats. It publishes changes
+// as Updates. Each broker's Agent applies them to its own, slightly delayed, Image.
 //
 //	Agent of a broker ──── request ───▶ Controller
 //	      Image ◀──────── Update ────────── Image
 //
-// Each kind of metadata has a control of its own, as in Kafka. They share one
-// image, and the update under way; only that of brokers calls another one, as a
-// broker that comes or goes changes partitions.
+// Each kind of metadata has its own manager, as in Kafka. The managers share the image
+// and the pending update. Only the broker manager calls another one, because a broker
+// that joins or leaves changes partitions.
 //
-// The controller is a state machine on the cluster's event loop and answers at
-// once; messages take their time elsewhere. It never fails and is never paused;
-// a quorum of several and delegation tokens are left out, and nothing keeps to
-// quotas.
+// The controller is a state machine on the cluster's event loop and responds
+// immediately. The network adds the latency. The controller never fails or pauses.
+// Multi-node quorums and delegation tokens are not simulated, and quotas are not
+// enforced.
 package controller
 
 import (

@@ -1,30 +1,27 @@
-// Package group is what a group coordinator is asked and answers, as plain
-// values, what it needs from elsewhere, and the words that all of its rooms
-// speak: states and kinds of groups, records, topics, settings and refusals.
+// Package group defines the group coordinator's requests, responses and dependencies
+// as plain values. It also holds the types that its subpackages share: group states
+// and types, records, topics, settings and errors.
 //
-// One broker's coordinator keeps classic consumer groups (KIP-62, 345, 394),
-// groups of the consumer protocol (KIP-848) with the classic members that join
-// them, share groups (KIP-932), streams groups (KIP-1071), simple groups that
-// only commit offsets, committed offsets and the pending ones of transactions
-// (KIP-98, 447): those whose ids hash to the partitions of __consumer_offsets
-// that the broker leads (rule H1), in Kafka's own record formats, by the rules
-// of Kafka 4.3. Its rooms, each of which knows those below it only:
+// A broker coordinates the groups whose IDs hash to the __consumer_offsets partitions
+// that it leads (rule H1). It supports classic groups (KIP-62, 345, 394), consumer
+// groups (KIP-848) including their classic members, share groups (KIP-932), streams
+// groups (KIP-1071) and simple groups that only commit offsets. It stores committed
+// offsets and the pending offsets of transactions (KIP-98, 447). It uses Kafka's
+// record formats and follows Kafka 4.3. Each subpackage imports only those listed
+// below it:
 //
-//	coordinator   finds a group's shard, reads the log, hands requests to the
-//	              protocols, serves what is alike for all
-//	consumer      the consumer protocol, and classic members in its groups
+//	coordinator   shard lookup, log loading, dispatch, common operations
+//	consumer      the consumer protocol, including classic members
 //	classic, share, streams   the other protocols
-//	shard         one partition of __consumer_offsets: groups, offsets, what is
-//	              written and waited for
-//	record        keys of records, and parts of values that protocols share
-//	assignment    assignors, and a member's way to its target
+//	shard         one __consumer_offsets partition: groups, offsets, pending writes
+//	record        record keys and value fields that protocols share
+//	assignment    assignors and reconciliation
 //	offsets       committed and pending offsets
-//	embedded      what consumers say inside of the classic protocol
+//	embedded      the ConsumerProtocol payloads of the classic protocol
 //
-// What it leaves out: authorisation, error codes and versions (package wire
-// knows those), racks, what share groups were delivered (package share of the
-// simulator), and the compaction of __consumer_offsets. Where Kafka's order is a
-// hash map's, it is sorted here, but where it decides who is assigned what. There
-// is no goroutine and no lock: all methods and callbacks belong to events of one
-// clock.Loop.
+// Package wire handles authorization, error codes and versions. Package
+// simbroker/share tracks deliveries to share groups. Racks and compaction of
+// __consumer_offsets are not implemented here. Results are sorted where Kafka uses
+// hash map order, unless that order determines an assignment. There are no goroutines
+// or locks: all methods and callbacks run on one clock.Loop.
 package group

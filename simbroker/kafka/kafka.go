@@ -1,7 +1,6 @@
-// Package kafka holds the vocabulary that the rooms of the simulator share:
-// identifiers and offsets as distinct types, so that an offset is never handed
-// over as an epoch, and the errors that a room answers. It knows neither the
-// wire protocol nor its error codes; package wire translates.
+// Package kafka defines the identifiers, offsets and errors that the simulator's
+// packages share. Distinct types prevent mistakes such as passing an offset as an
+// epoch. Package wire translates them to the wire protocol and its error codes.
 package kafka
 
 import (

@@ -1,11 +1,11 @@
-// Package message is Kafka's encoding of fields, as the records of its internal
-// topics have them: big-endian integers, and strings, arrays and bytes behind
-// their lengths. It comes in two forms. Classic: a length is an i16 (strings) or
-// an i32, and -1 is null. Flexible (KIP-482): a length is an unsigned varint,
-// one more than the length, 0 is null, and a structure ends with tagged fields.
+// Package message implements the field encoding of Kafka's internal topic records:
+// big-endian integers and length-prefixed strings, arrays and bytes. In the classic
+// encoding, a length is an i16 (strings) or an i32, and -1 means null. In the flexible
+// encoding (KIP-482), an unsigned varint holds the length plus one, 0 means null, and
+// each structure ends with tagged fields.
 //
-// It guarantees that a Reader survives whatever bytes it is given. It leaves
-// out what those records do not use: floats and varints of their own.
+// A Reader accepts arbitrary input without panicking. Floats and standalone varints
+// are not supported, because these records do not use them.
 package message
 
 import (

@@ -1,12 +1,12 @@
-// Package producer keeps what one replica of a partition knows of its
-// producers: epochs, sequences, the last five batches for deduplication, open
-// transactions and those whose end marker is not yet replicated (KIP-98,
-// KIP-360, KIP-890, KIP-1228; section C of the semantics). Kafka calls it
-// ProducerStateManager.
+// Package producer tracks one replica's producer state, like Kafka's
+// ProducerStateManager. The state includes epochs, sequences, the last five batches
+// for deduplication, open transactions, and transactions whose marker is not yet
+// replicated (KIP-98, KIP-360, KIP-890, KIP-1228; section C of
+// docs/development/kafka-semantics.md).
 //
-// It guarantees that a refused batch changes nothing, and that replaying a log
-// gives the state that appending it gave. It knows neither logs nor batches'
-// bytes; package commitlog drives it.
+// A rejected batch changes nothing. Replaying a log gives the same state as appending
+// it. The package has no access to logs or batch contents; package commitlog drives
+// it.
 package producer
 
 import (

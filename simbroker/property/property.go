@@ -1,14 +1,13 @@
-// Package property knows the configuration of Kafka 4.3 by Kafka's own names:
-// for each broker and topic property its type, its default, what values are
-// legal, and how it can be changed. It reads server.properties files, lays the
-// levels of configuration over each other as a broker does (topic, dynamic
-// broker, dynamic cluster-wide default, static, default), and describes a value
-// with its source and its synonyms as DescribeConfigs shows them.
+// Package property defines Kafka 4.3's broker and topic properties: their names,
+// types, defaults, valid values and update modes. It reads server.properties files. It
+// resolves values in a broker's order of precedence: topic, dynamic broker, dynamic
+// cluster-wide default, static, default. It reports each value's source and synonyms
+// as DescribeConfigs does.
 //
-// A property that Kafka does not know is accepted, as Kafka accepts it, and
-// reported by Known. Many that Kafka knows change nothing in a simulator
-// (num.io.threads, log.dirs); they are checked, kept and shown all the same, so
-// that one file serves a real broker and a simulated one.
+// Unknown properties are accepted, as in Kafka; Known identifies them. Many known
+// properties, such as num.io.threads and log.dirs, have no effect in the simulator.
+// They are still validated, stored and reported, so one file works for both a real and
+// a simulated broker.
 package property
 
 import (

@@ -1,29 +1,26 @@
-// Package replica is one broker's replica manager: the partitions that the
-// broker hosts, as leader or as follower, each with a log of its own.
+// Package replica implements one broker's replica manager. It hosts partitions as
+// leader or follower, each with its own log.
 //
-// It serves clients (Produce, Fetch, ListOffsets, OffsetForLeaderEpoch,
-// DeleteRecords, DescribeProducers), coordinators (Append, WriteMarkers,
-// Verify, Log) and the followers of the partitions that it leads (Fetch with a
-// replica id), and it runs the fetch loops of the partitions that it follows.
-// Leaders keep the high watermark, propose changes of the ISR to the
-// controller, and answer acks=-1 and waiting fetches when the offsets allow
-// (sections C to F of the semantics, KIP-98, KIP-101, KIP-497, KIP-966).
+// It serves clients (Produce, Fetch, ListOffsets, OffsetForLeaderEpoch, DeleteRecords,
+// DescribeProducers), coordinators (Append, WriteMarkers, Verify, Log) and followers
+// (Fetch with a replica ID). It also runs the fetch loops of the partitions that it
+// follows. A leader maintains the high watermark, proposes ISR changes to the
+// controller, and completes acks=-1 writes and delayed fetches (KIP-98, KIP-101,
+// KIP-497, KIP-966; sections C to F of docs/development/kafka-semantics.md).
 //
-// A Broker is a state machine on the cluster's event loop: it has no
-// goroutine, no lock and no clock but the one it is given. What is asked of it
-// is answered through done, once, either before the call returns or from a
-// later event; requests that wait when the broker is killed are never
-// answered. Metadata comes from outside by Apply: the package elects nobody.
+// A Broker is a state machine on the cluster's event loop. It has no goroutines or
+// locks and uses only the clock that it is given. Each request calls done once, either
+// before the method returns or from a later event. Requests that are pending when the
+// broker is killed never complete. Apply supplies the metadata; this package elects no
+// leaders.
 //
-// It is built in layers, of which none knows the ones above: the log of a replica
-// (log.go); what its leader knows of followers, and what follows from that for high
-// watermark and ISR (leadership.go); a partition in its role, with those who wait
-// for it (partition.go); the partitions of the broker (partitions.go); fetches,
-// followers' sessions and fetch loops (fetch.go, session.go, fetcher.go); the Broker;
-// and the other requests on that.
+// The layers are, from the bottom: a replica's log (log.go); follower state, high
+// watermark and ISR (leadership.go); a partition's role and pending requests
+// (partition.go); the broker's partitions (partitions.go); fetches, sessions and fetch
+// loops (fetch.go, session.go, fetcher.go); the Broker; and the other requests. No
+// layer uses a higher one.
 //
-// It leaves out log directories, quotas, authorisation and tiered
-// storage.
+// Log directories, quotas, authorization and tiered storage are not implemented here.
 package replica
 
 import (

@@ -1,25 +1,25 @@
-// Package txn is one broker's transaction coordinator (KIP-98, 360, 447, 588,
-// 664, 890). It keeps the transactions whose transactional ids hash to the
-// partitions of __transaction_state that the broker leads (rule G1), in Kafka's
-// own record format, and answers for them by the rules of Kafka 4.3.
+// Package txn implements one broker's transaction coordinator (KIP-98, 360, 447, 588,
+// 664, 890). It manages the transactional IDs that hash to the __transaction_state
+// partitions that the broker leads (rule G1). It uses Kafka's record format and
+// follows Kafka 4.3.
 //
-// What it guarantees: a transaction moves only along the table of transitions
-// in state.go, in one place, and only after the record of the move is
-// replicated in the log. Ending takes time: EndTxn persists PrepareCommit or
-// PrepareAbort and answers; then end markers go to the leaders of the
-// transaction's partitions, are retried for as long as rule G17 says, and
-// CompleteCommit or CompleteAbort is persisted when the last one is written.
+// A transaction changes state in one place, according to the transition table in
+// state.go, and only after the change is replicated in the log. Ending a transaction
+// is asynchronous. EndTxn persists PrepareCommit or PrepareAbort and responds. The
+// coordinator then sends markers to the partition leaders and retries them according
+// to rule G17. It persists CompleteCommit or CompleteAbort after the last marker is
+// written.
 //
 //	Empty ──► Ongoing ──► PrepareCommit ──► CompleteCommit ─┐
 //	  ▲          │                                          │
 //	  │          └──────► PrepareAbort ───► CompleteAbort ──┤
 //	  └─────────────────────────────────────────────────────┘
 //
-// (An idle transaction may go to PrepareAbort too: protocol 2 lets a client
-// abort without knowing whether there is anything to abort.)
+// An idle transaction can also move to PrepareAbort, because protocol 2 lets a client
+// abort without knowing whether a transaction is open.
 //
-// What it leaves out: authorisation, the existence of topics, error codes and
-// protocol versions (package wire knows those), two-phase commit (KIP-939) and
-// the compaction of __transaction_state. It has no goroutine and no lock: all
-// methods and callbacks belong to events of one clock.Loop.
+// Package wire handles authorization, topic existence, error codes and protocol
+// versions. Two-phase commit (KIP-939) and compaction of __transaction_state are not
+// implemented here. There are no goroutines or locks: all methods and callbacks run on
+// one clock.Loop.
 package txn

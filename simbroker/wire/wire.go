@@ -1,26 +1,24 @@
-// Package wire is where a simulated broker meets its clients: listeners,
-// frames, the table of API versions, and one file an API that decodes a
-// request, authorises it, calls a room and encodes the answer. It alone knows
-// kmsg, sockets and error codes.
+// Package wire serves the Kafka protocol for a simulated broker. It contains the
+// listeners, framing, the API version table and one file per API. Each API decodes a
+// request, authorizes it, calls a component and encodes the response. The components
+// themselves never see kmsg types, sockets or error codes.
 //
-// It promises what a client of Apache Kafka 4.3 sees at a socket: the ranges of
-// ApiVersions (rules J1 to J4), one request of a connection at a time and
-// answers in order, the errors of a broker, its silences (Produce with null
-// records, rule A5) and its closed connections (unknown APIs, unsupported
-// versions, requests that cannot be decoded, too many connections, idle ones).
+// Clients observe the behavior of Apache Kafka 4.3. This includes the ApiVersions
+// ranges (rules J1 to J4), one request at a time per connection, ordered responses,
+// and error codes. It also includes missing responses (Produce with null records, rule
+// A5) and closed connections (unknown APIs, unsupported versions, undecodable
+// requests, connection limits, idle timeouts).
 //
-// It leaves out quotas (throttle times are always 0), delegation tokens, and the
-// replicas' own requests: the brokers of a cluster talk to each other without a
-// socket.
+// Quotas (throttle times are always 0) and delegation tokens are not implemented.
+// Inter-broker requests do not use sockets and bypass this package.
 //
-//	socket ─► reader: login, frame, decode ─► Loop.Post ─► Handle ─► rooms
-//	socket ◄─ writer: encode, frame ◄────────────────────── reply ◄────┘
+//	socket ─► reader: SASL, frame, decode ─► Loop.Post ─► Handle ─► components
+//	socket ◄─ writer: encode, frame ◄───────────────────── reply ◄──────┘
 //
-// Each file knows those below it only. At the bottom are the Broker and what it
-// offers; on them stands call, a request being answered; then the APIs, a file
-// each, and files of what several of them need (rights, endpoints, groups); then
-// dispatcher, which finds the API of a request, and connection with its login and
-// its writer; at the top the table of all APIs and the Server.
+// The layers are, from the bottom: Broker and its capabilities; call, a request in
+// progress; the APIs and their shared helpers (authorization, endpoints, groups);
+// dispatcher, which finds a request's API; connection, with authentication and the
+// writer; and the API table and Server. No file uses a higher layer.
 package wire
 
 import (

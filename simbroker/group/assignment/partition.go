@@ -1,6 +1,6 @@
-// Package assignment says who is to have what: assignors make targets of what
-// members subscribe to, and a reconciliation takes a member from what it has to
-// its target, a step a heartbeat (KIP-848). It computes, and changes nothing.
+// Package assignment computes partition assignments. Assignors derive target
+// assignments from the members' subscriptions. Reconciliation moves a member toward
+// its target, one step per heartbeat (KIP-848). The package changes no group state.
 package assignment
 
 import (

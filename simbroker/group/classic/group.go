@@ -1,7 +1,7 @@
-// Package classic is the classic protocol (KIP-62, 345, 394): groups whose
-// members join generation by generation and whose leader assigns (rule H2), and
-// simple groups, which only keep offsets. Members are in memory; the log has the
-// generations that were assigned.
+// Package classic implements the classic group protocol (KIP-62, 345, 394). Members
+// join in generations, and the group leader computes the assignment (rule H2). The
+// package also implements simple groups, which only store offsets. Members are kept in
+// memory. The log records each generation that received an assignment.
 //
 //	Empty ──► PreparingRebalance ──► CompletingRebalance ──► Stable
 //	  ▲          │  ▲    ▲                    │                │

@@ -1,17 +1,17 @@
-// Package consumer is the consumer protocol (KIP-848, rule H3). Its groups
-// change by their records alone; a heartbeat makes a draft of the group, writes
-// the records that it takes, and answers once they are replicated. A group's
-// state is what its epochs amount to:
+// Package consumer implements the consumer group protocol (KIP-848, rule H3). A group
+// changes only through its records. A heartbeat drafts the new group state, writes the
+// necessary records, and responds once they are replicated. The epochs determine the
+// group's state:
 //
-//	group epoch ─(a target assignment)─► target epoch ─(each member, once it has
-//	given up what others are to have)─► member epoch
+//	group epoch ─(target assignment)─► target epoch ─(revocation)─► member epoch
 //
-//	no members: Empty │ group epoch ahead: Assigning │ members behind or waiting:
-//	Reconciling │ all there: Stable
+//	Empty        no members
+//	Assigning    the group epoch is ahead of the target epoch
+//	Reconciling  members are behind the target or wait for partitions
+//	Stable       all members have reached the target
 //
-// Members of the classic protocol may be in such a group, and a group changes
-// between the two protocols while it has members, as
-// group.consumer.migration.policy allows.
+// A group can contain classic protocol members. A non-empty group can switch protocols
+// if group.consumer.migration.policy allows it.
 package consumer
 
 import (

@@ -1,15 +1,13 @@
-// Package coordinator is one broker's group coordinator. It reads the partitions
-// of __consumer_offsets that the broker leads, finds the shard of a group, hands
-// requests to the protocol that they are of, and serves itself what is alike for
-// groups of all kinds: commits and fetches of offsets, lists, deletion and
-// retention.
+// Package coordinator implements one broker's group coordinator. It loads the
+// __consumer_offsets partitions that the broker leads, finds each group's shard and
+// dispatches requests to the group's protocol. It handles the operations common to all
+// group types: offset commits and fetches, listing, deletion and retention.
 //
-// What it guarantees: what it knows of offsets, and of groups that are not
-// classic, follows the log. A record changes them when it is appended, an end
-// marker what was appended before it, so that loading a log gives what its
-// writer had in memory. Answers to writes wait until the record is replicated,
-// and plain reads of offsets see what is replicated only. Unlike offsets, groups
-// are described as they are in memory, before their records are replicated.
+// Offsets and non-classic groups follow the log. A record takes effect when it is
+// appended, and a transaction marker applies to the records before it. Loading a log
+// therefore restores its writer's state. Responses to writes wait for replication, and
+// plain offset reads see only replicated data. Group descriptions use the in-memory
+// state, which may not be replicated yet.
 package coordinator
 
 import (

@@ -1,6 +1,6 @@
-// Package embedded is the protocol that consumers embed in the classic one
-// (ConsumerProtocol), which the coordinator must speak for members of either
-// protocol in one group.
+// Package embedded encodes and decodes ConsumerProtocol, the payload that consumers
+// embed in the classic group protocol. The coordinator needs it for groups with
+// members of both protocols.
 //
 //	subscription  version i16 │ [topic string] │ user data bytes or null
 //	              │ v1: owned [topic string │ [partition i32]] │ v2: generation i32

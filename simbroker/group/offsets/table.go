@@ -1,6 +1,6 @@
-// Package offsets is what groups have committed on one partition of
-// __consumer_offsets, and what transactions have pending there, by the end of
-// the log and by the high watermark (rules H4 to H7).
+// Package offsets stores the committed offsets and the pending transactional offsets
+// of one __consumer_offsets partition. It tracks them at both the log end offset and
+// the high watermark (rules H4 to H7).
 package offsets
 
 import (

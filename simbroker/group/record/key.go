@@ -1,6 +1,6 @@
-// Package record is what the records of __consumer_offsets have in common (rule
-// H1): their keys, and those parts of values that several protocols write. The
-// values of offsets and of each protocol's groups are with these.
+// Package record encodes the common parts of __consumer_offsets records (rule H1): the
+// keys, and the value fields that several protocols write. The offsets package and
+// each protocol's package encode their own values.
 package record
 
 import (

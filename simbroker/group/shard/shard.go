@@ -1,8 +1,7 @@
-// Package shard is one partition of __consumer_offsets under its leader, as the
-// protocols of groups use it: the groups and offsets in it, ways to write
-// records and to wait until they are replicated, and timers by name. It knows
-// groups by what all kinds have in common; how an entry of the log changes them
-// is told by whoever makes a shard.
+// Package shard represents one __consumer_offsets partition on its leader. It gives
+// the group protocols the partition's groups and offsets, record writes that wait for
+// replication, and named timers. It is independent of the group type. The creator of a
+// shard defines how log entries change the groups.
 package shard
 
 import (

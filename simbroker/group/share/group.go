@@ -1,7 +1,6 @@
-// Package share is the protocol of share groups (KIP-932): who is in a group and
-// which partitions its members share. A group is Empty or Stable, and changes by
-// its records alone. What was delivered to it is not known here, but behind
-// group.ShareStates.
+// Package share implements share group membership and assignment (KIP-932). A group is
+// Empty or Stable and changes only through its records. Delivery state is kept
+// elsewhere, behind group.ShareStates.
 package share
 
 import (

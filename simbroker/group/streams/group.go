@@ -1,7 +1,7 @@
-// Package streams is the protocol of streams groups (KIP-1071): members bring a
-// topology and are assigned its tasks. Groups change by their records, as those
-// of the consumer protocol do, and have the same states, and NotReady while
-// topics that the topology needs are missing.
+// Package streams implements the streams group protocol (KIP-1071). Members supply a
+// topology and are assigned its tasks. Like consumer groups, streams groups change
+// only through their records and have the same states. They also have the state
+// NotReady while topics of the topology are missing.
 package streams
 
 import (

@@ -1,23 +1,19 @@
-// Package application has small applications that use a Kafka cluster the way
-// real ones do, and keep or break the promise that each record counts once:
-// consumers that commit too early or too late, a pipeline that transforms
-// exactly once, an outbox, a sink that makes a transactional id for each of its
-// checkpoints, instances that wake after their successors.
+// Package application provides small model applications that keep or break
+// exactly-once processing. They include consumers that commit too early or too late,
+// an exactly-once pipeline, an outbox, a sink with one transactional ID per
+// checkpoint, and zombie instances.
 //
-// An application is told moment by moment: it does something, reaches a Moment,
-// and can be stopped there for good, as by SIGKILL (Life.Crash), or for a while,
-// as by a long pause of its garbage collector. What became of each record is
-// counted (Records, Count), so that a test can say "3 lost" where it would
-// otherwise say "some".
+// An application runs from one Moment to the next. At any Moment it can be crashed, as
+// by SIGKILL (Life.Crash), or paused, as by a long garbage collection. The outcome of
+// each record is counted (Records, Count), so a test can assert an exact number of
+// lost or duplicated records.
 //
-// Applications speak the protocol by hand, one request at a time, through a
-// Cluster: on the simulator in process they live in simulated time, and the same
-// history gives the same counts each time; over TCP they run on any Kafka. They
-// use transaction protocol 2 where the cluster has it and protocol 1 elsewhere
-// (KIP-890). But for Streams they are not members of groups: each reads the
-// partitions that it is given, as a consumer does that assigns them to itself.
-// Those that run by themselves as load, with ordinary clients, are in package
-// workload.
+// Applications send raw requests through a Cluster, one at a time. In process they run
+// in simulated time, and the same history gives the same counts. Over TCP they work
+// with any Kafka cluster. They use transaction protocol 2 if the cluster supports it,
+// and otherwise protocol 1 (KIP-890). Except for Streams, they use manually assigned
+// partitions and join no group. Package workload provides load generators built on
+// ordinary clients.
 package application
 
 import (

@@ -1,5 +1,5 @@
-// Package simulated lets scenarios play on the simulator: in process, where
-// time is what its clock says, and over TCP like on any other cluster.
+// Package simulated runs scenarios on the simulator, either in process on the
+// simulator's clock or over TCP like any other cluster.
 package simulated
 
 import (

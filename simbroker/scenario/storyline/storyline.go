@@ -1,8 +1,8 @@
-// Package storyline is the story of the demo as a value: which topics there are,
-// which applications work on them, and at what rhythm. In it happens everything that
-// an exporter of consumer lag has to tell apart. Whoever tells the story brings a
-// cluster and plays it: the demo with clients over TCP, a benchmark in process on a
-// simulated clock.
+// Package storyline describes the demo's workload as data: the topics, the
+// applications that use them and their timing. The workload covers every situation
+// that a consumer lag exporter must distinguish. The caller supplies a cluster and
+// runs it. The demo uses TCP clients, and a benchmark runs in process on a simulated
+// clock.
 package storyline
 
 import (

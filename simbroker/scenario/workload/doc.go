@@ -1,12 +1,11 @@
-// Package workload has small applications that use a Kafka cluster the way real
-// ones do: producers, consumers, an exactly-once pipeline, an application that
-// aborts half its work, transactions that are left open or hang. The demo plays
-// its storyline with them; tests use them as load.
+// Package workload provides small applications that generate realistic Kafka load:
+// producers, consumers, an exactly-once pipeline, an application that aborts half its
+// transactions, and open or hanging transactions. The demo and tests use them.
 //
-// They are ordinary franz-go programs: they know a cluster by its bootstrap
-// addresses, and run on the simulator and on a real Kafka alike. Each runs until
-// its context is done and lives through restarts of brokers. They promise no
-// exact numbers; who needs those writes a scenario.
+// They are ordinary franz-go programs. They need only bootstrap addresses and work
+// with both the simulator and a real Kafka. Each runs until its context is done and
+// survives broker restarts. Their record counts are not deterministic; use a scenario
+// for exact numbers.
 package workload
 
 import (
