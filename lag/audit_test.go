@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// soundSample is of a cluster of three brokers on which there is nothing weak.
+// soundSample returns a sample of a three-broker cluster that passes every
+// check.
 func soundSample() *AuditSample {
 	s := &AuditSample{
 		Features: Known(map[string]int16{"transaction.version": 2, "group.version": 1}),
@@ -31,7 +32,7 @@ func soundSample() *AuditSample {
 	return s
 }
 
-// line is a check in one line.
+// line formats a check as one line.
 func (c Check) line() string {
 	text := fmt.Sprintf("%s: %s %q", c.Name, c.Result, c.Value)
 	if len(c.Subjects) > 0 {
@@ -43,8 +44,8 @@ func (c Check) line() string {
 	return text
 }
 
-// Each case changes one thing of a sound cluster, and names the checks that must
-// say so; all others stay good.
+// Each case changes one property of a sound cluster and lists the checks that
+// must report it. All other checks must pass.
 func TestAudit(t *testing.T) {
 	const offsets, state, orders = 0, 1, 2
 	tests := []struct {
@@ -163,7 +164,7 @@ func TestAudit(t *testing.T) {
 	}
 }
 
-// An audit that read nothing checks nothing, and says why.
+// An audit that read nothing runs no checks and reports why.
 func TestAuditThatFailed(t *testing.T) {
 	a := (&AuditSample{Failure: "connection refused"}).Judge()
 	if len(a.Checks) > 0 || a.Failure != "connection refused" {

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// open is a producer with an open transaction; its last record is dated by the
-// client, none for no date.
+// open returns a producer with an open transaction and the client timestamp of
+// its last record, or none.
 func open(id ProducerID, epoch ProducerEpoch, start Offset, dated float64) Producer {
 	p := Producer{ID: id, Epoch: epoch, CoordinatorEpoch: -1, Start: Known(start)}
 	if dated != none {
@@ -26,8 +26,8 @@ func finished(id ProducerID, epoch ProducerEpoch) Producer {
 	return Producer{ID: id, Epoch: epoch, LastTimestamp: at(1).Answered}
 }
 
-// transaction is what broker 2 says of a transactional id: state, start and
-// timeout, and the partitions of topic t that it lists.
+// transaction returns broker 2's description of a transactional ID: state,
+// start, timeout and partitions of topic t.
 func transaction(id string, producer ProducerID, state TransactionState, start, timeout float64, partitions ...int32) Transaction {
 	t := Transaction{
 		ID: id, Producer: producer, Coordinator: 2, Undescribed: ReasonNone,
@@ -42,13 +42,14 @@ func transaction(id string, producer ProducerID, state TransactionState, start, 
 	return t
 }
 
-// displaced is what a broker says that does not coordinate the id by Metadata.
+// displaced returns a description from a broker that Metadata does not name as
+// the ID's coordinator.
 func displaced(t Transaction) Transaction {
 	t.Displaced = true
 	return t
 }
 
-// lookedUp is one sweep's look at partition t-0.
+// lookedUp is one sweep's lookup of partition t-0.
 type lookedUp struct {
 	at              float64
 	start, lso, hwm Offset
@@ -70,7 +71,7 @@ type lookedUp struct {
 	want string // see showBlocker
 }
 
-// unasked stands for no brokers that were asked who leads.
+// unasked means that no broker was asked to confirm the leader.
 const unasked Reason = "unasked"
 
 func orNone(r Reason) Reason {
@@ -114,9 +115,9 @@ func (l lookedUp) sample() Sample {
 	return s
 }
 
-// showBlocker renders a blocker: verdict, reason unless none, transactional id,
-// producer, coordinator, open transactions, age with its source, and what is
-// left to the deadline; "-" for nothing that blocks.
+// showBlocker renders the verdict, reason (if any), transactional ID, producer,
+// coordinator, open transactions, age with its source and time to the deadline.
+// It returns "-" if nothing blocks.
 func showBlocker(b *Blocker, now time.Time) string {
 	if b == nil {
 		return "-"
@@ -152,28 +153,28 @@ func TestVerdicts(t *testing.T) {
 		}},
 		{"it is at the high watermark by now", []lookedUp{{lso: 3, hwm: 7, again: 9, producers: []Producer{p1}, want: "-"}}},
 		{"it has moved, which needs no producers", []lookedUp{{lso: 3, hwm: 7, again: 5, leader: ReasonNoReadOnTopic, want: "-"}}},
-		{"F20 a: the marker is there, and the coordinator has not noticed", []lookedUp{
+		{"the marker is written before the coordinator notices", []lookedUp{
 			{lso: 9, hwm: 9, producers: []Producer{finished(1, 1)}, found: []Transaction{transaction("x", 1, PrepareCommit, 0, 60, 0)}, want: "-"},
 		}},
 
 		// Ongoing and overdue.
-		{"case 1: ongoing", []lookedUp{
+		{"an open transaction is ongoing", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 19)}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)},
 				want: "ongoing x at 2 (1,0) of 1, 12s coordinator, 48s left"},
 		}},
-		{"F21: long and legal is ongoing, not hanging", []lookedUp{
+		{"a long transaction within its timeout is ongoing, not hanging", []lookedUp{
 			{at: 1200, hwm: 10, producers: []Producer{open(1, 0, 0, 1)}, found: []Transaction{transaction("x", 1, Ongoing, 0, 3600, 0)},
 				want: "ongoing x at 2 (1,0) of 1, 20m0s coordinator, 40m0s left"},
 			{at: 1210, hwm: 10, producers: []Producer{open(1, 0, 0, 1)}, found: []Transaction{transaction("x", 1, Ongoing, 0, 3600, 0)},
 				want: "ongoing x at 2 (1,0) of 1, 20m10s coordinator, 39m50s left"},
 		}},
-		{"F04: the smallest start holds it, then the next", []lookedUp{
+		{"the transaction with the lowest start offset blocks, then the next", []lookedUp{
 			{at: 20, lso: 344, hwm: 2449, producers: []Producer{open(173101, 14, 1000, none), open(171100, 1, 344, none)},
 				found: []Transaction{transaction("a", 171100, Ongoing, 0, 60, 0)}, want: "ongoing a at 2 (171100,1) of 2, 20s coordinator, 40s left"},
 			{at: 30, lso: 1000, hwm: 2450, producers: []Producer{open(173101, 14, 1000, none), finished(171100, 2)},
 				found: []Transaction{transaction("b", 173101, Ongoing, 5, 60, 0)}, want: "ongoing b at 2 (173101,14) of 1, 25s coordinator, 35s left"},
 		}},
-		{"case 3: overdue only past deadline, scan and grace", []lookedUp{
+		{"overdue only after the deadline, scan period and grace period", []lookedUp{
 			{at: 64, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 0, 60, 0)}, want: "ongoing x at 2 (1,0) of 1, 1m4s coordinator, -4s left"},
 			{at: 75, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 0, 60, 0)}, want: "ongoing x at 2 (1,0) of 1, 1m15s coordinator, -15s left"},
 			{at: 75.5, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 0, 60, 0)}, want: "overdue x at 2 (1,0) of 1, 1m15.5s coordinator, -15.5s left"},
@@ -182,7 +183,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 66.5, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{scanning(transaction("x", 1, Ongoing, 0, 60, 0), 1)}, want: "overdue x at 2 (1,0) of 1, 1m6.5s coordinator, -6.5s left"},
 			{at: 99, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{scanning(transaction("x", 1, Ongoing, 0, 60, 0), 60)}, want: "ongoing x at 2 (1,0) of 1, 1m39s coordinator, -39s left"},
 		}},
-		{"case 7b: the id's next transaction in the partition takes it over, and is no younger than the stall", []lookedUp{
+		{"the ID's next transaction absorbs a hanging one and is at least as old as the stall", []lookedUp{
 			{at: 0, lso: 3, hwm: 7, not: true, want: "-"},
 			{at: 20, lso: 3, hwm: 8, producers: []Producer{open(1, 1, 3, none)}, found: []Transaction{transaction("x", 1, Ongoing, 19, 60, 0)},
 				want: "ongoing x at 2 (1,1) of 1, 20s observed, 59s left"},
@@ -204,7 +205,7 @@ func TestVerdicts(t *testing.T) {
 		{"ongoing without a start has no deadline", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, none, 60, 0)}, want: "ongoing x at 2 (1,0) of 1, 0s observed"},
 		}},
-		{"case 12: retention under an open transaction, the same blocker all the time", []lookedUp{
+		{"the blocker stays the same while retention deletes its records", []lookedUp{
 			{at: 0, start: 0, lso: 0, hwm: 8, producers: []Producer{open(1, 0, 0, none)}, found: []Transaction{transaction("x", 1, Ongoing, -10, 60, 0)},
 				want: "ongoing x at 2 (1,0) of 1, 10s coordinator, 50s left"},
 			{at: 10, start: 3, lso: 3, hwm: 8, producers: []Producer{open(1, 0, 0, none)}, found: []Transaction{transaction("x", 1, Ongoing, -10, 60, 0)},
@@ -218,17 +219,17 @@ func TestVerdicts(t *testing.T) {
 		}},
 
 		// Completing.
-		{"case 2: between EndTxn and the marker, no epoch contradicts", []lookedUp{
+		{"between EndTxn and the marker, an epoch difference is not a conflict", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, PrepareCommit, 18, 60, 0)},
 				want: "completing x at 2 (1,0) of 1, 2s coordinator"},
 			{at: 21, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, PrepareCommit, 18, 60)},
 				want: "completing x at 2 (1,0) of 1, 1s observed"},
 		}},
-		{"case 5: the marker is refused for long, by timeout or fencing", []lookedUp{
+		{"the marker is rejected for a long time after a timeout or fencing", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, PrepareAbort, 0, 60, 0)}, want: "completing x at 2 (1,0) of 1, 20s coordinator"},
 			{at: 900, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, PrepareAbort, 0, 60, 0)}, want: "completing x at 2 (1,0) of 1, 15m0s coordinator"},
 		}},
-		{"case 6: the marker above the high watermark is that of another than the first open", []lookedUp{
+		{"the marker above the HWM does not belong to the first open transaction", []lookedUp{
 			{at: 20, lso: 0, hwm: 4, producers: []Producer{finished(1, 1), open(2, 0, 2, 3)},
 				found: []Transaction{transaction("a", 1, PrepareCommit, 8, 60, 0)}, want: "completing a at 2 (1,1) of 1, 12s coordinator"},
 		}},
@@ -253,7 +254,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 20, lso: 3, hwm: 4, producers: []Producer{finished(1, 1)}, uncovered: ReasonCoordinatorLoading, want: "completing coordinator_loading of 0, 0s observed"},
 		}},
 
-		// Answers from another moment.
+		// Responses from different moments.
 		{"a coordinator that has lost its office proves nothing", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{displaced(transaction("x", 1, CompleteCommit, 0, 60))},
 				want: "unknown coordinator_unavailable x at 2 (1,0) of 1, 0s observed"},
@@ -292,7 +293,7 @@ func TestVerdicts(t *testing.T) {
 		}},
 
 		// Hanging.
-		{"case 7, F20 b: the coordinator has finished, on two sweeps", []lookedUp{
+		{"the coordinator reports completion in two sweeps", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 8)}, found: []Transaction{transaction("x", 1, CompleteAbort, 0, 60)},
 				want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 12s producer_timestamp"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 8)}, found: []Transaction{transaction("x", 1, CompleteAbort, 0, 60)},
@@ -302,7 +303,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,0) of 1, 0s observed"},
 		}},
-		{"case 7a: Ongoing elsewhere; its start is not this one's", []lookedUp{
+		{"the ID is Ongoing in other partitions with a different start time", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 19, 60, 1)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 29, 60, 1)}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
 		}},
@@ -314,7 +315,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, PrepareCommit, 19, 60, 1)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, PrepareCommit, 19, 60, 1)}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
 		}},
-		{"case 8: never registered", []lookedUp{
+		{"the partition was never added to the transaction", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Empty, none, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Empty, none, 60)}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
 		}},
@@ -390,12 +391,12 @@ func TestVerdicts(t *testing.T) {
 			{at: 50, lso: 3, hwm: 7, producers: []Producer{p1}, want: "ownerless (1,0) of 1, 30s observed"},
 			{at: 60, lso: 3, hwm: 7, producers: []Producer{p1}, confirmed: unasked, want: "ownerless (1,0) of 1, 40s observed"},
 		}},
-		{"case 10: nobody knows the producer, on two sweeps", []lookedUp{
+		{"no coordinator knows the producer in two sweeps", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, want: "ownerless (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, unseen: ReasonNoDescribeOnTransactionalID, want: "ownerless (1,0) of 1, 20s observed"},
 		}},
-		{"F03: the age is the producer's from the first sweep on", []lookedUp{
+		{"the age comes from the producer's timestamp from the first sweep on", []lookedUp{
 			{at: 1969500, lso: 1193596434, hwm: 1193600000, producers: []Producer{open(4000, 15937, 1193596434, 0)}, want: "unknown not_yet_confirmed (4000,15937) of 1, 547h5m0s producer_timestamp"},
 			{at: 1969510, lso: 1193596434, hwm: 1193600000, producers: []Producer{open(4000, 15937, 1193596434, 0)}, want: "ownerless (4000,15937) of 1, 547h5m10s producer_timestamp"},
 		}},
@@ -424,7 +425,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 40, lso: 3, hwm: 7, leader: ReasonLeaderUnreachable, reread: ReasonLeaderUnreachable, unasked: true, want: "ownerless (1,0) of -, 20s observed"},
 			{at: 50, lso: 3, hwm: 7, producers: []Producer{p1}, unseen: ReasonBudget, want: "ownerless (1,0) of 1, 30s observed"},
 		}},
-		{"F16: ids that may be hidden, however long", []lookedUp{
+		{"never ownerless while IDs may be hidden", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, unseen: ReasonNoDescribeOnTransactionalID, want: "unknown no_describe_on_transactional_id (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, unseen: ReasonNoDescribeOnTransactionalID, want: "unknown no_describe_on_transactional_id (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, unseen: ReasonNoDescribeOnTransactionalID, uncovered: ReasonCoordinatorLoading, want: "unknown no_describe_on_transactional_id (1,0) of 1, 20s observed"},
@@ -450,14 +451,14 @@ func TestVerdicts(t *testing.T) {
 			{at: 60, lso: 3, hwm: 7, producers: []Producer{p1}, want: "hanging x at 2 (1,0) of 1, 40s observed"},
 			{at: 70, lso: 3, hwm: 7, producers: []Producer{p1}, want: "hanging x at 2 (1,0) of 1, 50s observed"},
 		}},
-		{"case 11: while its id gets a new producer id it is completing", []lookedUp{
+		{"completing while the ID gets a new producer ID", []lookedUp{
 			{at: 20, lso: 0, hwm: 1, producers: []Producer{open(1, 32766, 0, none)}, found: []Transaction{transaction("x", 1, PrepareCommit, 0, 60, 0)}, want: "completing x at 2 (1,32766) of 1, 20s coordinator"},
 			{at: 30, lso: 0, hwm: 1, producers: []Producer{open(1, 32766, 0, none)}, found: []Transaction{rotated(transaction("x", 1, CompleteCommit, 0, 60), 2)}, want: "unknown not_yet_confirmed x at 2 (1,32766) of 1, 10s observed"},
 			{at: 40, lso: 0, hwm: 1, producers: []Producer{open(1, 32766, 0, none)}, found: []Transaction{rotated(transaction("x", 1, CompleteCommit, 0, 60), 2)}, want: "unknown not_yet_confirmed x at 2 (1,32766) of 1, 20s observed"},
 		}},
 
-		// What was not told.
-		{"F16: no right to read the topic", []lookedUp{
+		// Missing data.
+		{"no Read ACL on the topic", []lookedUp{
 			{at: 20, lso: 10, hwm: 30, leader: ReasonNoReadOnTopic, unasked: true, want: "unknown no_read_on_topic of -, 0s observed"},
 			{at: 32, lso: 10, hwm: 30, leader: ReasonNoReadOnTopic, unasked: true, want: "unknown no_read_on_topic of -, 12s observed"},
 		}},
@@ -509,14 +510,14 @@ func scanning(t Transaction, period float64) Transaction {
 	return t
 }
 
-// rotated gives a transaction's description another producer id than it was
-// listed for.
+// rotated gives a transaction's description a different producer ID than its
+// listing.
 func rotated(t Transaction, producer ProducerID) Transaction {
 	t.Described = producer
 	return t
 }
 
-// Ages never fall below stalled seconds, whatever the verdict and the source.
+// The age is never less than the stall duration, for any verdict and source.
 func TestAgeIsNeverBelowStalled(t *testing.T) {
 	tracker := NewTracker(10 * time.Second)
 	tracker.Observe(lookedUp{lso: 3, hwm: 7, not: true}.sample())
@@ -536,7 +537,7 @@ func TestAgeIsNeverBelowStalled(t *testing.T) {
 	}
 }
 
-// A topic that was created anew has another blocker, and another proof.
+// A recreated topic has a new blocker and needs new evidence.
 func TestBlockerMemoryFollowsTheTopic(t *testing.T) {
 	tracker := NewTracker(10 * time.Second)
 	l := lookedUp{lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, Empty, none, 60)}}
@@ -552,7 +553,7 @@ func TestBlockerMemoryFollowsTheTopic(t *testing.T) {
 	}
 }
 
-// What held a partition is forgotten once it has let go, also if nobody looked.
+// A blocker is forgotten once the partition is released, even without a lookup.
 func TestBlockersAreForgotten(t *testing.T) {
 	held := lookedUp{lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, Empty, none, 60)}}
 	for _, c := range []struct {
@@ -648,8 +649,8 @@ func TestBlockerHoldsTheGroupsThatWaitForIt(t *testing.T) {
 	}
 }
 
-// A group with nothing but end markers before the last stable offset is held; one
-// that reads uncommitted records is not, wherever it stands.
+// A group with only transaction markers left before the LSO is blocked. A
+// read_uncommitted group is never blocked.
 func TestBlockerHoldsByState(t *testing.T) {
 	row := func(committed Offset, lag Count, state GroupState) []GroupPartitionView {
 		return []GroupPartitionView{{Committed: Known(committed), LSOLag: Known(lag), State: state}}
@@ -669,8 +670,8 @@ func TestBlockerHoldsByState(t *testing.T) {
 	}
 }
 
-// A partition of __consumer_offsets holds the groups that it keeps, whatever
-// they read.
+// A blocked __consumer_offsets partition blocks the groups that it stores,
+// whatever topics they read.
 func TestBlockerHoldsTheGroupsThatItKeeps(t *testing.T) {
 	partitions := make([]PartitionView, 50)
 	for i := range partitions {
@@ -690,7 +691,8 @@ func TestBlockerHoldsTheGroupsThatItKeeps(t *testing.T) {
 	}
 }
 
-// Where the log starts at the last stable offset, a commit below it waits too.
+// If the log starts at the LSO, a group with a lower committed offset is
+// blocked too.
 func TestBlockerHoldsGroupsBelowTheLogStart(t *testing.T) {
 	l := lookedUp{at: 20, start: 5, lso: 5, hwm: 8, producers: []Producer{open(1, 0, 0, none)}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}}
 	s := l.sample()
@@ -726,8 +728,7 @@ func TestWantedProducers(t *testing.T) {
 	}
 }
 
-// A sweep asks who leads where a verdict would be given that was not before, and not
-// where it stands or is not near.
+// A sweep confirms the leader only when it is about to give a new verdict.
 func TestWantConfirmations(t *testing.T) {
 	hangs := lookedUp{lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, confirmed: unasked}
 	unowned, ongoing, another := hangs, hangs, hangs

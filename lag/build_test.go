@@ -7,7 +7,7 @@ import (
 // start is when the histories of the tests begin.
 var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// at returns the window of an answer that came some seconds after start.
+// at returns the window of a response that arrived some seconds after start.
 func at(seconds float64) *Window {
 	t := start.Add(time.Duration(seconds * float64(time.Second)))
 	return &Window{Sent: t, Answered: t}
@@ -16,8 +16,8 @@ func at(seconds float64) *Window {
 // none stands for an offset that was not read.
 const none = -1
 
-// four returns a partition whose offsets were read at some time; none is not
-// read.
+// four returns a partition whose offsets were read at the given time. The value
+// none means not read.
 func four(seconds float64, number int32, logStart, lso, hwm, leo Offset) Partition {
 	reading := func(o Offset) Reading {
 		if o == none {
@@ -45,8 +45,9 @@ func named(name string, id byte, partitions ...Partition) Topic {
 	return Topic{Name: name, ID: TopicID{15: id}, Partitions: partitions}
 }
 
-// committed returns a described group named g, without assignments, with
-// commits on topic t: partition 0, 1, … in order; none is no commit.
+// committed returns a described group g without assignments. It has committed
+// offsets on partitions 0, 1, … of topic t. The value none means no committed
+// offset.
 func committed(offsets ...Offset) Group {
 	return groupOf(TopicCommits{Topic: "t", Partitions: commits(offsets...)})
 }
@@ -59,8 +60,8 @@ func groupOf(topics ...TopicCommits) Group {
 	}
 }
 
-// commits returns the commits of partitions 0, 1, … in order; none is no
-// commit.
+// commits returns committed offsets for partitions 0, 1, …. The value none
+// means no committed offset.
 func commits(offsets ...Offset) []Commit {
 	var list []Commit
 	for i, o := range offsets {
@@ -71,8 +72,8 @@ func commits(offsets ...Offset) []Commit {
 	return list
 }
 
-// assignedTo returns the assignment of partition 0 of some topics to a member,
-// given by its place.
+// assignedTo assigns partition 0 of the given topics to the member with the
+// given index.
 func assignedTo(member int, topics ...string) Optional[[]TopicAssignment] {
 	var list []TopicAssignment
 	for _, name := range topics {

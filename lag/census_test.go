@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// How long a transaction has been completing is told from the censuses that saw
-// it: the same id with the same start.
+// The completing duration is derived from the ID counts that saw the same ID
+// with the same start time.
 func TestCompleting(t *testing.T) {
 	deciding := func(id string, start float64, broker BrokerID) DecidingTransaction {
 		return DecidingTransaction{ID: id, Start: at(start).Answered, Coordinator: broker}

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestStateOfPartition has every state, each beside what must not get it. The
-// log runs from 10 over the last stable offset to the high watermark.
+// TestStateOfPartition covers every state, each with a counterexample. The log
+// starts at offset 10.
 func TestStateOfPartition(t *testing.T) {
 	none, one := found{whole: true}, found{committed: 1, all: 1}
 	for _, c := range []struct {
@@ -109,7 +109,7 @@ func TestStateOfTopic(t *testing.T) {
 	}
 }
 
-// sight is what one sweep sees of group g on t-0.
+// sight is one sweep's observation of group g on t-0.
 type sight struct {
 	seconds   float64
 	committed Offset // none: the commit was not read
@@ -121,7 +121,7 @@ type sight struct {
 	want      string
 }
 
-// show renders what there is to say of a group's first partition.
+// show renders the state of a group's first partition.
 func (v *View) showState() string {
 	if len(v.Groups) == 0 || len(v.Groups[0].Topics) == 0 {
 		return "none"
@@ -147,7 +147,7 @@ func (v *View) showState() string {
 	return text
 }
 
-// play shows sights to a tracker and compares what it says.
+// play feeds observations to a tracker and compares the results.
 func play(t *testing.T, tracker *Tracker, sights []sight) {
 	t.Helper()
 	for _, s := range sights {
@@ -220,7 +220,7 @@ func TestStateOverTime(t *testing.T) {
 		{"offsets that could not be read give no state", []sight{
 			{seconds: 0, committed: 5, lso: none, hwm: none, members: 1, want: "unknown"},
 		}},
-		{"F08: committed below the log start, nothing left to read: lost, and no question asked", []sight{
+		{"committed below the log start with nothing to read: lost, without a lookup", []sight{
 			{seconds: 0, committed: 5, start: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
 			{seconds: 30, committed: 5, start: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
 			{seconds: 60, committed: 5, start: 9, lso: 9, hwm: 9, members: 1, want: "lost"},
@@ -285,8 +285,8 @@ func TestConfiguredReadUncommitted(t *testing.T) {
 	})
 }
 
-// TestGroupLivesByItsCommits: a group without members is inactive only when none
-// of its commits moves, on whatever topic; a commit that appears is a move.
+// A group without members is inactive only if none of its committed offsets
+// moves, on any topic. A new committed offset counts as movement.
 func TestGroupLivesByItsCommits(t *testing.T) {
 	topics := []Topic{named("a", 1, four(0, 0, 0, 9, 9, 9)), named("b", 2, four(0, 0, 0, 99, 99, 99), four(0, 1, 0, 99, 99, 99))}
 	tracker := Settings{Period: 30 * time.Second, Policy: Policy{ActiveFor: time.Minute}}.NewTracker()
@@ -311,8 +311,7 @@ func TestGroupLivesByItsCommits(t *testing.T) {
 	}
 }
 
-// TestRecreatedTopicBeginsAnew: nothing that was remembered of a topic holds for
-// another one of its name.
+// A recreated topic inherits no state from the old topic of the same name.
 func TestRecreatedTopicBeginsAnew(t *testing.T) {
 	tracker := NewTracker(30 * time.Second)
 	for i, want := range []string{"undetermined", "undetermined", "stopped readable 4"} {

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// A group's sums and maxima are over all its topics, and absent with a part.
+// A group's sums and maxima cover all its topics, and are absent if any part is
+// unknown.
 func TestGroupSums(t *testing.T) {
 	row := func(lso, hwm Count, age time.Duration) GroupPartitionView {
 		return GroupPartitionView{LSOLag: Known(lso), HWMLag: Known(hwm), LSOLagFor: Known(age), HWMLagFor: Known(2 * age)}

@@ -8,15 +8,16 @@ import (
 	"time"
 )
 
-// logbook is the truth about one partition: when each offset was appended, and
-// the timestamp of its record.
+// logbook is the ground truth for one partition: each offset's append time and
+// record timestamp.
 type logbook struct {
 	first    Offset // the log start
 	appended []time.Time
 	dated    []time.Time
 }
 
-// append appends n records at a moment, dated by a clock that is ahead.
+// append appends n records at the given time, with timestamps from a clock that
+// runs ahead.
 func (l *logbook) append(at time.Time, n int, ahead time.Duration) {
 	for range n {
 		l.appended = append(l.appended, at)
@@ -27,8 +28,8 @@ func (l *logbook) append(at time.Time, n int, ahead time.Duration) {
 // end is the log end offset.
 func (l *logbook) end() Offset { return Offset(len(l.appended)) }
 
-// find answers as ListOffsets by timestamp does (rule E8): the first position
-// in the log whose record is not older.
+// find behaves like ListOffsets by timestamp (rule E8). It returns the first
+// offset whose record is not older than the timestamp.
 func (l *logbook) find(timestamp time.Time) Dating {
 	d := Dating{Asked: timestamp}
 	for o := l.first; o < l.end(); o++ {
@@ -40,8 +41,8 @@ func (l *logbook) find(timestamp time.Time) Dating {
 	return d
 }
 
-// learn asks the log about an offset as often as the history wants to, and
-// returns how often that was.
+// learn runs the timestamp lookups that the history requests for an offset, and
+// returns their number.
 func (h *history) learn(l *logbook, offset Offset, at time.Time, period time.Duration) (asked, skewed int) {
 	h.refill(at)
 	for {
@@ -61,7 +62,7 @@ func (h *history) learn(l *logbook, offset Offset, at time.Time, period time.Dur
 
 const tick = 10 * time.Second
 
-// look takes in a look at a log whose records are all replicated.
+// look records a poll of a fully replicated log.
 func (h *history) look(end Offset, at time.Time) { h.record(looked(0, end, end, at)) }
 
 // looked is a partition as a sweep reads it, at one moment.
@@ -69,12 +70,11 @@ func looked(epoch LeaderEpoch, highWatermark, end Offset, at time.Time) *Partiti
 	return &Partition{LeaderEpoch: epoch, HighWatermark: Reading{highWatermark, instant(at)}, LogEnd: Reading{end, instant(at)}}
 }
 
-// instant is the window of an answer that took no time.
+// instant returns the window of a response without latency.
 func instant(t time.Time) *Window { return &Window{Sent: t, Answered: t} }
 
-// TestHistoryFindsTheAgeAtStart: an exporter that has just started asks the
-// broker's time index a bounded number of times, whatever the log looks like,
-// and is right to an eighth.
+// A newly started exporter finds the age to within an eighth, with a bounded
+// number of timestamp lookups, for any log shape.
 func TestHistoryFindsTheAgeAtStart(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 1))
 	logs := map[string]func(l *logbook, from, to time.Time){
@@ -134,9 +134,9 @@ func TestHistoryFindsTheAgeAtStart(t *testing.T) {
 	}
 }
 
-// TestHistoryOfItsOwn: without a single question, the age of whatever was
-// appended while the exporter watched is known to two periods or an eighth of
-// itself, over bursts and pauses, in bounded memory.
+// Without lookups, the age of a record appended while the exporter runs is
+// accurate to two periods or an eighth of the age. This holds across bursts and
+// pauses, in bounded memory.
 func TestHistoryOfItsOwn(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 2))
 	for name, step := range map[string]func(sweep int) int{
@@ -253,14 +253,14 @@ func TestHistory(t *testing.T) {
 			h.record(looked(2, 9, 9, second(1010)))
 			return second(1010)
 		}, 5, "13.125s"},
-		{"F23: dated 90 s ahead of now: 0, never less", func(h *history, l *logbook) time.Time {
+		{"a timestamp 90 s in the future gives age 0", func(h *history, l *logbook) time.Time {
 			l.append(second(-10), 5, 0)
 			l.append(second(0), 5, 90*time.Second)
 			h.look(10, second(0))
 			h.learn(l, 5, second(0), tick)
 			return second(0)
 		}, 5, "0s"},
-		{"F23: so are those before it", func(h *history, l *logbook) time.Time {
+		{"a timestamp in the future gives age 0 when earlier records have one too", func(h *history, l *logbook) time.Time {
 			l.append(second(0), 10, 90*time.Second)
 			h.look(10, second(0))
 			h.learn(l, 5, second(0), tick)
@@ -303,8 +303,8 @@ func TestHistory(t *testing.T) {
 	}
 }
 
-// TestHistoryOfATruncatedLog: what a leader took with it, and what its successor
-// appended at the same offsets, does not date each other.
+// Truncated records and the new leader's records at the same offsets do not
+// affect each other's age.
 func TestHistoryOfATruncatedLog(t *testing.T) {
 	type view struct {
 		second   int
@@ -372,8 +372,8 @@ func TestHistoryOfATruncatedLog(t *testing.T) {
 	}
 }
 
-// TestHistoryOfALogWhoseLeadersFail: whatever leaders take with them above the high
-// watermark, what is told of an offset below it encloses the truth.
+// The age bounds for an offset below the HWM contain the true age, whatever
+// leader failures truncate above the HWM.
 func TestHistoryOfALogWhoseLeadersFail(t *testing.T) {
 	for seed := range uint64(200) {
 		rnd := rand.New(rand.NewPCG(7, seed))
@@ -410,8 +410,8 @@ func TestHistoryOfALogWhoseLeadersFail(t *testing.T) {
 	}
 }
 
-// TestHistoryGivesUp: a log whose answers tell nothing is asked a bounded
-// number of times, and then once a minute.
+// If timestamp lookups yield nothing, they are tried a bounded number of times
+// and then once a minute.
 func TestHistoryGivesUp(t *testing.T) {
 	l := &logbook{first: 50}
 	l.append(start, 100, 0) // the log start has moved behind the offset in question
@@ -427,8 +427,7 @@ func TestHistoryGivesUp(t *testing.T) {
 	}
 }
 
-// TestHistoryDropsWhatNobodyNeeds: a history costs what the group furthest
-// behind needs.
+// A history keeps only the entries that the group furthest behind needs.
 func TestHistoryDropsWhatNobodyNeeds(t *testing.T) {
 	var h history
 	for i := range 100 {

@@ -81,7 +81,7 @@ func TestInconsistentPartitionsAreMissed(t *testing.T) {
 	}
 }
 
-// look is one sweep's sight of a partition.
+// look is one sweep's observation of a partition.
 type look struct {
 	at            float64
 	start, lso    Offset
@@ -103,7 +103,7 @@ func TestBelowObservedAndStalled(t *testing.T) {
 		reason string
 		looks  []look
 	}{
-		{"F24: always open transactions are below and never stalled, until one is", []look{
+		{"overlapping transactions keep LSO < HWM without a stall, until one stays open", []look{
 			{at: 0, lso: 100, hwm: 150},
 			{at: 15, lso: 1100, hwm: 1150, below: 15, observed: 15},
 			{at: 30, lso: 2100, hwm: 2150, below: 30, observed: 30},
@@ -162,7 +162,7 @@ func TestBelowObservedAndStalled(t *testing.T) {
 			{at: 30, lso: 9, hwm: 12, below: 15, observed: 30},
 			{at: 45, lso: 9, hwm: 12, below: 30, observed: 45, stalled: 15},
 		}},
-		{"L12: the log start pushes the last stable offset along under the same transaction", []look{
+		{"the log start advances the LSO while the transaction stays open", []look{
 			{at: 0, start: 0, lso: 0, hwm: 8},
 			{at: 15, start: 3, lso: 3, hwm: 8, below: 15, observed: 15, stalled: 15},
 			{at: 30, start: 5, lso: 5, hwm: 8, below: 30, observed: 30, stalled: 30},
@@ -274,7 +274,7 @@ func TestMemoryFollowsPartitions(t *testing.T) {
 			t.Errorf("stalled %v, observed %v; want 30s and 20s", got.StalledFor, got.ObservedFor)
 		}
 	})
-	t.Run("F14: a deleted topic is gone at once, and begins anew", func(t *testing.T) {
+	t.Run("a deleted topic disappears at once and loses its state", func(t *testing.T) {
 		if view := tracker.Observe(sampled(40, nil)); len(view.Topics) != 0 {
 			t.Errorf("got %+v, want no topic", view.Topics)
 		}

@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// TestPendingCommits: since when a group has a pending commit, told from the
-// next one by what happens in the partition that keeps the group's commits.
+// TestPendingCommits checks how long a group has had a pending commit. Activity
+// in the group's __consumer_offsets partition distinguishes one pending commit
+// from the next.
 func TestPendingCommits(t *testing.T) {
 	pending := func(partitions ...int32) Optional[[]TopicPartitions] {
 		if len(partitions) == 0 {
@@ -85,9 +86,9 @@ func TestOwners(t *testing.T) {
 		want       string // of partitions 0 and 1
 	}{
 		{"assigned", Classic, "consumer", members, at(1, 0, 1), "b b"},
-		{"F13: a partition that nobody is assigned any more", Classic, "consumer", members, at(0, 1), "unassigned a"},
-		{"F13: a topic that nobody is assigned any more", ConsumerGroup, "consumer", members, assignedTo(0, "new"), "unassigned unassigned"},
-		{"F14: a group without members has nothing assigned, and never had to", Classic, "consumer", nil, Known[[]TopicAssignment](nil), "- -"},
+		{"a partition that is no longer assigned", Classic, "consumer", members, at(0, 1), "unassigned a"},
+		{"a topic that is no longer assigned", ConsumerGroup, "consumer", members, assignedTo(0, "new"), "unassigned unassigned"},
+		{"a group without members reports no partition as unassigned", Classic, "consumer", nil, Known[[]TopicAssignment](nil), "- -"},
 		{"a partition on its way to its next owner", ConsumerGroup, "consumer", members, at(-1, 0, 1), "- -"},
 		{"a classic group in a rebalance", Classic, "consumer", members, Optional[[]TopicAssignment]{}, "- -"},
 		{"Connect assigns connectors, not partitions", Classic, "connect", members, Known[[]TopicAssignment](nil), "- -"},

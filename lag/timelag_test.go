@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// story is a partition and its consumer, ten seconds a step.
+// story simulates a partition and its consumer in ten-second steps.
 type story struct {
 	reason   string
 	steps    int
@@ -21,8 +21,7 @@ type story struct {
 	deaf     bool                              // the time index does not answer
 }
 
-// TestTimeLag compares the ages that a tracker tells with when the records were
-// really appended.
+// TestTimeLag compares the tracker's ages with the true append times.
 func TestTimeLag(t *testing.T) {
 	never := func(int) bool { return false }
 	even := func(int) int { return 10 }
@@ -51,7 +50,7 @@ func TestTimeLag(t *testing.T) {
 	}
 }
 
-// play plays the story, and checks every age.
+// play runs the scenario and checks every age.
 func (s *story) play(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, uint64(len(s.reason))))
 	tracker := NewTracker(tick)
@@ -99,8 +98,8 @@ func (s *story) play(t *testing.T) {
 		if lsoAge, ok := row.LSOLagFor.Get(); ok && lsoAge != age {
 			t.Fatalf("step %d: ages %v and %v of the same record", i, lsoAge, age)
 		}
-		// What was appended before the exporter began is dated by the producers,
-		// and never later than it was seen.
+		// Records appended before the exporter started use producer timestamps,
+		// capped at the time they were first seen.
 		allowed := max(2*tick, truth/7) + s.ahead
 		if off := (age - truth).Abs(); off > allowed || age < 0 {
 			t.Fatalf("step %d, %d since the exporter began: offset %d of %d: age %v, in truth %v", i, sinceStart, position, l.end(), age, truth)
@@ -112,8 +111,8 @@ func (s *story) play(t *testing.T) {
 	}
 }
 
-// sweep shows the log to a tracker as a sweep would, four rounds of questions
-// included, and returns the group's row.
+// sweep feeds the log to a tracker, with four rounds of timestamp lookups, and
+// returns the group's row.
 func (s *story) sweep(tracker *Tracker, l *logbook, committed, lso Offset, now time.Time) (row GroupPartitionView, asked int) {
 	w := instant(now)
 	p := Partition{
@@ -134,8 +133,8 @@ func (s *story) sweep(tracker *Tracker, l *logbook, committed, lso Offset, now t
 	return v.Groups[0].Topics[0].Partitions[0], asked
 }
 
-// TestHealthyGroupsAskNothing: a consumer that keeps up is dated by the
-// tracker's own history alone.
+// A consumer that keeps up needs no timestamp lookups. The tracker's history is
+// enough.
 func TestHealthyGroupsAskNothing(t *testing.T) {
 	s := &story{}
 	tracker := NewTracker(tick)
@@ -179,8 +178,8 @@ func TestMaxAge(t *testing.T) {
 	}
 }
 
-// TestWantFetches: only what stands still or is stalled is fetched, never at or
-// above the last stable offset, and nothing twice.
+// Fetch is used only for stopped groups and stalled partitions, only below the
+// LSO, and never twice for the same range.
 func TestWantFetches(t *testing.T) {
 	group := func(name string, offsets ...Offset) Group {
 		g := committed(offsets...)
@@ -198,7 +197,7 @@ func TestWantFetches(t *testing.T) {
 		{"at first sight nothing stands still", 0, nil, 9, []Group{group("g", 5)}, "[]"},
 		{"still", 2, nil, 9, []Group{group("g", 5)}, "[{t 0 5 false false}]"},
 		{"caught up", 2, nil, 9, []Group{group("g", 9)}, "[]"},
-		{"F08: committed below the log start, which is the high watermark", 2, nil, 2, []Group{group("g", 1)}, "[]"},
+		{"committed below the log start, which is the high watermark", 2, nil, 2, []Group{group("g", 1)}, "[]"},
 		{"two groups at one position are one fetch, the highest first", 2, nil, 9, []Group{group("g", 5), group("h", 3), group("i", 5)}, "[{t 0 5 false false} {t 0 3 false false}]"},
 		{"what is known is not asked again", 2, []Fetch{{From: 5, Until: 9, Committed: 4, All: 4}}, 9, []Group{group("g", 5)}, "[]"},
 		{"a record was seen, and there is more than one answer holds", 2, []Fetch{{From: 5, Until: 6, Committed: 1, All: 1}}, 9, []Group{group("g", 5)}, "[]"},

@@ -20,7 +20,7 @@ func logged(state TransactionState, appended, start, lastUpdate float64, partiti
 	return r
 }
 
-// showLog renders what a view says of the log.
+// showLog renders a view's transaction log data.
 func showLog(log *TransactionLog) string {
 	if log == nil {
 		return "-"
@@ -78,7 +78,7 @@ func TestTransactionLog(t *testing.T) {
 		{"nothing that ends", []TransactionRecord{logged(Ongoing, 2, 2, 2, 1), logged("Dead", 3, 2, 3, 0)}, ""},
 		{"nothing", nil, "-"},
 	} {
-		// In one sweep, and with each record in one of its own.
+		// Run with all records in one sweep, and with one record per sweep.
 		tracker := NewTracker(seconds(10))
 		s := sampled(1, nil)
 		s.TransactionRecords = c.records
