@@ -18,10 +18,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
-// audited is a cluster over TCP with users, and topics of all the kinds that an
-// audit tells apart: "safe" needs two of three replicas, "single" has one
-// replica, "quick" needs one of three; a transaction has written to each of
-// them. Nobody writes to "idle", which has one replica, in a transaction.
+// audited is a TCP cluster with users and every kind of topic that an audit
+// distinguishes. "safe" needs two of three replicas, "single" has one replica,
+// and "quick" needs one of three. All three have transactional writes. "idle"
+// has one replica and no transactional writes.
 func audited(t *testing.T) *simbroker.Cluster {
 	t.Helper()
 	c, err := simbroker.Start(simbroker.Config{
@@ -96,7 +96,7 @@ func audited(t *testing.T) *simbroker.Cluster {
 	return c
 }
 
-// grant gives alice rights, as "RESOURCE NAME OPERATION".
+// grant gives alice ACLs, each written as "RESOURCE NAME OPERATION".
 func grant(t *testing.T, c *simbroker.Cluster, rights ...string) {
 	t.Helper()
 	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...))
@@ -128,7 +128,8 @@ func grant(t *testing.T, c *simbroker.Cluster, rights ...string) {
 	}
 }
 
-// auditLines are the checks that are not good, one a line, and the sight.
+// auditLines renders the checks that did not pass, one per line, and the
+// visibility.
 func auditLines(a *lag.Audit) []string {
 	var lines []string
 	for _, c := range a.Checks {
@@ -147,7 +148,7 @@ func auditLines(a *lag.Audit) []string {
 	return lines
 }
 
-// counter counts requests of audits.
+// counter counts audit requests.
 type counter struct {
 	collector.Unobserved
 	mu       sync.Mutex
@@ -177,8 +178,8 @@ func (c *counter) Collector(name collector.Collector, success bool, _ time.Durat
 	c.success[name] = success
 }
 
-// The audit finds what is weak, with few requests that are counted apart. With
-// fewer rights it says of less that it is good, and never more.
+// The audit finds weak settings with a few separately counted requests. With
+// fewer ACLs, it never passes more checks.
 func TestAudit(t *testing.T) {
 	c := audited(t)
 	weak := []string{
@@ -230,7 +231,7 @@ func TestAudit(t *testing.T) {
 			defer k.Close()
 			var count counter
 			a := collector.NewAuditor(k, collector.Options{Observer: &count})
-			// A right reaches every broker within a moment.
+			// An ACL takes a moment to reach every broker.
 			var got []string
 			for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); {
 				count.audits, count.requests = 0, 0
@@ -252,7 +253,7 @@ func TestAudit(t *testing.T) {
 	}
 }
 
-// Runs make audits beside their sweeps, and a view has the last one.
+// The runner audits alongside its sweeps, and each view has the latest audit.
 func TestRunnerAudits(t *testing.T) {
 	c := simulated(t, true)
 	r := collector.NewRunner(dial(t, c), collector.Options{Period: 100 * time.Millisecond, AuditPeriod: time.Hour})
@@ -279,8 +280,8 @@ func TestRunnerAudits(t *testing.T) {
 	}
 }
 
-// A cluster has no __consumer_offsets before somebody uses a group. When a sweep
-// sees it for the first time, an audit looks at it, long before its time, once.
+// __consumer_offsets does not exist until a group is used. The first sweep that
+// sees it triggers one early audit.
 func TestRunnerAuditsWhatAppears(t *testing.T) {
 	c := simulated(t, true)
 	createTopic(t, c, "orders", 1)
@@ -312,7 +313,7 @@ func TestRunnerAuditsWhatAppears(t *testing.T) {
 	}
 }
 
-// An audit of a cluster that nobody answers for ends, and says why.
+// An audit of an unresponsive cluster ends and reports why.
 func TestAuditWithoutKafka(t *testing.T) {
 	k, err := collector.NewKafka(kgo.SeedBrokers("127.0.0.1:1"))
 	if err != nil {
@@ -325,7 +326,7 @@ func TestAuditWithoutKafka(t *testing.T) {
 	}
 }
 
-// A thousand fragile partitions of a leader are two requests.
+// A thousand fragile partitions on one leader take two requests.
 func TestAuditProbesInTwoRequests(t *testing.T) {
 	c := simulated(t, false)
 	createTopic(t, c, "wide", 4000)
@@ -333,7 +334,7 @@ func TestAuditProbesInTwoRequests(t *testing.T) {
 	a := collector.NewAuditor(inProcess{c}, collector.Options{Observer: &count, Now: c.Now, Serial: true})
 	sample := a.Audit(t.Context())
 	for _, check := range sample.Judge().Checks {
-		// Of some 1,333 partitions of each broker 1,000 are asked about.
+		// Of about 1,333 partitions per broker, 1,000 are queried.
 		if check.Name == lag.FragilePartitions && (check.Result != lag.NotChecked || check.Unchecked != 1000 || check.Gap != lag.GapBudget) {
 			t.Errorf("got %+v", check)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// batchOf says what a record batch (rule A1) holds.
+// batchOf describes a record batch (rule A1).
 type batchOf struct {
 	base     int64
 	last     int64   // last offset; at least that of the last record
@@ -37,7 +37,7 @@ func (b batchOf) append(t *testing.T, dst []byte) []byte {
 			r.Key = []byte{0, 0, 0, map[string]byte{"abort": 0, "commit": 1}[b.control]}
 		}
 		body := r.AppendTo(nil)
-		// The length that stands in front counts what comes behind it.
+		// The length prefix counts the bytes that follow it.
 		_, n := binary.Varint(body)
 		body = body[n:]
 		records = append(binary.AppendVarint(records, int64(len(body))), body...)
@@ -68,7 +68,7 @@ func (b batchOf) append(t *testing.T, dst []byte) []byte {
 	return append(dst, raw...)
 }
 
-// logOf returns batches one after the other.
+// logOf concatenates batches.
 func logOf(t *testing.T, batches ...batchOf) []byte {
 	t.Helper()
 	var all []byte

@@ -12,8 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// replay is a Client that answers from bytes, as a connection does: what the
-// fake answered to the same request the first time.
+// replay is a Client that decodes responses from bytes, like a connection. It
+// replays the fake's first response to each request.
 type replay struct {
 	*fake
 	mu      sync.Mutex
@@ -56,8 +56,8 @@ func large() *replay {
 	return &replay{fake: f, answers: make(map[string][]byte)}
 }
 
-// BenchmarkSweep is what a sweep of a large cluster costs but for the network:
-// requests built, answers decoded, the view made.
+// BenchmarkSweep measures a sweep of a large cluster without the network:
+// building requests, decoding responses and building the view.
 func BenchmarkSweep(b *testing.B) {
 	s := NewSweeper(large(), Options{})
 	tracker := lag.NewTracker(10 * time.Second)

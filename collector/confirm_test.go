@@ -12,9 +12,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Two of five brokers are cut off together, and are the first two that are asked for
-// Metadata. They agree on who leads; the others do not, and are heard before anything
-// is called hanging. The next sweep begins with one of those.
+// Two of five brokers are network-partitioned together and are the first two
+// asked for Metadata. They agree on the leader, but the others disagree and are
+// consulted before a hanging verdict. The next sweep starts with one of the
+// others.
 func TestBrokersThatAreCutOffTogether(t *testing.T) {
 	f := newFake(5)
 	stale(f, 2)
@@ -40,8 +41,8 @@ func TestBrokersThatAreCutOffTogether(t *testing.T) {
 	}
 }
 
-// A verdict needs the word of more than half of the brokers on who leads and who
-// coordinates, asked once, in the sweep that would give it.
+// A verdict needs a majority of brokers to confirm the leader and coordinator.
+// They are asked once, in the sweep that would give the verdict.
 func TestConfirmation(t *testing.T) {
 	silent := func(brokers ...int32) func(*watch, int32, *kmsg.MetadataRequest) (kmsg.Response, error) {
 		return func(_ *watch, broker int32, _ *kmsg.MetadataRequest) (kmsg.Response, error) {
@@ -53,7 +54,7 @@ func TestConfirmation(t *testing.T) {
 			return nil, nil
 		}
 	}
-	// tells has brokers tell another epoch of a partition, and another topic's id.
+	// tells makes brokers report a different leader epoch and topic ID.
 	tells := func(topic string, number int32, epoch int32, id byte, brokers ...int32) func(*watch, int32, *kmsg.MetadataRequest) (kmsg.Response, error) {
 		return func(w *watch, broker int32, req *kmsg.MetadataRequest) (kmsg.Response, error) {
 			w.mu.Lock()
@@ -78,7 +79,7 @@ func TestConfirmation(t *testing.T) {
 			return resp, nil
 		}
 	}
-	// leads has a broker tell, without epochs, that it leads itself.
+	// leads makes a broker report itself as leader, without epochs.
 	leads := func(brokers ...int32) func(*watch, int32, *kmsg.MetadataRequest) (kmsg.Response, error) {
 		return func(w *watch, broker int32, req *kmsg.MetadataRequest) (kmsg.Response, error) {
 			resp, err := tells("orders", 0, -1, 0, 1, 2, 3, 4)(w, broker, req)
@@ -154,8 +155,8 @@ func TestConfirmation(t *testing.T) {
 	}
 }
 
-// A broker that is cut off may list fewer brokers than there are. More than half is of
-// the most that any answer lists.
+// A network-partitioned broker may list too few brokers. The majority is based
+// on the longest broker list in any response.
 func TestConfirmationCountsBrokersThatTheSweepDoesNotList(t *testing.T) {
 	for _, c := range []struct {
 		reason string
@@ -196,13 +197,13 @@ func TestConfirmationCountsBrokersThatTheSweepDoesNotList(t *testing.T) {
 	}
 }
 
-// keeperOfX is the partition of four of __transaction_state that keeps the id x; the
-// broker after it leads it.
+// keeperOfX is the partition (of four) of __transaction_state that stores ID x.
+// Broker keeperOfX+1 leads it.
 const keeperOfX = int32('x' % 4)
 
-// Where __transaction_state may not be described, nobody can tell which of two
-// coordinators of one id is in office: neither is believed, nor is one while another
-// broker does not answer.
+// Without Describe on __transaction_state, the current coordinator of an ID is
+// unknown. Two competing coordinators are both distrusted, and so is a single
+// one while another broker is unresponsive.
 func TestRivalCoordinators(t *testing.T) {
 	for _, c := range []struct {
 		reason string

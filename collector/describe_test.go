@@ -13,8 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// TestGroupKinds: groups as people run them, each described by the request for
-// its kind.
+// TestGroupKinds checks that each group type is described with its own API.
 func TestGroupKinds(t *testing.T) {
 	for _, c := range []struct {
 		reason string
@@ -26,7 +25,7 @@ func TestGroupKinds(t *testing.T) {
 			g := f.group("g", 1)
 			g.members, g.assigned = 2, []string{"orders"}
 		}, "classic/consumer Stable at 1, 2 members, assigned [orders], commits", "[]"},
-		{"F11: what a member of a KIP-848 group is to get is on its way", func(f *fake) {
+		{"a KIP-848 member's target assignment is not reconciled yet", func(f *fake) {
 			g := f.group("g", 1)
 			g.groupType, g.assigned, g.target = "consumer", []string{"orders"}, []string{"orders", "payments"}
 		}, "consumer/consumer Stable at 1, 1 members, assigned [orders payments 0 on its way], commits", "[]"},
@@ -80,7 +79,7 @@ func TestGroupKinds(t *testing.T) {
 	}
 }
 
-// showShares renders where a share group is.
+// showShares renders a share group's offsets.
 func showShares(topics []lag.TopicShares) (text string) {
 	for _, t := range topics {
 		for _, p := range t.Partitions {
@@ -96,8 +95,8 @@ func showShares(topics []lag.TopicShares) (text string) {
 	return text
 }
 
-// TestAssignmentsAreNotGuessed: an assignment of another protocol is never
-// decoded, even if it happens to look like one of the consumers'.
+// An assignment of another protocol type is never decoded, even if it looks
+// like a consumer assignment.
 func TestAssignmentsAreNotGuessed(t *testing.T) {
 	f := newFake(1)
 	f.topic("orders", 1)
@@ -109,8 +108,7 @@ func TestAssignmentsAreNotGuessed(t *testing.T) {
 	}
 }
 
-// TestRequestsForKindsOfGroups: a broker without groups of a kind is not asked to
-// describe any.
+// A broker gets no describe request for a group type that it does not host.
 func TestRequestsForKindsOfGroups(t *testing.T) {
 	f := newFake(3)
 	f.topic("orders", 1)
@@ -133,9 +131,8 @@ func TestRequestsForKindsOfGroups(t *testing.T) {
 	}
 }
 
-// TestHiddenTopics: a topic that a group is assigned and that this principal may
-// not describe is counted; one that was deleted is not. Neither is asked about
-// twice.
+// An assigned topic that the principal may not describe is counted as hidden. A
+// deleted topic is not. Neither is requested twice.
 func TestHiddenTopics(t *testing.T) {
 	f := newFake(1)
 	f.topic("orders", 1)
@@ -158,7 +155,7 @@ func TestHiddenTopics(t *testing.T) {
 	}
 }
 
-// TestPendingCommits: what is asked, and of which groups.
+// TestPendingCommits checks which requests are sent, and for which groups.
 func TestPendingCommits(t *testing.T) {
 	build := func() *fake {
 		f := newFake(2)
@@ -171,7 +168,7 @@ func TestPendingCommits(t *testing.T) {
 		}
 		return f
 	}
-	// By String.hashCode, "g" (103) is kept in partition 1 of two, "h" in 0.
+	// By String.hashCode, "g" (103) maps to partition 1 of two, and "h" to 0.
 	for _, c := range []struct {
 		reason   string
 		change   func(f *fake, g *fakeGroup)
@@ -243,8 +240,8 @@ func (f *fake) below(partition int) {
 	p.hwm, p.leo = 9, 9
 }
 
-// TestDatesAreAskedInRounds: each question of a round goes to the leader with
-// those of its other partitions, and the next round knows the answers.
+// Timestamp lookups run in rounds, batched per leader. Each round uses the
+// results of the previous one.
 func TestDatesAreAskedInRounds(t *testing.T) {
 	f := newFake(2)
 	topic := f.topic("orders", 4)
@@ -295,8 +292,8 @@ func TestDatesAreAskedInRounds(t *testing.T) {
 	}
 }
 
-// TestOptionalRequestsAreCountedApart: under names of their own, so that nobody
-// takes them for what every sweep costs.
+// Optional requests are counted under their own names, so that they are not
+// mistaken for the base cost of a sweep.
 func TestOptionalRequestsAreCountedApart(t *testing.T) {
 	f := newFake(1)
 	p := f.topic("orders", 1).partitions[0]
@@ -325,5 +322,5 @@ func TestOptionalRequestsAreCountedApart(t *testing.T) {
 	}
 }
 
-// milli is a moment in milliseconds.
+// milli returns a time in milliseconds.
 func milli(ms int) time.Time { return time.UnixMilli(int64(ms)) }

@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// deafPeer listens and does with connections what it is told to.
+// deafPeer listens and passes each connection to the given handler.
 func deafPeer(t *testing.T, do func(net.Conn)) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -32,8 +32,8 @@ func deafPeer(t *testing.T, do func(net.Conn)) string {
 	return listener.Addr().String()
 }
 
-// TestEachAddressHasItsFailure: where nobody answers, the sweep says of each
-// bootstrap address why, in words, and shows no id that is none of Kafka's.
+// If no broker responds, the sweep reports the cause for each bootstrap
+// address, and shows no client-internal broker IDs.
 func TestEachAddressHasItsFailure(t *testing.T) {
 	silent := deafPeer(t, func(conn net.Conn) { t.Cleanup(func() { conn.Close() }) })
 	closing := deafPeer(t, func(conn net.Conn) { conn.Close() })
@@ -49,7 +49,8 @@ func TestEachAddressHasItsFailure(t *testing.T) {
 	}
 	t.Cleanup(k.Close)
 	sample := NewSweeper(k, Options{ConnectTimeout: 200 * time.Millisecond}).Sweep(t.Context())
-	// How a connection ends that is closed at once, the system decides.
+	// The operating system decides which error an immediately closed connection
+	// gives.
 	want := nobody + ": connection refused: no broker listens there\n" + silent + ": not connected within 200ms (kafka.connect_timeout)\n" + closing
 	if rest, ok := strings.CutPrefix(sample.Failure, want); !ok || !strings.Contains(rest, "closed the connection") || strings.Contains(rest, "-2147") {
 		t.Errorf("failure\n%s\nwant\n%s", sample.Failure, want)

@@ -16,9 +16,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// fake is a cluster that answers what it is told to: a Client. It follows
-// Kafka's rules for what a sweep asks as far as the tests need them: leaders,
-// leader epochs, which broker coordinates a group.
+// fake is a Client that returns configured responses. It follows Kafka's rules
+// for leaders, leader epochs and group coordinators as far as the tests need.
 type fake struct {
 	mu      sync.Mutex
 	brokers []int32
@@ -40,12 +39,12 @@ type fake struct {
 
 	highest map[kmsg.Key]int16 // versions that are lower than what is asked
 
-	// The principal may describe no topics, or groups, but those that begin so.
+	// The principal may describe only the topics or groups with these prefixes.
 	refusesTopics, refusesGroups bool
 	mayDescribe                  string
 
-	// before is called, without the lock, before a request is answered; a
-	// response or an error that it returns is the answer.
+	// before is called without the lock before each request is handled. A
+	// response or error that it returns replaces the normal response.
 	before func(broker int32, req kmsg.Request) (kmsg.Response, error)
 
 	oneAddress bool           // the seeds' is none of the brokers'
@@ -149,8 +148,8 @@ func newFake(n int) *fake {
 	return f
 }
 
-// topic adds a topic whose partitions are led by brokers 1, 2, … in turn, each
-// with log start 0, last stable 5, high watermark 7 and log end 9.
+// topic adds a topic whose partitions are led by brokers 1, 2, … in turn. Each
+// has log start 0, LSO 5, HWM 7 and LEO 9.
 func (f *fake) topic(name string, partitions int) *fakeTopic {
 	t := &fakeTopic{name: name, id: byte(len(f.topics) + 1)}
 	for i := range partitions {
@@ -172,7 +171,7 @@ func (f *fake) group(name string, coordinator int32) *fakeGroup {
 	return g
 }
 
-// commit sets a group's commit on one partition.
+// commit sets a group's committed offset on one partition.
 func (g *fakeGroup) commit(topic string, partition int32, offset int64) *fakeGroup {
 	if g.commits[topic] == nil {
 		g.commits[topic] = make(map[int32]int64)
@@ -181,8 +180,8 @@ func (g *fakeGroup) commit(topic string, partition int32, offset int64) *fakeGro
 	return g
 }
 
-// Seeds implements Client: a seed's id is below 0 and reaches the broker of
-// the same place.
+// Seeds implements Client. Each seed has a negative ID and reaches the broker
+// with the same index.
 func (f *fake) Seeds() []int32 {
 	seeds := make([]int32, len(f.brokers))
 	for i := range seeds {
@@ -191,8 +190,8 @@ func (f *fake) Seeds() []int32 {
 	return seeds
 }
 
-// Address is the address of the broker that a seed reaches; empty for the
-// seeds of a cluster behind one address.
+// Address returns the address of the broker that a seed reaches. It is empty if
+// the cluster is behind one address.
 func (f *fake) Address(id int32) string {
 	if f.oneAddress || id >= 0 {
 		return ""
@@ -271,7 +270,7 @@ func stepOf(r *kmsg.ListOffsetsRequest) step {
 	}
 }
 
-// answer answers a request as a broker.
+// answer handles a request as a broker.
 func (f *fake) answer(broker int32, req kmsg.Request) kmsg.Response {
 	switch r := req.(type) {
 	case *kmsg.ApiVersionsRequest:
@@ -421,7 +420,7 @@ func (f *fake) listOffsets(broker int32, r *kmsg.ListOffsetsRequest) kmsg.Respon
 	return resp
 }
 
-// offset answers for one partition of a topic, which may not exist.
+// offset returns the response for one partition, which may not exist.
 func (t *fakeTopic) offset(broker int32, req kmsg.ListOffsetsRequestTopicPartition, s step) (int64, int16) {
 	if t == nil || int(req.Partition) >= len(t.partitions) {
 		return -1, 3
@@ -552,7 +551,8 @@ func (f *fake) fetchOffsets(broker int32, r *kmsg.OffsetFetchRequest) kmsg.Respo
 	return resp
 }
 
-// onlyGroup is the one group of an old request, which names it elsewhere.
+// onlyGroup returns the single group of an old request version, which uses a
+// different field.
 func (f *fake) onlyGroup(r *kmsg.OffsetFetchRequest) kmsg.OffsetFetchRequestGroup {
 	g := kmsg.NewOffsetFetchRequestGroup()
 	g.Group = r.Group
@@ -564,7 +564,7 @@ func (f *fake) onlyGroup(r *kmsg.OffsetFetchRequest) kmsg.OffsetFetchRequestGrou
 	return g
 }
 
-// answerOnlyGroup brings an answer into the form of old versions.
+// answerOnlyGroup converts a response to the format of old versions.
 func (f *fake) answerOnlyGroup(resp *kmsg.OffsetFetchResponse) {
 	g := resp.Groups[0]
 	resp.Groups, resp.ErrorCode = nil, g.ErrorCode
@@ -578,7 +578,7 @@ func (f *fake) answerOnlyGroup(resp *kmsg.OffsetFetchResponse) {
 	}
 }
 
-// take returns the requests that were sent since the last time.
+// take returns the requests sent since the last call.
 func (f *fake) take() []call {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -630,7 +630,7 @@ func groupNamed(s lag.Sample, name string) *lag.Group {
 	return &s.Groups[i]
 }
 
-// missed renders what a sample lacks, without details.
+// missed renders a sample's collection errors, without details.
 func missed(s lag.Sample) string {
 	var list []string
 	for _, m := range s.Missed {

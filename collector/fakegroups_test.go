@@ -8,10 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// timeIndex is the step of a ListOffsets that is none of a sweep's four.
+// timeIndex is the step of a ListOffsets request by timestamp.
 const timeIndex step = -1
 
-// fakeGroupMore is what a group of the fake may have besides.
+// fakeGroupMore holds the optional state of a fake group.
 type fakeGroupMore struct {
 	target        []string         // topics of a KIP-848 group that members are to get
 	describeError int16            // of ConsumerGroupDescribe and its kin
@@ -22,10 +22,10 @@ type fakeGroupMore struct {
 	pending       map[string][]int32     // commits in open transactions
 }
 
-// fakeShare is where a share group is in the next partition of a topic.
+// fakeShare is a share group's position in the next partition of a topic.
 type fakeShare struct{ start, lag int64 }
 
-// fakeLog is what a partition of the fake may have besides its offsets.
+// fakeLog holds the optional state of a fake partition.
 type fakeLog struct {
 	hidden     bool // the topic is hidden from the exporter
 	dated      []int64
@@ -37,13 +37,12 @@ type fakeLog struct {
 // fakeMember is the id of a group's i-th member.
 func fakeMember(i int) string { return fmt.Sprint("m", i) }
 
-// refuses says whether the principal may not describe a name, where it may not
-// describe all.
+// refuses reports whether a restricted principal may not describe a name.
 func (f *fake) refuses(some bool, name string) bool {
 	return some && (f.mayDescribe == "" || !strings.HasPrefix(name, f.mayDescribe))
 }
 
-// hides says whether a topic is hidden.
+// hides reports whether a topic is hidden.
 func (f *fake) hides(topic string) bool {
 	if f.refuses(f.refusesTopics, topic) {
 		return true
@@ -52,7 +51,8 @@ func (f *fake) hides(topic string) bool {
 	return i >= 0 && len(f.topics[i].partitions) > 0 && f.topics[i].partitions[0].hidden
 }
 
-// metadataOf answers for named topics: hidden ones are refused.
+// metadataOf returns metadata for the named topics. Hidden topics get an
+// authorization error.
 func (f *fake) metadataOf(asked []kmsg.MetadataRequestTopic) kmsg.Response {
 	all := f.metadata().(*kmsg.MetadataResponse)
 	listed := all.Topics
@@ -103,8 +103,8 @@ func (t *fakeTopic) find(broker int32, req kmsg.ListOffsetsRequestTopicPartition
 	return -1, -1, 0
 }
 
-// refusal is the error for a group that a broker cannot describe as one of a
-// type.
+// refusal returns the error for a group that a broker cannot describe as the
+// given type.
 func (f *fake) refusal(broker int32, g *fakeGroup, groupType string) int16 {
 	switch {
 	case g == nil, g.groupType != groupType:
@@ -219,15 +219,15 @@ func (g *fakeGroup) stable(asked []kmsg.OffsetFetchRequestGroupTopic) []kmsg.Off
 	return topics
 }
 
-// named says whether an OffsetFetch names a partition.
+// named reports whether an OffsetFetch names a partition.
 func named(asked []kmsg.OffsetFetchRequestGroupTopic, topic string, partition int32) bool {
 	return slices.ContainsFunc(asked, func(t kmsg.OffsetFetchRequestGroupTopic) bool {
 		return t.Topic == topic && slices.Contains(t.Partitions, partition)
 	})
 }
 
-// fetch answers with whole batches up to the last stable offset; the log of a
-// partition holds no more.
+// fetch returns whole batches up to the LSO. The fake log has no batches beyond
+// it.
 func (f *fake) fetch(broker int32, r *kmsg.FetchRequest) kmsg.Response {
 	resp := kmsg.NewPtrFetchResponse()
 	for _, t := range r.Topics {

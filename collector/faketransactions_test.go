@@ -13,12 +13,12 @@ import (
 	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// noLookUps switches the collector of transactions off, for tests of the other
-// collectors' requests: the fake's partitions are below from the start.
+// noLookUps disables the transactions collector, for tests of other collectors'
+// requests. The fake's partitions start with LSO < HWM.
 var noLookUps = []Collector{Transactions}
 
-// transaction adds an Ongoing transaction of one minute that started at a time,
-// on one partition, whose producer has it open there.
+// transaction adds an Ongoing transaction with a one-minute timeout and the
+// given start time. Its producer has it open on one partition.
 func (f *fake) transaction(id string, coordinator int32, producer int64, topic *fakeTopic, partition int32, startedMillis int64) *fakeTransaction {
 	t := &fakeTransaction{
 		id: id, coordinator: coordinator, producer: producer, state: "Ongoing", start: startedMillis, timeout: 60_000,
@@ -108,8 +108,7 @@ func (f *fake) describeTransactions(broker int32, r *kmsg.DescribeTransactionsRe
 	return resp
 }
 
-// stateLeader is who leads the partition of __transaction_state to which an id
-// belongs.
+// stateLeader returns the leader of an ID's __transaction_state partition.
 func (f *fake) stateLeader(id string) int32 {
 	i := slices.IndexFunc(f.topics, func(t *fakeTopic) bool { return t.name == kafka.TransactionStateTopic })
 	if i < 0 {
@@ -119,8 +118,8 @@ func (f *fake) stateLeader(id string) int32 {
 	return partitions[simkafka.PartitionFor(id, int32(len(partitions)))].leader
 }
 
-// denied says whether an id may not be described: whether it is not of the only
-// kind that may be, or one of the fake's ACLs, all of which deny, is about it.
+// denied reports whether an ID may not be described, because it is outside the
+// allowed prefix or matches a deny ACL.
 func (f *fake) denied(id string) bool {
 	return !strings.HasPrefix(id, f.onlyIDs) || slices.ContainsFunc(f.denials, func(d fakeDenial) bool {
 		return d.prefix && strings.HasPrefix(id, d.name) || d.name == id

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What is filtered out is not asked for, and leaves no trace in a sample.
+// Filtered resources are not requested and do not appear in a sample.
 func TestFilters(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 2)

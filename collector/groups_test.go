@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// showGroup renders what a sample says of a group.
+// showGroup renders a group of a sample.
 func showGroup(g *lag.Group) string {
 	if g == nil {
 		return "none"
@@ -39,8 +39,8 @@ func showGroup(g *lag.Group) string {
 	return text
 }
 
-// showAssignment renders who is assigned what: the topics alone where each has
-// its partition 0 with the first member.
+// showAssignment renders the assignments. It shows only topic names if the
+// first member has partition 0 of each.
 func showAssignment(g *lag.Group, topics []lag.TopicAssignment) []string {
 	var list []string
 	for _, t := range topics {
@@ -65,11 +65,11 @@ func TestGroups(t *testing.T) {
 		want   string
 		missed string
 	}{
-		{"F11: a classic group", func(f *fake) {
+		{"a classic group", func(f *fake) {
 			g := f.group("g", 1).commit("orders", 0, 3)
 			g.assigned = []string{"orders"}
 		}, "classic/consumer Stable at 1, 1 members, assigned [orders], commits orders-0@3", "[]"},
-		{"F11: a KIP-848 group", func(f *fake) {
+		{"a KIP-848 group", func(f *fake) {
 			g := f.group("g", 2).commit("orders", 0, 3)
 			g.groupType, g.members, g.assigned = "consumer", 7, []string{"payments", "orders"}
 		}, "consumer/consumer Stable at 2, 7 members, assigned [orders payments], commits orders-0@3", "[]"},
@@ -95,13 +95,13 @@ func TestGroups(t *testing.T) {
 		{"no assignment is known in a rebalance", func(f *fake) {
 			f.group("g", 1).state = "PreparingRebalance"
 		}, "classic/consumer PreparingRebalance at 1, 1 members, commits", "[]"},
-		{"F12: a commit for a partition that does not exist comes along", func(f *fake) {
+		{"a committed offset for a nonexistent partition is included", func(f *fake) {
 			f.group("g", 1).commit("orders", 72, 500).commit("orders", 1, 4)
 		}, "classic/consumer Stable at 1, 1 members, assigned [], commits orders-1@4 orders-72@500", "[]"},
-		{"F09: an offset below 0 is no commit", func(f *fake) {
+		{"a negative offset means no committed offset", func(f *fake) {
 			f.group("g", 1).commit("orders", 0, -1).commit("orders", 1, 4)
 		}, "classic/consumer Stable at 1, 1 members, assigned [], commits orders-1@4", "[]"},
-		{"F25: odd names", func(f *fake) {
+		{"unusual group names", func(f *fake) {
 			f.group("a:\"\\\n", 1)
 			f.group("g", 2)
 			f.group("", 1)
@@ -161,8 +161,8 @@ func TestPartitionErrorInCommitsIsNoCommit(t *testing.T) {
 	}
 }
 
-// A Kafka that is asked for all commits of a group while it commits may name a
-// partition twice. A series that stands twice would cost the page.
+// Kafka may return a partition twice if OffsetFetch for all partitions races
+// with a commit. A duplicate series would fail the scrape.
 func TestCommitsThatAreNamedTwice(t *testing.T) {
 	f := newFake(1)
 	f.topic("orders", 2)
@@ -221,8 +221,8 @@ func TestGroupMovesInTheSweep(t *testing.T) {
 	}
 }
 
-// TestGroupThatNobodyLists is a coordinator's failover: for a moment every
-// broker answers without an error, and none lists the group.
+// During a coordinator failover, every broker briefly responds without an error
+// and none lists the group.
 func TestGroupThatNobodyLists(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 1)
@@ -256,8 +256,8 @@ func TestGroupThatNobodyLists(t *testing.T) {
 	}
 }
 
-// TestBrokerThatLoads: while it loads a part of its groups, a broker answers an
-// error in place of its list. Groups of the sweep before are asked for by name.
+// A broker that is loading groups returns an error instead of its list. The
+// previous sweep's groups are then requested by name.
 func TestBrokerThatLoads(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 2)
@@ -324,9 +324,8 @@ func TestBrokerThatLoads(t *testing.T) {
 	}
 }
 
-// TestGroupsThatMoveLeaveTheOffsetsTheirRequests: where the description of all
-// kinds of groups leaves no request to spare, a group that moved is missed, and
-// no broker's offsets are.
+// If describing all group types uses up the request budget, a group that moved
+// is reported as a collection error. No broker's offsets are lost.
 func TestGroupsThatMoveLeaveTheOffsetsTheirRequests(t *testing.T) {
 	f := newFake(2)
 	topic := f.topic("orders", 4)
@@ -376,8 +375,8 @@ func TestDeletedGroup(t *testing.T) {
 	}
 }
 
-// TestGroupListedTwice is a broker that does not know yet that it is not the
-// coordinator any more.
+// A former coordinator that has not learned of the change still lists the
+// group.
 func TestGroupListedTwice(t *testing.T) {
 	for _, stale := range []int32{1, 2} {
 		f := newFake(2)
@@ -399,8 +398,8 @@ func TestGroupListedTwice(t *testing.T) {
 	}
 }
 
-// TestGroupSplitsFollowWhatWasSeen: the number of commits and members of the
-// last sweep decides how many groups a request asks for.
+// The previous sweep's offset and member counts determine how many groups go
+// into one request.
 func TestGroupSplitsFollowWhatWasSeen(t *testing.T) {
 	f := newFake(1)
 	topic := f.topic("orders", 30_000)

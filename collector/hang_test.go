@@ -15,8 +15,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// hanging returns a cluster of three brokers, 3 partitions and a group at each,
-// whose answers take a millisecond, and a sweeper that has swept it once.
+// hanging returns a cluster of three brokers with 1 ms latency, each with 3
+// partitions and a group. It also returns a sweeper that has swept it once.
 func hanging(t *testing.T) (*fake, *Sweeper) {
 	f := newFake(3)
 	f.latency = time.Millisecond
@@ -32,9 +32,9 @@ func hanging(t *testing.T) (*fake, *Sweeper) {
 	return f, s
 }
 
-// TestHangingBrokerDelaysOneSweepOnce: the sweep that finds out is late by the
-// broker's timeout, the ones after it by a moment; the other brokers' partitions
-// and groups are there in all of them.
+// The sweep that detects a hanging broker is delayed by the broker timeout, and
+// later sweeps only briefly. All of them include the other brokers' partitions
+// and groups.
 func TestHangingBrokerDelaysOneSweepOnce(t *testing.T) {
 	for broker := int32(1); broker <= 3; broker++ {
 		synctest.Test(t, func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestHangingBrokerDelaysOneSweepOnce(t *testing.T) {
 	}
 }
 
-// TestHangingBrokerIsAskedOnceASweep: one request finds out whether it is back.
+// One probe per sweep checks whether a hanging broker has recovered.
 func TestHangingBrokerIsAskedOnceASweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -101,7 +101,7 @@ func TestHangingBrokerIsAskedOnceASweep(t *testing.T) {
 	})
 }
 
-// TestProbesDoNotPileUp: no second request while one is on its way.
+// No second probe is sent while one is in flight.
 func TestProbesDoNotPileUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -128,8 +128,8 @@ func TestProbesDoNotPileUp(t *testing.T) {
 	})
 }
 
-// TestBrokerThatAnswersAgain: it takes part in the next sweep, or in the one
-// after it if its first answer comes after the others were done.
+// A recovered broker joins the next sweep. If its first response arrives after
+// the other brokers have finished, it joins the one after.
 func TestBrokerThatAnswersAgain(t *testing.T) {
 	for _, c := range []struct {
 		reason string
@@ -169,7 +169,7 @@ func TestBrokerThatAnswersAgain(t *testing.T) {
 	}
 }
 
-// TestDeadBrokerCostsItsOwnSamples: a refused connection costs no time at all.
+// A refused connection does not delay the sweep.
 func TestDeadBrokerCostsItsOwnSamples(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, s := hanging(t)
@@ -202,8 +202,8 @@ func TestDeadBrokerCostsItsOwnSamples(t *testing.T) {
 	})
 }
 
-// TestBrokerDiesInTheSweep: its partitions are read at the new leaders that
-// Metadata names, within the same sweep.
+// If a broker dies during a sweep, the same sweep reads its partitions from the
+// new leaders.
 func TestBrokerDiesInTheSweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, s := hanging(t)
@@ -230,8 +230,8 @@ func TestBrokerDiesInTheSweep(t *testing.T) {
 	})
 }
 
-// TestSlowBrokerIsCutAtHalfTheDeadline: one that answers each request just in
-// time does not hold up the others for longer, and keeps its partitions.
+// A broker that responds just within each timeout delays the others by at most
+// half the deadline, and its partitions are still read.
 func TestSlowBrokerIsCutAtHalfTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, _ := hanging(t)
@@ -265,8 +265,8 @@ func TestSlowBrokerIsCutAtHalfTheDeadline(t *testing.T) {
 	})
 }
 
-// TestDeadlineEndsASweep: with every broker slow, a sweep still ends; being cut
-// short says nothing about a broker.
+// A sweep ends even if every broker is slow. Reaching the deadline does not
+// count as a broker failure.
 func TestDeadlineEndsASweep(t *testing.T) {
 	for _, serial := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -294,7 +294,7 @@ func TestDeadlineEndsASweep(t *testing.T) {
 	}
 }
 
-// TestHangingSeed: the first sweep asks the seeds one after the other.
+// The first sweep tries the seeds in order.
 func TestHangingSeed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -314,11 +314,10 @@ func TestHangingSeed(t *testing.T) {
 	})
 }
 
-// TestSilentBrokerAtAShortPeriod: while one broker answers nothing, what holds
-// partitions of the others is judged all the same. At the default timeout that
-// holds in the sweep that finds out, too; at one that takes up the sweep, from
-// the one after it. The broker counts as one that does not answer, and nobody
-// else lacks anything.
+// While one broker is unresponsive, blockers on other brokers are still
+// classified. With the default timeout, this includes the sweep that detects
+// the failure. With a timeout as long as the sweep, it starts with the next
+// one. Only the unresponsive broker has errors.
 func TestSilentBrokerAtAShortPeriod(t *testing.T) {
 	for _, timeout := range []time.Duration{0, 250 * time.Millisecond, 375 * time.Millisecond} {
 		for silent := int32(1); silent <= 3; silent++ {
@@ -374,9 +373,8 @@ func TestSilentBrokerAtAShortPeriod(t *testing.T) {
 	}
 }
 
-// TestBrokerThatNobodyAskedIsNotSilent: of brokers that are asked one after the
-// other, the one that was waited for is spared in the next sweep, and not those
-// for which no time was left.
+// When brokers are queried serially, only the one that timed out enters
+// backoff. Brokers that were skipped for lack of time do not.
 func TestBrokerThatNobodyAskedIsNotSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -406,8 +404,8 @@ func TestBrokerThatNobodyAskedIsNotSilent(t *testing.T) {
 	})
 }
 
-// TestErrorsInPlaceOfAnything: brokers that answer Metadata, or the question for
-// any offset, with an error are not taken for brokers that are not there.
+// A broker that returns an error for Metadata or ListOffsets is not treated as
+// unreachable.
 func TestErrorsInPlaceOfAnything(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 2)

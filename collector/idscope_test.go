@@ -28,8 +28,8 @@ func twoTeams() (*fake, *fakeTransaction, *fakeTransaction) {
 	return f, f.transaction("a-1", 1, 100, orders, 0, 1), f.transaction("b-1", 2, 200, payments, 0, 1)
 }
 
-// TestScopeOfIDs: only the partitions that ids of the scope write are asked for;
-// they stay when a transaction has ended, and go when the id is forgotten.
+// Only partitions written by IDs in scope are requested. They stay in scope
+// after a transaction ends, until the ID expires.
 func TestScopeOfIDs(t *testing.T) {
 	f, ours, _ := twoTeams()
 	s := NewSweeper(f, Options{Serial: true, TransactionalIDs: teamA, Disabled: noLookUps})
@@ -96,8 +96,8 @@ func TestScopeOfIDs(t *testing.T) {
 	}
 }
 
-// TestScopeOfIDsInAnotherSyntax: a broker that takes the expression for none is
-// asked for all ids, with one request more and once.
+// If a broker rejects the ID pattern, it is asked for all IDs. This costs one
+// extra request, once.
 func TestScopeOfIDsInAnotherSyntax(t *testing.T) {
 	f, _, _ := twoTeams()
 	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
@@ -127,8 +127,7 @@ func TestScopeOfIDsInAnotherSyntax(t *testing.T) {
 	}
 }
 
-// TestScopeOfIDsAfterAHang: a broker that has hung costs its timeout once, and
-// takes part again as soon as it answers.
+// A hanging broker costs its timeout once, and rejoins as soon as it responds.
 func TestScopeOfIDsAfterAHang(t *testing.T) {
 	f, _, _ := twoTeams()
 	s := NewSweeper(f, Options{TransactionalIDs: teamA, Disabled: noLookUps, BrokerTimeout: 20 * time.Millisecond})
@@ -151,9 +150,9 @@ func TestScopeOfIDsAfterAHang(t *testing.T) {
 	}
 }
 
-// TestScopeTellsOfItsIDs: a partition that another team's transaction holds stands
-// still, and no more is told of it; ids are counted that are in scope, also for
-// who may describe no others.
+// A partition blocked by another team's transaction is reported as stalled,
+// without details. IDs in scope are counted, even if the principal may describe
+// no others.
 func TestScopeTellsOfItsIDs(t *testing.T) {
 	f, ours, theirs := twoTeams()
 	f.scanPeriod, f.oldLists = "10000", true
@@ -184,12 +183,12 @@ func TestScopeTellsOfItsIDs(t *testing.T) {
 	if got := ids(); got != "Ongoing 1 true" {
 		t.Errorf("ids %s", got)
 	}
-	// The sweep's own, the look-up's, the census'.
+	// One each for the sweep, the lookup and the ID count.
 	if n := len(f.take()); n > (1+6*2)+(4*2+1)+2*2 {
 		t.Errorf("%d requests", n)
 	}
 
-	// Another team's transaction holds the same partition.
+	// Another team's transaction blocks the same partition.
 	orders := f.topics[1].partitions[0]
 	orders.producers = []fakeProducer{{theirs.producer, 0, orders.lso, 1}}
 	theirs.topics = map[string][]int32{"orders": {0}}
@@ -202,7 +201,7 @@ func TestScopeTellsOfItsIDs(t *testing.T) {
 		t.Errorf("partition %+v is not below", p)
 	}
 
-	// A producer that no id is known to be of may be the team's own.
+	// A producer without a known ID may belong to the team.
 	f.onlyIDs = "a-"
 	runner = NewRunner(f, Options{Serial: true, TransactionalIDs: teamA, SightID: "a-", CensusPeriod: time.Second})
 	ours.state, ours.topics = "Ongoing", map[string][]int32{"orders": {0}}

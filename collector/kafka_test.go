@@ -14,9 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// oldBroker listens on loopback as a broker that speaks Metadata, and
-// OffsetFetch only in versions that know one group a request. It returns its
-// address.
+// oldBroker listens on loopback and returns its address. It supports Metadata
+// and only the single-group versions of OffsetFetch.
 func oldBroker(t *testing.T) string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -13,10 +13,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// stale has broker 1 tell, and lead, what it did before it was cut off: a
-// transaction holds orders-0 at 5. Others that were cut off with it tell the same. The
-// rest know that the next broker leads, that the transaction has ended, and that
-// nothing is held.
+// stale makes broker 1, and any brokers partitioned with it, report the state
+// from before the network partition: it leads orders-0, which is blocked at
+// offset 5. The other brokers report the next broker as leader and the
+// transaction as ended.
 func stale(f *fake, others ...int32) {
 	f.stateTopic()
 	orders := f.calm("orders", 3)
@@ -51,9 +51,10 @@ func stale(f *fake, others ...int32) {
 	}
 }
 
-// A broker that is cut off goes on telling, and leading, what it knew. Its word is
-// not taken in two sweeps in a row, so that what its partitions look like is never
-// proven to hang; and once another has told the newer state, it is not taken at all.
+// A network-partitioned broker keeps acting as leader and returns stale
+// metadata. It is never the source in two consecutive sweeps, so its partitions
+// never get a hanging verdict. Once another broker reports newer state, its
+// metadata is ignored.
 func TestBrokerThatIsCutOff(t *testing.T) {
 	for _, oneAddress := range []bool{false, true} {
 		t.Run(fmt.Sprintf("one address %v", oneAddress), func(t *testing.T) {
@@ -83,9 +84,9 @@ func TestBrokerThatIsCutOff(t *testing.T) {
 	}
 }
 
-// A broker that is cut off, and leads nothing that another one leads now, does not
-// hear of topics that are created, deleted, or made anew. What it says of them does not
-// come and go with its turns, unless the broker that is asked next is cut off as well.
+// A network-partitioned broker without stale leaderships still misses topics
+// that are created, deleted or recreated. Those topics must not flap as the
+// metadata source rotates, unless the next broker is partitioned too.
 func TestTopicsThatBrokersHaveNotHeardOf(t *testing.T) {
 	for _, c := range []struct {
 		brokers int
@@ -106,8 +107,8 @@ func TestTopicsThatBrokersHaveNotHeardOf(t *testing.T) {
 	}
 }
 
-// newsOf says what becomes of changes of which some brokers have not heard: shown
-// before each broker has had its turn and from then on, or otherwise.
+// newsOf reports whether changes that some brokers have missed appear within
+// one rotation and then stay visible.
 func newsOf(t *testing.T, brokers int, cutOff []int32) string {
 	f := newFake(brokers)
 	f.topic("orders", 3)
@@ -162,8 +163,8 @@ func newsOf(t *testing.T, brokers int, cutOff []int32) string {
 	return "shown"
 }
 
-// Where every broker is behind what was known, as after a cluster was restored
-// from a copy, that is how it is.
+// If every broker reports older state, as after a restore from backup, that
+// state is accepted.
 func TestClusterThatIsRestored(t *testing.T) {
 	f := newFake(3)
 	f.topic("orders", 3).partitions[0].epoch = 7
@@ -182,9 +183,9 @@ func TestClusterThatIsRestored(t *testing.T) {
 	}
 }
 
-// One broker that says nothing costs itself, whatever a request may take: at the
-// start, when it is the first seed, later, when its turn comes, and where it is the
-// second to be asked, as topics have changed.
+// An unresponsive broker affects only its own data, for any request timeout.
+// The cases are: it is the first seed, its turn in the rotation comes, or it is
+// the second source after a topic change.
 func TestSilentBrokerIsNotWaitedForAlone(t *testing.T) {
 	const period = time.Second
 	for _, timeout := range []time.Duration{0, 750 * time.Millisecond} {

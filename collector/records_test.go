@@ -90,7 +90,7 @@ func TestRecordsOfAnAnswer(t *testing.T) {
 	}
 }
 
-// showFetch renders what a Fetch found.
+// showFetch renders a Fetch result.
 func showFetch(f lag.Fetch) string {
 	if f.Failed != "" {
 		return string(f.Failed)
@@ -102,7 +102,7 @@ func showFetch(f lag.Fetch) string {
 	return text
 }
 
-// fixed is an advisor that always wants the same.
+// fixed is an advisor that always returns the same requests.
 type fixed struct {
 	fetches []lag.WantedFetch
 	dates   func(*lag.Sample) []lag.WantedDate
@@ -121,8 +121,8 @@ func (f fixed) WantDates(s *lag.Sample) []lag.WantedDate {
 	return f.dates(s)
 }
 
-// TestFetchesAreBounded: one request a leader, each partition once, so many
-// bytes in all; those whose batches are large come first.
+// Fetches are limited to one request per leader, each partition once and a
+// total size. Partitions with large batches come first.
 func TestFetchesAreBounded(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 400)
@@ -164,8 +164,8 @@ func TestFetchesAreBounded(t *testing.T) {
 	}
 }
 
-// TestReadIsMissing: without the right to read a topic nothing is known, the
-// lack is counted, and nobody asks again each sweep.
+// Without the Read ACL on a topic, its records are unknown and the error is
+// counted. The Fetch is not retried every sweep.
 func TestReadIsMissing(t *testing.T) {
 	f := newFake(1)
 	f.topic("orders", 1).partitions[0].fetchError = 29
@@ -183,8 +183,8 @@ func TestReadIsMissing(t *testing.T) {
 	}
 }
 
-// stepping returns a clock that goes on by a second whenever somebody looks at
-// it, so that a sweep takes as long as it has requests, about half a minute.
+// stepping returns a clock that advances one second per reading. A sweep then
+// takes about a second per request, or half a minute.
 func stepping() func() time.Time {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	return func() time.Time {
@@ -234,8 +234,8 @@ func TestIdleGroupsAtStartup(t *testing.T) {
 	}
 }
 
-// TestOptionalQuestionsCostNobodyElse: a broker that does not answer an optional
-// question is spared it, and answers the rest.
+// A broker that does not respond to an optional request enters backoff for that
+// request only.
 func TestOptionalQuestionsCostNobodyElse(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 2)

@@ -15,7 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// recorder is an Observer that writes down what it is told.
+// recorder is an Observer that records its calls.
 type recorder struct {
 	Unobserved // what no test looks at
 
@@ -67,8 +67,8 @@ func (r *recorder) Skew(n int) {
 	r.skewed += n
 }
 
-// run runs a runner for some time and returns when the views it published
-// began, from the start on.
+// run runs a runner for the given time and returns the start time of each
+// published view, relative to the start.
 func run(t *testing.T, f *fake, options Options, d time.Duration) (began []time.Duration) {
 	ctx, cancel := context.WithCancel(t.Context())
 	r := NewRunner(f, options)
@@ -115,7 +115,7 @@ func TestJitterDoesNotMoveLaterSweeps(t *testing.T) {
 	})
 }
 
-// slowObserver holds up the end of sweeps: what no deadline bounds.
+// slowObserver delays the end of each sweep, which no deadline limits.
 type slowObserver struct {
 	recorder
 	delays []time.Duration
@@ -182,7 +182,7 @@ func TestObserver(t *testing.T) {
 	})
 }
 
-// What is not sent, as a broker is left alone, is an error and no request.
+// A request skipped because of backoff counts as an error, not as a request.
 func TestObserverOfHeldRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(2)
@@ -249,8 +249,8 @@ func TestFailedSweepPublishesAnEmptyView(t *testing.T) {
 	})
 }
 
-// TestStoppingInASweepPublishesNothing: what is missing then is missing because
-// we leave.
+// A sweep interrupted by shutdown is not published, because the shutdown caused
+// its errors.
 func TestStoppingInASweepPublishesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(1)
@@ -268,7 +268,7 @@ func TestStoppingInASweepPublishesNothing(t *testing.T) {
 	})
 }
 
-// TestSucceed: a runner with other options goes on where the one before ended.
+// A reconfigured runner continues from the previous runner's state.
 func TestSucceed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(1)
@@ -299,8 +299,8 @@ func TestSucceed(t *testing.T) {
 	})
 }
 
-// A topic of coordinators that the broker which audits ask does not list yet is
-// looked at as soon as it does; one that it never lists costs a few audits.
+// An internal topic that the audited broker does not list yet is audited as
+// soon as it does. If it is never listed, only a few extra audits run.
 func TestAuditsOfWhatOneBrokerListsLate(t *testing.T) {
 	for _, c := range []struct {
 		late, audits, coordinating int

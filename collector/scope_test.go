@@ -13,8 +13,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// shownBy renders what a sample of a scope holds: partitions with offsets, and
-// the groups' commits.
+// shownBy renders a scoped sample: partitions with offsets, and committed
+// offsets.
 func shownBy(s lag.Sample) string {
 	text := ""
 	for _, t := range s.Topics {
@@ -44,7 +44,7 @@ func noteOffsets(asked map[string]bool, r *kmsg.ListOffsetsRequest) {
 	}
 }
 
-// inScope returns a sweeper that shows what one member is assigned.
+// inScope returns a sweeper scoped to one member's assignment.
 func inScope(f *fake, member string) *Sweeper {
 	return NewSweeper(f, Options{
 		Serial: true, Disabled: noLookUps, NoPendingCommits: true,
@@ -52,9 +52,9 @@ func inScope(f *fake, member string) *Sweeper {
 	})
 }
 
-// TestScope: of other members' partitions nothing is asked and nothing shown,
-// while a group rebalances it stays as it was, and a partition on its way
-// belongs to who is to get it.
+// Other members' partitions are neither requested nor exported. The scope is
+// unchanged during a rebalance. A partition being reassigned belongs to its
+// target member.
 func TestScope(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 2)
@@ -114,8 +114,8 @@ func TestScope(t *testing.T) {
 	}
 }
 
-// TestOnlyNeededOffsetsAreRead: without the collectors that show partitions, the
-// offsets of partitions on which no group has a commit are not asked for.
+// With the partition collectors disabled, offsets are read only for partitions
+// with a committed offset.
 func TestOnlyNeededOffsetsAreRead(t *testing.T) {
 	f := newFake(1)
 	f.topic("orders", 2)
@@ -136,8 +136,8 @@ func TestOnlyNeededOffsetsAreRead(t *testing.T) {
 	}
 }
 
-// TestScopeNamesWhatHoldsItsPartitions: what holds a partition in scope is looked
-// up, and of no other one that is shown nowhere.
+// Blockers are looked up for partitions in scope, and not for partitions that
+// are not exported.
 func TestScopeNamesWhatHoldsItsPartitions(t *testing.T) {
 	f := newFake(2)
 	topic := f.topic("orders", 2)

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// TestSight: a cluster of which nothing may be seen does not look empty, and an
-// empty one does not look hidden.
+// A cluster hidden by ACLs is distinguished from an empty one.
 func TestSight(t *testing.T) {
 	const (
 		noTopics = "topics: unauthorized 1"

@@ -19,7 +19,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// properties let a simulated cluster of three start in no time.
+// properties let a simulated three-broker cluster start quickly.
 var properties = map[string]string{
 	"offsets.topic.num.partitions":             "6",
 	"offsets.topic.replication.factor":         "1",
@@ -72,8 +72,8 @@ func (c inProcess) Request(ctx context.Context, broker int32, req kmsg.Request) 
 	return resp, err
 }
 
-// ask sends a request to a broker of the cluster, until it has done what it is
-// for: some answers tell a client to try again.
+// ask sends a request to a broker and retries on retriable errors until it
+// succeeds.
 func ask[R kmsg.Response](t testing.TB, c *simbroker.Cluster, broker int32, req kmsg.Request, version int16, done func(R) bool) R {
 	t.Helper()
 	for range 1000 {
@@ -124,8 +124,8 @@ func commit(t testing.TB, c *simbroker.Cluster, group, topic string, offset int6
 	ask(t, c, found.Coordinators[0].NodeID, req, 8, func(r *kmsg.OffsetCommitResponse) bool { return r.Topics[0].Partitions[0].ErrorCode == 0 })
 }
 
-// wire counts the requests that franz-go writes, by API: those too that it
-// sends on its own account.
+// wire counts the requests that franz-go writes by API, including its internal
+// requests.
 type wire struct {
 	mu    sync.Mutex
 	count map[string]int
@@ -141,7 +141,7 @@ func (w *wire) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.D
 	w.count[kmsg.NameForKey(key)]++
 }
 
-// take returns the requests since the last time.
+// take returns the requests since the last call.
 func (w *wire) take() map[string]int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -200,7 +200,7 @@ func TestRequestsOverTCP(t *testing.T) {
 			t.Errorf("%s: missed %v", step.reason, sample.Missed)
 		}
 		if step.reason == "20 partitions, 1 group" {
-			// Brokers without a group have nobody to describe.
+			// Brokers without groups get no describe request.
 			if got["DescribeGroups"] != 1 || got["OffsetFetch"] != 1 {
 				t.Errorf("%s: requests %v", step.reason, got)
 			}
@@ -212,8 +212,8 @@ func TestRequestsOverTCP(t *testing.T) {
 	}
 }
 
-// TestSweepInProcess reads a cluster by synchronous calls, twice over: the same
-// history gives the same samples.
+// TestSweepInProcess reads a cluster twice through synchronous calls. The same
+// history must give the same samples.
 func TestSweepInProcess(t *testing.T) {
 	history := func(t *testing.T) string {
 		c := simulated(t, false)
@@ -254,9 +254,9 @@ func led(s lag.Sample, broker lag.BrokerID) (partitions, read int) {
 	return partitions, read
 }
 
-// TestFaultsOverTCP pauses and kills a broker under a sweeper: it costs its own
-// samples, and after the sweep that finds out no time; it is back after two
-// sweeps at most.
+// TestFaultsOverTCP pauses and kills a broker during sweeps. Only its own
+// samples are lost, and only the sweep that detects the failure is delayed. The
+// broker is back within two sweeps.
 func TestFaultsOverTCP(t *testing.T) {
 	for _, c := range []struct {
 		name        string
@@ -299,8 +299,8 @@ func TestFaultsOverTCP(t *testing.T) {
 	}
 }
 
-// recovers sweeps until nothing is missed any more, as a broker that is back
-// still has to be named leader again.
+// recovers sweeps until there are no collection errors, because a restarted
+// broker must first be elected leader again.
 func recovers(t *testing.T, s *collector.Sweeper) {
 	var sample lag.Sample
 	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); {

@@ -17,12 +17,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// before30 are versions of Kafka 2.8 and Redpanda, in which a request is about one
-// group.
+// before30 are the API versions of Kafka 2.8 and Redpanda, where a request
+// covers one group.
 var before30 = map[kmsg.Key]int16{kmsg.OffsetFetch: 7, kmsg.FindCoordinator: 3}
 
-// Of brokers that answer for one group a request each group is asked for by itself,
-// and no request is in vain; all others are as many as ever.
+// Brokers without batched group APIs get one request per group, and none is
+// wasted. The number of other requests is unchanged.
 func TestGroupsOfBrokersBefore30(t *testing.T) {
 	for _, serial := range []bool{true, false} {
 		f := newFake(3)
@@ -54,7 +54,8 @@ func TestGroupsOfBrokersBefore30(t *testing.T) {
 	}
 }
 
-// No more than so many are asked for, in turn; the others are missed.
+// Unbatched requests are capped and rotate through the groups. The remaining
+// groups are reported as collection errors.
 func TestMoreGroupsThanAreAskedForSingly(t *testing.T) {
 	f := newFake(1)
 	f.highest = before30
@@ -79,8 +80,8 @@ func TestMoreGroupsThanAreAskedForSingly(t *testing.T) {
 	}
 }
 
-// A coordinator that fails over, and groups that are deleted, are found out about as
-// where many groups are asked for at once.
+// Coordinator failovers and deleted groups are detected as with batched
+// requests.
 func TestGroupsOfBrokersBefore30Move(t *testing.T) {
 	f := newFake(3)
 	f.highest = before30
@@ -110,8 +111,8 @@ func TestGroupsOfBrokersBefore30Move(t *testing.T) {
 	}
 }
 
-// Where more groups move at once than are asked for one by one, the others are missed
-// for that reason, and are found once the first ones are.
+// If more groups move at once than the unbatched limit allows, the rest are
+// reported with that reason. They are found after the first ones.
 func TestMoreGroupsBefore30MoveThanAreAskedFor(t *testing.T) {
 	f := newFake(2)
 	f.highest = map[kmsg.Key]int16{kmsg.FindCoordinator: 3}
@@ -143,8 +144,8 @@ func TestMoreGroupsBefore30MoveThanAreAskedFor(t *testing.T) {
 	}
 }
 
-// A broker that hangs in the middle costs its timeout once, and the commits of its
-// groups.
+// A broker that hangs midway costs its timeout once, and its groups' committed
+// offsets.
 func TestBrokerBefore30Hangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(2)
@@ -182,8 +183,8 @@ func TestBrokerBefore30Hangs(t *testing.T) {
 	})
 }
 
-// A broker that is too slow to be asked for all of its groups keeps what it has told:
-// other groups in the next sweep. What else it has is read.
+// If a broker is too slow to query all its groups, the responses so far are
+// kept and the next sweep queries other groups. Its other data is still read.
 func TestSlowBrokerBefore30(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(2)
@@ -221,8 +222,8 @@ func TestSlowBrokerBefore30(t *testing.T) {
 	})
 }
 
-// Whether commits are pending is asked for one by one too, and of no broker that
-// would answer as if none were.
+// Pending commits are also requested unbatched, and never from a broker that
+// would always report none.
 func TestPendingCommitsOfOldBrokers(t *testing.T) {
 	for _, c := range []struct {
 		version  int16

@@ -59,9 +59,8 @@ func TestSweepReadsInCausalOrder(t *testing.T) {
 	}
 }
 
-// TestStepsNeverOverlap holds, for every partition and in every sweep with
-// brokers in parallel, that each step begins after the one before was answered,
-// and that all commits are read before any high watermark.
+// With brokers queried in parallel, each step for a partition starts after the
+// previous response. All committed offsets are read before any HWM.
 func TestStepsNeverOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(3)
@@ -199,7 +198,7 @@ func TestPartitionErrorsAreLocal(t *testing.T) {
 		want   string // offsets of partition 1
 		missed string
 	}{
-		{"F15: no leader", func(t *fakeTopic) { t.partitions[1].leader = -1 }, "- - - -", "[topic orders: no_leader 1]"},
+		{"no leader", func(t *fakeTopic) { t.partitions[1].leader = -1 }, "- - - -", "[topic orders: no_leader 1]"},
 		{"not authorized", func(t *fakeTopic) {
 			for _, s := range []step{logStart, highWatermark, lastStable, logEnd} {
 				t.partitions[1].errors[s] = 29
@@ -250,8 +249,8 @@ func TestTopicErrorInMetadata(t *testing.T) {
 	}
 }
 
-// changeLeader makes the leader change when a request of some step arrives at
-// its broker for the first time.
+// changeLeader changes the leader when the first request of the given step
+// reaches its broker.
 func changeLeader(f *fake, when step, change func()) {
 	done := false
 	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
@@ -311,8 +310,7 @@ func TestLeaderChangeStartsAgainAtTheHighWatermark(t *testing.T) {
 	}
 }
 
-// TestSuccessorThatFails: what the leader before it said does not stay under
-// its name.
+// If the new leader fails, the old leader's offsets are not attributed to it.
 func TestSuccessorThatFails(t *testing.T) {
 	f := newFake(3)
 	topic := f.topic("orders", 1)
@@ -329,8 +327,8 @@ func TestSuccessorThatFails(t *testing.T) {
 	}
 }
 
-// TestTopicRecreatedInTheSweep: the new topic is another one, and has its turn
-// in the next sweep.
+// A topic recreated during a sweep is a different topic, and is read in the
+// next sweep.
 func TestTopicRecreatedInTheSweep(t *testing.T) {
 	f := newFake(2)
 	topic := f.topic("orders", 1)
@@ -346,8 +344,7 @@ func TestTopicRecreatedInTheSweep(t *testing.T) {
 	}
 }
 
-// TestAnswersForOtherLeadersPartitionsCountForNothing: only a partition's
-// leader knows its offsets.
+// Offsets from a broker that does not lead the partition are ignored.
 func TestAnswersForOtherLeadersPartitionsCountForNothing(t *testing.T) {
 	f := newFake(2)
 	topic := f.topic("orders", 2)
@@ -398,8 +395,8 @@ func TestTopicDeletedInTheSweep(t *testing.T) {
 	}
 }
 
-// TestBudgetHoldsWhenEveryLeaderChanges: as many of the new leaders are asked
-// as there are requests left, and those for all their steps.
+// New leaders are queried as far as the request budget allows, each for all its
+// steps.
 func TestBudgetHoldsWhenEveryLeaderChanges(t *testing.T) {
 	for _, c := range []struct {
 		reason         string

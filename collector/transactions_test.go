@@ -21,8 +21,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// watch is a sweeper of a fake and a tracker of its samples, by a clock of
-// their own.
+// watch combines a sweeper of a fake, a tracker and their own clock.
 type watch struct {
 	t *testing.T
 	*fake
@@ -31,8 +30,8 @@ type watch struct {
 	now     time.Time
 }
 
-// newWatch returns a watch of a cluster whose __transaction_state has a
-// partition at each broker; nothing is below.
+// newWatch returns a watch of a cluster with one __transaction_state partition
+// per broker and no open transactions.
 func newWatch(t *testing.T, brokers int, options Options) *watch {
 	w := &watch{t: t, fake: newFake(brokers), now: time.UnixMilli(1_800_000_000_000)}
 	w.stateTopic()
@@ -51,7 +50,7 @@ func (f *fake) stateTopic() {
 	}
 }
 
-// calm adds a topic on which nothing is below.
+// calm adds a topic whose LSOs equal their HWMs.
 func (f *fake) calm(name string, partitions int) *fakeTopic {
 	t := f.topic(name, partitions)
 	for _, p := range t.partitions {
@@ -67,8 +66,8 @@ func (w *watch) sweep() *lag.View {
 	return w.tracker.Observe(w.sweeper.Sweep(w.t.Context()))
 }
 
-// lookUps are the requests of the last sweep beyond those of the other
-// collectors, without the offsets' three steps.
+// lookUps returns the last sweep's requests, excluding other collectors'
+// requests and the three offset steps.
 func (w *watch) lookUps() string {
 	var list []string
 	ended := map[int32]bool{}
@@ -87,7 +86,7 @@ func (w *watch) lookUps() string {
 	return strings.Join(list, ", ")
 }
 
-// blocker renders what holds a partition: verdict, reason, transactional id.
+// blocker renders a partition's blocker: verdict, reason and transactional ID.
 func blocker(v *lag.View, topic string, number int) string {
 	for i := range v.Topics {
 		if v.Topics[i].Name != topic {
@@ -102,8 +101,8 @@ func blocker(v *lag.View, topic string, number int) string {
 	return "no topic " + topic
 }
 
-// pinned is a watch on partition orders-0, led by broker 1, which transaction
-// x of producer 7 holds at offset 5; broker 2 coordinates it.
+// pinned returns a watch where transaction x of producer 7 blocks orders-0 at
+// offset 5. Broker 1 is the leader and broker 2 the coordinator.
 func pinned(t *testing.T, options Options) (*watch, *fakeTransaction) {
 	w := newWatch(t, 3, options)
 	orders := w.calm("orders", 3)
@@ -132,8 +131,8 @@ func TestLookUpGoesInItsOrder(t *testing.T) {
 	}
 }
 
-// A sweep looks into what is below at once when it reads a broker the first
-// time, and from then on into what has not moved for a moment.
+// On the first read of a broker, every partition with LSO < HWM is looked up at
+// once. Later, only stalled partitions are.
 func TestWhenItLooksUp(t *testing.T) {
 	for _, c := range []struct {
 		reason string
@@ -168,8 +167,8 @@ func TestWhenItLooksUp(t *testing.T) {
 	}
 }
 
-// A broker that is away when the exporter starts is looked into at once when it
-// comes, and one that was there before is not.
+// A broker that is offline at startup gets an immediate lookup when it appears.
+// A broker that returns does not.
 func TestLookUpAtOnceAfterStartIsPerBroker(t *testing.T) {
 	w := newWatch(t, 2, Options{})
 	orders := w.calm("orders", 2)
@@ -183,8 +182,8 @@ func TestLookUpAtOnceAfterStartIsPerBroker(t *testing.T) {
 	}
 }
 
-// A topic that was created anew, a partition that was not read: what is
-// remembered of a partition's stall is what the lag package would say.
+// The sweeper's stall state matches package lag's, even for a recreated topic
+// or an unread partition.
 func TestStallsAreRememberedAsViewsShowThem(t *testing.T) {
 	w := newWatch(t, 1, Options{LookUpAfter: 20 * time.Second})
 	topic := w.calm("orders", 1)
@@ -211,8 +210,8 @@ func TestStallsAreRememberedAsViewsShowThem(t *testing.T) {
 	}
 }
 
-// With 1,000 pinned partitions on 3 brokers each broker has four requests a
-// sweep, as with one pinned partition on each.
+// With 1,000 stalled partitions on 3 brokers, each broker gets four requests
+// per sweep, the same as with one stalled partition each.
 func TestLookUpRequestsDoNotGrow(t *testing.T) {
 	for _, partitions := range []int{3, 1000} {
 		t.Run(fmt.Sprint(partitions), func(t *testing.T) {
@@ -254,8 +253,8 @@ func TestLookUpRequestsDoNotGrow(t *testing.T) {
 	}
 }
 
-// Of one leader's partitions those are looked into that have stood the longest;
-// of the rest nothing is said before they have stood for LookUpAfter.
+// Each leader's longest-stalled partitions are looked up. The rest are not
+// reported until they have stalled for LookUpAfter.
 func TestLookUpsAreLimited(t *testing.T) {
 	w := newWatch(t, 1, Options{})
 	orders := w.calm("orders", txn.MaxLookups+2)
@@ -296,7 +295,7 @@ func TestLookUpsAreLimited(t *testing.T) {
 	}
 }
 
-// What was not told has a reason, and never becomes hanging or ownerless.
+// Missing data has a reason and never leads to a hanging or ownerless verdict.
 func TestReasons(t *testing.T) {
 	refuse := func(api kmsg.Key, err error) func(*watch, *fakeTransaction) {
 		return func(w *watch, _ *fakeTransaction) {
@@ -427,8 +426,8 @@ func TestReasons(t *testing.T) {
 	}
 }
 
-// The last stable offset is read again from the same leader in the same epoch:
-// another one's answer says nothing about it.
+// The LSO is read again from the same leader in the same epoch. A response from
+// another leader proves nothing.
 func TestLeaderChangesBeforeTheOffsetIsReadAgain(t *testing.T) {
 	w, _ := pinned(t, Options{})
 	w.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
@@ -443,8 +442,8 @@ func TestLeaderChangesBeforeTheOffsetIsReadAgain(t *testing.T) {
 	}
 }
 
-// A broker that fails in look-ups is spared them for 1, 3, 7 … sweeps, the
-// reason stays, and the other brokers' partitions are looked into all the time.
+// A broker whose lookups fail is in backoff for 1, 3, 7 … sweeps and keeps its
+// reason. Lookups on other brokers continue.
 func TestBackOff(t *testing.T) {
 	w, _ := pinned(t, Options{})
 	orders := w.topics[1]
@@ -495,8 +494,8 @@ func TestBackOff(t *testing.T) {
 	}
 }
 
-// A broker that hangs in a look-up delays that sweep once, and costs nobody
-// else's partitions.
+// A broker that hangs in a lookup delays one sweep and does not affect other
+// brokers' partitions.
 func TestHangingCoordinatorCostsItsTimeoutOnce(t *testing.T) {
 	w, _ := pinned(t, Options{BrokerTimeout: 20 * time.Millisecond})
 	hang := true
@@ -524,8 +523,8 @@ func TestHangingCoordinatorCostsItsTimeoutOnce(t *testing.T) {
 	}
 }
 
-// The scan period is asked of a coordinator whose transaction is past its
-// deadline, and not again for an hour, whether it may be read or not.
+// The scan period is requested from a coordinator with a transaction past its
+// deadline. It is not requested again for an hour, even if access is denied.
 func TestScanPeriod(t *testing.T) {
 	for _, c := range []struct {
 		reason  string
@@ -583,8 +582,8 @@ func TestRestartInTheMiddleOfAStall(t *testing.T) {
 	}
 }
 
-// The topics and groups that are left out do not matter to coverage, and a
-// topic that is left out is not looked into.
+// Excluded topics and groups do not affect coverage, and excluded topics get no
+// lookup.
 func TestLookUpAndFilters(t *testing.T) {
 	w, _ := pinned(t, Options{Topics: func(name string) bool { return name == "orders" }})
 	w.transactions = nil
@@ -599,9 +598,9 @@ func TestLookUpAndFilters(t *testing.T) {
 	}
 }
 
-// An end marker above the high watermark: of the producers without an open
-// transaction those that ended last are candidates, and what is not in
-// Prepare* is not even described.
+// With a transaction marker above the HWM, the candidates are the producers
+// whose transactions ended last. IDs that are not in Prepare* are not
+// described.
 func TestMarkerAboveTheHighWatermark(t *testing.T) {
 	w := newWatch(t, 3, Options{})
 	orders := w.calm("orders", 1)
@@ -632,7 +631,7 @@ func TestMarkerAboveTheHighWatermark(t *testing.T) {
 	}
 }
 
-// Where the sweep's deadline is over, nothing is judged.
+// Nothing is classified after the sweep's deadline.
 func TestLookUpWithinTheDeadline(t *testing.T) {
 	w, _ := pinned(t, Options{})
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -651,8 +650,8 @@ func TestLookUpWithinTheDeadline(t *testing.T) {
 	}
 }
 
-// What a broker has no API for fails no collector; what it refuses or does not
-// answer does, and it alone.
+// An unsupported API fails no collector. A rejected or unanswered request fails
+// only its own collector.
 func TestTransactionsCollectorSucceeds(t *testing.T) {
 	for _, c := range []struct {
 		reason string
@@ -693,8 +692,8 @@ func TestTransactionsSwitchedOff(t *testing.T) {
 	}
 }
 
-// census renders what a view says of a census: counts above 0 by state and
-// application, and how long coordinators have been completing.
+// census renders a view's transactional ID counts: nonzero counts by state and
+// application, and the completing duration per coordinator.
 func census(v *lag.View) string {
 	counts, known := v.TransactionalIDs.Get()
 	if !known {
@@ -769,8 +768,8 @@ func TestCensus(t *testing.T) {
 	}
 }
 
-// A proof that nobody owns a producer costs no broker more than four requests,
-// and the sweep one for the ACLs.
+// An ownerless verdict costs at most four requests per broker, plus one for the
+// ACLs.
 func TestRequestsOfAProof(t *testing.T) {
 	w, _ := pinned(t, Options{})
 	w.transactions = nil
@@ -789,8 +788,8 @@ func TestRequestsOfAProof(t *testing.T) {
 	}
 }
 
-// A coordinator that was elected between two look-ups may not have loaded what it
-// keeps when it was asked for its list in the second.
+// A coordinator elected between two lookups may still have been loading when
+// the second one listed its transactions.
 func TestProofIsOfOneTerm(t *testing.T) {
 	w, _ := pinned(t, Options{})
 	w.transactions = nil
@@ -804,8 +803,8 @@ func TestProofIsOfOneTerm(t *testing.T) {
 	}
 }
 
-// With brokers in parallel, each step of the look-up begins at every broker
-// after the step before it has been answered by all.
+// With brokers queried in parallel, each lookup step starts after all brokers
+// have responded to the previous one.
 func TestLookUpStepsNeverOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(3)
@@ -849,8 +848,8 @@ func TestLookUpStepsNeverOverlap(t *testing.T) {
 	})
 }
 
-// A broker that hangs while it is asked about producers delays that sweep by
-// its timeout and no more, and is suspended as one that hangs elsewhere.
+// A broker that hangs in DescribeProducers delays that sweep by at most its
+// timeout, and is suspended like any hanging broker.
 func TestBrokerHangsInALookUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(3)

@@ -13,7 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
-// initialize has a producer initialize a transactional id so many times.
+// initialize initializes a transactional ID the given number of times.
 func initialize(t *testing.T, c *simbroker.Cluster, id string, times int) {
 	t.Helper()
 	find := kmsg.NewPtrFindCoordinatorRequest()
@@ -26,7 +26,7 @@ func initialize(t *testing.T, c *simbroker.Cluster, id string, times int) {
 	}
 }
 
-// narrow is a cluster that answers a Fetch with one batch a partition.
+// narrow is a cluster whose Fetch responses have one batch per partition.
 type narrow struct {
 	inProcess
 	fetches int
@@ -41,8 +41,8 @@ func (c *narrow) Request(ctx context.Context, broker int32, req kmsg.Request) (k
 	return c.inProcess.Request(ctx, broker, req)
 }
 
-// A log that is created under the eyes of the exporter is read from its
-// beginning, and one that grows faster than a sweep reads is read all the same.
+// A log created while the exporter runs is read from the start. A log that
+// grows faster than one sweep can read is still read.
 func TestTransactionLogIsReadWhole(t *testing.T) {
 	c := simulated(t, false)
 	client := &narrow{inProcess: inProcess{c}}
@@ -75,7 +75,7 @@ func TestTransactionLogIsReadWhole(t *testing.T) {
 	}
 }
 
-// An exporter that starts counts nothing that was there before.
+// Records from before the exporter started are not counted.
 func TestTransactionLogBeginsAtItsEnd(t *testing.T) {
 	c := simulated(t, false)
 	initialize(t, c, "x", 3)

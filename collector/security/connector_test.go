@@ -20,8 +20,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/certificates"
 )
 
-// peer listens with TLS, by turns with whatever certificate it is given, and
-// keeps what clients show it.
+// peer is a TLS server with a replaceable certificate. It records client
+// certificates.
 type peer struct {
 	address string
 	mu      sync.Mutex
@@ -96,7 +96,7 @@ func (p *peer) lastShown() string {
 	return p.shown[len(p.shown)-1]
 }
 
-// connect opens a connection and says why not.
+// connect opens a connection and returns the error.
 func connect(c *Connector, address string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
@@ -167,7 +167,7 @@ func TestBrokersCertificate(t *testing.T) {
 	}
 }
 
-// A port that does not speak TLS answers something else, or goes away.
+// A non-TLS port sends other data or closes the connection.
 func TestPortWithoutTLS(t *testing.T) {
 	for _, answers := range []string{"", "no TLS here"} {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -190,8 +190,8 @@ func TestPortWithoutTLS(t *testing.T) {
 	}
 }
 
-// Certificates are read for each connection, and what is bad meanwhile leaves
-// the last good ones in use.
+// Certificates are read for each connection. If they become invalid, the last
+// valid ones stay in use.
 func TestCertificatesAreRenewed(t *testing.T) {
 	dir := t.TempDir()
 	old, young := certificates.NewAuthority(t, "old"), certificates.NewAuthority(t, "young")
@@ -241,8 +241,8 @@ func TestCertificatesAreRenewed(t *testing.T) {
 	shows("another authority", "fourth")
 }
 
-// A client certificate that has expired is not shown: brokers would only close
-// the connection.
+// An expired client certificate is not presented, because brokers would just
+// close the connection.
 func TestExpiredClientCertificate(t *testing.T) {
 	dir := t.TempDir()
 	ca := certificates.NewAuthority(t, "good")
@@ -308,7 +308,7 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-// A password that cannot be had is an error before the broker is bothered.
+// An unreadable password fails before the broker is contacted.
 func TestPasswordThatCannotBeRead(t *testing.T) {
 	c := newConnector(t, Settings{Login: &Login{Mechanism: Plain, User: "alice", Password: &text{err: errors.New("names a file that is empty; put the secret into it")}}})
 	err := connect(c, "127.0.0.1:1")
@@ -317,7 +317,7 @@ func TestPasswordThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// Whatever a broker says of a login, it is not repeated if it has a secret in it.
+// A broker's authentication error is not repeated if it contains a secret.
 func TestBrokersWordsAreNotTrusted(t *testing.T) {
 	c := newConnector(t, Settings{Login: &Login{Mechanism: Plain, User: "alice", Password: &text{content: "hunter2"}}})
 	for message, want := range map[string]string{
@@ -362,7 +362,7 @@ func TestPrincipal(t *testing.T) {
 	}
 }
 
-// Errors that have nothing to do with security stay as they are.
+// Errors unrelated to security are unchanged.
 func TestExplainLeavesOthersAlone(t *testing.T) {
 	c := InClear()
 	for _, err := range []error{nil, kgo.ErrClientClosed, context.DeadlineExceeded, x509.ErrUnsupportedAlgorithm} {

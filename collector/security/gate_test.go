@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// hands is a clock that is moved by hand.
+// hands is a manual clock.
 type hands struct{ at time.Time }
 
 func (h *hands) now() time.Time          { return h.at }
@@ -26,8 +26,8 @@ func TestWaits(t *testing.T) {
 	}
 }
 
-// An address that refused a login is left alone for a while that grows, and no
-// other is.
+// An address that rejects authentication gets a growing backoff. Other
+// addresses are unaffected.
 func TestGate(t *testing.T) {
 	h := newHands()
 	g := gate{now: h.now, closed: make(map[string]*closure)}
@@ -73,8 +73,8 @@ func TestGate(t *testing.T) {
 	}
 }
 
-// A broker that only goes away may be restarting: it is left alone once it has
-// gone away for a while.
+// A broker that only closes connections may be restarting. Backoff starts only
+// if this continues for a while.
 func TestGateIsNotSure(t *testing.T) {
 	h := newHands()
 	g := gate{now: h.now, closed: make(map[string]*closure)}
@@ -99,7 +99,8 @@ func TestGateIsNotSure(t *testing.T) {
 	}
 }
 
-// In clear nothing is held back, and what franz-go told of is explained.
+// Plaintext connections have no backoff, and errors reported by franz-go are
+// explained.
 func TestGateInClear(t *testing.T) {
 	h := newHands()
 	g := gate{now: h.now, closed: make(map[string]*closure)}

@@ -32,7 +32,7 @@ func (s *text) set(content string) {
 	s.content = content
 }
 
-// asker asks a token endpoint, on a clock that is moved by hand.
+// asker queries a token endpoint on a manual clock.
 type asker struct {
 	*cache
 	*hands
@@ -54,7 +54,7 @@ func newAsker(t *testing.T) *asker {
 	return &asker{unattended(settings, h.now), h, t, issuer, secret}
 }
 
-// unattended are tokens that are renewed only when they are asked for.
+// unattended returns a token source that renews only on demand.
 func unattended(settings OAuth, now func() time.Time) *cache {
 	login := &Login{OAuth: settings}
 	t := newCache(login.OAuth.source(), Settings{Login: login, Now: now, ConnectTimeout: time.Minute})
@@ -62,7 +62,7 @@ func unattended(settings OAuth, now func() time.Time) *cache {
 	return t
 }
 
-// alarm is a timer that a test lets go off.
+// alarm is a timer that the test fires.
 type alarm struct {
 	mu  sync.Mutex
 	due time.Duration // 0 while none is set
@@ -82,20 +82,20 @@ func (a *alarm) after(d time.Duration, f func()) func() bool {
 	}
 }
 
-// next is after how long the timer goes off, in whole seconds; 0 for never.
+// next returns the timer's delay in whole seconds, or 0 if it is not set.
 func (a *alarm) next() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.due.Round(time.Second)
 }
 
-// A token is renewed while nobody asks for one, again and again while the
-// endpoint fails, and no more once it has ended or the client has.
+// A token is renewed in the background, with retries while the endpoint fails.
+// Renewal stops when the token expires or the client closes.
 func TestTokenIsRenewedUnasked(t *testing.T) {
 	a, timer := newAsker(t), &alarm{}
 	a.after = timer.after
 	a.issuer.Lifetime = 100 * time.Second
-	// goesOff lets the timer go off and waits for the request that it makes.
+	// goesOff fires the timer and waits for the resulting request.
 	goesOff := func() (requests int) {
 		before := a.issuer.Requests()
 		a.advance(timer.next() + time.Millisecond)
@@ -140,7 +140,7 @@ func TestTokenIsRenewedUnasked(t *testing.T) {
 	}
 }
 
-// requests asks for a token and says how many requests that took.
+// requests gets a token and returns the number of requests that took.
 func (a *asker) requests() (token string, n int, err error) {
 	a.t.Helper()
 	before := a.issuer.Requests()
@@ -149,7 +149,7 @@ func (a *asker) requests() (token string, n int, err error) {
 	return c.token, a.issuer.Requests() - before, err
 }
 
-// One token serves all who want one, until it is renewed before its end.
+// All callers share one token until it is renewed before expiry.
 func TestTokenIsKeptAndRenewed(t *testing.T) {
 	a := newAsker(t)
 	a.issuer.Lifetime = 100 * time.Second
@@ -189,7 +189,8 @@ func TestTokenIsKeptAndRenewed(t *testing.T) {
 	}
 }
 
-// A token that ends within moments serves whoever asked for it.
+// A token that is about to expire is still returned to the caller that
+// requested it.
 func TestBriefToken(t *testing.T) {
 	a := newAsker(t)
 	a.issuer.Lifetime = 2 * time.Second
@@ -200,8 +201,8 @@ func TestBriefToken(t *testing.T) {
 	}
 }
 
-// While the endpoint fails, what there is stays in use to its end, and the
-// endpoint is asked less and less often.
+// While the endpoint fails, the current token is used until it expires, and
+// retries back off.
 func TestTokenEndpointFails(t *testing.T) {
 	a := newAsker(t)
 	a.issuer.Lifetime = 100 * time.Second
@@ -236,7 +237,7 @@ func TestTokenEndpointFails(t *testing.T) {
 	}
 }
 
-// A wrong secret is not tried again and again, and another one is tried at once.
+// A rejected secret is not retried repeatedly. A new secret is tried at once.
 func TestTokenSecret(t *testing.T) {
 	a := newAsker(t)
 	a.secret.set("wrong")
@@ -257,8 +258,8 @@ func TestTokenSecret(t *testing.T) {
 	}
 }
 
-// What an endpoint says is not repeated, and its redirections are not followed:
-// either could give the secret away.
+// The endpoint's response is not repeated and redirects are not followed,
+// because either could leak the secret.
 func TestTokenEndpointIsNotTrusted(t *testing.T) {
 	a := newAsker(t)
 	for _, test := range []struct {
@@ -286,7 +287,7 @@ func TestTokenEndpointIsNotTrusted(t *testing.T) {
 	}
 }
 
-// Whoever waits for a token waits no longer than allowed.
+// Waiting for a token respects the caller's deadline.
 func TestTokenEndpointHangs(t *testing.T) {
 	answered := make(chan bool)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-answered }))
@@ -310,7 +311,8 @@ func (c *cache) settle() {
 	}
 }
 
-// A token without a lifetime of its own lives as long as it says, or a minute.
+// Without expires_in, a token's lifetime comes from its claims, or is one
+// minute.
 func TestTokenLifetime(t *testing.T) {
 	issuer := oauthserver.NewIssuer(t)
 	now := time.Now()

@@ -10,8 +10,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 
-// No broker that offers an API offers it in versions that are all too old: what is
-// absent with a vendor is absent for lack of an API, which docs/reference/compatibility.md names.
+// Every vendor that offers an API offers a supported version of it. Data is
+// missing only if the whole API is, as docs/reference/compatibility.md lists.
 func TestVersionsOfVendors(t *testing.T) {
 	newer := []kmsg.Key{kmsg.ConsumerGroupDescribe, kmsg.ShareGroupDescribe, kmsg.StreamsGroupDescribe, kmsg.DescribeShareGroupOffsets}
 	lacks := map[string][]kmsg.Key{
