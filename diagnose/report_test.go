@@ -19,8 +19,7 @@ func ongoing(age time.Duration) lag.Blocker {
 	return b
 }
 
-// verdicts has a scene for every verdict, and for every word of a coordinator
-// that makes a difference.
+// verdicts has a scene for every verdict and every relevant coordinator state.
 var verdicts = map[string]scene{
 	"ongoing": once(func(v *lag.View) {
 		held(v, "orders", 3, ongoing(12*time.Minute))
@@ -86,8 +85,8 @@ var verdicts = map[string]scene{
 	"hanging-coordinator-away": once(func(v *lag.View) {
 		held(v, "orders", 3, blocker(lag.Hanging, "", 2*time.Hour))
 	}),
-	// The log starts where retention or DeleteRecords has put it, above the
-	// start of the transaction.
+	// Retention or DeleteRecords has moved the log start past the start of the
+	// transaction.
 	"hanging-below-log-start": once(func(v *lag.View) {
 		b := blocker(lag.Hanging, lag.CompleteAbort, 2*time.Hour)
 		b.Producer = lag.Known(lag.Producer{ID: 4012, Epoch: 3, CoordinatorEpoch: 5, Start: lag.Known[lag.Offset](7000)})
@@ -120,8 +119,8 @@ var verdicts = map[string]scene{
 		group(v, "billing", "orders", 3, 9123, lag.StateBlocked)
 		v.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Subject: "topic orders", Resource: lag.TopicResource("orders"), Count: 2, API: lag.APIDescribeProducers, Detail: "DescribeProducers: TOPIC_AUTHORIZATION_FAILED"}}
 	}),
-	// The age by a client's timestamp may be that of a backfill: it proves
-	// nothing.
+	// An age from a client timestamp proves nothing, because the record may be
+	// a backfill.
 	"unknown-by-a-clients-clock": once(func(v *lag.View) {
 		b := blocker(lag.Unknown, "", 6*365*24*time.Hour)
 		b.TransactionalID, b.Coordinator, b.AgeSource, b.Reason = "", lag.NoBroker, lag.AgeByProducer, lag.ReasonNoDescribeOnTransactionalID
@@ -141,17 +140,17 @@ var verdicts = map[string]scene{
 
 func TestVerdicts(t *testing.T) { play(t, "verdict", verdicts) }
 
-// play compares the report of each scene with its golden text.
+// play compares each scene's report with its golden file.
 func play(t *testing.T, prefix string, scenes map[string]scene) {
 	for name, s := range scenes {
 		t.Run(name, func(t *testing.T) { golden(t, prefix+"-"+name+".txt", s.report()) })
 	}
 }
 
-// stood has a group stand still for a minute.
+// stood makes a group stall for a minute.
 func stood(change func(v *lag.View)) scene { return over(time.Minute, change) }
 
-// states has a scene for everything there is to say of a group.
+// states has a scene for every group finding.
 var states = map[string]scene{
 	"ahead": over(2*time.Second, func(v *lag.View) { group(v, "billing", "orders", 3, 10600, lag.StateAhead) }),
 	"ahead-at-first": once(func(v *lag.View) {
@@ -165,13 +164,14 @@ var states = map[string]scene{
 		partition(v, "orders", 3).LogStart = lag.Known[lag.Offset](5000)
 		group(v, "billing", "orders", 3, 880, lag.StateUndetermined)
 	}),
-	// Nobody looked up what holds the partition.
+	// The partition's blocker was not looked up.
 	"blocked": over(12*time.Second, func(v *lag.View) {
 		p := held(v, "orders", 3, ongoing(0))
 		p.Blocker, p.StalledFor = nil, 12*time.Second
 		group(v, "billing", "orders", 3, 9123, lag.StateBlocked)
 	}),
-	// A marker lies between its commit and what is held.
+	// A transaction marker lies between the committed offset and the blocked
+	// records.
 	"blocked-behind-a-marker": over(2*time.Second, func(v *lag.View) {
 		held(v, "orders", 3, ongoing(12*time.Minute))
 		group(v, "billing", "orders", 3, 9122, lag.StateBlocked).Readable = lag.Known[lag.Count](0)
@@ -186,7 +186,7 @@ var states = map[string]scene{
 		group(v, "billing", "orders", 3, 10000, lag.StateConsuming)
 		v.Groups[0].Topics[0].ReadUncommitted = true
 	}),
-	// What it has not read lies above the last stable offset.
+	// The unread records are above the LSO.
 	"reads-uncommitted-undetermined": stood(func(v *lag.View) {
 		held(v, "orders", 3, ongoing(12*time.Minute))
 		group(v, "billing", "orders", 3, 10000, lag.StateUndetermined)
@@ -227,7 +227,7 @@ var states = map[string]scene{
 		group(v, "billing", "orders", 3, 9123, lag.StateInactive).Owner = nil
 		v.Groups[0].Members, v.Groups[0].State = lag.Known(0), "Empty"
 	}),
-	// It waits for a transaction, but nobody runs it.
+	// The group waits for a transaction, but its consumers are not running.
 	"inactive-behind-a-transaction": stood(func(v *lag.View) {
 		held(v, "orders", 3, ongoing(12*time.Minute))
 		group(v, "billing", "orders", 3, 9123, lag.StateInactive).Owner = nil
@@ -262,7 +262,8 @@ var states = map[string]scene{
 		group(v, "billing", "orders", 3, 10000, lag.StateConsuming)
 		v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders", Partition: 3}, {Topic: "payments", Partition: 0, For: 3 * time.Second}}
 	}),
-	// It stands still because its next commit is in a transaction.
+	// The group is stalled because its next offset commit is in an open
+	// transaction.
 	"stopped-with-a-pending-offset-commit": stood(func(v *lag.View) {
 		held(v, "__consumer_offsets", int(lag.Keeper("billing", 4)), ongoing(12*time.Minute)).Blocker.Groups = []string{"billing"}
 		group(v, "billing", "orders", 3, 9123, lag.StateStopped)
@@ -270,7 +271,7 @@ var states = map[string]scene{
 		group(v, "billing", "payments", 1, 9123, lag.StateStopped)
 		v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders", Partition: 3, For: time.Minute}, {Topic: "payments", Partition: 0, For: time.Minute}}
 	}),
-	// Nobody has looked up what holds the partition that keeps it.
+	// The blocker of the group's coordinator partition was not looked up.
 	"undetermined-with-a-pending-offset-commit": stood(func(v *lag.View) {
 		group(v, "billing", "orders", 3, 9123, lag.StateUndetermined)
 		v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders", Partition: 3, For: time.Minute}}
@@ -289,12 +290,12 @@ var states = map[string]scene{
 
 func TestGroupStates(t *testing.T) { play(t, "group", states) }
 
-// sight is an audit of a principal that may see some of it.
+// sight returns an audit by a principal with partial visibility.
 func probes(topics, groups, ids bool) *lag.Audit {
 	return &lag.Audit{At: noon, Sight: lag.Sight{AllTopics: lag.Known(topics), AllGroups: lag.Known(groups), AllTransactionalIDs: lag.Known(ids)}}
 }
 
-// refused has one thing be refused.
+// refused adds one authorization error.
 func refused(m lag.Miss, detail string) func(*lag.View) {
 	return func(v *lag.View) {
 		m.Kind, m.Subject, m.Count, m.Detail = lag.MissUnauthorized, m.Resource.String(), 1, detail
@@ -302,7 +303,7 @@ func refused(m lag.Miss, detail string) func(*lag.View) {
 	}
 }
 
-// unknownFor has a partition be held by something that a reason hides.
+// unknownFor blocks a partition with an unknown verdict for the given reason.
 func unknownFor(reason lag.Reason) func(*lag.View) {
 	return func(v *lag.View) {
 		b := blocker(lag.Unknown, "", 12*time.Second)
@@ -311,14 +312,14 @@ func unknownFor(reason lag.Reason) func(*lag.View) {
 	}
 }
 
-// rightScenes has a scene for every right that can be missed.
+// rightScenes has a scene for every ACL that can be missing.
 var rightScenes = map[string]scene{
 	"describe-topic":            over(0, refused(lag.Miss{Resource: lag.TopicResource("orders")}, "TOPIC_AUTHORIZATION_FAILED")),
 	"describe-group":            over(0, refused(lag.Miss{Resource: lag.GroupResource("billing")}, "DescribeGroups: GROUP_AUTHORIZATION_FAILED")),
 	"describe-topics-of-group":  over(0, refused(lag.Miss{Resource: lag.GroupResource("billing"), Code: 29}, "ConsumerGroupDescribe: TOPIC_AUTHORIZATION_FAILED")),
 	"describe-hidden-topic":     over(0, refused(lag.Miss{Resource: lag.GroupResource("billing"), Topic: "secret"}, "")),
 	"describe-transactional-id": once(unknownFor(lag.ReasonNoDescribeOnTransactionalID)),
-	// All are granted, and a single one is denied.
+	// A wildcard allows all, and an ACL denies one.
 	"describe-denied-ids": once(func(v *lag.View) {
 		unknownFor(lag.ReasonNoDescribeOnTransactionalID)(v)
 		refused(lag.Miss{Resource: lag.Resource{Type: lag.ResourceTransactionalIDs}}, "DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED")(v)
@@ -377,7 +378,7 @@ func TestAuditFindings(t *testing.T) {
 	}
 }
 
-// Everything that package lag can say has its sentence.
+// Every value that package lag can report has a message.
 func TestEverySentence(t *testing.T) {
 	for _, reason := range lag.Reasons() {
 		if unknownReasons[reason].meaning == "" {
@@ -401,7 +402,7 @@ func TestEverySentence(t *testing.T) {
 	}
 }
 
-// Every reason of an unknown verdict, in one page.
+// One golden file covers every reason for an unknown verdict.
 func TestReasons(t *testing.T) {
 	var b strings.Builder
 	for _, reason := range lag.Reasons() {
@@ -414,8 +415,8 @@ func TestReasons(t *testing.T) {
 	golden(t, "reasons.txt", b.String())
 }
 
-// Every kind of miss, in one page, and whether it keeps the answer from being
-// healthy.
+// One golden file covers every kind of collection error and whether it prevents
+// a healthy result.
 func TestMisses(t *testing.T) {
 	s := once(func(v *lag.View) {
 		for i, kind := range slices.Sorted(keys(errorSentences)) {
@@ -442,8 +443,8 @@ func TestMisses(t *testing.T) {
 	}
 }
 
-// An API that a broker lacks keeps the answer from being healthy if the answer
-// depends on what is asked with it.
+// An unsupported API prevents a healthy result only if the result depends on
+// it.
 func TestAPIsThatAreMissing(t *testing.T) {
 	for api, want := range map[lag.API]Status{
 		"ListGroups": Unknown, "DescribeGroups": Unknown, "ConsumerGroupDescribe": Unknown,
@@ -461,7 +462,8 @@ func TestAPIsThatAreMissing(t *testing.T) {
 	}
 }
 
-// That a group has no commits is told only where somebody has read them.
+// A group is reported to have no committed offsets only if its offsets were
+// read.
 func TestCommitsThatWereNotRead(t *testing.T) {
 	for _, read := range []bool{true, false} {
 		r := once(func(v *lag.View) {
@@ -527,7 +529,7 @@ func TestReports(t *testing.T) {
 	})
 }
 
-// A terminal gets colours, and nothing else that a pipe does not get.
+// Terminal output differs from piped output only by colours.
 func TestColours(t *testing.T) {
 	for name, s := range verdicts {
 		r := s.watch().Report()
@@ -551,7 +553,7 @@ func TestColours(t *testing.T) {
 	}
 }
 
-// Only what is about as old as everyday life may be no more than that.
+// Only a blocker of roughly ordinary age is described as possibly normal.
 func TestUnconfirmedAges(t *testing.T) {
 	for age, moment := range map[time.Duration]bool{2 * time.Second: true, 15 * time.Second: true, 20 * time.Second: false, 40 * time.Minute: false} {
 		text := once(func(v *lag.View) {
@@ -565,7 +567,8 @@ func TestUnconfirmedAges(t *testing.T) {
 	}
 }
 
-// Where entries are cut to headlines, the report says how to get their commands.
+// If entries are shortened to headlines, the report explains how to get their
+// commands.
 func TestCommandsOfManyEntries(t *testing.T) {
 	for n, want := range map[int]string{fullEntries: "", fullEntries + 2: "For the commands of 2 more of these, use --output=json"} {
 		transactions := once(func(v *lag.View) {
@@ -597,8 +600,8 @@ func TestCommandsOfManyEntries(t *testing.T) {
 	}
 }
 
-// Nothing that others have named or answered controls a terminal, and no name is
-// taken for an option.
+// Names and responses from the cluster cannot inject terminal escapes, and no
+// name is parsed as an option.
 func TestNamesThatDoNotPrint(t *testing.T) {
 	const red = "\x1b[31mred"
 	for what, s := range map[string]scene{
@@ -640,7 +643,7 @@ func TestNamesThatDoNotPrint(t *testing.T) {
 	}
 }
 
-// Reports show the classifier's state, whether they run once or for ever.
+// One-shot and continuous reports both show the classifier's state.
 func TestReportsAgreeWithTheClassifier(t *testing.T) {
 	for _, state := range lag.GroupStates() {
 		for _, unending := range []bool{false, true} {
@@ -683,7 +686,7 @@ func TestOrderOfOngoingTransactions(t *testing.T) {
 	}
 }
 
-// What is not read is waited for from when it began to lack, and not for ever.
+// The wait for missing data starts when it first goes missing, and is bounded.
 func TestPatienceWithWhatLacks(t *testing.T) {
 	for name, lack := range map[string]func(*lag.View){
 		"a broker":    func(v *lag.View) { v.Missed = []lag.Miss{{Kind: lag.MissUnreachable, Subject: "broker 2", Count: 1}} },
@@ -720,7 +723,7 @@ func TestReportsAgain(t *testing.T) {
 	}
 }
 
-// The JSON form, of a report that has one of everything.
+// The JSON encoding of a report with every field set.
 func TestJSON(t *testing.T) {
 	var b bytes.Buffer
 	if err := everythingAtOnce().watch().Report().JSON(&b); err != nil {

@@ -19,7 +19,8 @@ var update = flag.Bool("update", false, "write the golden texts anew")
 // noon is when the last sweep of a scene ended.
 var noon = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 
-// scene is what some sweeps saw. Its views are made before the report is.
+// scene holds the observations of several sweeps. Its views are built before
+// the report.
 type scene struct {
 	options  Options
 	sweeps   []time.Duration // before noon
@@ -33,7 +34,7 @@ func once(change func(v *lag.View)) scene {
 	return scene{sweeps: []time.Duration{0}, change: func(v *lag.View, _ int) { change(v) }}
 }
 
-// over is a scene of two sweeps, some time apart, that saw the same.
+// over is a scene of two identical sweeps, some time apart.
 func over(d time.Duration, change func(v *lag.View)) scene {
 	return scene{sweeps: []time.Duration{d, 0}, change: func(v *lag.View, _ int) { change(v) }}
 }
@@ -50,7 +51,7 @@ func (s scene) audited(a *lag.Audit) scene {
 	return s
 }
 
-// watch plays a scene.
+// watch runs a scene.
 func (s scene) watch() *Watch {
 	o := s.options
 	o.Bootstrap, o.Principal = "kafka-1:9092,kafka-2:9092", func() string { return "User:exporter" }
@@ -96,7 +97,7 @@ func setTimes(v *lag.View, watched time.Duration) {
 	}
 }
 
-// aView is a view of a cluster on which all is well.
+// aView returns a view of a healthy cluster.
 func aView(at time.Time) *lag.View {
 	v := &lag.View{Started: at, Ended: at, Period: 2 * time.Second, Cluster: lag.Known(lag.Cluster{
 		ID: "4L6g3nShT-eMCtK--X86sw", Controller: 1,
@@ -122,7 +123,7 @@ func partition(v *lag.View, topic string, number int) *lag.PartitionView {
 	return &v.Topics[i].Partitions[number]
 }
 
-// held has a transaction hold a partition since offset 9123.
+// held blocks a partition with a transaction at offset 9123.
 func held(v *lag.View, topic string, number int, b lag.Blocker) *lag.PartitionView {
 	p := partition(v, topic, number)
 	p.LastStable, p.Below, p.StalledFor = lag.Known[lag.Offset](9123), true, 2*time.Second
@@ -139,8 +140,8 @@ func blocker(verdict lag.Verdict, state lag.TransactionState, age time.Duration)
 	}
 }
 
-// group adds a group with one member that has committed an offset of a
-// partition; the row's lags follow from the partition.
+// group adds a group with one member and a committed offset on a partition. The
+// lags are derived from the partition.
 func group(v *lag.View, name, topic string, number int, committed lag.Offset, state lag.GroupState) *lag.GroupPartitionView {
 	p := partition(v, topic, number)
 	lso, _ := p.LastStable.Get()
@@ -169,8 +170,8 @@ func group(v *lag.View, name, topic string, number int, committed lag.Offset, st
 	return &t.Partitions[len(t.Partitions)-1]
 }
 
-// report is what a scene gives: text, exit code, and what another sweep could
-// settle.
+// report returns a scene's text, its exit code and the questions that another
+// sweep could settle.
 func (s scene) report() string {
 	w := s.watch()
 	var b bytes.Buffer
