@@ -18,10 +18,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// settings that make every kind of rule.
+// settings enable every kind of rule.
 var everyKind = story{settings: []string{"CLUSTER=blue", "ALERTS_GROUP_LAG=billing-.* 10 1m,.* 1000 10m"}}
 
-// allAlerts are the alerts of every kind, for all clusters and for one.
+// allAlerts returns every kind of alert, with and without a cluster filter.
 func allAlerts(t *testing.T) []Alert {
 	t.Helper()
 	c := everyKind.config(t)
@@ -47,7 +47,7 @@ func (a *Alert) conditions() string {
 	return all
 }
 
-// queries are all queries of an alert: its condition, and those in annotations.
+// queries returns an alert's condition and the queries in its annotations.
 func (a *Alert) queries() []string {
 	queries := []string{a.conditions()}
 	for _, text := range a.Annotations() {
@@ -63,8 +63,8 @@ var (
 	matched  = regexp.MustCompile(`([a-z_]+)(=~|=|!~|!=)("(?:[^"\\]|\\.)*")`)
 )
 
-// Queries name metrics of the catalogue, by labels that these have, and by
-// values that those take: any other condition would be silent for ever.
+// Queries use only metrics, labels and label values from the catalogue. Any
+// other condition would never fire.
 func TestQueriesAreOfTheCatalogue(t *testing.T) {
 	declared := make(map[string]metrics.Metric)
 	for _, m := range metrics.Catalogue() {
@@ -129,9 +129,9 @@ func textsOf[S ~string](values []S) []string {
 	return texts
 }
 
-// With a cluster in the configuration, every condition is about that one. A
-// metric of the process has no cluster, and is asked for only beside one that
-// has, of the same target.
+// With a configured cluster, every condition selects that cluster. Process
+// metrics have no cluster label, so they must be joined with a cluster metric
+// of the same target.
 func TestRulesOfOneCluster(t *testing.T) {
 	c := everyKind.config(t)
 	ofProcess := make(map[string]bool)
@@ -158,9 +158,8 @@ func TestRulesOfOneCluster(t *testing.T) {
 	}
 }
 
-// Every condition that rests on what an exporter says of Kafka asks whether its
-// sweeps are recent, beside each metric. What Prometheus remembers of a time
-// ago, and what only takes something out, need not.
+// Every Kafka metric in a condition is paired with a check that sweeps are
+// recent. Historical samples and exclusions are exempt.
 func TestConditionsDemandFreshness(t *testing.T) {
 	for _, a := range allAlerts(t) {
 		if !strings.HasPrefix(a.Name, "Kafka") {
@@ -184,7 +183,7 @@ func TestConditionsDemandFreshness(t *testing.T) {
 	}
 }
 
-// Each alert says what it is about, what to do, and has its runbook.
+// Each alert has a summary, a next step and a runbook.
 func TestAlertsAreComplete(t *testing.T) {
 	c := everyKind.config(t)
 	for _, a := range allAlerts(t) {
@@ -209,7 +208,7 @@ func TestAlertsAreComplete(t *testing.T) {
 	}
 }
 
-// Each runbook that is linked is there, with all its parts, and no other.
+// Every linked runbook exists and has all sections. No runbook is unlinked.
 func TestRunbooks(t *testing.T) {
 	const folder = "../docs/runbooks"
 	linked := make(map[string]bool)
@@ -243,8 +242,8 @@ func TestRunbooks(t *testing.T) {
 	}
 }
 
-// The users' page holds the table of all alerts between two marks, with the
-// thresholds as they are without a configuration.
+// The documentation lists all alerts with their default thresholds between two
+// markers.
 func TestReferencePage(t *testing.T) {
 	const (
 		page  = "../docs/reference/alerts.md"
@@ -263,13 +262,12 @@ func TestReferencePage(t *testing.T) {
 	golden(t, page, before+begin+Reference(All("", defaults(t)))+end+after)
 }
 
-// The rules without a configuration, to be looked at and to be taken as they
-// are.
+// The checked-in rules match the default configuration.
 func TestRulesFile(t *testing.T) {
 	golden(t, "../deploy/prometheus/lso-exporter.rules.yml", string(PrometheusRules(All("", defaults(t)))))
 }
 
-// Alert names on pages for users are those of alerts.
+// Every alert name in the documentation exists.
 func TestAlertsThatPagesName(t *testing.T) {
 	known := make(map[string]bool)
 	for _, a := range allAlerts(t) {
@@ -305,11 +303,10 @@ func TestAlertsThatPagesName(t *testing.T) {
 	}
 }
 
-// alertName matches what is written like the name of an alert, or like names
-// that begin in the same way.
+// alertName matches an alert name or a prefix of alert names.
 var alertName = regexp.MustCompile(`\b(?:Kafka(?:LSO|Transactions?|Producers|Group)|LSOExporter)(?:[A-Z][A-Za-z]*\b)?(?:\.\*)?`)
 
-// defaults are the thresholds without a configuration.
+// defaults are the default thresholds.
 func defaults(t *testing.T) config.Alerts {
 	t.Helper()
 	loaded, err := config.Load(config.Sources{})
@@ -323,8 +320,8 @@ func defaults(t *testing.T) config.Alerts {
 	return c.Alerts
 }
 
-// An alert that silences another goes on for longer: else the consequence would be
-// told when both end, and the cause is found to have ended first.
+// An inhibiting alert must outlast the alerts it inhibits. Otherwise the cause
+// could resolve first and the consequence would send a notification.
 func TestCausesOutlastConsequences(t *testing.T) {
 	content, err := os.ReadFile("../docs/alertmanager.yml")
 	if err != nil {

@@ -36,7 +36,7 @@ func golden(t *testing.T, file, got string) {
 	}
 }
 
-// told are stories at whose end alerts are read.
+// told lists the scenarios whose final alerts are rendered.
 var told = []story{
 	{name: "a missing shard", minutes: 8, exporters: []*exporter{shardOf("0", "2", always), shardOf("1", "2", between(0, 2))}},
 	{name: "a sidecar without a valid configuration", minutes: 8, exporters: withRejectedSidecar()},
@@ -138,13 +138,13 @@ var told = []story{
 	},
 }
 
-// The alerts of promtool's complaint about alerts that it did not expect.
+// Matches the alerts that promtool reports as unexpected.
 var (
 	gotAlert    = regexp.MustCompile(`Labels:(\{.*\})\s*\n\s*Annotations:(\{.*\})`)
 	quotedLabel = regexp.MustCompile(`([a-z_]+)=("(?:[^"\\]|\\.)*")`)
 )
 
-// What alerts say, for every one of them; in testdata as people get it.
+// The annotations of every alert match the rendered text in testdata.
 func TestAnnotations(t *testing.T) {
 	tool := promtool(t)
 	var page strings.Builder

@@ -11,8 +11,9 @@ func application(commits, aborts, timeouts, takeovers course) *cluster {
 	}}
 }
 
-// sink is a cluster whose partition is held from minute 2 on by a transaction with a
-// timeout of 15 minutes. An application usually holds it for some minutes.
+// sink is a cluster whose partition is blocked from minute 2 by a transaction
+// with a 15-minute timeout. The application's transactions usually take a few
+// minutes.
 func sink(application string, usual float64) *cluster {
 	c := clusterOf(blue, []partition{pinned(15, &blocker{id: "billing-0-7", verdict: "ongoing", began: 2, timeout: 15})})
 	c.extra = []extra{{"kafka_partition_usual_transaction_seconds", []string{"topic", "orders", "partition", "0", "application", application}, steady(usual * 60)}}

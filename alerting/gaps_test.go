@@ -22,7 +22,8 @@ func stateUntil(first string, minute float64, then string) func(float64) string 
 	}
 }
 
-// gapStories cover missing data and what Prometheus remembers for the exporter.
+// gapStories cover missing data and the history that Prometheus keeps for the
+// exporter.
 var gapStories = []story{
 	{
 		name: "gaps do not delay alerts about groups", minutes: 12,

@@ -17,9 +17,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// A story is how a cluster and its exporters fare, and which alerts fire when.
-// Every alert is checked at every whole minute: one that is not among those
-// that fire must be silent.
+// A story is a scenario: a cluster, its exporters and the expected alerts.
+// Every alert is checked each minute, and unlisted alerts must not fire.
 type story struct {
 	name      string
 	minutes   int
@@ -52,7 +51,7 @@ func (s *story) config(t *testing.T) config.Config {
 	return c
 }
 
-// The file of tests that promtool reads.
+// The promtool test file format.
 type (
 	testFile struct {
 		RuleFiles          []string   `yaml:"rule_files"`
@@ -79,8 +78,8 @@ type (
 	}
 )
 
-// write makes a folder in which promtool can judge a story, and returns the file
-// of tests in it. Annotations are left out: they are judged elsewhere.
+// write creates a directory with a promtool test for the scenario and returns
+// the test file. Annotations are omitted, because another test checks them.
 func (s *story) write(t *testing.T, folder string) string {
 	t.Helper()
 	c := s.config(t)
@@ -115,7 +114,7 @@ func (s *story) write(t *testing.T, folder string) string {
 	return s.writeFiles(t, folder, groups, alerts)
 }
 
-// writeFiles writes rules, and the file of tests that it returns.
+// writeFiles writes the rules and the test file, and returns the test file.
 func (s *story) writeFiles(t *testing.T, folder string, groups []Group, alerts []alertTest) string {
 	t.Helper()
 	world := watch(s.exporters, s.minutes)
@@ -124,7 +123,8 @@ func (s *story) writeFiles(t *testing.T, folder string, groups []Group, alerts [
 	for _, series := range slices.Sorted(maps.Keys(world.series)) {
 		test.Series = append(test.Series, inputSeries{series, values(world.series[series])})
 	}
-	// Stories are exact to the minute, so the group with the shared records goes first.
+	// Scenarios are exact to the minute, so the group with the shared recording
+	// rules goes first.
 	order := []string{groups[len(groups)-1].Name}
 	for _, g := range groups[:len(groups)-1] {
 		order = append(order, g.Name)
@@ -142,7 +142,7 @@ func (s *story) writeFiles(t *testing.T, folder string, groups []Group, alerts [
 	return file
 }
 
-// promtool is the path of Prometheus' own judge of rules.
+// promtool returns the path of the promtool binary.
 func promtool(t *testing.T) string {
 	t.Helper()
 	path, err := exec.LookPath("promtool")
@@ -152,7 +152,7 @@ func promtool(t *testing.T) string {
 	return path
 }
 
-// promtool evaluates every story and compares the alerts that fire.
+// promtool evaluates every scenario and compares the firing alerts.
 func TestStories(t *testing.T) {
 	if os.Getenv("LSO_PROMETHEUS") == "" {
 		t.Skip("not run: use make alerts")
@@ -190,8 +190,7 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// Each alert fires in some story, so that none is silent because it cannot
-// fire.
+// Each alert fires in some scenario, which proves that it can fire.
 func TestEveryAlertFires(t *testing.T) {
 	fires := make(map[string]bool)
 	for _, s := range stories {
@@ -208,8 +207,8 @@ func TestEveryAlertFires(t *testing.T) {
 	}
 }
 
-// Rules in either form are read by promtool without a word; the resource's
-// specification is a file of rules.
+// promtool accepts both formats without warnings. The PrometheusRule spec is a
+// valid rule file.
 func TestRulesParse(t *testing.T) {
 	tool := promtool(t)
 	folder := t.TempDir()
@@ -254,8 +253,8 @@ func TestRulesParse(t *testing.T) {
 	}
 }
 
-// The example for Alertmanager can be loaded, and sends each alert to somebody,
-// by its severity.
+// The Alertmanager example loads and routes each alert to a receiver by
+// severity.
 func TestAlertmanagerExample(t *testing.T) {
 	tool, err := exec.LookPath("amtool")
 	if err != nil {

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// The clusters of most stories, and what they are about.
+// The clusters and label sets that most scenarios use.
 const (
 	blue  = "blue"
 	green = "green"
 )
 
-// of is the labels of an alert in the cluster blue.
+// of returns the labels of an alert in cluster blue.
 func of(pairs ...string) map[string]string {
 	l := map[string]string{"cluster": blue}
 	for i := 0; i < len(pairs); i += 2 {
@@ -32,22 +32,22 @@ var (
 	exporterA = func() map[string]string { return of("job", "lso-exporter", "instance", "a:10308") }
 )
 
-// watched is one exporter on a cluster.
+// watched returns one exporter that monitors a cluster.
 func watched(c *cluster) *exporter { return &exporter{of: c, instance: "a:10308"} }
 
 func clusterOf(name string, partitions []partition, groups ...group) *cluster {
 	return &cluster{name: name, partitions: partitions, groups: groups}
 }
 
-// completingFrom is a decided transaction that is not completed, as censuses of
-// one a minute see it from a minute on; below 0 before.
+// completingFrom returns the age of a transaction that is stuck completing from
+// the given minute, as seen by one ID count per minute. It is negative before
+// that minute.
 func completingFrom(minute float64) course {
 	return steady(-1).until(minute, func(m float64) float64 { return math.Floor(m-minute) * 60 })
 }
 
-// pinned is a partition whose last stable offset stands still from minute 2 on
-// for so long, while records go on to be written, and is stable before and
-// after.
+// pinned is a partition whose LSO stalls at minute 2 for the given time while
+// writes continue. Before and after, the LSO equals the HWM.
 func pinned(minutes float64, holder *blocker) partition {
 	hwm := growing(1000, 100)
 	end := 2 + minutes
@@ -65,9 +65,8 @@ func pinned(minutes float64, holder *blocker) partition {
 
 func ongoing() *blocker { return &blocker{id: "billing-7", verdict: "ongoing", began: 2} }
 
-// busy is a partition with transactions that follow each other closely, each a
-// little over a minute long: the last stable offset is always below the high
-// watermark, and always moves.
+// busy is a partition with back-to-back transactions of just over a minute
+// each. The LSO is always below the HWM and keeps advancing.
 func busy(number int) partition {
 	step := func(m float64) float64 { return math.Floor(m/1.25) * 1000 }
 	return partition{
@@ -79,7 +78,7 @@ func busy(number int) partition {
 	}
 }
 
-// idle is a partition to which nothing is written.
+// idle is a partition without writes.
 func idle(topic string, number int) partition {
 	return partition{topic: topic, number: number, lso: steady(20), hwm: steady(20)}
 }
@@ -91,9 +90,9 @@ func reading(name, topic string) group {
 	}}
 }
 
-// markers are the rows of partitions that end in a marker, of which a consumer
-// that commits "last record + 1" is one short for ever. Where nobody could look
-// whether it is one, its age grows.
+// markers are group rows for partitions that end in a transaction marker. A
+// consumer that commits "last record + 1" keeps a lag of 1 there. If the marker
+// cannot be fetched, the time lag grows.
 func markers(n int, readable course) []row {
 	rows := make([]row, n)
 	for i := range rows {
@@ -746,7 +745,7 @@ var basicStories = []story{
 		},
 	},
 
-	// Logins and TLS.
+	// Authentication and TLS.
 	{
 		name: "an exporter whose password has changed", minutes: 30,
 		exporters: []*exporter{refused("authentication", between(2, 21))},
@@ -929,15 +928,15 @@ var basicStories = []story{
 	},
 }
 
-// refused is an exporter to which, at times, a broker gives no secured
-// connection.
+// refused is an exporter whose TLS or SASL handshake with a broker fails at the
+// given times.
 func refused(kind string, when present) *exporter {
 	e := watched(clusterOf(blue, []partition{busy(0)}))
 	e.incomplete, e.kind = when, kind
 	return e
 }
 
-// misread is an exporter whose configuration is bad at times.
+// misread is an exporter whose configuration is invalid at the given times.
 func misread(name, instance string, when present) *exporter {
 	return &exporter{of: clusterOf(name, []partition{busy(0)}), instance: instance, misread: when}
 }

@@ -13,20 +13,20 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// ticksPerMinute is how often exporters sweep and are scraped in a story.
+// ticksPerMinute is the sweep and scrape rate in a scenario.
 const ticksPerMinute = 4
 
-// A course is how a value goes, by minutes since the story's beginning.
+// A course is a value as a function of minutes since the scenario started.
 type course func(minute float64) float64
 
 func steady(value float64) course { return func(float64) float64 { return value } }
 
-// growing grows by so much a minute.
+// growing increases at a constant rate per minute.
 func growing(first, perMinute float64) course {
 	return func(m float64) float64 { return math.Floor(first + perMinute*m) }
 }
 
-// until goes one way until a minute, then another.
+// until switches from one course to another at the given minute.
 func (c course) until(minute float64, then course) course {
 	return func(m float64) float64 {
 		if m < minute {
@@ -36,38 +36,36 @@ func (c course) until(minute float64, then course) course {
 	}
 }
 
-// present reports whether something is there at a minute.
+// present reports whether something exists at a minute.
 type present func(minute float64) bool
 
 func always(float64) bool { return true }
 func never(float64) bool  { return false }
 
-// between is there from one minute to just before another.
+// between is present from the first minute up to, but excluding, the second.
 func between(from, to float64) present { return func(m float64) bool { return m >= from && m < to } }
 
 func from(minute float64) present { return func(m float64) bool { return m >= minute } }
 
 func (p present) not() present { return func(m float64) bool { return !p(m) } }
 
-// A blocker is what an exporter finds out about the transaction that holds a
-// partition.
+// A blocker is the lookup result for the transaction that blocks a partition.
 type blocker struct {
 	id, verdict, reason, source string
 	began                       float64 // minute
 	timeout                     float64 // minutes; 0 for unknown
 }
 
-// A partition is how the offsets of one go.
+// A partition describes a partition's offsets over time.
 type partition struct {
 	topic    string
 	number   int
 	lso, hwm course
-	// blocker is who holds it, when somebody looks; nil for nobody known.
+	// blocker is the lookup result, or nil if unknown.
 	blocker func(minute float64) *blocker
 }
 
-// A row is what there is to be seen of a group on a partition. What is nil is
-// not shown.
+// A row holds a group's values on a partition. Nil values are not exported.
 type row struct {
 	partition                   int
 	committed, lag              course
@@ -75,7 +73,7 @@ type row struct {
 	unassigned, blocked, pended present // the last two for as long as they last
 }
 
-// A group is what there is to be seen of a group on a topic.
+// A group holds a group's values on a topic.
 type group struct {
 	name, topic string
 	members     course
@@ -85,13 +83,14 @@ type group struct {
 
 func inState(state string) func(float64) string { return func(float64) string { return state } }
 
-// A cluster is what exporters watch.
+// A cluster is the state that exporters monitor.
 type cluster struct {
 	name       string
 	partitions []partition
 	groups     []group
-	// completing is for how many seconds the oldest decided transaction of broker
-	// 2 has been seen not to be completed, below 0 for none; nil for none ever.
+	// completing is how many seconds the oldest completing transaction of
+	// broker 2 has been observed. It is negative while there is none, and nil
+	// if there never is one.
 	completing course
 	extra      []extra
 }
@@ -103,26 +102,26 @@ type extra struct {
 	value  course
 }
 
-// reloadSuccessful is the one metric of stories that has no cluster's name.
+// reloadSuccessful is the only metric in scenarios without a cluster label.
 const reloadSuccessful = "lso_exporter_config_last_reload_successful"
 
 // An exporter is one process that watches a cluster.
 type exporter struct {
 	of       *cluster
 	instance string
-	// up is when it can be scraped, frozen when it shows what it last showed;
-	// nil for always and never.
+	// up is when the exporter can be scraped (nil: always). frozen is when it
+	// repeats its last values (nil: never).
 	up, frozen present
-	// starts are the minutes in which it has forgotten everything.
+	// starts are the minutes at which it restarts and loses its state.
 	starts []float64
-	// without are the prefixes of metrics that it does not show.
+	// without lists the prefixes of metrics that it does not export.
 	without []string
-	// incomplete is when its sweeps miss something, of the kind.
+	// incomplete is when its sweeps have collection errors of the given kind.
 	incomplete present
 	kind       string
-	// sweepless is one whose first sweep does not end.
+	// sweepless means that the first sweep never completes.
 	sweepless bool
-	// misread is when the configuration that it read last is bad; nil for never.
+	// misread is when the last configuration it loaded is invalid (nil: never).
 	misread present
 	// selectsNo is the section of its configuration that selects nothing.
 	selectsNo string
@@ -135,19 +134,19 @@ type exporter struct {
 	errors float64
 }
 
-// memory is what an exporter knows of a partition's last stable offset.
+// memory is an exporter's state for a partition's LSO.
 type memory struct {
 	lso   float64
 	since float64 // NaN while it does not stand still
 }
 
-// A world is the series that Prometheus scrapes in a story.
+// A world holds the series that Prometheus scrapes in a scenario.
 type world struct {
 	ticks  int
 	series map[string][]float64 // NaN where there is no sample
 }
 
-// watch scrapes exporters for so many minutes.
+// watch scrapes exporters for the given number of minutes.
 func watch(exporters []*exporter, minutes int) *world {
 	w := &world{ticks: minutes*ticksPerMinute + 1, series: make(map[string][]float64)}
 	for _, e := range exporters {
@@ -205,12 +204,12 @@ func (e *exporter) forget() {
 	e.held, e.since, e.errors = make(map[string]memory), make(map[string]float64), 0
 }
 
-// target is the labels that Prometheus adds to what it scrapes.
+// target returns the target labels that Prometheus adds.
 func (e *exporter) target() map[string]string {
 	return map[string]string{"job": "lso-exporter", "instance": e.instance}
 }
 
-// page is what Prometheus scrapes after a sweep.
+// page returns the scrape response after a sweep.
 func (e *exporter) page(m float64) map[string]float64 {
 	page := make(map[string]float64)
 	add := func(value float64, name string, pairs ...string) {
@@ -364,8 +363,8 @@ func (e *exporter) group(m float64, g group, add func(float64, string, ...string
 	}
 }
 
-// values writes a series as promtool reads it. A sample that does not come any
-// more is stale, as Prometheus finds it.
+// values formats a series for promtool. A sample that disappears is marked
+// stale, as in Prometheus.
 func values(series []float64) string {
 	var words []string
 	for i := 0; i < len(series); {
@@ -393,8 +392,8 @@ func values(series []float64) string {
 
 func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
-// check holds the series to the catalogue: what no exporter shows proves
-// nothing about rules.
+// check validates the series against the catalogue. Series that no exporter
+// emits prove nothing about the rules.
 func (w *world) check(t *testing.T) {
 	t.Helper()
 	declared := make(map[string][]string)
