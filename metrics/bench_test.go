@@ -11,8 +11,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// aLargeView has 100 topics and 5,000 groups: 20,000 partitions, and as many
-// commits.
+// aLargeView has 100 topics, 5,000 groups, 20,000 partitions and 20,000
+// committed offsets.
 func aLargeView() *lag.View {
 	view := &lag.View{Ended: sweepEnd, Period: 10 * time.Second}
 	for i := range 100 {
@@ -43,7 +43,7 @@ func aLargeView() *lag.View {
 	return view
 }
 
-// discard is a response that goes nowhere.
+// discard is a response writer that drops its output.
 type discard struct{ header http.Header }
 
 func (d discard) Header() http.Header         { return d.header }
@@ -57,7 +57,7 @@ func scrapeRequest() *http.Request {
 	return r
 }
 
-// A scrape of a large cluster: what Prometheus costs every scrape_interval.
+// Measures one scrape of a large cluster, the cost of every scrape_interval.
 func BenchmarkScrape(b *testing.B) {
 	for name, view := range map[string]*lag.View{"20000 partitions, 5000 groups": aLargeView(), "4 partitions, 3 groups": aView()} {
 		b.Run(name, func(b *testing.B) {
@@ -73,8 +73,8 @@ func BenchmarkScrape(b *testing.B) {
 	}
 }
 
-// A view of a large cluster, published and encoded in one form: what a sweep
-// costs here.
+// Measures publishing a large view and encoding it in one format, the cost of
+// every sweep.
 func BenchmarkPublish(b *testing.B) {
 	view := aLargeView()
 	e := at(0, Options{})

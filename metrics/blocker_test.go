@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// blocked returns a view of one topic whose partitions are held by the given
+// blocked returns a view of one topic whose partitions are blocked by the given
 // transactions.
 func blocked(blockers ...*lag.Blocker) *lag.View {
 	partitions := make([]lag.PartitionView, len(blockers))
@@ -24,7 +24,8 @@ func blocked(blockers ...*lag.Blocker) *lag.View {
 	}
 }
 
-// samplesOf keeps the samples of a page about blocking transactions.
+// samplesOf filters a scrape response to the samples about blocking
+// transactions.
 func samplesOf(page string) string {
 	var kept []string
 	for line := range strings.Lines(page) {
@@ -79,8 +80,8 @@ kafka_partition_open_transactions{partition="0",topic="orders"} 4
 	}
 }
 
-// The series with transactional ids are cut, those held the longest are kept,
-// and what is cut is counted once for each view.
+// Series with transactional IDs are capped. The longest-blocked partitions are
+// kept, and dropped series are counted once per view.
 func TestBlockingTransactionsAreCut(t *testing.T) {
 	const beyond = 7
 	var blockers []*lag.Blocker

@@ -17,7 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// The users' page holds the catalogue between two marks, and nothing but it.
+// The documentation contains exactly the catalogue between two markers.
 func TestReferencePage(t *testing.T) {
 	const (
 		page  = "../docs/reference/metrics.md"
@@ -59,8 +59,8 @@ func viewWithRareValues() *lag.View {
 	return v
 }
 
-// Every metric that is declared can be shown, and every metric that is shown is
-// declared, with the labels, type and help of its declaration.
+// Every declared metric can be exported. Every exported metric matches its
+// declared labels, type and help.
 func TestCatalogueIsWhatPagesShow(t *testing.T) {
 	e := at(0, Options{Cluster: "blue", KafkaExporter: true})
 	e.Self.Request("Metadata", 1, time.Millisecond, "")
@@ -133,7 +133,7 @@ func TestCatalogueIsConsistent(t *testing.T) {
 	}
 }
 
-// Each kind of miss that package lag declares has a series from the start.
+// Each kind of collection error in package lag has a series from startup.
 func TestEveryKindOfMissHasASeries(t *testing.T) {
 	files, err := filepath.Glob("../lag/*.go")
 	if err != nil {

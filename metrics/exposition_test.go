@@ -48,13 +48,14 @@ func golden(t *testing.T, file, got string) {
 	}
 }
 
-// at returns an exposition whose clock stands that long after sweepEnd.
+// at returns an exposition whose clock is fixed at the given time after
+// sweepEnd.
 func at(age time.Duration, options Options) *Exposition {
 	options.Now = func() time.Time { return sweepEnd.Add(age) }
 	return NewExposition(options)
 }
 
-// scrape asks for a page with the given Accept and Accept-Encoding.
+// scrape sends a request with the given Accept and Accept-Encoding headers.
 func scrape(t *testing.T, h http.Handler, target, accept, encoding string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodGet, target, nil)
@@ -73,7 +74,7 @@ func text(t *testing.T, h http.Handler) string {
 	return scrape(t, h, "/metrics", "text/plain", "").Body.String()
 }
 
-// ofKafka keeps the lines about Kafka's metrics.
+// ofKafka keeps the lines of Kafka metrics.
 func ofKafka(page string) string {
 	var kept []string
 	for line := range strings.Lines(page) {
@@ -122,8 +123,8 @@ func TestLint(t *testing.T) {
 	}
 }
 
-// Every form that is put together from kept bytes is, after decompression, the
-// same text as promhttp makes of the families.
+// Every encoding built from cached bytes decompresses to the same text that
+// promhttp produces.
 func TestFormsAgreeWithPromhttp(t *testing.T) {
 	formats := []string{
 		"text/plain",
@@ -175,8 +176,8 @@ func TestFormsAgreeWithPromhttp(t *testing.T) {
 
 func squeeze(b []byte) string { return strings.Join(strings.Fields(string(b)), "") }
 
-// gunzip decodes a body that must be one gzip member, which is all that some
-// clients read.
+// gunzip decodes a body that must be a single gzip member, because some clients
+// read only one.
 func gunzip(t *testing.T, b []byte) []byte {
 	t.Helper()
 	source := bytes.NewReader(b)
@@ -209,8 +210,8 @@ func TestMetricsByName(t *testing.T) {
 	}
 }
 
-// A view is served until no sweep has ended for three periods; after that only
-// the exporter's own metrics are.
+// A view is served for three periods after the last sweep. After that, only the
+// exporter's own metrics are served.
 func TestExpiry(t *testing.T) {
 	ended := fmt.Sprintf("lso_exporter_last_sweep_timestamp_seconds %v\n", float64(sweepEnd.Unix()))
 	for age, partitions := range map[time.Duration]int{0: 4, 30 * time.Second: 4, 30*time.Second + 1: 0, time.Hour: 0} {
@@ -228,8 +229,8 @@ func TestExpiry(t *testing.T) {
 	}
 }
 
-// A sweep that read nothing is published too: what was there before is unknown
-// now, and gone.
+// An empty sweep is published too. Earlier values are now unknown, so their
+// series disappear.
 func TestFailedSweepShowsNothing(t *testing.T) {
 	e := at(0, Options{})
 	e.Publish(aView())
@@ -329,7 +330,7 @@ func TestGranularity(t *testing.T) {
 	}
 }
 
-// The metrics of a collector that is switched off are left out, and no others.
+// Disabling a collector removes its metrics and no others.
 func TestWithoutCollectors(t *testing.T) {
 	all := at(0, Options{})
 	all.Publish(aView())
@@ -378,7 +379,7 @@ func TestOddNames(t *testing.T) {
 	}
 }
 
-// Names that no page can carry are altered, counted, and stay different.
+// Names that cannot be encoded are sanitized and counted, and stay distinct.
 func TestAlteredNames(t *testing.T) {
 	long := strings.Repeat("x", MaxLabelValue+1)
 	names := []string{
@@ -408,14 +409,14 @@ func TestAlteredNames(t *testing.T) {
 			}
 		}
 	}
-	// Only a\uFFFDb is shown as it is.
+	// Only a\uFFFDb is exported unchanged.
 	want := fmt.Sprintf("lso_exporter_altered_label_values{label=\"group\"} %d\n", len(names)-1)
 	if page := text(t, e); !strings.Contains(page, want) {
 		t.Errorf("no %s", want)
 	}
 }
 
-// viewOfGroups is a view of groups without anything, which are in order.
+// viewOfGroups returns a view of empty, sorted groups.
 func viewOfGroups(names []string) *lag.View {
 	view := &lag.View{Ended: sweepEnd, Period: time.Second}
 	for _, name := range names {
@@ -424,7 +425,7 @@ func viewOfGroups(names []string) *lag.View {
 	return view
 }
 
-// groupsOn lists the groups on a page, in its order.
+// groupsOn lists the groups in a scrape response, in order.
 func groupsOn(t *testing.T, e *Exposition, accept string) []string {
 	t.Helper()
 	w := scrape(t, e, "/metrics", accept, "gzip")
@@ -446,7 +447,7 @@ func groupsOn(t *testing.T, e *Exposition, accept string) []string {
 	}
 }
 
-// Whatever the names, no two have one label value.
+// Distinct names never map to the same label value.
 func TestLabelValuesAreUnique(t *testing.T) {
 	const seed = 7
 	random := rand.New(rand.NewPCG(seed, seed))
@@ -472,7 +473,7 @@ func TestLabelValuesAreUnique(t *testing.T) {
 	}
 }
 
-// A view that holds a thing twice is a broken invariant, whatever the thing.
+// Any duplicate in a view violates an invariant.
 func TestThingsThatStandTwice(t *testing.T) {
 	for name, breakIt := range map[string]func(*lag.View){
 		"brokers": func(v *lag.View) {
@@ -521,7 +522,7 @@ func TestExpiredViewIsNoSuccess(t *testing.T) {
 	}
 }
 
-// Views may be published while pages are served.
+// Views may be published while scrapes are served.
 func TestPublishWhileServing(t *testing.T) {
 	e := at(0, Options{})
 	e.Publish(aView())

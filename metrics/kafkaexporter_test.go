@@ -21,9 +21,9 @@ func kafkaExporterPage(page string) string {
 	return kept.String()
 }
 
-// aViewForKafkaExporter has a partition whose leader is not the preferred one, one
-// without a leader, a commit that was overtaken by retention, and one that was
-// not told.
+// aViewForKafkaExporter has a partition with a non-preferred leader, a
+// leaderless partition, a committed offset below the log start and an unknown
+// committed offset.
 func aViewForKafkaExporter() *lag.View {
 	return &lag.View{
 		Ended: sweepEnd, Period: 10 * time.Second,
@@ -89,7 +89,7 @@ kafka_topic_partitions{topic="orders"} 3
 	}
 }
 
-// Only who asks gets them, and what is switched off stays off.
+// The compatibility metrics are opt-in, and disabled collectors stay disabled.
 func TestKafkaExporterIsOptIn(t *testing.T) {
 	for _, c := range []struct {
 		options Options

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// A page in OpenMetrics names each metric once, with all of its samples below
-// the name, and ends as it must.
+// An OpenMetrics response declares each metric once, keeps its samples together
+// and ends with the EOF marker.
 func TestOpenMetricsPage(t *testing.T) {
 	e := at(0, Options{Process: Process()})
 	e.Publish(aView())
@@ -19,7 +19,7 @@ func TestOpenMetricsPage(t *testing.T) {
 	if !ended {
 		t.Error("the page does not end with # EOF")
 	}
-	// The endings that a sample may have beyond its metric's name.
+	// The suffixes that a sample name may add to its metric name.
 	endings := map[string][]string{
 		"gauge": {""}, "counter": {"_total", "_created"}, "unknown": {""},
 		"histogram": {"_bucket", "_count", "_sum", "_created"}, "summary": {"", "_count", "_sum", "_created"},

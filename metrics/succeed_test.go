@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// An exposition that takes the place of another one goes on counting, and shows
-// the last view in its own way.
+// A reconfigured exposition keeps its counters and renders the last view with
+// the new options.
 func TestSucceed(t *testing.T) {
 	before := at(0, Options{})
 	before.Publish(aView())
@@ -35,7 +35,7 @@ func TestSucceed(t *testing.T) {
 		}
 	}
 
-	// Series with another label are others.
+	// A different label starts new series.
 	blue := after.Succeed(Options{Cluster: "blue", Now: before.options.Now})
 	if page := text(t, blue); !strings.Contains(page, `lso_exporter_sweeps_total{cluster="blue",result="complete"} 0`) ||
 		!strings.Contains(page, "\nkafka_partition_high_watermark{cluster=\"blue\",") {
@@ -47,7 +47,7 @@ func TestSucceed(t *testing.T) {
 	}
 }
 
-// What a view is cut by counts once, though it is shown again.
+// Dropped series are counted once, even if the view is rendered again.
 func TestSucceedDoesNotCountAgain(t *testing.T) {
 	const name = `lso_exporter_series_cut_total{metric="kafka_partition_blocking_transaction_info"} `
 	before := at(0, Options{})
@@ -82,7 +82,7 @@ func TestReloaded(t *testing.T) {
 	}
 }
 
-// timestamp is a time as pages show it.
+// timestamp formats a time as in a scrape response.
 func timestamp(at time.Time) string {
 	return strconv.FormatFloat(float64(at.UnixMilli())/1000, 'g', -1, 64)
 }

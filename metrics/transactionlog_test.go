@@ -7,8 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// The histograms of transactions have classic and native buckets, a view counts
-// once, and what it does not know is not counted.
+// Transaction histograms have classic and native buckets. Each view is counted
+// once, and unknown values are skipped.
 func TestTransactionHistograms(t *testing.T) {
 	e := NewExposition(Options{Now: func() time.Time { return sweepEnd }})
 	v := aView()

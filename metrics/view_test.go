@@ -16,9 +16,9 @@ func duration(seconds float64) lag.Optional[time.Duration] {
 	return lag.Known(time.Duration(seconds * float64(time.Second)))
 }
 
-// aView holds one thing of each kind: a healthy partition, one that is behind
-// an open transaction and not fully replicated, one without a leader, groups
-// with and without lag, and groups of which little is known.
+// aView has a healthy partition, a blocked and under-replicated partition, a
+// leaderless partition, groups with and without lag, and groups with missing
+// data.
 func aView() *lag.View {
 	return &lag.View{
 		Started: sweepEnd.Add(-100 * time.Millisecond), Ended: sweepEnd, Period: 10 * time.Second,
@@ -49,7 +49,8 @@ func aView() *lag.View {
 					},
 				},
 				{Number: 1, Leader: lag.NoBroker, Replicas: 2, InSync: 0},
-				// A broker that has no answer for the log end: that metric alone lacks.
+				// If a broker does not return the log end offset, only that
+				// metric is absent.
 				{
 					Number: 2, Leader: 2, Replicas: 2, InSync: 2,
 					LogStart: offset(0), LastStable: offset(20), HighWatermark: offset(20),
