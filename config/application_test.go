@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// The ready patterns take apart what clients make of the application's name.
+// The built-in patterns extract the application name from the IDs that clients
+// generate.
 func TestApplications(t *testing.T) {
 	all, err := parseApplications(defaultPatterns)
 	if err != nil {
@@ -41,8 +42,8 @@ func TestApplications(t *testing.T) {
 	}
 }
 
-// The first pattern that matches counts, and an own one can stand before the
-// ready ones.
+// The first matching pattern wins. A custom pattern can precede the built-in
+// ones.
 func TestOwnPatterns(t *testing.T) {
 	a, err := parseApplications([]string{`team-(\w+)-.*`, "spring"})
 	if err != nil {
@@ -55,7 +56,7 @@ func TestOwnPatterns(t *testing.T) {
 	}
 }
 
-// However unbounded the ids, the names are not.
+// The number of application names is bounded for any number of IDs.
 func TestApplicationsAreBounded(t *testing.T) {
 	a, err := parseApplications([]string{"(.*)"})
 	if err != nil {

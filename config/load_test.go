@@ -16,8 +16,8 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 )
 
-// inFile writes content to a file and makes its folder the working directory,
-// so that problems name it "exporter.yml".
+// inFile writes content to a file and changes to its directory, so that errors
+// refer to "exporter.yml".
 func inFile(t *testing.T, content string) string {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -27,7 +27,7 @@ func inFile(t *testing.T, content string) string {
 	return "exporter.yml"
 }
 
-// parsed gives the flags of a command line.
+// parsed returns the flags of a command line.
 func parsed(t *testing.T, args ...string) *Flags {
 	t.Helper()
 	app := kingpin.New("lso-exporter", "")
@@ -87,7 +87,7 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// Every setting, from every source, lands in its own field.
+// Every setting from every source is stored in its own field.
 func TestEverySettingFromEverySource(t *testing.T) {
 	values := map[string]struct{ text, yaml string }{
 		"cluster":                              {text: "blue"},
@@ -598,7 +598,7 @@ func TestProblems(t *testing.T) {
 			file: brokers + "---\ncluster: a\n",
 			want: []string{`exporter.yml:3: starts a second YAML document; remove the --- line`},
 		},
-		// What is no YAML, or more than keys and values.
+		// Invalid or unsupported YAML.
 		{
 			name: "a file that is one value",
 			file: "kafka-1:9092\n",
@@ -991,7 +991,7 @@ func TestUnreadableFile(t *testing.T) {
 	}
 }
 
-// What sets nothing is no mistake, but an editor's mark or a habit.
+// Content that sets nothing, such as editor markers, is not an error.
 func TestFilesThatSetNothing(t *testing.T) {
 	for name, content := range map[string]string{
 		"empty": "", "blank": "\n\n", "comments": "# a\n# b\n", "dashes": "---\n", "null": "~\n",
@@ -1016,7 +1016,7 @@ func TestFilesThatSetNothing(t *testing.T) {
 	}
 }
 
-// Who waits for a pipe into which nobody writes can be told to stop.
+// Reading from a pipe without a writer can be cancelled.
 func TestPipe(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := syscall.Mkfifo("pipe", 0o600); err != nil {
@@ -1043,8 +1043,7 @@ func TestPipe(t *testing.T) {
 	}
 }
 
-// Whatever a file holds, each mistake is one line that can be read on a
-// terminal, and nothing panics.
+// For any file content, each error is one printable line and nothing panics.
 func FuzzFile(f *testing.F) {
 	for _, seed := range []string{
 		brokers, "a: &a [*a]\n", "? [a]\n: b\n", "\xff\xfea", "\ta: b", "a: \"b\nc: d", "- a\n--- b\n...\n%YAML 1.1\n", "<<: {a: b}\n",
@@ -1108,7 +1107,7 @@ func TestReferences(t *testing.T) {
 	}
 }
 
-// What "config print" prints can be loaded, and means the same.
+// The output of "config print" loads to the same configuration.
 func TestPrintedConfigurationLoads(t *testing.T) {
 	tests := map[string]string{
 		"defaults":   "",
@@ -1150,7 +1149,8 @@ func TestPrintedDefaults(t *testing.T) {
 	golden(t, filepath.Join("testdata", "defaults.yml"), printed.String())
 }
 
-// What is left at 0s is worked out from the interval, and never contradicts it.
+// Durations left at 0s are derived from the interval and never conflict with
+// it.
 func TestDerivedTimeouts(t *testing.T) {
 	tests := []struct {
 		name, sweep            string
@@ -1175,8 +1175,8 @@ func TestDerivedTimeouts(t *testing.T) {
 	}
 }
 
-// A command that reaches no cluster needs no brokers, and is checked all the
-// same.
+// An offline command needs no brokers, but its configuration is still
+// validated.
 func TestValidatedOffline(t *testing.T) {
 	loaded, err := Load(Sources{File: inFile(t, "alerts: {group_lag: []}\n")})
 	if err != nil {
@@ -1197,7 +1197,7 @@ func TestValidatedOffline(t *testing.T) {
 	}
 }
 
-// A command that reaches no cluster needs no secrets, and all that is not secret.
+// An offline command needs no secrets, but needs all other settings.
 func TestOfflineWithoutSecrets(t *testing.T) {
 	const login = "kafka: {sasl: {mechanism: PLAIN, username: alice, password: '${PW}'}}\n"
 	for _, test := range []struct {

@@ -31,7 +31,7 @@ func golden(t *testing.T, file, got string) {
 	}
 }
 
-// The users' page holds the table of all settings between two marks.
+// The documentation lists all settings between two markers.
 func TestReferencePage(t *testing.T) {
 	const (
 		page  = "../docs/reference/configuration.md"

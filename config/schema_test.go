@@ -8,7 +8,7 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// compiledSchema is the schema as an editor has it.
+// compiledSchema returns the schema as an editor would load it.
 func compiledSchema(t *testing.T) *jsonschema.Schema {
 	t.Helper()
 	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(Schema()))
@@ -30,7 +30,7 @@ func TestSchemaFile(t *testing.T) {
 	golden(t, "../docs/config.schema.json", string(Schema()))
 }
 
-// What the schema says of a file, the exporter says too.
+// The schema and the exporter agree on whether a file is valid.
 func TestSchema(t *testing.T) {
 	schema := compiledSchema(t)
 	loaded, err := Load(Sources{})

@@ -12,7 +12,7 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// hidden is a secret that no output may hold.
+// hidden is a secret that must not appear in any output.
 const hidden = "hunter2 correct horse"
 
 // withSecret declares the setting store.login.password for one test.
@@ -58,7 +58,7 @@ func TestSecretIsNotShown(t *testing.T) {
 	}
 }
 
-// A secret in a file is read whenever it is asked for.
+// A secret file is read on every use.
 func TestSecretFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := SecretFile("password")
@@ -139,7 +139,7 @@ func TestSecretSources(t *testing.T) {
 	}
 }
 
-// No mistake shows a secret, and none is made of what was meant for one.
+// No error reveals a secret or a value that was meant to be one.
 func TestSecretProblems(t *testing.T) {
 	withSecret(t)
 	const login = brokers + "store:\n  login:\n    "
@@ -188,8 +188,8 @@ exporter.yml:5: store.login.api_token is an unknown key; remove it`},
 	}
 }
 
-// No mistake shows what stands before the @ of an address or a URL: there may be
-// a password.
+// No error reveals the part of an address or URL before the @, which may be a
+// password.
 func TestUsersInAddresses(t *testing.T) {
 	const (
 		hushed = "hush"

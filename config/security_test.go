@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/certificates"
 )
 
-// inSecuredFile makes the section kafka with a broker and what is given, and the
-// files that it may name: ca.pem, client.crt, client.key, other.key, password.
+// inSecuredFile writes a kafka section with a broker and the given settings. It
+// also creates ca.pem, client.crt, client.key, other.key and password.
 func inSecuredFile(t *testing.T, section string) string {
 	t.Helper()
 	name := inFile(t, "kafka:\n  brokers: [kafka-1:9092]\n"+section)
@@ -55,7 +55,7 @@ func TestSecurity(t *testing.T) {
 	}
 }
 
-// What config print writes can be loaded again, with what was set and without.
+// The output of "config print" loads again, with and without defaults.
 func TestSecurityIsPrinted(t *testing.T) {
 	for _, section := range []string{
 		"",

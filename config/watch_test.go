@@ -63,7 +63,7 @@ func TestWatch(t *testing.T) {
 	}
 }
 
-// A change between reading and watching is noticed.
+// A change between loading and the start of watching is detected.
 func TestWatchKnowsWhatWasRead(t *testing.T) {
 	file := inFile(t, brokers)
 	loaded, err := Load(Sources{File: file})
@@ -130,7 +130,7 @@ func TestChanges(t *testing.T) {
 	if err := loaded.Follows(c); err != nil {
 		t.Error(err)
 	}
-	// What was removed from the file is named all the same.
+	// A setting that was removed from the file is still reported.
 	if loaded, err = Load(Sources{File: inFile(t, brokers)}); err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// What is only shown in another way does not make the exporter read anew.
+// A change that affects only presentation does not restart collection.
 func TestSweepsLike(t *testing.T) {
 	before, err := loadAndValidate(Sources{File: inFile(t, brokers)})
 	if err != nil {
