@@ -22,8 +22,8 @@ import (
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// serve starts a server on loopback; stop ends it and gives what Serve
-// returned.
+// serve starts a server on loopback. stop shuts it down and returns the result
+// of Serve.
 func serve(t *testing.T, h http.Handler, configFile string) (address string, stop func() error) {
 	t.Helper()
 	listeners, err := Listen([]string{"127.0.0.1:0", "127.0.0.1:0"})
@@ -46,7 +46,7 @@ func serve(t *testing.T, h http.Handler, configFile string) (address string, sto
 	return listeners[1].Addr().String(), stop
 }
 
-// A request that is under way when the server is told to stop is answered.
+// A request in flight during shutdown gets a response.
 func TestStopLetsRequestsFinish(t *testing.T) {
 	arrived, answer := make(chan bool), make(chan bool)
 	address, stop := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -147,7 +147,7 @@ basic_auth_users:
 	}
 }
 
-// A web configuration that is bad ends Serve with its error.
+// Serve returns the error of an invalid web configuration.
 func TestBadWebConfiguration(t *testing.T) {
 	config := filepath.Join(t.TempDir(), "web.yml")
 	if err := os.WriteFile(config, []byte("tls_server_config: {cert_file: missing.pem, key_file: missing.pem}\n"), 0o600); err != nil {

@@ -43,8 +43,8 @@ func golden(t *testing.T, name, got string) {
 	}
 }
 
-// statusOf is the status of an exporter that has seen the view, twice with a
-// minute between.
+// statusOf returns the status of an exporter that has seen the view twice, a
+// minute apart.
 func statusOf(view *lag.View) Status {
 	s := Status{
 		Cluster: "blue", Brokers: []string{"kafka-1:9092", "kafka-2:9092"}, Version: "lso-exporter v1.2.3",
@@ -98,7 +98,8 @@ func aView() *lag.View {
 	}
 }
 
-// groupOn is a group with one member and a commit in partition 0 of a topic.
+// groupOn returns a group with one member and a committed offset on partition 0
+// of a topic.
 func groupOn(group, topic string, state lag.GroupState, lso, hwm lag.Count) lag.GroupView {
 	return lag.GroupView{
 		Name: group, Type: lag.Classic, ProtocolType: "consumer", State: "Stable", Members: lag.Known(1), Coordinator: 2,
@@ -113,8 +114,8 @@ func groupOn(group, topic string, state lag.GroupState, lso, hwm lag.Count) lag.
 	}
 }
 
-// hold has a hanging transaction hold partition 0 of the topic that is third by
-// name.
+// hold blocks partition 0 of the third topic by name with a hanging
+// transaction.
 func hold(v *lag.View, id string) {
 	p := &v.Topics[2].Partitions[0]
 	p.LastStable, p.Below, p.StalledFor = lag.Known[lag.Offset](9123), true, 2*time.Hour
@@ -125,7 +126,7 @@ func hold(v *lag.View, id string) {
 	}
 }
 
-// heldView is one in which something of everything is wrong.
+// heldView returns a view with every kind of problem.
 func heldView() *lag.View {
 	v := aView()
 	hold(v, "billing-7")
@@ -143,8 +144,7 @@ func heldView() *lag.View {
 	return v
 }
 
-// oddNames are names that Kafka takes for groups and transactional ids, and that
-// are markup.
+// oddNames are valid group and transactional IDs that contain markup.
 var oddNames = []string{
 	`<script>alert(1)</script>`, `"><img src=x onerror=alert(1)>`, `</style><script>alert(1)</script>`,
 	`' onmouseover='alert(1)`, `javascript:alert(1)`, `{{.Version}}`, "line\nbreak", `&lt;b&gt;`, "\u202etxt", strings.Repeat("x", 300),
@@ -191,8 +191,8 @@ var (
 	attribute = regexp.MustCompile(`^\s+([a-z-]+)(?:="([^"<>]*)")?`)
 )
 
-// harm is what a page has that the template has not: elements, attributes, and
-// links that lead elsewhere than to the exporter and its documents.
+// harm returns the elements and attributes of a page that are not in the
+// template, and links that lead outside the exporter and its documentation.
 func harm(page string) (faults []string) {
 	fault := func(format string, a ...any) { faults = append(faults, fmt.Sprintf(format, a...)) }
 	before, rest, _ := strings.Cut(page, "<style>")
@@ -227,7 +227,7 @@ func harm(page string) (faults []string) {
 	return faults
 }
 
-// harm finds what it is for.
+// harm detects injected markup.
 func TestHarm(t *testing.T) {
 	for _, markup := range []string{
 		`<script>`, `<img src=x>`, `<b onclick="x">`, `<a href="https://elsewhere/">`, `<a href="//elsewhere">`, `<a href=javascript:x>`, `<svg/onload=x>`,
@@ -238,8 +238,8 @@ func TestHarm(t *testing.T) {
 	}
 }
 
-// Every page says that it loads nothing; the style that it has is allowed by its
-// hash alone.
+// The Content-Security-Policy of every page forbids external resources and
+// allows the stylesheet only by its hash.
 func TestStatusHeaders(t *testing.T) {
 	for _, path := range []string{"/", "/config", "/api/report"} {
 		h := get(handler(heldView()), http.MethodGet, path).Header()
@@ -253,7 +253,8 @@ func TestStatusHeaders(t *testing.T) {
 			}
 		}
 	}
-	// html/template leaves the style as it is, or the hash is another's.
+	// html/template must leave the stylesheet unchanged, or the hash would not
+	// match.
 	if page := get(handler(aView()), http.MethodGet, "/").Body.String(); !strings.Contains(page, "<style>"+statusStyle+"</style>") {
 		t.Error("the style in the page is not the one that is allowed")
 	}
