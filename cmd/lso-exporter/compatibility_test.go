@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// What kafka_exporter shows of the same cluster: its names, its labels, and lags
-// against the high watermark, whatever a transaction holds back.
+// The metrics match kafka_exporter's names and labels. Lag is measured against
+// the HWM, even if a transaction is open.
 func TestCompatibilityWithKafkaExporter(t *testing.T) {
 	s := newSite(t, newCluster(t), 500*time.Millisecond, "--compatibility.kafka-exporter", "--topics.exclude=__.*")
 	s.create("orders", []int32{2, 1}, []int32{3, 1})
@@ -43,7 +43,7 @@ func TestCompatibilityWithKafkaExporter(t *testing.T) {
 			t.Errorf("the page also has %s", series)
 		}
 	}
-	// Ours, beside them, tells how much of that can be read.
+	// The native metric shows how much of that lag is readable.
 	s.await(has(page{`kafka_group_topic_lso_lag{group="settlement",topic="orders"}`: 2}))
 
 	// The leader of partition 0 fails: the other replica takes over.

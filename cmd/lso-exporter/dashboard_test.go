@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
-// What is printed is the file that the repository holds.
+// The output matches the checked-in file.
 func TestDashboard(t *testing.T) {
 	want, err := os.ReadFile("../../dashboards/lso-exporter.json")
 	if err != nil {

@@ -83,7 +83,7 @@ func (s *site) end(cl *kgo.Client, how kgo.TransactionEndTry) {
 	}
 }
 
-// diagnosis is what one run of the command gave.
+// diagnosis is the result of one run of the command.
 type diagnosis struct {
 	status         int
 	stdout, stderr string
@@ -121,7 +121,8 @@ func (s *site) awaitDiagnosis(text string, arguments ...string) diagnosis {
 	}
 }
 
-// mustSay demands the exit status, and lines of a report as expressions.
+// mustSay checks the exit status and matches report lines against regular
+// expressions.
 func (d diagnosis) mustSay(t *testing.T, status int, expressions ...string) {
 	t.Helper()
 	if d.status != status || d.stderr != "" {
@@ -146,8 +147,8 @@ func TestDiagnoseHealthy(t *testing.T) {
 	s.diagnose().mustSay(t, 0, `^HEALTHY: nothing is held back$`, `^cluster \S+: 3 brokers, 2 topics, 4 partitions, 1 group; `)
 }
 
-// A transaction that is open holds a group, is told with its deadline, and not
-// called more than it is; filters find it, and find nothing else.
+// An open transaction blocks a group. It is reported as ongoing, with its
+// deadline. Filters select it and nothing else.
 func TestDiagnoseOngoing(t *testing.T) {
 	t.Parallel()
 	s := newPatient(t, nil)
@@ -189,8 +190,8 @@ func TestDiagnoseOngoing(t *testing.T) {
 	s.awaitDiagnosis("HEALTHY").mustSay(t, 0)
 }
 
-// A partition is without a leader when the end marker is due: the coordinator
-// passes it over, and the transaction hangs there, although its commit was
+// A partition is leaderless when the transaction marker is due, so the
+// coordinator skips it. The transaction hangs there although its commit was
 // acknowledged. The report gives the outcome and the repair command.
 func TestDiagnoseHanging(t *testing.T) {
 	t.Parallel()
@@ -239,7 +240,7 @@ func TestDiagnoseHanging(t *testing.T) {
 	}
 }
 
-// A group that reads, and is far behind, is slow; nothing holds it.
+// A group that consumes but is far behind is slow, not blocked.
 func TestDiagnoseSlow(t *testing.T) {
 	t.Parallel()
 	s := newPatient(t, nil)
@@ -261,7 +262,7 @@ func TestDiagnoseSlow(t *testing.T) {
 		tick := time.NewTicker(50 * time.Millisecond)
 		defer tick.Stop()
 		for at := int64(1); at < 900; at++ {
-			// An error is of the end of the test.
+			// An error means that the test has ended.
 			member.CommitOffsetsSync(ctx, map[string]map[int32]kgo.EpochOffset{"orders": {0: {Epoch: -1, Offset: at}}}, nil)
 			select {
 			case <-tick.C:
@@ -278,8 +279,8 @@ func TestDiagnoseSlow(t *testing.T) {
 		`^  Details: +The group is consuming, and no transaction blocks it\.$`, ` Assigned to worker-1 at \S+\.$`)
 }
 
-// A consumer that has read everything, and has a lag of one, is behind an end
-// marker: there is nothing to read.
+// A consumer that has read everything has a lag of 1 because of a transaction
+// marker. There is nothing to read.
 func TestDiagnoseEndMarker(t *testing.T) {
 	t.Parallel()
 	s := newPatient(t, nil)
@@ -292,8 +293,8 @@ func TestDiagnoseEndMarker(t *testing.T) {
 	d.mustSay(t, 0, `^group billing on orders-0 has read everything: its lag of 1 offset is transaction markers or aborted records$`)
 }
 
-// A group whose member does not commit, with records to read, is stopped when
-// it was watched for long enough, and not before.
+// A group with readable records and no commits is reported as stopped only
+// after it was observed for long enough.
 func TestDiagnoseStopped(t *testing.T) {
 	t.Parallel()
 	s := newPatient(t, nil)
@@ -316,14 +317,14 @@ func TestDiagnoseStopped(t *testing.T) {
 		` Assigned to worker-1 at \S+\.$`, `docs/runbooks/group-stopped\.md$`)
 }
 
-// Whatever may not be seen is never told as healthy, and the right that is
-// missed is named with the command that grants it.
+// Resources hidden by ACLs are never reported as healthy. The report names the
+// missing ACL and the command that grants it.
 func TestDiagnoseRights(t *testing.T) {
 	t.Parallel()
 	s := newPatient(t, map[string]string{
 		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 		"super.users":           "User:admin",
-		// For the test's own clients, until the rights are taken away.
+		// The test's own clients need this until the ACLs are removed.
 		"allow.everyone.if.no.acl.found": "true",
 	})
 	s.create("orders", everywhere(1))
@@ -333,7 +334,7 @@ func TestDiagnoseRights(t *testing.T) {
 	s.begin(cl, "orders", 0, 3)
 	s.awaitDiagnosis("1 ongoing transaction")
 
-	// An ACL for somebody else is one that does not allow this principal.
+	// An ACL for another principal does not allow this one.
 	for _, resource := range []kmsg.ACLResourceType{kmsg.ACLResourceTypeTopic, kmsg.ACLResourceTypeGroup, kmsg.ACLResourceTypeTransactionalId, kmsg.ACLResourceTypeCluster} {
 		s.allow("User:somebody", resource, kmsg.ACLOperationAll)
 	}
@@ -357,7 +358,7 @@ func TestDiagnoseRights(t *testing.T) {
 		`^  DESCRIBE_CONFIGS on the cluster hides `, acls+`DescribeConfigs --cluster$`, `^  - not checked: verification; it needs the DescribeConfigs ACL on the cluster$`)
 }
 
-// The audit is part of the report, and not of the answer.
+// The audit appears in the report but does not affect the result.
 func TestDiagnoseAudit(t *testing.T) {
 	t.Parallel()
 	s := newPatient(t, map[string]string{"transaction.max.timeout.ms": "7200000"})
@@ -365,8 +366,8 @@ func TestDiagnoseAudit(t *testing.T) {
 	s.diagnose().mustSay(t, 0, `^CLUSTER AUDIT: `, `^transaction.max.timeout.ms=7200000 allows transactions of 2 h$`)
 }
 
-// Without a broker that answers the status is 2, in no more than the time of a
-// sweep, and the text says why.
+// If no broker responds, the command exits with status 2 within one sweep and
+// reports why.
 func TestDiagnoseUnreachable(t *testing.T) {
 	t.Parallel()
 	refusing, err := net.Listen("tcp", "127.0.0.1:0")
@@ -392,7 +393,7 @@ func TestDiagnoseUnreachable(t *testing.T) {
 	}
 }
 
-// Whoever interrupts it gets what is known so far.
+// An interrupted run prints its results so far.
 func TestDiagnoseInterrupted(t *testing.T) {
 	t.Parallel()
 	s := newPatient(t, nil)
@@ -417,7 +418,7 @@ func TestDiagnoseInterrupted(t *testing.T) {
 	}
 }
 
-// allow makes an ACL, as the cluster's administrator.
+// allow creates an ACL as the cluster administrator.
 func (s *site) allow(principal string, resource kmsg.ACLResourceType, operation kmsg.ACLOperation) {
 	s.t.Helper()
 	creation := kmsg.NewCreateACLsRequestCreation()
@@ -451,7 +452,7 @@ func (s *site) idNotOn(broker int32) string {
 	panic("unreachable")
 }
 
-// poll asks until it is done, and says what it waits for if it never is.
+// poll retries until the condition holds, and names the condition on timeout.
 func (s *site) poll(what string, done func() bool) {
 	s.t.Helper()
 	deadline := time.After(20 * time.Second)
@@ -483,7 +484,8 @@ func (s *site) awaitFenced(broker kafka.BrokerID) {
 	s.poll(fmt.Sprintf("broker %d is fenced", broker), func() bool { return s.cluster.Fenced(broker) })
 }
 
-// awaitState waits until a coordinator says a state of a transactional id.
+// awaitState waits until the coordinator reports the given state for a
+// transactional ID.
 func (s *site) awaitState(id, state string) {
 	s.t.Helper()
 	s.poll(id+" is "+state, func() bool {
@@ -523,7 +525,7 @@ func (s *site) readCommitted(topic string) int {
 	return n
 }
 
-// Progress is one line that goes away, on a terminal, and nothing elsewhere.
+// Progress is one transient line on a terminal, and is not printed otherwise.
 func TestProgress(t *testing.T) {
 	var out bytes.Buffer
 	silent := newProgress(&out)

@@ -83,7 +83,7 @@ bad.yml:4: log.level = "loud" is not one of trace, debug, info, warn, error; cho
 	}
 }
 
-// A command line that cannot be read is told of in one line, as every mistake is.
+// An invalid command line is reported in one line, like every error.
 func TestCommandLineMistakes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for arguments, want := range map[string]string{
@@ -133,7 +133,7 @@ func TestCommandLineMistakes(t *testing.T) {
 	}
 }
 
-// The variables that serve reads are those of the process, and a flag wins.
+// serve reads the process environment, and flags take precedence.
 func TestEnvironment(t *testing.T) {
 	var out, errs bytes.Buffer
 	p := &cli.Process{
@@ -150,8 +150,8 @@ func TestEnvironment(t *testing.T) {
 	}
 }
 
-// Without a broker that answers the exporter serves, says why it is not ready,
-// and stops when it is told to.
+// If no broker responds, the exporter still serves, reports why it is not ready
+// and shuts down on request.
 func TestServeWithoutKafka(t *testing.T) {
 	nobody, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -222,13 +222,13 @@ func logLines(r io.Reader) <-chan map[string]any {
 	return lines
 }
 
-// A journal is what was logged so far; lines may come in any order.
+// A journal holds the log lines so far, in any order.
 type journal struct {
 	lines <-chan map[string]any
 	seen  []map[string]any
 }
 
-// await returns the first line with a message, when it comes.
+// await waits for the first line with the given message and returns it.
 func (j *journal) await(t *testing.T, message string) map[string]any {
 	t.Helper()
 	for _, line := range j.seen {

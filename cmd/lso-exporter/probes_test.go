@@ -12,8 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
-// Where all pages ask for a password, probes have an address of their own, on
-// which there is nothing but health and readiness.
+// If all routes require a password, probes use a separate address that serves
+// only health and readiness.
 func TestProbesNeedNoPassword(t *testing.T) {
 	webConfig := filepath.Join(t.TempDir(), "web.yml")
 	// The hash is that of "secret".

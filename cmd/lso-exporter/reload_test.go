@@ -25,8 +25,8 @@ type reloading struct {
 	log     *journal
 }
 
-// newReloading starts an exporter of a cluster with a configuration, in which
-// BROKERS stands for the cluster's brokers.
+// newReloading starts an exporter with the given configuration. BROKERS is
+// replaced by the cluster's broker addresses.
 func newReloading(t *testing.T, cluster *simbroker.Cluster, content string) *reloading {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -71,7 +71,7 @@ func (r *reloading) write(content string) {
 	}
 }
 
-// What is logged of a reload.
+// The log messages of a reload.
 const (
 	reloaded    = "the configuration was reloaded"
 	unchanged   = "files reloaded; no setting changed"
@@ -85,8 +85,8 @@ func (r *reloading) next(message string) map[string]any {
 	return r.log.await(r.t, message)
 }
 
-// reload writes a configuration, tells of it by the signal and returns what is
-// logged.
+// reload writes a configuration, sends the reload signal and returns the log
+// line.
 func (r *reloading) reload(content, message string) map[string]any {
 	r.t.Helper()
 	r.write(content)
@@ -114,8 +114,7 @@ const (
 
 const reloadBase = "kafka: {brokers: BROKERS}\nreload: {interval: 0s}\nsweep: {interval: 1s}\n"
 
-// What was counted and remembered outlasts a reload, and pages are served all
-// the time.
+// Counters and state survive a reload, and scrapes are served throughout.
 func TestReloadKeepsWhatWasSeen(t *testing.T) {
 	r := newReloading(t, newCluster(t), reloadBase)
 	r.create("orders", []int32{1})
@@ -130,7 +129,7 @@ func TestReloadKeepsWhatWasSeen(t *testing.T) {
 	})
 	_, started := before.named(t, reloadedAt)
 
-	// Somebody scrapes all the time.
+	// Scrape continuously.
 	scraping, stop := context.WithCancel(t.Context())
 	scraped := make(chan error, 1)
 	go func() {
@@ -181,7 +180,7 @@ func TestReloadKeepsWhatWasSeen(t *testing.T) {
 		t.Errorf("reloaded at %v, started at %v", at, started)
 	}
 
-	// Series under another label are others; pages can move.
+	// A different label starts new series. Routes can move.
 	r.reload(reloadBase+"cluster: blue\nweb: {telemetry_path: /m}\n", reloaded)
 	_, body := get(t, r.base+"/m")
 	for _, want := range []string{`lso_exporter_sweeps_total{cluster="blue",result="complete"}`, `kafka_partition_lso_stalled_seconds{cluster="blue",partition="0",topic="orders"}`} {
@@ -194,7 +193,8 @@ func TestReloadKeepsWhatWasSeen(t *testing.T) {
 	}
 }
 
-// Of another cluster nothing is known, and nothing of the one before is shown.
+// After a switch to another cluster, no state or series of the previous cluster
+// remains.
 func TestReloadToAnotherCluster(t *testing.T) {
 	first, second := newCluster(t), newCluster(t)
 	r := newReloading(t, first, reloadBase)
@@ -216,7 +216,7 @@ func TestReloadToAnotherCluster(t *testing.T) {
 	})
 }
 
-// A bad configuration changes nothing, whatever else is in it.
+// An invalid configuration is rejected as a whole.
 func TestReloadRefuses(t *testing.T) {
 	r := newReloading(t, newCluster(t), reloadBase)
 	before, _ := r.scrape().named(t, fingerprint)
@@ -250,8 +250,8 @@ func TestReloadRefuses(t *testing.T) {
 	r.reload(reloadBase+"granularity: group\n", unchanged)
 }
 
-// Without a signal too it is noticed that a file has changed: the configuration,
-// or one that it names.
+// Changes to the configuration or a referenced file are detected without a
+// signal.
 func TestReloadOfChangedFiles(t *testing.T) {
 	base := strings.Replace(reloadBase, "0s", "100ms", 1)
 	r := newReloading(t, newCluster(t), base)

@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
-// The rules without a configuration are those that the repository holds.
+// The default rules match the checked-in files.
 func TestRules(t *testing.T) {
 	want, err := os.ReadFile("../../deploy/prometheus/lso-exporter.rules.yml")
 	if err != nil {

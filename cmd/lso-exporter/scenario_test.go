@@ -30,7 +30,7 @@ T1-0 LEO/HWM/LSO => 2/2/2
 	demandingText = "# Not to be had.\nrequires Produce v99\ntopic T1\n\nN(1) T1-0 => ok @0\n"
 )
 
-// writeTexts writes files into an empty folder, which becomes the working one.
+// writeTexts writes files to an empty directory and changes to it.
 func writeTexts(t *testing.T, texts map[string]string) {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -89,7 +89,7 @@ func TestScenarioRun(t *testing.T) {
 	}
 }
 
-// What a text or a flag cannot be is found before any text is played, and named.
+// Invalid scenarios and flags are reported before any scenario runs.
 func TestScenarioRunMistakes(t *testing.T) {
 	for _, tt := range []struct{ name, text, flags, complaint string }{
 		{"a property of a topic", "topic T1 retention.ms=x\n", "", `text.txt:1: Invalid value x for configuration retention.ms`},
@@ -118,7 +118,7 @@ func TestScenarioRunMistakes(t *testing.T) {
 	}
 }
 
-// Features, vendors and properties of the flags are over those of a text.
+// Features, vendors and properties from flags override those in a scenario.
 func TestScenarioRunOffers(t *testing.T) {
 	const groups = `# Without the feature there are no groups of the protocol.
 feature group.version=%
@@ -161,7 +161,7 @@ ConsumerGroupHeartbeat G1 M1 join T1 => UNSUPPORTED_VERSION(35)
 	}
 }
 
-// The text gets the outputs that came.
+// The scenario file is updated with the actual outputs.
 func TestScenarioRunUpdates(t *testing.T) {
 	writeTexts(t, map[string]string{"text.txt": strings.ReplaceAll(wrongText, " => 2/2/2", "")})
 	if status, _, stderr := execute(t, "scenario", "run", "--update", "text.txt"); status != cli.ExitOK {

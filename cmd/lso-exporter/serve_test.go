@@ -52,8 +52,8 @@ func newCluster(t *testing.T) *simbroker.Cluster {
 	return cluster
 }
 
-// newSite starts the exporter, which sweeps the cluster in an interval; it all
-// ends with the test.
+// newSite starts the exporter with the given sweep interval. Everything stops
+// with the test.
 func newSite(t *testing.T, cluster *simbroker.Cluster, interval time.Duration, arguments ...string) *site {
 	t.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -89,7 +89,7 @@ func newSite(t *testing.T, cluster *simbroker.Cluster, interval time.Duration, a
 	return &site{t: t, cluster: cluster, client: client, admin: kadm.NewClient(client), base: base}
 }
 
-// page is what a scrape shows: values by series, written as in PromQL.
+// page is a scrape response: values by series, in PromQL notation.
 type page map[string]float64
 
 func (s *site) scrape() page {
@@ -121,8 +121,8 @@ func series(name string, m *dto.Metric) string {
 	return name + "{" + strings.Join(labels, ",") + "}"
 }
 
-// await scrapes until the page is as want says, and returns it. want says what
-// lacks, or nothing.
+// await scrapes until want accepts the response, and returns it. want returns a
+// description of the mismatch, or "".
 func (s *site) await(want func(page) string) page {
 	s.t.Helper()
 	deadline := time.After(20 * time.Second)
@@ -142,7 +142,7 @@ func (s *site) await(want func(page) string) page {
 	}
 }
 
-// has demands values.
+// has requires the given values.
 func has(want page) func(page) string {
 	return func(p page) string {
 		for name, value := range want {
@@ -154,7 +154,8 @@ func has(want page) func(page) string {
 	}
 }
 
-// offsets demands the four offsets of a partition, none where there are none.
+// offsets requires the four offsets of a partition. The value none requires an
+// absent series.
 func offsetsOf(topic string, partition int, values ...float64) page {
 	want := make(page)
 	names := []string{"log_start_offset", "last_stable_offset", "high_watermark", "log_end_offset"}
@@ -219,8 +220,8 @@ func everywhere(first int32) []int32 {
 	return []int32{first, first%3 + 1, (first+1)%3 + 1}
 }
 
-// The exporter starts while no broker is there, says so, and recovers by itself
-// when they come.
+// The exporter starts with all brokers offline, reports this and recovers when
+// they come online.
 func TestRecoversWhenBrokersCome(t *testing.T) {
 	t.Parallel()
 	cluster := newCluster(t)
@@ -286,7 +287,7 @@ func TestLeaderlessPartition(t *testing.T) {
 		}
 		return has(lags)(p)
 	})
-	// What is left of partition 1 is that it exists.
+	// Only the existence of partition 1 is still reported.
 	for name := range p {
 		if strings.Contains(name, `partition="1",topic="orders"`) &&
 			!strings.HasPrefix(name, "kafka_partition_replicas{") && !strings.HasPrefix(name, "kafka_partition_in_sync_replicas{") &&
@@ -316,8 +317,8 @@ func TestLeaderlessPartition(t *testing.T) {
 	s.await(has(page{leader: 2, sum: 5 + 15 + 25, "lso_exporter_last_sweep_success{}": 1}))
 }
 
-// A broker that hangs makes no scrape slower, and no sample of the others late
-// or absent.
+// A hanging broker does not slow scrapes, or delay or drop other brokers'
+// samples.
 func TestHungBroker(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, newCluster(t), 2*time.Second) // time to answer on a machine that does other work, too

@@ -27,8 +27,8 @@ authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:ANONYMOUS
 `
 
-// The command says where its listeners and its control surface are, a user that
-// it was given logs in, and a fault is caused and undone.
+// The command prints the addresses of its listeners and control API. A
+// configured user can authenticate, and a fault can be injected and removed.
 func TestSim(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.properties")
 	if err := os.WriteFile(file, []byte(securedProperties), 0o600); err != nil {
@@ -94,8 +94,8 @@ func TestSim(t *testing.T) {
 	}
 }
 
-// Each simulated cluster has ids of its own: who has seen another one at the same
-// addresses does not take it for that.
+// Each simulated cluster has its own IDs, so that clients do not mistake it for
+// an earlier cluster at the same addresses.
 func TestSimIsAClusterOfItsOwn(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()

@@ -33,8 +33,8 @@ func (s *site) awaitText(path, text string) string {
 	}
 }
 
-// The status page of an exporter that runs says what is held back and by whom,
-// and so does the report.
+// The status page and the report of a running exporter both show blocked
+// partitions and their blockers.
 func TestStatusPage(t *testing.T) {
 	s := newSite(t, newCluster(t), 500*time.Millisecond, "--transactions.look-up-after=1s", "--cluster=blue")
 	page := s.awaitText("/?view=exporter", "HEALTHY")

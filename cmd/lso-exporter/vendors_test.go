@@ -12,10 +12,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
-// Of brokers that offer less than Kafka 4.3 is shown all that they have: offsets and
-// lags of each, whatever the version of OffsetFetch; what holds a partition where they
-// describe transactions. What they lack is counted, and has no number in its place.
-// docs/reference/compatibility.md says the same.
+// On brokers with fewer APIs than Kafka 4.3, all available data is exported:
+// offsets and lags with any OffsetFetch version, and blockers if transactions
+// can be described. Missing data is counted and gets no substitute value. See
+// docs/reference/compatibility.md.
 func TestOtherBrokers(t *testing.T) {
 	const (
 		missing  = `lso_exporter_errors_total{kind="api_missing"}`
@@ -98,11 +98,11 @@ func TestOtherBrokers(t *testing.T) {
 	}
 }
 
-// producerID is the label with an id that nobody can foresee.
+// producerID matches the producer ID label, whose value is unpredictable.
 var producerID = regexp.MustCompile(`producer_id="\d+"`)
 
-// holds is what a page says of the transaction that holds a partition of a topic, with
-// P for the producer id; empty for nothing.
+// holds returns the blocker series of a topic's partition, with P for the
+// producer ID. It returns "" if there is none.
 func holds(p page, topic string) string {
 	for name := range p {
 		labels, is := strings.CutPrefix(name, "kafka_partition_blocking_transaction_info")

@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// pinned is a view in which a transaction holds one partition, and another has
-// no leader.
+// pinned returns a view with one blocked partition and one leaderless
+// partition.
 func pinned(stalled time.Duration, hwm lag.Offset) *lag.View {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	return &lag.View{
@@ -74,8 +74,8 @@ billing on orders  0        2        12s      blocked  Stable, 1 member
 	}
 }
 
-// crowded is a view with more partitions than a small terminal has lines, of
-// which one is held by a transaction.
+// crowded returns a view with more partitions than a small terminal has lines.
+// One of them is blocked.
 func crowded() *lag.View {
 	v := pinned(12*time.Second, 9)
 	v.Topics[1].Partitions = v.Topics[1].Partitions[:1]
@@ -93,7 +93,7 @@ func crowded() *lag.View {
 	return v
 }
 
-// Whatever the size, nothing is wrapped or scrolled, and the culprit is there.
+// At any terminal size, nothing wraps or scrolls, and the blocker is visible.
 func TestTableFits(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {200, 50}, {80, 50}, {60, 12}, {110, 24}, {500, 200}} {
 		var out strings.Builder
@@ -150,7 +150,7 @@ func TestTableNamesTheBlocker(t *testing.T) {
 	}
 }
 
-// A reader of a pipe is told what has changed and stays so, not every number.
+// Piped output reports lasting changes, not every value.
 func TestTableInAPipePrintsWhatChanged(t *testing.T) {
 	var out strings.Builder
 	table := NewTable(&out, nil, Header{})
