@@ -10,8 +10,8 @@ import (
 
 var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// view has two partitions. With a verdict, a transaction holds them since start, with
-// a timeout of 15 minutes.
+// view has two partitions. With a verdict, a transaction with a 15-minute
+// timeout has blocked them since start.
 func view(minutes time.Duration, verdict lag.Verdict) *lag.View {
 	age := minutes * time.Minute
 	v := &lag.View{Ended: start.Add(age), Period: time.Minute, Topics: []lag.TopicView{{Name: "orders"}}}

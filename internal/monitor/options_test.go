@@ -10,8 +10,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Members are told by the address from which brokers see them connect, in
-// whatever form that is written, and by client id.
+// Members are matched by client ID and by the address that brokers see, in any
+// notation.
 func TestAssigned(t *testing.T) {
 	for _, c := range []struct {
 		scope  config.Scope
@@ -34,8 +34,8 @@ func TestAssigned(t *testing.T) {
 	}
 }
 
-// A scope of transactional ids reads and shows no groups and nothing of the whole
-// cluster, and tells of rights by the ids that it is about.
+// A transactional ID scope reads and exports no groups or cluster-wide data. It
+// reports ACLs for the IDs in scope.
 func TestScopeOfTransactionalIDs(t *testing.T) {
 	loaded, err := config.Load(config.Sources{Environment: []string{
 		"LSO_EXPORTER_KAFKA_BROKERS=127.0.0.1:9092", "LSO_EXPORTER_COLLECTORS_TXNLOG=true",

@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// How sweeps fare is logged when it changes.
+// The sweep outcome is logged when it changes.
 func TestSweepLog(t *testing.T) {
 	var out bytes.Buffer
 	l := &sweepLog{logger: zerolog.New(&out)}
