@@ -40,7 +40,7 @@ type Options struct {
 	BrokerTimeout time.Duration
 
 	// ConnectTimeout limits the dial, TLS handshake and authentication of one
-	// connection. Default: 10 s.
+	// connection. By default it starts at 10 s and grows with the latency of the brokers.
 	ConnectTimeout time.Duration
 
 	// LookUpAfter is how long an LSO must be stalled before its blocker is looked up.
@@ -213,7 +213,7 @@ func (o Options) resolve() (Options, broker.Options) {
 		Interval:       full.Period,
 		RoundTimeout:   broker.Limit{Base: full.Deadline, Adaptive: o.Deadline == 0},
 		RequestTimeout: broker.Limit{Base: full.BrokerTimeout, Adaptive: o.BrokerTimeout == 0},
-		ConnectTimeout: full.ConnectTimeout,
+		ConnectTimeout: broker.Limit{Base: full.ConnectTimeout, Adaptive: o.ConnectTimeout == 0},
 		Serial:         o.Serial, Now: full.Now, Logger: full.Logger,
 		OnRequest: full.Observer.Request, OnThrottle: func(int32, time.Duration) {},
 	}

@@ -110,6 +110,33 @@ func TestSlowClusterGivesCompleteDataLessOften(t *testing.T) {
 	}
 }
 
+// Connecting takes several requests, so it is the first limit that a slow broker exceeds.
+func TestSlowConnectionsGiveCompleteData(t *testing.T) {
+	for _, c := range []struct{ latency, authentication time.Duration }{
+		{3 * time.Second, 9 * time.Second}, {6 * time.Second, 0}, {6 * time.Second, 18 * time.Second}, {0, 25 * time.Second},
+	} {
+		inBubble(t, fmt.Sprint(c), func(t *testing.T) {
+			f := troubled()
+			f.latency = c.latency
+			r := started(t, (&wired{dialTime: c.latency + c.authentication}).client(t, f), Options{})
+			time.Sleep(6 * time.Minute)
+			holds(t, r, 4*time.Minute, allData, true)
+		})
+	}
+}
+
+func TestSuspendedBrokerKeepsNamingTheLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := troubled()
+		f.delay(5*time.Second, func(broker int32, _ kmsg.Request) bool { return broker == 2 })
+		r := started(t, new(wired).client(t, f), Options{ConnectTimeout: 2 * time.Second})
+		time.Sleep(time.Minute)
+		if missed := showMisses(r.View().Missed); !strings.Contains(missed, "kafka.connect_timeout") || strings.Contains(missed, "kafka.request_timeout") {
+			t.Errorf("missed %s", missed)
+		}
+	})
+}
+
 func TestOneExplicitLimitLeavesTheOthersAdaptive(t *testing.T) {
 	for name, options := range map[string]Options{"interval": {Period: time.Minute}, "request timeout": {BrokerTimeout: 5 * time.Second}} {
 		inBubble(t, name, func(t *testing.T) {

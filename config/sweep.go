@@ -19,7 +19,7 @@ type Sweep struct {
 var timeoutSettings = []setting{
 	duration("kafka.request_timeout", "kafka.request-timeout", "Time limit for one response, at most sweep.timeout. With `0s` it starts at a tenth of sweep.interval (250 ms to 2 s, at most a quarter of sweep.timeout) and grows with broker latency, up to 30 s.",
 		func(c *Config) *time.Duration { return &c.Kafka.RequestTimeout }, 0, time.Hour),
-	duration("kafka.connect_timeout", "kafka.connect-timeout", "Time limit for opening one connection, including TLS and authentication. With `0s` it is 10 s.",
+	duration("kafka.connect_timeout", "kafka.connect-timeout", "Time limit for opening one connection, including TLS and authentication. With `0s` it starts at 10 s and grows with broker latency, up to 1 min.",
 		func(c *Config) *time.Duration { return &c.Kafka.ConnectTimeout }, 0, 10*time.Minute),
 }
 

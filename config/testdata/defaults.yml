@@ -40,7 +40,7 @@ kafka:
   request_timeout: 0s
 
   # Time limit for opening one connection, including TLS and authentication. With `0s` it
-  # is 10 s.
+  # starts at 10 s and grows with broker latency, up to 1 min.
   # --kafka.connect-timeout, LSO_EXPORTER_KAFKA_CONNECT_TIMEOUT; source: default
   connect_timeout: 0s
 

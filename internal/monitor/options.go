@@ -17,7 +17,7 @@ import (
 func collectorOptions(c config.Config) collector.Options {
 	options := collector.Options{
 		Period:         c.Sweep.Interval,
-		ConnectTimeout: connectTimeout(c),
+		ConnectTimeout: c.Kafka.ConnectTimeout,
 		ReplicaOffsets: c.Collectors.ReplicaOffsets,
 		LogDirs:        c.Collectors.LogDirs,
 		Shard:          c.Shard,

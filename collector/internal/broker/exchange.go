@@ -93,9 +93,9 @@ func (x *exchange) register() time.Duration {
 	case a.inFlight > 1 && !x.patient:
 		return timeout + x.allowance
 	case p.options.RequestTimeout.Adaptive:
-		return maxRequestTimeout + x.throttle + p.options.ConnectTimeout
+		return maxRequestTimeout + x.throttle + p.connectTimeout()
 	default:
-		return timeout + p.options.ConnectTimeout
+		return timeout + p.connectTimeout()
 	}
 }
 
@@ -157,10 +157,10 @@ func (x *exchange) expired(cutShort bool) error {
 		return kafka.Errorf(lag.MissThrottled, "%sthrottled for %v; raise the client quota or sweep.timeout", address, x.throttle.Round(time.Millisecond))
 	case cutShort && (x.caller.hasResponded(x.broker) || waited < min(x.timeout/2, p.options.RoundTimeout.Base/4)):
 		return errOutOfTime
-	case connecting && waited >= p.options.ConnectTimeout:
-		return kafka.Errorf(lag.MissTimeout, "%snot connected within %v (kafka.connect_timeout)", address, p.options.ConnectTimeout)
+	case connecting && waited >= p.connectTimeout():
+		return kafka.Errorf(lag.MissTimeout, "%snot connected within %v (kafka.connect_timeout)", address, p.connectTimeout())
 	case connecting:
-		return kafka.Errorf(lag.MissTimeout, "%snot connected after %v; still trying for up to %v (kafka.connect_timeout)", address, waited.Round(10*time.Millisecond), p.options.ConnectTimeout)
+		return kafka.Errorf(lag.MissTimeout, "%snot connected after %v; still trying for up to %v (kafka.connect_timeout)", address, waited.Round(10*time.Millisecond), p.connectTimeout())
 	case cutShort, x.patient && p.options.RequestTimeout.Adaptive:
 		return kafka.Errorf(lag.MissTimeout, "%sno response within %v (sweep.timeout)", address, waited.Round(10*time.Millisecond))
 	}
@@ -172,7 +172,7 @@ func (x *exchange) transmit(lifetime time.Duration) result {
 	p := x.caller.Pool
 	ctx, cancel := context.WithTimeout(kafka.WithTrace(x.caller.lifetime, &x.trace), lifetime)
 	defer cancel()
-	defer time.AfterFunc(p.options.ConnectTimeout, func() {
+	defer time.AfterFunc(p.connectTimeout(), func() {
 		if _, connecting := x.trace.Setup(); connecting {
 			cancel()
 		}

@@ -14,6 +14,8 @@ const (
 	// maxRequestTimeout is the default request.timeout.ms of Kafka's own clients.
 	maxRequestTimeout = 30 * time.Second
 	maxRoundTimeout   = 5 * time.Minute
+	// maxConnectTimeout allows for the five requests of a SCRAM connection to a slow broker.
+	maxConnectTimeout = time.Minute
 	// pingShare is the fraction of the request timeout, 1/n, that a liveness check
 	// may take beyond the usual latency.
 	pingShare = 20
@@ -25,6 +27,14 @@ func (p *Pool) Interval() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.interval()
+}
+
+// connectTimeout returns how long an attempt to connect may last.
+func (p *Pool) connectTimeout() time.Duration {
+	if p.options.ConnectTimeout.Adaptive {
+		return maxConnectTimeout
+	}
+	return p.options.ConnectTimeout.Base
 }
 
 // The functions below require p.mu.
@@ -71,7 +81,7 @@ func (p *Pool) setupAllowance(id int32) time.Duration {
 	if h := p.health(id); h.setup > 0 {
 		return headroom * max(h.setup, p.setup, p.baseline)
 	}
-	return p.options.ConnectTimeout
+	return min(max(p.options.ConnectTimeout.Base, headroom*max(p.setup, p.baseline)), p.connectTimeout())
 }
 
 // pingTimeout returns how long to wait for a liveness check.

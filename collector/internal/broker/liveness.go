@@ -16,7 +16,7 @@ func (c Caller) checkSuspect(ctx context.Context, id int32) {
 	p := c.Pool
 	p.mu.Lock()
 	h, overtaken := p.health(id), c.contact(id).overtaken
-	suspended, down := h.suspended, c.contact(id).down != ""
+	suspended, cause, down := h.suspended, h.cause, c.contact(id).down != ""
 	timeout := p.requestTimeout(id, lag.APIMetadata)
 	pinging := p.api(id, lag.APIVersions).inFlight > 0 && time.Since(h.pinged) < timeout
 	if suspended && !pinging {
@@ -25,7 +25,7 @@ func (c Caller) checkSuspect(ctx context.Context, id int32) {
 	allowance := p.setupAllowance(id)
 	p.mu.Unlock()
 
-	stillSilent := kafka.Errorf(lag.MissSuspended, "no response since an earlier sweep (kafka.request_timeout)")
+	stillSilent := kafka.Errorf(lag.MissSuspended, "no response since an earlier sweep failed: %v", cause)
 	var err error
 	switch {
 	case down:

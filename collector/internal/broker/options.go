@@ -20,7 +20,7 @@ type Options struct {
 	// RoundTimeout limits a round, and RequestTimeout the wait for one response.
 	RoundTimeout, RequestTimeout Limit
 	// ConnectTimeout limits the dial, TLS handshake and authentication together.
-	ConnectTimeout time.Duration
+	ConnectTimeout Limit
 	// Serial sends every request on the calling goroutine, in the order of broker IDs.
 	Serial bool
 

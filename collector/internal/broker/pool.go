@@ -26,6 +26,7 @@ type Pool struct {
 // health is the state of one broker.
 type health struct {
 	suspended bool          // it failed and has not responded since
+	cause     error         // of the suspension
 	pinged    time.Time     // when it was last checked while suspended
 	latency   time.Duration // of its last response
 	setup     time.Duration // duration of its last connection setup

@@ -132,6 +132,9 @@ func (r *Round) markDown(id int32, err error) {
 	defer r.Pool.mu.Unlock()
 	if c, h := r.contact(id), r.Pool.health(id); c.down == "" {
 		c.down, c.newlyDown, h.suspended = kafka.KindOfError(err), !h.suspended, id >= 0
+		if c.down != lag.MissSuspended {
+			h.cause = err
+		}
 		r.Errors.Add(lag.Miss{Kind: c.down, Resource: lag.BrokerResource(id), Detail: err.Error()})
 	}
 }

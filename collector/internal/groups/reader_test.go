@@ -32,7 +32,7 @@ func (b *shareBroker) Request(_ context.Context, _ int32, req kmsg.Request) (kms
 func TestDeletedShareGroupsAreForgotten(t *testing.T) {
 	client, limit := &shareBroker{}, broker.Limit{Base: time.Minute}
 	pool := broker.NewPool(client, broker.Options{
-		Interval: time.Minute, RoundTimeout: limit, RequestTimeout: limit, ConnectTimeout: time.Minute,
+		Interval: time.Minute, RoundTimeout: limit, RequestTimeout: limit, ConnectTimeout: limit,
 		Now: time.Now, Logger: slog.New(slog.DiscardHandler), OnRequest: func(string, int32, time.Duration, lag.MissKind) {},
 	})
 	r := NewReader(Options{Filter: func(string) bool { return true }})
