@@ -14,11 +14,20 @@ type pendingTracker struct {
 	since time.Time
 	// until is the HWM of the group's coordinator partition when the commit was first
 	// seen. Once the LSO reaches it, any pending commit belongs to a new transaction.
-	until Offset
+	until Optional[Offset]
 	// committed is the stable offset at that time. Where __consumer_offsets is hidden,
 	// a change of it is the only sign of a new transaction.
 	committed Optional[Offset]
 	seen      uint64 // the last sweep that saw it
+}
+
+// ended reports whether the transaction has ended, given the group's partition of
+// __consumer_offsets, which may be nil, and its stable offset.
+func (p pendingTracker) ended(log *PartitionView, committed Optional[Offset]) bool {
+	if log == nil || !p.until.known {
+		return committed != p.committed
+	}
+	return log.LastStable.known && log.LastStable.value >= p.until.value
 }
 
 // observePending fills in the group's pending offset commits and their ages.
@@ -34,11 +43,11 @@ func (t *Tracker) observePending(view *View, s *Sample, g *Group, v *GroupView) 
 			key := topicPartition{pending[i].Topic, number}
 			p, before := m.pending[key]
 			committed := g.committed(key)
-			if !before || log == nil && committed != p.committed || log != nil && log.LastStable.known && log.LastStable.value >= p.until {
+			if !before || p.ended(log, committed) {
 				p = pendingTracker{since: s.Ended, committed: committed}
-				if log != nil {
-					p.until = log.HighWatermark.value
-				}
+			}
+			if log != nil && !p.until.known {
+				p.until = log.HighWatermark
 			}
 			p.seen = t.sweeps
 			if m.pending == nil {

@@ -51,6 +51,11 @@ func TestPendingCommits(t *testing.T) {
 			{10, 700, 702, unknown, "[]"},
 			{20, 700, 702, pending(0), "[{t 0 20s}]"},
 		}},
+		{"__consumer_offsets is unread in the first sweep", []sight{
+			{0, none, none, pending(0), "[{t 0 0s}]"},
+			{10, 700, 702, pending(0), "[{t 0 10s}]"},
+			{20, 710, 712, pending(0), "[{t 0 0s}]"},
+		}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			tracker := NewTracker(tick)
