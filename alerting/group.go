@@ -127,11 +127,12 @@ func (s scope) groupStopped() Alert {
 		Expr: fmt.Sprintf("group by (%s) %s", byGroupTopic, block(fmt.Sprintf("%s <= time()\nand on (%s) %s", s.series(stoppedSince), byGroupPartition,
 			block(anyOf(s.last(looksStopped, longestGap(s.GroupStopped)), s.states("undetermined")))))),
 		Summary:     "Group " + onTopic + " has stopped with records to read",
-		Description: "The group does not commit offsets, and no transaction blocks it. Members: " + s.members() + ".",
-		NextStep:    "Check that the application is running. Then check its log for a record that fails repeatedly or for failing checkpoints.",
-		Runbook:     "group-stopped",
-		Meaning:     "A group that should be running has records to read and does not commit.",
-		Thresholds:  []Threshold{{"alerts.group_stopped", duration(s.GroupStopped)}, {"alerts.group_seen", duration(s.GroupSeen)}},
+		Description: "The group does not commit offsets on at least one partition, and no transaction blocks it. Members: " + s.members() + ".",
+		NextStep: "Check that the application is running, and search its log for a record that fails repeatedly or for failing checkpoints. " +
+			"On a partition without a committed offset, a restart can skip records. To find the partitions, run: lso-exporter diagnose --topic={{ $labels.topic }}",
+		Runbook:    "group-stopped",
+		Meaning:    "A group that should be running has records to read and does not commit.",
+		Thresholds: []Threshold{{"alerts.group_stopped", duration(s.GroupStopped)}, {"alerts.group_seen", duration(s.GroupSeen)}},
 	}
 }
 

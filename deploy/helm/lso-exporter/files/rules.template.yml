@@ -693,8 +693,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          description: 'The group does not commit offsets, and no transaction blocks it. Members: {{ with printf `max by (group) ( kafka_group_members{cluster=%q, group=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds )` $labels.cluster $labels.group | query }}{{ first . | value }}{{ else }}not known{{ end }}.'
-          next_step: Check that the application is running. Then check its log for a record that fails repeatedly or for failing checkpoints.
+          description: 'The group does not commit offsets on at least one partition, and no transaction blocks it. Members: {{ with printf `max by (group) ( kafka_group_members{cluster=%q, group=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds )` $labels.cluster $labels.group | query }}{{ first . | value }}{{ else }}not known{{ end }}.'
+          next_step: 'Check that the application is running, and search its log for a record that fails repeatedly or for failing checkpoints. On a partition without a committed offset, a restart can skip records. To find the partitions, run: lso-exporter diagnose --topic={{ $labels.topic }}'
           runbook_url: __runbooks__group-stopped.md
           summary: Group {{ if match `\pC` $labels.group }}{{ printf "%q" $labels.group }}{{ else }}{{ $labels.group }}{{ end }} on {{ $labels.topic }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has stopped with records to read
       - alert: KafkaGroupOffsetCommitPending
