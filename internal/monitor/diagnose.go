@@ -80,7 +80,8 @@ func gatherEvidence(ctx context.Context, client collector.Client) func(*lag.View
 func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *collector.Kafka, c config.Config) bool {
 	options := d.options(c)
 	runner := collector.NewRunner(kafka, options)
-	begun, preview := time.Now(), diagnose.Preview{Colours: d.Colours}
+	preview := diagnose.Preview{Colours: d.Colours}
+	var begun time.Time
 	for n := 1; ; n++ {
 		d.Progress("reading the cluster")
 		runner.Sweep(ctx)
@@ -88,7 +89,9 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 		if ctx.Err() != nil || view == nil {
 			return n > 1
 		}
-		watch.See(view)
+		if watch.See(view); n == 1 {
+			begun = time.Now() // groups are observed from here, however slow the sweep was
+		}
 		if n == 1 && view.Failure == "" && !slices.Contains(options.Disabled, collector.Audits) {
 			d.Progress("auditing the configuration")
 			if a := auditOnce(ctx, kafka, options); a != nil {
