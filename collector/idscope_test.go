@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
@@ -128,7 +129,9 @@ func TestScopeOfIDsInAnotherSyntax(t *testing.T) {
 }
 
 // A hanging broker costs its timeout once, and rejoins as soon as it responds.
-func TestScopeOfIDsAfterAHang(t *testing.T) {
+func TestScopeOfIDsAfterAHang(t *testing.T) { synctest.Test(t, scopeOfIDsAfterAHang) }
+
+func scopeOfIDsAfterAHang(t *testing.T) {
 	f, _, _ := twoTeams()
 	s := NewSweeper(f, Options{TransactionalIDs: teamA, Disabled: noLookUps, BrokerTimeout: 20 * time.Millisecond})
 	f.set(func() { f.hung[1] = true })
