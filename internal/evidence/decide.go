@@ -98,12 +98,16 @@ func (o *observations) decideShared(m marker, txns []transaction) lag.Evidence {
 	if len(unmarked) == 0 && m.outcome == lag.OutcomeCommitted {
 		return unknown("The open records follow the COMMIT marker of the last transaction that added this partition.")
 	}
-	if e := o.cite(possibleOwners(m, txns)); e.Outcome() != lag.OutcomeUnknown {
-		return e
+	owners := o.cite(possibleOwners(m, txns))
+	if owners.Outcome() != lag.OutcomeUnknown {
+		return owners
 	}
 	// No allowance for clock skew here: a false merge only causes a refusal or a warning.
 	if e := o.cite(unmarked); e.Merged() || e.Committed && e.Incomplete {
 		return e
+	}
+	if owners.Incomplete && !owners.Committed && !owners.Aborted {
+		return owners // the transaction is still open
 	}
 	return unknown("Transactions with different outcomes share epoch %d (transaction version 1). The open records can belong to any of them, or to several.", txns[0].dataEpoch)
 }

@@ -88,6 +88,9 @@ func TestOngoingTransactionOverACommittedOne(t *testing.T) {
 			if got.Verdict != lag.OngoingTransaction || got.Merged != lost || strings.Contains(commands, " inspect ") != lost || strings.Contains(commands, "forceTerminate") == lost {
 				t.Errorf("version 2 %t, marker lost %t: %+v", version2, lost, got)
 			}
+			if evidence := strings.Join(got.Evidence, " "); version2 && lost && (!strings.Contains(evidence, "has Ongoing") || strings.Contains(evidence, "version 1")) {
+				t.Errorf("the evidence does not cite the open transaction: %s", evidence)
+			}
 		}
 	}
 }
