@@ -58,7 +58,7 @@ func (r *reporter) addMissing(op operation, on resource, object string, harmless
 	case on == idResource && r.someIDsDenied():
 		m.Right = op.name + " on transactional ids that are denied to this principal"
 		m.Hides += "; all other IDs are allowed, so remove the Deny ACLs"
-		m.Find = fmt.Sprintf("kafka-acls.sh --bootstrap-server %s --list", shell(r.Bootstrap))
+		m.Find = r.tool("kafka-acls.sh") + " --list"
 	case on == clusterResource:
 		m.Right = op.name + " on the cluster"
 	case object == wildcard:
@@ -92,8 +92,8 @@ func (r *reporter) someIDsDenied() bool {
 
 // grant returns the command that grants this principal an operation on a target.
 func (r *reporter) grant(op operation, target string) string {
-	return fmt.Sprintf("kafka-acls.sh --bootstrap-server %s --add --allow-principal %s --operation %s %s",
-		shell(r.Bootstrap), shell(r.Principal()), op.option, target)
+	return fmt.Sprintf("%s --add --allow-principal %s --operation %s %s",
+		r.tool("kafka-acls.sh"), shell(r.Principal()), op.option, target)
 }
 
 // collectMissingACLs lists the missing ACLs, harmless ones last. They come from denied

@@ -24,7 +24,22 @@ func (r *reporter) conclude() {
 		if r.narrowed() {
 			out.Summary += " in the selection"
 		}
+		if n := r.inactiveWithLag(); n > 0 {
+			out.Summary += "; " + count(n, "group") + be(n) + "inactive with unread offsets"
+		}
 	}
+}
+
+// inactiveWithLag counts the inactive groups that are behind. A job that died before
+// this process started cannot be told from an abandoned group.
+func (r *reporter) inactiveWithLag() int {
+	groups := make(map[string]bool)
+	for _, g := range r.report.Groups {
+		if behind, _ := g.unread(); g.Kind == KindInactive && behind != nil && *behind > 0 {
+			groups[g.Group] = true
+		}
+	}
+	return len(groups)
 }
 
 // holdsSomething reports whether anything is held back for certain.

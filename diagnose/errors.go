@@ -16,7 +16,7 @@ var errorSentences = map[lag.MissKind]string{
 	lag.MissThrottled:          "%s throttles this client",
 	lag.MissWrongCluster:       "the address of %s leads to another cluster",
 	lag.MissNoLeader:           "%s has partitions without a leader",
-	lag.MissLeaderChanged:      "%s has partitions whose leader changed during the sweep",
+	lag.MissLeaderChanged:      "%s has partitions whose leader changed or failed during the sweep",
 	lag.MissOffsetNotAvailable: "%s has partitions whose new leader has no high watermark yet",
 	lag.MissTopicGone:          "%s was deleted during the sweep",
 	lag.MissInconsistent:       "%s have inconsistent offsets: a log was truncated or re-created during the sweep",
@@ -98,13 +98,13 @@ func (r *reporter) collectionErrors() {
 	}
 	for _, g := range r.Groups {
 		if !r.seesGroup(g) && !r.hasGroupError(g) {
-			r.report.Untold = append(r.report.Untold, notListed("group", g))
+			r.report.Untold = append(r.report.Untold, notListed("group", g, r.GroupsFiltered))
 		}
 	}
 	r.groupsWithoutCommits()
 	for _, t := range r.Topics {
 		if r.topics[t] == nil {
-			r.report.Untold = append(r.report.Untold, notListed("topic", t))
+			r.report.Untold = append(r.report.Untold, notListed("topic", t, r.TopicsFiltered))
 		}
 	}
 }
@@ -118,10 +118,14 @@ func subject(m lag.Miss) string {
 }
 
 // notListed returns the error for a selected topic or group that Kafka did not list.
-func notListed(kind, object string) Untold {
+func notListed(kind, object string, filtered bool) Untold {
+	cause := "it does not exist"
+	if filtered {
+		cause = fmt.Sprintf("%[1]ss.include or %[1]ss.exclude hides it, %[2]s", kind, cause)
+	}
 	return Untold{
 		Kind: "not_listed", Subject: kind + " " + object, Count: 1,
-		Sentence: fmt.Sprintf("%s %s is not listed: it does not exist, or this principal may not describe it", kind, name(object)),
+		Sentence: fmt.Sprintf("%s %s is not listed: %s, or this principal may not describe it", kind, name(object), cause),
 	}
 }
 

@@ -124,6 +124,7 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 	default:
 		f.Headline = fmt.Sprintf("%s has no committed offset on %s, so its lag there is unknown", who, where)
 		f.meaning("No new record was seen. With auto.offset.reset=latest the group skips older records, and this is normal.")
+		f.meaning("If it should have read them, its member may be stuck on the first one.")
 	}
 }
 
@@ -183,7 +184,14 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 		return
 	}
 	f.meaning("The lag may consist only of transaction markers. The records could not be fetched to check.")
-	f.remedy("Grant the Read ACL on the topic, keep groups.readable_lag enabled, and run again.")
+	switch {
+	case r.unreadable[f.Topic]:
+		f.remedy("Grant the Read ACL on the topic and run again.")
+	case len(r.view.Missed) > 0:
+		f.remedy("Fix the errors listed below and run again.")
+	default:
+		f.remedy("Check that groups.readable_lag is enabled and that Fetch requests succeed (--log.level=debug).")
+	}
 }
 
 // explainCommitInside names a stuck group's partitions with pending offsets and

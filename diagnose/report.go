@@ -35,8 +35,8 @@ type Options struct {
 
 	// Disabled names the disabled collectors among offsets, groups and transactions.
 	Disabled []string
-	// TopicsFiltered is set if topics.include or topics.exclude can hide topics.
-	TopicsFiltered bool
+	// TopicsFiltered and GroupsFiltered are set if include or exclude can hide some.
+	TopicsFiltered, GroupsFiltered bool
 	// LikelyFilters holds the expressions to suggest if a filter selects nothing.
 	LikelyFilters map[lag.Selection]string
 

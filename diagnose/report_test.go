@@ -331,7 +331,11 @@ var rightScenes = map[string]scene{
 	"hidden-but-not-asked-about": once(func(v *lag.View) { group(v, "billing", "orders", 3, 10586, lag.StateCaughtUp) }).audited(probes(false, false, false)).about(func(o *Options) { o.Groups, o.Topics = []string{"billing"}, []string{"orders"} }),
 	"of-another-group":           over(0, refused(lag.Miss{Resource: lag.GroupResource("other")}, "DescribeGroups: GROUP_AUTHORIZATION_FAILED")).about(func(o *Options) { o.Groups = []string{"billing"} }),
 	"of-a-broker":                over(0, refused(lag.Miss{Resource: lag.BrokerResource(2)}, "ListGroups: CLUSTER_AUTHORIZATION_FAILED")),
-	"not-listed":                 once(func(*lag.View) {}).about(func(o *Options) { o.Groups, o.Topics = []string{"biling"}, []string{"order"} }),
+	"not-listed-or-filtered": once(func(*lag.View) {}).about(func(o *Options) {
+		o.Groups, o.Topics, o.TopicsFiltered, o.GroupsFiltered = []string{"biling"}, []string{"order"}, true, true
+	}),
+	"with-client-properties": over(0, refused(lag.Miss{Resource: lag.TopicResource("orders")}, "TOPIC_AUTHORIZATION_FAILED")).about(func(o *Options) { o.CommandConfig = "client.properties" }),
+	"not-listed":             once(func(*lag.View) {}).about(func(o *Options) { o.Groups, o.Topics = []string{"biling"}, []string{"order"} }),
 }
 
 func TestRights(t *testing.T) { play(t, "right", rightScenes) }
@@ -757,4 +761,23 @@ func everythingAtOnce() scene {
 		{Name: lag.TransactionStateReplication, Result: lag.Good, Value: "3"},
 		{Name: lag.UncleanElection, Result: lag.Weak, Value: "1", Subjects: []string{"orders"}, Unchecked: 1, Gap: lag.GapError},
 	}})
+}
+
+func TestReadACLIsNotMissingOnceRecordsAreFetched(t *testing.T) {
+	w := over(0, func(v *lag.View) {
+		refused(lag.Miss{Resource: lag.TopicResource("orders"), API: lag.APIFetch}, "TOPIC_AUTHORIZATION_FAILED")(v)
+		group(v, "billing", "orders", 3, 9000, lag.StateUndetermined)
+	}).watch()
+	for _, c := range []struct {
+		other   lag.GroupState
+		missing int
+	}{{lag.StateUndetermined, 1}, {lag.StateStopped, 0}} {
+		w.See(once(func(v *lag.View) {
+			group(v, "billing", "orders", 3, 9000, lag.StateUndetermined)
+			group(v, "shipping", "orders", 3, 9001, c.other)
+		}).watch().last)
+		if missing := w.Report().Missing; len(missing) != c.missing {
+			t.Errorf("beside a %s group: missing ACLs %v, want %d", c.other, missing, c.missing)
+		}
+	}
 }

@@ -119,8 +119,8 @@ var unknownReasons = map[lag.Reason]explanation{
 		twoPhaseWarning + " To abort a transaction that you have confirmed as hanging, find its producer ID, producer epoch and coordinator epoch with kafka-dump-log.sh and pass them to kafka-transactions.sh abort.",
 	},
 	lag.ReasonBudget: {
-		"The sweep ran out of time, or more partitions are stalled than one sweep looks up.",
-		"Run diagnose again with a longer --sweep.timeout, or select topics with --topic.",
+		"A lookup timed out or was throttled, or more partitions are stalled than one sweep looks up.",
+		"Check the errors listed below, which name the request and its limit. If there are none, select topics with --topic.",
 	},
 	lag.ReasonError: {
 		"A broker returned an error, which is listed below.",

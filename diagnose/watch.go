@@ -76,6 +76,9 @@ func (w *Watch) See(view *lag.View) {
 			return !exists
 		})
 	}
+	if len(w.unreadable) > 0 {
+		w.forgetDenials(view)
+	}
 	for _, m := range view.Missed {
 		if topic := m.Resource.Name; m.Resource.Type == lag.ResourceTopic && m.Kind == lag.MissUnauthorized {
 			w.unreadable[topic] = true
@@ -84,6 +87,21 @@ func (w *Watch) See(view *lag.View) {
 	if !w.options.Unending {
 		for i := range view.Groups {
 			w.recordFirst(&view.Groups[i])
+		}
+	}
+}
+
+// forgetDenials clears the topics from which records have been fetched.
+func (w *Watch) forgetDenials(view *lag.View) {
+	fetched := func(row lag.GroupPartitionView) bool {
+		readable, _ := row.Readable.Get()
+		return readable > 0 || row.State == lag.StateStopped
+	}
+	for i := range view.Groups {
+		for _, t := range view.Groups[i].Topics {
+			if w.unreadable[t.Topic] && slices.ContainsFunc(t.Partitions, fetched) {
+				delete(w.unreadable, t.Topic)
+			}
 		}
 	}
 }
