@@ -14,9 +14,9 @@ import (
 
 const module = "github.com/lso-exporter/lso-exporter/simbroker/"
 
-// rooms are the packages of the simulator, each with the rooms that it may
-// import: those below it, so that no change of a room can reach the ones that
-// it stands on.
+// rooms are the packages of the simulator, each with the packages that it may
+// import: those in lower layers, so that a change to a package cannot affect
+// its dependencies.
 var rooms = map[string][]string{
 	"kafka":     nil,
 	"property":  nil,
@@ -30,8 +30,8 @@ var rooms = map[string][]string{
 	"share":     {"kafka", "clock", "commitlog", "replica"},
 	"group":     {"kafka", "producer"},
 
-	// Of groups: values and arithmetic, then a partition of __consumer_offsets,
-	// the protocols that use one, and who hands requests to them all.
+	// Group layers: values and arithmetic, one __consumer_offsets partition,
+	// the group protocols, and the coordinator that dispatches requests to them.
 	"group/offsets":     {"kafka", "message", "group"},
 	"group/assignment":  {"kafka", "group"},
 	"group/embedded":    {"message", "group"},
@@ -56,22 +56,22 @@ var rooms = map[string][]string{
 	".":                 {"kafka", "clock", "commitlog", "group", "txn", "controller", "property", "sasl", "wire", "internal/listener", "internal/fault", "internal/node"},
 }
 
-// outside are packages from elsewhere that only some rooms may import, with the
+// outside lists external packages that only some packages may import, with the
 // reason.
 var outside = []struct {
 	packages []string // a trailing slash matches everything below
 	rooms    []string
 	reason   string
 }{
-	{[]string{"github.com/twmb/franz-go/"}, []string{"wire", "internal/fault", "internal/node", "."}, "the protocol's shapes and codes stay at the wire"},
-	{[]string{"net", "net/"}, []string{"wire", "control", "internal/listener", "."}, "sockets stay at the wire"},
-	{[]string{"sync", "sync/"}, []string{"clock", "wire"}, "rooms run on one loop and need no lock"},
-	{[]string{"os"}, []string{"property", "wire"}, "rooms have no files"},
-	{[]string{"math/rand"}, nil, "chance comes from the seed, by math/rand/v2"},
-	{[]string{"crypto/rand"}, nil, "chance comes from the seed"},
+	{[]string{"github.com/twmb/franz-go/"}, []string{"wire", "internal/fault", "internal/node", "."}, "protocol types and error codes belong to the wire layer"},
+	{[]string{"net", "net/"}, []string{"wire", "control", "internal/listener", "."}, "sockets belong to the wire layer"},
+	{[]string{"sync", "sync/"}, []string{"clock", "wire"}, "components run on one event loop and need no lock"},
+	{[]string{"os"}, []string{"property", "wire"}, "components do not access files"},
+	{[]string{"math/rand"}, nil, "randomness must come from the seed, through math/rand/v2"},
+	{[]string{"crypto/rand"}, nil, "randomness must come from the seed"},
 }
 
-// wallClock are the functions of package time that read it.
+// wallClock lists the functions of package time that read the wall clock.
 var wallClock = []string{"Now", "Since", "Until", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick", "Sleep"}
 
 func TestRoomsAreHeldApart(t *testing.T) {
@@ -81,14 +81,14 @@ func TestRoomsAreHeldApart(t *testing.T) {
 			return err
 		}
 		if d.IsDir() && (d.Name() == "scenario" || d.Name() == "testdata") {
-			return fs.SkipDir // plays on clusters from outside
+			return fs.SkipDir // uses clusters as an external client
 		}
 		if !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 			return nil
 		}
 		room := path.Dir(filepath.ToSlash(file))
 		if _, ok := rooms[room]; !ok {
-			t.Errorf("%s: room %s is not in the table of rooms", file, room)
+			t.Errorf("%s: package %s is not in the dependency table", file, room)
 			return nil
 		}
 		seen[room] = true
@@ -100,7 +100,7 @@ func TestRoomsAreHeldApart(t *testing.T) {
 	}
 	for room := range rooms {
 		if !seen[room] {
-			t.Errorf("room %s is in the table and has no files", room)
+			t.Errorf("package %s is in the dependency table but has no files", room)
 		}
 	}
 }
@@ -117,11 +117,11 @@ func checkFile(t *testing.T, room, file string) {
 			t.Fatal(err)
 		}
 		if other, ok := strings.CutPrefix(imported, module); ok && !slices.Contains(rooms[room], other) {
-			t.Errorf("%s: room %s must not import room %s", file, room, other)
+			t.Errorf("%s: package %s must not import package %s", file, room, other)
 		}
 		for _, rule := range outside {
 			if covers(rule.packages, imported) && !slices.Contains(rule.rooms, room) {
-				t.Errorf("%s: room %s must not import %s: %s", file, room, imported, rule.reason)
+				t.Errorf("%s: package %s must not import %s: %s", file, room, imported, rule.reason)
 			}
 		}
 	}

@@ -224,13 +224,13 @@ func TestSecurityMistakes(t *testing.T) {
 	}{
 		{"another authorizer", map[string]string{"authorizer.class.name": "com.example.Authorizer"}, "unsupported authorizer"},
 		{"a super user without a type", map[string]string{"super.users": "admin"}, "principalType:principalName"},
-		{"a protocol that there is not", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_TLS"}, "unknown security protocol SASL_TLS"},
-		{"TLS without a certificate", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_SSL"}, "there is no key store"},
+		{"unknown protocol", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_TLS"}, "unknown security protocol SASL_TLS"},
+		{"TLS without a certificate", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_SSL"}, "no key store is configured"},
 		{"TLS with Java's store", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_SSL", "ssl.keystore.location": "server.jks"}, "ssl.keystore.type=JKS; expected PEM"},
 		{"TLS with a store that is not there", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_SSL", "ssl.keystore.type": "PEM", "ssl.keystore.location": "missing.pem"}, "key store: open missing.pem"},
 		{"TLS with a bad rule", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_SSL", "ssl.principal.mapping.rules": "RULE:a"}, "invalid rule"},
 		{"a listener without a protocol", map[string]string{"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT"}, "no security protocol is defined for listener SASL"},
-		{"a mechanism that there is not", map[string]string{"sasl.enabled.mechanisms": "PLAIN,GSSAPI"}, "unsupported mechanism GSSAPI"},
+		{"unsupported mechanism", map[string]string{"sasl.enabled.mechanisms": "PLAIN,GSSAPI"}, "unsupported mechanism GSSAPI"},
 		{"tokens without a line", map[string]string{"sasl.enabled.mechanisms": "OAUTHBEARER"}, "no JAAS configuration for mechanism OAUTHBEARER"},
 		{"tokens with another handler", map[string]string{
 			"sasl.enabled.mechanisms":                         "OAUTHBEARER",

@@ -55,7 +55,7 @@ func (m Mechanism) hash() func() hash.Hash {
 	case ScramSHA512:
 		return sha512.New
 	}
-	panic(fmt.Sprintf("sasl: %s is no SCRAM mechanism", m))
+	panic(fmt.Sprintf("sasl: %s is not a SCRAM mechanism", m))
 }
 
 func (m Mechanism) sum(data []byte) []byte {
@@ -79,7 +79,7 @@ type NewUser struct {
 }
 
 // ErrNewUser is wrapped by what ParseNewUser returns.
-var ErrNewUser = errors.New("expected MECHANISM=[name=NAME,password=PASSWORD], with iterations=NUMBER if wanted")
+var ErrNewUser = errors.New("expected MECHANISM=[name=NAME,password=PASSWORD], optionally with iterations=NUMBER")
 
 // ParseNewUser reads a user as kafka-storage.sh takes it after --add-scram:
 // SCRAM-SHA-256=[name=alice,iterations=8192,password=secret].
@@ -89,7 +89,7 @@ func ParseNewUser(text string) (NewUser, error) {
 	}
 	name, rest, ok := strings.Cut(text, "=")
 	if u := (NewUser{Mechanism: Mechanism(name)}); !u.Mechanism.IsScram() {
-		return fail("%q is no SCRAM mechanism", name)
+		return fail("unknown SCRAM mechanism %q", name)
 	}
 	rest, opened := strings.CutPrefix(rest, "[")
 	rest, closed := strings.CutSuffix(rest, "]")

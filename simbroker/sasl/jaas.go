@@ -95,7 +95,7 @@ func jaasWords(line string) ([]jaasWord, error) {
 		case c == '"':
 			end := strings.IndexByte(line[i+1:], '"')
 			if end < 0 {
-				return nil, fmt.Errorf("JAAS configuration: a quote is not closed: %w", ErrJAAS)
+				return nil, fmt.Errorf("JAAS configuration: unclosed quote: %w", ErrJAAS)
 			}
 			words = append(words, jaasWord{text: line[i+1 : i+1+end], quoted: true})
 			i += end + 2

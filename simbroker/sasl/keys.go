@@ -25,7 +25,7 @@ type key struct {
 }
 
 // ErrNoKeys is returned for a set without a key that can be used.
-var ErrNoKeys = errors.New("there is no RSA or EC key in the set")
+var ErrNoKeys = errors.New("the key set contains no RSA or EC key")
 
 // ParseKeys reads a JSON Web Key Set (RFC 7517). Keys of other kinds, and those
 // for encryption, are left out.
@@ -43,7 +43,7 @@ func ParseKeys(document []byte) (*Keys, error) {
 		} `json:"keys"`
 	}
 	if err := json.Unmarshal(document, &set); err != nil {
-		return nil, fmt.Errorf("the key set is no JSON: %w", err)
+		return nil, fmt.Errorf("the key set is not valid JSON: %w", err)
 	}
 	all := &Keys{}
 	for _, k := range set.Keys {

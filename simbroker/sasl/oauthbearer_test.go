@@ -80,7 +80,7 @@ func TestUnsecuredTokens(t *testing.T) {
 		{"signed", plain, segment(t, object{"alg": "RS256"}) + "." + segment(t, good) + ".AAAA", `{"status":"invalid_token"}`},
 		{"none, and signed", plain, unsigned(t, good) + "AAAA", `{"status":"invalid_token"}`},
 		{"opaque", plain, "abc", `{"status":"invalid_token"}`},
-		{"no JSON", plain, "YWJj.YWJj.", `{"status":"invalid_token"}`},
+		{"invalid JSON", plain, "YWJj.YWJj.", `{"status":"invalid_token"}`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			e := NewExchange(OAuthBearer, Users{Validate: func(token string) (Token, *TokenError) { return test.validator.Validate(token, noon) }})
@@ -166,7 +166,7 @@ func TestSignedTokens(t *testing.T) {
 		{"an audience of two words", with("aud", "other kafka"), "audience"},
 		{"issued in the future", with("iat", at(300)), ""},
 		{"not yet", with("nbf", at(300)), "future"},
-		{"not before a word", with("nbf", "x"), "no number"},
+		{"nbf is not a number", with("nbf", "x"), "not a number"},
 		{"another issuer", sign(object{"alg": "RS256"}, object{"sub": "alice", "exp": at(60), "iat": at(0), "iss": "x", "aud": "kafka"}), "issued by"},
 		{"another audience", sign(object{"alg": "RS256"}, object{"sub": "alice", "exp": at(60), "iat": at(0), "iss": "sso", "aud": "x"}), "audience"},
 		{"never issued", sign(object{"alg": "RS256"}, object{"sub": "alice", "exp": at(60)}), "iat"},

@@ -70,7 +70,7 @@ func NewUnsecured(options map[string]string) (Unsecured, error) {
 	if text := options["unsecuredValidatorAllowableClockSkewMs"]; text != "" {
 		skew, err := time.ParseDuration(text + "ms")
 		if err != nil || skew < 0 {
-			return u, fmt.Errorf("unsecuredValidatorAllowableClockSkewMs: %q is no number of milliseconds", text)
+			return u, fmt.Errorf("unsecuredValidatorAllowableClockSkewMs: %q is not a number of milliseconds", text)
 		}
 		u.Skew = skew
 	}
@@ -120,7 +120,7 @@ func (s Signed) Validate(token string, now time.Time) (Token, *TokenError) {
 	}
 	signed := token[:strings.LastIndexByte(token, '.')]
 	if !s.Keys.verify(header, signed, signature) {
-		return Token{}, badToken("the signature is not by a key that is known")
+		return Token{}, badToken("the signature matches no known key")
 	}
 	if _, ok := claims["iat"].(float64); !ok {
 		return Token{}, badToken("no claim iat")
@@ -160,7 +160,7 @@ func parseToken(token string) (header tokenHeader, c claims, signature []byte, b
 		}
 	}
 	if json.Unmarshal(decoded[0], &header) != nil || json.Unmarshal(decoded[1], &c) != nil {
-		return header, nil, nil, badToken("header or claims are no JSON")
+		return header, nil, nil, badToken("header or claims are not valid JSON")
 	}
 	return header, c, decoded[2], nil
 }
@@ -182,9 +182,9 @@ func (c claims) judge(principal, beginning string, skew time.Duration, now time.
 	}
 	switch begins, ok := c[beginning].(float64); {
 	case !ok && c[beginning] != nil:
-		return Token{}, badToken("claim %s is no number", beginning)
+		return Token{}, badToken("claim %s is not a number", beginning)
 	case time.UnixMilli(int64(begins * 1000)).After(now.Add(skew)):
-		return Token{}, badToken("claim %s lies in the future", beginning)
+		return Token{}, badToken("claim %s is in the future", beginning)
 	}
 	return Token{Principal: name, Expires: end}, nil
 }

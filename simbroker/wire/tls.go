@@ -43,7 +43,7 @@ var ErrStores = errors.New("expected a key in PKCS#8 and certificates, as PEM")
 // NewTLS reads the stores. Certificates are judged by the machine's clock.
 func NewTLS(s Stores) (*tls.Config, error) {
 	if s.KeyStore == "" && s.Chain == "" {
-		return nil, errors.New("there is no key store; expected one in ssl.keystore.location, or ssl.keystore.certificate.chain and ssl.keystore.key")
+		return nil, errors.New("no key store is configured: set ssl.keystore.location, or ssl.keystore.certificate.chain and ssl.keystore.key")
 	}
 	chain, key := []byte(s.Chain), []byte(s.Key)
 	if s.Chain == "" {
@@ -82,7 +82,7 @@ func NewTLS(s Stores) (*tls.Config, error) {
 	}
 	config.ClientCAs = x509.NewCertPool()
 	if !config.ClientCAs.AppendCertsFromPEM(authorities) {
-		return nil, fmt.Errorf("trust store %s: there is no certificate: %w", s.TrustStore, ErrStores)
+		return nil, fmt.Errorf("trust store %s: no certificate found: %w", s.TrustStore, ErrStores)
 	}
 	return config, nil
 }

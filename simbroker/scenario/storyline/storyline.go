@@ -12,10 +12,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/workload"
 )
 
-// Chapter is one part of the storyline: what happens on a topic, in words.
+// Chapter describes the workload on one topic.
 type Chapter struct{ Topic, Text string }
 
-// Chapters are the parts of the storyline, which are all told at the same time.
+// Chapters are the parts of the storyline. They run concurrently.
 var Chapters = []Chapter{
 	{"orders", "an exactly-once pipeline turns orders into invoices: healthy"},
 	{"payments", "group settlement is slow, then catches up: its LSO lag is real"},
@@ -27,8 +27,8 @@ var Chapters = []Chapter{
 }
 
 // Properties are the broker properties that the storyline needs on top of
-// Kafka's defaults: small internal topics, and rebalances and time-outs that do
-// not keep a spectator waiting.
+// Kafka's defaults: small internal topics, and short rebalances and timeouts, so
+// that the demo shows results quickly.
 func Properties(brokers int) map[string]string {
 	replicas := fmt.Sprint(min(brokers, 3))
 	return map[string]string{
@@ -44,12 +44,12 @@ func Properties(brokers int) map[string]string {
 	}
 }
 
-// Story is the storyline on a cluster. Its applications reach the cluster by its
-// seeds. Each part goes round by itself.
+// Story is the storyline on a cluster. Its applications connect through the seed
+// brokers. Each part repeats independently.
 type Story struct {
 	Topics []Topic
 
-	// Applications that do the same all the time.
+	// Applications with a steady workload.
 	Producers []workload.Producer
 	Consumers []workload.Consumer
 	Invoicing workload.Pipeline
@@ -89,7 +89,7 @@ type Settlement struct {
 	SlowFor, FastFor time.Duration
 }
 
-// Refunds is a group that commits a little for a while, and then stands still over
+// Refunds is a group that commits a little for a while, and then gets stuck on
 // one record.
 type Refunds struct {
 	Reading    workload.Consumer
@@ -103,7 +103,7 @@ type Held struct {
 	Fetching, Standing time.Duration
 }
 
-// Of returns the storyline on a cluster of so many brokers.
+// Of returns the storyline for a cluster with the given number of brokers.
 func Of(brokers int, seeds []string) Story {
 	replicas := min(brokers, 3)
 	settlement := workload.Consumer{Seeds: seeds, Group: "settlement", Topic: "payments"}
