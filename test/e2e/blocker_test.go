@@ -11,8 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// lookUps are the requests of a sweep beyond those of a sweep without
-// look-ups.
+// lookUps returns the extra requests that lookups add to a sweep.
 func lookUps(counts, without map[string]int) map[string]int {
 	more := map[string]int{}
 	for api, n := range counts {
@@ -23,8 +22,8 @@ func lookUps(counts, without map[string]int) map[string]int {
 	return more
 }
 
-// A healthy cluster is asked nothing about transactions; 1,000 pinned
-// partitions on 3 brokers cost as much as 3, four requests a broker and sweep.
+// A healthy cluster gets no transaction requests. On 3 brokers, 1,000 stalled
+// partitions cost the same as 3: four requests per broker per sweep.
 func TestRequestsOfLookUps(t *testing.T) {
 	w := newWorld(t, 3, nil)
 	brokers := w.Brokers()
@@ -83,8 +82,9 @@ func (w *world) coordinators(n int) map[int32]bool {
 
 // A transaction that is past its deadline costs its coordinator one more
 // request, once.
-func TestScanPeriodIsAskedOnce(t *testing.T) {
-	// So seldom does the coordinator look that the transaction stays.
+func TestScanPeriodIsRequestedOnce(t *testing.T) {
+	// The coordinator's timeout scan is so rare that the transaction stays
+	// open.
 	w := newWorld(t, 3, map[string]string{"transaction.abort.timed.out.transaction.cleanup.interval.ms": "3600000"})
 	w.createTopic("t", []int32{1})
 	p := w.newProducer("x0", 30*time.Second)
@@ -109,8 +109,8 @@ func TestScanPeriodIsAskedOnce(t *testing.T) {
 	}
 }
 
-// Transactional ids with odd characters and of odd lengths are shown as they
-// are, or cut as any other name.
+// Transactional IDs with unusual characters or lengths are exported unchanged,
+// or truncated like any other name.
 func TestOddTransactionalIDs(t *testing.T) {
 	ids := []string{
 		"Source: Custom Source -> Sink: Unnamed-7df19f87deec5680128845fd9a6ca18d-1", `a"b\c` + "\n", "ünïcødé", "x",

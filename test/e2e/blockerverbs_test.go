@@ -16,7 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/witness"
 )
 
-// blockerVerbs are the commands about transactions that hold partitions.
+// blockerVerbs are the commands for blocking transactions.
 func (s *stage) blockerVerbs() []scenario.Verb {
 	return []scenario.Verb{
 		{Name: "watch", Usage: "watch USER", Parse: s.watch},
@@ -31,8 +31,8 @@ func (s *stage) blockerVerbs() []scenario.Verb {
 	}
 }
 
-// blocker prints the labels of the series that names what holds a partition,
-// whose value must be 1.
+// blocker prints the labels of a partition's blocker series, whose value must
+// be 1.
 func (s *stage) blocker(words []string) (scenario.Action, error) {
 	if len(words) != 1 {
 		return nil, fmt.Errorf("one partition")
@@ -64,8 +64,8 @@ func (s *stage) blocker(words []string) (scenario.Action, error) {
 	}, nil
 }
 
-// verdict sweeps and prints the verdict on what holds a partition. It ends the
-// story if that is one that it must never be.
+// verdict sweeps and prints the verdict on a partition's blocker. A forbidden
+// verdict ends the scenario.
 func (s *stage) verdict(words []string) (scenario.Action, error) {
 	if len(words) != 2 {
 		return nil, fmt.Errorf("a partition and never=VERDICT,…")
@@ -95,7 +95,7 @@ func (s *stage) verdict(words []string) (scenario.Action, error) {
 	}, nil
 }
 
-// renderBlocker prints labels as texts name what they stand for.
+// renderBlocker prints labels with the symbolic names that scenarios use.
 func renderBlocker(p *scenario.Play, l map[string]string) (string, error) {
 	text := l["verdict"]
 	if l["reason"] != "none" {
@@ -164,7 +164,7 @@ func (s *stage) unmarked(words []string) (scenario.Action, error) {
 	}, nil
 }
 
-// ofBroker reads the one word of a command about a broker.
+// ofBroker parses the single argument of a broker command.
 func ofBroker(words []string, do func(broker int32) error) (scenario.Action, error) {
 	if len(words) != 1 || !brokerLetter.MatchString(words[0]) {
 		return nil, fmt.Errorf("one broker")
@@ -174,7 +174,7 @@ func ofBroker(words []string, do func(broker int32) error) (scenario.Action, err
 	}, nil
 }
 
-// bootstrap ends the exporter and starts another one that knows of one broker.
+// bootstrap restarts the exporter with a single seed broker.
 func (s *stage) bootstrap(words []string) (scenario.Action, error) {
 	return ofBroker(words, func(broker int32) error {
 		s.seeds, s.page = []int32{broker}, page{}
@@ -183,7 +183,7 @@ func (s *stage) bootstrap(words []string) (scenario.Action, error) {
 	})
 }
 
-// cut cuts a broker off from the controller.
+// cut partitions a broker from the controller.
 func (s *stage) cut(words []string) (scenario.Action, error) {
 	return ofBroker(words, func(broker int32) error {
 		if s.sim == nil {
@@ -195,7 +195,7 @@ func (s *stage) cut(words []string) (scenario.Action, error) {
 	})
 }
 
-// mend connects it again.
+// mend reconnects it.
 func (s *stage) mend(words []string) (scenario.Action, error) {
 	return ofBroker(words, func(broker int32) error {
 		s.faults[words[0]]()
@@ -205,8 +205,8 @@ func (s *stage) mend(words []string) (scenario.Action, error) {
 	})
 }
 
-// fetches tells the oracle that a broker, as a follower, has stopped fetching, or goes
-// on: for the partitions that it follows it is as if it stood still.
+// fetches tells the oracle that a follower has stopped or resumed fetching. For
+// the partitions that it follows, this equals a pause.
 func (s *stage) fetches(words []string) (scenario.Action, error) {
 	kinds := map[string]oracle.Kind{"no": oracle.PauseBroker, "yes": oracle.ResumeBroker}
 	if len(words) != 2 || kinds[words[1]] == "" {
@@ -218,7 +218,7 @@ func (s *stage) fetches(words []string) (scenario.Action, error) {
 	})
 }
 
-// done is an act on a broker, at this moment.
+// done returns an action on a broker at the current time.
 func (s *stage) done(kind oracle.Kind, broker int32) oracle.Act {
 	now := s.cluster.Now()
 	return oracle.Act{Kind: kind, Broker: broker, Sent: now, Answered: now}

@@ -39,8 +39,8 @@ func proven(t *testing.T) map[string]bool {
 	return all
 }
 
-// Every metric of the catalogue is proven by a scenario with an exact value, and
-// the scenarios know no metric that is not in it.
+// Every catalogue metric has a scenario that asserts an exact value. Scenarios
+// use no other metrics.
 func TestCatalogueIsProven(t *testing.T) {
 	proven := proven(t)
 	for _, m := range metrics.Catalogue() {

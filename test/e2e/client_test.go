@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The tests' own client of a world: one request each, which must succeed.
+// The tests' own client. Each method sends one request, which must succeed.
 
 // createTopic creates a topic with the given replicas of each partition.
 func (w *world) createTopic(name string, replicas ...[]int32) {
@@ -55,7 +55,7 @@ func (w *world) produce(leader int32, topic string, partition int32, records int
 	return do[*kmsg.ProduceResponse](w, leader, req).Topics[0].Partitions[0].ErrorCode
 }
 
-// mustProduce is produce of plain records that must be accepted.
+// mustProduce produces non-transactional records and requires success.
 func (w *world) mustProduce(leader int32, topic string, partition int32, records int) {
 	w.t.Helper()
 	if code := w.produce(leader, topic, partition, records, -1, nil); code != 0 {
@@ -137,7 +137,7 @@ func (w *world) commit(coordinator int32, group, topic string, partition int32, 
 	return do[*kmsg.OffsetCommitResponse](w, coordinator, req).Topics[0].Partitions[0].ErrorCode
 }
 
-// mustCommit is commit that must be accepted, once the coordinator serves.
+// mustCommit commits an offset, retrying until the coordinator is ready.
 func (w *world) mustCommit(group, topic string, partition int32, offset int64) {
 	w.t.Helper()
 	coordinator := w.coordinator(0, group)
@@ -154,7 +154,7 @@ func (w *world) mustCommit(group, topic string, partition int32, offset int64) {
 	w.t.Fatalf("group %q cannot commit", group)
 }
 
-// latest is the end of a partition as a consumer sees it.
+// latest returns the end offset of a partition as a consumer sees it.
 func (w *world) latest(leader int32, topic string, partition int32, committed bool) int64 {
 	w.t.Helper()
 	req := kmsg.NewPtrListOffsetsRequest()
@@ -199,7 +199,8 @@ func batch(now time.Time, records int, id int64, epoch int16, sequence int32) []
 	return b
 }
 
-// value is the only sample of a metric with these labels (name, value, …).
+// value returns the only sample of a metric with the given labels (name, value,
+// …).
 func value(t testing.TB, p page, metric string, labels ...string) float64 {
 	t.Helper()
 	pick := selection{labels: map[string]string{}}

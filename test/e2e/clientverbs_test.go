@@ -14,7 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
-// clientVerbs are the commands for which package scenario has no need.
+// clientVerbs are the client commands that package scenario does not provide.
 func (s *stage) clientVerbs() []scenario.Verb {
 	verb := func(name string, words int, do func(context.Context, *scenario.Play, []string) (string, error)) scenario.Verb {
 		return scenario.Verb{Name: name, Usage: fmt.Sprintf("%s with %d words", name, words), Parse: func(given []string) (scenario.Action, error) {
@@ -36,7 +36,7 @@ func (s *stage) clientVerbs() []scenario.Verb {
 	}
 }
 
-// outcome is how an error code is printed.
+// outcome formats an error code.
 func outcome(code int16) string {
 	if code == 0 {
 		return "ok"
@@ -47,7 +47,7 @@ func outcome(code int16) string {
 	return fmt.Sprint(code)
 }
 
-// ask sends a request to a broker and returns its answer.
+// ask sends a request to a broker and returns the response.
 func ask[R kmsg.Response](ctx context.Context, s *stage, broker int32, req kmsg.Request) (R, error) {
 	resp, err := s.cluster.Request(ctx, broker, "verbs", req)
 	if err != nil {
@@ -110,7 +110,8 @@ func (s *stage) leave(ctx context.Context, p *scenario.Play, words []string) (st
 	return outcome(resp.ErrorCode), nil
 }
 
-// controller is the broker that takes requests to the controller: any does.
+// controller returns a broker that forwards requests to the controller. Any
+// broker does.
 func (s *stage) controller() int32 { return s.cluster.Brokers()[0] }
 
 // createTopic creates a topic with one partition on a broker.

@@ -22,7 +22,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/witness"
 )
 
-// crowd is franz-go applications at work on a cluster, over watched connections.
+// crowd runs franz-go applications on a cluster, over recorded connections.
 type crowd struct {
 	t     *testing.T
 	w     *world
@@ -30,8 +30,8 @@ type crowd struct {
 	wg    sync.WaitGroup
 }
 
-// client returns a watched client that ends with the test. A broker may not have
-// heard of a topic yet that another one has created.
+// client returns a recorded client that closes with the test. A broker may not
+// know yet of a topic that another one created.
 func (c *crowd) client(opts ...kgo.Opt) *kgo.Client {
 	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.seeds...), kgo.Dialer(c.w.witness.Dial),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))...)
@@ -46,7 +46,7 @@ func (c *crowd) run(ctx context.Context, cl *kgo.Client, work func(context.Conte
 	c.wg.Go(func() {
 		defer cl.Close()
 		for ctx.Err() == nil {
-			// What is under way is finished, so that the record knows how it ended.
+			// Finish the work in flight, so that its outcome is recorded.
 			if err := work(context.WithoutCancel(ctx)); err != nil {
 				c.t.Error(err)
 				return
@@ -132,9 +132,9 @@ func records(p place, n int) []*kgo.Record {
 	return out
 }
 
-// underCrowd sweeps a cluster for a while as often as it can, while applications
-// commit transactions as fast as they can. The oracle finds no sample that was
-// not true at some moment of its sweep, and no transaction is called hanging.
+// underCrowd sweeps continuously while applications commit transactions at full
+// speed. Every sample must have been true at some moment of its sweep, and no
+// transaction may be classified as hanging.
 func underCrowd(t *testing.T, bootstrap []string, faults scenario.Faults, while time.Duration) {
 	network, err := scenario.Dial(t.Context(), bootstrap, faults)
 	if err != nil {
@@ -151,8 +151,8 @@ func underCrowd(t *testing.T, bootstrap []string, faults scenario.Faults, while 
 		t.Fatal(err)
 	}
 	defer client.Close()
-	// A cluster under full load on a small machine takes its time to answer. What
-	// holds a partition is looked up whenever two sweeps find it standing.
+	// A fully loaded cluster on a small machine responds slowly. A blocker is
+	// looked up whenever two sweeps see the same LSO.
 	e := newExporter(t, t.Name(), client, time.Now,
 		collector.Options{Period: time.Minute, BrokerTimeout: 20 * time.Second, LookUpAfter: time.Nanosecond}, metrics.Options{})
 
@@ -172,7 +172,7 @@ func underCrowd(t *testing.T, bootstrap []string, faults scenario.Faults, while 
 	}
 	sweeps := 0
 	verdicts := map[string]int{}
-	// A busy machine may need longer to find a transaction that stands still.
+	// A busy machine may need longer to find a stalled transaction.
 	began := time.Now()
 	for ; time.Since(began) < while || len(verdicts) == 0 && time.Since(began) < 10*while; sweeps++ {
 		for _, m := range parsePage(e.sweep())["kafka_partition_blocking_transaction_info"] {
@@ -200,7 +200,7 @@ func underCrowd(t *testing.T, bootstrap []string, faults scenario.Faults, while 
 	e.judge(w.witness.Acts())
 }
 
-// On the simulator over TCP, with clients that run at the same time.
+// On the simulator over TCP, with concurrent clients.
 func TestCrowd(t *testing.T) {
 	t.Parallel()
 	sim, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: litmus.Properties(), ListenAddress: "127.0.0.1:0"})

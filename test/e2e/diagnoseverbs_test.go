@@ -19,7 +19,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/witness"
 )
 
-// diagnoseVerbs are the commands about the report for people.
+// diagnoseVerbs are the commands for the diagnose report.
 func (s *stage) diagnoseVerbs() []scenario.Verb {
 	return []scenario.Verb{
 		{Name: "diagnose", Usage: "diagnose TOPIC|GROUP|ID…", Parse: s.diagnose},
@@ -30,15 +30,14 @@ func (s *stage) diagnoseVerbs() []scenario.Verb {
 	}
 }
 
-// What lasts is told apart from everyday life soon, as on a real Kafka time
-// passes.
+// The thresholds are short, because time passes for real on Kafka.
 const (
 	diagnoseHeldAfter  = 2 * time.Second
 	diagnoseStillAfter = 3 * time.Second
 )
 
-// lookAround sweeps as the command diagnose does, until nothing is pending, and
-// returns what there is to say.
+// lookAround sweeps like the diagnose command until nothing is pending, and
+// returns the result.
 func (s *stage) lookAround(ctx context.Context, o diagnose.Options) (*diagnose.Report, error) {
 	o.Bootstrap, o.Principal = "BOOTSTRAP", func() string { return "User:ANONYMOUS" }
 	o.HeldAfter, o.StillAfter = diagnoseHeldAfter, cmp.Or(s.patience, diagnoseStillAfter)
@@ -87,8 +86,8 @@ func (s *stage) observe(words []string) (scenario.Action, error) {
 	}, err
 }
 
-// setPatience says for how long the reports to come must watch a group before it has
-// stopped, or is inactive and waits for no transaction.
+// setPatience sets how long later reports must observe a group before it counts
+// as stopped, or as inactive and not waiting for a transaction.
 func (s *stage) setPatience(words []string) (scenario.Action, error) {
 	patience, err := time.ParseDuration(strings.Join(words, " "))
 	return func(context.Context, *scenario.Play) (string, error) {
@@ -97,8 +96,8 @@ func (s *stage) setPatience(words []string) (scenario.Action, error) {
 	}, err
 }
 
-// setMeanwhile has the member of a group commit between the first look of the
-// next report and its second.
+// setMeanwhile makes a group member commit between the first two sweeps of the
+// next report.
 func (s *stage) setMeanwhile(words []string) (scenario.Action, error) {
 	if len(words) != 3 {
 		return nil, fmt.Errorf("a group, a partition and an offset")
@@ -112,8 +111,8 @@ func (s *stage) setMeanwhile(words []string) (scenario.Action, error) {
 	}, nil
 }
 
-// diagnose prints the answer with its exit status, and the headlines of what is
-// told about topics, groups and transactional ids.
+// diagnose prints the result, the exit status and the headlines for topics,
+// groups and transactional IDs.
 func (s *stage) diagnose(words []string) (scenario.Action, error) {
 	if len(words) == 0 {
 		return nil, fmt.Errorf("nothing to tell of")
@@ -162,9 +161,9 @@ var (
 	spanText     = regexp.MustCompile(`\d+ (ms|s|m|h|d)( \d+ (s|m|h))?\b`)
 )
 
-// symbolic writes a text as scenarios name what it speaks of, with G1-log for the
-// partition that keeps a group that was asked about; times, and offsets
-// in that partition, are those of no two runs.
+// symbolic rewrites a text with the scenario's symbolic names. G1-log is the
+// coordinator partition of a queried group. Times and offsets in that partition
+// are masked, because they differ between runs.
 func symbolic(ctx context.Context, p *scenario.Play, words []string, text string) (string, error) {
 	text = producerText.ReplaceAllStringFunc(text, func(found string) string {
 		m := producerText.FindStringSubmatch(found)
@@ -191,9 +190,9 @@ func symbolic(ctx context.Context, p *scenario.Play, words []string, text string
 	return spanText.ReplaceAllString(text, "set"), nil
 }
 
-// abort carries out the command with which a report ends a transaction by hand:
-// with Kafka's own tool where there is one, else by what it says for brokers
-// that the tool cannot ask.
+// abort runs the report's command for aborting a transaction. It uses Kafka's
+// tool if available, and otherwise the report's alternative for brokers that
+// the tool does not support.
 func (s *stage) abort(words []string) (scenario.Action, error) {
 	if len(words) != 1 {
 		return nil, fmt.Errorf("one partition")
@@ -222,8 +221,8 @@ func (s *stage) abort(words []string) (scenario.Action, error) {
 	}, nil
 }
 
-// runTool runs the command line of kafka-transactions.sh that a report gives, and
-// tells the oracle of the marker that it writes.
+// runTool runs a report's kafka-transactions.sh command, and tells the oracle
+// about the marker it writes.
 func (s *stage) runTool(ctx context.Context, t *diagnose.Transaction, h *diagnose.HeldPartition) (string, error) {
 	words := strings.Fields(strings.ReplaceAll(h.Abort.Command, "BOOTSTRAP", strings.Join(s.kafka.Bootstrap(), ",")))
 	sent := s.cluster.Now()
@@ -237,7 +236,7 @@ func (s *stage) runTool(ctx context.Context, t *diagnose.Transaction, h *diagnos
 	return "ok", nil
 }
 
-// writeAbort does what the tool does.
+// writeAbort writes the same marker as the tool.
 func (s *stage) writeAbort(ctx context.Context, h *diagnose.HeldPartition) (string, error) {
 	value := func(flag string) int64 {
 		_, rest, _ := strings.Cut(h.Abort.OlderCommand, flag+" ")

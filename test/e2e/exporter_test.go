@@ -46,7 +46,7 @@ type exporter struct {
 // sweepTime is when a sweep began and ended.
 type sweepTime struct{ began, ended time.Time }
 
-// period is the time between two sweeps unless a test says otherwise.
+// period is the default sweep interval.
 const period = 10 * time.Second
 
 // newExporter starts an exporter of a cluster.
@@ -76,7 +76,8 @@ func (e *exporter) sweep() string {
 	return e.scrape()
 }
 
-// scrape fetches the page, keeps it for the oracle, and returns it.
+// scrape scrapes the exporter, records the response for the oracle and returns
+// it.
 func (e *exporter) scrape() string {
 	status, text := e.get("/metrics")
 	if status != http.StatusOK {
@@ -100,11 +101,12 @@ func (e *exporter) scrape() string {
 	return text
 }
 
-// plainClient asks for pages that are not compressed, which takes most of the
-// time of a scrape; package metrics tests that they are the same.
+// plainClient disables compression, which dominates the time of a scrape.
+// Package metrics tests that the content is the same.
 var plainClient = &http.Client{Transport: &http.Transport{DisableCompression: true}}
 
-// withoutHelp is a page without its help texts and buckets, which are most of it.
+// withoutHelp removes help texts and buckets, which are most of a scrape
+// response.
 func withoutHelp(text string) []byte {
 	var b bytes.Buffer
 	for line := range strings.Lines(text) {
@@ -118,7 +120,7 @@ func withoutHelp(text string) []byte {
 
 var lastSweep = regexp.MustCompile(`(?m)^lso_exporter_last_sweep_timestamp_seconds(?:\{.*\})? (\S+)$`)
 
-// get fetches a page.
+// get fetches a URL.
 func (e *exporter) get(path string) (status int, body string) {
 	resp, err := plainClient.Get(e.server.URL + path)
 	if err != nil {
@@ -132,7 +134,7 @@ func (e *exporter) get(path string) (status int, body string) {
 	return resp.StatusCode, string(b)
 }
 
-// judge has the oracle judge every scrape of the exporter.
+// judge verifies every scrape of the exporter with the oracle.
 func (e *exporter) judge(acts []oracle.Act) {
 	e.t.Helper()
 	if !e.judged {
@@ -165,12 +167,12 @@ type inProcess struct {
 	cluster *simbroker.Cluster
 	// before, if set, is called before each request.
 	before func()
-	// impatient: a broker that stands still is not waited for, so that a sweep
+	// impatient fails requests to a paused broker at once, so that a sweep
 	// takes no time.
 	impatient bool
 	// throttle is the throttle time of every response.
 	throttle time.Duration
-	// seeds are the brokers to begin with; nil for all.
+	// seeds are the seed brokers, or nil for all.
 	seeds []int32
 
 	mu     sync.Mutex

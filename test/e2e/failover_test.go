@@ -17,9 +17,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 )
 
-// A real coordinator is killed, and the one that takes over has much to load:
-// the groups of the brokers that live are there in every sweep, whatever those
-// answer meanwhile, and those that were taken over are there in the end.
+// A real coordinator is killed, and its successor has much to load. The
+// surviving brokers' groups appear in every sweep, whatever those brokers
+// return meanwhile. The groups that moved appear eventually.
 func TestCoordinatorFailoverOnKafka(t *testing.T) {
 	kafka.Long(t)
 	properties := litmus.Properties()

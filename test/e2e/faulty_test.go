@@ -13,7 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
-// twisted is a collector.Client under which an exporter reads wrongly.
+// twisted is a collector.Client that makes an exporter read wrong values.
 type twisted struct {
 	collector.Client
 	request func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error)
@@ -23,15 +23,15 @@ func (c *twisted) Request(ctx context.Context, broker int32, req kmsg.Request) (
 	return c.request(ctx, broker, req)
 }
 
-// isLatest says whether a request is for the end of partitions, as a consumer of
-// an isolation level sees it.
+// isLatest reports whether a request asks for the latest offsets at the given
+// isolation level.
 func isLatest(req kmsg.Request, isolation int8) bool {
 	r, is := req.(*kmsg.ListOffsetsRequest)
 	return is && r.ReplicaID == -1 && r.IsolationLevel == isolation && r.Topics[0].Partitions[0].Timestamp == -1
 }
 
-// An exporter that reads wrongly is found out: the oracle of these tests can
-// fail. Each fault is one that a peer has, or had.
+// The oracle detects an exporter that reads wrong values. Each fault exists or
+// existed in another exporter.
 func TestOracleFindsFaultyExporters(t *testing.T) {
 	tests := []struct {
 		name  string
@@ -145,9 +145,8 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 	}
 }
 
-// The high watermark under the log end offset's name is true of most sweeps, as
-// replication takes less time than they do. Where a follower stands still, it is
-// found out.
+// Reporting the HWM as the LEO is correct in most sweeps, because replication
+// is faster than a sweep. A paused follower exposes it.
 func TestOracleFindsHighWatermarkAsLogEnd(t *testing.T) {
 	w := newWorld(t, 2, nil)
 	w.createTopic("t", []int32{1, 2})

@@ -9,9 +9,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// What tells more about groups costs at most one Fetch, four questions to the
-// time index and one OffsetFetch a broker and sweep, whatever the number of
-// groups and partitions, and nothing once there is nothing left to ask.
+// Group details cost at most one Fetch, four timestamp lookups and one
+// OffsetFetch per broker per sweep, for any number of groups and partitions.
+// They cost nothing once everything is known.
 func TestRequestsAboutGroups(t *testing.T) {
 	const brokers, partitions, groups = 3, 300, 40
 	w := newWorld(t, brokers, nil)

@@ -16,15 +16,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 )
 
-// member is the member that a text has in a group.
+// member is a scenario's member of a group.
 type member struct {
 	id         string
 	generation int32 // of a classic group, or the member epoch
 	modern     func(epoch int32) kmsg.Request
 }
 
-// groupVerbs are the commands about groups and about how the exporter judges
-// them.
+// groupVerbs are the commands for groups and their classification.
 func (s *stage) groupVerbs() []scenario.Verb {
 	verb := func(name string, least, most int, do func(context.Context, *scenario.Play, []string) (string, error)) scenario.Verb {
 		return scenario.Verb{Name: name, Usage: name, Parse: func(given []string) (scenario.Action, error) {
@@ -46,7 +45,7 @@ func (s *stage) groupVerbs() []scenario.Verb {
 	}
 }
 
-// newExporter ends the exporter and starts another one with options.
+// newExporter restarts the exporter with the given options.
 func (s *stage) newExporter(_ context.Context, p *scenario.Play, words []string) (string, error) {
 	for _, word := range words {
 		name, value, _ := strings.Cut(word, "=")
@@ -130,8 +129,7 @@ func (s *stage) newExporter(_ context.Context, p *scenario.Play, words []string)
 	return "", nil
 }
 
-// defaultApplications are the patterns of applications that a configuration has
-// unless it says otherwise.
+// defaultApplications returns the default application patterns.
 func defaultApplications() (*config.Applications, error) {
 	loaded, err := config.Load(config.Sources{Environment: []string{"LSO_EXPORTER_KAFKA_BROKERS=127.0.0.1:9092"}})
 	if err != nil {
@@ -174,8 +172,8 @@ func (s *stage) commitAsMember(ctx context.Context, p *scenario.Play, words []st
 	return outcome(resp.Topics[0].Partitions[0].ErrorCode), nil
 }
 
-// joinConsumer has a member join a group of the consumer protocol (KIP-848) and
-// waits until it has its partitions.
+// joinConsumer adds a member to a consumer group (KIP-848) and waits for its
+// assignment.
 func (s *stage) joinConsumer(ctx context.Context, p *scenario.Play, words []string) (string, error) {
 	group := p.Name(words[0])
 	broker, err := s.coordinator(ctx, group)
@@ -201,7 +199,7 @@ func (s *stage) joinConsumer(ctx context.Context, p *scenario.Play, words []stri
 		}
 		s.members[group] = member{id: memberID, generation: resp.MemberEpoch, modern: beat}
 		if a := resp.Assignment; a != nil && len(a.Topics) > 0 {
-			// What was assigned has to be told back as owned.
+			// The member must acknowledge its assignment as owned.
 			owned := beat(resp.MemberEpoch).(*kmsg.ConsumerGroupHeartbeatRequest)
 			for _, t := range a.Topics {
 				topic := kmsg.NewConsumerGroupHeartbeatRequestTopic()
@@ -222,14 +220,14 @@ func (s *stage) joinConsumer(ctx context.Context, p *scenario.Play, words []stri
 	return "", fmt.Errorf("%w: no assignment", scenario.ErrNoAnswer)
 }
 
-// joinConnect has a worker join a group of Connect's protocol, whose assignment
-// is none of the consumers' protocol.
+// joinConnect adds a worker to a Connect group, whose assignment does not use
+// the consumer protocol.
 func (s *stage) joinConnect(ctx context.Context, p *scenario.Play, words []string) (string, error) {
 	return s.joinClassic(ctx, p.Name(words[0]), "connect", "sessioned", []byte{0, 2, 0, 0}, []byte{0, 2, 0, 0, 0, 6, 'l', 'e', 'a', 'd', 'e', 'r'})
 }
 
-// joinClassic has a member join a classic group, in which it is alone, and hands
-// it an assignment.
+// joinClassic adds the only member to a classic group and gives it an
+// assignment.
 func (s *stage) joinClassic(ctx context.Context, group, protocolType, protocol string, metadata, assignment []byte) (string, error) {
 	broker, err := s.coordinator(ctx, group)
 	if err != nil {
@@ -267,11 +265,10 @@ func (s *stage) joinClassic(ctx context.Context, group, protocolType, protocol s
 	return outcome(synced.ErrorCode), nil
 }
 
-// defaultOptions are those of the exporter of a text, until the text wants
-// others.
+// defaultOptions are the exporter's options until a scenario changes them.
 func defaultOptions() collector.Options { return collector.Options{LookUpAfter: lookUpAfter} }
 
-// errorOf is the error code of an answer to a heartbeat.
+// errorOf returns the error code of a heartbeat response.
 func errorOf(resp kmsg.Response) int16 {
 	switch r := resp.(type) {
 	case *kmsg.ConsumerGroupHeartbeatResponse:
@@ -290,11 +287,11 @@ type shareSession struct {
 	epoch  int32
 }
 
-// memberID is the id of the members that name themselves.
+// memberID is the ID of members that choose their own.
 const memberID = "AAAAAAAAAAAAAAAAAAAAAQ"
 
-// joinShare has a member join a share group (KIP-932) and waits until it has its
-// partitions.
+// joinShare adds a member to a share group (KIP-932) and waits for its
+// assignment.
 func (s *stage) joinShare(ctx context.Context, p *scenario.Play, words []string) (string, error) {
 	group := p.Name(words[0])
 	broker, err := s.coordinator(ctx, group)
@@ -432,8 +429,8 @@ func (s *stage) locate(ctx context.Context, topic string, partition int32) (id [
 	return id, 0, fmt.Errorf("no partition %s-%d", topic, partition)
 }
 
-// joinStreams has a member join a streams group (KIP-1071) whose one subtopology
-// reads a topic, and waits until it has its tasks.
+// joinStreams adds a member to a streams group (KIP-1071) whose single
+// subtopology reads a topic, and waits for its tasks.
 func (s *stage) joinStreams(ctx context.Context, p *scenario.Play, words []string) (string, error) {
 	group := p.Name(words[0])
 	broker, err := s.coordinator(ctx, group)

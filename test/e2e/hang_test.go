@@ -49,7 +49,7 @@ func watchOverTCP(t *testing.T, bootstrap []string, faults scenario.Faults, timi
 	return &overTCP{w, e}
 }
 
-// until scrapes until the page is as want demands, and returns it.
+// until scrapes until want accepts the response, and returns it.
 func (o *overTCP) until(what string, want func(page) bool) page {
 	o.t.Helper()
 	deadline := time.Now().Add(30 * time.Second)
@@ -63,7 +63,7 @@ func (o *overTCP) until(what string, want func(page) bool) page {
 	return nil
 }
 
-// high is a partition's high watermark on a page, -1 if it has none.
+// high returns a partition's HWM from a scrape response, or -1.
 func high(p page, topic string) float64 {
 	pick := selection{labels: map[string]string{"topic": topic, "partition": "0"}}
 	for _, m := range p["kafka_partition_high_watermark"] {
@@ -74,9 +74,9 @@ func high(p page, topic string) float64 {
 	return -1
 }
 
-// hang has a broker's process stand still, and be continued. All the while
-// sweeps go on, and scrapes wait for none of them and show what the other
-// brokers said in the last one.
+// hang pauses and resumes a broker's process. Sweeps continue throughout.
+// Scrapes never wait for a sweep, and show the other brokers' data from the
+// last one.
 func (o *overTCP) hang(t *testing.T, interval, stillness time.Duration) {
 	ctx := t.Context()
 	o.createTopic("a", []int32{1})
@@ -107,8 +107,8 @@ func (o *overTCP) hang(t *testing.T, interval, stillness time.Duration) {
 		gone = gone || high(p, "b") < 0
 		o.wait(10 * time.Millisecond)
 	}
-	// A sweep may end while a scrape is under way; a scrape that waited for one
-	// would show nothing else.
+	// A sweep may end during a scrape by chance. If scrapes waited for sweeps,
+	// that would happen every time.
 	if waited > scrapes/2 {
 		t.Errorf("%d of %d scrapes show a sweep that ended after they began", waited, scrapes)
 	}

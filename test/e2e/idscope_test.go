@@ -20,9 +20,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 )
 
-// Two teams write in transactions, each with an exporter in the scope of its own
-// ids: it shows what they write, and of the other team nothing but the partition
-// that both write.
+// Two teams write transactionally, each with an exporter scoped to its own IDs.
+// Each exporter shows its team's partitions, and of the other team's only the
+// shared one.
 func TestScopeOfIDsOnSimulator(t *testing.T) {
 	t.Parallel()
 	sim, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: litmus.Properties(), ListenAddress: "127.0.0.1:0"})
@@ -143,9 +143,9 @@ func (s *idScopeStory) produce(team, topic string, partition int32, records int)
 	}
 }
 
-// await sweeps until an exporter shows this and nothing else: markers are written
-// after a transaction's end was answered, and who holds a partition is looked up
-// when it has stood still from one sweep to the next.
+// await sweeps until an exporter shows exactly the expected state. Markers are
+// written after the EndTxn response, and a blocker is looked up only after two
+// sweeps see the same LSO.
 func (s *idScopeStory) await(team, when string, want map[string]string) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 15*time.Second)
@@ -159,7 +159,7 @@ func (s *idScopeStory) await(team, when string, want map[string]string) {
 	s.t.Fatalf("%s: %s shows %v, want %v; missed %v", when, team, got, want, s.exporters[team].runner.View().Missed)
 }
 
-// idScopeShown sums up a page: the state of each partition, and the counts of ids.
+// idScopeShown summarizes a scrape response: partition states and ID counts.
 func idScopeShown(p page) map[string]string {
 	shown := map[string]string{}
 	value := func(name, key string) (float64, bool) {
@@ -197,8 +197,9 @@ func idScopeShown(p page) map[string]string {
 	return shown
 }
 
-// compare holds the pages of the two: what both show is of the partition that
-// both write, or a count of each one's own ids. Nothing else is shown.
+// compare checks the two scrape responses. The only series in both are those of
+// the shared partition and each exporter's own ID counts. Nothing else is
+// exported.
 func (s *idScopeStory) compare(when string) {
 	s.t.Helper()
 	seen := map[string]bool{}

@@ -11,13 +11,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 )
 
-// unjudged are the litmus tests that do what no record of the oracle tells.
+// unjudged lists the litmus tests whose actions the oracle cannot record.
 var unjudged = map[string]string{
 	"38-retention": "a partition is moved to other replicas",
 }
 
-// Every litmus test is swept after each of its steps, and the oracle judges
-// every scrape.
+// The exporter sweeps after each step of every litmus test, and the oracle
+// verifies every scrape.
 func TestLitmusUnderTheOracle(t *testing.T) {
 	stories, err := litmus.Scenarios()
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 // An actor is one client of a load: step sends its next request.
 type actor interface{ step() }
 
-// load is clients at full speed: whenever the exporter is about to send a
-// request, some of them, by a seed, have sent one before it.
+// load runs clients at full speed. Before each exporter request, a seeded
+// random subset of them sends a request.
 type load struct {
 	*world
 	rnd    *rand.Rand
@@ -39,15 +39,15 @@ type place struct {
 	leader    int32
 }
 
-// again says whether a request is to be sent again later: Kafka's own clients do
-// so with CONCURRENT_TRANSACTIONS as well.
+// again reports whether a request should be retried. Kafka's clients also retry
+// CONCURRENT_TRANSACTIONS.
 func again(code int16) bool {
 	err := kerr.ErrorForCode(code)
 	return kerr.IsRetriable(err) || err == kerr.ConcurrentTransactions
 }
 
-// transactor commits transactions one after the other: a few batches, now and
-// then offsets of a group, and the end.
+// transactor commits transactions in sequence. Each has a few batches and
+// sometimes group offsets.
 type transactor struct {
 	*load
 	*producer
@@ -118,7 +118,7 @@ func (a *plain) step() {
 	}
 }
 
-// reader commits what it can read, at once: read_committed or not.
+// reader immediately commits all that it can read, at either isolation level.
 type reader struct {
 	*load
 	place
@@ -134,9 +134,9 @@ func (a *reader) step() {
 	}
 }
 
-// newLoad is a load on a cluster of two brokers: three transactional producers
-// on two topics, one of which others write to as well, and a topic without
-// transactions.
+// newLoad returns a load on two brokers. Three transactional producers write to
+// two topics, one of which also has non-transactional writes. A third topic has
+// no transactions.
 func newLoad(t *testing.T, seed uint64) *load {
 	w := newWorld(t, 2, map[string]string{"offsets.topic.num.partitions": "2", "transaction.state.log.num.partitions": "2"})
 	l := &load{world: w, rnd: rand.New(rand.NewPCG(seed, 1))}
@@ -161,10 +161,9 @@ func newLoad(t *testing.T, seed uint64) *load {
 	return l
 }
 
-// Sweeps run while transactions are committed at full speed: the oracle
-// finds no sample that was not true at some moment of its sweep, so no negative
-// lag, no last stable offset above the high watermark, no high watermark above
-// the log end, and no time below on a topic without transactions.
+// Sweeps run while transactions commit at full speed. Every sample must have
+// been true at some moment of its sweep. This rules out negative lag, LSO >
+// HWM, HWM > LEO, and any time with LSO < HWM on a topic without transactions.
 func TestSweepsUnderLoad(t *testing.T) {
 	sweeps := 500
 	if os.Getenv(kafka.LongVariable) != "" {
@@ -172,7 +171,7 @@ func TestSweepsUnderLoad(t *testing.T) {
 	}
 	t.Parallel()
 	l := newLoad(t, 1)
-	// Timeouts run by the wall clock, which is nothing to go by here.
+	// Timeouts use the wall clock, which is meaningless here.
 	e, client := l.exporter(collector.Options{Period: time.Minute, Deadline: time.Minute, BrokerTimeout: time.Minute}, metrics.Options{})
 	client.before = l.between
 	for range sweeps {

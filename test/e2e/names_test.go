@@ -34,7 +34,7 @@ func TestOddNames(t *testing.T) {
 		if name == "" {
 			continue // no transactional id, for Kafka
 		}
-		// The same as a transactional id: what it does must not disturb the page.
+		// The same name as a transactional ID must not break the scrape either.
 		p := w.newProducer(name, time.Minute)
 		if code := w.produce(1, "topic.with_all-3", 0, 1, -1, p); code != 0 {
 			t.Fatalf("produce as %q: error %d", name, code)

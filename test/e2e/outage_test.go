@@ -35,12 +35,12 @@ func (o *outage) Request(ctx context.Context, broker int32, req kmsg.Request) (k
 	return o.Client.Request(ctx, broker, req)
 }
 
-// Whichever request after the first meets a broken connection, alone or with all
-// others into the next sweep, the report is the same.
+// The report is the same whichever request after the first hits a broken
+// connection. This also holds if all later requests fail until the next sweep.
 func TestDiagnosisOutlastsAnOutage(t *testing.T) {
 	const name = "diagnose-hanging"
 	text := texts(t, "both")[name]
-	// playWith returns the most requests that a report has made.
+	// playWith returns the highest number of requests made by one report.
 	playWith := func(t *testing.T, after int, lasts time.Duration) (most int) {
 		s, opts := simulatedStage(t, name, text, nil)
 		var all []*outage

@@ -19,13 +19,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 )
 
-// budget is the most requests of a sweep of a cluster of B brokers.
+// budget returns the maximum number of requests per sweep for B brokers.
 func budget(brokers int) int { return 2 + 8*brokers }
 
 // size is a cluster's size.
 type size struct{ partitions, groups int }
 
-// fill creates topics and groups, a commit each.
+// fill creates topics, and groups with one committed offset each.
 func (w *world) fill(s size) {
 	brokers := w.Brokers()
 	var replicas [][]int32
@@ -39,8 +39,8 @@ func (w *world) fill(s size) {
 	}
 }
 
-// steady are the requests by API of one sweep of a cluster that is as it was in
-// the sweep before, counted where they reach it.
+// steady counts one sweep's requests by API, at the brokers, for an unchanged
+// cluster.
 func steady(t *testing.T, brokers int, s size) map[string]int {
 	w := newWorld(t, brokers, nil)
 	w.fill(s)
@@ -93,8 +93,8 @@ func TestRequestsOfASweep(t *testing.T) {
 	}
 }
 
-// The budget holds whatever goes wrong: a broker is killed, hangs, leaders and
-// coordinators change, groups and topics vanish.
+// The budget holds when a broker dies or hangs, leaders and coordinators
+// change, and groups and topics are deleted.
 func TestRequestsWhenThingsGoWrong(t *testing.T) {
 	w := newWorld(t, 3, map[string]string{"offsets.topic.replication.factor": "3"})
 	w.createTopic("t", []int32{1, 2}, []int32{2, 3}, []int32{3, 1})
@@ -187,8 +187,7 @@ func (c *countedConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// Over TCP, franz-go adds nothing to the requests of a sweep but the handshake
-// of a connection.
+// Over TCP, franz-go adds only the connection handshake to a sweep's requests.
 func TestRequestsOverTCP(t *testing.T) {
 	sim, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: litmus.Properties(), ListenAddress: "127.0.0.1:0"})
 	if err != nil {
@@ -209,7 +208,7 @@ func TestRequestsOverTCP(t *testing.T) {
 	}
 	e.sweep()
 	got := c.take()
-	// The second Metadata asks whether topics are hidden.
+	// The second Metadata request probes for hidden topics.
 	if want := map[string]int{"Metadata": 2, "ListGroups": 3}; !maps.Equal(got, want) {
 		t.Errorf("the sweep of an empty cluster made %v, want %v", got, want)
 	}

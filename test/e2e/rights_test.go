@@ -25,7 +25,8 @@ func (w *world) Inject(ctx context.Context, document []byte) (func(context.Conte
 	return simulated.New(w.sim).Inject(ctx, document)
 }
 
-// asUser is a collector.Client that is a user of a cluster in this process.
+// asUser is a collector.Client that calls an in-process cluster as a given
+// user.
 type asUser struct {
 	cluster scenario.Cluster
 	users   scenario.Users
@@ -44,8 +45,8 @@ func (c asUser) Request(ctx context.Context, broker int32, req kmsg.Request) (km
 	return resp, err
 }
 
-// clientOf returns the client of an exporter that is a user: on a real Kafka it
-// logs in.
+// clientOf returns an exporter client for a user. On a real Kafka it
+// authenticates.
 func (s *stage) clientOf(users scenario.Users, user string) (collector.Client, error) {
 	secured, real := users.(*scenario.Secured)
 	if !real {
@@ -63,8 +64,8 @@ func (s *stage) clientOf(users scenario.Users, user string) (collector.Client, e
 	return client, err
 }
 
-// watch ends the exporter and starts one that is a user. The oracle does not
-// know what users may see, and does not judge it.
+// watch restarts the exporter as a user. The oracle does not model ACLs, so it
+// does not verify this exporter.
 func (s *stage) watch(words []string) (scenario.Action, error) {
 	if len(words) != 1 {
 		return nil, fmt.Errorf("one user")
@@ -87,7 +88,7 @@ func (s *stage) watch(words []string) (scenario.Action, error) {
 	}, nil
 }
 
-// security are the properties with which simulated brokers ask for rights.
+// security holds the properties that enable authorization on simulated brokers.
 var security = map[string]string{
 	"listeners":                                         "PLAINTEXT://:0,SASL://:0",
 	"listener.security.protocol.map":                    "PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT",
@@ -97,7 +98,7 @@ var security = map[string]string{
 	"super.users":                                       "User:ANONYMOUS",
 }
 
-// The stories of an exporter that may not see everything, on the simulator.
+// Scenarios of an exporter with limited ACLs, on the simulator.
 func TestRightsOnSimulator(t *testing.T) {
 	for name, text := range texts(t, "rights") {
 		t.Run(name, func(t *testing.T) {
@@ -121,7 +122,7 @@ func TestRightsOnSimulator(t *testing.T) {
 	}
 }
 
-// The same on a real Kafka, where the exporter logs in.
+// The same scenarios on a real Kafka, where the exporter authenticates.
 func TestRightsOnKafka(t *testing.T) {
 	cluster := kafka.StartFor(t, kafka.Config{Version: kafka.Version(t), Brokers: 3, Properties: litmus.Properties(), Secured: &kafka.Security{}})
 	network, err := scenario.Dial(context.Background(), cluster.Bootstrap(), cluster)

@@ -21,16 +21,16 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/witness"
 )
 
-// update rewrites the texts of testdata/both and testdata/long with what a real Kafka gave, and
-// those of testdata/simulated with what the simulator gave: to be reviewed as a
-// difference.
+// update rewrites the expected outputs: testdata/both and testdata/long from a
+// real Kafka, and testdata/simulated from the simulator. Review the resulting
+// diff.
 var update = flag.Bool("update", false, "rewrite the texts with the outputs that were given")
 
-// lookUpAfter is for how long texts have to let a partition stand still before
-// what holds it is looked up.
+// lookUpAfter is how long a partition must stall in a scenario before its
+// blocker is looked up.
 const lookUpAfter = 2 * time.Second
 
-// texts are the scenario texts of a folder, by name.
+// texts returns the scenarios in a directory, by name.
 func texts(t *testing.T, folder string) map[string]string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join("testdata", folder, "*.txt"))
@@ -48,7 +48,7 @@ func texts(t *testing.T, folder string) map[string]string {
 	return all
 }
 
-// play plays a text on a stage and reports every output that differs.
+// play runs a scenario on a stage and reports every mismatched output.
 func play(t *testing.T, folder, name, text string, s *stage, opts scenario.Options, write bool) {
 	t.Helper()
 	s.t = t
@@ -76,14 +76,14 @@ func play(t *testing.T, folder, name, text string, s *stage, opts scenario.Optio
 	}
 }
 
-// Every text gives its samples on the simulator, in process and under simulated
-// time.
+// Every scenario passes on the simulator, in process and on the simulated
+// clock.
 func TestOnSimulator(t *testing.T) {
 	playOnSimulator(t, nil, "both", "long", "simulated")
 }
 
-// Those that a cluster without transaction protocol 2 and without groups of new
-// types can play, give them there too.
+// Scenarios that need neither transaction protocol 2 nor the new group types
+// also pass on a cluster without them.
 func TestOnOlderSimulator(t *testing.T) {
 	playOnSimulator(t, map[string]int16{
 		"transaction.version": 0, "group.version": 0, "share.version": 0, "streams.version": 0, "eligible.leader.replicas.version": 0,
@@ -104,7 +104,8 @@ func playOnSimulator(t *testing.T, features map[string]int16, folders ...string)
 	}
 }
 
-// simulatedStage is a simulated cluster as a text needs it, with an exporter.
+// simulatedStage returns a simulated cluster configured for a scenario, with an
+// exporter.
 func simulatedStage(t *testing.T, name, text string, features map[string]int16) (*stage, scenario.Options) {
 	t.Helper()
 	brokers, properties := given(t, name, text)
@@ -119,7 +120,7 @@ func simulatedStage(t *testing.T, name, text string, features map[string]int16) 
 	return s, scenario.Options{Given: w.properties}
 }
 
-// given are how many brokers a text needs, and with which properties.
+// given returns the broker count and properties that a scenario needs.
 func given(t *testing.T, name, text string) (brokers int, properties map[string]string) {
 	t.Helper()
 	story, err := scenario.Parse(name, text, newStage().verbs()...)
@@ -133,8 +134,8 @@ func given(t *testing.T, name, text string) (brokers int, properties map[string]
 	return story.Brokers, properties
 }
 
-// The texts of testdata/both and testdata/long give the same samples on a real
-// Kafka.
+// The scenarios in testdata/both and testdata/long give the same samples on a
+// real Kafka.
 func TestOnKafka(t *testing.T) {
 	version := kafka.Version(t)
 	cluster := kafka.StartFor(t, kafka.Config{Version: version, Brokers: 3, Properties: litmus.Properties()})

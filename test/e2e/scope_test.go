@@ -19,9 +19,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 )
 
-// Three consumers share a group, each with an exporter that shows what is
-// assigned to it: between them they show what one exporter of the whole cluster
-// does, and nothing twice, before, during and after a rebalance.
+// Three consumers share a group, each with an exporter scoped to its
+// assignment. Together they export the same series as a cluster-wide exporter,
+// without duplicates, before, during and after a rebalance.
 func TestScopeOnSimulator(t *testing.T) {
 	t.Parallel()
 	sim, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: litmus.Properties(), ListenAddress: "127.0.0.1:0"})
@@ -38,7 +38,7 @@ func TestScopeOnKafka(t *testing.T) {
 	tellScope(t, cluster.Bootstrap())
 }
 
-// scopeStory is a group of which some members run, and its exporters.
+// scopeStory is a group with some running members, and its exporters.
 type scopeStory struct {
 	t         *testing.T
 	bootstrap []string
@@ -67,7 +67,7 @@ func tellScope(t *testing.T, bootstrap []string) {
 	s.await("Stable", 2)
 	s.compare("before", map[string]int{hosts[0]: 3, hosts[1]: 3, hosts[2]: 0})
 
-	// The others hear of it with their next heartbeat.
+	// The other members learn of it at their next heartbeat.
 	s.join(hosts[2])
 	s.await("PreparingRebalance", 0)
 	s.compare("while one joins", map[string]int{hosts[0]: 3, hosts[1]: 3, hosts[2]: 0})
@@ -84,7 +84,7 @@ func tellScope(t *testing.T, bootstrap []string) {
 	s.compare("in the end", map[string]int{hosts[0]: 0, hosts[1]: 3, hosts[2]: 3})
 }
 
-// prepare makes a topic with records and commits on each partition.
+// prepare creates a topic with records and committed offsets on each partition.
 func (s *scopeStory) prepare() {
 	client := s.client("127.0.0.1", kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	s.admin = kadm.NewClient(client)
@@ -106,7 +106,7 @@ func (s *scopeStory) prepare() {
 	}
 }
 
-// client is one that connects from an address.
+// client returns a client that connects from the given address.
 func (s *scopeStory) client(host string, options ...kgo.Opt) *kgo.Client {
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(host)}}
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.bootstrap...), kgo.Dialer(dialer.DialContext))...)
@@ -142,7 +142,7 @@ func (s *scopeStory) state() kadm.DescribedGroup {
 	return groups[scopeGroup]
 }
 
-// await waits for a state, with that many members.
+// await waits for the given state and member count.
 func (s *scopeStory) await(state string, members int) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
 	defer cancel()
@@ -155,8 +155,9 @@ func (s *scopeStory) await(state string, members int) {
 	s.t.Fatalf("the group is %s with %d members, want %s with %d", last.State, len(last.Members), state, members)
 }
 
-// compare sweeps with all exporters, and holds the series of the sidecars to
-// those of the exporter of all. partitions is how many each has.
+// compare sweeps with all exporters and compares the sidecars' series with
+// those of the cluster-wide exporter. partitions is the expected count per
+// sidecar.
 func (s *scopeStory) compare(when string, partitions map[string]int) {
 	s.t.Helper()
 	whole := parsePage(s.whole.sweep())

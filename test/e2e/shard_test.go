@@ -14,8 +14,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// shards starts three shards. Their clock stands at the last sweep of whole, because some
-// requests take simulated time.
+// shards starts three shards. Their clock is fixed at the last sweep of whole,
+// because some requests take simulated time.
 func (w *world) shards(whole *exporter, options collector.Options, page metrics.Options) (all []*exporter) {
 	now := func() time.Time {
 		if view := whole.runner.View(); view != nil {

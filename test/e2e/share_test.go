@@ -15,7 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
-// timetable is what happens at given moments of simulated time.
+// timetable schedules actions in simulated time.
 type timetable struct {
 	*world
 	entries []entry // in order
@@ -26,7 +26,7 @@ type entry struct {
 	do func()
 }
 
-// add puts an act where it belongs in time.
+// add inserts an action in time order.
 func (tt *timetable) add(at time.Time, do func()) {
 	i := len(tt.entries)
 	for i > 0 && tt.entries[i-1].at.After(at) {
@@ -37,7 +37,7 @@ func (tt *timetable) add(at time.Time, do func()) {
 	tt.entries[i] = entry{at, do}
 }
 
-// due does what is due by now.
+// due runs the actions that are due.
 func (tt *timetable) due() {
 	for len(tt.entries) > 0 && !tt.entries[0].at.After(tt.Now()) {
 		next := tt.entries[0]
@@ -46,7 +46,7 @@ func (tt *timetable) due() {
 	}
 }
 
-// until lets time pass, and everything happen at its moment.
+// until advances time and runs each action when it is due.
 func (tt *timetable) until(end time.Time) {
 	for tt.Now().Before(end) {
 		next := end
@@ -63,8 +63,8 @@ func (tt *timetable) until(end time.Time) {
 // cycle is how often a transaction begins.
 const cycle = time.Second
 
-// transactions has a producer hold a transaction open for a length of time, once
-// a cycle for ever, from a moment on.
+// transactions makes a producer hold a transaction open for the given duration
+// once per cycle, from the given start time on.
 func (tt *timetable) transactions(p *producer, from time.Time, length time.Duration) {
 	tt.add(from, func() {
 		if code := tt.produce(1, "t", 0, 3, -1, p); code != 0 {
@@ -76,7 +76,7 @@ func (tt *timetable) transactions(p *producer, from time.Time, length time.Durat
 			tt.t.Fatalf("end: error %d", code)
 		}
 	})
-	// The sight of its completion, so that the record knows when that was.
+	// Observe its completion, so that the time is recorded.
 	tt.add(from.Add(length+2*time.Millisecond), func() {
 		req := kmsg.NewPtrDescribeTransactionsRequest()
 		req.TransactionalIDs = []string{p.transactionalID}
@@ -85,8 +85,8 @@ func (tt *timetable) transactions(p *producer, from time.Time, length time.Durat
 	})
 }
 
-// The share of time below is that of the transactions, within 5 points, whatever
-// the share and however long a request takes.
+// The share of time with LSO < HWM matches the share with an open transaction
+// to within 5 points, for any share and request latency.
 func TestShareOfTimeBelow(t *testing.T) {
 	kafka.Long(t)
 	const sweeps = 600
@@ -134,8 +134,8 @@ func TestShareOfTimeBelow(t *testing.T) {
 	}
 }
 
-// openFor has transactions hold the last stable offset for a share of the time,
-// plain records written all along.
+// openFor keeps transactions open for a share of the time, while
+// non-transactional writes continue.
 func (tt *timetable) openFor(share float64) {
 	var write func(at time.Time) func()
 	write = func(at time.Time) func() {

@@ -25,7 +25,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/witness"
 )
 
-// stage is where a scenario with an exporter is played.
+// stage is the environment in which a scenario runs with an exporter.
 type stage struct {
 	t        testing.TB
 	exporter *exporter
@@ -43,42 +43,43 @@ type stage struct {
 	topicIDs map[string][16]byte
 	partial  *lag.View // of the last sweep that missed something
 	seeds    []int32   // the only bootstrap broker of the next exporter; nil: all
-	// meanwhile is done between the first two looks of the next report.
+	// meanwhile runs between the first two sweeps of the next report.
 	meanwhile func(context.Context) error
 	// patience is groups.still_after of reports; 0 for diagnoseStillAfter.
 	patience time.Duration
-	// hamper, if set, makes the client by which the sweeps of one report ask.
+	// hamper, if set, wraps the client for the sweeps of one report.
 	hamper func(collector.Client) collector.Client
 }
 
-// newStage returns a stage without a cluster, on which texts can be parsed.
+// newStage returns a stage without a cluster, which is enough to parse
+// scenarios.
 func newStage() *stage {
 	return &stage{faults: map[string]func(){}, members: map[string]member{}, options: defaultOptions(), sessions: map[string]*shareSession{}, topicIDs: map[string][16]byte{}}
 }
 
-// verbs are the commands about the exporter, and those for which package
-// scenario has no need:
+// verbs are the exporter commands, and the client commands that package
+// scenario does not provide:
 //
 //	sweep                        one sweep and one scrape; prints the sweep's result
-//	look                         the same without output, where the result is not the story's
-//	audit                        looks at how the cluster is set up; views from the next sweep on have it
-//	scrape                       one scrape more of the same view; prints whether it has one
-//	restart                      ends the exporter and starts another one, which has no memory
+//	look                         the same without output, where the result does not matter
+//	audit                        audits the cluster's configuration; views include it from the next sweep on
+//	scrape                       scrapes the same view again; prints whether there is a view
+//	restart                      restarts the exporter, which loses its state
 //	show METRIC [of…] [label=value…] [with=label,…] [round=N] [sum] [left]
 //	                             the value in the last scrape, or "absent"; with= adds labels, round= rounds
 //	                             to multiples of N; of a histogram the count, or with sum its sum; of a
-//	                             moment, with left, the seconds from the sweep to it
-//	blocker PARTITION            the transaction that is shown to hold the partition: verdict, reason unless
+//	                             timestamp, with left, the seconds from the sweep until then
+//	blocker PARTITION            the partition's reported blocker: verdict, reason unless
 //	                             none, transactional id, producer, coordinator, source of its age; or "none"
-//	verdict PARTITION never=…    sweeps, and prints the verdict alone; it may be none of those named, in no try
-//	diagnose T1|G1|X1…           what the report for people says of topics, groups or transactional ids: the answer,
-//	                             the headlines, and the commands that abort; spans of time are "set"
+//	verdict PARTITION never=…    sweeps and prints only the verdict; the listed verdicts fail on any attempt
+//	diagnose T1|G1|X1…           the diagnose report for topics, groups or transactional IDs: the result,
+//	                             the headlines, and the abort commands; durations are "set"
 //	meanwhile GROUP PARTITION OFFSET
-//	                             the member commits between the first two looks of the next report
-//	abort PARTITION              carries out such a command, on a real Kafka with Kafka's own tool
-//	ready                        what /readyz says
-//	exporter OPTION=VALUE…       ends the exporter and starts another one: period, still-after, look-up-after, census, txnlog,
-//	                             applications=default (behind those, which make each id its own), read-uncommitted=GROUP, without=readable-lag|time-index|pending-commits
+//	                             the member commits between the first two sweeps of the next report
+//	abort PARTITION              runs the report's abort command, on a real Kafka with Kafka's own tool
+//	ready                        the /readyz response
+//	exporter OPTION=VALUE…       restarts the exporter with options: period, still-after, look-up-after, census, txnlog,
+//	                             applications=default (put it after census and txnlog, which make each ID its own application), read-uncommitted=GROUP, without=readable-lag|time-index|pending-commits
 //	join GROUP TOPIC             a member joins a classic group and is assigned partition 0; leave GROUP ends it
 //	joinConsumer GROUP TOPIC     a member joins a group of the consumer protocol; leave ends it
 //	joinShare GROUP TOPIC        a member joins a share group; acquire GROUP PARTITION prints the offsets that
@@ -88,17 +89,17 @@ func newStage() *stage {
 //	commit GROUP PARTITION OFFSET  the member commits
 //	CreateTopic, DeleteTopic, DeleteGroup, OffsetDelete
 //	                             as the requests of these names
-//	bootstrap BROKER             ends the exporter and starts another one that begins with that broker alone
-//	cut BROKER                   (simulator) the broker and the controller do not hear of each other; mend BROKER
+//	bootstrap BROKER             restarts the exporter with that broker as its only seed
+//	cut BROKER                   (simulator) partitions the broker from the controller; mend BROKER
 //	                             ends it
-//	fetches BROKER yes|no        tells the oracle that the broker stops fetching, or goes on
+//	fetches BROKER yes|no        tells the oracle that the broker stops or resumes fetching
 //	lossy PARTITION              tells the oracle that records of the partition are about to be lost
-//	watch USER                   ends the exporter and starts one that is this user (stories of rights)
-//	delay API DURATION           (simulator) requests of the API are begun that much later; 0 ends it
+//	watch USER                   restarts the exporter as this user (ACL scenarios)
+//	delay API DURATION           (simulator) delays requests of the API; 0 ends it
 //	ConfigTransactionState NAME=VALUE
 //	                             alters the configuration of __transaction_state
 //	unmarked PRODUCER PARTITION  tells the oracle that the producer's transaction, which has ended, left no
-//	                             end marker in the partition
+//	                             transaction marker in the partition
 //
 // "of" are the symbols of a partition (T1-0, G1-log), topic (T1) or group (G1).
 func (s *stage) verbs() []scenario.Verb {
@@ -156,7 +157,7 @@ func (s *stage) ready() string {
 	return fmt.Sprintf("%d %s", status, strings.TrimSpace(body))
 }
 
-// selection is which samples of a metric to show, and how.
+// selection specifies which samples of a metric to show, and how.
 type selection struct {
 	labels map[string]string
 	with   []string
@@ -189,7 +190,7 @@ func (s *stage) show(words []string) (scenario.Action, error) {
 	}, nil
 }
 
-// take reads the words of a show command.
+// take parses the arguments of a show command.
 func (pick *selection) take(words []string, name func(symbol string) string, locate func(symbol string) (string, int32, error)) error {
 	pick.labels = map[string]string{}
 	for _, word := range words {

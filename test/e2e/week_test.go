@@ -42,7 +42,7 @@ DeleteGroup G4 => ok
 DeleteTopic T1 => ok
 `
 
-// footprint is what an exporter holds.
+// footprint is the state that an exporter retains.
 type footprint struct{ heap, goroutines, series int }
 
 func liveHeap() int {

@@ -18,14 +18,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/witness"
 )
 
-// timing is what the properties of the litmus tests, with which all clusters
-// here run, mean for the oracle.
+// timing gives the oracle the timing of the litmus properties, which all
+// clusters here use.
 var timing = oracle.Timing{SessionTimeout: 4 * time.Second, HeartbeatInterval: 500 * time.Millisecond, FixedCoordinators: true}
 
 // epoch is when simulated time begins.
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// world is a simulated cluster under simulated time, whose clients are watched.
+// world is a simulated cluster on the simulated clock, whose client traffic is
+// recorded.
 type world struct {
 	t       testing.TB
 	sim     *simbroker.Cluster
@@ -41,8 +42,8 @@ func newWorld(t testing.TB, brokers int, properties map[string]string) *world {
 	return newWorldOf(t, brokers, properties, nil)
 }
 
-// newWorldOf starts a simulated cluster with levels of features, laid over those of
-// a current one.
+// newWorldOf starts a simulated cluster with the given feature levels
+// overriding the defaults.
 func newWorldOf(t testing.TB, brokers int, properties map[string]string, features map[string]int16) *world {
 	t.Helper()
 	all := litmus.Properties()
@@ -67,8 +68,7 @@ func newWorldOf(t testing.TB, brokers int, properties map[string]string, feature
 	return w
 }
 
-// exporter starts an exporter of the cluster, in process and one request after
-// the other.
+// exporter starts an in-process exporter that sends requests serially.
 func (w *world) exporter(options collector.Options, page metrics.Options, seeds ...int32) (*exporter, *inProcess) {
 	w.t.Helper()
 	w.exporters++
@@ -79,7 +79,7 @@ func (w *world) exporter(options collector.Options, page metrics.Options, seeds 
 	return e, client
 }
 
-// do sends a request to a broker and returns its answer.
+// do sends a request to a broker and returns the response.
 func do[R kmsg.Response](w *world, broker int32, req kmsg.Request) R {
 	w.t.Helper()
 	resp, err := w.Request(context.Background(), broker, "test", req)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The times of the manual, with default settings.
+// The documented times, with default settings.
 const (
 	pending    = 5 * time.Minute
 	keepFiring = 5 * time.Minute
@@ -70,8 +70,9 @@ func (h *history) expectations(p *pipeline) []expectation {
 	return nil
 }
 
-// abortedLag tolerates a lag alert if the exporter restarts while a slow group has
-// aborted records before readable ones. The new process dates the lag by the former.
+// abortedLag tolerates a lag alert if the exporter restarts while a slow group
+// has aborted records before readable ones. The new process computes the time
+// lag from the aborted records.
 func (h *history) abortedLag(p *pipeline) expectation {
 	e, unread := expectation{alert: "KafkaGroupLSOLagSeconds"}, p.checkpoints.cycle+p.commits.cycle
 	if p.commits.cycle > pending && h.after(p.to, unread) > p.to+unread {

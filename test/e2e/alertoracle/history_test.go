@@ -53,7 +53,7 @@ func (h *history) String() string {
 	return text
 }
 
-// run plays the history of a seed and stores its scrapes.
+// run runs the history of a seed and stores its scrapes.
 func run(t *testing.T, seed int, db *database) *history {
 	h := &history{client: startCluster(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 0))}
 	h.gaps = 0.1 * h.random.Float64()

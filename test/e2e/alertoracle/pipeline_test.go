@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 )
 
-// incident is what goes wrong in a pipeline.
+// incident is a failure in a pipeline.
 type incident string
 
 const (
@@ -31,7 +31,8 @@ var cycles = []time.Duration{
 
 const writeInterval = 5 * time.Second
 
-// rhythm is a recurring event, and counts the whole cycles that exporters saw.
+// rhythm is a recurring event. It counts the complete cycles that exporters
+// observed.
 type rhythm struct {
 	cycle, next time.Duration
 	watched     bool // the current cycle began while the exporters ran

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A site is the demo with everything that alerts need.
+// A site runs the demo, Prometheus and Alertmanager.
 type site struct {
 	exporter, prometheus string // addresses
 	crowd                string // that of a Prometheus with several exporters
@@ -26,7 +26,7 @@ type site struct {
 	webhook              *webhook
 }
 
-// tools skips the test where it is not asked for, or cannot run.
+// tools skips the test if it is not enabled or a tool is missing.
 func tools(t *testing.T) {
 	t.Helper()
 	if os.Getenv("LSO_PROMETHEUS") == "" {
@@ -39,7 +39,7 @@ func tools(t *testing.T) {
 	}
 }
 
-// run runs a program that ends by itself and returns what it printed.
+// run runs a program to completion and returns its output.
 func run(t *testing.T, stdin io.Reader, name string, arguments ...string) string {
 	t.Helper()
 	command := exec.Command(name, arguments...)
@@ -58,9 +58,9 @@ func write(t *testing.T, file, content string) {
 	}
 }
 
-// thresholds are short enough for the storyline. A hanging transaction is proven
-// before it counts as a stall, so that its own alert comes first. A tenth of what
-// alerts go on for is longer than the time between two evaluations.
+// thresholds are short enough for the demo workload. A hanging transaction is
+// confirmed before it counts as a stall, so its own alert fires first. A tenth
+// of the keep-firing time is longer than the evaluation interval.
 var thresholds = []string{
 	"--alerts.stalled=12s", "--alerts.group-blocked=14s", "--alerts.keep-firing=20s", "--alerts.exporter-stale=30s",
 }
@@ -102,7 +102,7 @@ scrape_configs: [{job_name: lso-exporter, honor_labels: true, static_configs: [{
 	return s
 }
 
-// replaced replaces parts of a text, which must be there.
+// replaced replaces substrings, which must exist.
 func replaced(t *testing.T, text string, pairs ...string) string {
 	t.Helper()
 	for i := 0; i < len(pairs); i += 2 {
@@ -114,7 +114,7 @@ func replaced(t *testing.T, text string, pairs ...string) string {
 	return text
 }
 
-// get reads a page.
+// get fetches a URL.
 func get(t *testing.T, url string) []byte {
 	t.Helper()
 	response, err := http.Get(url)
@@ -129,8 +129,8 @@ func get(t *testing.T, url string) []byte {
 	return body
 }
 
-// rulesAreHealthy says of every rule that Prometheus could evaluate it, and
-// returns the names of the alerts that fire, with their topics.
+// rulesAreHealthy checks that Prometheus evaluated every rule. It returns the
+// names of the firing alerts, with their topics.
 func (s *site) rulesAreHealthy(t *testing.T) (firing []string) {
 	t.Helper()
 	var answer struct {
@@ -169,8 +169,8 @@ func (s *site) rulesAreHealthy(t *testing.T) (firing []string) {
 	return firing
 }
 
-// abort ends the open transaction of a partition as kafka-transactions.sh abort
-// does: by an end marker that names its producer.
+// abort ends a partition's open transaction like kafka-transactions.sh abort:
+// it writes a transaction marker for the producer.
 func (s *site) abort(t *testing.T, topic string, partition int32) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -204,8 +204,8 @@ func (s *site) abort(t *testing.T, topic string, partition int32) {
 	t.Fatalf("no transaction is open in %s-%d", topic, partition)
 }
 
-// What the storyline does reaches whoever is to know, names the cluster and the
-// transaction, is told once, and is resolved; and the dashboard shows it.
+// Each demo incident reaches its receiver once, names the cluster and the
+// transaction, and resolves. The dashboard shows it too.
 func TestAlertsArrive(t *testing.T) {
 	tools(t)
 	begun := time.Now()
@@ -235,7 +235,8 @@ func TestAlertsArrive(t *testing.T) {
 		t.Errorf("promtool check metrics says\n%s", lint)
 	}
 
-	// Consequences fire, and nobody is told of them beside their cause.
+	// Alerts for consequences fire, but the alert for their cause inhibits
+	// them.
 	inhibited := []string{"KafkaLSOStalled ledger", "KafkaGroupBlockedByTransaction shipments", "KafkaGroupBlockedByTransaction ledger"}
 	deadline := time.After(patience)
 	poll := time.NewTicker(200 * time.Millisecond)

@@ -18,9 +18,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/dashboards"
 )
 
-// crowd is the configuration of a Prometheus for which the demo's exporter is
-// three: two that watch a cluster of the same name, and one that has no name for
-// its cluster.
+// crowd is a Prometheus configuration that scrapes the demo's exporter as three
+// targets: two with the same cluster name, and one without a cluster name.
 const crowd = `
 global: {scrape_interval: 1s}
 scrape_configs:
@@ -59,8 +58,8 @@ func (s *site) startCrowd(t *testing.T, folder, program string) string {
 		"--web.listen-address=127.0.0.1:0").await(t, `msg="Listening on" address=(\S+)`)[1]
 }
 
-// A panel is what of a dashboard's panel matters for its data; a closed row is
-// one with panels of its own.
+// A panel holds the data-related fields of a dashboard panel. A collapsed row
+// is a panel with nested panels.
 type panel struct {
 	Title, Description string
 	Panels             []panel
@@ -70,7 +69,7 @@ type panel struct {
 	}
 }
 
-// A series is one that Prometheus answers.
+// A series is one result of a Prometheus query.
 type series struct {
 	Metric map[string]string
 	Value  sample
@@ -94,10 +93,10 @@ func (s series) last(t *testing.T) float64 {
 	return v
 }
 
-// picks are the values of variables, as Grafana puts them into queries.
+// picks are variable values as Grafana substitutes them into queries.
 type picks map[string]string
 
-// filled is an expression with the values of variables.
+// filled substitutes variable values into an expression.
 func (p picks) filled(expression string) string {
 	values := []string{"$__rate_interval", "10s", "$__range", "1m"}
 	for _, name := range []string{"cluster", "topic", "partition", "group"} {
@@ -110,7 +109,7 @@ func (p picks) filled(expression string) string {
 	return strings.NewReplacer(values...).Replace(expression)
 }
 
-// ask runs a query from a moment to another, or at the latter.
+// ask runs a range query, or an instant query at the end time.
 func ask(t *testing.T, prometheus, expression string, instant bool, from, to time.Time) []series {
 	t.Helper()
 	path, values := "query_range", url.Values{"query": {expression}, "step": {"1"}}
@@ -132,7 +131,7 @@ func ask(t *testing.T, prometheus, expression string, instant bool, from, to tim
 
 var inLegend = regexp.MustCompile(`\{\{([a-z_]+)\}\}`)
 
-// A board is the part of a dashboard that matters for its data.
+// A board holds the data-related fields of a dashboard.
 type board struct {
 	Panels     []panel
 	Templating struct {
@@ -196,7 +195,8 @@ func (s *site) dashboardHasData(t *testing.T, begun, held time.Time) {
 	}
 }
 
-// checkPanels requires data from every query, unless its panel says what it needs.
+// checkPanels requires data from every query, unless its panel documents a
+// prerequisite.
 func (b board) checkPanels(t *testing.T, cluster string, query func(string, bool) []series) {
 	for _, p := range b.Panels {
 		for _, target := range p.Targets {

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// patience is how long a test waits for anything: well above the longest time
-// in the demo's storyline, forty seconds.
+// patience is the timeout of every wait. It is well above 40 seconds, the
+// longest period in the demo workload.
 const patience = 90 * time.Second
 
 // A process is a program that runs until the test is over.
@@ -56,7 +56,7 @@ func start(t *testing.T, name string, arguments ...string) *process {
 	return p
 }
 
-// await waits for what the process prints and returns its submatches.
+// await waits for the process output to match, and returns the submatches.
 func (p *process) await(t *testing.T, pattern string) []string {
 	t.Helper()
 	expression := regexp.MustCompile(pattern)

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// An alert is as Alertmanager sends it.
+// An alert is one alert in an Alertmanager notification.
 type alert struct {
 	Status      string
 	Labels      map[string]string
@@ -17,12 +17,12 @@ type alert struct {
 	receiver    string // the path of the webhook
 }
 
-// is says whether the alert has the name, status and topic.
+// is reports whether the alert has the given name, status and topic.
 func (a alert) is(name, status, topic string) bool {
 	return a.Labels["alertname"] == name && a.Status == status && a.Labels["topic"] == topic
 }
 
-// A webhook takes the alerts that Alertmanager sends.
+// A webhook receives Alertmanager notifications.
 type webhook struct {
 	url    string
 	mu     sync.Mutex
@@ -38,7 +38,7 @@ func newWebhook(t *testing.T) *webhook {
 	return w
 }
 
-// ServeHTTP takes one message.
+// ServeHTTP receives one notification.
 func (w *webhook) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	var message struct{ Alerts []alert }
 	if err := json.NewDecoder(r.Body).Decode(&message); err != nil {

@@ -16,11 +16,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
-// patience is how long anything is waited for: a machine on which much else
-// runs takes tens of seconds to start some Java programs.
+// patience is the timeout of every wait. A busy machine takes tens of seconds
+// to start some Java programs.
 const patience = 90 * time.Second
 
-// properties are those of both clusters.
+// properties apply to both clusters.
 var properties = map[string]string{
 	"auto.create.topics.enable":                "false",
 	"group.initial.rebalance.delay.ms":         "0",
@@ -31,7 +31,7 @@ var properties = map[string]string{
 	"transaction.state.log.min.isr":            "1",
 }
 
-// cluster is what the clients are pointed at: three brokers, simulated or not.
+// cluster is the three-broker cluster under test, simulated or real.
 type cluster struct {
 	t         *testing.T
 	version   string // of Kafka's tools and Java client
@@ -76,7 +76,7 @@ func (c *cluster) client(options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// offers says whether a feature is finalised.
+// offers reports whether a feature is finalized.
 func (c *cluster) offers(feature string) bool {
 	c.t.Helper()
 	req := kmsg.NewPtrApiVersionsRequest()
@@ -96,15 +96,15 @@ func (c *cluster) must(err error) {
 	}
 }
 
-// context is one with the test's patience.
+// context returns a context with the test's timeout.
 func (c *cluster) context() context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	c.t.Cleanup(cancel)
 	return ctx
 }
 
-// createTopics makes topics of so many partitions on one replica each, and waits
-// until their leaders know of it.
+// createTopics creates single-replica topics with the given partition count,
+// and waits until their leaders are ready.
 func (c *cluster) createTopics(partitions int32, topics ...string) {
 	c.t.Helper()
 	ctx := c.context()
@@ -138,7 +138,7 @@ func (c *cluster) transaction(id, topic string, partition int32, records int) *k
 	return client
 }
 
-// end ends a client's transaction, and waits until the end marker is there.
+// end ends a client's transaction and waits for the transaction marker.
 func (c *cluster) end(client *kgo.Client, how kgo.TransactionEndTry, topic string, partition int32) {
 	c.t.Helper()
 	c.must(client.EndTransaction(c.context(), how))

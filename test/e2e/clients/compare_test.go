@@ -15,18 +15,18 @@ import (
 
 const topic = "orders"
 
-// commits are what each client commits on the two partitions of the topic when it
-// has read what its isolation level lets it. Java's and librdkafka's commit their
-// position, behind end markers and aborted records; franz-go's commits its last
-// record plus one.
+// commits are the offsets that each client commits on the topic's two
+// partitions after reading all that its isolation level allows. Java and
+// librdkafka commit their position, past transaction markers and aborted
+// records. franz-go commits its last record plus one.
 var commits = map[string]map[string][2]string{
 	"read_committed":   {"java": {"14", "16"}, "librdkafka": {"14", "16"}, "franz-go": {"13", "10"}},
 	"read_uncommitted": {"java": {"21", "16"}, "librdkafka": {"21", "16"}, "franz-go": {"21", "15"}},
 }
 
-// story is a topic that consumers read: on partition 0 a transaction that was
-// committed, and one that is open with records behind it; on partition 1 one that
-// was aborted.
+// story writes the topic that consumers read. Partition 0 has a committed
+// transaction and an open one with records after it. Partition 1 has an
+// aborted transaction.
 //
 //	partition 0: 0-9 plain, 10-12 committed, 13 marker, 14-16 open, 17-20 plain
 //	partition 1: 0-9 plain, 10-14 aborted, 15 marker
@@ -51,9 +51,9 @@ func TestOnSimulator(t *testing.T) {
 
 func TestOnKafka(t *testing.T) { compare(t, startKafka(t)) }
 
-// While consumers are at work, and when they have left and the log went on without
-// them, the exporter's figures of each are those of the tool, but for the
-// differences that there are.
+// The exporter's figures match the tool's, apart from the documented
+// differences. This holds while consumers run, and after they have left and the
+// log has grown.
 func compare(t *testing.T, c *cluster) {
 	open := story(c)
 	e := newExporter(c)
@@ -110,7 +110,7 @@ func await(e *exporter, running []consumer) {
 	e.cluster.t.Fatalf("these commits do not come:\n%s", strings.Join(waiting, "\n"))
 }
 
-// same compares what the last sweep saw with what the tool tells.
+// same compares the last sweep with the tool's output.
 func same(t *testing.T, when string, told answers, e *exporter, running []consumer) {
 	for _, one := range running {
 		t.Run(one.group()+" "+when, func(t *testing.T) {

@@ -20,15 +20,15 @@ import (
 // confluent-kafka.
 const pythonVariable = "LSO_PYTHON"
 
-// consumer is one of the consumers that are compared, each the only member of a
-// group of its own.
+// consumer is one of the compared clients. Each is the only member of its own
+// group.
 type consumer struct {
 	client    string // java, librdkafka or franz-go
 	protocol  string // classic or consumer (KIP-848)
 	isolation string // read_committed or read_uncommitted
 }
 
-// consumers are all of them.
+// consumers lists the compared clients.
 func consumers() (all []consumer) {
 	for _, client := range []string{"java", "librdkafka", "franz-go"} {
 		for _, protocol := range []string{"classic", "consumer"} {
@@ -42,9 +42,9 @@ func consumers() (all []consumer) {
 
 func (c consumer) group() string { return c.client + "-" + c.protocol + "-" + c.isolation }
 
-// start has the consumer read a topic from its beginning and commit as it goes,
-// until the returned function is called: then it leaves its group. The error
-// wraps kafka.ErrNotRun if the machine lacks the client, or the cluster the
+// start makes the consumer read a topic from the beginning and commit as it
+// goes. The returned function makes it leave its group. The error wraps
+// kafka.ErrNotRun if the client is not installed or the cluster lacks the
 // protocol.
 func (c consumer) start(t *testing.T, cl *cluster, topic string) (stop func(), err error) {
 	if c.protocol == "consumer" && !cl.offers("group.version") {
@@ -64,7 +64,7 @@ func (c consumer) start(t *testing.T, cl *cluster, topic string) (stop func(), e
 	case "librdkafka":
 		python := os.Getenv(pythonVariable)
 		if python == "" {
-			return nil, fmt.Errorf("%w: no %s names a Python that has confluent-kafka", kafka.ErrNotRun, pythonVariable)
+			return nil, fmt.Errorf("%w: set %s to a Python interpreter with confluent-kafka", kafka.ErrNotRun, pythonVariable)
 		}
 		return c.startProcess(t, exec.Command(python, "consume.py", bootstrap, c.group(), topic, c.isolation, c.protocol))
 	default:
@@ -72,8 +72,8 @@ func (c consumer) start(t *testing.T, cl *cluster, topic string) (stop func(), e
 	}
 }
 
-// startProcess starts a consumer that leaves its group on SIGTERM. What it has
-// printed is shown when the test fails.
+// startProcess starts a consumer that leaves its group on SIGTERM. Its output
+// is logged if the test fails.
 func (c consumer) startProcess(t *testing.T, cmd *exec.Cmd) (stop func(), err error) {
 	var output strings.Builder
 	cmd.Stderr = &output
@@ -123,7 +123,7 @@ func (c consumer) startFranz(cl *cluster, topic string) (stop func(), err error)
 	go func() {
 		defer close(done)
 		for ctx.Err() == nil {
-			// A poll marks what the one before returned for being committed.
+			// A poll marks the previous poll's records for commit.
 			poll, end := context.WithTimeout(ctx, 200*time.Millisecond)
 			client.PollFetches(poll)
 			end()
@@ -136,5 +136,5 @@ func (c consumer) startFranz(cl *cluster, topic string) (stop func(), err error)
 	}, nil
 }
 
-// missing says whether an error tells that a client cannot run.
+// missing reports whether an error means that a client cannot run.
 func missing(err error) bool { return errors.Is(err, kafka.ErrNotRun) }

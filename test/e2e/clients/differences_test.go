@@ -13,16 +13,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// difference is a case in which tool and exporter do not print the same, on
-// partition 0 of a topic of its name.
+// difference is a case where the tool and the exporter disagree. It uses
+// partition 0 of a topic with the case's name.
 type difference struct {
 	topic string
 	group string
-	// tool has its CURRENT-OFFSET, LOG-END-OFFSET and LAG.
+	// tool holds the tool's CURRENT-OFFSET, LOG-END-OFFSET and LAG.
 	tool, exporter string
 }
 
-// differences are all of them. docs/reference/consumer-groups-tool.md has them as rows.
+// differences lists all cases. Each is a row in
+// docs/reference/consumer-groups-tool.md.
 var differences = []difference{
 	{"below", "below", "2 / 10 / 8", "committed 2, high 10, hwm_lag 2, lso_lag 2, lost_offsets 6"},
 	{"ahead", "ahead", "25 / 10 / -15", "committed 25, high 10, hwm_lag 0, lso_lag 0, ahead_offsets 15"},
@@ -34,7 +35,7 @@ var differences = []difference{
 	{"left", "member", "5 / 10 / 5", "committed 5, high 10, hwm_lag 5, lso_lag 5, unassigned"},
 }
 
-// differ looks at the differences through tool and exporter.
+// differ checks each difference with the tool and the exporter.
 func differ(t *testing.T, printed map[string][]row, e *exporter) {
 	for _, d := range differences {
 		t.Run(d.topic, func(t *testing.T) {
@@ -57,7 +58,8 @@ func differ(t *testing.T, printed map[string][]row, e *exporter) {
 	}
 }
 
-// furnish writes, commits and deletes what the differences are about.
+// furnish sets up the records, committed offsets and deletions for the
+// differences.
 func furnish(c *cluster) {
 	c.t.Helper()
 	plain := c.client()
@@ -89,7 +91,7 @@ func furnish(c *cluster) {
 	c.join("member", "uncommitted")
 }
 
-// join has a member join a group, which reads a topic and commits nothing.
+// join adds a member that reads a topic and commits nothing.
 func (c *cluster) join(group, topic string) {
 	c.t.Helper()
 	assigned := make(chan struct{})
@@ -104,7 +106,7 @@ func (c *cluster) join(group, topic string) {
 	}
 }
 
-// The page for users has the figures that were seen.
+// The documentation shows the observed figures.
 func TestPageHasDifferences(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/consumer-groups-tool.md")
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// exporter sweeps a cluster when it is told to.
+// exporter sweeps a cluster on demand.
 type exporter struct {
 	cluster    *cluster
 	runner     *collector.Runner
@@ -30,7 +30,7 @@ func newExporter(c *cluster) *exporter {
 	client, err := collector.NewKafka(kgo.SeedBrokers(c.bootstrap...))
 	c.must(err)
 	c.t.Cleanup(client.Close)
-	// On a busy machine a broker may take its time.
+	// A broker may respond slowly on a busy machine.
 	e := &exporter{cluster: c, exposition: metrics.NewExposition(metrics.Options{}),
 		runner: collector.NewRunner(client, collector.Options{Period: time.Minute, BrokerTimeout: 10 * time.Second})}
 	e.runner.Subscribe(e.exposition.Publish)
@@ -50,8 +50,8 @@ func (e *exporter) sweep() {
 	}
 }
 
-// show is the value of the sample of a metric with these labels, given as name
-// and value in turn, or "absent".
+// show returns the value of a metric with the given labels (name, value, …), or
+// "absent".
 func (e *exporter) show(name string, labels ...string) string {
 	for _, m := range e.page[name] {
 		if matches(m, labels) {
@@ -79,9 +79,8 @@ func label(m *dto.Metric, name string) string {
 	return ""
 }
 
-// of writes down what the metrics say of a group, in the form of what the tool
-// tells. Whose a partition is, is in no metric: it is taken from the view, as
-// diagnose does.
+// of renders a group's metrics in the format of the tool's output. No metric
+// has partition owners, so they come from the view, as in diagnose.
 func (e *exporter) of(group string) []string {
 	var lines []string
 	for _, m := range e.page["kafka_group_state"] {
@@ -128,8 +127,7 @@ func (e *exporter) ofView(g *lag.GroupView) (lines []string) {
 	return lines
 }
 
-// figuresOf are the metrics of a group in partition 0 of a topic, those that
-// there are.
+// figuresOf returns a group's existing metrics for partition 0 of a topic.
 func (e *exporter) figuresOf(group, topic string) string {
 	var found []string
 	add := func(what, value string) {

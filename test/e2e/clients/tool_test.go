@@ -14,8 +14,8 @@ import (
 // row is a line of a table that the tool prints, by column.
 type row map[string]string
 
-// answers are what kafka-consumer-groups.sh --describe --all-groups prints with one
-// option more, by that option and group.
+// answers holds the output of kafka-consumer-groups.sh --describe --all-groups,
+// by extra option and group.
 type answers map[string]map[string][]row
 
 // ask runs the tool once for each option.
@@ -53,12 +53,12 @@ func (c *cluster) describe(option string) (map[string][]row, error) {
 	return groups, nil
 }
 
-// bracket is before the second word of a coordinator.
+// bracket matches the start of the second word of a coordinator.
 var bracket = regexp.MustCompile(` +\(`)
 
-// parseTables reads tables, each of which has its titles in its first line. The
-// tools of some versions do not align them: words are counted. No value has a
-// space but the coordinator, and none is empty but the strategy.
+// parseTables parses tables with a header line. It counts words, because some
+// tool versions do not align columns. Only the coordinator contains a space,
+// and only the strategy can be empty.
 func parseTables(text string) (rows []row) {
 	var titles []string
 	for line := range strings.Lines(text) {
@@ -86,8 +86,8 @@ func parseRow(titles, words []string) row {
 	return r
 }
 
-// of writes down what was told of a group: its state, its members, and what it has
-// committed.
+// of renders the tool's output for a group: state, members and committed
+// offsets.
 func (a answers) of(group string) []string {
 	var lines []string
 	for _, r := range a["--state"][group] {

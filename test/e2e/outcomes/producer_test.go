@@ -126,7 +126,7 @@ func (w *world) lateWrite() {
 
 func (w *world) endAtRandom() { []func(){w.commit, w.commit, w.abort, w.restart}[w.random.IntN(4)]() }
 
-// step plays one random event between transactions.
+// step runs one random event between transactions.
 func (w *world) step() {
 	switch n := w.random.IntN(14); {
 	case n < 3:

@@ -67,7 +67,7 @@ func (w *world) repair(ctx context.Context, req repair.Request, inFlight func())
 	return admin.backup, err
 }
 
-// interfere plays one event during a repair. A stopped producer may come back,
+// interfere runs one event during a repair. A stopped producer may come back,
 // but like any new process it starts with InitProducerId.
 func (w *world) interfere(stopped bool) {
 	switch n := w.random.IntN(6); {

@@ -19,13 +19,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/tokens"
 )
 
-// line is a connection to a broker that speaks frame by frame.
+// line is a frame-level connection to a broker.
 type line struct {
 	net.Conn
 	t *testing.T
 }
 
-// dial opens a connection to a listener, with TLS where it has that.
+// dial connects to a listener, with TLS if the listener uses it.
 func (w *world) dial(t *testing.T, listener string) *line {
 	t.Helper()
 	conn, err := net.Dial("tcp", w.address[listener])
@@ -40,7 +40,7 @@ func (w *world) dial(t *testing.T, listener string) *line {
 	return &line{conn, t}
 }
 
-// ask sends a request and reads the answer. Its error is that of the connection.
+// ask sends a request and reads the response. It returns connection errors.
 func ask[R kmsg.Response](l *line, req kmsg.Request) (R, error) {
 	l.t.Helper()
 	var none R
@@ -67,7 +67,7 @@ func ask[R kmsg.Response](l *line, req kmsg.Request) (R, error) {
 	return resp.(R), nil
 }
 
-// login shows how a login is answered, token by token.
+// login renders the responses of a SASL exchange, token by token.
 func (l *line) login(mechanism string, messages ...string) string {
 	l.t.Helper()
 	handshake := kmsg.NewPtrSASLHandshakeRequest()
@@ -101,7 +101,7 @@ func (l *line) login(mechanism string, messages ...string) string {
 	return strings.Join(said, ", ")
 }
 
-// roughly leaves out what passes while a token is on its way.
+// roughly rounds away the time that a token spends in transit.
 func roughly(millis int64) string {
 	d := time.Duration(millis) * time.Millisecond
 	if d > time.Minute {
@@ -110,7 +110,7 @@ func roughly(millis int64) string {
 	return d.String()
 }
 
-// end is how a connection ended.
+// end describes how a connection ended.
 func end(err error) string {
 	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
 		return "closed"
@@ -118,7 +118,7 @@ func end(err error) string {
 	return err.Error()
 }
 
-// serves says how the connection answers a request.
+// serves describes how the connection responds to a request.
 func (l *line) serves() string {
 	versions := kmsg.NewPtrApiVersionsRequest()
 	versions.Version, versions.ClientSoftwareName, versions.ClientSoftwareVersion = 3, "secured", "1"
@@ -129,7 +129,7 @@ func (l *line) serves() string {
 	return fmt.Sprintf("served %d", answer.ErrorCode)
 }
 
-// answers are how a broker answers, to the byte where that can be.
+// answers records a broker's responses, byte for byte where possible.
 func (w *world) answers(t *testing.T) {
 	plain := func(user, secret string) string { return "\x00" + user + "\x00" + w.secrets[secret] }
 	bearer := func(token string) string { return "n,,\x01auth=Bearer " + token + "\x01\x01" }
@@ -142,7 +142,7 @@ func (w *world) answers(t *testing.T) {
 		play func(t *testing.T) string
 		want string
 	}{
-		{"in clear to a port with TLS", func(t *testing.T) string {
+		{"plaintext to a TLS port", func(t *testing.T) string {
 			conn, err := net.Dial("tcp", w.address["TLS"])
 			if err != nil {
 				t.Fatal(err)

@@ -20,10 +20,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/certificates"
 )
 
-// seen is the sample of a topic that whoever may see all sees.
+// seen is a topic sample that a fully authorized principal gets.
 const seen = `kafka_partition_high_watermark{partition="0",topic="orders"}`
 
-// number is a sample's value; 0 without it.
+// number returns a sample's value, or 0 if it is absent.
 func (s *served) number(series string) int {
 	s.t.Helper()
 	n, err := strconv.Atoi(s.sample(series))
@@ -70,8 +70,9 @@ func newDoor(t *testing.T, to string) *door {
 	return d
 }
 
-// A wrong password is not tried at each sweep, and the right one is at once.
-func TestNoStormOfLogins(t *testing.T) {
+// A wrong password is not retried every sweep. A corrected one is tried at
+// once.
+func TestFailedAuthenticationBacksOff(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.simulate(t, simbroker.Config{Brokers: 3})
@@ -93,8 +94,8 @@ func TestNoStormOfLogins(t *testing.T) {
 	begun := time.Now()
 	s.until("30 sweeps have failed", func() bool { return s.number(`lso_exporter_sweeps_total{result="failed"}`) >= 30 })
 	for i, d := range doors {
-		// The second login is due after 10 s, the third after 30 s; a connection
-		// that took too long to open had none.
+		// The second authentication is due after 10 s and the third after 30 s.
+		// A connection that timed out while opening made no attempt.
 		if n, most := d.passed.Load(), int64(2+time.Since(begun)/(10*time.Second)); n < 1 || n > most {
 			t.Errorf("%d connections to broker %d in %v, want 1 to %d", n, i+1, time.Since(begun), most)
 		}
@@ -109,8 +110,8 @@ func TestNoStormOfLogins(t *testing.T) {
 	if errors := s.number(`lso_exporter_errors_total{kind="authentication"}`); errors < 30 {
 		t.Errorf("%d errors in 30 sweeps", errors)
 	}
-	// On a busy machine a sweep may be over before anything is known, which is
-	// another reason to tell.
+	// On a busy machine a sweep may end before any response, which logs another
+	// reason.
 	refused, other := 0, 0
 	for line := range strings.Lines(s.log.String()) {
 		switch {
@@ -132,8 +133,7 @@ func TestNoStormOfLogins(t *testing.T) {
 	}
 }
 
-// Certificates are renewed under a running exporter: its next connection shows
-// the new one.
+// A running exporter presents a renewed certificate on its next connection.
 func TestRenewedCertificate(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -163,7 +163,7 @@ func TestRenewedCertificate(t *testing.T) {
 	s.until("topic orders is seen", func() bool { return s.sample(seen) == "0" })
 }
 
-// A broker with a bad certificate costs its own samples, and no others.
+// A broker with an invalid certificate loses only its own samples.
 func TestOneBadCertificate(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -192,8 +192,8 @@ func TestOneBadCertificate(t *testing.T) {
 	}
 }
 
-// Sessions that end are renewed in time: nothing is missed, and nothing is seen
-// of it (KIP-368).
+// Expiring sessions are reauthenticated in time, without errors or visible
+// effect (KIP-368).
 func TestSessionsAreRenewed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -216,15 +216,15 @@ func TestSessionsAreRenewed(t *testing.T) {
 		})
 	}
 	t.Cleanup(func() {
-		// Nine seconds of tokens that are renewed after one at the earliest.
+		// Nine seconds pass, and a token is renewed after one second at the
+		// earliest.
 		if n := w.issuer.Requests(); n < 3 || n > 20 {
 			t.Errorf("%d tokens were asked for", n)
 		}
 	})
 }
 
-// Pages are served with TLS and to those who log in only, by a web configuration
-// file.
+// A web configuration file enables TLS and requires authentication.
 func TestWebWithTLSAndPasswords(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -278,9 +278,9 @@ func TestWebWithTLSAndPasswords(t *testing.T) {
 	}
 }
 
-// Whoever lacks rights is told the commands that grant them, with the principal
-// that the brokers know.
-func TestPrincipalOfRights(t *testing.T) {
+// If ACLs are missing, the report gives the commands that grant them, with the
+// principal name that the brokers use.
+func TestPrincipalInACLCommands(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.simulate(t, simbroker.Config{Properties: map[string]string{"super.users": "User:ANONYMOUS"}})

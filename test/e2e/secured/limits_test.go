@@ -12,7 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/certificates"
 )
 
-// A simulated listener keeps to its versions of TLS, and to the size of a login.
+// A simulated listener enforces its TLS versions and its maximum SASL message
+// size.
 func TestLimitsOfAListener(t *testing.T) {
 	pair := certificates.NewAuthority(t, "ca").Issue(t, certificates.Request{Names: []string{"127.0.0.1"}})
 	password := strings.Repeat("x", 5000)

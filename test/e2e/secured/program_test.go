@@ -39,8 +39,7 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
-// command is a run of the program to come. What it prints is kept as said by the
-// world.
+// command prepares a run of the program. The world records its output.
 func command(t *testing.T, ctx context.Context, environment []string, arguments ...string) *exec.Cmd {
 	t.Helper()
 	path, err := program()
@@ -48,7 +47,7 @@ func command(t *testing.T, ctx context.Context, environment []string, arguments 
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(ctx, path, arguments...)
-	// A proxy would be asked for the token endpoint.
+	// A proxy would receive the requests for the token endpoint.
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "NO_PROXY=*"}, environment...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 10 * time.Second
@@ -69,14 +68,14 @@ func run(t *testing.T, environment []string, arguments ...string) (status int, o
 	return status, string(out)
 }
 
-// served is the program while it serves.
+// served is a running serve process.
 type served struct {
 	t   *testing.T
 	url string
 	log *journal
 }
 
-// journal keeps what is written.
+// journal records output.
 type journal struct {
 	mu      sync.Mutex
 	content bytes.Buffer
@@ -94,10 +93,11 @@ func (j *journal) String() string {
 	return j.content.String()
 }
 
-// listening is what the program logs when it serves.
+// listening matches the log line that the program writes when it starts
+// serving.
 var listening = regexp.MustCompile(`"address":"([^"]*:\d+)".*"Listening on"`)
 
-// patience is how long a test waits for what must come.
+// patience is the timeout for an expected event.
 const patience = 20 * time.Second
 
 // serve starts the program, which ends with the test.
@@ -135,7 +135,7 @@ func (s *served) until(what string, is func() bool) {
 	}
 }
 
-// get reads a page.
+// get fetches a URL.
 func (s *served) get(path string) (status int, body string) {
 	s.t.Helper()
 	response, err := http.Get(s.url + path)
@@ -150,7 +150,8 @@ func (s *served) get(path string) (status int, body string) {
 	return response.StatusCode, string(b)
 }
 
-// sample is the value of a series as it stands on the page; empty without it.
+// sample returns the value of a series as written in the scrape response, or
+// "".
 func (s *served) sample(series string) string {
 	s.t.Helper()
 	_, page := s.get("/metrics")
@@ -165,7 +166,7 @@ func (s *served) sample(series string) string {
 // link finds the pages that a page links to.
 var link = regexp.MustCompile(`href="(/[^"#]*)"`)
 
-// pages are all pages, and what has no link to it.
+// pages fetches all pages, including routes that nothing links to.
 func (s *served) pages() string {
 	s.t.Helper()
 	all, queue, seen := "", []string{"/", "/metrics", "/readyz", "/healthz", "/config", "/api/report"}, map[string]bool{}

@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-// forms are the ways in which a secret could be written.
+// forms returns the possible encodings of a secret.
 func forms(secret string) []string {
 	raw := []byte(secret)
 	all := []string{
 		secret, url.QueryEscape(secret), url.PathEscape(secret), hex.EncodeToString(raw), strings.Trim(strconv.Quote(secret), `"`),
 		strings.ReplaceAll(secret, "&", `\u0026`), strings.ReplaceAll(secret, "&", "&amp;"), strings.ReplaceAll(secret, "+", "&#43;"),
 	}
-	// Base64 of a text that has the secret in it depends on where it begins.
+	// The Base64 encoding of an embedded secret depends on its alignment.
 	for shift := range 3 {
 		padded := append(make([]byte, shift), raw...)
 		for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
@@ -28,7 +28,7 @@ func forms(secret string) []string {
 	return all
 }
 
-// leak is the form in which an output holds a secret; empty if it does not.
+// leak returns the encoding in which an output contains a secret, or "".
 func leak(output, secret string) string {
 	for _, form := range forms(secret) {
 		if strings.Contains(output, form) {
@@ -38,15 +38,15 @@ func leak(output, secret string) string {
 	return ""
 }
 
-// misplaced are sections with a password where an address belongs, by the key
-// that has it.
+// misplaced holds configuration sections with a password in place of an
+// address, by key.
 var misplaced = map[string]string{
 	"token_url": "  sasl: {mechanism: OAUTHBEARER, oauth: {token_url: 'https://u:${PASSWORD}@sso/t'}}\n",
 	"brokers":   "  brokers: ['sasl://u:${PASSWORD}@h:9']\n",
 }
 
-// misplace starts the program with each of them, and has it read each while it
-// runs.
+// misplace starts the program with each of them, and also reloads each into a
+// running program.
 func (w *world) misplace(t *testing.T) {
 	const password = "hush-hush-password"
 	w.secrets["password in an address"] = password
@@ -68,7 +68,7 @@ func (w *world) misplace(t *testing.T) {
 	}
 }
 
-// search searches all that was kept for all secrets.
+// search searches all recorded output for all secrets.
 func (w *world) search(t *testing.T) {
 	t.Helper()
 	for _, i := range []struct {
@@ -99,7 +99,7 @@ func (w *world) search(t *testing.T) {
 	}
 }
 
-// The search finds what it looks for.
+// The search detects a planted secret.
 func TestSearch(t *testing.T) {
 	const secret = "pw+/&%~ x 5"
 	for _, output := range []string{

@@ -6,18 +6,18 @@ import (
 	"testing"
 )
 
-// A row is one way to reach a listener, and what comes of it.
+// A row is one way to connect to a listener, and the expected result.
 type row struct {
 	name     string
 	listener string
 	section  string // of the file, below kafka; ${FILE:x} is the path of a file
-	// want is what /readyz says after "not ready: no broker reachable: "; empty for
-	// a cluster that is read. ADDRESS is the listener's, and … stands for anything.
+	// want is the /readyz text after "not ready: no broker reachable: ", or ""
+	// for success. ADDRESS is the listener's address, and … matches anything.
 	want string
 	kind string // as which the failure counts
 }
 
-// Parts of sections.
+// Configuration fragments.
 const (
 	trusting = "  tls: {enabled: true, ca_file: '${FILE:ca.crt}'}\n"
 	plain    = "  sasl: {mechanism: PLAIN, username: " + plainUser + ", password: 'file:${FILE:plain.secret}'}\n"
@@ -26,7 +26,7 @@ const (
 )
 
 var rows = []row{
-	{name: "in clear", listener: "PLAINTEXT"},
+	{name: "plaintext", listener: "PLAINTEXT"},
 	{name: "TLS", listener: "TLS", section: trusting},
 	{name: "TLS with a client certificate", listener: "MTLS", section: clientCertificate("client")},
 	{name: "TLS and PLAIN", listener: "LOGIN", section: trusting + plain},
@@ -49,9 +49,9 @@ var rows = []row{
 		want: "the certificate of ADDRESS is only valid from … to …; renew it, or check the clock"},
 	{name: "another host", listener: "ELSEWHERE", section: trusting, kind: "tls",
 		want: "the certificate of ADDRESS is valid for kafka.elsewhere, not 127.0.0.1; connect with one of those names, or set kafka.tls.server_name"},
-	{name: "TLS to a port in clear", listener: "PLAINTEXT", section: trusting, kind: "tls",
+	{name: "TLS to a plaintext port", listener: "PLAINTEXT", section: trusting, kind: "tls",
 		want: "ADDRESS closed the connection during the TLS handshake and may not use TLS; connect to a TLS listener, or disable TLS"},
-	{name: "in clear to a port with TLS", listener: "TLS", kind: "tls",
+	{name: "plaintext to a TLS port", listener: "TLS", kind: "tls",
 		want: "the listener at ADDRESS requires TLS; set kafka.tls.enabled, or connect to another listener"},
 	{name: "no client certificate", listener: "MTLS", section: trusting, kind: "tls",
 		want: "ADDRESS requires a client certificate; set kafka.tls.cert_file and kafka.tls.key_file, or kafka.tls.keystore_file"},
@@ -60,15 +60,15 @@ var rows = []row{
 	{name: "an old client certificate", listener: "MTLS", section: clientCertificate("old"), kind: "tls",
 		want: "the client certificate …old.crt is only valid from … to …; renew it, or check the clock"},
 
-	{name: "no login", listener: "BRIEF", kind: "authentication",
+	{name: "no authentication", listener: "BRIEF", kind: "authentication",
 		want: "ADDRESS closed the connection at the first request and may require SASL; set kafka.sasl.mechanism, or connect to another listener"},
-	{name: "TLS and no login", listener: "LOGIN", section: trusting, kind: "authentication",
+	{name: "TLS without SASL", listener: "LOGIN", section: trusting, kind: "authentication",
 		want: "ADDRESS closed the connection at the first request and may require SASL; set kafka.sasl.mechanism, or connect to another listener"},
-	{name: "login where none is wanted", listener: "TLS", section: trusting + plain, kind: "authentication",
+	{name: "SASL to a listener without SASL", listener: "TLS", section: trusting + plain, kind: "authentication",
 		want: "the listener at ADDRESS does not use SASL; connect to a SASL listener, or set kafka.sasl.mechanism to none"},
 	{name: "PLAIN, wrong password", listener: "LOGIN", section: trusting + strings.Replace(plain, "plain.secret", "wrong.secret", 1), kind: "authentication",
 		want: "SASL authentication failed at ADDRESS for user " + plainUser + " with PLAIN (Authentication failed: Invalid username or password)"},
-	{name: "PLAIN in clear, wrong password", listener: "BRIEF", section: strings.Replace(plain, "plain.secret", "wrong.secret", 1), kind: "authentication",
+	{name: "PLAIN over plaintext, wrong password", listener: "BRIEF", section: strings.Replace(plain, "plain.secret", "wrong.secret", 1), kind: "authentication",
 		want: "SASL authentication failed at ADDRESS for user " + plainUser + " with PLAIN (Authentication failed: Invalid username or password)"},
 	{name: "SCRAM-SHA-256, wrong password", listener: "LOGIN", section: trusting + "  sasl: {mechanism: SCRAM-SHA-256" + strings.Replace(scram, "scram.secret", "wrong.secret", 1), kind: "authentication",
 		want: "SASL authentication failed at ADDRESS for user " + scramUser + " with SCRAM-SHA-256 (Authentication failed during authentication due to invalid credentials with SASL mechanism SCRAM-SHA-256)"},
@@ -97,7 +97,7 @@ func clientCertificate(name string) string {
 	return "  tls: {enabled: true, ca_file: '${FILE:ca.crt}', cert_file: '${FILE:" + name + ".crt}', key_file: '${FILE:" + name + ".key}'}\n"
 }
 
-// fill replaces what stands for files and addresses.
+// fill replaces the placeholders for files and addresses.
 func (w *world) fill(text, listener string) string {
 	text = regexp.MustCompile(`\$\{FILE:([^}]*)\}`).ReplaceAllStringFunc(text, func(m string) string {
 		return w.file(strings.TrimSuffix(strings.TrimPrefix(m, "${FILE:"), "}"))
@@ -116,7 +116,7 @@ func (w *world) try(t *testing.T, r row) {
 	if r.want != "" {
 		wanted = "not ready: no broker reachable: " + w.fill(r.want, r.listener)
 	}
-	// What is held back by now says so.
+	// An address that is in backoff by now is reported as such.
 	pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(wanted), "…", ".*") + `(?: \(tried .*\))?\n$`)
 	var said string
 	s.until("/readyz says "+wanted, func() bool {
@@ -144,7 +144,7 @@ func (w *world) try(t *testing.T, r row) {
 	t.Cleanup(func() { w.keep(r.name+": log", s.log.String()) })
 }
 
-// unwrapped is a text without its line breaks.
+// unwrapped removes the line breaks from a text.
 func unwrapped(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 func (w *world) tryAll(t *testing.T) {

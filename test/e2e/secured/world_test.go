@@ -25,7 +25,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/tokens"
 )
 
-// protocols are the listeners of both clusters, beside PLAINTEXT.
+// protocols are the listeners of both clusters, in addition to PLAINTEXT.
 var protocols = map[string]string{
 	"TLS":       "SSL",
 	"MTLS":      "SSL",            // wants a client certificate
@@ -36,10 +36,10 @@ var protocols = map[string]string{
 	"UNSIGNED":  "SASL_PLAINTEXT", // by tokens that need no signature, and nothing else
 }
 
-// order is that of the listeners in properties.
+// order is the order of the listeners in properties.
 var order = []string{"TLS", "MTLS", "EXPIRED", "ELSEWHERE", "LOGIN", "BRIEF", "UNSIGNED"}
 
-// The users. Names have what must be escaped somewhere.
+// The users. Their names contain characters that need escaping.
 const (
 	plainUser    = "al.ice"
 	scramUser    = "scr am"
@@ -127,8 +127,8 @@ const (
 	oauthModule = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
 )
 
-// properties are those of the brokers of both clusters. keysURL is where the
-// public keys of tokens are.
+// properties returns the broker properties of both clusters. keysURL is the
+// JWKS endpoint.
 func (w *world) properties(keysURL string) map[string]string {
 	all := map[string]string{
 		"offsets.topic.num.partitions":              "1",
@@ -166,7 +166,7 @@ func (w *world) properties(keysURL string) map[string]string {
 	return all
 }
 
-// scram are the users of SCRAM, as kafka-storage.sh takes them.
+// scram returns the SCRAM users in the format of kafka-storage.sh.
 func (w *world) scram() []string {
 	var users []string
 	for _, m := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} {
@@ -246,13 +246,13 @@ func onKafka(t *testing.T) *world {
 	return w
 }
 
-// createTopic makes the topic that whoever may see all sees.
+// createTopic creates the topic that a fully authorized principal sees.
 func (w *world) createTopic(t *testing.T) {
 	t.Helper()
 	w.createTopics(t, map[string]int32{"orders": 1})
 }
 
-// createTopics makes topics of one partition, each at a broker.
+// createTopics creates single-partition topics, each on one broker.
 func (w *world) createTopics(t *testing.T, brokers map[string]int32) {
 	t.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(w.seed))
@@ -280,14 +280,14 @@ func (w *world) createTopics(t *testing.T, brokers map[string]int32) {
 	}
 }
 
-// keep keeps an output to be searched for secrets.
+// keep records an output for the secret search.
 func (w *world) keep(from, output string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.outputs[from] += output
 }
 
-// configuration writes a file with the section kafka and gives its path.
+// configuration writes a file with a kafka section and returns its path.
 func (w *world) configuration(t *testing.T, name, listener, section string) string {
 	t.Helper()
 	text := "sweep: {interval: 500ms}\nkafka:\n  brokers: ['" + w.address[listener] + "']\n  request_timeout: 300ms\n" + section
