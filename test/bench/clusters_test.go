@@ -56,7 +56,7 @@ func newField(b *testing.B, config kafka.Config) field {
 	b.Helper()
 	f := field{brokers: config.Brokers}
 	if config.Version = os.Getenv(kafka.VersionVariable); config.Version == "" {
-		b.Logf("not run beside a real Kafka, which is asked for by %s=4.3.1", kafka.VersionVariable)
+		b.Logf("not run against a real Kafka: set %s=4.3.1", kafka.VersionVariable)
 		return f
 	}
 	begun := time.Now()

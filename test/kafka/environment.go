@@ -12,32 +12,32 @@ import (
 // on which tests are to run.
 const VersionVariable = "LSO_KAFKA"
 
-// Version is the version that the environment names. Without one the test is
-// skipped, and says so.
+// Version returns the Kafka version from the environment. It skips the test if
+// none is set.
 func Version(t testing.TB) string {
 	t.Helper()
 	version := os.Getenv(VersionVariable)
 	if version == "" {
-		t.Skipf("not run: a real Kafka is asked for by %s=4.3.1 (needs Java 17 and Maven)", VersionVariable)
+		t.Skipf("not run: set %s=4.3.1 to test against a real Kafka (needs Java 17 and Maven)", VersionVariable)
 	}
 	return version
 }
 
-// LongVariable is the environment variable with which tests on a real Kafka run
-// that take too long for every run.
+// LongVariable is the environment variable that enables long-running tests
+// against a real Kafka.
 const LongVariable = "LSO_LONG"
 
-// Long skips the test, and says so, unless the environment asks for long ones.
+// Long skips the test unless LongVariable is set.
 func Long(t testing.TB) {
 	t.Helper()
 	if os.Getenv(LongVariable) == "" {
-		t.Skipf("not run: it takes too long for every run, and is asked for by %s=1", LongVariable)
+		t.Skipf("not run: set %s=1 to run long tests", LongVariable)
 	}
 }
 
-// InMemory is a Config.Parent whose files are in memory; empty where there is none.
-// Kafka flushes files for each replica that it makes: on a slow disk its brokers tell
-// of partitions long before they lead them.
+// InMemory returns a memory-backed Config.Parent, or "" if there is none.
+// Kafka flushes files for each replica that it creates. On a slow disk, brokers
+// report partitions long before they lead them.
 func InMemory() string {
 	const folder = "/dev/shm"
 	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
@@ -46,8 +46,8 @@ func InMemory() string {
 	return folder
 }
 
-// StartFor starts a cluster that ends with the test. If the machine lacks what
-// it takes, the test is skipped, and says what.
+// StartFor starts a cluster that stops with the test. It skips the test if a
+// prerequisite is missing.
 func StartFor(t testing.TB, config Config) *Cluster {
 	t.Helper()
 	c, err := Start(context.Background(), config)

@@ -36,7 +36,7 @@ func java(ctx context.Context) (string, error) {
 	}
 	m := javaVersion.FindSubmatch(out)
 	if m == nil {
-		return "", fmt.Errorf("%w: java -version does not say which", ErrNotRun)
+		return "", fmt.Errorf("%w: cannot parse the output of java -version", ErrNotRun)
 	}
 	if v, err := strconv.Atoi(string(m[1])); err != nil || v < javaMinimum {
 		return "", fmt.Errorf("%w: Java is %s, Kafka needs %d", ErrNotRun, m[1], javaMinimum)

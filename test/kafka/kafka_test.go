@@ -38,7 +38,7 @@ func TestClusterIDsAreNoOptions(t *testing.T) {
 // A test that dies leaves nothing behind: the watchdog's input ends with it.
 func TestWatchdogKillsWhatIsLeft(t *testing.T) {
 	if _, err := exec.LookPath("sleep"); err != nil {
-		t.Skip("not run: there is no sleep command")
+		t.Skip("not run: the sleep command is missing")
 	}
 	dir := filepath.Join(t.TempDir(), "data")
 	if err := os.Mkdir(dir, 0o755); err != nil {

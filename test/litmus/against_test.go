@@ -25,7 +25,7 @@ var (
 // Without a control surface those with faults are skipped.
 func TestAgainstCluster(t *testing.T) {
 	if *bootstrap == "" {
-		t.Skip("not run: no -bootstrap names a cluster")
+		t.Skip("not run: -bootstrap is not set")
 	}
 	var faults scenario.Faults
 	if *control != "" {
@@ -40,10 +40,10 @@ func TestAgainstCluster(t *testing.T) {
 	for _, s := range scenarios(t) {
 		t.Run(s.Name, func(t *testing.T) {
 			if ownCluster(s) {
-				t.Skip("not run: it needs a cluster of its own")
+				t.Skip("not run: needs a dedicated cluster")
 			}
 			if *control == "" && s.DisturbsBrokers() {
-				t.Skip("not run: it needs a control surface")
+				t.Skip("not run: needs the control API")
 			}
 			report(t)(s.Run(context.Background(), network, scenario.Options{Namespace: namespace, Given: Properties()}))
 		})

@@ -52,7 +52,7 @@ func TestOnKafka(t *testing.T) {
 		network := startKafka(t, version, Properties())
 		t.Run("odd requests", func(t *testing.T) {
 			if !strings.HasPrefix(version, "4.3.") {
-				t.Skip("not run: the answers are those of Kafka 4.3")
+				t.Skip("not run: the expected responses are from Kafka 4.3")
 			}
 			askOddly(t, network)
 		})

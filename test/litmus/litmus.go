@@ -50,7 +50,7 @@ func Properties() map[string]string {
 		}
 		name, value, found := strings.Cut(line, "=")
 		if !found {
-			panic(fmt.Sprintf("server.properties: %q is no NAME=VALUE", line))
+			panic(fmt.Sprintf("server.properties: %q is not NAME=VALUE", line))
 		}
 		properties[name] = value
 	}

@@ -90,7 +90,7 @@ const kcatVersion = "Version 1.7.1 "
 func (p program) place() (string, error) {
 	place := os.Getenv(p.variable)
 	if place == "" {
-		return "", fmt.Errorf("not run: no %s names %s", p.variable, p.client)
+		return "", fmt.Errorf("not run: set %s to the location of %s", p.variable, p.client)
 	}
 	if err := p.check(place); err != nil {
 		return "", fmt.Errorf("not run: %s=%s is not %s: %w", p.variable, place, p.client, err)

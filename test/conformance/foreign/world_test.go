@@ -58,7 +58,7 @@ func startSimulator(t *testing.T) []string {
 func startKafka(t *testing.T) []string {
 	t.Helper()
 	if version := kafka.Version(t); version != judge {
-		t.Skipf("not run: the golden texts are those of Kafka %s", judge)
+		t.Skipf("not run: the golden files were recorded with Kafka %s", judge)
 	}
 	kafka.Long(t)
 	return kafka.StartFor(t, kafka.Config{Version: judge, Brokers: brokers, Properties: properties(t)}).Bootstrap()

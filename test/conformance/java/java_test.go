@@ -72,7 +72,7 @@ const version = "4.3.1"
 func asked(t *testing.T) {
 	t.Helper()
 	if v := kafka.Version(t); v != version {
-		t.Skipf("not run: the texts are what Kafka %s printed, not %s", version, v)
+		t.Skipf("not run: the golden files were recorded with Kafka %s, not %s", version, v)
 	}
 }
 

@@ -26,7 +26,7 @@ func compile(t *testing.T, version string) string {
 	t.Helper()
 	compiler, err := exec.LookPath("javac")
 	if err != nil {
-		t.Skip("not run: there is no javac (Java's development kit)")
+		t.Skip("not run: javac is missing: install a JDK")
 	}
 	jars, err := kafka.Jars(context.Background(), version)
 	if err != nil {

@@ -40,7 +40,7 @@ type desk struct {
 // pages say; nothing is left behind by what is uninstalled.
 func TestAPIServer(t *testing.T) {
 	if os.Getenv(apiserverVariable) == "" {
-		t.Skipf("not run: an API server is asked for by %s=1 (a quarter of an hour to compile, once)", apiserverVariable)
+		t.Skipf("not run: set %s=1 to test against an API server (the first build takes about 15 minutes)", apiserverVariable)
 	}
 	d := sit(t)
 	t.Run("it refuses what is wrong", func(t *testing.T) { refusals(t, d) })
@@ -174,7 +174,7 @@ func (d *desk) define(t *testing.T) {
 	if file := os.Getenv(strimziVariable); file != "" {
 		strimzi = read(t, file)
 	} else {
-		t.Logf("not run: what stands in a KafkaUser is not judged, as %s names no file with Strimzi's definition", strimziVariable)
+		t.Logf("not run: set %s to Strimzi's CRD file to validate the KafkaUser", strimziVariable)
 	}
 	d.write(t, "definitions/strimzi.yaml", strimzi)
 	d.must(t, ".", "kubectl apply --server-side -f definitions && kubectl wait --for condition=Established crd --all")

@@ -25,7 +25,7 @@ func TestKafkaTools(t *testing.T) {
 	version := kafka.Version(t)
 	kafka.Long(t)
 	if strings.HasPrefix(version, "3.") {
-		t.Skip("not run: the pages speak of the tools of Kafka 4")
+		t.Skip("not run: the documentation describes the Kafka 4 tools")
 	}
 	cluster := kafka.StartFor(t, kafka.Config{Version: version, Brokers: 3, Secured: &kafka.Security{}})
 	folder := t.TempDir()
