@@ -86,13 +86,13 @@ func TestAudit(t *testing.T) {
 				s.Topics[orders].Partitions[i].Transactional = Known(false)
 			}
 		}, nil},
-		{"nobody may know who writes to a topic with one replica", func(s *AuditSample) {
+		{"the producers of a single-replica topic are not visible", func(s *AuditSample) {
 			for i := range s.Topics[orders].Partitions {
 				s.Topics[orders].Partitions[i].Replicas = 1
 				s.Topics[orders].Partitions[i].Gap = GapNoReadOnTopic
 			}
 		}, []string{`fragile_transactional_partitions: not_checked "" (2 unchecked: no_read_on_topic)`}},
-		{"weak wins over what is unknown", func(s *AuditSample) {
+		{"weak takes precedence over unknown", func(s *AuditSample) {
 			s.Topics[orders].MinInSync = Known(1)
 			s.Topics[orders].Partitions[0].Transactional = Known(true)
 			s.Topics[orders].Partitions[1].Gap = GapNoLeader
@@ -112,7 +112,7 @@ func TestAudit(t *testing.T) {
 			s.Features = Known(map[string]int16{"transaction.version": 1, "group.version": 1})
 		},
 			[]string{`transaction_version: weak "1"`}},
-		{"features that nobody has finalised", func(s *AuditSample) { s.Features = Known(map[string]int16{}) },
+		{"features that are not finalized", func(s *AuditSample) { s.Features = Known(map[string]int16{}) },
 			[]string{`transaction_version: weak "0"`, `group_version: weak "0"`}},
 		{"features that could not be read", func(s *AuditSample) {
 			s.Features, s.FeaturesGap = Optional[map[string]int16]{}, GapUnreachable

@@ -233,7 +233,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 20, lso: 0, hwm: 4, producers: []Producer{finished(1, 1), open(2, 0, 2, 3)},
 				found: []Transaction{transaction("a", 1, PrepareCommit, 8, 60, 0)}, want: "completing a at 2 (1,1) of 1, 12s coordinator"},
 		}},
-		{"nobody is open and nobody is preparing", []lookedUp{
+		{"no transaction is open or preparing", []lookedUp{
 			{at: 20, lso: 3, hwm: 4, producers: []Producer{finished(1, 1)}, want: "completing of 0, 0s observed"},
 			{at: 30, lso: 3, hwm: 4, unasked: true, want: "completing of 0, 10s observed"},
 		}},
@@ -250,18 +250,18 @@ func TestVerdicts(t *testing.T) {
 			{at: 20, lso: 3, hwm: 4, producers: []Producer{finished(1, 1)},
 				found: []Transaction{transaction("a", 1, PrepareCommit, 8, 60, 0), transaction("a", 1, PrepareCommit, 8, 60, 0)}, want: "completing a at 2 (1,1) of 0, 12s coordinator"},
 		}},
-		{"a coordinator that is away may have it", []lookedUp{
+		{"an offline coordinator may own it", []lookedUp{
 			{at: 20, lso: 3, hwm: 4, producers: []Producer{finished(1, 1)}, uncovered: ReasonCoordinatorLoading, want: "completing coordinator_loading of 0, 0s observed"},
 		}},
 
 		// Responses from different moments.
-		{"a coordinator that has lost its office proves nothing", []lookedUp{
+		{"a former coordinator proves nothing", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{displaced(transaction("x", 1, CompleteCommit, 0, 60))},
 				want: "unknown coordinator_unavailable x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{displaced(transaction("x", 1, CompleteCommit, 0, 60))},
 				want: "unknown coordinator_unavailable x at 2 (1,0) of 1, 10s observed"},
 		}},
-		{"nor is it believed where the one in office says otherwise", []lookedUp{
+		{"it is also ignored if the current coordinator disagrees", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{displaced(transaction("x", 1, CompleteCommit, 0, 60)), transaction("x", 1, Ongoing, 8, 60, 0)},
 				want: "ongoing x at 2 (1,0) of 1, 12s coordinator, 48s left"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{displaced(transaction("x", 1, Ongoing, 8, 60, 0)), transaction("x", 1, CompleteCommit, 8, 60)},
@@ -269,7 +269,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 8, 60), displaced(transaction("x", 1, Ongoing, 8, 60, 0))},
 				want: "hanging x at 2 (1,0) of 1, 20s observed"},
 		}},
-		{"one that is about to be known as in office is believed that the transaction is open", []lookedUp{
+		{"a coordinator that Metadata does not name yet is trusted that the transaction is open", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{displaced(transaction("x", 1, Ongoing, 8, 60, 0))},
 				want: "ongoing x at 2 (1,0) of 1, 12s coordinator, 48s left"},
 		}},
@@ -285,10 +285,10 @@ func TestVerdicts(t *testing.T) {
 				found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown stale_answer of 2, 0s observed"},
 			{at: 30, lso: 5, hwm: 9, producers: []Producer{open(1, 0, 3, none)}, want: "unknown stale_answer of 1, 10s observed"},
 		}},
-		{"without a log start nobody knows which of both it is", []lookedUp{
+		{"without a log start, the two cases cannot be distinguished", []lookedUp{
 			{at: 20, start: none, lso: 5, hwm: 9, producers: []Producer{open(1, 0, 3, none)}, want: "unknown stale_answer of 1, 0s observed"},
 		}},
-		{"one look proves nothing", []lookedUp{
+		{"one observation proves nothing", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}, reread: ReasonLeaderChanged, want: "unknown leader_changed of 1, 0s observed"},
 		}},
 
@@ -336,7 +336,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{open(1, 2, 3, none)}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,2) of 1, 10s observed"},
 		}},
-		{"proven, it stays while the coordinator is away, the id expires, the leader is silent", []lookedUp{
+		{"a confirmed verdict survives an offline coordinator, an expired ID and an unresponsive leader", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, uncovered: ReasonCoordinatorLoading, want: "hanging x at 2 (1,0) of 1, 20s observed"},
@@ -373,18 +373,18 @@ func TestVerdicts(t *testing.T) {
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 20s observed"},
 			{at: 50, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,0) of 1, 30s observed"},
 		}},
-		{"too few brokers say who leads: it is asked again", []lookedUp{
+		{"too few brokers confirm the leader, so the request is repeated", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, confirmed: ReasonNotYetConfirmed, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,0) of 1, 20s observed"},
 		}},
-		{"nobody was asked who leads", []lookedUp{
+		{"the leader was not confirmed", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, confirmed: unasked, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 10s observed"},
 		}},
 
 		// Ownerless.
-		{"the brokers know of a newer coordinator, then nobody does", []lookedUp{
+		{"the brokers report a newer coordinator, then none does", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, confirmed: ReasonCoordinatorUnavailable, want: "unknown coordinator_unavailable (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 20s observed"},
@@ -400,11 +400,11 @@ func TestVerdicts(t *testing.T) {
 			{at: 1969500, lso: 1193596434, hwm: 1193600000, producers: []Producer{open(4000, 15937, 1193596434, 0)}, want: "unknown not_yet_confirmed (4000,15937) of 1, 547h5m0s producer_timestamp"},
 			{at: 1969510, lso: 1193596434, hwm: 1193600000, producers: []Producer{open(4000, 15937, 1193596434, 0)}, want: "ownerless (4000,15937) of 1, 547h5m10s producer_timestamp"},
 		}},
-		{"two sweeps at the same time are two sweeps, for whom nobody knows too", []lookedUp{
+		{"two sweeps at the same time count as two, also for an unknown producer", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, epochs: []LeaderEpoch{4, 7}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, epochs: []LeaderEpoch{4, 7}, want: "ownerless (1,0) of 1, 0s observed"},
 		}},
-		{"a coordinator that was elected between two sweeps may have loaded after it was asked for its list", []lookedUp{
+		{"a coordinator elected between two sweeps may have loaded after ListTransactions", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, epochs: []LeaderEpoch{4, 7}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, epochs: []LeaderEpoch{4, 8}, want: "unknown not_yet_confirmed (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, epochs: []LeaderEpoch{4, 8}, want: "ownerless (1,0) of 1, 20s observed"},
@@ -419,7 +419,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 70, lso: 3, hwm: 7, producers: []Producer{open(9, 0, 1, none)}, uncovered: ReasonCoordinatorUnreachable, want: "unknown stale_answer (1,0) of 1, 50s observed"},
 			{at: 80, lso: 3, hwm: 7, producers: []Producer{p1}, uncovered: ReasonCoordinatorUnavailable, unseen: ReasonBudget, want: "unknown budget (1,0) of 1, 1m0s observed"},
 		}},
-		{"ownerless stays while its leader or the budget says nothing", []lookedUp{
+		{"ownerless stays while the leader is unresponsive or the budget is exhausted", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, want: "ownerless (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, leader: ReasonLeaderUnreachable, reread: ReasonLeaderUnreachable, unasked: true, want: "ownerless (1,0) of -, 20s observed"},
@@ -430,7 +430,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, unseen: ReasonNoDescribeOnTransactionalID, want: "unknown no_describe_on_transactional_id (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, unseen: ReasonNoDescribeOnTransactionalID, uncovered: ReasonCoordinatorLoading, want: "unknown no_describe_on_transactional_id (1,0) of 1, 20s observed"},
 		}},
-		{"a coordinator that loads, is away or hidden may know it", []lookedUp{
+		{"a loading, offline or hidden coordinator may know it", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, uncovered: ReasonCoordinatorLoading, want: "unknown coordinator_loading (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, uncovered: ReasonCoordinatorUnreachable, want: "unknown coordinator_unreachable (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, uncovered: ReasonCoordinatorUnavailable, want: "unknown coordinator_unavailable (1,0) of 1, 20s observed"},
@@ -438,7 +438,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 60, lso: 3, hwm: 7, producers: []Producer{p1}, uncovered: ReasonAPIMissing, want: "unknown api_missing (1,0) of 1, 40s observed"},
 			{at: 70, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 50s observed"},
 		}},
-		{"a coordinator that knows nothing once, between two that say hanging", []lookedUp{
+		{"one empty coordinator response between two that indicate hanging", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Empty, none, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 20s observed"},
@@ -462,7 +462,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 20, lso: 10, hwm: 30, leader: ReasonNoReadOnTopic, unasked: true, want: "unknown no_read_on_topic of -, 0s observed"},
 			{at: 32, lso: 10, hwm: 30, leader: ReasonNoReadOnTopic, unasked: true, want: "unknown no_read_on_topic of -, 12s observed"},
 		}},
-		{"no time to ask coordinators", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, unasked: true, want: "unknown budget (1,0) of 1, 0s observed"}}},
+		{"no time to query coordinators", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, unasked: true, want: "unknown budget (1,0) of 1, 0s observed"}}},
 		{"the coordinator listed it and did not describe it", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{{ID: "x", Producer: 1, Coordinator: 2, Undescribed: ReasonCoordinatorUnreachable}},
 				want: "unknown coordinator_unreachable x at 2 (1,0) of 1, 0s observed"},
@@ -483,10 +483,10 @@ func TestVerdicts(t *testing.T) {
 		}},
 
 		// Ages by the producer's clock.
-		{"a timestamp in the future is no age", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 21)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"}}},
+		{"a timestamp in the future gives no age", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 21)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"}}},
 		{"nor is one of this very moment", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 20)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"}}},
 		{"nor one of ten years ago", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 20-10*365*24*3600)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"}}},
-		{"a backfill of six years is shown as what it is", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 20-6*365*24*3600)}, want: "unknown not_yet_confirmed (1,0) of 1, 52560h0m0s producer_timestamp"}}},
+		{"a six-year-old backfill keeps its age", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 20-6*365*24*3600)}, want: "unknown not_yet_confirmed (1,0) of 1, 52560h0m0s producer_timestamp"}}},
 		{"a young record is no younger than the stall", []lookedUp{
 			{at: 0, lso: 3, hwm: 7, not: true, want: "-"},
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 19)}, want: "unknown not_yet_confirmed (1,0) of 1, 20s observed"},
@@ -538,7 +538,7 @@ func TestAgeIsNeverBelowStalled(t *testing.T) {
 }
 
 // A recreated topic has a new blocker and needs new evidence.
-func TestBlockerMemoryFollowsTheTopic(t *testing.T) {
+func TestBlockerStateFollowsTheTopic(t *testing.T) {
 	tracker := NewTracker(10 * time.Second)
 	l := lookedUp{lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, Empty, none, 60)}}
 	observe := func(seconds float64, id byte) string {
@@ -672,7 +672,7 @@ func TestBlockerHoldsByState(t *testing.T) {
 
 // A blocked __consumer_offsets partition blocks the groups that it stores,
 // whatever topics they read.
-func TestBlockerHoldsTheGroupsThatItKeeps(t *testing.T) {
+func TestBlockerBlocksTheGroupsOfItsCoordinatorPartition(t *testing.T) {
 	partitions := make([]PartitionView, 50)
 	for i := range partitions {
 		partitions[i] = PartitionView{Number: int32(i)}
@@ -714,9 +714,9 @@ func TestWantedProducers(t *testing.T) {
 		{"the first open", four(0, 0, 0, 3, 7, 7), []Producer{open(2, 0, 5, none), open(1, 0, 3, none), finished(4, 0)}, ReasonNone, []ProducerID{1}, true},
 		{"the finished, if all open start above", four(0, 0, 0, 3, 7, 7), []Producer{open(2, 0, 5, none), finished(4, 0), finished(5, 0)}, ReasonNone, []ProducerID{4, 5}, false},
 		{"the finished, if none is open", four(0, 0, 0, 3, 7, 7), []Producer{finished(4, 0)}, ReasonNone, []ProducerID{4}, false},
-		{"nobody, if the answer is stale", four(0, 0, 0, 3, 7, 7), []Producer{open(2, 0, 1, none), finished(4, 0)}, ReasonNone, nil, false},
+		{"none if the response is stale", four(0, 0, 0, 3, 7, 7), []Producer{open(2, 0, 1, none), finished(4, 0)}, ReasonNone, nil, false},
 		{"one that starts below, at the log start", four(0, 0, 3, 3, 7, 7), []Producer{open(2, 0, 1, none)}, ReasonNone, []ProducerID{2}, true},
-		{"nobody, if there was no answer", four(0, 0, 0, 3, 7, 7), nil, ReasonNoReadOnTopic, nil, false},
+		{"none without a response", four(0, 0, 0, 3, 7, 7), nil, ReasonNoReadOnTopic, nil, false},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			c.partition.Lookup = &Lookup{Producers: c.producers, ProducersFailed: c.failed}
@@ -745,12 +745,12 @@ func TestWantConfirmations(t *testing.T) {
 	}{
 		{"the first sweep", []lookedUp{hangs}, nil},
 		{"the second", []lookedUp{hangs, hangs}, []WantedConfirmation{{"t", 0, "x"}}},
-		{"the second, of a producer that nobody knows", []lookedUp{unowned, unowned}, []WantedConfirmation{{"t", 0, ""}}},
+		{"the second, of an unknown producer", []lookedUp{unowned, unowned}, []WantedConfirmation{{"t", 0, ""}}},
 		{"the third, as the second was not confirmed", []lookedUp{hangs, hangs, hangs}, []WantedConfirmation{{"t", 0, "x"}}},
 		{"it is proven", []lookedUp{hangs, proven, hangs}, nil},
 		{"it was proven before it was ongoing", []lookedUp{hangs, proven, ongoing, hangs, hangs}, []WantedConfirmation{{"t", 0, "x"}}},
 		{"it was ongoing between", []lookedUp{hangs, ongoing, hangs}, nil},
-		{"first nobody knew it", []lookedUp{unowned, hangs}, nil},
+		{"first no coordinator knew it", []lookedUp{unowned, hangs}, nil},
 		{"it is another transaction", []lookedUp{hangs, another}, nil},
 		{"nothing was looked up between", []lookedUp{hangs, {lso: 3, hwm: 7, not: true}, hangs}, nil},
 	} {

@@ -3,7 +3,7 @@ package lag
 import "testing"
 
 // The values are those of Java's Utils.abs("…".hashCode()) % n.
-func TestKeeper(t *testing.T) {
+func TestCoordinatorPartition(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		partitions int

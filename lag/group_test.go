@@ -83,7 +83,7 @@ func TestLagIsASumOfParts(t *testing.T) {
 		{"the only partition has no leader",
 			topic(1, Partition{Number: 0, Leader: NoBroker}), committed(20),
 			lines("uncommitted 0 orphans 0", "t lso - hwm -", "0@20 lso - hwm - lost - ahead -")},
-		{"a leaderless partition without a commit is no part of the sum",
+		{"a leaderless partition without a committed offset is not part of the sum",
 			topic(1, four(0, 0, 0, 30, 30, 30), Partition{Number: 1, Leader: NoBroker}), committed(20, none),
 			lines("uncommitted 1 orphans 0", "t lso 10 hwm 10", "0@20 lso 10 hwm 10 lost 0 ahead 0")},
 		{"each sum has its own parts",

@@ -36,11 +36,11 @@ func TestStateOfPartition(t *testing.T) {
 		{reason: "inactive comes before blocked", committed: 50, lso: 50, hwm: 90, still: true, idle: true, stalled: true, want: StateInactive},
 
 		{reason: "blocked", committed: 50, lso: 50, hwm: 90, still: true, stalled: true, want: StateBlocked},
-		{reason: "blocked at first sight: only the last stable offset has to stand still", committed: 50, lso: 50, hwm: 90, stalled: true, want: StateBlocked},
+		{reason: "blocked on first observation: only the LSO must be stalled", committed: 50, lso: 50, hwm: 90, stalled: true, want: StateBlocked},
 		{reason: "blocked behind a marker", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, found: none, want: StateBlocked},
 		{reason: "blocked behind aborted records", committed: 20, lso: 50, hwm: 90, stalled: true, found: found{all: 29, whole: true}, want: StateBlocked},
 		{reason: "blocked at the log start", committed: 5, lso: 10, hwm: 90, moved: true, stalled: true, want: StateBlocked},
-		{reason: "waits for a transaction that does not stand still", committed: 50, lso: 50, hwm: 90, still: true, want: StateCaughtUp},
+		{reason: "waits for a transaction that is not stalled", committed: 50, lso: 50, hwm: 90, still: true, want: StateCaughtUp},
 		{reason: "has something to read before the transaction", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, found: one, want: StateStopped},
 		{reason: "reads on before the transaction", committed: 49, lso: 50, hwm: 90, moved: true, stalled: true, found: one, want: StateConsuming},
 		{reason: "may have something to read before the transaction", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, want: StateUndetermined},
@@ -51,7 +51,7 @@ func TestStateOfPartition(t *testing.T) {
 		{reason: "stopped though the range was not seen whole", committed: 20, lso: 500_000, hwm: 500_000, still: true, moved: true, found: one, want: StateStopped},
 		{reason: "a record is there, and the commit moves", committed: 20, lso: 50, hwm: 50, moved: true, found: one, want: StateConsuming},
 		{reason: "only a marker is there: it is as far as it can be", committed: 49, lso: 50, hwm: 50, still: true, found: none, want: StateCaughtUp},
-		{reason: "aborted records are no records to read_committed", committed: 20, lso: 50, hwm: 50, still: true, found: found{all: 29, whole: true}, want: StateCaughtUp},
+		{reason: "aborted records are not readable under read_committed", committed: 20, lso: 50, hwm: 50, still: true, found: found{all: 29, whole: true}, want: StateCaughtUp},
 		{reason: "aborted records are records to read_uncommitted", committed: 20, lso: 50, hwm: 50, still: true, ru: true, found: found{all: 29, whole: true}, want: StateStopped},
 		{reason: "a read_uncommitted group before a marker, and nothing behind it", committed: 49, lso: 50, hwm: 50, still: true, ru: true, found: none, want: StateCaughtUp},
 		{reason: "a read_uncommitted group before a marker, and something behind it", committed: 49, lso: 50, hwm: 90, still: true, ru: true, found: none, want: StateStopped},
@@ -184,7 +184,7 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 100, committed: 6, lso: 12, hwm: 12, members: 1, want: "consuming"},
 			{seconds: 120, committed: 12, lso: 12, hwm: 12, members: 1, want: "caught_up"},
 		}},
-		{"a group that waited for a record does not stand still when it comes", []sight{
+		{"an idle group is not stopped when a record arrives", []sight{
 			{seconds: 0, committed: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
 			{seconds: 30, committed: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
 			{seconds: 60, committed: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
@@ -192,21 +192,21 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 120, committed: 9, lso: 10, hwm: 10, members: 1, want: "consuming readable 1"},
 			{seconds: 150, committed: 9, lso: 10, hwm: 10, members: 1, want: "stopped readable 1"},
 		}},
-		{"a group that read its last record and stands before a marker is caught up, until one comes", []sight{
+		{"a group with only a marker left is caught up until a record arrives", []sight{
 			{seconds: 0, committed: 8, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 			{seconds: 30, committed: 8, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 			{seconds: 60, committed: 8, lso: 9, hwm: 9, members: 1, fetched: marker, want: "caught_up readable 0"},
 			{seconds: 90, committed: 8, lso: 10, hwm: 10, members: 1, want: "consuming"},
 			{seconds: 120, committed: 10, lso: 10, hwm: 10, members: 1, want: "caught_up"},
 		}},
-		{"time that nobody watched does not count", []sight{
+		{"unobserved time does not count", []sight{
 			{seconds: 0, committed: 5, lso: 9, hwm: 9, members: 1, fetched: one, want: "undetermined readable 4"},
 			{seconds: 20, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined readable 4"},
 			{seconds: 100, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined readable 4"},
 			{seconds: 120, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined readable 4"},
 			{seconds: 140, committed: 5, lso: 9, hwm: 9, members: 1, want: "stopped readable 4"},
 		}},
-		{"a group whose coordinator was away finds its memory again", []sight{
+		{"a group keeps its state while its coordinator is offline", []sight{
 			{seconds: 0, committed: 5, lso: 9, hwm: 9, members: 1, fetched: one, want: "undetermined readable 4"},
 			{seconds: 30, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined readable 4"},
 			{seconds: 60, unread: true, lso: 9, hwm: 9, want: "none"},
@@ -246,7 +246,7 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 10, committed: 8, lso: 9, hwm: 13, members: 1, fetched: marker, want: "blocked readable 0 blocked 0s"},
 			{seconds: 20, committed: 8, lso: 9, hwm: 14, members: 1, want: "blocked readable 0 blocked 10s"},
 		}},
-		{"blocked for no longer than what holds it has stood still, though nobody saw the group come on", []sight{
+		{"blocked for no longer than the stall, even if the group's progress was not observed", []sight{
 			{seconds: 0, committed: 9, lso: 9, hwm: 12, members: 1, want: "caught_up"},
 			{seconds: 10, committed: 9, lso: 9, hwm: 14, members: 1, want: "blocked blocked 0s"},
 			{seconds: 20, unread: true, lso: 9, hwm: 14, want: "none"},
@@ -255,7 +255,7 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 50, committed: 15, lso: 15, hwm: 16, members: 1, want: "blocked blocked 0s"},
 			{seconds: 60, committed: 15, lso: 15, hwm: 16, members: 1, want: "blocked blocked 10s"},
 		}},
-		{"READ is missing: nobody can tell a stopped group from one behind a marker", []sight{
+		{"without Read, a stopped group looks like one before a marker", []sight{
 			{seconds: 0, committed: 8, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 			{seconds: 30, committed: 8, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 			{seconds: 60, committed: 8, lso: 9, hwm: 9, members: 1, fetched: []Fetch{{From: 8, Failed: MissUnauthorized}}, want: "undetermined"},
@@ -268,7 +268,7 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 86_439, committed: 14, lso: 14, hwm: 14, members: 1, want: "caught_up ru"},
 			{seconds: 86_440, committed: 14, lso: 14, hwm: 14, members: 1, want: "caught_up"},
 		}},
-		{"a commit above the high watermark is no such evidence", []sight{
+		{"a committed offset above the HWM is not evidence", []sight{
 			{seconds: 0, committed: 20, lso: 9, hwm: 12, members: 1, want: "caught_up"},
 			{seconds: 10, committed: 20, lso: 9, hwm: 12, members: 1, want: "ahead"},
 		}},
@@ -287,7 +287,7 @@ func TestConfiguredReadUncommitted(t *testing.T) {
 
 // A group without members is inactive only if none of its committed offsets
 // moves, on any topic. A new committed offset counts as movement.
-func TestGroupLivesByItsCommits(t *testing.T) {
+func TestCommitsKeepAGroupActive(t *testing.T) {
 	topics := []Topic{named("a", 1, four(0, 0, 0, 9, 9, 9)), named("b", 2, four(0, 0, 0, 99, 99, 99), four(0, 1, 0, 99, 99, 99))}
 	tracker := Settings{Period: 30 * time.Second, Policy: Policy{ActiveFor: time.Minute}}.NewTracker()
 	for i, b := range []struct {
@@ -312,7 +312,7 @@ func TestGroupLivesByItsCommits(t *testing.T) {
 }
 
 // A recreated topic inherits no state from the old topic of the same name.
-func TestRecreatedTopicBeginsAnew(t *testing.T) {
+func TestRecreatedTopicHasNoState(t *testing.T) {
 	tracker := NewTracker(30 * time.Second)
 	for i, want := range []string{"undetermined", "undetermined", "stopped readable 4"} {
 		p := four(float64(30*i), 0, 0, 9, 9, 9)

@@ -137,7 +137,7 @@ func TestHistoryFindsTheAgeAtStart(t *testing.T) {
 // Without lookups, the age of a record appended while the exporter runs is
 // accurate to two periods or an eighth of the age. This holds across bursts and
 // pauses, in bounded memory.
-func TestHistoryOfItsOwn(t *testing.T) {
+func TestHistoryWithoutLookups(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 2))
 	for name, step := range map[string]func(sweep int) int{
 		"even":        func(int) int { return 10 },
@@ -193,17 +193,17 @@ func TestHistory(t *testing.T) {
 		offset Offset
 		want   string
 	}{
-		{"nothing is known of what was there at the first look", func(h *history, l *logbook) time.Time {
+		{"records from before the first poll have no age", func(h *history, l *logbook) time.Time {
 			l.append(start, 10, 0)
 			h.look(10, second(100))
 			return second(100)
 		}, 5, "unknown"},
-		{"one record between two looks: the middle", func(h *history, l *logbook) time.Time {
+		{"one record between two polls: the midpoint", func(h *history, l *logbook) time.Time {
 			h.look(10, second(0))
 			h.look(11, second(10))
 			return second(20)
 		}, 10, "15s"},
-		{"four records between two looks: the last of them", func(h *history, l *logbook) time.Time {
+		{"four records between two polls: the last of them", func(h *history, l *logbook) time.Time {
 			h.look(10, second(0))
 			h.look(14, second(8))
 			return second(8)
@@ -219,26 +219,26 @@ func TestHistory(t *testing.T) {
 			h.look(11, second(1000))
 			return second(1010)
 		}, 10, "unknown"},
-		{"what is not appended yet has no age", func(h *history, l *logbook) time.Time {
+		{"an offset that is not appended yet has no age", func(h *history, l *logbook) time.Time {
 			h.look(10, second(0))
 			h.look(11, second(10))
 			return second(20)
 		}, 11, "unknown"},
-		{"a truncated log forgets what was cut off", func(h *history, l *logbook) time.Time {
+		{"truncated records are forgotten", func(h *history, l *logbook) time.Time {
 			h.look(10, second(0))
 			h.look(20, second(10))
 			h.look(15, second(20))
 			h.look(16, second(30))
 			return second(30)
 		}, 15, "5s"},
-		{"asked: dated to the millisecond", func(h *history, l *logbook) time.Time {
+		{"a timestamp lookup is accurate to the millisecond", func(h *history, l *logbook) time.Time {
 			l.append(second(7), 1, 0)
 			l.append(second(400), 9, 0)
 			h.look(10, second(1000))
 			h.learn(l, 0, second(1000), tick)
 			return second(1000)
 		}, 0, "16m33s"},
-		{"an unclean election of a log that begins at 0 replaces a record that was dated", func(h *history, l *logbook) time.Time {
+		{"an unclean election of a log that starts at 0 replaces a record with a known timestamp", func(h *history, l *logbook) time.Time {
 			l.append(second(995), 1, 0)
 			l.append(second(1000), 9, 0)
 			h.look(10, second(1000))
@@ -273,7 +273,7 @@ func TestHistory(t *testing.T) {
 			h.learn(l, 8, second(0), tick)
 			return second(30)
 		}, 8, "30s"},
-		{"a record that was backdated by years is no older than this exporter saw", func(h *history, l *logbook) time.Time {
+		{"a record backdated by years is no older than observed", func(h *history, l *logbook) time.Time {
 			h.look(0, second(0))
 			l.append(second(5), 9, -20*365*24*time.Hour)
 			h.look(9, second(10))
@@ -318,34 +318,34 @@ func TestHistoryOfATruncatedLog(t *testing.T) {
 		offset Offset
 		want   string
 	}{
-		{"no change: the first look that saw it bounds it", []view{{0, 1, 5, 5}, {10, 1, 5, 9}, {20, 1, 9, 9}}, 0, 7, "0 to 10"},
-		{"above the high watermark, and another leader: it may be as young as the next look",
+		{"no change: the first poll that saw it gives the bound", []view{{0, 1, 5, 5}, {10, 1, 5, 9}, {20, 1, 9, 9}}, 0, 7, "0 to 10"},
+		{"above the HWM after a leader change, a record may be as young as the next poll",
 			[]view{{0, 1, 5, 5}, {10, 1, 5, 9}, {20, 2, 9, 9}}, 0, 7, "0 to 20"},
-		{"behind what may have been cut off it is no older than the look before",
+		{"after a possible truncation, a record is no older than the previous poll",
 			[]view{{0, 1, 5, 5}, {10, 1, 5, 9}, {20, 2, 14, 14}}, 0, 9, "10 to 20"},
-		{"below the high watermark the looks before hold",
+		{"earlier polls stay valid below the HWM",
 			[]view{{0, 1, 2, 2}, {10, 1, 5, 9}, {20, 1, 5, 9}, {30, 2, 9, 9}}, 0, 4, "0 to 10"},
 		{"below it though it was seen to be durable only later",
 			[]view{{0, 1, 2, 2}, {10, 1, 5, 9}, {20, 1, 9, 9}, {30, 2, 12, 12}}, 0, 7, "0 to 10"},
-		{"the log end goes back under a leader of whom no epoch is told",
+		{"the LEO decreases under a leader with an unknown epoch",
 			[]view{{0, -1, 5, 5}, {10, -1, 5, 12}, {20, -1, 5, 9}, {30, -1, 9, 12}}, 0, 10, "20 to 30"},
 		{"and what is there above the high watermark may be as young as that",
 			[]view{{0, -1, 5, 5}, {4, -1, 5, 8}, {8, -1, 5, 12}, {12, -1, 5, 9}, {16, -1, 9, 9}}, 0, 6, "0 to 12"},
-		{"an election that was unclean may have dated everything anew",
+		{"an unclean election may have changed every timestamp",
 			[]view{{0, 1, 5, 5}, {10, 1, 10, 10}, {20, 2, 8, 8}, {30, 2, 12, 12}}, 0, 6, "0 to 20"},
-		{"another leader, whose log end is not told: what lies above the high watermark is not counted on",
+		{"a new leader with an unknown LEO invalidates offsets above the HWM",
 			[]view{{0, 1, 5, 5}, {10, 1, 5, 9}, {20, 2, 6, -1}, {30, 2, 9, -1}}, 0, 7, "0 to 30"},
-		{"a log end that is not told is none that went back",
+		{"an unknown LEO is not a regression",
 			[]view{{0, 1, 5, 5}, {10, 1, 5, 9}, {20, 1, 6, -1}, {30, 1, 9, -1}}, 0, 7, "0 to 10"},
-		{"the high watermark trails, and is read alone: what lies above it may have been there before",
+		{"only a trailing HWM is read: records above it may be older",
 			[]view{{0, 1, 5, 5}, {10, 1, 5, -1}, {20, 1, 9, 9}}, 0, 7, "0 to 20"},
 		{"so may what lies above one that has moved on", []view{{0, 1, 5, 5}, {10, 1, 7, -1}, {20, 1, 9, 9}}, 0, 8, "0 to 20"},
 		{"and what lies below that was there by then", []view{{0, 1, 5, 5}, {10, 1, 7, -1}, {20, 1, 9, 9}}, 0, 6, "0 to 10"},
-		{"a log end that is never told: the high watermark counts in its place", []view{{0, 1, 5, -1}, {10, 1, 5, -1}, {20, 1, 9, -1}}, 0, 7, "10 to 20"},
+		{"the HWM replaces an LEO that is never reported", []view{{0, 1, 5, -1}, {10, 1, 5, -1}, {20, 1, 9, -1}}, 0, 7, "10 to 20"},
 		{"but no more once it is told", []view{{0, 1, 5, -1}, {10, 1, 5, 9}, {20, 1, 9, 9}}, 0, 7, "unknown"},
 		{"nothing is left of it, and the high watermark is read alone",
 			[]view{{0, 1, 8, 8}, {10, 2, 4, -1}, {20, 2, 9, 9}}, 0, 5, "unknown"},
-		{"the time index tells nothing of what lies above the high watermark",
+		{"the time index does not cover records above the HWM",
 			[]view{{0, 1, 2, 2}, {20, 1, 5, 9}}, 4, 7, "0 to 20"},
 		{"and of what lies below it all that it says", []view{{0, 1, 2, 2}, {20, 1, 5, 9}}, 4, 4, "0 to 4"},
 	} {
@@ -428,7 +428,7 @@ func TestHistoryGivesUp(t *testing.T) {
 }
 
 // A history keeps only the entries that the group furthest behind needs.
-func TestHistoryDropsWhatNobodyNeeds(t *testing.T) {
+func TestHistoryDropsUnneededEntries(t *testing.T) {
 	var h history
 	for i := range 100 {
 		h.look(Offset(i), start.Add(time.Duration(i)*tick))

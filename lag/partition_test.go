@@ -37,7 +37,7 @@ func TestReportedOffsetsAreInOrder(t *testing.T) {
 		{"log end below the high watermark", four(0, 0, 0, 7, 7, 5), "0 7 7 7 unstable 0 unreplicated 0"},
 		{"no log end, as from brokers without replica -2", four(0, 0, 0, 5, 7, none), "0 5 7 - unstable 2 unreplicated -"},
 		{"a new leader does not know its high watermark yet", four(0, 0, 2, none, none, 9), "2 - - 9 unstable - unreplicated -"},
-		{"last stable alone says nothing about being below", four(0, 0, 2, 4, none, 9), "2 - - 9 unstable - unreplicated -"},
+		{"the LSO alone does not show whether LSO < HWM", four(0, 0, 2, 4, none, 9), "2 - - 9 unstable - unreplicated -"},
 		{"high watermark without last stable", four(0, 0, 2, none, 7, 9), "2 - 7 9 unstable - unreplicated 2"},
 		{"no log start", four(0, 0, none, 5, 7, 9), "- 5 7 9 unstable 2 unreplicated 2"},
 		{"nothing read", four(0, 0, none, none, none, none), "- - - - unstable - unreplicated -"},
@@ -53,7 +53,7 @@ func TestReportedOffsetsAreInOrder(t *testing.T) {
 	}
 }
 
-func TestNegativeAnswersAreNoOffsets(t *testing.T) {
+func TestNegativeOffsetsAreUnknown(t *testing.T) {
 	for _, o := range []Offset{-1, -2, -1001} {
 		p := four(0, 0, 0, 5, 7, 9)
 		p.HighWatermark.Offset = o
@@ -64,7 +64,7 @@ func TestNegativeAnswersAreNoOffsets(t *testing.T) {
 	}
 }
 
-func TestInconsistentPartitionsAreMissed(t *testing.T) {
+func TestInconsistentPartitionsAreErrors(t *testing.T) {
 	sample := sampled(0, topic(1, four(0, 0, 50, 3, 3, 3), four(0, 1, 0, 1, 1, 1), four(0, 2, 9, 1, 1, 1)))
 	sample.Missed = []Miss{{Kind: MissTimeout, Subject: "broker 2", Count: 1}}
 	view := NewTracker(10 * time.Second).Observe(sample)
@@ -124,7 +124,7 @@ func TestBelowObservedAndStalled(t *testing.T) {
 			{at: 0, lso: 5, hwm: 9},
 			{at: 45, lso: 5, hwm: 9, below: 45, observed: 45, stalled: 45},
 		}},
-		{"more than three periods count for neither, and stalled goes on", []look{
+		{"a gap of more than three periods counts for neither, and the stall continues", []look{
 			{at: 0, lso: 5, hwm: 9},
 			{at: 45.001, lso: 5, hwm: 9, stalled: 45.001},
 			{at: 60, lso: 5, hwm: 9, below: 14.999, observed: 14.999, stalled: 60},
@@ -172,13 +172,13 @@ func TestBelowObservedAndStalled(t *testing.T) {
 			{at: 0, start: 3, lso: 6, hwm: 8},
 			{at: 15, start: 3, lso: 3, hwm: 8, below: 15, observed: 15, regressions: Regressions{LastStable: 1}},
 		}},
-		{"a new topic id begins anew, and is no regression", []look{
+		{"a new topic ID resets the state and is not a regression", []look{
 			{at: 0, lso: 5, hwm: 9},
 			{at: 15, lso: 5, hwm: 9, below: 15, observed: 15, stalled: 15},
 			{at: 30, lso: 2, hwm: 4, id: 2},
 			{at: 45, lso: 2, hwm: 4, id: 2, below: 15, observed: 15, stalled: 15},
 		}},
-		{"a broker that knows no topic ids says nothing about re-creation", []look{
+		{"a broker without topic IDs gives no evidence of recreation", []look{
 			{at: 0, lso: 5, hwm: 9},
 			{at: 15, lso: 5, hwm: 9, id: 255, below: 15, observed: 15, stalled: 15},
 			{at: 30, lso: 5, hwm: 9, below: 30, observed: 30, stalled: 30},
@@ -239,7 +239,7 @@ func topicByte(id byte) byte {
 // seconds returns a duration.
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-func TestIntervalsGoByThePartitionsOwnAnswers(t *testing.T) {
+func TestIntervalsUseEachPartitionsResponseTimes(t *testing.T) {
 	tracker := NewTracker(10 * time.Second)
 	late := func(ended, answered float64) Sample {
 		return sampled(ended, topic(1, four(answered, 0, 0, 5, 9, 9)))
@@ -252,7 +252,7 @@ func TestIntervalsGoByThePartitionsOwnAnswers(t *testing.T) {
 	}
 }
 
-func TestMemoryFollowsPartitions(t *testing.T) {
+func TestStateFollowsPartitions(t *testing.T) {
 	tracker := NewTracker(10 * time.Second)
 	tracker.Observe(sampled(0, topic(1, four(0, 0, 0, 5, 9, 9), four(0, 1, 0, 6, 9, 9))))
 
@@ -264,7 +264,7 @@ func TestMemoryFollowsPartitions(t *testing.T) {
 			}
 		}
 	})
-	t.Run("Metadata answers an error for the topic", func(t *testing.T) {
+	t.Run("Metadata returns an error for the topic", func(t *testing.T) {
 		view := tracker.Observe(sampled(20, []Topic{{Name: "t", ID: TopicID{15: 1}, Unreadable: true}}))
 		if len(view.Topics[0].Partitions) != 0 || !view.Topics[0].Unreadable {
 			t.Errorf("got %+v, want an unreadable topic", view.Topics[0])
@@ -288,7 +288,7 @@ func TestMemoryFollowsPartitions(t *testing.T) {
 	})
 }
 
-func TestLeaderlessPartitionKeepsWhatMetadataSays(t *testing.T) {
+func TestLeaderlessPartitionKeepsItsMetadata(t *testing.T) {
 	p := Partition{Number: 1, Leader: NoBroker, Replicas: 3, InSync: 1}
 	view := NewTracker(10 * time.Second).Observe(sampled(0, topic(1, four(0, 0, 0, 5, 5, 5), p, four(0, 2, 0, 5, 5, 5))))
 	got := view.Topics[0].Partitions[1]

@@ -46,7 +46,7 @@ func TestPendingCommits(t *testing.T) {
 			{0, 700, 720, pending(0), "[{t 0 0s}]"},
 			{10, 710, 760, pending(0), "[{t 0 10s}]"},
 		}},
-		{"a coordinator that did not answer says nothing", []sight{
+		{"an unresponsive coordinator gives no evidence", []sight{
 			{0, 700, 702, pending(0), "[{t 0 0s}]"},
 			{10, 700, 702, unknown, "[]"},
 			{20, 700, 702, pending(0), "[{t 0 20s}]"},
@@ -125,7 +125,7 @@ func TestOwners(t *testing.T) {
 	}
 }
 
-func TestSharesAreShownAsTheBrokerTellsThem(t *testing.T) {
+func TestShareGroupsUseTheBrokersFigures(t *testing.T) {
 	g := Group{Name: "g", Type: ShareGroup, ProtocolType: "share", Shares: Known([]TopicShares{{Topic: "t", Partitions: []SharePartition{
 		{Partition: 0}, {Partition: 1, Start: Known(Offset(5)), Lag: Known(Count(6))},
 	}}})}

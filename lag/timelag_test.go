@@ -41,7 +41,7 @@ func TestTimeLag(t *testing.T) {
 		{reason: "retention overtakes a consumer that is dead", steps: 600, produced: even, held: whole, restarts: func(i int) bool { return i == 400 },
 			consumed: func(i int, c, end Offset) Offset { return c },
 			start:    func(i int, end Offset) Offset { return max(0, end-1000) / 100 * 100 }},
-		{reason: "a transaction holds the last stable offset", steps: 300, produced: even, start: kept, restarts: func(i int) bool { return i == 200 },
+		{reason: "a transaction blocks the LSO", steps: 300, produced: even, start: kept, restarts: func(i int) bool { return i == 200 },
 			consumed: func(i int, c, end Offset) Offset { return min(end, c+9, 1000) },
 			held:     func(i int, end Offset) Offset { return min(end, 1000) }},
 		{reason: "the producers' clock is a minute ahead", steps: 300, produced: even, consumed: half, start: kept, held: whole, ahead: time.Minute, restarts: never},
@@ -135,7 +135,7 @@ func (s *story) sweep(tracker *Tracker, l *logbook, committed, lso Offset, now t
 
 // A consumer that keeps up needs no timestamp lookups. The tracker's history is
 // enough.
-func TestHealthyGroupsAskNothing(t *testing.T) {
+func TestHealthyGroupsNeedNoLookups(t *testing.T) {
 	s := &story{}
 	tracker := NewTracker(tick)
 	l := &logbook{}
@@ -194,17 +194,17 @@ func TestWantFetches(t *testing.T) {
 		groups  []Group
 		want    string
 	}{
-		{"at first sight nothing stands still", 0, nil, 9, []Group{group("g", 5)}, "[]"},
+		{"nothing is stalled in the first sweep", 0, nil, 9, []Group{group("g", 5)}, "[]"},
 		{"still", 2, nil, 9, []Group{group("g", 5)}, "[{t 0 5 false false}]"},
 		{"caught up", 2, nil, 9, []Group{group("g", 9)}, "[]"},
 		{"committed below the log start, which is the high watermark", 2, nil, 2, []Group{group("g", 1)}, "[]"},
 		{"two groups at one position are one fetch, the highest first", 2, nil, 9, []Group{group("g", 5), group("h", 3), group("i", 5)}, "[{t 0 5 false false} {t 0 3 false false}]"},
-		{"what is known is not asked again", 2, []Fetch{{From: 5, Until: 9, Committed: 4, All: 4}}, 9, []Group{group("g", 5)}, "[]"},
-		{"a record was seen, and there is more than one answer holds", 2, []Fetch{{From: 5, Until: 6, Committed: 1, All: 1}}, 9, []Group{group("g", 5)}, "[]"},
+		{"known data is not requested again", 2, []Fetch{{From: 5, Until: 9, Committed: 4, All: 4}}, 9, []Group{group("g", 5)}, "[]"},
+		{"a record was seen, and the rest exceeds one response", 2, []Fetch{{From: 5, Until: 6, Committed: 1, All: 1}}, 9, []Group{group("g", 5)}, "[]"},
 		{"a part was seen without a record", 2, []Fetch{{From: 5, Until: 6}}, 9, []Group{group("g", 5)}, "[{t 0 6 false false}]"},
-		{"the batch was larger than the answer", 2, []Fetch{{From: 5, Until: 5, Large: true}}, 9, []Group{group("g", 5)}, "[{t 0 5 true false}]"},
+		{"the batch was larger than the response", 2, []Fetch{{From: 5, Until: 5, Large: true}}, 9, []Group{group("g", 5)}, "[{t 0 5 true false}]"},
 		{"refused", 2, []Fetch{{From: 5, Until: 5, Failed: MissUnauthorized}}, 9, []Group{group("g", 5)}, "[]"},
-		{"the leader did not answer", 2, []Fetch{{From: 5, Until: 5, Failed: MissTimeout}}, 9, []Group{group("g", 5)}, "[{t 0 5 false false}]"},
+		{"the leader did not respond", 2, []Fetch{{From: 5, Until: 5, Failed: MissTimeout}}, 9, []Group{group("g", 5)}, "[{t 0 5 false false}]"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			tracker := NewTracker(30 * time.Second)

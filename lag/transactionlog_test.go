@@ -58,16 +58,16 @@ func TestTransactionLog(t *testing.T) {
 		{"a commit later than the timeout is a commit", []TransactionRecord{
 			logged(PrepareCommit, 70, 2, 70, 1), logged(CompleteCommit, 71, 2, 70, 0),
 		}, "a committed after 1m9s, completed in 1s, partitions 1"},
-		{"an empty abort of protocol 2 is no transaction", []TransactionRecord{
+		{"an empty abort under protocol 2 is not a transaction", []TransactionRecord{
 			logged(PrepareAbort, 3, 3, 3, 0), logged(CompleteAbort, 3.1, 3, 3, 0),
 		}, ""},
 		{"nor if its Prepare was not read", []TransactionRecord{logged(CompleteAbort, 3.1, 3, 3, 0)}, ""},
 		{"an abort in the millisecond of its beginning is one, if it wrote", []TransactionRecord{
 			logged(PrepareAbort, 3, 3, 3, 1), logged(CompleteAbort, 3.1, 3, 3, 0),
 		}, "a aborted after 100ms, completed in 100ms, partitions 1"},
-		{"Complete alone tells all but the partitions", []TransactionRecord{logged(CompleteAbort, 72, 2, 70, 0)},
+		{"a Complete record alone gives everything but the partitions", []TransactionRecord{logged(CompleteAbort, 72, 2, 70, 0)},
 			"a timed_out after 1m10s, completed in 2s, partitions -"},
-		{"fencing: an abort, and the initialization of who fenced", []TransactionRecord{
+		{"fencing: an abort and the new producer's initialization", []TransactionRecord{
 			logged(PrepareAbort, 8, 2, 8, 1), logged(CompleteAbort, 8.1, 2, 8, 0), logged(Empty, 8.3, none, 8.3, 0),
 		}, "a aborted after 6.1s, completed in 100ms, partitions 1; a initialized"},
 		{"the clock of a new coordinator is behind", []TransactionRecord{
