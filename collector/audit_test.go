@@ -197,8 +197,8 @@ func TestAudit(t *testing.T) {
 		want    []string
 		success bool
 	}{
-		{"a user with all rights", []kgo.Opt{kgo.SeedBrokers(c.Bootstrap()...)}, nil, weak, true},
-		{"no right at all", alice, nil, []string{
+		{"a user with all ACLs", []kgo.Opt{kgo.SeedBrokers(c.Bootstrap()...)}, nil, weak, true},
+		{"no ACLs at all", alice, nil, []string{
 			"transaction_state_replication_factor not_checked  [] not_listed",
 			"transaction_state_min_insync_replicas not_checked  [] not_listed",
 			"consumer_offsets_replication_factor not_checked  [] not_listed",
@@ -282,7 +282,7 @@ func TestRunnerAudits(t *testing.T) {
 
 // __consumer_offsets does not exist until a group is used. The first sweep that
 // sees it triggers one early audit.
-func TestRunnerAuditsWhatAppears(t *testing.T) {
+func TestRunnerAuditsNewInternalTopics(t *testing.T) {
 	c := simulated(t, true)
 	createTopic(t, c, "orders", 1)
 	var count counter

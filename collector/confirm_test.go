@@ -16,7 +16,7 @@ import (
 // asked for Metadata. They agree on the leader, but the others disagree and are
 // consulted before a hanging verdict. The next sweep starts with one of the
 // others.
-func TestBrokersThatAreCutOffTogether(t *testing.T) {
+func TestBrokersPartitionedTogether(t *testing.T) {
 	f := newFake(5)
 	stale(f, 2)
 	s := NewSweeper(f, Options{Serial: true, LookUpAfter: time.Nanosecond})
@@ -100,8 +100,8 @@ func TestConfirmation(t *testing.T) {
 		want   string
 	}{
 		{"all agree", false, silent(), "hanging none x"},
-		{"three of four answer", false, silent(4), "hanging none x"},
-		{"two of four answer", false, silent(3, 4), "unknown not_yet_confirmed x"},
+		{"three of four respond", false, silent(4), "hanging none x"},
+		{"two of four respond", false, silent(3, 4), "unknown not_yet_confirmed x"},
 		{"one knows a newer leader", false, tells("orders", 0, 1, 0, 4), "unknown leader_changed x"},
 		{"one knows a newer leader of another partition", false, tells("orders", 1, 1, 0, 4), "hanging none x"},
 		{"one is behind", false, tells("orders", 0, -2, 0, 4), "hanging none x"},
@@ -109,11 +109,11 @@ func TestConfirmation(t *testing.T) {
 		{"two know a topic of that name that was deleted", false, tells("orders", 0, 7, 99, 2, 4), "unknown not_yet_confirmed x"},
 		{"one knows a newer coordinator", false, tells(kafka.TransactionStateTopic, keeperOfX, 1, 0, 4), "unknown coordinator_unavailable x"},
 		{"one knows a newer coordinator of other ids", false, tells(kafka.TransactionStateTopic, (keeperOfX+1)%4, 1, 0, 4), "hanging none x"},
-		{"none tells epochs", false, leads(), "hanging none x"},
-		{"none tells epochs, and one another leader", false, leads(4), "unknown leader_changed x"},
-		{"nobody knows it, and all agree", true, silent(), "ownerless none"},
-		{"nobody knows it, and two of four answer", true, silent(3, 4), "unknown not_yet_confirmed"},
-		{"nobody knows it, and one knows a newer coordinator", true, tells(kafka.TransactionStateTopic, (keeperOfX+1)%4, 1, 0, 4), "unknown coordinator_unavailable"},
+		{"no broker reports epochs", false, leads(), "hanging none x"},
+		{"no broker reports epochs, and one reports another leader", false, leads(4), "unknown leader_changed x"},
+		{"no coordinator knows it, and all brokers agree", true, silent(), "ownerless none"},
+		{"no coordinator knows it, and two of four brokers respond", true, silent(3, 4), "unknown not_yet_confirmed"},
+		{"no coordinator knows it, and one broker reports a newer coordinator", true, tells(kafka.TransactionStateTopic, (keeperOfX+1)%4, 1, 0, 4), "unknown coordinator_unavailable"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			w := newWatch(t, 4, Options{})
@@ -213,7 +213,7 @@ func TestRivalCoordinators(t *testing.T) {
 	}{
 		{"one lists the id", false, false, "hanging none x"},
 		{"two list the id", true, false, "unknown coordinator_unavailable x"},
-		{"one does not answer", false, true, "unknown coordinator_unavailable x"},
+		{"one does not respond", false, true, "unknown coordinator_unavailable x"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			w, x := pinned(t, Options{})

@@ -21,7 +21,7 @@ func TestGroupKinds(t *testing.T) {
 		want   string
 		missed string
 	}{
-		{"members and what they are assigned", func(f *fake) {
+		{"members and their assignments", func(f *fake) {
 			g := f.group("g", 1)
 			g.members, g.assigned = 2, []string{"orders"}
 		}, "classic/consumer Stable at 1, 2 members, assigned [orders], commits", "[]"},
@@ -242,7 +242,7 @@ func (f *fake) below(partition int) {
 
 // Timestamp lookups run in rounds, batched per leader. Each round uses the
 // results of the previous one.
-func TestDatesAreAskedInRounds(t *testing.T) {
+func TestTimestampLookupsRunInRounds(t *testing.T) {
 	f := newFake(2)
 	topic := f.topic("orders", 4)
 	for _, p := range topic.partitions {

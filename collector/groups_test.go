@@ -73,7 +73,7 @@ func TestGroups(t *testing.T) {
 			g := f.group("g", 2).commit("orders", 0, 3)
 			g.groupType, g.members, g.assigned = "consumer", 7, []string{"payments", "orders"}
 		}, "consumer/consumer Stable at 2, 7 members, assigned [orders payments], commits orders-0@3", "[]"},
-		{"a broker before ListGroups v5 tells no type", func(f *fake) {
+		{"a broker before ListGroups v5 reports no type", func(f *fake) {
 			f.group("g", 1).groupType = ""
 		}, "/consumer Stable at 1, 1 members, assigned [], commits", "[]"},
 		{"a share group has no commits", func(f *fake) {
@@ -137,7 +137,7 @@ func TestGroups(t *testing.T) {
 	}
 }
 
-func TestPartitionErrorInCommitsIsNoCommit(t *testing.T) {
+func TestOffsetFetchPartitionErrorGivesNoOffset(t *testing.T) {
 	f := newFake(1)
 	f.topic("orders", 2)
 	f.group("g", 1)
@@ -163,7 +163,7 @@ func TestPartitionErrorInCommitsIsNoCommit(t *testing.T) {
 
 // Kafka may return a partition twice if OffsetFetch for all partitions races
 // with a commit. A duplicate series would fail the scrape.
-func TestCommitsThatAreNamedTwice(t *testing.T) {
+func TestDuplicateCommittedOffsets(t *testing.T) {
 	f := newFake(1)
 	f.topic("orders", 2)
 	f.topic("parcels", 1)
@@ -223,7 +223,7 @@ func TestGroupMovesInTheSweep(t *testing.T) {
 
 // During a coordinator failover, every broker briefly responds without an error
 // and none lists the group.
-func TestGroupThatNobodyLists(t *testing.T) {
+func TestUnlistedGroupDuringFailover(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 1)
 	g := f.group("g", 1).commit("orders", 0, 3)
@@ -326,7 +326,7 @@ func TestBrokerThatLoads(t *testing.T) {
 
 // If describing all group types uses up the request budget, a group that moved
 // is reported as a collection error. No broker's offsets are lost.
-func TestGroupsThatMoveLeaveTheOffsetsTheirRequests(t *testing.T) {
+func TestMovedGroupsDoNotUseTheOffsetBudget(t *testing.T) {
 	f := newFake(2)
 	topic := f.topic("orders", 4)
 	for i, broker := range f.brokers {
@@ -400,7 +400,7 @@ func TestGroupListedTwice(t *testing.T) {
 
 // The previous sweep's offset and member counts determine how many groups go
 // into one request.
-func TestGroupSplitsFollowWhatWasSeen(t *testing.T) {
+func TestGroupBatchSizeFollowsThePreviousSweep(t *testing.T) {
 	f := newFake(1)
 	topic := f.topic("orders", 30_000)
 	for i := range 4 {

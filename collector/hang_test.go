@@ -73,7 +73,7 @@ func TestHangingBrokerDelaysOneSweepOnce(t *testing.T) {
 }
 
 // One probe per sweep checks whether a hanging broker has recovered.
-func TestHangingBrokerIsAskedOnceASweep(t *testing.T) {
+func TestHangingBrokerIsProbedOncePerSweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		f, s := hanging(t)
@@ -130,7 +130,7 @@ func TestProbesDoNotPileUp(t *testing.T) {
 
 // A recovered broker joins the next sweep. If its first response arrives after
 // the other brokers have finished, it joins the one after.
-func TestBrokerThatAnswersAgain(t *testing.T) {
+func TestRecoveredBrokerRejoins(t *testing.T) {
 	for _, c := range []struct {
 		reason string
 		slow   time.Duration // of the first answer
@@ -170,7 +170,7 @@ func TestBrokerThatAnswersAgain(t *testing.T) {
 }
 
 // A refused connection does not delay the sweep.
-func TestDeadBrokerCostsItsOwnSamples(t *testing.T) {
+func TestDeadBrokerLosesOnlyItsOwnSamples(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, s := hanging(t)
 		o := &recorder{}
@@ -375,7 +375,7 @@ func TestSilentBrokerAtAShortPeriod(t *testing.T) {
 
 // When brokers are queried serially, only the one that timed out enters
 // backoff. Brokers that were skipped for lack of time do not.
-func TestBrokerThatNobodyAskedIsNotSilent(t *testing.T) {
+func TestSkippedBrokerIsNotSuspended(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		f := newFake(3)
@@ -406,7 +406,7 @@ func TestBrokerThatNobodyAskedIsNotSilent(t *testing.T) {
 
 // A broker that returns an error for Metadata or ListOffsets is not treated as
 // unreachable.
-func TestErrorsInPlaceOfAnything(t *testing.T) {
+func TestErrorResponsesDoNotMeanUnreachable(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 2)
 	s := NewSweeper(f, Options{})

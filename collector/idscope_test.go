@@ -59,7 +59,7 @@ func TestScopeOfIDs(t *testing.T) {
 	}{
 		{"open", func() {}, first, []string{"a-1", "orders-0"}},
 		{"on brokers that list all ids", func() { f.oldLists = true }, first, []string{"a-1", "orders-0"}},
-		{"end markers on their way", func() { ours.state = "PrepareCommit" }, first, []string{"a-1", "orders-0"}},
+		{"transaction markers in flight", func() { ours.state = "PrepareCommit" }, first, []string{"a-1", "orders-0"}},
 		{"ended", func() { ours.state, ours.topics = "CompleteCommit", nil }, first, []string{"orders-0"}},
 		{"another transaction", func() { ours.state, ours.topics = "Ongoing", map[string][]int32{"orders": {1}} }, both, []string{"a-1", "orders-0", "orders-1"}},
 		{"loading", func() { f.coordinators = map[int32]int16{1: 14} }, both, []string{"orders-0", "orders-1"}},
@@ -156,7 +156,7 @@ func scopeOfIDsAfterAHang(t *testing.T) {
 // A partition blocked by another team's transaction is reported as stalled,
 // without details. IDs in scope are counted, even if the principal may describe
 // no others.
-func TestScopeTellsOfItsIDs(t *testing.T) {
+func TestScopeReportsOnlyItsOwnIDs(t *testing.T) {
 	f, ours, theirs := twoTeams()
 	f.scanPeriod, f.oldLists = "10000", true
 	runner := NewRunner(f, Options{Serial: true, TransactionalIDs: teamA, SightID: "a-", CensusPeriod: time.Second})

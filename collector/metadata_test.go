@@ -55,7 +55,7 @@ func stale(f *fake, others ...int32) {
 // metadata. It is never the source in two consecutive sweeps, so its partitions
 // never get a hanging verdict. Once another broker reports newer state, its
 // metadata is ignored.
-func TestBrokerThatIsCutOff(t *testing.T) {
+func TestNetworkPartitionedBroker(t *testing.T) {
 	for _, oneAddress := range []bool{false, true} {
 		t.Run(fmt.Sprintf("one address %v", oneAddress), func(t *testing.T) {
 			f := newFake(3)
@@ -87,7 +87,7 @@ func TestBrokerThatIsCutOff(t *testing.T) {
 // A network-partitioned broker without stale leaderships still misses topics
 // that are created, deleted or recreated. Those topics must not flap as the
 // metadata source rotates, unless the next broker is partitioned too.
-func TestTopicsThatBrokersHaveNotHeardOf(t *testing.T) {
+func TestStaleTopicListsDoNotFlap(t *testing.T) {
 	for _, c := range []struct {
 		brokers int
 		cutOff  []int32

@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-func TestOrphansAreAskedAboutOnce(t *testing.T) {
+func TestOrphansAreRequestedOnce(t *testing.T) {
 	f := newFake(1)
 	f.topic("orders", 1)
 	f.group("g", 1).commit("orders", 0, 3).commit("orders", 72, 500).commit("gone", 0, 1)
@@ -25,7 +25,7 @@ func TestOrphansAreAskedAboutOnce(t *testing.T) {
 	}
 }
 
-func TestCommitOnATopicCreatedInTheSweepIsNoOrphan(t *testing.T) {
+func TestOffsetOnATopicCreatedMidSweepIsNotAnOrphan(t *testing.T) {
 	f := newFake(1)
 	orders := f.topic("orders", 1)
 	g := f.group("g", 1).commit("orders", 0, 3)

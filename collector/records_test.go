@@ -17,9 +17,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// TestRecordsOfAnAnswer counts what a read_committed consumer would get, by the
+// TestRecordsOfAFetchResponse counts what a read_committed consumer would get, by the
 // client's algorithm (rule D6).
-func TestRecordsOfAnAnswer(t *testing.T) {
+func TestRecordsOfAFetchResponse(t *testing.T) {
 	aborted := func(producer, first int64) kmsg.FetchResponseTopicPartitionAbortedTransaction {
 		return kmsg.FetchResponseTopicPartitionAbortedTransaction{ProducerID: producer, FirstOffset: first}
 	}
@@ -38,7 +38,7 @@ func TestRecordsOfAnAnswer(t *testing.T) {
 	}{
 		{reason: "plain records", from: 0, lso: 4, log: logOf(t, batchOf{base: 0, last: 3}), want: "4/4 4"},
 		{reason: "from the middle of a batch", from: 2, lso: 4, log: logOf(t, batchOf{base: 0, last: 3}), want: "2/2 4"},
-		{reason: "an end marker is no record", from: 3, lso: 4, log: logOf(t, batchOf{base: 3, last: 3, producer: 7, control: "commit"}), want: "0/0 4"},
+		{reason: "a transaction marker is not a record", from: 3, lso: 4, log: logOf(t, batchOf{base: 3, last: 3, producer: 7, control: "commit"}), want: "0/0 4"},
 		{reason: "a committed transaction", from: 0, lso: 4,
 			log: logOf(t, batchOf{base: 0, last: 2, producer: 7}, batchOf{base: 3, last: 3, producer: 7, control: "commit"}), want: "3/3 4"},
 		{reason: "an aborted transaction", from: 0, lso: 4, aborted: list{aborted(7, 0)},
@@ -54,16 +54,16 @@ func TestRecordsOfAnAnswer(t *testing.T) {
 				batchOf{base: 4, last: 4, producer: 7, control: "abort"}, batchOf{base: 5, last: 5, producer: 8, control: "commit"}), want: "2/4 6"},
 		{reason: "an aborted transaction that began before the position", from: 2, lso: 4, aborted: list{aborted(7, 0)},
 			log: logOf(t, batchOf{base: 0, last: 2, producer: 7}, batchOf{base: 3, last: 3, producer: 7, control: "abort"}), want: "0/1 4"},
-		{reason: "an aborted transaction beyond the answer is listed too", from: 0, lso: 4, aborted: list{aborted(7, 90)},
+		{reason: "an aborted transaction beyond the response is listed too", from: 0, lso: 4, aborted: list{aborted(7, 90)},
 			log: logOf(t, batchOf{base: 0, last: 2, producer: 7}, batchOf{base: 3, last: 3, producer: 7, control: "commit"}), want: "3/3 4"},
-		{reason: "plain records within somebody's aborted transaction", from: 0, lso: 5, aborted: list{aborted(7, 0)},
+		{reason: "non-transactional records within another producer's aborted transaction", from: 0, lso: 5, aborted: list{aborted(7, 0)},
 			log: logOf(t, batchOf{base: 0, last: 1, producer: 7}, batchOf{base: 2, last: 3}, batchOf{base: 4, last: 4, producer: 7, control: "abort"}), want: "2/4 5"},
 		{reason: "compaction left gaps and empty batches", from: 0, lso: 9,
 			log: logOf(t, batchOf{base: 0, last: 5, offsets: []int64{1, 4}}, batchOf{base: 6, last: 8, offsets: []int64{}}), want: "2/2 9"},
 		{reason: "the last stable offset has moved on meanwhile", from: 0, lso: 2, log: logOf(t, batchOf{base: 0, last: 3}), want: "2/2 4"},
-		{reason: "the answer ends before the last stable offset", from: 0, lso: 9, log: logOf(t, batchOf{base: 0, last: 3}), want: "4/4 4"},
-		{reason: "the answer ends within a batch", from: 0, lso: 9, log: logOf(t, batchOf{base: 0, last: 3}, batchOf{base: 4, last: 8})[:100], want: "4/4 4"},
-		{reason: "the answer ends within its first batch", from: 0, lso: 4, log: logOf(t, batchOf{base: 0, last: 3})[:70], want: "0/0 0 large"},
+		{reason: "the response ends before the LSO", from: 0, lso: 9, log: logOf(t, batchOf{base: 0, last: 3}), want: "4/4 4"},
+		{reason: "the response ends within a batch", from: 0, lso: 9, log: logOf(t, batchOf{base: 0, last: 3}, batchOf{base: 4, last: 8})[:100], want: "4/4 4"},
+		{reason: "the response ends within its first batch", from: 0, lso: 4, log: logOf(t, batchOf{base: 0, last: 3})[:70], want: "0/0 0 large"},
 		{reason: "zstd", from: 1, lso: 4, log: logOf(t, batchOf{base: 0, last: 3, codec: &zstd}), want: "3/3 4"},
 		{reason: "gzip", from: 1, lso: 4, log: logOf(t, batchOf{base: 0, last: 3, codec: &gzip}), want: "3/3 4"},
 		{reason: "snappy", from: 1, lso: 4, log: logOf(t, batchOf{base: 0, last: 3, codec: &snappy}), want: "3/3 4"},
@@ -236,7 +236,7 @@ func TestIdleGroupsAtStartup(t *testing.T) {
 
 // A broker that does not respond to an optional request enters backoff for that
 // request only.
-func TestOptionalQuestionsCostNobodyElse(t *testing.T) {
+func TestOptionalRequestFailuresAreIsolated(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 2)
 	asked := 0

@@ -269,7 +269,7 @@ func TestStoppingInASweepPublishesNothing(t *testing.T) {
 }
 
 // A reconfigured runner continues from the previous runner's state.
-func TestSucceed(t *testing.T) {
+func TestReconfigure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(1)
 		f.topic("orders", 1)
@@ -301,7 +301,7 @@ func TestSucceed(t *testing.T) {
 
 // An internal topic that the audited broker does not list yet is audited as
 // soon as it does. If it is never listed, only a few extra audits run.
-func TestAuditsOfWhatOneBrokerListsLate(t *testing.T) {
+func TestAuditOfATopicListedLate(t *testing.T) {
 	for _, c := range []struct {
 		late, audits, coordinating int
 	}{{0, 2, 1}, {1, 3, 1}, {3, 5, 1}, {100, 1 + maxEarlyAudits, 0}} {

@@ -138,7 +138,7 @@ func TestOnlyNeededOffsetsAreRead(t *testing.T) {
 
 // Blockers are looked up for partitions in scope, and not for partitions that
 // are not exported.
-func TestScopeNamesWhatHoldsItsPartitions(t *testing.T) {
+func TestScopeLooksUpItsOwnBlockers(t *testing.T) {
 	f := newFake(2)
 	topic := f.topic("orders", 2)
 	f.topic(kafka.ConsumerOffsetsTopic, 2)

@@ -6,7 +6,7 @@ import (
 )
 
 // A cluster hidden by ACLs is distinguished from an empty one.
-func TestSight(t *testing.T) {
+func TestACLProbe(t *testing.T) {
 	const (
 		noTopics = "topics: unauthorized 1"
 		noGroups = "groups: unauthorized 1"
@@ -19,7 +19,7 @@ func TestSight(t *testing.T) {
 		asked   map[string]int // beyond Metadata and ListGroups, which are always asked
 	}{
 		{"an empty cluster", func(*fake) {}, Options{}, "[]", map[string]int{"Metadata": 1}},
-		{"no right at all", func(f *fake) {
+		{"no ACLs at all", func(f *fake) {
 			f.refusesTopics, f.refusesGroups = true, true
 			f.topic("orders", 1)
 			f.group("g", 1)

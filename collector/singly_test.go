@@ -56,7 +56,7 @@ func TestGroupsOfBrokersBefore30(t *testing.T) {
 
 // Unbatched requests are capped and rotate through the groups. The remaining
 // groups are reported as collection errors.
-func TestMoreGroupsThanAreAskedForSingly(t *testing.T) {
+func TestGroupsBeyondTheUnbatchedLimit(t *testing.T) {
 	f := newFake(1)
 	f.highest = before30
 	f.topic("orders", 1)
@@ -113,7 +113,7 @@ func TestGroupsOfBrokersBefore30Move(t *testing.T) {
 
 // If more groups move at once than the unbatched limit allows, the rest are
 // reported with that reason. They are found after the first ones.
-func TestMoreGroupsBefore30MoveThanAreAskedFor(t *testing.T) {
+func TestMovedGroupsBeyondTheUnbatchedLimit(t *testing.T) {
 	f := newFake(2)
 	f.highest = map[kmsg.Key]int16{kmsg.FindCoordinator: 3}
 	f.topic("orders", 1)

@@ -213,7 +213,7 @@ func TestPartitionErrorsAreLocal(t *testing.T) {
 		{"the broker knows no log end", func(t *fakeTopic) {
 			t.partitions[1].errors[logEnd] = 35
 		}, "0 5 7 -", "[broker 2: api_missing 1]"},
-		{"an error nobody expects", func(t *fakeTopic) {
+		{"an unexpected error", func(t *fakeTopic) {
 			t.partitions[1].errors[lastStable] = -1
 		}, "- - - -", "[topic orders: other 1]"},
 	} {
@@ -345,7 +345,7 @@ func TestTopicRecreatedInTheSweep(t *testing.T) {
 }
 
 // Offsets from a broker that does not lead the partition are ignored.
-func TestAnswersForOtherLeadersPartitionsCountForNothing(t *testing.T) {
+func TestOffsetsFromNonLeadersAreIgnored(t *testing.T) {
 	f := newFake(2)
 	topic := f.topic("orders", 2)
 	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
@@ -404,7 +404,7 @@ func TestBudgetHoldsWhenEveryLeaderChanges(t *testing.T) {
 		requests, read int
 	}{
 		{"with all kinds of groups nothing is left", true, 33, 0},
-		{"with classic groups alone one new leader can be asked", false, 33, 10},
+		{"with only classic groups, one new leader can be queried", false, 33, 10},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			f := newFake(4)
@@ -517,7 +517,7 @@ func TestMissingAPICostsItsOwnMetric(t *testing.T) {
 	}
 }
 
-func TestAnswersInTooOldAVersionCountAsMissing(t *testing.T) {
+func TestOutdatedResponseVersionsCountAsMissing(t *testing.T) {
 	f := newFake(1)
 	f.topic("orders", 1)
 	f.group("g", 1).commit("orders", 0, 3)
@@ -536,7 +536,7 @@ func TestAnswersInTooOldAVersionCountAsMissing(t *testing.T) {
 	}
 }
 
-func TestNobodyAnswers(t *testing.T) {
+func TestNoBrokerResponds(t *testing.T) {
 	f := newFake(2)
 	f.dead[1], f.dead[2] = true, true
 	s := NewSweeper(f, Options{Serial: true})
@@ -555,7 +555,7 @@ func TestNobodyAnswers(t *testing.T) {
 
 // Metadata is requested from the broker after the last source, then from the other
 // healthy ones, the seeds and the suspended ones.
-func TestMetadataIsAskedInTurn(t *testing.T) {
+func TestMetadataSourceRotates(t *testing.T) {
 	f := newFake(5)
 	f.dead[2] = true
 	s := NewSweeper(f, Options{Serial: true})

@@ -110,7 +110,7 @@ func pinned(t *testing.T, options Options) (*watch, *fakeTransaction) {
 	return w, w.transaction("x", 2, 7, orders, 0, w.now.UnixMilli())
 }
 
-func TestLookUpGoesInItsOrder(t *testing.T) {
+func TestLookupOrder(t *testing.T) {
 	w, _ := pinned(t, Options{})
 	v := w.sweep()
 	if got, want := w.lookUps(), "1 DescribeProducers, 1 ListTransactions, 2 ListTransactions, 3 ListTransactions, 2 DescribeTransactions, 1 again"; got != want {
@@ -133,7 +133,7 @@ func TestLookUpGoesInItsOrder(t *testing.T) {
 
 // On the first read of a broker, every partition with LSO < HWM is looked up at
 // once. Later, only stalled partitions are.
-func TestWhenItLooksUp(t *testing.T) {
+func TestLookupTrigger(t *testing.T) {
 	for _, c := range []struct {
 		reason string
 		after  time.Duration
@@ -142,10 +142,10 @@ func TestWhenItLooksUp(t *testing.T) {
 	}{
 		{"nothing is below", 10 * time.Second, []int64{7, 7, 7}, "---"},
 		{"a busy topic, after the first sweep", 10 * time.Second, []int64{1, 2, 3, 4, 5}, "x----"},
-		{"it stands from the second sweep on", 10 * time.Second, []int64{7, 5, 5, 5}, "--xx"},
+		{"it is stalled from the second sweep on", 10 * time.Second, []int64{7, 5, 5, 5}, "--xx"},
 		{"longer is asked for", 25 * time.Second, []int64{7, 5, 5, 5, 5, 5}, "----xx"},
 		{"it moves after it was looked up", 10 * time.Second, []int64{5, 5, 6, 6, 7}, "xx-x-"},
-		{"what was looked up at once is looked up until it moves", 25 * time.Second, []int64{5, 5, 5, 5, 6, 6}, "xxxx--"},
+		{"a partition looked up at startup is looked up until its LSO moves", 25 * time.Second, []int64{5, 5, 5, 5, 6, 6}, "xxxx--"},
 		{"it is not below in between", 10 * time.Second, []int64{7, 5, 7, 5, 5}, "----x"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
@@ -184,7 +184,7 @@ func TestLookUpAtOnceAfterStartIsPerBroker(t *testing.T) {
 
 // The sweeper's stall state matches package lag's, even for a recreated topic
 // or an unread partition.
-func TestStallsAreRememberedAsViewsShowThem(t *testing.T) {
+func TestStallStateMatchesViews(t *testing.T) {
 	w := newWatch(t, 1, Options{LookUpAfter: 20 * time.Second})
 	topic := w.calm("orders", 1)
 	p := topic.partitions[0]
@@ -317,7 +317,7 @@ func TestReasons(t *testing.T) {
 		want   string // from the third sweep on
 		missed string
 	}{
-		{"no right to read the topic", producersError(29), "unknown no_read_on_topic", "[{unauthorized topic orders 1 DescribeProducers: TOPIC_AUTHORIZATION_FAILED}]"},
+		{"no Read ACL on the topic", producersError(29), "unknown no_read_on_topic", "[{unauthorized topic orders 1 DescribeProducers: TOPIC_AUTHORIZATION_FAILED}]"},
 		{"the leader does not lead any more", producersError(6), "unknown leader_changed", "[{leader_changed topic orders 1 DescribeProducers: NOT_LEADER_FOR_PARTITION}]"},
 		{"the topic is gone", producersError(3), "unknown leader_changed", "[{topic_gone topic orders 1 DescribeProducers: UNKNOWN_TOPIC_OR_PARTITION}]"},
 		{"another error", producersError(-1), "unknown error", "[{other topic orders 1 DescribeProducers: UNKNOWN_SERVER_ERROR}]"},
@@ -327,14 +327,14 @@ func TestReasons(t *testing.T) {
 		{"no DescribeTransactions", refuse(kmsg.DescribeTransactions, ErrAPIMissing), "unknown api_missing x", "[{api_missing broker 2 1 DescribeTransactions}]"},
 		{"the leader breaks the connection", refuse(kmsg.DescribeProducers, errRefused), "unknown leader_unreachable", "[{unreachable broker 1 1 DescribeProducers: connection refused}]"},
 		{"the coordinator breaks the connection", refuse(kmsg.DescribeTransactions, errRefused), "unknown coordinator_unreachable x", "[{unreachable broker 2 1 DescribeTransactions: connection refused}]"},
-		{"the leader does not answer in time", refuse(kmsg.DescribeProducers, context.DeadlineExceeded), "unknown budget", "[{timeout broker 1 1 DescribeProducers: no response within 1s (kafka.request_timeout)}]"},
+		{"the leader times out", refuse(kmsg.DescribeProducers, context.DeadlineExceeded), "unknown budget", "[{timeout broker 1 1 DescribeProducers: no response within 1s (kafka.request_timeout)}]"},
 		{"one coordinator loads", func(w *watch, _ *fakeTransaction) { lost(w); w.coordinators = map[int32]int16{3: 14} },
 			"unknown coordinator_loading", "[{no_coordinator broker 3 1 ListTransactions: COORDINATOR_LOAD_IN_PROGRESS}]"},
 		{"one coordinator is not available", func(w *watch, _ *fakeTransaction) { lost(w); w.coordinators = map[int32]int16{3: 15} },
 			"unknown coordinator_unavailable", "[{no_coordinator broker 3 1 ListTransactions: COORDINATOR_NOT_AVAILABLE}]"},
 		{"one coordinator does not know yet that it is one", func(w *watch, _ *fakeTransaction) { lost(w); w.unaware = map[int32]bool{3: true} },
 			"unknown coordinator_unavailable", "[{no_coordinator broker 3 1 DescribeTransactions: NOT_COORDINATOR}]"},
-		{"a coordinator is elected while it is asked", func(w *watch, _ *fakeTransaction) {
+		{"a coordinator is elected during the request", func(w *watch, _ *fakeTransaction) {
 			lost(w)
 			w.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 				if req.Key() == kmsg.DescribeTransactions.Int16() {
@@ -366,7 +366,7 @@ func TestReasons(t *testing.T) {
 			"unknown no_describe_on_transaction_state", "[{leader_changed topic __transaction_state 1 Metadata: LEADER_NOT_AVAILABLE}]"},
 		{"ids are hidden", func(w *watch, _ *fakeTransaction) { w.hidesIDs = true },
 			"unknown no_describe_on_transactional_id", "[{unauthorized transactional ids 1 DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED}]"},
-		{"the coordinator of the id moves between the answers", func(w *watch, x *fakeTransaction) {
+		{"the ID's coordinator moves between responses", func(w *watch, x *fakeTransaction) {
 			w.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 				w.set(func() {
 					switch req.Key() {
@@ -379,7 +379,7 @@ func TestReasons(t *testing.T) {
 				return nil, nil
 			}
 		}, "unknown coordinator_unavailable x", "[{no_coordinator broker 2 1 DescribeTransactions: NOT_COORDINATOR}]"},
-		{"the id is gone between the answers", func(w *watch, x *fakeTransaction) {
+		{"the ID disappears between responses", func(w *watch, x *fakeTransaction) {
 			w.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 				w.set(func() {
 					switch req.Key() {
@@ -392,12 +392,12 @@ func TestReasons(t *testing.T) {
 				return nil, nil
 			}
 		}, "unknown not_yet_confirmed x", "[]"},
-		{"nobody knows the producer, and all were asked", func(w *watch, _ *fakeTransaction) { lost(w) }, "ownerless none", "[]"},
+		{"all coordinators were queried and none knows the producer", func(w *watch, _ *fakeTransaction) { lost(w) }, "ownerless none", "[]"},
 		{"the coordinator contradicts", func(_ *watch, x *fakeTransaction) { x.coordinator, x.state, x.topics = 1, "CompleteAbort", nil }, "hanging none x", "[]"},
 		{"another broker than leads the id's partition of __transaction_state contradicts", func(_ *watch, x *fakeTransaction) {
 			x.coordinator, x.state, x.topics = 2, "CompleteAbort", nil
 		}, "unknown coordinator_unavailable x", "[]"},
-		{"it is told late", func(w *watch, _ *fakeTransaction) {
+		{"it is reported late", func(w *watch, _ *fakeTransaction) {
 			w.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 				if req.Key() == kmsg.ListTransactions.Int16() {
 					w.set(func() { w.topics[1].partitions[0].lso = w.topics[1].partitions[0].hwm })
@@ -735,10 +735,10 @@ func TestCensus(t *testing.T) {
 		asked  string
 	}{
 		{"the first", func() {}, "1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit a, 1 PrepareCommit b [{2 0s}]", "1 DescribeTransactions, " + all},
-		{"one completes, another one has begun anew", func() { w.transactions[1].state = "CompleteCommit"; w.transactions[3].start += 9 },
+		{"one completes, and another has started again", func() { w.transactions[1].state = "CompleteCommit"; w.transactions[3].start += 9 },
 			"1 CompleteCommit a, 1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit b [{2 0s}]", all},
 		{"one completes for long", func() {}, "1 CompleteCommit a, 1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit b [{2 1m0s}]", all},
-		{"a coordinator does not know of its office", func() { w.unaware = map[int32]bool{3: true} }, "unknown [{2 2m0s}]", all},
+		{"a coordinator has not learned of its election", func() { w.unaware = map[int32]bool{3: true} }, "unknown [{2 2m0s}]", all},
 		{"a coordinator loads", func() { w.unaware, w.coordinators = nil, map[int32]int16{2: 14} }, "unknown []", all},
 		{"it has loaded", func() { w.coordinators = nil }, "1 CompleteCommit a, 1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit b [{2 4m0s}]", all},
 		{"a broker does not list", func() { w.before = refusing(kmsg.ListTransactions, 1) }, "unknown [{2 5m0s}]", all},
@@ -770,7 +770,7 @@ func TestCensus(t *testing.T) {
 
 // An ownerless verdict costs at most four requests per broker, plus one for the
 // ACLs.
-func TestRequestsOfAProof(t *testing.T) {
+func TestRequestsOfAnOwnerlessVerdict(t *testing.T) {
 	w, _ := pinned(t, Options{})
 	w.transactions = nil
 	w.sweep()
@@ -790,7 +790,7 @@ func TestRequestsOfAProof(t *testing.T) {
 
 // A coordinator elected between two lookups may still have been loading when
 // the second one listed its transactions.
-func TestProofIsOfOneTerm(t *testing.T) {
+func TestEvidenceNeedsOneLeaderEpoch(t *testing.T) {
 	w, _ := pinned(t, Options{})
 	w.transactions = nil
 	w.sweep()

@@ -318,7 +318,7 @@ func TestPasswordThatCannotBeRead(t *testing.T) {
 }
 
 // A broker's authentication error is not repeated if it contains a secret.
-func TestBrokersWordsAreNotTrusted(t *testing.T) {
+func TestBrokerErrorsDoNotLeakSecrets(t *testing.T) {
 	c := newConnector(t, Settings{Login: &Login{Mechanism: Plain, User: "alice", Password: &text{content: "hunter2"}}})
 	for message, want := range map[string]string{
 		"Invalid username or\n password": " (Invalid username or password)",

@@ -75,7 +75,7 @@ func TestGate(t *testing.T) {
 
 // A broker that only closes connections may be restarting. Backoff starts only
 // if this continues for a while.
-func TestGateIsNotSure(t *testing.T) {
+func TestGateToleratesBriefDisconnects(t *testing.T) {
 	h := newHands()
 	g := gate{now: h.now, closed: make(map[string]*closure)}
 	present := func() [sha256.Size]byte { return [sha256.Size]byte{} }
@@ -101,7 +101,7 @@ func TestGateIsNotSure(t *testing.T) {
 
 // Plaintext connections have no backoff, and errors reported by franz-go are
 // explained.
-func TestGateInClear(t *testing.T) {
+func TestGateInPlaintext(t *testing.T) {
 	h := newHands()
 	g := gate{now: h.now, closed: make(map[string]*closure)}
 	raw := errors.New("EOF")

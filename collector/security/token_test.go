@@ -91,7 +91,7 @@ func (a *alarm) next() time.Duration {
 
 // A token is renewed in the background, with retries while the endpoint fails.
 // Renewal stops when the token expires or the client closes.
-func TestTokenIsRenewedUnasked(t *testing.T) {
+func TestTokenIsRenewedInTheBackground(t *testing.T) {
 	a, timer := newAsker(t), &alarm{}
 	a.after = timer.after
 	a.issuer.Lifetime = 100 * time.Second
