@@ -338,7 +338,7 @@ var rightScenes = map[string]scene{
 	"not-listed":             once(func(*lag.View) {}).about(func(o *Options) { o.Groups, o.Topics = []string{"biling"}, []string{"order"} }),
 }
 
-func TestRights(t *testing.T) { play(t, "right", rightScenes) }
+func TestMissingACLs(t *testing.T) { play(t, "right", rightScenes) }
 
 // wholeAudit is an audit in which every check has a result.
 func wholeAudit(result func(lag.CheckName) lag.Check) *lag.Audit {
@@ -421,7 +421,7 @@ func TestReasons(t *testing.T) {
 
 // One golden file covers every kind of collection error and whether it prevents
 // a healthy result.
-func TestMisses(t *testing.T) {
+func TestCollectionErrors(t *testing.T) {
 	s := once(func(v *lag.View) {
 		for i, kind := range slices.Sorted(keys(errorSentences)) {
 			subject := "topic orders"
@@ -691,7 +691,7 @@ func TestOrderOfOngoingTransactions(t *testing.T) {
 }
 
 // The wait for missing data starts when it first goes missing, and is bounded.
-func TestPatienceWithWhatLacks(t *testing.T) {
+func TestWaitForMissingDataIsBounded(t *testing.T) {
 	for name, lack := range map[string]func(*lag.View){
 		"a broker":    func(v *lag.View) { v.Missed = []lag.Miss{{Kind: lag.MissUnreachable, Subject: "broker 2", Count: 1}} },
 		"the cluster": func(v *lag.View) { *v = lag.View{Ended: v.Ended, Failure: "connection refused"} },
