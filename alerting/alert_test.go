@@ -65,7 +65,7 @@ var (
 
 // Queries use only metrics, labels and label values from the catalogue. Any
 // other condition would never fire.
-func TestQueriesAreOfTheCatalogue(t *testing.T) {
+func TestQueriesUseCatalogueMetrics(t *testing.T) {
 	declared := make(map[string]metrics.Metric)
 	for _, m := range metrics.Catalogue() {
 		declared[m.Name] = m
@@ -268,7 +268,7 @@ func TestRulesFile(t *testing.T) {
 }
 
 // Every alert name in the documentation exists.
-func TestAlertsThatPagesName(t *testing.T) {
+func TestDocumentedAlertsExist(t *testing.T) {
 	known := make(map[string]bool)
 	for _, a := range allAlerts(t) {
 		known[a.Name] = true

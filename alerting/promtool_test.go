@@ -153,7 +153,7 @@ func promtool(t *testing.T) string {
 }
 
 // promtool evaluates every scenario and compares the firing alerts.
-func TestStories(t *testing.T) {
+func TestAlertScenarios(t *testing.T) {
 	if os.Getenv("LSO_PROMETHEUS") == "" {
 		t.Skip("not run: use make alerts")
 	}

@@ -129,7 +129,7 @@ var basicStories = []story{
 			group{name: "g", topic: "a", members: steady(1), state: inState("caught_up"), rows: markers(60, steady(0))}))},
 	},
 	{
-		name: "60 partitions that end in a marker, and nobody could look", minutes: 20,
+		name: "60 partitions end in a marker that cannot be fetched", minutes: 20,
 		settings: []string{"ALERTS_GROUP_LAG=.* 50 10m"},
 		exporters: []*exporter{watched(clusterOf(blue, []partition{idle("a", 0)},
 			group{name: "g", topic: "a", members: steady(1), state: inState("undetermined"), rows: markers(60, nil)},
@@ -233,7 +233,7 @@ var basicStories = []story{
 		firing: []firing{{"KafkaLSOStalled", orders0(), 0, 10}},
 	},
 	{
-		name: "the same, with an age that only the producer's timestamps tell", minutes: 10,
+		name: "the same, with an age from producer timestamps only", minutes: 10,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{{
 			topic: "orders", lso: steady(1193596434), hwm: steady(1193599999),
 			blocker: func(float64) *blocker {
@@ -273,7 +273,7 @@ var basicStories = []story{
 		}}))},
 	},
 	{
-		name: "a topic that is made anew", minutes: 40,
+		name: "a recreated topic", minutes: 40,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{{
 			topic: "orders", number: 0,
 			lso: growing(5000, 100).until(12, steady(0).until(16, growing(0, 5))),
@@ -400,13 +400,13 @@ var basicStories = []story{
 		firing:    []firing{{"KafkaTransactionCompleting", orders0(), 4, 9}},
 	},
 	{
-		name: "end markers that take a moment", minutes: 9,
+		name: "briefly delayed transaction markers", minutes: 9,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{pinned(0.75, &blocker{id: "billing-7", verdict: "completing", began: 2})}))},
 	},
 
 	// Coordinators.
 	{
-		name: "a coordinator that is stuck, though no partition is held", minutes: 20,
+		name: "a stuck coordinator although no partition is blocked", minutes: 20,
 		exporters: []*exporter{watched(&cluster{name: blue, completing: completingFrom(2).until(12, steady(-1))})},
 		firing:    []firing{{"KafkaCoordinatorCompleting", of("broker", "2"), 8, 16}},
 	},
@@ -601,7 +601,7 @@ var basicStories = []story{
 		firing: []firing{{"KafkaGroupCommitsAhead", billing(), 7, 20}},
 	},
 	{
-		name: "commits below the log start, of a group that somebody misses and of one that nobody does", minutes: 20,
+		name: "committed offsets below the log start, of a group in use and of an abandoned one", minutes: 20,
 		exporters: []*exporter{watched(clusterOf(blue, nil,
 			group{name: "billing", topic: "orders", members: steady(1), state: inState("lost"), rows: []row{{committed: steady(1000), lag: steady(0)}}},
 			group{name: "abandoned", topic: "orders", members: steady(0), state: inState("lost"), rows: []row{{committed: steady(1000), lag: steady(0)}}}))},
@@ -627,7 +627,7 @@ var basicStories = []story{
 		firing: []firing{{"KafkaLSOStalled", orders0(), 13, 24}},
 	},
 	{
-		name: "the only exporter goes", minutes: 30,
+		name: "the cluster's only exporter disappears", minutes: 30,
 		exporters: []*exporter{
 			{of: clusterOf(blue, []partition{busy(0)}), instance: "a:10308", up: between(0, 10)},
 			{of: clusterOf(green, []partition{busy(0)}), instance: "g:10308"},
@@ -638,7 +638,7 @@ var basicStories = []story{
 		},
 	},
 	{
-		name: "the only exporter of all goes", minutes: 30,
+		name: "the last exporter disappears", minutes: 30,
 		exporters: []*exporter{{of: clusterOf(blue, []partition{busy(0)}), instance: "a:10308", up: between(0, 10)}},
 		firing: []firing{
 			{"LSOExporterDown", of(), 15, 30},
@@ -646,7 +646,7 @@ var basicStories = []story{
 		},
 	},
 	{
-		name: "the only exporter of all goes, of a cluster without a name", minutes: 30,
+		name: "the last exporter disappears, in an unnamed cluster", minutes: 30,
 		exporters: []*exporter{{of: clusterOf("", []partition{busy(0)}), instance: "a:10308", up: between(0, 10)}},
 		firing: []firing{
 			{"LSOExporterDown", map[string]string{}, 15, 30},
@@ -654,7 +654,7 @@ var basicStories = []story{
 		},
 	},
 	{
-		name: "the only exporter of all goes, with rules for its cluster", minutes: 30,
+		name: "the last exporter disappears, with rules for its cluster", minutes: 30,
 		settings:  []string{"CLUSTER=blue"},
 		exporters: []*exporter{{of: clusterOf(blue, []partition{busy(0)}), instance: "a:10308", up: between(0, 10)}},
 		firing: []firing{
@@ -663,7 +663,7 @@ var basicStories = []story{
 		},
 	},
 	{
-		name: "one of two exporters goes", minutes: 30,
+		name: "one of two exporters disappears", minutes: 30,
 		exporters: func() []*exporter {
 			c := clusterOf(blue, []partition{busy(0)})
 			return []*exporter{{of: c, instance: "a:10308", up: between(0, 10)}, {of: c, instance: "b:10308"}}
@@ -733,7 +733,7 @@ var basicStories = []story{
 		},
 	},
 	{
-		name: "an exporter that lacks a right", minutes: 20,
+		name: "an exporter that lacks an ACL", minutes: 20,
 		exporters: func() []*exporter {
 			e := watched(clusterOf(blue, []partition{busy(0)}))
 			e.incomplete, e.kind = from(2), "unauthorized"
@@ -764,7 +764,7 @@ var basicStories = []story{
 		exporters: []*exporter{refused("authentication", between(2, 6))},
 	},
 	{
-		name: "a login that fails, an exporter that restarts, and it still fails", minutes: 20,
+		name: "authentication still fails after a restart", minutes: 20,
 		exporters: func() []*exporter {
 			e := refused("authentication", from(2))
 			e.starts = []float64{4, 10}
@@ -776,7 +776,7 @@ var basicStories = []story{
 		},
 	},
 	{
-		name: "a login that fails, and an exporter that restarts with the right password", minutes: 20,
+		name: "authentication fails until a restart with the correct password", minutes: 20,
 		exporters: func() []*exporter {
 			e := refused("authentication", between(2, 5))
 			e.up, e.starts = between(5, 6).not(), []float64{6}
@@ -784,7 +784,7 @@ var basicStories = []story{
 		}(),
 	},
 	{
-		name: "logins that fail, and an exporter that does not count errors", minutes: 15,
+		name: "authentication failures without error metrics", minutes: 15,
 		exporters: func() []*exporter {
 			e := refused("authentication", from(2))
 			e.without = []string{"lso_exporter_errors_total"}
@@ -811,7 +811,7 @@ var basicStories = []story{
 		},
 	},
 	{
-		name: "two clusters, of which one refuses the login", minutes: 15,
+		name: "authentication fails in one of two clusters", minutes: 15,
 		exporters: []*exporter{
 			watched(clusterOf(blue, []partition{busy(0)})),
 			{of: clusterOf(green, nil), instance: "g:10308", incomplete: from(2), kind: "authentication"},
@@ -822,7 +822,7 @@ var basicStories = []story{
 		},
 	},
 	{
-		name: "two clusters, of which one refuses the login, and rules for the other", minutes: 15,
+		name: "authentication fails in one of two clusters, with rules for the other", minutes: 15,
 		settings: []string{"CLUSTER=blue"},
 		exporters: []*exporter{
 			watched(clusterOf(blue, []partition{busy(0)})),
@@ -889,7 +889,7 @@ var basicStories = []story{
 		},
 	},
 	{
-		name: "a bad configuration, and an exporter that does not tell of reloads", minutes: 20,
+		name: "an invalid configuration without reload metrics", minutes: 20,
 		exporters: func() []*exporter {
 			e := misread(blue, "a:10308", from(2))
 			e.without = []string{reloadSuccessful}
