@@ -44,7 +44,7 @@ func TestBlockingTransaction(t *testing.T) {
 		want    string
 	}{
 		{"no blocker, no sample", nil, ""},
-		{"what is not known is empty, and no sample", &lag.Blocker{
+		{"unknown values give empty labels and no sample", &lag.Blocker{
 			Verdict: lag.Unknown, Reason: lag.ReasonNoReadOnTopic, Coordinator: lag.NoBroker, Age: 12 * time.Second, AgeSource: lag.AgeByObservation,
 		}, `kafka_partition_blocking_transaction_age_seconds{partition="0",topic="orders"} 12
 kafka_partition_blocking_transaction_info{age_source="observed",coordinator="",partition="0",producer_epoch="",producer_id="",reason="no_read_on_topic",topic="orders",transactional_id="",verdict="unknown"} 1

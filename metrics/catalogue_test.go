@@ -61,7 +61,7 @@ func viewWithRareValues() *lag.View {
 
 // Every declared metric can be exported. Every exported metric matches its
 // declared labels, type and help.
-func TestCatalogueIsWhatPagesShow(t *testing.T) {
+func TestCatalogueMatchesScrapes(t *testing.T) {
 	e := at(0, Options{Cluster: "blue", KafkaExporter: true})
 	e.Self.Request("Metadata", 1, time.Millisecond, "")
 	e.Self.Collector("offsets", true, time.Millisecond)
@@ -134,7 +134,7 @@ func TestCatalogueIsConsistent(t *testing.T) {
 }
 
 // Each kind of collection error in package lag has a series from startup.
-func TestEveryKindOfMissHasASeries(t *testing.T) {
+func TestEveryErrorKindHasASeries(t *testing.T) {
 	files, err := filepath.Glob("../lag/*.go")
 	if err != nil {
 		t.Fatal(err)

@@ -125,7 +125,7 @@ func TestLint(t *testing.T) {
 
 // Every encoding built from cached bytes decompresses to the same text that
 // promhttp produces.
-func TestFormsAgreeWithPromhttp(t *testing.T) {
+func TestEncodingsAgreeWithPromhttp(t *testing.T) {
 	formats := []string{
 		"text/plain",
 		"",
@@ -474,7 +474,7 @@ func TestLabelValuesAreUnique(t *testing.T) {
 }
 
 // Any duplicate in a view violates an invariant.
-func TestThingsThatStandTwice(t *testing.T) {
+func TestDuplicatesInAView(t *testing.T) {
 	for name, breakIt := range map[string]func(*lag.View){
 		"brokers": func(v *lag.View) {
 			v.Cluster = lag.Known(lag.Cluster{Brokers: []lag.Broker{{ID: 1}, {ID: 1}}})
@@ -512,7 +512,7 @@ func TestViewsAreCompressedAhead(t *testing.T) {
 	}
 }
 
-func TestExpiredViewIsNoSuccess(t *testing.T) {
+func TestExpiredViewIsNotASuccess(t *testing.T) {
 	for age, want := range map[time.Duration]string{0: "1", time.Hour: "0"} {
 		e, view := at(age, Options{}), aView()
 		view.Missed = nil

@@ -11,7 +11,7 @@ import (
 
 // A reconfigured exposition keeps its counters and renders the last view with
 // the new options.
-func TestSucceed(t *testing.T) {
+func TestReconfigure(t *testing.T) {
 	before := at(0, Options{})
 	before.Publish(aView())
 	before.Self.Sweep("complete", time.Second)
@@ -48,7 +48,7 @@ func TestSucceed(t *testing.T) {
 }
 
 // Dropped series are counted once, even if the view is rendered again.
-func TestSucceedDoesNotCountAgain(t *testing.T) {
+func TestReconfigureDoesNotCountAgain(t *testing.T) {
 	const name = `lso_exporter_series_cut_total{metric="kafka_partition_blocking_transaction_info"} `
 	before := at(0, Options{})
 	blockers := make([]*lag.Blocker, MaxBlockingTransactions+3)
