@@ -74,7 +74,7 @@ func TestApplicationsAreBounded(t *testing.T) {
 	}
 }
 
-func TestUnusedApplicationsMakeRoom(t *testing.T) {
+func TestUnusedApplicationsAreEvicted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := defaultApplications()
 		for i := range 3 * maxApplications {

@@ -349,7 +349,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:2: alerts.exporter_stale = "20s" is shorter than three times sweep.interval (30s), the age at which views expire; increase it`},
 		},
 		{
-			name: "a scope of members that nothing tells",
+			name: "a member scope without a selector",
 			file: brokers + "scope: {kind: assigned}\n",
 			want: []string{`exporter.yml:2: scope.kind = "assigned" needs a member selector; set scope.host, scope.client_id or both`},
 		},
@@ -369,7 +369,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:2: scope.kind = "assigned" ignores scope.transactional_ids; remove it`},
 		},
 		{
-			name: "a scope of ids that nothing tells",
+			name: "an ID scope without a selector",
 			file: brokers + "scope: {kind: transactional-id}\n",
 			want: []string{`exporter.yml:2: scope.kind = "transactional-id" needs transactional IDs; set scope.transactional_ids`},
 		},
@@ -379,7 +379,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:2: scope.kind = "transactional-id" ignores scope.host and scope.client_id; remove them`},
 		},
 		{
-			name: "a scope of ids, and none asked for",
+			name: "an ID scope while IDs are not requested",
 			file: brokers + "scope: {kind: transactional-id, transactional_ids: 'app-.*'}\ncollectors: {transactions: false}\n",
 			want: []string{`exporter.yml:3: collectors.transactions = "false" conflicts with scope.kind transactional-id, which needs transaction lookups; write true`},
 		},
@@ -389,17 +389,17 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:2: scope.host = "pod-1" is not an IP address; write, for example, 10.1.2.3`},
 		},
 		{
-			name: "a scope of what is not shown",
+			name: "a scope of data that is not exported",
 			file: brokers + "scope: {kind: assigned, host: 10.1.2.3}\ngranularity: topic\n",
 			want: []string{`exporter.yml:3: granularity = "topic" conflicts with scope.kind assigned, which exports only partition series; write partition`},
 		},
 		{
-			name: "runbooks behind a login",
+			name: "runbook URL with credentials",
 			file: brokers + "alerts: {runbooks: 'https://reader:hush@wiki.example/@team/'}\n",
 			want: []string{`exporter.yml:2: alerts.runbooks = "https://<secret>@team/" contains credentials, which every alert would expose; remove them`},
 		},
 		{
-			name: "runbooks that are no folder",
+			name: "runbook URL that is not a directory",
 			file: brokers + "alerts: {runbooks: https://wiki.example}\n",
 			want: []string{`exporter.yml:2: alerts.runbooks = "https://wiki.example" does not end with a slash; write, for example, https://wiki.example/runbooks/`},
 		},
@@ -552,7 +552,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:2: cluster = "${CLUSTER" has ${CLUSTER, which is not a valid reference; write ${NAME} for an environment variable, or $${ for a literal ${`},
 		},
 		{
-			name: "what a reference stands for is not shown",
+			name: "the value of a reference is not shown",
 			file: brokers + "sweep: {interval: \"${SECRET}\"}\n",
 			env:  []string{"SECRET=hunter2"},
 			want: []string{`exporter.yml:2: sweep.interval = "${SECRET}" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`},
@@ -665,7 +665,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:2: is not YAML (could not find expected ':'); check the indentation and quotes in this line and the one before`},
 		},
 		{
-			name: "a template that nobody filled in",
+			name: "an unexpanded template",
 			file: brokers + "cluster: {{ .Values.cluster }}\n",
 			want: []string{`exporter.yml:2: has a key that is not a name; quote a value that starts with a brace or bracket`},
 		},
@@ -773,7 +773,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:5: starts a second YAML document; remove the --- line`},
 		},
 		{
-			name: "a version of YAML that there is not",
+			name: "an unknown YAML version",
 			file: "%YAML 9.9\n---\n" + brokers,
 			want: []string{`exporter.yml:1: is not YAML (found incompatible YAML document); check the indentation and quotes in this line and the one before`},
 		},
@@ -829,12 +829,12 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:1: kafka.brokers = "[kafka-1:0]" has the entry "kafka-1:0", which has the port 0; write a number from 1 to 65535`},
 		},
 		{
-			name: "broker whose host is no name",
+			name: "broker with an invalid host name",
 			file: "kafka: {brokers: [\"kafka 1:9092\"]}\n",
 			want: []string{`exporter.yml:1: kafka.brokers = "[kafka 1:9092]" has the entry "kafka 1:9092", which has the host "kafka 1"; write a name or an IP address`},
 		},
 		{
-			name: "broker with an address that there is not",
+			name: "broker with an invalid address",
 			file: "kafka: {brokers: [\"256.1.1.1:9092\"]}\n",
 			want: []string{`exporter.yml:1: kafka.brokers = "[256.1.1.1:9092]" has the entry "256.1.1.1:9092", which has the host "256.1.1.1"; write a name or an IP address`},
 		},
@@ -905,7 +905,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`environment: LSO_EXPORTER_CLUSTER = "caf\xe9" is not UTF-8 text; write it in UTF-8`},
 		},
 		{
-			name: "environment: a word that is near to nothing",
+			name: "environment: a name with no close match",
 			file: brokers,
 			env:  []string{"LSO_EXPORTER_X=1", "LSO_EXPORTER_CONFIG=a.yml"},
 			want: []string{

@@ -88,7 +88,7 @@ func TestSecurityIsPrinted(t *testing.T) {
 	}
 }
 
-func TestSecurityMistakes(t *testing.T) {
+func TestSecurityErrors(t *testing.T) {
 	const scram = "  sasl: {mechanism: SCRAM-SHA-256, username: alice, password: file:password}\n"
 	const oauth = "  sasl: {mechanism: OAUTHBEARER, oauth: {client_id: a, client_secret: file:password, "
 	for _, test := range []struct{ name, section, want string }{
@@ -112,7 +112,7 @@ func TestSecurityMistakes(t *testing.T) {
 			`exporter.yml:3: kafka.sasl.oauth.extensions = "[auth=x]" has the entry "auth=x", which is not a SASL extension; write NAME=VALUE, where NAME has only letters and is not auth`},
 		{"an extension twice", oauth + "token_url: 'https://a/t', extensions: [a=x, a=y]}}\n",
 			`exporter.yml:3: kafka.sasl.oauth.extensions = "[a=x, a=y]" has "a" twice; remove one of the two`},
-		{"authority of an endpoint in clear", oauth + "token_url: 'http://a/t', ca_file: ca.pem}}\n",
+		{"CA certificate for a plaintext endpoint", oauth + "token_url: 'http://a/t', ca_file: ca.pem}}\n",
 			`exporter.yml:3: kafka.sasl.oauth.ca_file = "ca.pem" has no effect with an http token_url; use https, or remove it`},
 		{"TLS that is off", "  tls: {ca_file: ca.pem}\n",
 			`exporter.yml:3: kafka.tls.ca_file = "ca.pem" needs TLS; set kafka.tls.enabled to true, or remove it`},

@@ -64,7 +64,7 @@ func TestWatch(t *testing.T) {
 }
 
 // A change between loading and the start of watching is detected.
-func TestWatchKnowsWhatWasRead(t *testing.T) {
+func TestWatchDetectsChangesSinceLoad(t *testing.T) {
 	file := inFile(t, brokers)
 	loaded, err := Load(Sources{File: file})
 	if err != nil {
