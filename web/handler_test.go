@@ -56,13 +56,13 @@ func TestReady(t *testing.T) {
 	}{
 		{"no view yet", nil, 503, "not ready: no sweep has ended yet\n"},
 		{"fresh", &fresh, 200, "ready\n"},
-		{"fresh, a broker without an answer", &partial, 200, "ready\nmissing: broker 2: no response (timeout)\n"},
+		{"fresh, an unresponsive broker", &partial, 200, "ready\nmissing: broker 2: no response (timeout)\n"},
 		{"errors in place of the cluster", &answered, 503, "not ready: the brokers answered Metadata with errors: bootstrap broker: Metadata: an error\n"},
 		{"no offset at all", &offsetless, 503, "not ready: no offset of any partition could be read:\n  broker 1: ListOffsets: an error\n  broker 2: ListOffsets: another\n"},
 		{"nothing read", &failed, 503, "not ready: no broker reachable: 127.0.0.1:9092: connection refused\n"},
 		{"nothing read from several", &several, 503, "not ready: no broker reachable:\n  127.0.0.1:9092: connection refused\n  127.0.0.1:9093: no answer within 2s\n"},
 		{"nothing may be seen", &blind, 503, "not ready: not authorized to describe the cluster's resources: a right is missing\n"},
-		{"fresh, a right missing", &refused, 200, "ready\nmissing: group odd name: a right is missing\nmissing: broker 2: no response (timeout)\n"},
+		{"fresh, a missing ACL", &refused, 200, "ready\nmissing: group odd name: a right is missing\nmissing: broker 2: no response (timeout)\n"},
 		{"expired", &expired, 503, "not ready: the last sweep ended 31s ago, and views expire after 30s\n"},
 	}
 	for _, test := range tests {

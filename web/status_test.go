@@ -228,7 +228,7 @@ func harm(page string) (faults []string) {
 }
 
 // harm detects injected markup.
-func TestHarm(t *testing.T) {
+func TestInjectedMarkupIsDetected(t *testing.T) {
 	for _, markup := range []string{
 		`<script>`, `<img src=x>`, `<b onclick="x">`, `<a href="https://elsewhere/">`, `<a href="//elsewhere">`, `<a href=javascript:x>`, `<svg/onload=x>`,
 	} {
