@@ -281,7 +281,7 @@ func TestDiagnoseSlow(t *testing.T) {
 
 // A consumer that has read everything has a lag of 1 because of a transaction
 // marker. There is nothing to read.
-func TestDiagnoseEndMarker(t *testing.T) {
+func TestDiagnoseTransactionMarker(t *testing.T) {
 	t.Parallel()
 	s := newPatient(t, nil)
 	s.create("orders", everywhere(1))
@@ -319,7 +319,7 @@ func TestDiagnoseStopped(t *testing.T) {
 
 // Resources hidden by ACLs are never reported as healthy. The report names the
 // missing ACL and the command that grants it.
-func TestDiagnoseRights(t *testing.T) {
+func TestDiagnoseACLs(t *testing.T) {
 	t.Parallel()
 	s := newPatient(t, map[string]string{
 		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -84,7 +84,7 @@ bad.yml:4: log.level = "loud" is not one of trace, debug, info, warn, error; cho
 }
 
 // An invalid command line is reported in one line, like every error.
-func TestCommandLineMistakes(t *testing.T) {
+func TestCommandLineErrors(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for arguments, want := range map[string]string{
 		"":                                  `" " is an empty argument; remove it, or set the shell variable in it; see lso-exporter serve --help`,

@@ -115,7 +115,7 @@ const (
 const reloadBase = "kafka: {brokers: BROKERS}\nreload: {interval: 0s}\nsweep: {interval: 1s}\n"
 
 // Counters and state survive a reload, and scrapes are served throughout.
-func TestReloadKeepsWhatWasSeen(t *testing.T) {
+func TestReloadKeepsState(t *testing.T) {
 	r := newReloading(t, newCluster(t), reloadBase)
 	r.create("orders", []int32{1})
 	r.create("internal", []int32{1})

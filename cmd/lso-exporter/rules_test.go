@@ -38,7 +38,7 @@ func TestRulesOfAConfiguration(t *testing.T) {
 	}
 }
 
-func TestRulesMistakes(t *testing.T) {
+func TestRulesErrors(t *testing.T) {
 	for arguments, want := range map[string]string{
 		"rules --format=json":                               "command line: --format = \"json\" is not one of prometheus, prometheusrule; choose one of them\n",
 		"rules --namespace=x":                               "command line: --name, --namespace and --label are for a resource; add --format=prometheusrule\n",

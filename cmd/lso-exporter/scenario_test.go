@@ -90,7 +90,7 @@ func TestScenarioRun(t *testing.T) {
 }
 
 // Invalid scenarios and flags are reported before any scenario runs.
-func TestScenarioRunMistakes(t *testing.T) {
+func TestScenarioRunErrors(t *testing.T) {
 	for _, tt := range []struct{ name, text, flags, complaint string }{
 		{"a property of a topic", "topic T1 retention.ms=x\n", "", `text.txt:1: Invalid value x for configuration retention.ms`},
 		{"a property", "\nproperty log.retention.ms=abc\n", "", "text.txt:2: log.retention.ms=abc: Not a number of type LONG"},

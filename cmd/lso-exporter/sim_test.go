@@ -96,7 +96,7 @@ func TestSim(t *testing.T) {
 
 // Each simulated cluster has its own IDs, so that clients do not mistake it for
 // an earlier cluster at the same addresses.
-func TestSimIsAClusterOfItsOwn(t *testing.T) {
+func TestSimHasUniqueIDs(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
 	clusterID := func() string {
@@ -133,7 +133,7 @@ func TestSimIsAClusterOfItsOwn(t *testing.T) {
 	}
 }
 
-func TestSimMistakes(t *testing.T) {
+func TestSimErrors(t *testing.T) {
 	for argument, want := range map[string]string{
 		"--add-scram=SCRAM-SHA-256=[name=alice]":                  "--add-scram: SCRAM user: SCRAM-SHA-256 lacks name or password",
 		"--property=authorizer.class.name=com.example.Authorizer": "unsupported authorizer",
