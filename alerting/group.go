@@ -129,7 +129,7 @@ func (s scope) groupStopped() Alert {
 		Summary:     "Group " + onTopic + " has stopped with records to read",
 		Description: "The group does not commit offsets on at least one partition, and no transaction blocks it. Members: " + s.members() + ".",
 		NextStep: "Check that the application is running, and search its log for a record that fails repeatedly or for failing checkpoints. " +
-			"On a partition without a committed offset, a restart can skip records. To find the partitions, run: lso-exporter diagnose --topic={{ $labels.topic }}",
+			"On a partition without a committed offset, a restart can skip records. " + runDiagnose,
 		Runbook:    "group-stopped",
 		Meaning:    "A group that should be running has records to read and does not commit.",
 		Thresholds: []Threshold{{"alerts.group_stopped", duration(s.GroupStopped)}, {"alerts.group_seen", duration(s.GroupSeen)}},

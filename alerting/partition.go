@@ -75,7 +75,7 @@ const (
 	onPartition = "{{ $labels.topic }}-{{ $labels.partition }}" + ofCluster
 
 	// runDiagnose needs no quoting: topic names have no shell metacharacters.
-	runDiagnose = "Run: lso-exporter diagnose --topic={{ $labels.topic }}"
+	runDiagnose = "Run: lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{ $labels.topic }}"
 
 	restoreFirst = "If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline: an abort or a timeout loses its records. "
 	keepRecords  = "Do not abort it yet: its records may have been acknowledged as committed. "
