@@ -246,12 +246,12 @@ func (d desk) serve(t *testing.T, text string, expression *regexp.Regexp) []stri
 func sit(t *testing.T) desk {
 	t.Helper()
 	d := desk{things: t.TempDir()}
-	const said = "go build -o lso-exporter ./cmd/lso-exporter"
+	const said = "go install ./cmd/lso-exporter"
 	if !slices.ContainsFunc(commands(t), func(c command) bool { return c.page == "README.md" && c.text == said }) {
 		t.Fatalf("the README does not say %s", said)
 	}
-	build := exec.Command("go", "build", "-o", filepath.Join(d.things, "lso-exporter"), "./cmd/lso-exporter")
-	build.Dir = root
+	build := exec.Command("go", strings.Fields(said)[1:]...)
+	build.Dir, build.Env = root, append(os.Environ(), "GOBIN="+d.things)
 	if output, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
