@@ -3,6 +3,7 @@ package diagnose
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -53,7 +54,7 @@ func (r *reporter) explainOutcome(t *Transaction) {
 	} else {
 		t.remedy("Stop %s, if it is still running.", t.owner())
 	}
-	const dryRun = "This command prints the plan and changes nothing until you add --execute --backup FILE:"
+	const dryRun = "This command changes nothing. It prints the plan and the flags that apply it:"
 	command, flags := "repair", "--start-offset"
 	switch {
 	case t.Merged:
@@ -77,8 +78,21 @@ func (r *reporter) explainOutcome(t *Transaction) {
 func (r *reporter) addCommands(t *Transaction, command, flags string) {
 	for _, p := range t.Partitions {
 		if p.StartOffset != nil {
-			t.Commands = append(t.Commands, fmt.Sprintf("lso-exporter %s --kafka.brokers %s%s %s %s %d",
-				command, shell(r.Bootstrap), r.clientConfig("--command-config"), p.flags(), flags, *p.StartOffset))
+			t.Commands = append(t.Commands, fmt.Sprintf("lso-exporter %s %s %s %s %d", command, r.connection(), p.flags(), flags, *p.StartOffset))
 		}
 	}
+}
+
+// connection returns the flags with which lso-exporter's own commands connect.
+func (r *reporter) connection() string {
+	if len(r.Connection) == 0 {
+		return "--kafka.brokers " + shell(r.Bootstrap) + r.clientConfig("--command-config")
+	}
+	flags := make([]string, len(r.Connection))
+	for i, flag := range r.Connection {
+		if flags[i] = option(flag[0], flag[1]); flag[1] == "true" || flag[1] == "false" {
+			flags[i] = flag[0] + "=" + flag[1] // a boolean takes no separate value
+		}
+	}
+	return strings.Join(flags, " ")
 }

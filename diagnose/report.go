@@ -26,6 +26,9 @@ type Options struct {
 	Bootstrap string
 	// CommandConfig is the value of --command-config in commands. Empty omits the flag.
 	CommandConfig string
+	// Connection holds the names and values of the connection flags for lso-exporter's own
+	// commands. If it is empty, they get Bootstrap and CommandConfig.
+	Connection [][2]string
 	// Principal returns the principal for ACL commands, such as "User:exporter". It may
 	// only be known after connecting.
 	Principal func() string

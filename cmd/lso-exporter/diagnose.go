@@ -28,6 +28,8 @@ type diagnoseFlags struct {
 	wait      time.Duration
 	waitGiven bool
 	minSweeps int
+
+	connection [][2]string
 }
 
 // diagnoseCommand adds the command that examines a cluster once.
@@ -41,7 +43,7 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	cli.DurationFlag(command, "wait", "How long to keep polling, every 2s, while a verdict is pending. With 0s, poll once. Default: 75s (groups.still_after + 15s).", &flags.wait, 0, 24*time.Hour).
 		IsSetByUser(&flags.waitGiven)
 	settings := config.AddFlags(command)
-	command.Action(func(*kingpin.ParseContext) error {
+	command.Action(func(parsed *kingpin.ParseContext) error {
 		c, err := validConfig(p, settings)
 		if err != nil {
 			return err
@@ -50,8 +52,31 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 			flags.minSweeps = 3 // on a slow cluster, they can take longer than the default
 			flags.wait = c.GroupStates.StillAfter + 15*time.Second
 		}
+		flags.connection = givenConnection(parsed, c.Kafka.Brokers)
 		return runDiagnose(p, c, flags)
 	})
+}
+
+// givenConnection returns the given flags that select and secure the cluster. They hold no
+// secrets, because the command line accepts only references to them. The brokers are added
+// if they can only come from the environment.
+func givenConnection(parsed *kingpin.ParseContext, brokers []string) (flags [][2]string) {
+	addressed := false
+	for _, element := range parsed.Elements {
+		flag, ok := element.Clause.(*kingpin.FlagClause)
+		if !ok {
+			continue
+		}
+		name := flag.Model().Name
+		address := slices.Contains([]string{"config.file", "command-config", "bootstrap-server", "kafka.brokers"}, name)
+		if address || name == "cluster" || strings.HasPrefix(name, "kafka.") {
+			flags, addressed = append(flags, [2]string{"--" + name, *element.Value}), addressed || address
+		}
+	}
+	if !addressed {
+		flags = slices.Insert(flags, 0, [2]string{"--kafka.brokers", strings.Join(brokers, ",")})
+	}
+	return flags
 }
 
 // runDiagnose prints the report. Any error gives the exit status for unknown.
@@ -62,7 +87,7 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	}
 	progress := newProgress(p.Stderr)
 	d := monitor.Diagnosis{
-		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Wait: flags.wait, MinSweeps: flags.minSweeps,
+		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Wait: flags.wait, MinSweeps: flags.minSweeps, Connection: flags.connection,
 		Logger:   slog.New(zerolog.NewSlogHandler(app.NewLogger(p.Stderr, c.Log))),
 		Progress: progress.show,
 		Warn:     warnTo(p),

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -220,8 +222,15 @@ func TestDiagnoseHanging(t *testing.T) {
 		`^ +lso-exporter repair --kafka.brokers `+brokers+` --topic orders --partition 0 --start-offset 5$`,
 		`docs/runbooks/hanging-transaction\.md$`)
 
-	// The same as JSON.
-	d = s.diagnose("--output=json")
+	// The printed command connects as diagnose did.
+	configFile := filepath.Join(t.TempDir(), "exporter.yml")
+	if err := os.WriteFile(configFile, []byte("cluster: test\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	d = s.diagnose("--output=json", "--config.file="+configFile, "--no-kafka.tls.enabled", "--kafka.client-id=on call", "--log.level=warn")
+	if want := "lso-exporter repair --config.file " + configFile + " --kafka.tls.enabled=false --kafka.client-id 'on call' --topic orders"; !strings.Contains(d.stdout, want) {
+		t.Errorf("no command %q in\n%s", want, d.stdout)
+	}
 	var r diagnose.Report
 	if err := json.Unmarshal([]byte(d.stdout), &r); err != nil {
 		t.Fatal(err)

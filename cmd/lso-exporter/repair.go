@@ -77,7 +77,7 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) error {
 	if !f.execute {
 		next := "To apply the plan, add --execute --backup FILE"
 		if _, refusal := plan.Decide(); refusal != nil {
-			next = "--execute would be refused because " + refusal.Error()
+			next = "--execute --backup FILE would be refused because " + refusal.Error()
 		}
 		_, err := fmt.Fprintf(p.Stdout, "Dry run: nothing was written.\n%s.\n", next)
 		return err

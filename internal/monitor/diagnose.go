@@ -21,6 +21,8 @@ import (
 type Diagnosis struct {
 	// Groups, Topics and TransactionalIDs restrict the report. Empty means all.
 	Groups, Topics, TransactionalIDs []string
+	// Connection holds the connection flags to repeat in printed commands.
+	Connection [][2]string
 	// Wait limits how long sweeps are repeated for a pending verdict.
 	Wait time.Duration
 	// MinSweeps is how many sweeps a pending verdict gets, even beyond Wait.
@@ -55,6 +57,7 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	defer kafka.Close()
 	about := diagnoseOptions(c, kafka)
 	about.Groups, about.Topics, about.TransactionalIDs = d.Groups, d.Topics, d.TransactionalIDs
+	about.Connection = d.Connection
 	watch := diagnose.NewWatch(about)
 	if !d.watch(ctx, watch, kafka, c) {
 		return nil, errors.New("interrupted before the first sweep finished")
