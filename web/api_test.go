@@ -87,14 +87,17 @@ func TestAPILists(t *testing.T) {
 }
 
 func TestAPIErrors(t *testing.T) {
-	for path, want := range map[string]int{"groups?limit=0": 400, "groups?page=9999999999999": 400, "groups?sort=size": 400, "brokers": 404} {
+	for path, want := range map[string]int{
+		"groups?limit=0": 400, "groups?page=9999999999999": 400, "groups?sort=size": 400, "groups?gruop=x": 400, "groups?transaction=x": 400,
+		"topics?group=x": 400, "status?group=x": 400, "groups?group=a&group=b": 400, "groups?group=%zz": 400, "brokers": 404, "": 404, "groups/billing": 404,
+	} {
 		if w := get(handler(aView()), http.MethodGet, "/api/v1/"+path); w.Code != want || !strings.HasPrefix(w.Body.String(), `{"error":`) {
 			t.Errorf("%s: %d %s, want %d", path, w.Code, w.Body, want)
 		}
 	}
 	expired := aView()
 	expired.Ended = now.Add(-time.Hour)
-	for path, want := range map[string]int{"v1/groups": 503, "report": 503, "v1/incidents": 200, "v1/status": 200} {
+	for path, want := range map[string]int{"v1/groups": 503, "report": 503, "v1/incidents": 200, "v1/status": 200, "v1/brokers": 404} {
 		if w := get(handler(expired), http.MethodGet, "/api/"+path); w.Code != want || strings.Contains(w.Body.String(), "healthy") {
 			t.Errorf("%s of an expired view: %d %s, want %d", path, w.Code, w.Body, want)
 		}

@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
@@ -40,7 +41,7 @@ func NewClustersHandler(clusters []Cluster, metrics http.Handler) http.Handler {
 	mux.HandleFunc("GET /readyz", all.serveReadiness)
 	mux.Handle("GET /{$}", secured(http.HandlerFunc(all.serveIndex)))
 	mux.HandleFunc("GET /api/", func(w http.ResponseWriter, _ *http.Request) {
-		plain(w, http.StatusNotFound, "this exporter monitors several clusters: use /clusters/NAME/api/")
+		api.Fail(w, http.StatusNotFound, errors.New("this exporter monitors several clusters: use /clusters/NAME/api/"))
 	})
 	mux.HandleFunc("GET /clusters/{name}/{route...}", func(w http.ResponseWriter, r *http.Request) {
 		h, found := handlers[r.PathValue("name")]

@@ -39,7 +39,7 @@ type Status struct {
 }
 
 // statusPaths are the routes of NewStatus.
-var statusPaths = []string{"/{$}", "/config", "/api/report", "/api/v1/{list}"}
+var statusPaths = []string{"/{$}", "/config", "/api/"}
 
 // NewStatus returns the handler of these routes:
 //
@@ -56,7 +56,9 @@ func NewStatus(s Status) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", s.servePage)
 	mux.HandleFunc("GET /api/report", s.serveReport)
-	mux.HandleFunc("GET /api/v1/{list}", func(w http.ResponseWriter, r *http.Request) { s.snapshot().ServeHTTP(w, r) })
+	for _, pattern := range []string{"GET /api/v1/{list}", "GET /api/"} {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.snapshot().ServeHTTP(w, r) })
+	}
 	if s.Configuration != nil {
 		mux.HandleFunc("GET /config", func(w http.ResponseWriter, _ *http.Request) { render(w, "text/plain; charset=utf-8", s.Configuration) })
 	}

@@ -1,20 +1,56 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"maps"
 	"net/http"
+	"net/url"
+	"slices"
+	"strings"
 )
 
-// ServeHTTP serves the route /api/v1/{list}.
+// parameters are those that each route applies.
+var parameters = map[string]string{
+	"status":       "",
+	"transactions": "q topic group transaction sort page limit",
+	"groups":       "q topic group sort page limit",
+	"topics":       "q topic sort page limit",
+	"partitions":   "q topic group transaction sort page limit",
+	"incidents":    "q topic group transaction sort page limit",
+}
+
+// checkParameters rejects a query of which some part would be ignored.
+func checkParameters(query string, allowed []string) error {
+	values, err := url.ParseQuery(query)
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		switch {
+		case !slices.Contains(allowed, key):
+			return fmt.Errorf("unknown parameter %q: this route accepts %s", key, cmp.Or(strings.Join(allowed, ", "), "none"))
+		case len(values[key]) > 1:
+			return fmt.Errorf("repeated parameter %q: pass it once", key)
+		}
+	}
+	return err
+}
+
+// ServeHTTP serves the route /api/v1/{list}, and a JSON error for any other.
 func (s Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	switch list := r.PathValue("list"); {
+	list := r.PathValue("list")
+	allowed, found := parameters[list]
+	switch err := checkParameters(r.URL.RawQuery, strings.Fields(allowed)); {
+	case !found:
+		Fail(w, http.StatusNotFound, errors.New("unknown route: use /api/v1/ followed by status, transactions, groups, topics, partitions or incidents"))
+	case err != nil:
+		Fail(w, http.StatusBadRequest, err)
 	case list == "status":
 		respond(w, http.StatusOK, s.Status())
 	case list == "incidents":
 		serveList(w, r, s.Incidents)
 	case s.View == nil:
-		fail(w, http.StatusServiceUnavailable, errors.New(s.NotReady))
+		Fail(w, http.StatusServiceUnavailable, errors.New(s.NotReady))
 	case list == "transactions":
 		serveList(w, r, s.Transactions)
 	case list == "groups":
@@ -23,8 +59,6 @@ func (s Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		serveList(w, r, s.Topics)
 	case list == "partitions":
 		serveList(w, r, s.Partitions)
-	default:
-		fail(w, http.StatusNotFound, errors.New("unknown route: use status, transactions, groups, topics, partitions or incidents"))
 	}
 }
 
@@ -35,13 +69,14 @@ func serveList[T any](w http.ResponseWriter, r *http.Request, list func(Query) (
 		page, err = list(q)
 	}
 	if err != nil {
-		fail(w, http.StatusBadRequest, err)
+		Fail(w, http.StatusBadRequest, err)
 		return
 	}
 	respond(w, http.StatusOK, page)
 }
 
-func fail(w http.ResponseWriter, status int, err error) {
+// Fail sends an error as JSON.
+func Fail(w http.ResponseWriter, status int, err error) {
 	respond(w, status, map[string]string{"error": err.Error()})
 }
 
