@@ -17,6 +17,9 @@ import (
 // previewRows is the length of a table that shares its page with others.
 const previewRows = 12
 
+// maxBlockers is the number of transactions that a subject's page explains.
+const maxBlockers = 3
+
 // views are the values of the parameter "view". Without one, a page previews each
 // table that concerns its subject.
 var views = []string{"transactions", "groups", "topics", "partitions", "incidents", "exporter"}
@@ -33,6 +36,7 @@ type page struct {
 
 	// Kind and Subject name the group, topic or transaction that the page is about.
 	Kind, Subject string
+	Blockers      []blocker
 	Findings      []diagnose.Group
 
 	Transactions *table[api.Transaction]
@@ -72,15 +76,31 @@ func (p *page) load(data api.Snapshot) error {
 		return err
 	}
 	for _, g := range data.Report.Groups {
-		if p.Kind == "group" && g.Group == p.Subject || p.Kind == "" && g.Kind == diagnose.KindPending && len(p.Findings) < previewRows {
+		concerned := p.Kind == "topic" && g.Topic == p.Subject || p.Kind == "" && g.Kind == diagnose.KindPending
+		if p.Kind == "group" && g.Group == p.Subject || concerned && len(p.Findings) < previewRows {
 			p.Findings = append(p.Findings, g)
 		}
 	}
-	return cmp.Or(
+	err = cmp.Or(
 		loadTable(p, &p.Transactions, "transactions", true, data.Transactions),
 		loadTable(p, &p.Groups, "groups", p.Kind != "transaction", data.Groups),
 		loadTable(p, &p.Topics, "topics", p.Kind == "" && p.Query.Search != "", data.Topics),
 		loadTable(p, &p.Partitions, "partitions", p.Kind != "", data.Partitions))
+	if p.Kind != "" && p.View == "" && p.Transactions != nil {
+		for _, t := range p.Transactions.Items[:min(maxBlockers, len(p.Transactions.Items))] {
+			i := slices.IndexFunc(t.Partitions, func(h diagnose.HeldPartition) bool {
+				return p.Kind == "topic" && h.Topic == p.Subject || p.Kind == "group" && slices.Contains(h.Groups, p.Subject)
+			})
+			p.Blockers = append(p.Blockers, blocker{t, t.Partitions[max(i, 0)].Headline})
+		}
+	}
+	return err
+}
+
+// blocker is a transaction with the headline of a partition that concerns the subject.
+type blocker struct {
+	api.Transaction
+	Headline string
 }
 
 // table is one page of a list, with its links.

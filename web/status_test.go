@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"html"
 	"io"
 	"net/http"
 	"net/url"
@@ -218,7 +219,7 @@ func harm(page string) (faults []string) {
 					fault("the page leads to %s", a[2])
 				}
 			case "class", "lang", "charset", "name", "content", "rel", "role", "type", "value", "placeholder", "id", "hidden",
-				"aria-label", "aria-sort", "aria-current", "aria-hidden", "data-refresh", "x", "width", "height":
+				"aria-label", "aria-sort", "aria-current", "aria-hidden", "data-refresh", "data-label", "x", "width", "height":
 			default:
 				fault("the page has the attribute %s", a[0])
 			}
@@ -314,5 +315,22 @@ func TestConfigurationPage(t *testing.T) {
 	}
 	if page := get(NewStatus(s), http.MethodGet, "/").Body.String(); strings.Contains(page, "/config") {
 		t.Error("the page leads to a configuration that is not there")
+	}
+}
+
+// The page of each subject explains the transaction that blocks it.
+func TestSubjectPagesExplainTheBlocker(t *testing.T) {
+	view := heldView()
+	headline := "<b>" + html.EscapeString(statusOf(view).Report().Transactions[0].Partitions[0].Headline)
+	for _, query := range []string{"group=billing", "topic=orders", "transaction=billing-7"} {
+		page := get(handler(view), http.MethodGet, "/?"+query).Body.String()
+		for _, want := range []string{headline, "Not read. The diagnose and repair commands", "lso-exporter repair", ">Runbook<"} {
+			if !strings.Contains(page, want) {
+				t.Errorf("%s: the page lacks %q", query, want)
+			}
+		}
+		if got := strings.Contains(page, "group reports on"); got != (query == "topic=orders") {
+			t.Errorf("%s: shows the stopped group's finding: %v", query, got)
+		}
 	}
 }

@@ -12,7 +12,8 @@ async function check(browser, width, colorScheme) {
   page.on("dialog", (dialog) => { errors.push("a name ran as a script"); dialog.dismiss(); });
   const shot = async (name) => {
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width, `${name} is too wide`);
-    await page.screenshot({ path: `${directory}/${name}-${width}.png`, caret: "initial" });
+    if (width < 960) assert.ok(await page.$$eval(".scroll", (all) => all.every((table) => table.scrollWidth <= table.clientWidth)), `a table of ${name} scrolls sideways`);
+    await page.screenshot({ path: `${directory}/${name}-${width}.png`, caret: "initial", fullPage: true });
   };
   const follow = (selector) => Promise.all([page.waitForEvent("load"), page.locator(selector).first().click()]);
   const search = async (text) => { await page.fill("[name=q]", text); await follow("button"); };
@@ -26,6 +27,10 @@ async function check(browser, width, colorScheme) {
   await follow("#transactions td a");
   assert.equal(await page.locator("#partitions svg").count(), 6);
   await shot("transaction");
+
+  await follow("article dd a");
+  assert.equal(await page.locator("article a:text('Runbook')").count(), 1);
+  await shot("group");
 
   await search("billing-277");
   await follow("#groups td a");
