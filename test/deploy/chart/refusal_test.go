@@ -69,6 +69,25 @@ func TestWrongValuesAreRefused(t *testing.T) {
 	}
 }
 
+func TestWrongResourcesAreRefused(t *testing.T) {
+	for resources, says := range map[string]string{
+		`{limits: {memory: 128m}}`:                      "resources.limits.memory is 128m, and m means millibytes",
+		`{requests: {ephemeral-storage: 10m}}`:          "resources.requests.ephemeral-storage is 10m, and m means millibytes",
+		`{limits: {memory: 128}}`:                       "resources.limits.memory is 128, which is less than 1Mi",
+		`{limits: {memory: 16Mi}}`:                      "resources.limits.memory is 16Mi, below the request of",
+		`{requests: {memory: 1Gi}}`:                     "below the request of 1Gi",
+		`{limits: {cpu: 5m}}`:                           "resources.limits.cpu is 5m, below the request of",
+		`{limits: {cpu: 0}}`:                            "resources.limits.cpu is 0, below the request of",
+		`{requests: {cpu: 0.6}, limits: {cpu: "500m"}}`: "resources.limits.cpu is 500m, below the request of 0.6",
+		`{requests: {cpu: 100Mi}}`:                      "resources.requests.cpu is 100Mi: use cores or millicores",
+	} {
+		refused(t, resources, standalone, []string{minimal, "resources: " + resources}, []string{says})
+		refused(t, "sidecar: "+resources, application, []string{minimalSidecar, library + ": {resources: " + resources + "}"}, []string{says})
+	}
+	refused(t, "instance", standalone, []string{minimal, `instances: {a: {resources: {limits: {memory: 16Mi}}}}`}, []string{"instances.a.resources.limits.memory is 16Mi, below the request of 64Mi"})
+	mustRender(t, standalone, "1.37.2", minimal, `resources: {requests: {cpu: 700m, memory: 1073741824}, limits: {cpu: 0.7, memory: 1Gi}}`)
+}
+
 // longestMessage is what a person still reads of a refusal.
 const longestMessage = 600
 

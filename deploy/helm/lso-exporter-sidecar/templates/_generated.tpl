@@ -136,6 +136,38 @@ the sidecar chart under its own prefix, because template names are global.
 {{- end -}}
 {{- end -}}
 
+{{/* A Kubernetes quantity as a plain number. */}}
+{{- define "lso-exporter-sidecar.quantity" -}}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) -}}
+{{- $factors := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
+{{- mulf (trimSuffix $unit (toString .)) (get $factors $unit) -}}
+{{- end -}}
+
+{{/*
+The container's resources, as YAML. Takes resources, and their path as at. Fails
+on a wrong unit and on a request above its limit: either keeps the pod from running.
+*/}}
+{{- define "lso-exporter-sidecar.resources" -}}
+{{- range $section, $quantities := .resources -}}
+  {{- range $name, $value := $quantities -}}
+    {{- $at := printf "%s.%s.%s is %v" $.at $section $name $value -}}
+    {{- $amount := include "lso-exporter-sidecar.quantity" $value | float64 -}}
+    {{- if eq $name "cpu" -}}
+      {{- if regexMatch "[kMGTi]$" (toString $value) }}{{ fail (print $at ": use cores or millicores, such as 0.5 or 500m") }}{{ end -}}
+    {{- else if hasSuffix "m" (toString $value) -}}
+      {{- fail (print $at ", and m means millibytes: use Mi") -}}
+    {{- else if and (eq $section "limits") (gt $amount 0.0) (lt $amount 1048576.0) -}}
+      {{- fail (print $at ", which is less than 1Mi: use a unit such as Mi or Gi") -}}
+    {{- end -}}
+    {{- $request := get ($.resources.requests | default dict) $name -}}
+    {{- if lt $amount (include "lso-exporter-sidecar.quantity" $request | float64) -}}
+      {{- fail (printf "%s, below the request of %v: raise it or lower requests.%s" $at $request $name) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- toYaml .resources -}}
+{{- end -}}
+
 {{/*
 The container's variables, as a YAML list. Takes env and resources. GOMEMLIMIT is
 85% of the memory limit, so that Go collects garbage before the kernel kills it.
@@ -144,9 +176,7 @@ The container's variables, as a YAML list. Takes env and resources. GOMEMLIMIT i
 {{- $env := .env | default list -}}
 {{- $limit := ((.resources).limits).memory | default "" | toString -}}
 {{- range $env }}{{ if eq .name "GOMEMLIMIT" }}{{ $limit = "" }}{{ end }}{{ end -}}
-{{- $unit := regexFind "[A-Za-z]*$" $limit -}}
-{{- $factor := get (dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824) $unit -}}
-{{- with mulf (trimSuffix $unit $limit) $factor 0.85 | int64 -}}
+{{- with mulf (include "lso-exporter-sidecar.quantity" $limit) 0.85 | int64 -}}
   {{- $env = append $env (dict "name" "GOMEMLIMIT" "value" (printf "%dMiB" (div . 1048576))) -}}
 {{- end -}}
 {{- with $env }}{{ toYaml . }}{{ end -}}

@@ -166,7 +166,7 @@ readiness or liveness probe would make its pod unready.
       type: RuntimeDefault
   {{- with $values.resources }}
   resources:
-    {{- toYaml . | nindent 4 }}
+    {{- include "lso-exporter-sidecar.resources" (dict "resources" . "at" "lso-exporter-sidecar: resources") | nindent 4 }}
   {{- end }}
   volumeMounts:
     - name: lso-exporter

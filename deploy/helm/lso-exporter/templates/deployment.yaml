@@ -129,7 +129,8 @@ spec:
             failureThreshold: 3
           {{- with .resources }}
           resources:
-            {{- toYaml . | nindent 12 }}
+            {{- $at := empty $.Values.instances | ternary "resources" (printf "instances.%s.resources" $component) }}
+            {{- include "lso-exporter.resources" (dict "resources" . "at" $at) | nindent 12 }}
           {{- end }}
           volumeMounts:
             - name: config
