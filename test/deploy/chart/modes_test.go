@@ -3,6 +3,7 @@ package chart
 import (
 	"fmt"
 	"maps"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -91,6 +92,34 @@ func TestKustomizeComponent(t *testing.T) {
 	settings := all["ConfigMap/"+pod.text("initContainers", 0, "envFrom", 0, "configMapRef", "name")]
 	if pod.text("containers", 0, "name") != "consumer" || pod.text("initContainers", 0, "restartPolicy") != "Always" || settings.text("data", "LSO_EXPORTER_KAFKA_BROKERS") == "" {
 		t.Errorf("%s", output)
+	}
+}
+
+// The guide names the kinds that the component patches, and the sidecar's position.
+func TestKustomizeKindsAndOrder(t *testing.T) {
+	dir := t.TempDir()
+	build := exec.Command("kustomize", "build", dir)
+	if build.Err != nil {
+		t.Skip("not run: ", build.Err)
+	}
+	if err := os.CopyFS(filepath.Join(dir, "component"), os.DirFS("../../../deploy/sidecar/component")); err != nil {
+		t.Fatal(err)
+	}
+	kinds, workloads := map[string]string{"Deployment": "apps", "StatefulSet": "apps", "DaemonSet": "apps", "Job": "batch"}, ""
+	for kind, group := range kinds {
+		workloads += fmt.Sprintf("---\napiVersion: %s/v1\nkind: %s\nmetadata: {name: a, labels: {lso-exporter/inject: 'true'}}\nspec: {template: {spec: {initContainers: [{name: own}]}}}\n", group, kind)
+	}
+	writeFile(t, filepath.Join(dir, "workloads.yaml"), workloads)
+	writeFile(t, filepath.Join(dir, "kustomization.yaml"), "resources: [workloads.yaml]\ncomponents: [component]\n")
+	output, err := build.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
+	for kind := range kinds {
+		pod := object(objects(t, string(output))[kind+"/a"].at("spec", "template", "spec").(map[string]any))
+		if pod.text("initContainers", 0, "name") != "lso-exporter" || pod.text("initContainers", 1, "name") != "own" {
+			t.Errorf("%s: %v", kind, pod["initContainers"])
+		}
 	}
 }
 
