@@ -176,6 +176,9 @@ func TestParseJAAS(t *testing.T) {
 	if passwords := Passwords(got); err != nil || len(passwords) != 2 || passwords["alice"] != "se cret" || passwords["bob"] != "x" || got["username"] != "broker" {
 		t.Errorf("%q, %v", got, err)
 	}
+	if got, err := ParseJAAS(Plain, module+` required a="a\"b" b='\\\101\t"';`); err != nil || got["a"] != `a"b` || got["b"] != "\\A\t\"" {
+		t.Errorf("%q, %v", got, err)
+	}
 	if _, err := ParseJAAS(ScramSHA512, "org.apache.kafka.common.security.scram.ScramLoginModule required;"); err != nil {
 		t.Error(err)
 	}

@@ -3,6 +3,8 @@ package sasl
 import (
 	"errors"
 	"fmt"
+	"regexp"
+	"strconv"
 	"strings"
 )
 
@@ -82,6 +84,22 @@ type jaasWord struct {
 	quoted bool
 }
 
+// Quotes and escapes are those of Java's StreamTokenizer.
+var (
+	jaasQuoted = regexp.MustCompile(`(?s)^(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')`)
+	jaasEscape = regexp.MustCompile(`(?s)\\(?:[0-3][0-7]{0,2}|[4-7][0-7]?|.)`)
+)
+
+func unescape(escape string) string {
+	if code, err := strconv.ParseUint(escape[1:], 8, 8); err == nil {
+		return string(rune(code))
+	}
+	if at := strings.Index("abfnrtv", escape[1:]); at >= 0 {
+		return "\a\b\f\n\r\t\v"[at : at+1]
+	}
+	return escape[1:]
+}
+
 // jaasWords splits a line into words, quoted texts, = and ;.
 func jaasWords(line string) ([]jaasWord, error) {
 	var words []jaasWord
@@ -92,13 +110,13 @@ func jaasWords(line string) ([]jaasWord, error) {
 		case c == '=' || c == ';':
 			words = append(words, jaasWord{text: string(c)})
 			i++
-		case c == '"':
-			end := strings.IndexByte(line[i+1:], '"')
-			if end < 0 {
+		case c == '"' || c == '\'':
+			text := jaasQuoted.FindString(line[i:])
+			if text == "" {
 				return nil, fmt.Errorf("JAAS configuration: unclosed quote: %w", ErrJAAS)
 			}
-			words = append(words, jaasWord{text: line[i+1 : i+1+end], quoted: true})
-			i += end + 2
+			words = append(words, jaasWord{text: jaasEscape.ReplaceAllStringFunc(text[1:len(text)-1], unescape), quoted: true})
+			i += len(text)
 		default:
 			end := strings.IndexAny(line[i:], " \t\r\n=;\"")
 			if end < 0 {
