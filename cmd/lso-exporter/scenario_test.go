@@ -74,7 +74,7 @@ func TestScenarioRun(t *testing.T) {
 			"command line: property log.retention is not known to Kafka and has no effect\n" +
 				"server.properties: property log.rolls is not known to Kafka and has no effect\n" +
 				"misspelt.txt:1: property num.partition is not known to Kafka and has no effect\n"},
-		{"no scenario", "none.txt", cli.ExitUsage, "", `none.txt:2: unknown command nonsense: "nonsense"` + "\n"},
+		{"no scenario", "none.txt", cli.ExitUsage, "", `none.txt:2: unknown command nonsense; see docs/simulator/scenarios.md` + "\n"},
 		{"no file", "missing.txt", cli.ExitUsage, "", "missing.txt: cannot be read (no such file or directory); check the path\n"},
 		{"nothing", "", cli.ExitUsage, "", `command line: "scenario run" needs arguments; write at least one FILE; see lso-exporter scenario run --help` + "\n"},
 		{"two clusters", "--tcp " + running + " good.txt", cli.ExitUsage, "",

@@ -137,6 +137,7 @@ func TestFormat(t *testing.T) {
 		{"an empty line of output", "a =>\n  | \n", "a =>\n  | \n"},
 		{"no output, and said so", "a=>\n", "a =>\n"},
 		{"several lines of output", "a =>\n  | b  c\n  | d\n", "a =>\n  | b  c\n  | d\n"},
+		{"lone carriage returns", "# a\rb => c\r", "# a\nb => c\n"},
 		{"line breaks of other systems", "a\r\nb => c\r\nd =>\r\n  | e\r\n  | f\r\n", "a\nb => c\nd =>\n  | e\n  | f\n"},
 		{"a mark of the encoding", "\ufeff# a\n", "# a\n"},
 		{"an indented comment", "  #x\n\t# y\n", "# x\n# y\n"},

@@ -52,7 +52,11 @@ func (s *Scenario) LineOf(directive, about string) int { return s.declared[direc
 
 // Mistake is an error about a line of the text, counted from 1.
 func (s *Scenario) Mistake(line int, why error) *SyntaxError {
-	return &SyntaxError{Name: s.file(), Line: line, Text: s.lines[line-1], Why: why.Error()}
+	e := &SyntaxError{Name: s.file(), Line: line, Why: why.Error()}
+	if !errors.Is(why, errUnknownCommand) {
+		e.Text = s.lines[line-1]
+	}
+	return e
 }
 
 // at is an error about a line of the text, which is as it stands there but for its
@@ -110,12 +114,15 @@ const (
 type SyntaxError struct {
 	Name string
 	Line int
-	Text string // the line
+	Text string // the line; empty if it may hold a secret
 	Why  string
 }
 
 // Error names file, line, cause and text.
 func (e *SyntaxError) Error() string {
+	if e.Text == "" {
+		return fmt.Sprintf("%s:%d: %s", e.Name, e.Line, e.Why)
+	}
 	return fmt.Sprintf("%s:%d: %s: %q", e.Name, e.Line, e.Why, e.Text)
 }
 
@@ -167,6 +174,9 @@ func Parse(name, text string, extra ...Verb) (*Scenario, error) {
 // of that encoding.
 func splitLines(text string) []string {
 	text = strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\ufeff", "")
+	if !strings.Contains(text, "\n") {
+		text = strings.ReplaceAll(text, "\r", "\n")
+	}
 	lines := strings.Split(strings.TrimRight(text, "\r\n"), "\n")
 	for i, line := range lines {
 		lines[i] = strings.TrimRight(line, "\r")

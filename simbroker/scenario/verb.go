@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -40,6 +41,20 @@ type compiled struct {
 	verb   string      // its name; "" of a verb of another package
 }
 
+var errUnknownCommand = errors.New("unknown command")
+
+// plainWord matches words such as heal and EndTxn.
+var plainWord = regexp.MustCompile(`^(?:[A-Z]?[a-z]{1,12}[-_]?){1,4}$`)
+
+// unknownCommand quotes only a plain word, because a file that was passed by
+// accident may hold secrets.
+func unknownCommand(name string) error {
+	if plainWord.MatchString(name) && len(name) <= 24 {
+		return fmt.Errorf("%w %s; see docs/simulator/scenarios.md", errUnknownCommand, name)
+	}
+	return fmt.Errorf("%w; check that this file is a scenario (docs/simulator/scenarios.md)", errUnknownCommand)
+}
+
 func compile(words []string, verbs map[string]Verb) (compiled, error) {
 	first := words[0]
 	if first == asUser {
@@ -57,7 +72,7 @@ func compile(words []string, verbs map[string]Verb) (compiled, error) {
 	case partitionWord.MatchString(first):
 		c.verb, rest = partitionVerb, words
 	case name == batchVerb || name == partitionVerb:
-		return c, fmt.Errorf("unknown command %s", name)
+		return c, unknownCommand(name)
 	default:
 		c.verb = name
 		if version != "" {
@@ -66,7 +81,7 @@ func compile(words []string, verbs map[string]Verb) (compiled, error) {
 	}
 	verb, known := verbs[c.verb]
 	if !known {
-		return c, fmt.Errorf("unknown command %s", name)
+		return c, unknownCommand(name)
 	}
 	if !verb.own {
 		c.verb = ""
