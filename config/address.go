@@ -37,17 +37,25 @@ var hostName = regexp.MustCompile(`^[A-Za-z0-9_](?:[A-Za-z0-9_.-]*[A-Za-z0-9_.])
 // numbers matches text that can only be meant as an IPv4 address.
 var numbers = regexp.MustCompile(`^[0-9.]+$`)
 
-// errHasUser quotes nothing, because the address may contain a password.
-var errHasUser = errors.New("contains credentials before an @; write only host:port")
+// checkNoCredentials rejects text that may contain a password, and quotes nothing.
+func checkNoCredentials(text string) error {
+	switch {
+	case strings.Contains(text, "@"):
+		return errors.New("contains credentials before an @; write only host:port")
+	case strings.Contains(text, "="):
+		return errors.New("is a connection string or a property, not an address; write only host:port, and put credentials in their own settings")
+	}
+	return nil
+}
 
 func splitAddress(address, example string, leastPort int) (host string, port uint16, err error) {
-	if strings.Contains(address, "@") {
-		return "", 0, errHasUser
+	if err := checkNoCredentials(address); err != nil {
+		return "", 0, err
 	}
 	if scheme, _, ok := strings.Cut(address, "://"); ok {
 		return "", 0, fmt.Errorf("begins with %s://; write only host:port, such as %s", cut(scheme), example)
 	}
-	if hostName.MatchString(address) && strings.Trim(address, "0123456789") != "" || strings.HasSuffix(address, "]") {
+	if hostName.MatchString(address) && strings.Trim(address, "0123456789") != "" || strings.HasPrefix(address, "[") && strings.HasSuffix(address, "]") {
 		return "", 0, fmt.Errorf("is not host:port (the port is missing); write, for example, %s", example)
 	}
 	host, digits, err := net.SplitHostPort(address)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -18,6 +19,7 @@ import (
 type clientFile struct {
 	name        string
 	unused      map[string]properties.Property
+	supported   []string // the keys that were looked up
 	assignments []assignment
 	problems    Problems
 }
@@ -79,18 +81,40 @@ func (f *clientFile) translate() {
 		f.refuseUnused(unusedTLS)
 	}
 	f.refuseUnused(unusedSecurity)
-	for key, p := range f.unused {
-		if !protocol.present() && prefixedProtocol.MatchString(key) {
-			f.refuse(clientValue{key: key, line: p.Line}, "has a framework's prefix; remove the prefix from all keys")
-		}
+	if !protocol.present() && len(f.problems) == 0 {
+		f.requireProtocol()
 	}
 }
+
+// requireProtocol refuses a file that is meant to secure the connection but, without
+// security.protocol, would connect in plaintext.
+func (f *clientFile) requireProtocol() {
+	keys := slices.SortedFunc(maps.Keys(f.unused), func(a, b string) int {
+		return cmp.Or(f.unused[a].Line-f.unused[b].Line, strings.Compare(a, b))
+	})
+	if at := slices.IndexFunc(keys, prefixedProtocol.MatchString); at >= 0 {
+		f.refuse(clientValue{key: keys[at], line: f.unused[keys[at]].Line}, "has a framework's prefix; remove "+quote(strings.TrimSuffix(keys[at], "security.protocol"))+" from all keys")
+	} else if at := slices.IndexFunc(keys, func(key string) bool { return needsProtocol.MatchString(key) && f.unused[key].Value != "" }); at >= 0 {
+		f.refuse(clientValue{key: keys[at], line: f.unused[keys[at]].Line}, "has no effect without security.protocol; set that to SSL, SASL_SSL or SASL_PLAINTEXT, or to PLAINTEXT to ignore this key")
+	}
+}
+
+const quotesFault = "is in quotes, which become part of the value; remove the quotes"
+
+// withPasswordProperties adds the property to a fault that names a password setting.
+var withPasswordProperties = strings.NewReplacer(
+	"kafka.tls.ca_password", "ssl.truststore.password or kafka.tls.ca_password",
+	"kafka.tls.keystore_password", "ssl.keystore.password or kafka.tls.keystore_password",
+	"kafka.tls.key_password", "ssl.key.password or kafka.tls.key_password",
+)
 
 var (
 	unusedSASL       = regexp.MustCompile(`^(?:sasl|enable\.sasl|https)\.`)
 	unusedTLS        = regexp.MustCompile(`^ssl\.`)
 	unusedSecurity   = regexp.MustCompile(`^security\.`)
-	prefixedProtocol = regexp.MustCompile(`^(?:[a-z.]*kafka\.)?(?:properties\.)?security\.protocol$`)
+	prefixedProtocol = regexp.MustCompile(`^(?:[a-z.]*kafka\.)?(?:(?:consumer|producer|admin)\.(?:override\.)?)?(?:properties\.)?security\.protocol$`)
+	needsProtocol    = regexp.MustCompile(`^(?:sasl\.(?:mechanisms?|jaas\.config|username|password)|ssl\..*\.(?:location|pem|certificates|key))$`)
+	inQuotes         = regexp.MustCompile(`^["'“‘].*["'”’]$`)
 	// tuning matches security properties that affect neither identity nor trust.
 	tuning = regexp.MustCompile(`^(?:sasl\.login\.(?:refresh|retry|connect|read)\.|sasl\.kerberos\.(?:kinit\.cmd|ticket\.renew\.|min\.time\.)|sasl\.oauthbearer\.(?:jwks|expected|clock|(?:scope|sub)\.claim)\.|sasl\.enabled\.mechanisms|sasl\.mechanism\.|security\.inter\.broker\.|ssl\.(?:client\.auth|protocol$|(?:key|trust)manager\.algorithm|secure\.random\.))`)
 	// providerReference matches ${provider:[path:]key}.
@@ -110,6 +134,7 @@ func withDefaultPort(servers string) string {
 
 // take removes the properties and returns the first that is present.
 func (f *clientFile) take(keys ...string) (first clientValue) {
+	f.supported = append(f.supported, keys...)
 	for _, key := range slices.Backward(keys) {
 		if p, ok := f.unused[key]; ok {
 			first = clientValue{key, p.Value, p.Line}
@@ -153,7 +178,11 @@ func (f *clientFile) refuseUnused(pattern *regexp.Regexp) {
 	}
 	for key, p := range f.unused {
 		if pattern.MatchString(key) && !tuning.MatchString(key) && p.Value != "" {
-			f.refuse(clientValue{key: key, line: p.Line}, "is not supported; remove it from a copy of the file if the connection works without it")
+			fix := Suggestion(key, f.supported, "")
+			if fix == "" || key == "ssl.crl.location" { // a real property, not a misspelled ssl.ca.location
+				fix = "; remove it from a copy of the file if the connection works without it"
+			}
+			f.refuse(clientValue{key: key, line: p.Line}, "is not supported"+fix)
 		}
 	}
 }

@@ -85,6 +85,10 @@ func (f *clientFile) expandJAAS() {
 	if v.text == "" || len(f.problems) > 0 {
 		return
 	}
+	if inQuotes.MatchString(v.text) {
+		f.refuse(v, quotesFault)
+		return
+	}
 	module, err := properties.ParseJAAS(v.text)
 	if err != nil {
 		f.refuse(v, err.Error())

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"os"
 	"strings"
 	"testing"
 )
@@ -20,7 +21,7 @@ func clientSources(t *testing.T, content string, args ...string) Sources {
 func TestClientProperties(t *testing.T) {
 	// Each file maps to all the settings that it changes, without "kafka.".
 	for content, want := range map[string]string{
-		"bootstrap.servers=a:1, b:2,a:1\nacks=all\ngroup.id=g\nclient.id=app\nssl.truststore.location=unused":                                                                                                                                                "brokers=a:1 + b:2",
+		"bootstrap.servers=a:1, b:2,a:1\nacks=all\ngroup.id=g\nclient.id=app\nsecurity.protocol=PLAINTEXT\nssl.truststore.location=unused":                                                                                                                   "brokers=a:1 + b:2",
 		scramClient + "\\\n  username='u' \\\n  password=\"file:${X}\\\\\\\\\";\nsasl.login.refresh.buffer.seconds=1":                                                                                                                                        `tls.enabled=true sasl.mechanism=SCRAM-SHA-512 sasl.username=u sasl.password=file:${X}\`,
 		"security.protocol=SSL\nssl.truststore.location=t\nssl.truststore.password=1\nssl.keystore.type=pkcs12\nssl.keystore.location=k\nssl.keystore.password=2\nssl.key.password=3\nssl.endpoint.identification.algorithm=\nssl.enabled.protocols=TLSv1.3": "tls.enabled=true tls.ca_file=t tls.ca_password=1 tls.key_password=3 tls.keystore_file=k tls.keystore_password=2 tls.skip_hostname_verification=true tls.require_tls13=true",
 		"security.protocol=SSL\nssl.truststore.certificates=a\nssl.keystore.certificate.chain=b\nssl.keystore.key=c":                                                                                                                                         "tls.enabled=true tls.ca_pem=a tls.cert_pem=b tls.key_pem=c",
@@ -54,25 +55,50 @@ func TestClientProperties(t *testing.T) {
 func TestUnsupportedPropertiesAreRefusedByName(t *testing.T) {
 	const valid = scramClient + "username=u password=hunter2;\n"
 	for content, want := range map[string]string{
-		valid + "ssl.crl.location=hunter2":                     ":4: ssl.crl.location is not supported",
-		valid + "ssl.cipher.suites=x":                          "ssl.cipher.suites is not supported",
-		valid + "security.providers=x":                         "security.providers is not supported",
-		valid + "sasl.login.class=x":                           "sasl.login.class is not supported",
-		valid + "ssl.keystore.type=PKCS11":                     "ssl.keystore.type has an unsupported value",
-		valid + "ssl.enabled.protocols=TLSv1":                  "ssl.enabled.protocols allows no supported version",
-		valid + "sasl.login.callback.handler.class=com.acme.H": "sasl.login.callback.handler.class names an unsupported class com.acme.H",
-		valid + "ssl.key.password=${file:/hunter2:k}":          "ssl.key.password uses the config provider file",
-		scramClient + "password=hunter2 tokenauth=true;":       "option tokenauth has an unsupported value",
-		scramClient + "pasword=hunter2;":                       "option pasword is not supported",
-		scramClient + "\npassword=hunter2;":                    "does not end with a semicolon",
-		saslSSL + "sasl.username=u":                            "set sasl.mechanism",
-		iamClient + ";":                                        "kafka.sasl.aws.credentials is required",
-		saslSSL + "sasl.mechanism=":                            "sasl.mechanism names no mechanism",
-		"security.protocol=TLS":                                "security.protocol is not one of",
-		"spring.kafka.security.protocol=SSL":                   "has a framework's prefix",
+		valid + "ssl.crl.location=hunter2":                               ":4: ssl.crl.location is not supported",
+		valid + "ssl.cipher.suites=x":                                    "ssl.cipher.suites is not supported",
+		valid + "security.providers=x":                                   "security.providers is not supported",
+		valid + "sasl.login.class=x":                                     "sasl.login.class is not supported",
+		valid + "ssl.keystore.type=PKCS11":                               "ssl.keystore.type has an unsupported value",
+		valid + "ssl.enabled.protocols=TLSv1":                            "ssl.enabled.protocols allows no supported version",
+		valid + "sasl.login.callback.handler.class=com.acme.H":           "sasl.login.callback.handler.class names an unsupported class com.acme.H",
+		valid + "ssl.key.password=${file:/hunter2:k}":                    "ssl.key.password uses the config provider file",
+		scramClient + "password=hunter2 tokenauth=true;":                 "option tokenauth has an unsupported value",
+		scramClient + "pasword=hunter2;":                                 "option pasword is not supported",
+		scramClient + "\npassword=hunter2;":                              "does not end with a semicolon",
+		saslSSL + "sasl.username=u":                                      "set sasl.mechanism",
+		iamClient + ";":                                                  "kafka.sasl.aws.credentials is required",
+		saslSSL + "sasl.mechanism=":                                      "sasl.mechanism names no mechanism",
+		"security.protocal=SSL\nssl.ca.location=c":                       "did you mean security.protocol?",
+		valid + "ssl.trustore.location=t":                                "did you mean ssl.truststore.location?",
+		valid + "ssl.crl.location=c":                                     "remove it",
+		valid + `ssl.truststore.location="t"`:                            "remove the quotes",
+		saslSSL + `sasl.jaas.config="a.B required;"`:                     "remove the quotes",
+		scramClient + "\\ \n password=\"hunter2\";":                      ":3: has a space after the backslash",
+		"sasl.mechanism=PLAIN\nssl.ca.location=c":                        ":1: sasl.mechanism has no effect without security.protocol",
+		"consumer.security.protocol=SSL\nproducer.security.protocol=SSL": `remove "consumer." from all keys`,
+		"security.protocol=TLS":                                          "security.protocol is not one of",
+		"spring.kafka.security.protocol=SSL":                             "has a framework's prefix",
 	} {
 		_, err := loadAndValidate(clientSources(t, content, "--bootstrap-server=a:1"))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), "\n") {
+			t.Errorf("%s\ngot %v, want %s", content, err, want)
+		}
+	}
+}
+
+func TestPropertyErrorsNameTheFix(t *testing.T) {
+	const ssl = "bootstrap.servers=a:1\nsecurity.protocol=SSL\n"
+	for content, want := range map[string]string{
+		`bootstrap.servers="a:1,b:2"`:         "remove the quotes",
+		ssl + "ssl.truststore.location=s.jks": "ssl.truststore.password or kafka.tls.ca_password",
+		ssl + "ssl.keystore.location=s.jks":   "ssl.keystore.password or kafka.tls.keystore_password",
+	} {
+		sources := clientSources(t, content)
+		if err := os.WriteFile("s.jks", []byte("\xfe\xed\xfe\xed"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := loadAndValidate(sources); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s\ngot %v, want %s", content, err, want)
 		}
 	}

@@ -208,8 +208,8 @@ func addresses(key, flag, help string, field func(*Config) *[]string, check func
 				return errors.New("is empty; list at least one host:port")
 			}
 			// A password may have a comma, so that entries are parts of it.
-			if strings.Contains(inline(texts), "@") {
-				return errHasUser
+			if err := checkNoCredentials(inline(texts)); err != nil {
+				return err
 			}
 			for i, address := range texts {
 				if err := check(address); err != nil {

@@ -12,7 +12,7 @@ import (
 func readEnvironment(environment map[string]string) (assignments []assignment) {
 	for _, s := range settings {
 		for _, key := range s.keys() {
-			if text, set := environment[variableOf(key)]; set {
+			if text, set := environment[variableOf(key)]; set && (text != "" || !s.emptyMeansUnset()) {
 				assignments = append(assignments, assignment{
 					setting: s, texts: s.entries(text), shown: s.shown(text),
 					origin: Origin{Source: fromEnvironment, Key: variableOf(key)},
@@ -21,6 +21,17 @@ func readEnvironment(environment map[string]string) (assignments []assignment) {
 		}
 	}
 	return assignments
+}
+
+// needsValue matches the settings for which a default could silently weaken
+// security or make exporters overlap.
+var needsValue = regexp.MustCompile(`^(?:kafka\.tls|kafka\.sasl|scope|shard)\.`)
+
+// emptyMeansUnset reports whether an empty variable is ignored. It is not if empty
+// is a valid value, or for lists and expressions, whose defaults select everything.
+func (s setting) emptyMeansUnset() bool {
+	c := defaults()
+	return !s.repeatable() && !needsValue.MatchString(s.key) && s.set(&c, []string{""}) != nil
 }
 
 // serviceLink matches the variables that Kubernetes sets in every pod for a
@@ -51,10 +62,13 @@ func unknownVariables(environment map[string]string) (problems Problems) {
 			fix = "set web.listen_address instead, as in LSO_EXPORTER_WEB_LISTEN_ADDRESS=:10308"
 		case serviceLink.MatchString(name):
 			continue
+		case suffix == "SIDECAR":
+			fix = "use the flag --sidecar"
 		default:
-			fix = "remove it" + cmp.Or(Suggestion(suffix, known, environmentPrefix), Suggestion("KAFKA_"+suffix, known, environmentPrefix))
+			similar := cmp.Or(Suggestion(suffix, known, environmentPrefix), Suggestion("KAFKA_"+suffix, known, environmentPrefix))
+			fix = cmp.Or(Replacement(suffix, variableOf("kafka.brokers")), "remove it"+similar)
 		}
-		problems = append(problems, Problem{Source: fromEnvironment, Key: name, Value: Shown(name+fix, environment[name]), Fault: "is an unknown variable; " + fix})
+		problems = append(problems, Problem{Source: fromEnvironment, Key: name, Fault: "is an unknown variable; " + fix})
 	}
 	return problems
 }

@@ -59,6 +59,11 @@ func TestAcceptedInput(t *testing.T) {
 		{file: brokers + "topics: {exclude: []}\n---\n", key: "topics.exclude"},
 		{file: brokers, args: "--groups.exclude=a --groups.exclude=b", key: "groups.exclude", want: "a|b"},
 		{args: "--bootstrap-server a:1 --kafka.brokers b:2", key: "kafka.brokers", want: "a:1 + b:2"},
+		{args: "--bootstrap-server [a:1,b:2]", key: "kafka.brokers", want: "a:1 + b:2"},
+		{args: "--bootstrap-server [::1]:1,[::2]:2", key: "kafka.brokers", want: "[::1]:1 + [::2]:2"},
+		{env: `LSO_EXPORTER_KAFKA_BROKERS=["[::1]:1","b:2"]`, key: "kafka.brokers", want: "[::1]:1 + b:2"},
+		{file: brokers + "log.level: warn", env: "LSO_EXPORTER_LOG_LEVEL= LSO_EXPORTER_SWEEP_INTERVAL=", key: "log.level", want: "warn"},
+		{file: brokers + "topics.exclude: a", env: "LSO_EXPORTER_TOPICS_EXCLUDE=", key: "topics.exclude"},
 		{file: "kafka: {bootstrap_servers: 'a:1'}", key: "kafka.brokers", want: "a:1"},
 		{env: "LSO_EXPORTER_KAFKA_BOOTSTRAP_SERVER=a:1 LSO_EXPORTER_PORT=tcp://10.0.0.1:80 LSO_EXPORTER_PORT_80_TCP_PORT=80", key: "kafka.brokers", want: "a:1"},
 		{file: scram, args: "--kafka.tls.enabled --kafka.brokers=SASL_SSL://a:1", key: "kafka.brokers", want: "a:1"},
@@ -84,6 +89,18 @@ func TestRefusedInput(t *testing.T) {
 		{file: "topics.include: '*'", want: "write `.*`"},
 		{file: "topics.include: '*-dlq'", want: "write `.*-dlq`"},
 		{file: "topics.include: ['(a', 'b)']", want: "is not a regular expression"},
+		{file: "kafka.brokers: '[::1]'", want: "the port is missing"},
+		{file: "kafka.brokers: '[::1]:1,[::2]'", want: `"[::2]", which is not host:port (the port is missing)`},
+		{file: "kafka.brokers: ['Endpoint=sb://x/;Key=hunter2']", want: `= "<secret>" is a connection string`},
+		{env: "LSO_EXPORTER_KAFKA_BROKERS=Endpoint=sb://x/;Key=hunter2,hunter2", want: `= "<secret>" is a connection string`},
+		{env: "LSO_EXPORTER_CONNECTION_STRING=Key=hunter2", want: "STRING is an unknown variable"},
+		{file: "kafka.bootstrap.servers: a:1", want: "use kafka.brokers"},
+		{file: "kafka: {bootstrapServers: a:1}", want: "use kafka.brokers"},
+		{env: "LSO_EXPORTER_KAFKA_SASL_JAAS_CONFIG=hunter2", want: "--command-config"},
+		{env: "LSO_EXPORTER_SIDECAR=true", want: "use the flag --sidecar"},
+		{env: "LSO_EXPORTER_KAFKA_TLS_ENABLED=", want: "is not a boolean"},
+		{env: "LSO_EXPORTER_KAFKA_SASL_MECHANISM=", want: "is not one of"},
+		{env: "LSO_EXPORTER_WEB_LISTEN_ADDRESS=", want: "is empty"},
 		{env: "LSO_EXPORTER_PORT=9999", want: "web.listen_address"},
 		{env: "LSO_EXPORTER_WEB_PORT=9999", want: "web.listen_address"},
 		{file: "cluster: " + strings.Repeat("{a: ", 9000) + strings.Repeat("}", 9000), want: "more than 32 levels"},
@@ -92,7 +109,7 @@ func TestRefusedInput(t *testing.T) {
 		{file: "kafka.brokers: " + strings.Repeat("a:1,", 2000), want: "more than 1000 entries"},
 	} {
 		_, err := loadAndValidate(Sources{File: inFile(t, test.file), Environment: []string{test.env}})
-		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Count(err.Error(), "\n") > maxProblems {
+		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "hunter2") || strings.Count(err.Error(), "\n") > maxProblems {
 			t.Errorf("%.60s%s: got %.300v, want %s", test.file, test.env, err, test.want)
 		}
 	}

@@ -196,6 +196,8 @@ func (l *Loaded) assign(a assignment) *Problem {
 	}
 	switch {
 	case err != nil:
+	case (a.literal || a.setting.kind.host) && !a.setting.kind.secret && inQuotes.MatchString(inline(a.texts)):
+		err = errors.New(quotesFault)
 	case len(a.texts) > maxEntries:
 		err = fmt.Errorf("has more than %d entries; shorten the list", maxEntries)
 	case a.literal && a.setting.secret != nil:
@@ -299,6 +301,9 @@ func (l *Loaded) problem(key, fault string) Problem {
 		if l.entry != nil {
 			origin.Line = l.entry[0].origin.Line
 		}
+	}
+	if origin.Source == l.config.Kafka.CommandConfig {
+		fault = withPasswordProperties.Replace(fault)
 	}
 	return Problem{
 		Source: origin.Source, Line: origin.Line, Key: origin.Key,

@@ -909,8 +909,8 @@ func TestProblems(t *testing.T) {
 			file: brokers,
 			env:  []string{"LSO_EXPORTER_X=1", "LSO_EXPORTER_CONFIG=a.yml"},
 			want: []string{
-				`environment: LSO_EXPORTER_CONFIG = "a.yml" is an unknown variable; remove it`,
-				`environment: LSO_EXPORTER_X = "1" is an unknown variable; remove it`,
+				`environment: LSO_EXPORTER_CONFIG is an unknown variable; remove it`,
+				`environment: LSO_EXPORTER_X is an unknown variable; remove it`,
 			},
 		},
 		{
@@ -923,7 +923,7 @@ func TestProblems(t *testing.T) {
 			name: "environment: unknown variable",
 			file: brokers,
 			env:  []string{"LSO_EXPORTER_LOGLEVEL=debug", "LSO_EXPORTER_PORT_10308_TCP=tcp://10.0.0.1:10308", "LSO_EXPORTER_BLUE_SERVICE_HOST=10.0.0.1"},
-			want: []string{`environment: LSO_EXPORTER_LOGLEVEL = "debug" is an unknown variable; remove it; did you mean LSO_EXPORTER_LOG_LEVEL?`},
+			want: []string{`environment: LSO_EXPORTER_LOGLEVEL is an unknown variable; remove it; did you mean LSO_EXPORTER_LOG_LEVEL?`},
 		},
 		{
 			name: "environment: nothing between two commas",

@@ -54,7 +54,7 @@ func (s Secret) Value() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cannot be read (%w); check the path and its permissions", err)
 	}
-	text := strings.TrimRight(string(input.Text(content)), "\r\n")
+	text := strings.TrimRight(string(input.Decode(content)), "\r\n")
 	if text == "" {
 		return "", errors.New("is an empty file; write the value into it")
 	}
@@ -175,20 +175,15 @@ func maskSecret(text string) string {
 	return shownSecret
 }
 
-// sensitive matches unknown variables and flags that may hold a secret.
-var sensitive = regexp.MustCompile(`(?i)pas+w|pass|pwd|secret|token|credential|private|sasl|jaas|key`)
-
-// Shown masks the value of an unknown variable or flag if it may be a secret.
-func Shown(key, value string) string {
-	if sensitive.MatchString(key) {
-		return maskSecret(value)
-	}
-	return maskUser(value) // it may be meant for an address
-}
-
 // beforeAt matches the user information in addresses and URLs. It extends to the
 // last @, because a password may contain any character.
 var beforeAt = regexp.MustCompile(`(?s)^(\[?(?:[A-Za-z][A-Za-z0-9+.-]*://)?).*@`)
 
-// maskUser hides the user information in addresses and URLs.
-func maskUser(text string) string { return beforeAt.ReplaceAllString(text, "${1}"+shownSecret+"@") }
+// MaskAddress hides the user information in addresses and URLs. It hides all of a
+// text with NAME=VALUE parts, such as a connection string.
+func MaskAddress(text string) string {
+	if strings.Contains(text, "=") {
+		return shownSecret
+	}
+	return beforeAt.ReplaceAllString(text, "${1}"+shownSecret+"@")
+}

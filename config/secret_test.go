@@ -176,7 +176,7 @@ exporter.yml:5: store.login.api_token is an unknown key; remove it`},
 		{"a flag", brokers, nil, []string{"--store.login.password=hunter2"},
 			`command line: --store.login.password = "<secret>" would be visible in the process list; pass a file, such as file:/run/secrets/password, or set LSO_EXPORTER_STORE_LOGIN_PASSWORD`},
 		{"an unknown variable", brokers, []string{"LSO_EXPORTER_STORE_PASSWORD=hunter2"}, nil,
-			`environment: LSO_EXPORTER_STORE_PASSWORD = "<secret>" is an unknown variable; remove it`},
+			`environment: LSO_EXPORTER_STORE_PASSWORD is an unknown variable; remove it`},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -230,7 +230,7 @@ func TestUsersInAddresses(t *testing.T) {
 		{"an unknown section", "kafak: {brokers: ['sasl://u:hush@h:9']}\n", nil, nil,
 			`exporter.yml:1: kafak is an unknown key; remove it; did you mean kafka?`},
 		{"an unknown variable", "", []string{"LSO_EXPORTER_KAFKA_BROKER=sasl://u:hush@h:9"}, nil,
-			`environment: LSO_EXPORTER_KAFKA_BROKER = "sasl://<secret>@h:9" is an unknown variable; remove it; did you mean LSO_EXPORTER_KAFKA_BROKERS?`},
+			`environment: LSO_EXPORTER_KAFKA_BROKER is an unknown variable; remove it; did you mean LSO_EXPORTER_KAFKA_BROKERS?`},
 		{"no YAML", "kafka:\n  brokers: [sasl://u:hush@h:9\n", nil, nil, ""},
 		{"a second document", brokers + "---\nsasl://u:hush@h:9\n", nil, nil,
 			`exporter.yml:3: starts a second YAML document; remove the --- line`},

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"net/netip"
 	"regexp"
 	"strings"
 	"time"
@@ -103,11 +104,22 @@ func (s setting) repeatable() bool { return s.kind.list || s.kind == regexpKind 
 // addressGap matches the other separators that people put between addresses.
 var addressGap = regexp.MustCompile(`(:\d+)[\s;]+([^\s;,])`)
 
+// withoutListSyntax removes the brackets and quotes of a YAML or JSON list. The
+// brackets of an IPv6 address stay.
+func withoutListSyntax(text string) string {
+	inner, opened := strings.CutPrefix(strings.TrimSpace(text), "[")
+	first, _, _ := strings.Cut(inner, "]")
+	if _, err := netip.ParseAddr(first); err == nil || !opened || !strings.HasSuffix(inner, "]") {
+		return text
+	}
+	return strings.NewReplacer(`"`, "", "'", "").Replace(inner[:len(inner)-1])
+}
+
 // entries splits the text of a flag, a variable or a YAML scalar.
 func (s setting) entries(text string) []string {
 	switch {
 	case s.kind == addressList:
-		return splitList(addressGap.ReplaceAllString(text, "$1,$2"))
+		return splitList(addressGap.ReplaceAllString(withoutListSyntax(text), "$1,$2"))
 	case s.kind.list:
 		return splitList(text)
 	}
@@ -132,7 +144,7 @@ func (s setting) shown(text string) string {
 	case s.kind.secret || strings.Contains(text, pemMarker):
 		return maskSecret(text)
 	case s.kind.host:
-		return maskUser(text)
+		return MaskAddress(text)
 	}
 	return text
 }

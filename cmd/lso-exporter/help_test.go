@@ -34,6 +34,9 @@ func TestSwitchesTakeValues(t *testing.T) {
 		"--kafka.tls.enabled YES --cluster no": "    enabled: true\n",
 		"--collector.audit=false":              "  audit: false\n",
 		"--collector.audit 0":                  "  audit: false\n",
+		"--groups.still_after=2m":              "  still_after: 2m\n",
+		"--web.telemetry_path /a_b":            `telemetry_path: "/a_b"`,
+		"--kafka.tls.require_tls13=yes":        "  require_tls13: true\n",
 		"--cluster=false":                      `cluster: "false"`,
 	} {
 		if _, stdout, stderr := execute(t, strings.Fields("config print "+arguments)...); !strings.Contains(stdout, want) {
@@ -44,12 +47,18 @@ func TestSwitchesTakeValues(t *testing.T) {
 
 func TestRefusalsNameTheFix(t *testing.T) {
 	for arguments, want := range map[string]string{
-		"--kafka.server=a:1":                                 "use --kafka.brokers",
-		"--topic.filter orders":                              "use --topics.include, which matches whole names",
-		"--tls.enabled":                                      "use --kafka.tls.enabled",
-		"--sasl.password=hunter2":                            `"<secret>" is an unknown flag; use --kafka.sasl.password`,
-		"--server.tls.cert-file=a":                           "use --web.config.file",
-		"--no-offset.show-all":                               "does not need it",
+		"--kafka.server=a:1":       "use --kafka.brokers",
+		"--topic.filter orders":    "use --topics.include, which matches whole names",
+		"--sasl.jaas.config=x":     "pass it with --command-config",
+		"--command-property a=b":   "pass it with --command-config",
+		"-Xa=b":                    "-X is an unknown flag; put client properties in a file",
+		"-F a":                     "-F is an unknown flag; use --command-config",
+		"-b a:1":                   "-b is an unknown flag; use --bootstrap-server",
+		"--broker-list a:1":        "use --kafka.brokers",
+		"--tls.enabled":            "use --kafka.tls.enabled",
+		"--sasl.password=hunter2":  `--sasl.password is an unknown flag; use --kafka.sasl.password`,
+		"--server.tls.cert-file=a": "use --web.config.file",
+		"--no-offset.show-all":     "does not need it",
 		"--bootstrap-server a:1 --web.config.file=/dev/zero": "limit of 1 MiB",
 		"--command-config=/dev/zero":                         "limit of 1 MiB",
 		"scenario run /dev/zero":                             "limit of 1 MiB",

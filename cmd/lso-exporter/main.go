@@ -71,9 +71,9 @@ func newApplication(p *cli.Process) *kingpin.Application {
 }
 
 // runProgram executes a command line and returns the exit status.
-func runProgram(p *cli.Process, arguments []string) (status int) {
+func runProgram(p *cli.Process, typed []string) (status int) {
 	app := newApplication(p)
-	arguments = cli.Normalize(app.Model(), arguments)
+	arguments := cli.Normalize(app.Model(), typed)
 	if help, requested := cli.Help(app.Model(), guides, arguments); requested {
 		fmt.Fprint(p.Stdout, help)
 		return cli.ExitOK
@@ -100,7 +100,7 @@ func runProgram(p *cli.Process, arguments []string) (status int) {
 	if parsed != nil && parsed.SelectedCommand != nil {
 		command = parsed.SelectedCommand.Model()
 	}
-	return rejectCommandLine(p, command, arguments, cli.CommandLineProblem(app.Model(), command, arguments, err))
+	return rejectCommandLine(p, command, arguments, cli.CommandLineProblem(app.Model(), command, typed, err))
 }
 
 // reportResult prints a command's error and returns its exit status. It does not

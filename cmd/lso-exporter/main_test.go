@@ -66,7 +66,7 @@ bad.yml:4: log.level = "loud" is not one of trace, debug, info, warn, error; cho
 		{"serve --help", cli.ExitOK, ""},
 		{"help", cli.ExitOK, ""},
 		{"help config print", cli.ExitOK, ""},
-		{"--sweep.intervall=3s", cli.ExitUsage, `command line: --sweep.intervall = "3s" is an unknown flag; remove it; did you mean --sweep.interval?` + "\n"},
+		{"--sweep.intervall=3s", cli.ExitUsage, `command line: --sweep.intervall is an unknown flag; remove it; did you mean --sweep.interval?` + "\n"},
 		{"--kafka.brokers=127.0.0.1:1 --web.listen-address=" + address, cli.ExitFailed,
 			"lso-exporter: listen on " + address + ": listen tcp " + address + ": bind: address already in use\n"},
 	}
@@ -95,10 +95,10 @@ func TestCommandLineErrors(t *testing.T) {
 		"config chekc":                      `"chekc" is not a command; did you mean check?`,
 		"serve now":                         `"now" is an unexpected argument; remove it, or write it as --FLAG=VALUE; see lso-exporter serve --help`,
 		"--log.level=debug config check":    `"config" comes after a flag or another command; write the command first`,
-		"--kafka.broker=a:1":                `--kafka.broker = "a:1" is an unknown flag; remove it; did you mean --kafka.brokers?`,
-		"-kafka.brokers=a:1":                `-kafka.brokers = "a:1" is an unknown flag; remove it; did you mean --kafka.brokers?`,
-		"--colour=red":                      `--colour = "red" is an unknown flag; remove it; see lso-exporter serve --help`,
-		"--kafka.sasl.passwrd=hunter2":      `--kafka.sasl.passwrd = "<secret>" is an unknown flag; remove it`,
+		"--kafka.broker=a:1":                `--kafka.broker is an unknown flag; remove it; did you mean --kafka.brokers?`,
+		"-kafka.brokers=a:1":                `-kafka.brokers is an unknown flag; remove it; did you mean --kafka.brokers?`,
+		"--colour=red":                      `--colour is an unknown flag; remove it; see lso-exporter serve --help`,
+		"--kafka.sasl.passwrd=hunter2":      `--kafka.sasl.passwrd is an unknown flag; remove it`,
 		"--no-collector.group":              `--no-collector.group is an unknown flag; remove it; did you mean --no-collector.groups?`,
 		"--collector.groups=maybe":          `--collector.groups = "maybe" is not a boolean; write true or false`,
 		"--sweep.interval":                  `--sweep.interval has no value; write --sweep.interval=VALUE`,
@@ -289,5 +289,33 @@ func TestSweepResults(t *testing.T) {
 	}
 	if got != strings.Join(want, " ") {
 		t.Errorf("metrics.SweepResults is %q, want %q", got, want)
+	}
+}
+
+func TestRefusalsQuoteNoSecret(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, content := range map[string]string{"e.properties": "ssl.key.password=SEKRET", "e.yml": "password SEKRET", "cr.txt": "# title\rSEKRET\r"} {
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for arguments, want := range map[string]string{ // separated by |
+		"config|check|--command-property=sasl.password=SEKRET":         "--command-property is an unknown flag",
+		"config|check|--user=alice:SEKRET":                             "--user is an unknown flag",
+		"config|check|-pSEKRET":                                        "-p is an unknown flag",
+		"config|check|--kafka.sasl.password SEKRET":                    "write --kafka.sasl.password=VALUE",
+		"config|check|--collector.audit|no|sasl.password=SEKRET":       "argument 5 is an unexpected argument",
+		"config|check|a\nSEKRET":                                       "argument 3 is an unexpected argument",
+		"config|a=\"SEKRET\"":                                          "argument 2 is not a command",
+		"config|check|--bootstrap-server|Endpoint=sb://x/;Key=SEKRET=": "is a connection string",
+		"sim|--kafka.listen-address=u:SEKRET@h:1":                      "contains credentials",
+		"scenario|run|e.properties":                                    "e.properties:1: unknown command; check that",
+		"sim|--scenario=e.yml":                                         "e.yml:1: unknown command password;",
+		"scenario|run|cr.txt":                                          "cr.txt:2: unknown command;",
+	} {
+		status, _, stderr := execute(t, strings.Split(arguments, "|")...)
+		if status != cli.ExitUsage || !strings.Contains(stderr, want) || strings.Contains(stderr, "SEKRET") || strings.Count(stderr, "\n") != 1 {
+			t.Errorf("%s: status %d, %q; want %q", arguments, status, stderr, want)
+		}
 	}
 }

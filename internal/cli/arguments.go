@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -9,16 +10,18 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// Normalize rewrites the forms that kingpin does not accept: "help COMMAND", and
-// a switch with a value, such as --name=false or --name true.
+// Normalize rewrites the forms that kingpin does not accept: "help COMMAND", a
+// flag with other separators, such as --a.b_c for --a.b-c, and a switch with a
+// value, such as --name=false or --name true.
 func Normalize(app *kingpin.ApplicationModel, arguments []string) (normalized []string) {
 	if len(arguments) > 0 && arguments[0] == helpCommand {
 		return append(slices.Clone(arguments[1:]), "--help")
 	}
 	command, _ := commandOf(app, arguments)
 	for i := 0; i < len(arguments); i++ {
-		normalized = append(normalized, arguments[i])
-		flag, value, attached := strings.Cut(arguments[i], "=")
+		typed, value, attached := strings.Cut(arguments[i], "=")
+		flag := respelled(typed, acceptedNames(command.Flags))
+		normalized = append(normalized, flag+arguments[i][len(typed):])
 		if !attached && i+1 < len(arguments) && len(command.Args) == 0 {
 			value = arguments[i+1]
 		}
@@ -37,17 +40,41 @@ func Normalize(app *kingpin.ApplicationModel, arguments []string) (normalized []
 	return normalized
 }
 
+var withDashes = strings.NewReplacer("_", "-", ".", "-")
+
+// respelled returns the flag that differs from typed only in its separators, or
+// else typed.
+func respelled(typed string, names []string) string {
+	for _, name := range names {
+		if strings.HasPrefix(typed, "--") && withDashes.Replace(typed[2:]) == withDashes.Replace(name) {
+			return "--" + name
+		}
+	}
+	return typed
+}
+
+// acceptedNames returns the names of flags, including the negations of switches.
+func acceptedNames(flags []*kingpin.FlagModel) (names []string) {
+	for _, f := range flags {
+		if names = append(names, f.Name); f.IsBoolFlag() {
+			names = append(names, "no-"+f.Name)
+		}
+	}
+	return names
+}
+
 const (
 	wholeNames = ", which matches whole names: orders becomes .*orders.*"
 	notNeeded  = "remove it, because this exporter does not need it"
 )
 
-// foreignFlags maps the flags of kafka_exporter and of Kafka's tools to the fix.
+// foreignFlags maps the flags of kafka_exporter, kcat and Kafka's tools to the fix.
 // Flags that only lack the prefix "kafka." are not listed.
 var foreignFlags = map[string]string{
 	"kafka.server":                 "use --kafka.brokers",
-	"broker-list":                  "use --kafka.brokers",
-	"bootstrap.servers":            "use --kafka.brokers",
+	"b":                            "use --bootstrap-server",
+	"F":                            "use --command-config",
+	"X":                            config.UseCommandConfig,
 	"consumer.config":              "use --command-config",
 	"producer.config":              "use --command-config",
 	"config":                       "use --config.file for YAML, or --command-config for client properties",
@@ -89,5 +116,5 @@ func replacement(name string, flags []string) string {
 	case strings.HasPrefix(name, "server.tls."):
 		return "use --web.config.file"
 	}
-	return foreignFlags[name]
+	return cmp.Or(foreignFlags[name], config.Replacement(name, "--kafka.brokers"))
 }

@@ -16,11 +16,16 @@ type Checked struct {
 	Flag       string
 	Parse      func(text string) error // its error states the cause and the fix
 	Repeatable bool                    // the flag may be repeated
+
+	address bool // the value may contain credentials
 }
 
 // Set implements kingpin.Value.
 func (c Checked) Set(text string) error {
 	if err := c.Parse(text); err != nil {
+		if c.address {
+			text = config.MaskAddress(text)
+		}
 		return Usage(config.OnCommandLine("--"+c.Flag, text, err.Error()))
 	}
 	return nil
@@ -64,7 +69,7 @@ func ChoiceFlag(command *kingpin.CmdClause, flag, help string, value *string, op
 
 // AddressFlag adds a flag for an address to listen on.
 func AddressFlag(command *kingpin.CmdClause, flag, help string, value *string) {
-	command.Flag(flag, help).PlaceHolder("HOST:PORT").SetValue(Checked{Flag: flag, Parse: func(text string) error {
+	command.Flag(flag, help).PlaceHolder("HOST:PORT").SetValue(Checked{Flag: flag, address: true, Parse: func(text string) error {
 		*value = text
 		return config.CheckListenAddress(text)
 	}})

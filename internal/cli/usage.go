@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -14,39 +16,26 @@ import (
 
 // kingpin has no error types, so its messages are matched.
 var (
-	unknownFlag    = regexp.MustCompile(`^unknown (?:long|short) flag '(-.*)'$`)
+	unknownFlag    = regexp.MustCompile(`(?s)^unknown (?:long|short) flag '(-.*)'$`)
 	flagAlone      = regexp.MustCompile(`^expected argument for flag '(--.*)'$`)
 	flagTwice      = regexp.MustCompile(`^flag '(.*)' cannot be repeated$`)
-	unknownWord    = regexp.MustCompile(`^(?:expected command but got "(.*)"|unexpected (?:argument )?'?(.*?)'?)$`)
+	unknownWord    = regexp.MustCompile(`(?s)^(?:expected command but got (".*")|unexpected (?:argument )?'?(.*?)'?)$`)
 	argumentsFile  = regexp.MustCompile(`^failed to (?:open arguments file|read arguments from) "(.*?)": (.*)$`)
 	argumentNeeded = regexp.MustCompile(`^required argument '(.*)' not provided$`)
 	commandNeeded  = regexp.MustCompile(`^must select a subcommand of '(.*)'$`)
 )
 
 // CommandLineProblem turns kingpin's error into one line with the cause and the
-// fix. command is the selected command, or nil.
-func CommandLineProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, arguments []string, err error) error {
+// fix. command is the selected command, or nil. typed are the arguments before
+// [Normalize]. What is not understood may be a secret, so only names are quoted.
+func CommandLineProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, typed []string, err error) error {
 	if command == nil {
 		command = &kingpin.CmdModel{FlagGroupModel: &kingpin.FlagGroupModel{}, CmdGroupModel: app.CmdGroupModel}
 	}
 	see := "; see " + strings.TrimSpace("lso-exporter "+command.FullCommand) + " --help"
 	text := err.Error()
 	if m := unknownFlag.FindStringSubmatch(text); m != nil {
-		flag, value := written(arguments, m[1])
-		var names []string
-		for _, f := range append(command.Flags, app.Flags...) {
-			if names = append(names, f.Name); f.IsBoolFlag() {
-				names = append(names, "no-"+f.Name)
-			}
-		}
-		if fix := replacement(strings.TrimLeft(flag, "-"), names); fix != "" {
-			return config.OnCommandLine(flag, config.Shown(flag, value), "is an unknown flag; "+fix)
-		}
-		fix := config.Suggestion(strings.TrimLeft(flag, "-"), names, "--")
-		if fix == "" {
-			fix = see
-		}
-		return config.OnCommandLine(flag, config.Shown(flag+fix, value), "is an unknown flag; remove it"+fix)
+		return flagProblem(acceptedNames(slices.Concat(command.Flags, app.Flags)), typed, m[1], see)
 	}
 	if m := flagAlone.FindStringSubmatch(text); m != nil {
 		return config.OnCommandLine(m[1], "", fmt.Sprintf("has no value; write %s=VALUE", m[1]))
@@ -64,13 +53,44 @@ func CommandLineProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel
 		return config.OnCommandLine("", m[1], "needs a subcommand; write one of "+strings.Join(names(command.CmdGroupModel), ", "))
 	}
 	if m := unknownWord.FindStringSubmatch(text); m != nil {
-		return wordProblem(app, command, arguments, m[1]+m[2], see)
+		word, _ := strconv.Unquote(m[1])
+		return wordProblem(app, command, typed, word+m[2], see)
 	}
 	return errors.New("command line: " + text + see)
 }
 
+var (
+	flagName  = regexp.MustCompile(`^-[\w.-]*`)
+	plainWord = regexp.MustCompile(`^[a-z][a-z-]{0,15}$`)
+)
+
+// flagProblem explains the flag that kingpin reported as unknown.
+func flagProblem(names, arguments []string, reported, see string) error {
+	flag, _ := written(arguments, reported)
+	flag = flagName.FindString(flag)
+	name := strings.TrimLeft(flag, "-")
+	fix, similar := replacement(name, names), config.Suggestion(name, names, "--")
+	switch {
+	case strings.HasPrefix(flag, "--") && slices.Contains(names, flag[2:]):
+		return config.OnCommandLine(flag, "", fmt.Sprintf("is not separated from its value; write %s=VALUE", flag))
+	case fix+similar == "" && !strings.HasPrefix(flag, "--"): // the rest may be a value, as in -pPASSWORD
+		flag, fix = reported, replacement(reported[1:], names)
+	}
+	return config.OnCommandLine(flag, "", "is an unknown flag; "+cmp.Or(fix, "remove it"+cmp.Or(similar, see)))
+}
+
 // wordProblem explains an argument that is neither a flag nor a value.
-func wordProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, arguments []string, word, see string) error {
+func wordProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, typed []string, word, see string) error {
+	arguments := Normalize(app, typed)
+	problem := func(fault string) error {
+		if plainWord.MatchString(word) {
+			return config.OnCommandLine("", word, fault)
+		}
+		if at := slices.Index(typed, word); at >= 0 {
+			return config.OnCommandLine(fmt.Sprintf("argument %d", at+1), "", fault)
+		}
+		return config.OnCommandLine("a value", "", fault) // from a file of arguments, or attached to a flag
+	}
 	for _, f := range command.Flags {
 		if _, value := written(arguments, "--"+f.Name); f.IsBoolFlag() && value == word && slices.Contains(arguments, "--"+f.Name+"="+value) {
 			return config.OnCommandLine("--"+f.Name, value, "is not a boolean; write true or false")
@@ -91,9 +111,9 @@ func wordProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, argum
 		if fix == "" {
 			fix = "; write one of " + strings.Join(commands, ", ")
 		}
-		return config.OnCommandLine("", word, "is not a command"+fix)
+		return problem("is not a command" + fix)
 	}
-	return config.OnCommandLine("", word, "is an unexpected argument; remove it, or write it as --FLAG=VALUE"+see)
+	return problem("is an unexpected argument; remove it, or write it as --FLAG=VALUE" + see)
 }
 
 // helpCommand is kingpin's own.

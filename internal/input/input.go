@@ -67,8 +67,16 @@ func WithoutPath(err error) error {
 	return err
 }
 
-// Text removes a byte order mark, and converts UTF-16 that has one to UTF-8.
+// Text is Decode for a file of lines. If they all end in a lone CR, it becomes LF.
 func Text(content []byte) []byte {
+	if content = Decode(content); bytes.ContainsRune(content, '\n') {
+		return content
+	}
+	return bytes.ReplaceAll(content, []byte("\r"), []byte("\n"))
+}
+
+// Decode removes a byte order mark, and converts UTF-16 that has one to UTF-8.
+func Decode(content []byte) []byte {
 	var order binary.ByteOrder
 	switch {
 	case len(content)%2 == 0 && bytes.HasPrefix(content, []byte{0xff, 0xfe}):

@@ -37,6 +37,13 @@ var (
 	javaKey       = regexp.MustCompile(`(?m)^[ \t]*(sasl\.jaas\.config|ssl\.truststore\.|ssl\.keystore\.(type|key))`)
 )
 
+// A backslash before trailing blanks does not continue the line. That is harmless
+// only if the next line is blank, a comment or a property.
+var (
+	spacedBackslash = regexp.MustCompile(`(?:^|[^\\])(?:\\\\)*\\[ \t]+$`)
+	standsAlone     = regexp.MustCompile(`^\s*(?:$|[#!]|[\w.-]+\s*=\s*(?:$|[^"'\s]))`)
+)
+
 const blanks = " \t\f"
 
 // Parse returns the properties by key, with values trimmed as Kafka's clients
@@ -58,6 +65,9 @@ func Parse(content []byte) (map[string]Property, error) {
 		key, value, ok := strings.Cut(line, "=")
 		if java {
 			line, i = logicalLine(lines, i)
+			if i+1 < len(lines) && spacedBackslash.MatchString(lines[i]) && !standsAlone.MatchString(lines[i+1]) {
+				return nil, &SyntaxError{i + 1, "has a space after the backslash that continues the line; remove the space"}
+			}
 			if key, value, ok = splitJava(line); !ok {
 				return nil, &SyntaxError{number, `has a malformed \uXXXX escape; write a literal backslash as \\`}
 			}

@@ -18,6 +18,7 @@ var files = []struct {
 	{"continuation", "a.b=c \\\r\n   d\\\r\n#e\r\n", "c d#e", 1},
 	{"escaped backslash at the end", "a.b=c\\\\\nx=y", `c\`, 1},
 	{"continuation at the end of the file", `a.b=c\`, "c", 1},
+	{"harmless space after a backslash", "a.b=c\\ \nx.y=z", "c", 1},
 	{"escapes", `a\.b=\u00e9\t\:\ud83d\ude00`, "é\t:😀", 1},
 	{"last key wins", "a.b=c\ra.b=d", "d", 2},
 	{"BOM", "\uFEFFa.b=é", "é", 1},
