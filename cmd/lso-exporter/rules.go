@@ -2,7 +2,9 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -55,6 +57,9 @@ func rulesCommand(app *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
+		if err := sameThresholds(loaded, c); err != nil {
+			return err
+		}
 		rules, err := flags.rules(alerting.All(c.Cluster, c.Alerts))
 		if err != nil {
 			return err
@@ -62,6 +67,20 @@ func rulesCommand(app *kingpin.Application, p *cli.Process) {
 		_, err = p.Stdout.Write(rules)
 		return cli.Failed(err)
 	})
+}
+
+// sameThresholds fails if the rules for c would ignore the thresholds of a cluster.
+func sameThresholds(loaded *config.Loaded, c config.Config) error {
+	for _, member := range loaded.Clusters() {
+		own, err := member.ValidatedOffline()
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(own.Changes(c), func(key string) bool { return strings.HasPrefix(key, "alerts.") }) {
+			return cli.Usage(fmt.Errorf("cluster %q has its own alert thresholds; print the rules of each cluster with --cluster=NAME", own.Cluster))
+		}
+	}
+	return nil
 }
 
 // label parses a NAME=VALUE resource label.

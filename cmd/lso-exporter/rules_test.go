@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -35,6 +36,19 @@ func TestRulesOfAConfiguration(t *testing.T) {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("no %q in\n%s", want, stdout)
 		}
+	}
+}
+
+func TestRulesDoNotIgnoreThresholdsOfACluster(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "clusters.yml")
+	if err := os.WriteFile(file, []byte("clusters: [{cluster: test}, {cluster: prod, alerts: {stalled: 42s}}]\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if status, _, stderr := execute(t, "rules", "--config.file", file); status != cli.ExitUsage || !strings.Contains(stderr, `cluster "prod" has its own alert thresholds`) {
+		t.Errorf("all clusters: status %d, %q", status, stderr)
+	}
+	if status, stdout, stderr := execute(t, "rules", "--config.file", file, "--cluster=prod"); status != cli.ExitOK || !strings.Contains(stdout, ") > 42\n") {
+		t.Errorf("one cluster: status %d, %q", status, stderr)
 	}
 }
 
