@@ -28,6 +28,9 @@ func (r *reporter) conclude() {
 			out.Summary += "; " + count(n, "group") + be(n) + "inactive with unread offsets"
 		}
 	}
+	if r.Shard != "" {
+		out.Summary += " (only " + r.Shard + " was examined)"
+	}
 }
 
 // inactiveWithLag counts the inactive groups that are behind. A job that died before

@@ -43,6 +43,9 @@ type Options struct {
 	// LikelyFilters holds the expressions to suggest if a filter selects nothing.
 	LikelyFilters map[lag.Selection]string
 
+	// Shard names the shard that the views are limited to, if any.
+	Shard string
+
 	// Unending marks a watch that lasts as long as the process. Its reports have no
 	// consume rates.
 	Unending bool

@@ -76,13 +76,22 @@ func (r *reloader) reload(ctx context.Context) (good bool) {
 	return true
 }
 
-// changes returns the keys of the settings that differ from those in effect.
+// changes returns the keys of the settings that differ from those in effect. With several
+// clusters, each key follows its cluster's name.
 func (r *reloader) changes(clusters []Cluster) (keys []string) {
 	if len(clusters) != len(r.exporter.monitors) {
 		return []string{"clusters"}
 	}
 	for i, m := range r.exporter.monitors {
-		keys = append(keys, clusters[i].Changes(m.Config())...)
+		prefix := ""
+		if len(clusters) > 1 {
+			if prefix = clusters[i].Cluster + ": "; clusters[i].Cluster != m.Config().Cluster {
+				return []string{"clusters"}
+			}
+		}
+		for _, key := range clusters[i].Changes(m.Config()) {
+			keys = append(keys, prefix+key)
+		}
 	}
 	return keys
 }

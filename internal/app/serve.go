@@ -31,8 +31,12 @@ func Serve(p *cli.Process, loaded *config.Loaded, clusters []Cluster, flags *con
 	e.probes = probes
 	r := &reloader{environment: p.Environment, flags: flags, exporter: e, output: output, loaded: loaded, hangUps: hangUps}
 	build := version.Build()
+	var brokers []string
+	for _, cluster := range clusters {
+		brokers = append(brokers, cluster.Kafka.Brokers...)
+	}
 	logger.Info().Str("version", build.Version).Str("revision", build.Revision).
-		Strs("brokers", c.Kafka.Brokers).Stringer("sweep_interval", c.Sweep.Interval).Msg("starting")
+		Strs("brokers", brokers).Stringer("sweep_interval", c.Sweep.Interval).Msg("starting")
 	err = e.Run(p.Stop, listeners, r.run)
 	logger.Info().Msg("stopped")
 	return err

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"fmt"
 	"sync"
 
 	"github.com/lso-exporter/lso-exporter/collector"
@@ -21,6 +22,9 @@ type reports struct {
 func newReports(c config.Config, kafka *collector.Kafka) *reports {
 	o := diagnoseOptions(c, kafka)
 	o.Unending = true
+	if c.Shard.Partial() {
+		o.Shard = fmt.Sprintf("shard %d of %d", c.Shard.Index, c.Shard.Count)
+	}
 	return &reports{watch: diagnose.NewWatch(o)}
 }
 
