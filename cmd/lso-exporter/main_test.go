@@ -118,7 +118,7 @@ func TestCommandLineErrors(t *testing.T) {
 		"@missing":                          `"@missing" names a file of arguments that cannot be read (open missing: no such file or directory); check the path, or remove the @`,
 		"sim --scenario=missing":            `--scenario = "missing" cannot be read (no such file or directory); check the path`,
 		"sim --server.properties=missing":   `--server.properties = "missing" cannot be read (no such file or directory); check the path`,
-		"sim --property=x":                  `--property = "x" is not a property (`,
+		"sim --property=x":                  `--property has no name or no value; write NAME=VALUE`,
 		"diagnose --output=xml":             `--output = "xml" is not one of text, json; choose one of them`,
 		"diagnose --wait=soon":              `--wait = "soon" is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s`,
 	} {

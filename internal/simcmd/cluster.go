@@ -140,7 +140,7 @@ func (f *clusterFlags) ownProperties() (property.Values, error) {
 	for _, text := range f.properties {
 		setting, err := property.ParseAssignment(text)
 		if err != nil {
-			return nil, config.OnCommandLine("--property", text, "is not a property ("+err.Error()+"); write NAME=VALUE")
+			return nil, config.OnCommandLine("--property", "", "has no name or no value; write NAME=VALUE") // the text may be a secret
 		}
 		settings = append(settings, setting)
 	}
