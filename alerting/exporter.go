@@ -95,7 +95,7 @@ func (s scope) exporterBlind() Alert {
 	return Alert{
 		Name: "LSOExporterBlind", Severity: Critical, Subject: subject(byCluster), For: s.ExporterDown,
 		Expr: fmt.Sprintf("%s == 0\nand\n%s", latest(partitionsRead),
-			comment("A cluster without topics is no fault.", block(anyOf(latest(alive)+" == 0", latest(selectionEmpty))))),
+			comment("A cluster without topics is not an error.", block(anyOf(latest(alive)+" == 0", latest(selectionEmpty))))),
 		Summary:     "No exporter reads any offsets of " + toCluster,
 		Description: "Alerts about its partitions and groups cannot fire. The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.",
 		NextStep:    "Check that the brokers are up. The exporter's log and status page name the cause.",

@@ -121,7 +121,7 @@ func partitionAlerts(s scope) []Alert {
 		Name: "KafkaTransactionOverdue", Severity: Critical, For: s.Overdue,
 		Summary:     onPartition + ": a transaction past its deadline holds the last stable offset",
 		Description: "The transaction has timed out, but its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state.",
-		NextStep:    "A two-phase sink such as Flink loses these records in the abort, so restore it from its checkpoint first. Then check the coordinator and the in-sync replicas of __transaction_state.",
+		NextStep:    "A two-phase sink such as Flink loses these records in the abort, which follows as soon as the coordinator recovers. Save them first with lso-exporter inspect --records. Then check the coordinator and the in-sync replicas of __transaction_state.",
 		Runbook:     "overdue-transaction",
 		Meaning:     "A coordinator has not aborted a transaction that is past its deadline.",
 		Thresholds:  []Threshold{{"alerts.overdue", duration(s.Overdue)}},

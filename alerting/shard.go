@@ -17,7 +17,7 @@ func (s scope) exporterShardMissing() Alert {
 		Name: "LSOExporterShardMissing", Severity: Critical, Subject: subject(byShard), For: s.ExporterDown,
 		Expr: fmt.Sprintf("%s\nunless\n%s\nand on (%[3]s)\n%[4]s\nor on (%[3]s)\n%[5]s", block(s.seen(byShard, shardInfo, "> 0", absentFor)), present, byShardSet, incomplete,
 			comment("A shard that was not seen within a day has no shard label.", incomplete)),
-		Summary:     "{{ with $labels.shard }}Shard {{ . }}{{ else }}A shard{{ end }} of {{ $labels.shards }}" + ofCluster + " is missing",
+		Summary:     "{{ with $labels.shard }}Shard {{ . }}{{ else }}A shard{{ end }}" + ofCluster + " is missing (shard.count is {{ $labels.shards }})",
 		Description: "Its topics and groups have no metrics and cannot alert. The other shards do not take them over.",
 		NextStep:    "Check the shard's pod and its target in Prometheus.",
 		Runbook:     "exporter-shard-missing",

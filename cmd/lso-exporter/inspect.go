@@ -19,7 +19,7 @@ func inspectCommand(app *kingpin.Application, p *cli.Process) {
 	partition := addPartitionFlags(command)
 	query, output := inspect.Query{MaxBatches: 100}, "text"
 	offsetFlag(command, "from", "First offset to list. Default: 20 batches before the LSO.", &query.From)
-	offsetFlag(command, "to", "Last offset to list. Default: the end of the log.", &query.To)
+	offsetFlag(command, "to", "Last offset to list. Default: up to the high watermark.", &query.To)
 	cli.NumberFlag(command, "max-batches", "Maximum number of batches to list. Default: 100.", &query.MaxBatches, 1, 1_000_000)
 	command.Flag("records", "Also print record keys, values and headers.").BoolVar(&query.Records)
 	cli.ChoiceFlag(command, "output", "Output format: text or json. Default: text.", &output, "text", "json")

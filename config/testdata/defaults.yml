@@ -1,12 +1,14 @@
 # Configuration of lso-exporter, with all defaults.
 # Flags override environment variables, which override this file.
 
-# Value of the `cluster` label on every metric. If empty, the label is omitted.
+# Value of the `cluster` label on every metric. If empty, the label is omitted. With
+# `clusters` in the file, it selects that entry.
 # --cluster, LSO_EXPORTER_CLUSTER; source: default
 cluster: ""
 
-# Finest level of consumer group series. `compact` has totals per topic, and series per
-# partition only where something is wrong. One of partition, topic, group, compact.
+# Finest level of consumer group series. `compact` has totals per topic, and group and
+# offset series per partition only where something is wrong. One of partition, topic,
+# group, compact.
 # --granularity, LSO_EXPORTER_GRANULARITY; source: default
 granularity: "partition"
 

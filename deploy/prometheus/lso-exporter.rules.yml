@@ -217,7 +217,7 @@ groups:
           blocked_groups: '{{ with printf `topk(10, max by (group) ( kafka_group_topic_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) or max by (group) ( kafka_group_partition_state{cluster=%q, topic=%q, state="blocked"} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.cluster $labels.topic | query }}{{ range $i, $sample := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels.group }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ end }}{{ else }}none known{{ end }}'
           description: 'The transaction has timed out, but its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state. {{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with first . }}Transactional ID: {{ with .Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}unknown{{ end }}, verdict {{ .Labels.verdict }}{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}{{ with .Labels.producer_id }}, producer ID {{ . }}{{ end }}{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}{{ else }}The transaction is unknown.{{ end }}'
           last_stable_offset: '{{ with printf `max by (topic) ( kafka_partition_last_stable_offset{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds )` $labels.cluster $labels.topic $labels.partition | query }}{{ first . | value | printf "%.0f" }}{{ else }}not known{{ end }}'
-          next_step: A two-phase sink such as Flink loses these records in the abort, so restore it from its checkpoint first. Then check the coordinator and the in-sync replicas of __transaction_state.
+          next_step: A two-phase sink such as Flink loses these records in the abort, which follows as soon as the coordinator recovers. Save them first with lso-exporter inspect --records. Then check the coordinator and the in-sync replicas of __transaction_state.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/overdue-transaction.md
           summary: '{{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: a transaction past its deadline holds the last stable offset'
           transactional_id: '{{ with printf `sort_desc(max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q, verdict!="unknown"} unless on (cluster, job, instance) lso_exporter:stale_seconds ) * 2 or max by (transactional_id, verdict, reason, producer_id, producer_epoch, coordinator) ( kafka_partition_blocking_transaction_info{cluster=%q, topic=%q, partition=%q} unless on (cluster, job, instance) lso_exporter:stale_seconds ))` $labels.cluster $labels.topic $labels.partition $labels.cluster $labels.topic $labels.partition | query }}{{ with (first .).Labels.transactional_id }}{{ if match `\pC` . }}{{ printf "%q" . }}{{ else }}{{ . }}{{ end }}{{ else }}not known{{ end }}{{ else }}not known{{ end }}'
@@ -861,7 +861,7 @@ groups:
             unless on (cluster, job, instance) lso_exporter:stale_seconds
           ) == 0
           and
-          # A cluster without topics is no fault.
+          # A cluster without topics is not an error.
           (
             max by (cluster) (
               last_over_time(lso_exporter_last_sweep_success[2m30s])
@@ -924,7 +924,7 @@ groups:
           description: Its topics and groups have no metrics and cannot alert. The other shards do not take them over.
           next_step: Check the shard's pod and its target in Prometheus.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-shard-missing.md
-          summary: '{{ with $labels.shard }}Shard {{ . }}{{ else }}A shard{{ end }} of {{ $labels.shards }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is missing'
+          summary: '{{ with $labels.shard }}Shard {{ . }}{{ else }}A shard{{ end }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is missing (shard.count is {{ $labels.shards }})'
       - alert: LSOExporterStale
         expr: |
           lso_exporter:stale_seconds
