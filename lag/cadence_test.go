@@ -12,6 +12,7 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 		reason string
 		cycles []int // seconds between commits
 		idle   bool  // there is nothing to read between commits
+		wait   int   // if set, the first cycle has something to read only in its last seconds
 		want   time.Duration
 	}{
 		{reason: "nothing before a whole cycle"},
@@ -22,15 +23,17 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 		{reason: "an extra commit at a savepoint", cycles: []int{600, 600, 100}, want: 10 * time.Minute},
 		{reason: "one commit after a long idle time", cycles: []int{1800}, idle: true},
 		{reason: "a prompt consumer of rare records", cycles: []int{600, 600}, idle: true, want: tick},
+		{reason: "a slow consumer whose first record came late", cycles: []int{480, 480}, wait: 30, want: 8 * time.Minute},
+		{reason: "an outage after a prompt commit", cycles: []int{480, 900}, wait: 10, want: tick},
 	} {
 		tracker, now := NewTracker(tick), 0
 		var view *View
 		for offset, cycle := range slices.Concat([]int{10}, c.cycles, []int{10}) {
-			end := Offset(1000)
-			if c.idle {
-				end = Offset(offset)
-			}
 			for until := now + cycle; now < until; now += 10 {
+				end := Offset(1000)
+				if c.idle || c.wait > 0 && offset <= 1 && (offset == 0 || until-now > c.wait) {
+					end = Offset(offset)
+				}
 				view = tracker.Observe(sampled(float64(now), topic(1, four(float64(now), 0, 0, end, end, end)), committed(Offset(offset))))
 			}
 		}

@@ -74,7 +74,12 @@ func (m *commitTracker) observe(committed Offset, at time.Time, s *Settings) (mo
 		// After a long idle time, a short wait says little: the record may have come just
 		// before a rare commit. It must not become the only sample.
 		if m.cycled && (m.interval.count > 1 || m.watched < longestCycle || m.waited >= 5*s.StillAfter) {
-			m.interval.learn(m.cycle(s.StillAfter) + elapsed)
+			cycle := m.cycle(s.StillAfter)
+			if m.interval.count == 0 {
+				// It kept a record waiting, after an idle time that may be part of the cycle.
+				m.interval.shortStart = cycle > 0 && m.watched-cycle >= s.StillAfter
+			}
+			m.interval.learn(cycle + elapsed)
 		}
 		moved, m.works, m.cycled = true, true, true
 		m.watched, m.waited, m.emptyUntil, m.readableFrom = 0, 0, 0, 0
