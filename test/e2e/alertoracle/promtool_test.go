@@ -17,19 +17,22 @@ import (
 )
 
 // verdictRules compare the firing alerts with the expectations. Their values are the
-// time of the violation.
+// time of the violation. An alert that fired before two cycles were seen may last for
+// keep_firing_for and one evaluation.
 const verdictRules = `
 groups:
   - name: oracle
     rules:
       - record: firing
         expr: group by (cluster, alertname, subject) (label_join(ALERTS{alertstate="firing"}, "subject", "", "topic", "application"))
+      - record: early
+        expr: firing and on (cluster, subject) learning
       - record: violation
         labels: {kind: missing}
         expr: time() * (must unless firing)
       - record: violation
         labels: {kind: unexpected}
-        expr: time() * (firing unless may unless on (cluster, subject) learning)
+        expr: time() * (firing unless may unless last_over_time(early[5m30s]))
 `
 
 // database holds the input of promtool.
