@@ -175,6 +175,10 @@ func maskSecret(text string) string {
 	return shownSecret
 }
 
+// Shown masks the value of an unknown variable or flag. Any of them may be a secret, so
+// the name does not matter.
+func Shown(_, value string) string { return maskSecret(value) }
+
 // beforeAt matches the user information in addresses and URLs. It extends to the
 // last @, because a password may contain any character.
 var beforeAt = regexp.MustCompile(`(?s)^(\[?(?:[A-Za-z][A-Za-z0-9+.-]*://)?).*@`)
