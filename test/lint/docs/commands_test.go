@@ -239,7 +239,8 @@ func TestGoAndMake(t *testing.T) {
 	for _, c := range commands(t) {
 		switch program(c.text) {
 		case "make":
-			_, target, _ := strings.Cut(c.text, "make ")
+			_, arguments, _ := strings.Cut(c.text, "make ")
+			target, _, _ := strings.Cut(arguments, " ")
 			if !strings.Contains(string(makefile), "\n"+target+": ## ") {
 				t.Errorf("%s: there is no such target", c)
 			}
