@@ -179,7 +179,14 @@ func (s *site) dashboardHasData(t *testing.T, begun, held time.Time) {
 			query := func(expression string, instant bool) []series {
 				return ask(t, s.crowd, picks{"cluster": cluster}.filled(expression), instant, begun, held)
 			}
-			b.checkPanels(t, cluster, query)
+			b.checkPanels(t, cluster, func(expression string, instant bool) []series {
+				if answer := query(expression, instant); len(answer) > 0 {
+					return answer
+				}
+				// Transactional IDs are counted once a minute. The first count fails if a
+				// coordinator is still loading.
+				return ask(t, s.crowd, picks{"cluster": cluster}.filled(expression), false, begun, time.Now())
+			})
 			s.checkVariables(t, b, cluster)
 			if cluster != ".*" {
 				b.checkValues(t, query)
