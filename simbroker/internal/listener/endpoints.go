@@ -24,9 +24,9 @@ func (e List) Endpoints(id kafka.BrokerID) []controller.Endpoint {
 }
 
 // endpoint returns the advertised endpoint of a bound listener.
-func (e *Listener) endpoint() controller.Endpoint {
-	at := controller.Endpoint{Listener: e.Name, Host: e.Address.IP.String(), Port: int32(e.Address.Port)}
-	if advertised := e.Advertised; advertised != nil {
+func (l *Listener) endpoint() controller.Endpoint {
+	at := controller.Endpoint{Listener: l.Name, Host: l.Address.IP.String(), Port: int32(l.Address.Port)}
+	if advertised := l.Advertised; advertised != nil {
 		at.Host = advertised.Host
 		if advertised.Port > 0 {
 			at.Port = int32(advertised.Port)
