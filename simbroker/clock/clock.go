@@ -12,23 +12,23 @@ import (
 	"time"
 )
 
-// Clock is what a room sees of time.
+// Clock is the time source of a simulator component.
 type Clock interface {
-	// Now is the present moment.
+	// Now returns the current time.
 	Now() time.Time
-	// After runs f once, d from now, unless the timer is stopped before. A
-	// duration of zero or less runs f as soon as the present event is over.
+	// After runs f once after d, unless the timer is stopped first. If d is zero
+	// or negative, f runs as soon as the current event ends.
 	After(d time.Duration, f func()) *Timer
 }
 
-// Timer is an event that has not happened yet.
+// Timer is a scheduled event.
 type Timer struct {
 	event
 	loop *Loop
 }
 
-// Stop keeps the event from happening. Stopping a nil timer, or one that has
-// run, does nothing. It belongs to events.
+// Stop cancels the event. It does nothing if the timer is nil or has fired. It
+// must be called from an event.
 func (t *Timer) Stop() {
 	if t == nil {
 		return
@@ -39,8 +39,8 @@ func (t *Timer) Stop() {
 	}
 }
 
-// Reset has the event happen d from now instead of when it was to happen, or
-// once more. It belongs to events.
+// Reset reschedules the event to run after d, even if it has already run. It
+// must be called from an event.
 func (t *Timer) Reset(d time.Duration) {
 	if t.index >= 0 {
 		t.loop.events.remove(t.index)
@@ -49,8 +49,8 @@ func (t *Timer) Reset(d time.Duration) {
 	t.loop.ask(t, d)
 }
 
-// Loop runs the events of one cluster. Post may be called from any goroutine;
-// all else belongs to events themselves, which never run at the same time.
+// Loop runs the events of one cluster, one at a time. Post may be called from
+// any goroutine; the loop's other state belongs to its events.
 type Loop struct {
 	mu     sync.Mutex // held while an event runs
 	events events
@@ -58,18 +58,18 @@ type Loop struct {
 
 	wall  bool
 	begun time.Time
-	moved time.Duration // how far time was moved: ahead of the wall clock, or all of it
+	moved time.Duration // offset from the wall clock, or all elapsed time if simulated
 
 	postMu sync.Mutex
 	posted []func()
-	mail   atomic.Bool // something is posted
+	mail   atomic.Bool // set while a posted function is waiting
 	wake   chan struct{}
 	stop   chan struct{}
 	done   chan struct{}
 }
 
-// NewWall returns a loop on the wall clock, with a goroutine that runs its
-// events as they fall due. Close ends it.
+// NewWall returns a loop on the wall clock. A goroutine runs its events when
+// they are due, until Close.
 func NewWall() *Loop {
 	l := newLoop(time.Now())
 	l.wall = true
@@ -77,8 +77,8 @@ func NewWall() *Loop {
 	return l
 }
 
-// NewSimulated returns a loop whose time is start until Advance or RunUntil
-// moves it. It has no goroutine: its events run on the caller's.
+// NewSimulated returns a loop whose time begins at start and moves only during
+// Advance and RunUntil. Its events run on the caller's goroutine.
 func NewSimulated(start time.Time) *Loop {
 	l := newLoop(start)
 	close(l.done)
@@ -89,10 +89,10 @@ func newLoop(begun time.Time) *Loop {
 	return &Loop{begun: begun, wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{})}
 }
 
-// Simulated says whether time moves only by Advance and RunUntil.
+// Simulated reports whether time moves only during Advance and RunUntil.
 func (l *Loop) Simulated() bool { return !l.wall }
 
-// Now implements Clock. It belongs to events.
+// Now implements Clock. It must be called from an event.
 func (l *Loop) Now() time.Time {
 	if l.wall {
 		return time.Now().Add(l.moved)
@@ -108,7 +108,7 @@ func (l *Loop) elapsed() time.Duration {
 	return l.moved
 }
 
-// After implements Clock. It belongs to events.
+// After implements Clock. It must be called from an event.
 func (l *Loop) After(d time.Duration, f func()) *Timer { return l.after(d, nil, 0, f) }
 
 func (l *Loop) after(d time.Duration, on *process, epoch uint64, f func()) *Timer {
@@ -123,8 +123,8 @@ func (l *Loop) ask(t *Timer, d time.Duration) {
 	l.events.add(&t.event)
 }
 
-// Post runs f as an event of its own, as soon as possible. On a simulated
-// clock it waits for the next Do, Advance or RunUntil.
+// Post runs f as a separate event, as soon as possible. On a simulated clock, f
+// runs during the next Do, Advance or RunUntil.
 func (l *Loop) Post(f func()) {
 	l.postMu.Lock()
 	l.posted = append(l.posted, f)
@@ -136,8 +136,8 @@ func (l *Loop) Post(f func()) {
 	}
 }
 
-// Do runs f as an event and returns when it, and whatever fell due with it,
-// has run. It must not be called from an event.
+// Do runs f as an event. It returns after f and all other due events have run.
+// It must not be called from an event.
 func (l *Loop) Do(f func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -147,9 +147,9 @@ func (l *Loop) Do(f func()) {
 	l.poke()
 }
 
-// Advance moves time forward by d, running the events that fall due on the
-// way, each at its own moment, in the same way on both clocks: the wall clock
-// is ahead by d afterwards.
+// Advance moves time forward by d and runs each due event at its scheduled
+// time. It works the same on both clocks; a wall-clock loop stays d ahead of
+// real time afterwards.
 func (l *Loop) Advance(d time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -157,9 +157,9 @@ func (l *Loop) Advance(d time.Duration) {
 	l.poke()
 }
 
-// RunUntil runs events, moving a simulated clock from one to the next, until
-// done holds (it is asked after each event) or limit has passed. It reports
-// whether done holds. It must not be called on a wall clock.
+// RunUntil advances a simulated clock event by event until done returns true or
+// limit has passed. It calls done after each event and returns the last result.
+// It must not be called on a wall clock.
 func (l *Loop) RunUntil(done func() bool, limit time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -173,7 +173,7 @@ func (l *Loop) RunUntil(done func() bool, limit time.Time) bool {
 	return l.advanceTo(limit.Sub(l.begun), done)
 }
 
-// Close ends a wall-clock loop; events that have not run never will.
+// Close stops a wall-clock loop and discards its pending events.
 func (l *Loop) Close() {
 	if !l.wall {
 		return
@@ -186,7 +186,8 @@ func (l *Loop) Close() {
 	<-l.done
 }
 
-// advanceTo runs events at their moments until done holds or limit is reached.
+// advanceTo runs events at their scheduled times until done returns true or
+// limit is reached.
 func (l *Loop) advanceTo(limit time.Duration, done func() bool) bool {
 	l.drain()
 	for {
@@ -205,7 +206,7 @@ func (l *Loop) advanceTo(limit time.Duration, done func() bool) bool {
 	}
 }
 
-// moveTo moves time forward to a moment, if it is not there yet.
+// moveTo advances time to at. It never moves time backward.
 func (l *Loop) moveTo(at time.Duration) { l.moved += max(0, at-l.elapsed()) }
 
 // next is the earliest event, nil if there is none.
@@ -216,14 +217,14 @@ func (l *Loop) next() *event {
 	return l.events[0]
 }
 
-// runDue runs what was posted and what is due, until nothing is.
+// runDue runs posted and due events until none remain.
 func (l *Loop) runDue() {
 	for l.step() {
 	}
 }
 
-// step runs what was posted, and one event if one is due. It reports whether
-// there was anything to do.
+// step runs the posted functions and at most one due event. It reports whether
+// anything ran.
 func (l *Loop) step() bool {
 	posted := l.drain()
 	t := l.next()
@@ -235,7 +236,7 @@ func (l *Loop) step() bool {
 	return true
 }
 
-// drain runs what was posted, and reports whether there was anything.
+// drain runs the posted functions and reports whether there were any.
 func (l *Loop) drain() bool {
 	ran := false
 	for l.mail.Load() {
@@ -259,8 +260,8 @@ func (l *Loop) poke() {
 	}
 }
 
-// run is the goroutine of a wall-clock loop. It lets go of the lock between
-// events, so that Do gets its turn on a busy loop.
+// run is the goroutine of a wall-clock loop. It releases the lock between
+// events, so that a busy loop does not starve Do.
 func (l *Loop) run() {
 	defer close(l.done)
 	timer := time.NewTimer(time.Hour)
@@ -289,12 +290,12 @@ func (l *Loop) run() {
 	}
 }
 
-// finest is the shortest wait that is left to a timer. Those of an idle process
-// are about a millisecond late, several times what a message between two nodes
-// takes.
+// finest is the shortest wait that uses a timer. Timers in an idle process fire
+// about a millisecond late, which is several times the latency between two
+// nodes.
 const finest = 300 * time.Microsecond
 
-// spin waits without sleeping, until something is posted.
+// spin busy-waits. A posted function ends the wait.
 func (l *Loop) spin(wait time.Duration) {
 	for until := time.Now().Add(wait); time.Now().Before(until); runtime.Gosched() {
 		select {
@@ -305,8 +306,8 @@ func (l *Loop) spin(wait time.Duration) {
 	}
 }
 
-// turn takes one step, and says how long there will be nothing to do unless
-// something is posted.
+// turn runs one step and returns how long the loop will be idle unless a
+// function is posted.
 func (l *Loop) turn() (wait time.Duration, busy bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -319,7 +320,7 @@ func (l *Loop) turn() (wait time.Duration, busy bool) {
 	return time.Hour, false
 }
 
-// Left is how much time a context has before its deadline, if it has one.
+// Left returns the time until the context's deadline, if it has one.
 func Left(ctx context.Context) (time.Duration, bool) {
 	deadline, ok := ctx.Deadline()
 	return time.Until(deadline), ok

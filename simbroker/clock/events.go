@@ -2,20 +2,19 @@ package clock
 
 import "time"
 
-// event is something that is to happen.
+// event is a scheduled function call.
 type event struct {
 	at      time.Duration // since the loop began
 	seq     uint64
-	on      *process // that runs f; nil for the loop itself
-	epoch   uint64   // of the life of that process
+	on      *process // runs f; nil for the loop itself
+	epoch   uint64   // incarnation of that process
 	f       func()
-	index   int // among the loop's events; -1 when it is not one of them
+	index   int // position in the loop's heap; -1 if not scheduled
 	stopped bool
 }
 
 func (e *event) before(o *event) bool { return e.at < o.at || e.at == o.at && e.seq < o.seq }
 
-// run is the event's moment.
 func (e *event) run() {
 	switch {
 	case e.on == nil:
@@ -33,9 +32,9 @@ func (e *event) run() {
 	}
 }
 
-// events is a heap of what has not happened yet, by time and then by the order
-// of asking. A node has four children, as most events are added at the end and
-// stay there.
+// events is a heap of pending events, ordered by time and then by scheduling
+// order. Each node has four children, because most events are added at the end
+// and stay there.
 type events []*event
 
 const children = 4
@@ -45,7 +44,7 @@ func (e *events) add(t *event) {
 	e.rise(t, len(*e)-1)
 }
 
-// remove takes the event at an index out.
+// remove deletes the event at index i.
 func (e *events) remove(i int) {
 	n := len(*e) - 1
 	(*e)[i].index = -1
@@ -62,7 +61,7 @@ func (e *events) remove(i int) {
 	}
 }
 
-// rise puts an event where it belongs between the root and the free index i.
+// rise sifts an event up from the free index i.
 func (e events) rise(t *event, i int) {
 	for i > 0 {
 		parent := (i - 1) / children
@@ -75,7 +74,7 @@ func (e events) rise(t *event, i int) {
 	e.put(t, i)
 }
 
-// sink puts an event where it belongs from the free index i on.
+// sink sifts an event down from the free index i.
 func (e events) sink(t *event, i int) {
 	for {
 		least := i*children + 1

@@ -2,9 +2,9 @@ package clock
 
 import "time"
 
-// Host is one machine's share of a Loop: a Clock whose events stand still
-// while the machine is paused (a stopped process) and vanish when it is killed.
-// All of it belongs to events.
+// Host is the Clock of one machine on a Loop. Its events are deferred while the
+// machine is paused, as in a stopped process, and discarded when it is killed.
+// Its methods must be called from events.
 type Host struct {
 	process
 	loop *Loop
@@ -14,42 +14,42 @@ type Host struct {
 // NewHost returns a running machine on the loop.
 func NewHost(l *Loop) *Host { return &Host{loop: l} }
 
-// Now implements Clock: what the machine's own clock shows.
+// Now implements Clock. The result includes the host's skew.
 func (h *Host) Now() time.Time { return h.loop.Now().Add(h.skew) }
 
-// Skew sets the machine's clock, which is so much ahead of the loop's from then
-// on, or behind it if d is negative. How long things take stays the same.
+// Skew sets the host's clock to d ahead of the loop's, or behind it if d is
+// negative. Durations are not affected.
 func (h *Host) Skew(d time.Duration) { h.skew = d }
 
-// After implements Clock: what falls due while the host is paused runs, in
-// order, when it is resumed.
+// After implements Clock. Events that become due while the host is paused run
+// in order when it resumes.
 func (h *Host) After(d time.Duration, f func()) *Timer { return h.Life().After(d, f) }
 
-// Life is the host's present life.
+// Life returns the host's current incarnation.
 func (h *Host) Life() Life { return Life{h, h.epoch} }
 
-// Bind returns a function that runs f on the host as it lives now: when it is
-// resumed if it is paused, and never once it has been killed.
+// Bind returns a function that runs f in the host's current incarnation. The
+// call is deferred while the host is paused and dropped after it is killed.
 func (h *Host) Bind(f func()) func() {
 	life := h.Life()
 	return func() { life.Run(f) }
 }
 
-// Life is the time of a host from its start to its being killed.
+// Life is one incarnation of a host, from its start until it is killed.
 type Life struct {
 	host  *Host
 	epoch uint64
 }
 
-// Run runs f now, or when the host is resumed if it is paused; never if the life has
-// ended.
+// Run runs f now, or on resume if the host is paused. It does nothing if the
+// incarnation has ended.
 func (l Life) Run(f func()) {
 	if l.host.epoch == l.epoch {
 		l.host.Run(f)
 	}
 }
 
-// After is the host's After of that life: f never runs in another one.
+// After is like Host.After, but f runs only in this incarnation.
 func (l Life) After(d time.Duration, f func()) *Timer {
 	return l.host.loop.after(d, &l.host.process, l.epoch, f)
 }

@@ -1,8 +1,8 @@
 package clock
 
-// process is what of a host can be paused and killed.
+// process is the part of a host that can be paused and killed.
 type process struct {
-	epoch  uint64 // of life: events of an earlier one never run
+	epoch  uint64 // incarnation; events of an earlier one never run
 	paused bool
 	held   []func()
 }
@@ -16,13 +16,13 @@ func (p *process) Run(f func()) {
 	f()
 }
 
-// Paused says whether the host stands still.
+// Paused reports whether the host is paused.
 func (p *process) Paused() bool { return p.paused }
 
-// Pause makes the host stand still.
+// Pause defers the host's events until Resume.
 func (p *process) Pause() { p.paused = true }
 
-// Resume runs what was held back, in order, and lets time go on.
+// Resume unpauses the host and runs the deferred events in order.
 func (p *process) Resume() {
 	p.paused = false
 	held := p.held
@@ -36,8 +36,8 @@ func (p *process) Resume() {
 	}
 }
 
-// Kill forgets every event and everything held back; a later life starts
-// empty and running.
+// Kill discards all scheduled and deferred events. The next incarnation starts
+// unpaused and without events.
 func (p *process) Kill() {
 	p.epoch++
 	p.held = nil

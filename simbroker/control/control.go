@@ -32,13 +32,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Cluster is what a Handler controls; a simbroker.Cluster is one. Each act on a
-// broker returns when it has happened; an error says that the broker's state
-// does not allow it, or that it did not happen in time.
+// Cluster is the cluster that a Handler controls. simbroker.Cluster implements
+// it. Each broker operation returns when it is complete. It fails if the
+// broker's state does not allow it or if it times out.
 type Cluster interface {
 	Brokers() []kafka.BrokerID
-	// Describe is a broker's address (empty without TCP), the state of its
-	// process, and whether the controller has fenced it.
+	// Describe returns a broker's address (empty without TCP), its process state
+	// and whether the controller has fenced it.
 	Describe(kafka.BrokerID) (address, state string, fenced bool)
 	Pause(kafka.BrokerID) error
 	Resume(kafka.BrokerID) error
@@ -57,7 +57,7 @@ type Cluster interface {
 
 var _ Cluster = (*simbroker.Cluster)(nil)
 
-// Broker is a broker as GET /brokers shows it.
+// Broker is an entry in the response to GET /brokers.
 type Broker struct {
 	ID      kafka.BrokerID `json:"id"`
 	Address string         `json:"address"`
@@ -65,21 +65,22 @@ type Broker struct {
 	Fenced  bool           `json:"fenced"`
 }
 
-// Fault is a fault in place as GET /faults shows it.
+// Fault is an installed fault in the response to GET /faults.
 type Fault struct {
 	ID int `json:"id"`
-	// Text is the fault in words.
+	// Text is a human-readable description.
 	Text string `json:"text"`
-	// Document is the fault as POST /faults takes it.
+	// Document is the fault in the format that POST /faults accepts.
 	Document json.RawMessage `json:"document"`
 }
 
-// Clock is the time as GET /clock shows it.
+// Clock is the response to GET /clock.
 type Clock struct {
 	Now time.Time `json:"now"`
 }
 
-// acts are what can be done to a broker, with what the answer calls it done.
+// acts lists the broker operations, each with the word that reports its
+// completion.
 var acts = map[string]struct {
 	do   func(Cluster, kafka.BrokerID) error
 	done string
@@ -91,16 +92,15 @@ var acts = map[string]struct {
 	"stop":   {Cluster.Stop, "stopped"},
 }
 
-// maxDocument is how long a document of a request may be.
+// maxDocument is the maximum size of a request body.
 const maxDocument = 1 << 20
 
 // handler serves one cluster.
 type handler struct{ cluster Cluster }
 
-// Handler serves the control surface of a cluster. What has happened is answered
-// with 200, 201 for a new fault; what does not exist with 404, a document that
-// makes no sense with 400 and the reason, and what a broker's state does not
-// allow with 409.
+// Handler serves a cluster's control API. It responds with 200 on success, 201
+// for a new fault, 404 for an unknown resource, 400 and the reason for an
+// invalid document, and 409 if the broker's state does not allow the operation.
 func Handler(c Cluster) http.Handler {
 	h := handler{c}
 	mux := http.NewServeMux()
@@ -119,7 +119,7 @@ func Handler(c Cluster) http.Handler {
 	return mux
 }
 
-// show answers with a document. A client that has left gets nothing.
+// show writes a JSON response. Nothing is sent if the client has disconnected.
 func show(w http.ResponseWriter, status int, document any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
@@ -164,7 +164,7 @@ func brokerID(c Cluster, text string) (kafka.BrokerID, bool) {
 	return kafka.NoBroker, false
 }
 
-// describe is a fault as it is shown.
+// describe converts an installed fault for a response.
 func describe(i simbroker.Injection) (Fault, error) {
 	document, err := simbroker.Document(i.Fault)
 	return Fault{ID: i.ID, Text: i.Fault.String(), Document: document}, err
@@ -225,7 +225,7 @@ func (h handler) withdraw(w http.ResponseWriter, r *http.Request) {
 
 func (h handler) withdrawAll(w http.ResponseWriter, _ *http.Request) {
 	for _, i := range h.cluster.Injections() {
-		if h.cluster.Withdraw(i.ID) == nil { // else somebody else was faster
+		if h.cluster.Withdraw(i.ID) == nil { // fails if a concurrent request removed it
 			fmt.Fprintf(w, "fault %d withdrawn\n", i.ID)
 		}
 	}
@@ -257,19 +257,21 @@ func (h handler) advance(w http.ResponseWriter, r *http.Request) {
 	show(w, http.StatusOK, Clock{h.cluster.Now()})
 }
 
-// A clock is moved on by so much at once, in steps: others have their turn
-// between two, and a client that has gone is not worked for.
+// These constants limit one clock advance. The clock moves in steps, so that
+// other requests can run in between and the work stops if the client
+// disconnects.
 const (
 	longestAdvance = 480 * time.Hour
 	advanceStep    = time.Minute
 )
 
-// ErrNotLoopback is returned by Listen for an address that others could reach.
+// ErrNotLoopback is returned by Listen for an address that other hosts could
+// reach.
 var ErrNotLoopback = errors.New("not a loopback address")
 
-// Listen listens on host:port if, and only if, host is an IP address of the
-// loopback interface or localhost. A host that is a name could be anything by
-// the time it is resolved, and no host means every interface.
+// Listen listens on host:port. The host must be a loopback IP address or
+// localhost: another name could resolve to any address, and an empty host means
+// every interface.
 func Listen(address string) (net.Listener, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

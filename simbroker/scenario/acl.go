@@ -80,7 +80,7 @@ func parseACL(words []string, do func(*Play, context.Context, aclRef) (string, e
 	return func(ctx context.Context, p *Play) (string, error) { return do(p, ctx, ref) }, nil
 }
 
-// resolved is an ACL with real names.
+// resolved returns an ACL with its symbols replaced by real names.
 func (p *Play) resolved(ctx context.Context, ref aclRef) (kmsg.CreateACLsRequestCreation, error) {
 	c := kmsg.NewCreateACLsRequestCreation()
 	c.ResourceType, c.Operation, c.PermissionType = ref.kind, ref.operation, ref.permission
@@ -167,7 +167,7 @@ func (p *Play) deleteACLs(ctx context.Context, creations ...kmsg.CreateACLsReque
 	return resp.(*kmsg.DeleteACLsResponse).Results, nil
 }
 
-// revokeAll deletes the ACLs that the scenario has made.
+// revokeAll deletes the ACLs that the scenario created.
 func (p *Play) revokeAll(ctx context.Context) error {
 	if len(p.granted) == 0 {
 		return nil
@@ -178,7 +178,8 @@ func (p *Play) revokeAll(ctx context.Context) error {
 	return err
 }
 
-// awaitACL waits until every broker that runs has an ACL, or has it no more.
+// awaitACL waits until every running broker has applied an ACL's creation or
+// deletion.
 func (p *Play) awaitACL(ctx context.Context, c kmsg.CreateACLsRequestCreation, present bool) error {
 	for _, broker := range p.brokers {
 		if p.silent[broker] != "" {

@@ -102,8 +102,8 @@ func (p *Play) alterConfig(ctx context.Context, kind kmsg.ConfigResourceType, na
 	return got.ErrorCode, got.ErrorMessage, nil
 }
 
-// setForAllBrokers alters a dynamic property of all brokers and waits until
-// each running one has taken it over.
+// setForAllBrokers alters a cluster-wide dynamic property and waits until each
+// running broker has applied it.
 func (p *Play) setForAllBrokers(ctx context.Context, property Property) error {
 	code, message, err := p.alterConfig(ctx, kmsg.ConfigResourceTypeBroker, "", []Property{property}, kmsg.IncrementalAlterConfigOpSet)
 	if err == nil && code != 0 {
@@ -118,8 +118,8 @@ func (p *Play) setForAllBrokers(ctx context.Context, property Property) error {
 	})
 }
 
-// setForGroup alters properties of a group and waits until each running broker
-// has taken them over.
+// setForGroup alters group properties and waits until each running broker has
+// applied them.
 func (p *Play) setForGroup(ctx context.Context, group string, properties []Property) (string, error) {
 	name, err := p.name(ctx, group)
 	if err != nil {
@@ -156,7 +156,7 @@ func (p *Play) awaitConfig(ctx context.Context, property Property, of func(broke
 	return nil
 }
 
-// inForce says whether every broker has a property's value.
+// inForce reports whether a property has the given value on every broker.
 func (p *Play) inForce(ctx context.Context, property Property) (bool, error) {
 	for _, broker := range p.brokers {
 		value, err := p.configAt(ctx, broker, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(broker)), property.Name)
@@ -167,7 +167,7 @@ func (p *Play) inForce(ctx context.Context, property Property) (bool, error) {
 	return true, nil
 }
 
-// configAt is the value of a property as a broker has it.
+// configAt returns a property's value on one broker.
 func (p *Play) configAt(ctx context.Context, broker int32, kind kmsg.ConfigResourceType, resourceName, name string) (string, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.Version = p.version(req.Key(), -1)

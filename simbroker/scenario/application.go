@@ -56,7 +56,7 @@ type applicationKind struct {
 	app     func(a applicationWords) application.App
 }
 
-// The words of an application.
+// The keywords of an application command.
 const (
 	wordID        = "ID"
 	wordGroup     = "GROUP"
@@ -286,7 +286,7 @@ func (a *applicationWords) resolve(ctx context.Context, p *Play, kind, word stri
 	return err
 }
 
-// store is the one that a text calls S1.
+// store returns the store for a symbol such as S1.
 func (p *Play) store(symbol string) *application.Store {
 	s := p.stores[symbol]
 	if s == nil {
@@ -322,7 +322,7 @@ func parseStop(named map[string]string) (s stop, err error) {
 	return s, nil
 }
 
-// live lets an instance go on to its end, or to where it stops.
+// live runs an instance until it finishes or reaches its stop point.
 func (p *Play) live(ctx context.Context, l *application.Life, s stop) (string, error) {
 	reached, err := l.Until(ctx, s.moment, s.nth)
 	out := l.Counts.String()

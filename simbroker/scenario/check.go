@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// check finds the mistakes of a text that no line shows alone: brokers that it does
-// not have, and numbers of what was never made. The error is a *SyntaxError.
+// check finds errors that span several lines: references to brokers that do not
+// exist, and to numbered items that were never created. The error is a
+// *SyntaxError.
 func (s *Scenario) check() error {
 	for _, t := range s.Topics {
 		for _, letter := range t.Replicas {
@@ -30,7 +31,7 @@ func (s *Scenario) check() error {
 	return nil
 }
 
-// checkBroker says whether the story has a broker.
+// checkBroker verifies that the scenario has the named broker.
 func (s *Scenario) checkBroker(name string) error {
 	if int(name[0]-'A') < s.Brokers {
 		return nil

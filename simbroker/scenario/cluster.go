@@ -8,29 +8,30 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Cluster is what a scenario is played on. Its methods are called from one
+// Cluster is the target of a scenario. Its methods are called from one
 // goroutine.
 type Cluster interface {
-	// Brokers lists the node ids in ascending order: A, B, C, … of the texts.
+	// Brokers returns the node IDs in ascending order. Scenarios call them A, B,
+	// C and so on.
 	Brokers() []int32
-	// Request sends one request to a broker, in the version that is set in it,
-	// under a client id, and waits for the answer, for as long as a patient
-	// client would. It must neither retry nor change the request. The error says
-	// that there was no answer.
+	// Request sends one request to a broker with the given client ID and the
+	// version set in the request. It waits for the response with a generous
+	// timeout. It must not retry or modify the request. An error means that no
+	// response arrived.
 	Request(ctx context.Context, broker int32, clientID string, req kmsg.Request) (kmsg.Response, error)
-	// Now is the time by which deadlines are measured and records are stamped.
+	// Now returns the time used for deadlines and record timestamps.
 	Now() time.Time
-	// Wait lets time pass.
+	// Wait returns after d has passed on the cluster's clock.
 	Wait(ctx context.Context, d time.Duration) error
 
 	Faults
 }
 
-// Vendored is what a Cluster's Faults are as well if it is known whose brokers they
-// seem to be.
+// Vendored is an optional interface of a Cluster's Faults. It identifies the
+// product that the brokers imitate.
 type Vendored interface {
-	// Vendor is one of the names that "lso-exporter sim --vendor" takes, or empty
-	// for a Kafka of this project's version.
+	// Vendor returns a value of "lso-exporter sim --vendor", or "" for the Kafka
+	// version that this project targets.
 	Vendor() string
 }
 
@@ -44,8 +45,8 @@ func facet[T any](c Cluster) (T, bool) {
 	return f, ok
 }
 
-// Faults are what can be done to a broker's process. Each returns when it has
-// happened; Start when the broker serves requests again.
+// Faults controls broker processes. Each method returns when the action is
+// complete; Start returns when the broker serves requests again.
 type Faults interface {
 	Pause(ctx context.Context, broker int32) error  // as SIGSTOP
 	Resume(ctx context.Context, broker int32) error // as SIGCONT
@@ -54,22 +55,22 @@ type Faults interface {
 	Start(ctx context.Context, broker int32) error  // after Kill or Stop
 }
 
-// Users is a Cluster on which requests can be made as a user. All other requests
-// are those of a user who may do everything.
+// Users is a Cluster that can send requests as a given user. All other requests
+// run as a super user.
 type Users interface {
-	// RequestAs is Request as a user, who has a SCRAM-SHA-256 credential with
-	// Password.
+	// RequestAs is like Request for a user who has a SCRAM-SHA-256 credential
+	// with the password that Password returns.
 	RequestAs(ctx context.Context, broker int32, user, clientID string, req kmsg.Request) (kmsg.Response, error)
 }
 
-// Password is the password of a scenario's user.
+// Password returns the password of a scenario's user.
 func Password(user string) string { return "password-of-" + user }
 
-// ErrNoAnswer is wrapped by the errors of requests that got no answer.
+// ErrNoAnswer is wrapped by the error of a request that received no response.
 var ErrNoAnswer = errors.New("no answer")
 
 const noAnswer = "no answer"
 
-// ErrNotOffered is wrapped by what Run returns when the cluster lacks what the
-// scenario requires; the error names it.
+// ErrNotOffered is wrapped by the error from Run if the cluster does not meet a
+// requirement of the scenario. The error names the requirement.
 var ErrNotOffered = errors.New("not offered by this cluster")

@@ -9,25 +9,24 @@ import (
 	"strings"
 )
 
-// Action carries out a command and returns its output. An error means that the
-// command makes no sense, which ends the scenario, unless it wraps ErrNoAnswer,
-// which is an output like any other.
+// Action runs a command and returns its output. An error means that the command
+// is invalid and ends the scenario. An error that wraps ErrNoAnswer is instead
+// treated as ordinary output.
 type Action func(ctx context.Context, p *Play) (string, error)
 
 // Verb is a command of the language.
 type Verb struct {
 	// Name is the first word of the command.
 	Name string
-	// Usage is the form of the whole command, Doc what it does and prints.
+	// Usage is the command's syntax. Doc describes its effect and output.
 	Usage, Doc string
-	// Parse understands the words after the first.
+	// Parse parses the words after the first.
 	Parse func(words []string) (Action, error)
 
 	own bool // of this package
 }
 
-// Commands begin with a word of the verb table, with a batch, or with what they
-// look at: a partition.
+// A command begins with a verb, a batch, or the partition that it inspects.
 const (
 	batchVerb     = "BATCH"
 	partitionVerb = "PARTITION"

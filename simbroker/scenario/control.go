@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Control are the faults of a cluster that "lso-exporter sim" runs, through the
-// control surface at URL: http://HOST:PORT.
+// Control implements Faults for a cluster run by "lso-exporter sim". It uses
+// the control API at URL, which has the form http://HOST:PORT.
 type Control struct{ URL string }
 
 var (

@@ -2,17 +2,16 @@ package scenario
 
 import "fmt"
 
-// Property is a broker or topic property by Kafka's name.
+// Property is a broker or topic property, named as in Kafka.
 type Property struct{ Name, Value string }
 
-// Feature is a feature of Kafka's by its name with the level at which it is
-// finalised; 0 is not at all.
+// Feature is a Kafka feature and its finalized level. Level 0 disables it.
 type Feature struct {
 	Name  string
 	Level int16
 }
 
-// Topic is a topic that a scenario asks for.
+// Topic is a topic that a scenario declares.
 type Topic struct {
 	Symbol     string   // T1, …
 	Partitions int32    // at least 1
@@ -20,12 +19,12 @@ type Topic struct {
 	Configs    []Property
 }
 
-// Requirement is an API in a version, or a finalised feature at a level, that a
-// scenario cannot do without.
+// Requirement is an API version or a finalized feature level that a scenario
+// needs.
 type Requirement struct {
 	Name  string // an API such as Produce, or a feature such as transaction.version
 	Level int16
 }
 
-// String renders the requirement as it stands in the text.
+// String formats the requirement in scenario syntax.
 func (r Requirement) String() string { return fmt.Sprintf("%s %d", r.Name, r.Level) }

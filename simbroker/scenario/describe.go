@@ -112,7 +112,7 @@ func describeClassic(ctx context.Context, p *Play, broker int32, name string, ve
 	return description(what, members), nil
 }
 
-// holding is a member with what it has and is to have.
+// holding formats a member with its current and target assignments.
 func (p *Play) holding(id string, epoch int32, has, wants string) string {
 	row := fmt.Sprintf("%s at %d has %s", p.memberSymbolOf(id), epoch, has)
 	if wants != has {

@@ -24,7 +24,7 @@ func faultVerbs() []Verb {
 	}
 }
 
-// What a scenario did to a broker that is silent.
+// The states of a broker that a scenario has made unresponsive.
 const (
 	paused = "paused"
 	down   = "down"

@@ -8,14 +8,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Ways that UpdateFeatures goes (KIP-584).
+// Upgrade types of UpdateFeatures (KIP-584).
 const (
 	upgrade       = 1
 	safeDowngrade = 2
 )
 
-// setFeature finalises a feature at a level, if it is at another one, and waits
-// until every broker says so.
+// setFeature finalizes a feature level, if it differs, and waits until every
+// broker reports it.
 func (p *Play) setFeature(ctx context.Context, name string, level int16) error {
 	before := p.features[name]
 	if before == level {

@@ -91,7 +91,8 @@ func parseFetch(words []string) (Action, error) {
 	}, nil
 }
 
-// fetch sends one Fetch. A refusal is an error code of any level, printed.
+// fetch sends one Fetch. The refusal is the formatted error code, from any
+// level of the response.
 func (p *Play) fetch(ctx context.Context, tp topicPartition, q fetchQuery) (part kmsg.FetchResponseTopicPartition, refusal string, err error) {
 	broker, refusal, err := p.target(ctx, tp, q.at)
 	if err != nil || refusal != "" {
@@ -171,7 +172,7 @@ func parseConsume(words []string) (Action, error) {
 	}, nil
 }
 
-// consume reads to the end of what a read_committed consumer may see.
+// consume reads all records that are visible to a read_committed consumer.
 func (p *Play) consume(ctx context.Context, tp topicPartition, from int64) (string, error) {
 	var reads []string
 	position := from

@@ -2,13 +2,15 @@ package scenario
 
 import "strings"
 
-// Format writes a text in its canonical form: one space between the words of
-// directives and commands, around the arrow and behind the # of a comment, an
-// output of one line behind the arrow and one of several below it, no spaces at
-// either end of lines, no two empty lines in a row and none at the beginning or
-// the end. What it says stays the same, and a text in that form stays as it is. It
-// needs no verbs: commands may be those of other packages. The error is a
-// *SyntaxError.
+// Format returns a scenario in canonical form:
+//   - One space separates the words of directives and commands, surrounds the
+//     arrow and follows the # of a comment.
+//   - Single-line output follows the arrow; multi-line output goes below it.
+//   - Lines have no leading or trailing spaces.
+//   - Blank lines are not repeated and do not begin or end the file.
+//
+// Format preserves the meaning and is idempotent. It does not look up verbs, so
+// it accepts commands from other packages. The error is a *SyntaxError.
 func Format(name, text string) (string, error) {
 	lines := splitLines(text)
 	var out []string

@@ -162,7 +162,7 @@ func (p *Play) partitionSymbols(topic string, partitions []int32) []string {
 	return symbols
 }
 
-// topicIDs are the names of the scenario's topics by their ids.
+// topicIDs maps topic IDs to the names of the scenario's topics.
 func (p *Play) topicIDs(ctx context.Context) (map[[16]byte]string, error) {
 	broker, err := p.anyBroker()
 	if err != nil {
@@ -306,7 +306,8 @@ func renderTasks(tasks []kmsg.TaskIDs) string {
 	return partitionsOf(rows)
 }
 
-// refused is an error with the cluster's words, if it has any that say more.
+// refused formats an error code, with the broker's message if that adds
+// information.
 func (p *Play) refused(code int16, message *string) string {
 	out := renderError(code)
 	if message != nil && *message != "" {

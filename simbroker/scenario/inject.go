@@ -11,12 +11,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Injector is what a Cluster's Faults are as well if requests, markers and
-// fetches can be disturbed. A real Kafka has none.
+// Injector is an optional interface of a Cluster's Faults. It injects faults
+// into requests, transaction markers and fetches. A real Kafka cluster does not
+// implement it.
 type Injector interface {
-	// Inject puts a fault in place, given as the JSON document that the control
-	// surface of "lso-exporter sim" takes (docs/simulator/overview.md), until withdraw is
-	// called.
+	// Inject installs a fault until withdraw is called. The document is JSON, as
+	// accepted by the control API of "lso-exporter sim"
+	// (docs/simulator/overview.md).
 	Inject(ctx context.Context, document []byte) (withdraw func(context.Context) error, err error)
 }
 
@@ -127,7 +128,8 @@ func parseFault(words []string) (Action, error) {
 	}, nil
 }
 
-// aim adds what the fault is about: partitions of one topic, a topic, or an id.
+// aim adds the fault's target to the document: partitions of one topic, a
+// topic, or an ID.
 func (p *Play) aim(ctx context.Context, document map[string]any, targets []string) error {
 	var partitions []int32
 	for _, target := range targets {
@@ -198,7 +200,7 @@ func parseHeal(words []string) (Action, error) {
 	}, nil
 }
 
-// healAll takes away the faults that are still in place.
+// healAll removes the faults that are still installed.
 func (p *Play) healAll(ctx context.Context) []error {
 	var errs []error
 	for _, withdraw := range p.injected {

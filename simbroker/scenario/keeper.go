@@ -11,8 +11,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// locate finds the partition that a text names. G1-log and X1-log look up the
-// group or id, which creates the internal topic if need be.
+// locate resolves a partition reference. G1-log and X1-log look up the
+// coordinator of the group or transactional ID, which creates the internal
+// topic if needed.
 func (p *Play) locate(ctx context.Context, ref partitionRef) (keeper, error) {
 	symbol, rest := ref.split()
 	if symbol[0] == 'T' {
@@ -28,10 +29,10 @@ func (p *Play) locate(ctx context.Context, ref partitionRef) (keeper, error) {
 	return p.logs[symbol], nil
 }
 
-// name is the real name of X1 or G1. The first time, it is chosen so that its
-// coordinator is where the text wants it, and that a group has a partition of
-// __consumer_offsets that no other group of the scenario uses and no open
-// transaction holds.
+// name returns the real name of X1 or G1. On first use, it chooses a name whose
+// coordinator is the broker that the scenario requires. A group's name also
+// maps to a __consumer_offsets partition that no other group in the scenario
+// uses and no open transaction blocks.
 func (p *Play) name(ctx context.Context, symbol string) (string, error) {
 	if name, known := p.names[symbol]; known {
 		return name, nil
@@ -105,8 +106,9 @@ func (p *Play) keeperOf(ctx context.Context, symbol, name string) (log keeper, f
 	return log, lsoCode == 0 && (symbol[0] != 'G' || lso == log.base), err
 }
 
-// coordinator is where to send a request about X1 or G1: the named broker, or
-// the one that FindCoordinator names. Without one the refusal says why.
+// coordinator returns the broker for a request about X1 or G1: the named
+// broker, or the result of FindCoordinator. If there is none, the refusal gives
+// the reason.
 func (p *Play) coordinator(ctx context.Context, symbol, at string) (broker int32, name, refusal string, err error) {
 	if name, err = p.name(ctx, symbol); err != nil {
 		return 0, "", "", err
@@ -122,8 +124,8 @@ func (p *Play) coordinator(ctx context.Context, symbol, at string) (broker int32
 	return broker, name, refusal, err
 }
 
-// findCoordinator finds out who coordinates a transactional id or group, whoever
-// gives the command.
+// findCoordinator finds the coordinator of a transactional ID or group,
+// regardless of the command's user.
 func (p *Play) findCoordinator(ctx context.Context, symbol, name string) (broker int32, code int16, err error) {
 	user := p.user
 	p.user = ""
@@ -131,8 +133,8 @@ func (p *Play) findCoordinator(ctx context.Context, symbol, name string) (broker
 	return p.askCoordinator(ctx, symbol, name)
 }
 
-// askCoordinator asks who coordinates a transactional id or group, which makes
-// the cluster create its internal topic.
+// askCoordinator sends FindCoordinator for a transactional ID or group. This
+// makes the cluster create the internal topic.
 func (p *Play) askCoordinator(ctx context.Context, symbol, name string) (broker int32, code int16, err error) {
 	from, err := p.anyBroker()
 	if err != nil {
@@ -154,7 +156,7 @@ func (p *Play) askCoordinator(ctx context.Context, symbol, name string) (broker 
 	return got.Coordinators[0].NodeID, got.Coordinators[0].ErrorCode, nil
 }
 
-// coordinatorServes says whether the coordinator has loaded what it keeps.
+// coordinatorServes reports whether the coordinator has loaded its state.
 func (p *Play) coordinatorServes(ctx context.Context, coordinator int32, symbol, name string) (bool, error) {
 	var code int16
 	if symbol[0] == 'X' {

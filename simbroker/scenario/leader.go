@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// target is where to send a request about a partition: the named broker, or the
-// leader that the metadata names. Without a leader the refusal says so.
+// target returns the broker for a request about a partition: the named broker,
+// or the leader in the metadata. The refusal is set if there is no leader.
 func (p *Play) target(ctx context.Context, tp topicPartition, at string) (broker int32, refusal string, err error) {
 	if at != "" {
 		broker, err = p.broker(at)
@@ -44,7 +44,7 @@ func (p *Play) partitionMetadata(ctx context.Context, tp topicPartition) (part k
 	return part, renderError(kerr.UnknownTopicOrPartition.Code), nil
 }
 
-// metadata asks one broker for topics, or for none.
+// metadata requests metadata from one broker for zero or more topics.
 func (p *Play) metadata(ctx context.Context, broker int32, topics ...string) (*kmsg.MetadataResponse, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Version, req.AllowAutoTopicCreation = p.version(req.Key(), -1), false

@@ -64,8 +64,8 @@ func parseMember(words []string) (memberOf, error) {
 // memberName is the id of a member that makes its own.
 func memberName(symbol string) string { return strings.ToLower(symbol) }
 
-// memberSymbolOf is the symbol of a member by its id, which is kept if the text
-// has none.
+// memberSymbolOf returns the symbol for a member ID, or the ID itself if the
+// scenario has no symbol for it.
 func (p *Play) memberSymbolOf(id string) string {
 	for _, symbol := range slices.Sorted(maps.Keys(p.members)) {
 		if p.members[symbol].id == id {

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// Name is the real name of a topic, group, transactional id or user that the
-// text names by its symbol (T1, G1, X1, U1), for verbs of other packages. It is
-// the symbol itself if the text has no such thing.
+// Name returns the real name of the topic, group, transactional ID or user with
+// the given symbol (T1, G1, X1, U1). It returns an unknown symbol unchanged. It
+// is intended for verbs in other packages.
 func (p *Play) Name(symbol string) string {
 	if userSymbol.MatchString(symbol) {
 		return p.userName(symbol)
@@ -25,15 +25,15 @@ func (p *Play) Name(symbol string) string {
 	return symbol
 }
 
-// Producer renders a producer with its epoch as texts do, for verbs of other
-// packages; a producer id that is new gets the next symbol.
+// Producer formats a producer ID and epoch in scenario syntax. A new producer
+// ID receives the next symbol. It is intended for verbs in other packages.
 func (p *Play) Producer(id int64, epoch int16) string { return p.renderProducer(id, epoch) }
 
-// ProducerID is the producer id that a text names by its symbol, P1.
+// ProducerID returns the producer ID for a symbol such as P1.
 func (p *Play) ProducerID(symbol string) (int64, error) { return p.symbols.producerID(symbol) }
 
-// TransactionalID renders a transactional id as texts do: by its symbol, or
-// quoted if it is not of this scenario.
+// TransactionalID returns the symbol of a transactional ID, or the quoted ID if
+// it does not belong to this scenario.
 func (p *Play) TransactionalID(name string) string {
 	if symbol := p.idSymbolOf(name); symbol != "" {
 		return symbol
@@ -41,8 +41,8 @@ func (p *Play) TransactionalID(name string) string {
 	return fmt.Sprintf("%q", name)
 }
 
-// InSymbols writes a text as scenarios do: with symbols for the names of topics,
-// groups and transactional ids.
+// InSymbols replaces the names of topics, groups and transactional IDs in text
+// with their symbols.
 func (p *Play) InSymbols(text string) string {
 	for _, symbol := range slices.Backward(slices.Sorted(maps.Keys(p.names))) {
 		text = strings.ReplaceAll(text, p.names[symbol], symbol)
@@ -52,7 +52,7 @@ func (p *Play) InSymbols(text string) string {
 	return topics.ReplaceAllStringFunc(text, func(name string) string { return strings.ToUpper(strings.TrimPrefix(name, prefix)) })
 }
 
-// BrokerOf renders a node id as texts do: by its letter.
+// BrokerOf returns the letter that scenarios use for a node ID.
 func (p *Play) BrokerOf(id int32) string {
 	if slices.Contains(p.brokers, id) {
 		return p.letterOf(id)
@@ -60,9 +60,9 @@ func (p *Play) BrokerOf(id int32) string {
 	return fmt.Sprintf("broker %d", id)
 }
 
-// Partition finds the partition that a text names: T1-0, G1-log or X1-log. Its
-// errors are those of the language, for a symbol that names none, and of the
-// cluster, which is asked where a group or id is kept.
+// Partition resolves a reference such as T1-0, G1-log or X1-log. It fails if
+// the symbol names no partition, or if the coordinator lookup for a group or
+// transactional ID fails.
 func (p *Play) Partition(ctx context.Context, symbol string) (topic string, partition int32, err error) {
 	ref, err := parsePartition(symbol)
 	if err != nil {

@@ -20,9 +20,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// Network is a Cluster over TCP: any brokers that speak Kafka's protocol. It
-// has one connection a broker and client id, made when it is needed, and sends
-// each request once, in the version that is set in it.
+// Network is a Cluster of any brokers that speak the Kafka protocol over TCP.
+// It opens one connection per broker and client ID on demand. It sends each
+// request once, with the version set in the request.
 type Network struct {
 	Faults
 	dialer    Dialer
@@ -35,11 +35,12 @@ type connKey struct {
 	user, client string
 }
 
-// ErrNoFaults is returned by the faults of a Network that was given none.
+// ErrNoFaults is returned by the Faults methods of a Network created without
+// Faults.
 var ErrNoFaults = errors.New("this cluster's processes cannot be controlled")
 
-// Dial finds a cluster's brokers through one of the bootstrap addresses,
-// host:port. They must all be registered by then. Faults may be nil.
+// Dial discovers a cluster's brokers through one of the bootstrap addresses
+// (host:port). All brokers must already be registered. Faults may be nil.
 func Dial(ctx context.Context, bootstrap []string, faults Faults) (*Network, error) {
 	return Dialer{}.Dial(ctx, bootstrap, faults)
 }
@@ -52,7 +53,7 @@ type Dialer struct {
 	SASL sasl.Mechanism
 }
 
-// Dial is the function Dial, with d's connections.
+// Dial is like the function Dial but connects using d.
 func (d Dialer) Dial(ctx context.Context, bootstrap []string, faults Faults) (*Network, error) {
 	if faults == nil {
 		faults = noFaults{}

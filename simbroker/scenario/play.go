@@ -286,7 +286,7 @@ const (
 	pollPeriod    = 20 * time.Millisecond // between two attempts
 )
 
-// until repeats try until it holds.
+// until repeats try until it returns true.
 func (p *Play) until(ctx context.Context, what string, try func() (bool, error)) error {
 	deadline := p.cluster.Now().Add(prepareWithin)
 	for {

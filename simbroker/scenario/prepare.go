@@ -49,7 +49,7 @@ func (p *performance) prepare(ctx context.Context) error {
 	return nil
 }
 
-// restore undoes what the scenario did to brokers and their configuration.
+// restore undoes the scenario's changes to brokers and their configuration.
 func (p *Play) restore(ctx context.Context) error {
 	for _, l := range p.lives {
 		if l != nil {
@@ -83,8 +83,8 @@ func (p *Play) restore(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// awaitBrokers waits until all brokers are in each other's metadata and can
-// give out producer ids.
+// awaitBrokers waits until all brokers appear in each other's metadata and can
+// allocate producer IDs.
 func (p *Play) awaitBrokers(ctx context.Context) error {
 	for _, broker := range p.brokers {
 		err := p.until(ctx, fmt.Sprintf("wait for broker %d", broker), func() (bool, error) {

@@ -300,9 +300,9 @@ func addPartition(req *kmsg.ProduceRequest, topic string, part kmsg.ProduceReque
 	req.Topics = append(req.Topics, t)
 }
 
-// producingID is the transactional id of a Produce request: the named one, else
-// that of the producer of its transactional batches. A producer that no id ever
-// named gets one that does not exist.
+// producingID returns the transactional ID for a Produce request: the named
+// one, or else that of the producer of its transactional batches. A producer
+// that never had a transactional ID gets a nonexistent one.
 func (p *Play) producingID(ctx context.Context, named, owner string) (*string, error) {
 	switch named {
 	case nullWord:

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// The symbols of a text, and the words for partitions.
+// Patterns for symbols and partition references.
 var (
 	topicSymbol   = regexp.MustCompile(`^T\d+$`)
 	idSymbol      = regexp.MustCompile(`^X\d+$`)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// StepResult is a step with what it gave.
+// StepResult is a step and its actual output.
 type StepResult struct {
 	Step
 	Got        string
@@ -15,11 +15,11 @@ type StepResult struct {
 	Attempts   int
 }
 
-// OK says whether the output is the expected one.
+// OK reports whether the output is the expected one.
 func (r StepResult) OK() bool { return r.Got == r.Want }
 
-// String renders the step as it stands in a text, with the output that came,
-// and says so if another was expected.
+// String formats the step in scenario syntax with its actual output, and notes
+// a mismatch with the expected output.
 func (r StepResult) String() string {
 	line := r.Command + renderOutput(r.Got)
 	if !r.OK() {
@@ -28,14 +28,14 @@ func (r StepResult) String() string {
 	return line
 }
 
-// Result is what a scenario gave, step by step.
+// Result holds the output of each step of a scenario.
 type Result struct {
-	Name  string // by which errors call the text: its File, or its Name without one
+	Name  string // used in errors: the scenario's File, or else its Name
 	Steps []StepResult
 }
 
-// Err is nil if every step gave its expected output; otherwise it shows each
-// difference with the line of the text.
+// Err returns nil if every step produced its expected output. Otherwise the
+// error lists each difference with its line in the scenario.
 func (r *Result) Err() error {
 	var b strings.Builder
 	for _, s := range r.Steps {
@@ -51,7 +51,8 @@ func (r *Result) Err() error {
 
 func indent(output string) string { return strings.ReplaceAll(output, "\n", "\n       ") }
 
-// Transcript renders commands and outputs, one a line, without the story.
+// Transcript formats the commands and their outputs, one per line, without
+// comments.
 func (r *Result) Transcript() string {
 	var b strings.Builder
 	for _, s := range r.Steps {
@@ -60,8 +61,8 @@ func (r *Result) Transcript() string {
 	return b.String()
 }
 
-// Update renders the text with the outputs of a run in the place of the
-// expected ones. Everything else stays as it is.
+// Update returns the scenario's source with the expected outputs replaced by
+// those of r. Nothing else changes.
 func (s *Scenario) Update(r *Result) string {
 	var b strings.Builder
 	next := 1

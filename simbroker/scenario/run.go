@@ -16,10 +16,9 @@ const (
 	afterFailure = 2 * time.Second
 )
 
-// Run plays the scenario: it prepares the topics, carries out each step, and
-// leaves the cluster with all brokers running and the properties as they were.
-// The error says that the scenario could not be played; a step with another
-// output than expected is in the Result.
+// Run creates the topics and runs each step. Afterwards all brokers are running
+// and the properties have their original values. An error means that the
+// scenario could not be run. Unexpected outputs are reported in the Result.
 func (s *Scenario) Run(ctx context.Context, cluster Cluster, opts Options) (*Result, error) {
 	p, err := newPerformance(ctx, s, cluster, opts)
 	if err != nil {
@@ -101,7 +100,7 @@ func (p *performance) duration(s Step) time.Duration {
 	return p.within
 }
 
-// carryOut gives the output of a step's command.
+// carryOut runs a step's command and returns its output.
 func (p *Play) carryOut(ctx context.Context, s Step) (string, error) {
 	within, missing := ctx, noAnswer
 	if s.Mode == Send {

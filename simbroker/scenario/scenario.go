@@ -10,30 +10,28 @@ import (
 	"time"
 )
 
-// Scenario is a text that was parsed. It is immutable, but for File.
+// Scenario is a parsed scenario. It is immutable except for File.
 type Scenario struct {
-	// Name is the text's name, usually its file's without the extension. It is part
-	// of the real names of topics, groups and ids.
+	// Name is the scenario's name, usually the file name without its extension.
+	// It is part of the real names of topics, groups and transactional IDs.
 	Name string
-	// File is what errors call the text; empty means Name.
+	// File identifies the scenario in errors. If it is empty, Name is used.
 	File string
 	// Title is the first line of the first comment.
 	Title string
-	// Brokers is how many brokers the story needs, 3 unless the text says
-	// otherwise.
+	// Brokers is the number of brokers that the scenario needs. The default is 3.
 	Brokers int
-	// Properties are broker properties that the story needs, by Kafka's names,
-	// on top of those of its suite.
+	// Properties are the broker properties that the scenario needs in addition to
+	// those of its suite.
 	Properties []Property
-	// Features are the levels of features that the story needs, which are put in
-	// force before it and put back behind it.
+	// Features are the feature levels that the scenario needs. They are set
+	// before it runs and restored afterwards.
 	Features []Feature
-	// Vendor is whose brokers they have to seem to be, by what they offer; empty
-	// means that any will do.
+	// Vendor is the product whose APIs the brokers must offer. Empty means any.
 	Vendor string
 	// Topics are created before the first step.
 	Topics []Topic
-	// Requirements are what the cluster must offer for the story to make sense.
+	// Requirements are the APIs and features that the cluster must support.
 	Requirements []Requirement
 	// Steps are the commands in order.
 	Steps []Step
@@ -43,14 +41,14 @@ type Scenario struct {
 	lines        []string          // of the text, without line breaks
 }
 
-// file is what errors call the text.
+// file returns the scenario's name for errors.
 func (s *Scenario) file() string { return cmp.Or(s.File, s.Name) }
 
-// LineOf is the line of a directive by its word and what it is about, such as
-// "topic" and "T1"; 0 if the text has none.
+// LineOf returns the line number of a directive, given its keyword and subject,
+// such as "topic" and "T1". It returns 0 if there is no such directive.
 func (s *Scenario) LineOf(directive, about string) int { return s.declared[directive+" "+about] }
 
-// Mistake is an error about a line of the text, counted from 1.
+// Mistake returns an error for a line of the scenario. Lines start at 1.
 func (s *Scenario) Mistake(line int, why error) *SyntaxError {
 	e := &SyntaxError{Name: s.file(), Line: line, Why: why.Error()}
 	if !errors.Is(why, errUnknownCommand) {
@@ -59,8 +57,8 @@ func (s *Scenario) Mistake(line int, why error) *SyntaxError {
 	return e
 }
 
-// at is an error about a line of the text, which is as it stands there but for its
-// output. Line 0 is the text as a whole.
+// at returns an error that quotes a line without its output. Line 0 means the
+// whole scenario.
 func (s *Scenario) at(line int, err error) error {
 	switch {
 	case err == nil:
@@ -72,29 +70,29 @@ func (s *Scenario) at(line int, err error) error {
 	return fmt.Errorf("%s:%d: %s: %w", s.file(), line, strings.Join(strings.Fields(command), " "), err)
 }
 
-// Mode says how often a step's command is carried out.
+// Mode determines how often a step's command runs.
 type Mode uint8
 
 // The modes of a step.
 const (
-	// Once carries out the command one time and compares.
+	// Once runs the command once and compares its output.
 	Once Mode = iota
-	// Await repeats the command until its output is the expected one, or a
-	// deadline has passed.
+	// Await repeats the command until it produces the expected output or a
+	// deadline passes.
 	Await
-	// Hold repeats the command for a while, during which its output must stay
-	// the expected one.
+	// Hold repeats the command for a period and requires the expected output
+	// every time.
 	Hold
-	// Send carries out the command one time and does not wait for an answer:
-	// its output is "sent", unless the answer is there at once.
+	// Send runs the command once without waiting for the response. The output is
+	// "sent" unless the response is immediate.
 	Send
 )
 
-// Step is one command with the output it must give.
+// Step is one command and its expected output.
 type Step struct {
-	Line    int // of the text, from 1
+	Line    int // line number, starting at 1
 	Mode    Mode
-	Within  time.Duration // of Await and Hold; zero means the default
+	Within  time.Duration // for Await and Hold; zero means the default
 	Command string
 	// Want is the expected output, lines joined by "\n". A command without
 	// output has none.
@@ -110,7 +108,7 @@ const (
 	continuation = "  | "
 )
 
-// SyntaxError is a line that Parse does not understand.
+// SyntaxError describes a line that Parse rejects.
 type SyntaxError struct {
 	Name string
 	Line int
@@ -118,7 +116,7 @@ type SyntaxError struct {
 	Why  string
 }
 
-// Error names file, line, cause and text.
+// Error returns the file, line number, cause and line text.
 func (e *SyntaxError) Error() string {
 	if e.Text == "" {
 		return fmt.Sprintf("%s:%d: %s", e.Name, e.Line, e.Why)
@@ -126,14 +124,14 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("%s:%d: %s: %q", e.Name, e.Line, e.Why, e.Text)
 }
 
-// What is wrong with lines, whatever the verbs.
+// Syntax errors that do not depend on the verb.
 var (
 	errStrayOutput = errors.New("output without a command; output lines must follow a command that ends in => and begin with two spaces, | and one space")
 	errNoCommand   = errors.New("missing command")
 )
 
-// Parse reads a text. Commands are those of this package and of extra, which
-// may be nil. The error is a *SyntaxError.
+// Parse parses a scenario. It accepts this package's verbs and those in extra,
+// which may be nil. The error is a *SyntaxError.
 func Parse(name, text string, extra ...Verb) (*Scenario, error) {
 	s := &Scenario{Name: name, Brokers: 3, coordinators: map[string]string{}, declared: map[string]int{}, lines: splitLines(text)}
 	verbs := verbTable(extra)
@@ -360,7 +358,7 @@ func checkFeature(name string) error {
 	return nil
 }
 
-// ParseFeature reads a feature and its level, NAME=LEVEL.
+// ParseFeature parses a feature and its level in the form NAME=LEVEL.
 func ParseFeature(text string) (Feature, error) {
 	name, level, ok := strings.Cut(text, "=")
 	if !ok {

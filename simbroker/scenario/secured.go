@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Secured is a Network on which users can log in, by SCRAM-SHA-256, at listeners
-// beside those that its own requests go to.
+// Secured is a Network on which users authenticate with SCRAM-SHA-256. They use
+// different listeners from the Network's own requests.
 type Secured struct {
 	*Network
 	listeners map[int32]string
@@ -18,11 +18,11 @@ var (
 	_ Users   = (*Secured)(nil)
 )
 
-// Secured returns the network with the brokers' listeners for users, host:port
-// by node id.
+// Secured returns the network with listeners for users. The map holds a
+// host:port for each node ID.
 func (n *Network) Secured(listeners map[int32]string) *Secured { return &Secured{n, listeners} }
 
-// Listener is the address of a broker's listener for users.
+// Listener returns the address of a broker's listener for users.
 func (s *Secured) Listener(broker int32) string { return s.listeners[broker] }
 
 // RequestAs implements Users.

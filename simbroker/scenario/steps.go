@@ -8,12 +8,12 @@ import (
 
 var userWord = regexp.MustCompile(`\bU\d+\b`)
 
-// users lists the users that the text names.
+// users lists the users that the scenario names.
 func (s *Scenario) users() []string { return s.named(userWord) }
 
 var keeperWord = regexp.MustCompile(`\b[XG]\d+\b`)
 
-// keepers lists the transactional ids and groups that the text names.
+// keepers lists the transactional IDs and groups that the scenario names.
 func (s *Scenario) keepers() []string { return s.named(keeperWord) }
 
 // named lists the symbols of a kind that commands name, each once.
@@ -26,15 +26,16 @@ func (s *Scenario) named(kind *regexp.Regexp) []string {
 	return slices.Compact(symbols)
 }
 
-// FaultStep is a step that puts a fault in place.
+// FaultStep is a step that installs a fault.
 type FaultStep struct {
 	Line int
-	// Document is the fault as an Injector takes it, as far as the text tells it:
-	// names are symbols, and brokers have the ids 1, 2, ….
+	// Document is the fault in the format that an Injector accepts, but
+	// unresolved: names are symbols, and brokers have the IDs 1, 2 and so on.
 	Document []byte
 }
 
-// Faults lists the steps that put faults in place, for who knows which there are.
+// Faults lists the steps that install faults, so that a caller can validate
+// them.
 func (s *Scenario) Faults() []FaultStep {
 	var faults []FaultStep
 	for _, step := range s.Steps {
@@ -52,7 +53,7 @@ func (s *Scenario) Faults() []FaultStep {
 	return faults
 }
 
-// DisturbsBrokers says whether a step does something to a broker's process.
+// DisturbsBrokers reports whether any step acts on a broker's process.
 func (s *Scenario) DisturbsBrokers() bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool {
 		return slices.Contains([]string{"pause", "resume", "kill", "stop", "start"}, step.verb)

@@ -67,7 +67,8 @@ func transactionVerbs() []Verb {
 // transactionTimeout is what InitProducerId asks for unless the text says more.
 const transactionTimeout = 60 * time.Second
 
-// producerOf resolves (P1,0) and notes whose producer it is.
+// producerOf resolves a reference such as (P1,0) and records the producer's
+// transactional ID.
 func (p *Play) producerOf(ref producerRef, id string) (int64, error) {
 	producer, err := p.symbols.producerID(ref.producer)
 	if err == nil {

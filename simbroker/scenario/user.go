@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// scramSHA256 is the mechanism's number, scramIterations what Kafka asks for at
-// least.
+// scramSHA256 is the mechanism's number. scramIterations is Kafka's minimum
+// iteration count.
 const (
 	scramSHA256     = 1
 	scramIterations = 4096
@@ -72,7 +72,7 @@ func (p *Play) alterCredentials(ctx context.Context, req *kmsg.AlterUserSCRAMCre
 	return nil
 }
 
-// deleteUsers takes the users' credentials away.
+// deleteUsers deletes the users' credentials.
 func (p *Play) deleteUsers(ctx context.Context) error {
 	if len(p.created) == 0 {
 		return nil

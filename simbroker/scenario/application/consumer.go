@@ -1,13 +1,13 @@
 package application
 
-// Consumer reads a partition read_committed and has an effect outside Kafka for
-// each record.
+// Consumer reads a partition with read_committed isolation and applies a side
+// effect outside Kafka for each record.
 //
-// Its moments: "handled", when the effects of a batch have happened, and
-// "committed", when its offset is. AtMostOnce reaches them in the other order.
+// Its moments are "handled", after a batch's side effects, and "committed",
+// after its offset commit. AtMostOnce reverses their order.
 type Consumer struct {
-	// Group is where offsets are committed. Without one they are kept in the
-	// Store, together with the effects, and Kafka knows nothing of the consumer.
+	// Group is the group for offset commits. If it is empty, offsets are kept in
+	// the Store with the side effects, and Kafka has no record of the consumer.
 	Group   string
 	From    Partition
 	Into    *Store

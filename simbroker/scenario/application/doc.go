@@ -23,8 +23,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Cluster is what applications are clients of. Every scenario.Cluster is one,
-// and says what its methods promise.
+// Cluster is the cluster that applications connect to. It is a subset of
+// scenario.Cluster, which documents the methods.
 type Cluster interface {
 	Brokers() []int32
 	Request(ctx context.Context, broker int32, clientID string, req kmsg.Request) (kmsg.Response, error)

@@ -10,8 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// Moment is a point in an application's life at which it can be stopped, named
-// for what it has just done: "committed". Each App tells its own.
+// Moment is a point at which an application can be stopped. It is named after
+// the action just completed, such as "committed". Each App documents its
+// moments.
 type Moment string
 
 // App is an application of this package.
@@ -27,11 +28,10 @@ var errStopped = errors.New("stopped")
 // errReplaced is a Store's refusal of an instance that has a successor.
 var errReplaced = errors.New("another instance owns the checkpoints")
 
-// Life is an instance of an application, from its start to its end. It is used
-// from one goroutine, and must have ended when it is let go: by itself, or by
-// Crash.
+// Life is one instance of an application. It must be used from one goroutine.
+// It must finish or be ended with Crash before it is discarded.
 type Life struct {
-	// Counts is what the instance has done so far.
+	// Counts records the instance's progress.
 	Counts Counts
 
 	client *client
@@ -42,7 +42,8 @@ type Life struct {
 	err    error
 }
 
-// Start starts an instance, which does nothing before it is let go on.
+// Start creates an instance, which does nothing until Until or Finish is
+// called.
 func Start(cluster Cluster, app App) *Life {
 	l := &Life{client: &client{cluster: cluster}}
 	l.next, l.stop = iter.Pull(func(yield func(Moment) bool) {
@@ -63,10 +64,9 @@ func Start(cluster Cluster, app App) *Life {
 	return l
 }
 
-// Until lets the instance go on until it reaches a moment for the nth time from
-// now, n being at least 1; reached says that it did, and that its work did not
-// end before. The error is what ended it (see Fenced), or says why the cluster
-// could not be used.
+// Until runs the instance until it has reached moment m another n times; n must
+// be at least 1. reached is false if the instance ended first. The error is the
+// one that ended the instance (see Fenced), or a failure to use the cluster.
 func (l *Life) Until(ctx context.Context, m Moment, n int) (reached bool, err error) {
 	l.client.ctx = ctx
 	for {
@@ -82,25 +82,25 @@ func (l *Life) Until(ctx context.Context, m Moment, n int) (reached bool, err er
 	}
 }
 
-// Finish lets the instance do all of its work. The error is that of Until.
+// Finish runs the instance to completion. It returns the same errors as Until.
 func (l *Life) Finish(ctx context.Context) error {
 	_, err := l.Until(ctx, "", 1)
 	return err
 }
 
-// Crash ends the instance where it is, as SIGKILL does: it sends nothing any
-// more. It is allowed after the end.
+// Crash ends the instance immediately, like SIGKILL: it sends no more requests.
+// It may be called after the instance has ended.
 func (l *Life) Crash() { l.stop() }
 
-// Run runs an application from its start to its end.
+// Run runs an application to completion.
 func Run(ctx context.Context, cluster Cluster, app App) (Counts, error) {
 	l := Start(cluster, app)
 	err := l.Finish(ctx)
 	return l.Counts, err
 }
 
-// Fenced says whether an error means that another instance has taken over: the
-// transactional id, the place in the group, or the checkpoints.
+// Fenced reports whether an error means that another instance has taken over
+// the transactional ID, the group membership or the checkpoints.
 func Fenced(err error) bool {
 	for _, fatal := range []error{kerr.InvalidProducerEpoch, kerr.ProducerFenced, kerr.FencedInstanceID, kerr.UnknownMemberID, kerr.IllegalGeneration, errReplaced} {
 		if errors.Is(err, fatal) {
@@ -110,18 +110,19 @@ func Fenced(err error) bool {
 	return false
 }
 
-// Counts is what an instance has done.
+// Counts holds an instance's activity counters.
 type Counts struct {
-	Started   int // producers that were initialized, where there is more than one
-	Handled   int // records whose effect happened outside Kafka
+	Started   int // producers initialized, if there is more than one
+	Handled   int // records whose side effect was applied
 	Skipped   int // records that had been handled before
 	Written   int // records that were acknowledged
 	Committed int // transactions
-	Aborted   int // transactions, by the instance
-	Fenced    int // times that another instance had taken over
+	Aborted   int // transactions that the instance aborted
+	Fenced    int // times fenced by another instance
 }
 
-// String lists what is not 0: "9 written, 3 committed", or "nothing".
+// String lists the nonzero counts, as in "9 written, 3 committed", or returns
+// "nothing".
 func (c Counts) String() string {
 	var words []string
 	for _, count := range []struct {

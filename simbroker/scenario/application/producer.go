@@ -2,24 +2,22 @@ package application
 
 import "errors"
 
-// Producer sends every row of a Store to a partition, from the first.
+// Producer sends every row of a Store to a partition, starting with the first.
 //
-// Its moments: "sent", when a batch was sent and its answer has come, or will
-// not come.
+// Its moment is "sent", after a batch's response has arrived or been lost.
 type Producer struct {
 	From *Store
 	To   Partition
-	// Batch is how many records it sends at a time; 0 means DefaultBatch.
+	// Batch is the number of records per request; 0 means DefaultBatch.
 	Batch   int
 	Promise Promise
-	// LoseRequest and LoseAnswer say which of its requests, counted from 1, does
-	// not get to the broker, and which answer does not come back, as when a
-	// connection breaks. 0 loses none.
+	// LoseRequest and LoseAnswer select a request and a response to lose, as on a
+	// broken connection. Requests are counted from 1; 0 loses none.
 	LoseRequest, LoseAnswer int
 }
 
-// DefaultBatch is how many records an application takes at a time unless it is
-// told.
+// DefaultBatch is the default number of records that an application processes
+// at a time.
 const DefaultBatch = 10
 
 // errLost is what a producer sees of a connection that breaks.
@@ -81,12 +79,11 @@ func batchOf(n int) int {
 	return n
 }
 
-// Outbox relays the rows of a Store to a partition, with an idempotent producer,
-// and marks those that it has sent. An instance that dies in between leaves rows
-// to the next one that were sent already: the topic has them twice, and who reads
-// it must know them by their keys.
+// Outbox relays the rows of a Store to a partition with an idempotent producer
+// and then marks them as sent. If an instance crashes between these steps, the
+// next one sends the rows again. Consumers must deduplicate them by key.
 //
-// Its moments: "sent", "marked".
+// Its moments are "sent" and "marked".
 type Outbox struct {
 	From  *Store
 	To    Partition

@@ -1,16 +1,17 @@
 package application
 
-// Promise is how often a record has its effect when something goes wrong.
+// Promise is a delivery guarantee: how often a record takes effect after a
+// failure.
 type Promise uint8
 
 const (
-	// AtMostOnce loses records rather than double them: a producer that sends
-	// nothing again, a consumer that commits before it handles.
+	// AtMostOnce may lose records but never duplicates them. The producer does
+	// not retry, and the consumer commits before processing.
 	AtMostOnce Promise = iota + 1
-	// AtLeastOnce doubles records rather than lose them: a producer that sends
-	// again what was not acknowledged, a consumer that handles before it commits.
+	// AtLeastOnce may duplicate records but never loses them. The producer
+	// retries unacknowledged batches, and the consumer commits after processing.
 	AtLeastOnce
-	// Once does neither: an idempotent producer (KIP-98), a consumer that knows
-	// what it has handled.
+	// Once neither loses nor duplicates records. The producer is idempotent
+	// (KIP-98), and the consumer tracks the records that it has processed.
 	Once
 )

@@ -151,8 +151,8 @@ func (c *client) commit(group string, of Partition, offset int64) error {
 	})
 }
 
-// Records is the keys of all records that a read_committed consumer is given of
-// a partition now, in order.
+// Records returns, in order, the keys of all records in a partition that are
+// currently visible to a read_committed consumer.
 func Records(ctx context.Context, cluster Cluster, of Partition) ([]string, error) {
 	r := reader{client: &client{ctx: ctx, cluster: cluster}, from: of}
 	var all []string

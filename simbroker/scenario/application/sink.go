@@ -8,25 +8,26 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// Sink writes what it reads to another partition by two-phase commit, as sinks
-// of Flink do: each transaction lasts from one checkpoint to the next and has a
-// transactional id of its own, PREFIX-0-1, PREFIX-0-2 and so on. A checkpoint
-// keeps the position and the transaction in the Store; only then is it committed.
-// An instance that starts commits the transaction of the last checkpoint, if
-// that was not done, and aborts those that are newer: it initializes one id after
-// the other until it finds one that nobody had. The Store takes no checkpoint from an
-// instance before it any more, as Flink's job manager does not.
+// Sink copies one partition to another with two-phase commit, like a Flink
+// sink. Each transaction spans one checkpoint interval and has its own
+// transactional ID: PREFIX-0-1, PREFIX-0-2 and so on. A checkpoint saves the
+// position and the transaction in the Store before the transaction commits.
 //
-// A transaction that has timed out before it is committed is lost with what is in
-// it, as the position is behind it.
+// A new instance commits the last checkpoint's transaction if necessary. It
+// aborts newer transactions by initializing successive IDs until it finds an
+// unused one. Like Flink's job manager, the Store then rejects checkpoints from
+// earlier instances.
 //
-// Its moments: "written", "checkpointed", "committed".
+// If a transaction times out before it commits, its records are lost, because
+// the saved position is already past them.
+//
+// Its moments are "written", "checkpointed" and "committed".
 type Sink struct {
-	Prefix   string // of transactional ids
+	Prefix   string // transactional ID prefix
 	From, To Partition
-	State    *Store        // of checkpoints
+	State    *Store        // holds the checkpoints
 	Batch    int           // records in a transaction; 0 means DefaultBatch
-	Timeout  time.Duration // of transactions; 0 means DefaultTimeout
+	Timeout  time.Duration // transaction timeout; 0 means DefaultTimeout
 }
 
 // id is the transactional id of the transaction that ends with a checkpoint.

@@ -5,15 +5,15 @@ import (
 	"strconv"
 )
 
-// Store is what an application keeps outside Kafka: a database that never
-// crashes, and whose own transactions hold. Instances of an application share
-// it. The zero Store is empty.
+// Store is an application's state outside Kafka: a transactional database that
+// never crashes. All instances of an application share it. The zero value is
+// empty.
 type Store struct {
-	// Rows are the keys of what was inserted: the input of what relays them to
+	// Rows are the keys of the inserted rows. Producer and Outbox send them to
 	// Kafka.
 	Rows []string
-	// Effects are the keys of records that had an effect here, in order, as often
-	// as it happened.
+	// Effects are the keys of the processed records, in order and including
+	// duplicates.
 	Effects []string
 
 	relayed    int                 // rows that are marked as such, from the first
@@ -30,25 +30,25 @@ type checkpoint struct {
 	pending  *producer // whose transaction is yet to be committed
 }
 
-// Insert adds n rows with the keys "1", "2", … from where the last ones ended.
+// Insert adds n rows with consecutive keys. The store's first key is "1".
 func (s *Store) Insert(n int) {
 	for range n {
 		s.Rows = append(s.Rows, strconv.Itoa(len(s.Rows)+1))
 	}
 }
 
-// unrelayed is at most n rows that are not marked.
+// unrelayed returns up to n rows that are not marked as sent.
 func (s *Store) unrelayed(n int) []string {
 	rest := s.Rows[s.relayed:]
 	return rest[:min(n, len(rest))]
 }
 
-// has says whether a record had its effect.
+// has reports whether a record has been processed.
 func (s *Store) has(key string) bool {
 	return slices.Contains(s.Effects, key)
 }
 
-// keep keeps where to go on reading a partition.
+// keep saves the read position for a partition.
 func (s *Store) keep(of Partition, position int64) {
 	if s.positions == nil {
 		s.positions = map[Partition]int64{}
@@ -56,18 +56,18 @@ func (s *Store) keep(of Partition, position int64) {
 	s.positions[of] = position
 }
 
-// Tally is what became of a number of records.
+// Tally counts the delivery outcomes of records.
 type Tally struct {
-	Once    int // there as they should be
-	Lost    int // not there
-	Doubled int // there more than once
-	Foreign int // keys that are there, and were never sent
+	Once    int // delivered as often as sent
+	Lost    int // not delivered
+	Doubled int // delivered more than once
+	Foreign int // delivered but never sent
 }
 
-// Count compares the keys of what was sent with those of what has arrived, in
-// whatever order. A key that was sent several times, as by partitions that count
-// for themselves, is to arrive as often: what is missing of it is lost, and what
-// is too much has doubled, each of those that were sent once.
+// Count compares the keys sent with the keys that arrived, ignoring order. A
+// key that was sent several times, for example to independently numbered
+// partitions, must arrive equally often. Missing copies count as lost. Extra
+// copies count as duplicated, at most once per record sent.
 func Count(sent, arrived []string) Tally {
 	wanted, got := occurrences(sent), occurrences(arrived)
 	var t Tally
@@ -93,8 +93,8 @@ func occurrences(keys []string) map[string]int {
 	return times
 }
 
-// String is "7 once, 2 lost, 1 doubled", and says how many are foreign if there
-// are any.
+// String returns text such as "7 once, 2 lost, 1 doubled". It adds the foreign
+// count if that is not zero.
 func (t Tally) String() string {
 	s := strconv.Itoa(t.Once) + " once, " + strconv.Itoa(t.Lost) + " lost, " + strconv.Itoa(t.Doubled) + " doubled"
 	if t.Foreign > 0 {

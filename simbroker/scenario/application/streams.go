@@ -5,25 +5,27 @@ import (
 	"time"
 )
 
-// Streams transforms every partition of a topic into the same partition of
-// another one, as an instance of Kafka Streams does with exactly_once_v2: each
-// partition is a task, tasks are dealt out to threads, and each thread has a
-// producer of its own with the transactional id ID-PROCESS-1, ID-PROCESS-2 and so
-// on. A thread commits what all its tasks wrote and read in one transaction.
+// Streams transforms each partition of a topic into the same partition of
+// another topic, like a Kafka Streams instance with exactly_once_v2. Each
+// partition is a task, and tasks are distributed among threads. Each thread has
+// its own producer, with the transactional ID ID-PROCESS-1, ID-PROCESS-2 and so
+// on. A thread commits the records and offsets of all its tasks in one
+// transaction.
 //
-// The instance that has started last is the only member of the group, until its work is
-// done. One before it, of whatever process, can commit no offsets any more (KIP-447).
+// The most recently started instance is the group's only member until it
+// finishes. Earlier instances can no longer commit offsets, regardless of their
+// process name (KIP-447).
 //
-// Its moments: "started", when every thread has its producer; of each thread in
-// turn "written" and "committed".
+// Its moments are "started", once every thread has a producer, and then
+// "written" and "committed" for each thread in turn.
 type Streams struct {
-	ID       string // of the application
-	Process  string // names the instance: one of the same name fences this one
+	ID       string // application ID
+	Process  string // instance name; a new instance with the same name fences this one
 	Group    string
 	From, To string        // topics
 	Threads  int           // 0 means 1
 	Batch    int           // records of a task in a transaction; 0 means DefaultBatch
-	Timeout  time.Duration // of transactions; 0 means DefaultTimeout
+	Timeout  time.Duration // transaction timeout; 0 means DefaultTimeout
 }
 
 // thread is a producer with its tasks.
@@ -61,7 +63,7 @@ func (a Streams) live(l *Life) error {
 	return l.client.leave(threads[0].member)
 }
 
-// start joins the group, initializes the producers and deals out the tasks.
+// start joins the group, initializes the producers and assigns the tasks.
 func (a Streams) start(l *Life) ([]*thread, error) {
 	partitions := 0
 	err := l.client.retried("Metadata", func() (int16, error) {

@@ -6,17 +6,18 @@ import (
 	"time"
 )
 
-// Aborter writes transactions to a partition and aborts every nth of them:
-// offsets with nothing to read.
+// Aborter writes transactions to a partition and aborts every nth one. This
+// leaves offsets without readable records.
 //
-// Its moments: of each transaction "written", then "committed" or "aborted".
+// Its moments for each transaction are "written" and then "committed" or
+// "aborted".
 type Aborter struct {
 	TransactionalID string
 	To              Partition
 	Transactions    int           // 0 means DefaultBatch
 	Every           int           // the nth is aborted; 0 aborts none
 	Batch           int           // records in a transaction; 0 means DefaultBatch
-	Timeout         time.Duration // of transactions; 0 means DefaultTimeout
+	Timeout         time.Duration // transaction timeout; 0 means DefaultTimeout
 }
 
 func (a Aborter) live(l *Life) error {
@@ -58,17 +59,18 @@ func keysFrom(before, n int) []string {
 	return keys
 }
 
-// Storm is two or more instances that were given the same transactional id by
-// mistake. They take turns, each with a transaction of one record, and who is
-// fenced begins anew at once, which fences the others: nothing is ever committed.
+// Storm runs two or more instances that are misconfigured with the same
+// transactional ID. They take turns writing one-record transactions. A fenced
+// instance reinitializes immediately and fences the others, so nothing is ever
+// committed.
 //
-// Its moments: "turn".
+// Its moment is "turn".
 type Storm struct {
 	TransactionalID string
 	To              Partition
 	Instances       int           // 0 means 2
-	Turns           int           // of each instance; 0 means DefaultBatch
-	Timeout         time.Duration // of transactions; 0 means DefaultTimeout
+	Turns           int           // per instance; 0 means DefaultBatch
+	Timeout         time.Duration // transaction timeout; 0 means DefaultTimeout
 }
 
 func (a Storm) live(l *Life) error {

@@ -2,22 +2,22 @@ package application
 
 import "time"
 
-// Transform consumes one partition and produces to another, exactly once: what
-// it wrote and the offset that it read up to are committed in one transaction
+// Transform consumes one partition and produces to another, exactly once. It
+// commits the produced records and the consumed offset in one transaction
 // (KIP-98, KIP-447).
 //
-// Its moments: "started", when it has its transactional id; of each transaction
-// "written", "offsets", "committed".
+// Its moments are "started", after it initializes its transactional ID, and
+// then "written", "offsets" and "committed" for each transaction.
 type Transform struct {
 	TransactionalID string
 	Group           string
 	From, To        Partition
 	Batch           int           // records in a transaction; 0 means DefaultBatch
-	Timeout         time.Duration // of transactions; 0 means DefaultTimeout
+	Timeout         time.Duration // transaction timeout; 0 means DefaultTimeout
 }
 
-// DefaultTimeout is an application's transaction timeout unless it is told, that
-// of Java's producer.
+// DefaultTimeout is an application's default transaction timeout. It matches
+// the Java producer's default.
 const DefaultTimeout = time.Minute
 
 func timeoutOf(d time.Duration) time.Duration {

@@ -13,8 +13,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 )
 
-// InProcess is a simulated cluster as a scenario.Cluster, by synchronous calls
-// and on the cluster's own clock.
+// InProcess adapts a simulated cluster to scenario.Cluster. It uses synchronous
+// calls and the cluster's own clock.
 type InProcess struct {
 	Faults
 }
@@ -26,16 +26,17 @@ var (
 	_ scenario.Vendored = Faults{}
 )
 
-// New returns the cluster for scenarios to play on in process.
+// New returns an adapter that runs scenarios on the cluster in process.
 func New(cluster *simbroker.Cluster) InProcess { return InProcess{Faults{cluster}} }
 
-// Dial returns the cluster for scenarios to play on over TCP. It must listen.
+// Dial connects to the cluster to run scenarios over TCP. The cluster must be
+// listening.
 func Dial(ctx context.Context, cluster *simbroker.Cluster) (*scenario.Network, error) {
 	return scenario.Dial(ctx, cluster.Bootstrap(), Faults{cluster})
 }
 
-// DialSecured is Dial of a cluster with a further listener, on which users log
-// in.
+// DialSecured is like Dial for a cluster with an additional listener on which
+// users authenticate.
 func DialSecured(ctx context.Context, cluster *simbroker.Cluster, listener string) (*scenario.Secured, error) {
 	network, err := Dial(ctx, cluster)
 	if err != nil {
@@ -62,7 +63,7 @@ func (c InProcess) Request(ctx context.Context, broker int32, clientID string, r
 	return c.cluster.RequestAs(ctx, clientID, kafka.BrokerID(broker), req)
 }
 
-// RequestAs implements scenario.Users, without a login.
+// RequestAs implements scenario.Users. It skips authentication.
 func (c InProcess) RequestAs(ctx context.Context, broker int32, user, clientID string, req kmsg.Request) (kmsg.Response, error) {
 	return c.cluster.RequestBy(ctx, simbroker.Client{ID: clientID, User: user}, kafka.BrokerID(broker), req)
 }
@@ -76,7 +77,7 @@ func (c InProcess) Wait(ctx context.Context, d time.Duration) error {
 	return ctx.Err()
 }
 
-// Faults are the faults of a simulated cluster's brokers.
+// Faults implements scenario.Faults for a simulated cluster.
 type Faults struct {
 	cluster *simbroker.Cluster
 }

@@ -5,11 +5,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 )
 
-// Config is the configuration of a cluster for a text: as many brokers as it
-// wants, with its properties, features and vendor. It checks all that can be known
-// before the text is played, the properties of its topics and its faults included.
-// The error is a *scenario.SyntaxError, or is about properties that exclude each
-// other.
+// Config returns a cluster configuration with the scenario's broker count,
+// properties, features and vendor. It validates everything that is known before
+// the scenario runs, including topic properties and faults. The error is a
+// *scenario.SyntaxError, except for conflicting properties.
 func Config(s *scenario.Scenario) (simbroker.Config, error) {
 	config := simbroker.Config{Brokers: s.Brokers, Vendor: s.Vendor, Properties: map[string]string{}, Features: map[string]int16{}}
 	if s.Vendor != "" {
@@ -44,8 +43,9 @@ func Config(s *scenario.Scenario) (simbroker.Config, error) {
 	return config, CheckFaults(s)
 }
 
-// CheckFaults says whether a simulated cluster knows the faults of a text, which
-// may be played on one that runs elsewhere. The error is a *scenario.SyntaxError.
+// CheckFaults verifies that the simulator supports a scenario's faults. It is
+// useful when the simulated cluster runs in another process. The error is a
+// *scenario.SyntaxError.
 func CheckFaults(s *scenario.Scenario) error {
 	for _, f := range s.Faults() {
 		if _, err := simbroker.ParseFault(f.Document); err != nil {

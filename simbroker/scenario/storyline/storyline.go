@@ -26,9 +26,9 @@ var Chapters = []Chapter{
 	{"audit", "the follower periodically stops fetching: HWM stays behind LEO"},
 }
 
-// Properties are the broker properties that the storyline needs on top of
-// Kafka's defaults: small internal topics, and short rebalances and timeouts, so
-// that the demo shows results quickly.
+// Properties returns the broker properties that the storyline needs in addition
+// to Kafka's defaults. Small internal topics and short rebalances and timeouts
+// let the demo show results quickly.
 func Properties(brokers int) map[string]string {
 	replicas := fmt.Sprint(min(brokers, 3))
 	return map[string]string{
@@ -55,9 +55,9 @@ type Story struct {
 	Invoicing workload.Pipeline
 	Mailer    workload.Transactor
 
-	// Readable is how long ledger and shipments can be read at first, so that their
-	// groups have something to commit. Then CarrierSync begins to leave its
-	// transactions, and LedgerImport leaves the one that hangs.
+	// Readable is the initial period in which ledger and shipments can be
+	// consumed, so that their groups commit offsets. After it, CarrierSync starts
+	// abandoning transactions and LedgerImport leaves a hanging transaction.
 	Readable     time.Duration
 	CarrierSync  workload.Leaver
 	LedgerImport Hang
@@ -67,14 +67,14 @@ type Story struct {
 	Held       Held
 }
 
-// Topic is a topic to be created. Audit has two replicas where there are two
-// brokers, so that there is a follower to hold.
+// Topic is a topic to create. The audit topic has two replicas if there are at
+// least two brokers, so that a follower can be stalled.
 type Topic struct {
 	Name                 string
 	Partitions, Replicas int
 }
 
-// Hang is a transaction that hangs in a partition (workload.Hang).
+// Hang describes a hanging transaction in a partition (workload.Hang).
 type Hang struct {
 	Topic           string
 	Partition       int32
@@ -82,22 +82,21 @@ type Hang struct {
 	Records         int
 }
 
-// Settlement is a group that is slow for a while, then catches up for a while, and
-// so on.
+// Settlement is a group that alternates between falling behind and catching up.
 type Settlement struct {
 	Slow, Fast       workload.Consumer
 	SlowFor, FastFor time.Duration
 }
 
-// Refunds is a group that commits a little for a while, and then gets stuck on
-// one record.
+// Refunds is a group that commits slowly for a while and then gets stuck on one
+// record.
 type Refunds struct {
 	Reading    workload.Consumer
 	ReadingFor time.Duration
 }
 
-// Held are the followers of a topic that fetch for a while, then do not for a while,
-// which is well below replica.lag.time.max.ms, and so on.
+// Held describes followers that alternate between fetching and stalling. Each
+// stall is well below replica.lag.time.max.ms.
 type Held struct {
 	Topic              string
 	Fetching, Standing time.Duration

@@ -7,14 +7,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Consumer reads one topic in a group, read_committed, and commits what it has
-// read after each batch.
+// Consumer reads one topic as a group member with read_committed isolation. It
+// commits its offsets after each batch.
 type Consumer struct {
 	Seeds []string
 	Group string
 	Topic string
-	// Batch is the most records that it takes at a time, Work how long it works
-	// on a batch. A batch of 0 means as many as there are.
+	// Batch is the maximum number of records per batch; 0 means no limit. Work is
+	// the processing time per batch.
 	Batch int
 	Work  time.Duration
 }

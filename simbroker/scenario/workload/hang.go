@@ -19,11 +19,11 @@ import (
 // hanging in the way of Hang (KIP-890).
 const verification = "transaction.partition.verification.enable"
 
-// Hang leaves a transaction that hangs in a partition: its producer aborts it,
-// and a record that was sent before, and arrives after the marker, opens it
-// again behind the coordinator's back (litmus test 27). No timeout ends it. It
-// switches the brokers' verification of partitions off for that moment and needs
-// the first transaction protocol (TV1). Records is how many the stray batch has.
+// Hang creates a hanging transaction in a partition. The producer aborts a
+// transaction. A delayed batch then arrives after the marker and reopens it
+// without the coordinator's knowledge (litmus test 27). No timeout ends it.
+// Hang briefly disables the brokers' partition verification and requires
+// transaction protocol 1 (TV1). Records is the size of the delayed batch.
 func Hang(ctx context.Context, seeds []string, topic string, partition int32, transactionalID string, records int) error {
 	// Old versions of these requests: TV1, in which an epoch outlives the
 	// transaction, so that the late batch is still the producer's own.

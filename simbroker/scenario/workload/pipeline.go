@@ -7,14 +7,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Pipeline consumes one topic, transforms and produces to another, exactly once
-// (KIP-447): what it read and what it wrote are committed in one transaction.
+// Pipeline consumes one topic and produces the transformed records to another,
+// exactly once (KIP-447). It commits the consumed offsets and the produced
+// records in one transaction.
 type Pipeline struct {
 	Seeds           []string
 	Group           string
 	From, To        string
 	TransactionalID string
-	// Work is how long one transaction takes, on top of its requests.
+	// Work is the processing time per transaction, excluding its requests.
 	Work time.Duration
 }
 

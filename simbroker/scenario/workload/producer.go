@@ -14,8 +14,8 @@ type Producer struct {
 	Topic string
 	// Every is the time between two records.
 	Every time.Duration
-	// LeaderOnly has the leader's append acknowledged alone (acks=1), so that
-	// the producer goes on while followers stand still.
+	// LeaderOnly selects acks=1, so that the producer continues while followers
+	// are stalled.
 	LeaderOnly bool
 }
 

@@ -7,16 +7,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Transactor writes one transaction after the other to a topic.
+// Transactor writes consecutive transactions to a topic.
 type Transactor struct {
 	Seeds           []string
 	Topic           string
 	TransactionalID string
-	// Records is how many a transaction has, at least 1.
+	// Records is the number of records per transaction, at least 1.
 	Records int
-	// Work is how long a transaction stays open, Pause the time between two.
+	// Work is how long a transaction stays open. Pause is the time between
+	// transactions.
 	Work, Pause time.Duration
-	// AbortEvery has every nth transaction aborted; 0 aborts none.
+	// AbortEvery aborts every nth transaction; 0 aborts none.
 	AbortEvery int
 }
 
@@ -43,15 +44,15 @@ func (t Transactor) Run(ctx context.Context) error {
 	})
 }
 
-// Leaver begins a transaction, writes to it, and never ends it: the coordinator
-// aborts it after its timeout. Then it begins the next.
+// Leaver begins a transaction, writes to it and abandons it. After the
+// coordinator aborts it on timeout, Leaver begins the next.
 type Leaver struct {
 	Seeds           []string
 	Topic           string
 	TransactionalID string
 	Records         int
-	// Timeout is the transaction's; Pause is the time from one transaction's
-	// timeout to the next one's beginning.
+	// Timeout is the transaction timeout. Pause is the time between a timeout and
+	// the next transaction.
 	Timeout, Pause time.Duration
 }
 
