@@ -2,20 +2,21 @@ package acl
 
 import "strings"
 
-// Config is what a broker's properties say of its authorizer.
+// Config holds a broker's authorizer properties.
 type Config struct {
-	// SuperUsers are principals that may do everything (super.users).
+	// SuperUsers are the principals that bypass all ACLs (super.users).
 	SuperUsers []string
-	// AllowIfNoACL allows what no binding's pattern names
+	// AllowIfNoACL allows access to resources that match no binding
 	// (allow.everyone.if.no.acl.found).
 	AllowIfNoACL bool
 }
 
-// Client is who asks: a principal, User:alice, and the IP address it comes
-// from.
+// Client identifies the sender of a request by its principal, such as
+// User:alice, and its IP address.
 type Client struct{ Principal, Host string }
 
-// Authorizer answers for one broker, from the bindings that it was given last.
+// Authorizer authorizes one broker's requests using the most recently loaded
+// bindings.
 type Authorizer struct {
 	cfg    Config
 	byType map[ResourceType]*section
@@ -47,9 +48,9 @@ func (a *Authorizer) Load(bindings []Binding) {
 	}
 }
 
-// Allows says whether a client may do op with one resource. Super users may do
-// everything; otherwise a denial outweighs permissions, and without either the
-// answer is no, or AllowIfNoACL's where no pattern names the resource at all.
+// Allows reports whether a client may perform op on a resource. Super users are
+// always allowed. Otherwise a deny overrides any allow, and the default is to
+// deny. AllowIfNoACL applies only if no pattern matches the resource.
 func (a *Authorizer) Allows(c Client, op Operation, kind ResourceType, name string) bool {
 	if a.isSuper(c.Principal) {
 		return true
@@ -123,9 +124,10 @@ func (o Operation) implies(op Operation) bool {
 	return false
 }
 
-// AllowsAny says whether a client may do op with at least one resource of a
-// type, existing or not: what Kafka asks of an idempotent producer, which needs
-// no right of its own since KIP-679. Here an operation implies no other.
+// AllowsAny reports whether a client may perform op on at least one resource of
+// a type, whether or not it exists. Kafka uses this check for idempotent
+// producers, which need no separate ACL since KIP-679. Implied operations do
+// not count here.
 func (a *Authorizer) AllowsAny(c Client, op Operation, kind ResourceType) bool {
 	if a.Allows(c, op, kind, "hardcode") { // Kafka's own probe, so that both agree on a topic of that name
 		return true
@@ -169,8 +171,8 @@ func (a *Authorizer) AllowsAny(c Client, op Operation, kind ResourceType) bool {
 	return false
 }
 
-// Operations lists what a client may do with one resource, of the operations
-// that make sense on it.
+// Operations lists the operations that a resource supports and the client may
+// perform.
 func (a *Authorizer) Operations(c Client, kind ResourceType, name string) []Operation {
 	var allowed []Operation
 	for _, op := range supported[kind] {
@@ -181,8 +183,8 @@ func (a *Authorizer) Operations(c Client, kind ResourceType, name string) []Oper
 	return allowed
 }
 
-// ParseSuperUsers reads the value of super.users: principals with semicolons
-// between them. The error names the one that is none.
+// ParseSuperUsers parses super.users, a semicolon-separated list of principals.
+// The error names the invalid principal.
 func ParseSuperUsers(value string) ([]string, error) {
 	var users []string
 	for _, user := range strings.Split(value, ";") {

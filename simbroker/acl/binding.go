@@ -8,15 +8,16 @@ import (
 	"strings"
 )
 
-// Binding is one rule: a principal, coming from a host, is allowed or denied an
-// operation on the resources that a pattern names.
+// Binding is one ACL. It allows or denies a principal, connecting from a host,
+// an operation on the resources that match a pattern.
 type Binding struct {
 	ResourceType ResourceType
-	// Name is that of the resource, or what its name begins with, depending on
-	// PatternType. The literal Wildcard stands for every resource of the type.
+	// Name is a resource name or a prefix, depending on PatternType. The literal
+	// Wildcard matches every resource of the type.
 	Name        string
 	PatternType PatternType
-	// Principal is a user in Kafka's form, User:alice; User:* is everybody.
+	// Principal is a user in Kafka's format, such as User:alice. User:* matches
+	// every user.
 	Principal string
 	// Host is the client's IP address, or Wildcard.
 	Host       string
@@ -43,8 +44,8 @@ func (e invalidError) Error() string { return string(e) }
 // Unwrap makes errors.Is find ErrInvalid.
 func (e invalidError) Unwrap() error { return ErrInvalid }
 
-// Check refuses bindings that Kafka does not take. The error's text is Kafka's
-// and it wraps ErrInvalid.
+// Check rejects the bindings that Kafka rejects. The error has Kafka's message
+// and wraps ErrInvalid.
 func (b Binding) Check() error {
 	refuse := func(format string, args ...any) error { return invalidError(fmt.Sprintf(format, args...)) }
 	switch {
@@ -67,8 +68,8 @@ func (b Binding) Check() error {
 	return nil
 }
 
-// Compare orders bindings by resource, then by what they say: the order in
-// which they are listed.
+// Compare orders bindings by resource and then by their other fields. Bindings
+// are listed in this order.
 func Compare(a, b Binding) int {
 	return cmp.Or(
 		cmp.Compare(a.ResourceType, b.ResourceType),

@@ -2,8 +2,8 @@ package acl
 
 import "strings"
 
-// Filter chooses bindings. Its words may be the Any of their kind; a nil text
-// matches every text.
+// Filter selects bindings. Each enumerated field may have its Any value, and a
+// nil string matches every string.
 type Filter struct {
 	ResourceType ResourceType
 	Name         *string
@@ -19,7 +19,7 @@ func Everything() Filter {
 	return Filter{ResourceType: AnyResource, PatternType: AnyPattern, Operation: AnyOperation, Permission: AnyPermission}
 }
 
-// Matches says whether the filter chooses a binding.
+// Matches reports whether the filter selects a binding.
 func (f Filter) Matches(b Binding) bool {
 	return (f.ResourceType == AnyResource || f.ResourceType == b.ResourceType) &&
 		f.matchesPattern(b) &&

@@ -1,9 +1,10 @@
 package acl
 
-// Operation is what somebody does with a resource, by Kafka's name.
+// Operation is an ACL operation, named as in Kafka.
 type Operation string
 
-// The operations. Any stands for all of them in a Filter, All in a Binding.
+// ACL operations. Any matches every operation in a Filter. All covers every
+// operation in a Binding.
 const (
 	AnyOperation    Operation = "ANY"
 	AllOperations   Operation = "ALL"
@@ -28,10 +29,10 @@ var operations = []Operation{
 	IdempotentWrite, CreateTokens, DescribeTokens, TwoPhaseCommit,
 }
 
-// ResourceType is the kind of thing that a right is about, by Kafka's name.
+// ResourceType is an ACL resource type, named as in Kafka.
 type ResourceType string
 
-// The kinds of resource. Any stands for all of them in a Filter.
+// Resource types. Any matches every type in a Filter.
 const (
 	AnyResource     ResourceType = "ANY"
 	Topic           ResourceType = "TOPIC"
@@ -45,11 +46,12 @@ const (
 // ClusterName is the name of the one resource of type Cluster.
 const ClusterName = "kafka-cluster"
 
-// PatternType says how a pattern's name stands for resources (KIP-290).
+// PatternType determines how a pattern's name matches resources (KIP-290).
 type PatternType string
 
-// The kinds of pattern. Any and Match are for filters: Any leaves the kind
-// open, Match finds the patterns that apply to the resource of a name.
+// Pattern types. Any and Match are valid only in filters. Any accepts every
+// pattern type, and Match selects the patterns that apply to the named
+// resource.
 const (
 	AnyPattern PatternType = "ANY"
 	Match      PatternType = "MATCH"
@@ -57,18 +59,17 @@ const (
 	Prefixed   PatternType = "PREFIXED"
 )
 
-// Permission is what a Binding says of the operation.
+// Permission determines whether a Binding allows or denies the operation.
 type Permission string
 
-// The permissions. Any stands for both in a Filter.
+// Permission types. Any matches both in a Filter.
 const (
 	AnyPermission Permission = "ANY"
 	Deny          Permission = "DENY"
 	Allow         Permission = "ALLOW"
 )
 
-// Wildcard is the literal name that stands for every resource of a type, the
-// host that stands for every host, and the user that stands for every user.
+// Wildcard matches every resource of a type, every host or every user.
 const Wildcard = "*"
 
 // everybody is the principal of bindings that are about every user.
@@ -85,6 +86,6 @@ var supported = map[ResourceType][]Operation{
 	User:            {CreateTokens, DescribeTokens},
 }
 
-// Supported lists the operations that make sense on a resource of a type. It
-// must not be changed.
+// Supported lists the operations that apply to a resource type. The caller must
+// not modify the slice.
 func Supported(kind ResourceType) []Operation { return supported[kind] }

@@ -7,33 +7,32 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
-// Append is the circumstances of an append by the leader.
+// Append holds the parameters of an append on the leader.
 type Append struct {
-	Partition   kafka.TopicPartition // for texts
+	Partition   kafka.TopicPartition // for error messages
 	NowMs       int64
 	LeaderEpoch kafka.LeaderEpoch
-	// Guard and Verify: with Verify, a batch that opens a transaction must
-	// bring the guard of its verification (rule G10).
+	// Guard is the result of partition verification. If Verify is set, a batch
+	// that opens a transaction must supply it (rule G10).
 	Guard  producer.Guard
 	Verify bool
 }
 
-// Appended says where a batch is in the log.
+// Appended describes a batch's position in the log.
 type Appended struct {
 	FirstOffset kafka.Offset
 	LastOffset  kafka.Offset
-	// LogAppendTimeMs is -1 under CreateTime, except for a duplicate: Kafka
-	// then answers the original's timestamp.
+	// LogAppendTimeMs is -1 with CreateTime. For a duplicate, it is the
+	// original's timestamp, as in Kafka.
 	LogAppendTimeMs int64
-	Duplicate       bool // the batch was there before (rule C2)
+	Duplicate       bool // the batch was already in the log (rule C2)
 }
 
-// AppendClient appends the batch that a producer sent, of which raw is the
-// only one. The log keeps raw and writes to it. Errors, by which nothing is
-// appended: INVALID_RECORD, CORRUPT_MESSAGE, MESSAGE_TOO_LARGE,
-// RECORD_LIST_TOO_LARGE, INVALID_TIMESTAMP (rule A5), UNKNOWN_SERVER_ERROR for
-// what cannot be decompressed, a *RecordErrors that wraps one of them, those of
-// producer.Manager.Append.
+// AppendClient appends a producer's batch; raw must hold exactly one. The log
+// retains and modifies raw. Nothing is appended on error. Errors:
+// INVALID_RECORD, CORRUPT_MESSAGE, MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE,
+// INVALID_TIMESTAMP (rule A5), UNKNOWN_SERVER_ERROR if decompression fails, a
+// *RecordErrors that wraps one of these, and those of producer.Manager.Append.
 func (l *Log) AppendClient(raw []byte, a Append) (Appended, error) {
 	b, err := l.validate(raw, a)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Where the fields of a v2 batch lie (rule A1).
+// Field offsets in a v2 batch (rule A1).
 const (
 	atLength          = 8
 	atLeaderEpoch     = 12
@@ -48,7 +48,7 @@ const (
 // Codec is the compression of the batch's records.
 func (a Attributes) Codec() Codec { return Codec(a & codecMask) }
 
-// TimestampType says who set the timestamps.
+// TimestampType returns the batch's timestamp type.
 func (a Attributes) TimestampType() TimestampType { return TimestampType(a & logAppendTimeFlag >> 3) }
 
 // IsTransactional says whether the batch belongs to a transaction.
@@ -76,8 +76,8 @@ func (h Header) LastOffset() kafka.Offset { return h.BaseOffset + kafka.Offset(h
 // HasProducer says whether the batch has a producer id.
 func (h Header) HasProducer() bool { return h.Producer.ID != kafka.NoProducerID }
 
-// LastSequence is the sequence of the batch's last record: after 2147483647
-// comes 0 (rule A3).
+// LastSequence returns the sequence number of the batch's last record. Sequence
+// numbers wrap from 2147483647 to 0 (rule A3).
 func (h Header) LastSequence() int32 {
 	if h.BaseSequence == kafka.NoSequence {
 		return kafka.NoSequence
@@ -89,25 +89,25 @@ func (h Header) LastSequence() int32 {
 	return int32(last)
 }
 
-// Batch is a record batch: its header, parsed, and all of its bytes, which
-// nobody may change once it is in a log.
+// Batch is a record batch: its parsed header and its raw bytes. The bytes must
+// not be modified once the batch is in a log.
 type Batch struct {
 	Header
 	Raw []byte
 }
 
-// CorruptError is CORRUPT_MESSAGE, with Kafka's text.
+// CorruptError is a CORRUPT_MESSAGE error with Kafka's message.
 type CorruptError struct{ Text string }
 
-// Error is the text.
+// Error returns the message.
 func (e *CorruptError) Error() string { return e.Text }
 
 // Unwrap is the kafka.Error.
 func (e *CorruptError) Unwrap() error { return kafka.ErrCorruptMessage }
 
-// Split cuts the first batch, of whatever magic, off b. Without a whole batch
-// first is nil; a length that no batch has, or an unknown magic, is a
-// *CorruptError.
+// Split separates the first batch of b, in any format version, from the rest.
+// first is nil if b holds no complete batch. An invalid length or unknown magic
+// byte returns a *CorruptError.
 func Split(b []byte) (first, rest []byte, err error) {
 	if len(b) < overheadBytes {
 		return nil, b, nil
@@ -129,12 +129,12 @@ func Split(b []byte) (first, rest []byte, err error) {
 	return b[:n:n], b[n:], nil
 }
 
-// Magic is the format version of the batch that raw begins with; Split has
-// seen to it that it is there.
+// Magic returns the format version of the first batch in raw. Split guarantees
+// that the magic byte is present.
 func Magic(raw []byte) int8 { return int8(raw[atMagic]) }
 
-// Parse reads the header of the v2 batch that raw is. It checks neither CRC
-// nor records. CORRUPT_MESSAGE if raw is too short for a header.
+// Parse parses the header of the v2 batch in raw. It does not check the CRC or
+// the records. It returns CORRUPT_MESSAGE if raw is shorter than a header.
 func Parse(raw []byte) (Batch, error) {
 	if len(raw) < headerBytes {
 		return Batch{}, kafka.ErrCorruptMessage
@@ -159,7 +159,7 @@ func Parse(raw []byte) (Batch, error) {
 	}, nil
 }
 
-// ValidCRC says whether the checksum is right.
+// ValidCRC reports whether the checksum is correct.
 func (b Batch) ValidCRC() bool {
 	return crc32.Checksum(b.Raw[atAttributes:], castagnoli) == binary.BigEndian.Uint32(b.Raw[atCRC:])
 }

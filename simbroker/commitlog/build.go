@@ -7,14 +7,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Producing says in whose name a batch is built.
+// Producing identifies the producer of a batch to build.
 type Producing struct {
 	Producer      kafka.Producer // kafka.NoProducerID and NoProducerEpoch for none
 	BaseSequence  int32          // kafka.NoSequence for none
 	Transactional bool
 }
 
-// Plainly is a batch without a producer.
+// Plainly returns the Producing value for a batch without a producer ID.
 func Plainly() Producing {
 	return Producing{
 		Producer:     kafka.Producer{ID: kafka.NoProducerID, Epoch: kafka.NoProducerEpoch},
@@ -96,7 +96,7 @@ func appendNullable(b, v []byte) []byte {
 	return append(b, v...)
 }
 
-// Compressed is the batch, which is not compressed, with its records compressed.
+// Compressed returns a compressed version of an uncompressed batch.
 func (b Batch) Compressed(to Codec) (Batch, error) {
 	body, err := compress(to, b.Raw[headerBytes:])
 	if err != nil {
@@ -155,7 +155,7 @@ func (m Marker) String() string {
 	return fmt.Sprintf("A%v ce %d", m.Producer, m.CoordinatorEpoch)
 }
 
-// BuildMarker makes the marker's control batch, of 78 bytes.
+// BuildMarker builds the marker's 78-byte control batch.
 func BuildMarker(m Marker, timestampMs int64) Batch {
 	key := []byte{0, 0, 0, 0} // version, type ABORT
 	if m.Commit {

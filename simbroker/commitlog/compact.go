@@ -7,18 +7,17 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Compact applies rule B10, if there is enough to do: of all records with one
-// key below the point up to which the log can be cleaned, the last one stays.
-// It says whether the log was cleaned.
+// Compact compacts the log if enough of it is dirty (rule B10). It keeps the
+// last record for each key below the cleanable offset. It reports whether it
+// cleaned the log.
 //
 //	log start        cleaned          cleanable       last stable
 //	    │ clean segments │ dirty segments │ segments that stay │
 //
-// A tombstone goes delete.retention.ms after the first time that the cleaner
-// has met it: that time is kept in its batch as the delete horizon (KIP-534).
-// So does an end-of-transaction marker, from when its transaction has no data
-// any more. The data of aborted transactions goes at once. Offsets stay what
-// they were.
+// A tombstone is removed delete.retention.ms after the cleaner first sees it.
+// Its batch stores that time as the delete horizon (KIP-534). The same delay
+// applies to a transaction marker once its transaction has no data left. Data
+// of aborted transactions is removed immediately. Offsets do not change.
 func (l *Log) Compact(nowMs int64) bool {
 	from, to := max(l.cleaned, l.logStart), l.cleanable(nowMs)
 	if to <= from || !l.dirtyEnough(from, to, nowMs) {

@@ -11,14 +11,15 @@ const (
 	LogAppendTime TimestampType = 1
 )
 
-// Compression is compression.type: the codec to which the leader compresses
-// what producers send, or none of its own choice.
+// Compression is compression.type: either the codec that the leader
+// recompresses batches with, or AsProduced.
 type Compression int8
 
 // AsProduced keeps each batch's own codec.
 const AsProduced Compression = 0
 
-// CompressTo is the compression.type of a codec, Uncompressed included.
+// CompressTo returns the compression.type for a codec, which may be
+// Uncompressed.
 func CompressTo(c Codec) Compression { return Compression(c) + 1 }
 
 // codec is what a batch of that codec is to have.
@@ -29,7 +30,7 @@ func (c Compression) codec(produced Codec) Codec {
 	return Codec(c - 1)
 }
 
-// Config holds a topic's properties, by Kafka's names.
+// Config holds a topic's log properties.
 type Config struct {
 	SegmentBytes       int64         // segment.bytes
 	SegmentTime        time.Duration // segment.ms

@@ -8,13 +8,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// EpochEnd says where a leader epoch ends: the first offset after it.
+// EpochEnd is a leader epoch and its end offset, the first offset after it.
 type EpochEnd struct {
 	Epoch     kafka.LeaderEpoch
 	EndOffset kafka.Offset
 }
 
-// UndefinedEpochEnd is the answer where nothing is known: (-1, -1).
+// UndefinedEpochEnd is the result (-1, -1), returned if the epoch's end is
+// unknown.
 var UndefinedEpochEnd = EpochEnd{Epoch: -1, EndOffset: -1}
 
 // epochStart says where a leader epoch begins.

@@ -29,8 +29,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
-// Log is one replica's log of a partition. There is always a last segment to
-// append to.
+// Log is one replica's log of a partition. It always has an active segment.
 type Log struct {
 	config     *Config
 	segments   []*segment
@@ -49,9 +48,9 @@ type Log struct {
 	cleaned    kafka.Offset // up to where the cleaner has been
 }
 
-// New returns an empty log that starts at offset 0. The config may be that of
-// many logs, and must not change. expiration is asked for
-// producer.id.expiration.ms whenever producers are loaded or expired.
+// New returns an empty log that starts at offset 0. The config may be shared
+// between logs and must not be modified. The log calls expiration for
+// producer.id.expiration.ms whenever it loads or expires producers.
 func New(config *Config, expiration func() time.Duration, nowMs int64) *Log {
 	return &Log{
 		config:     config,
@@ -62,23 +61,24 @@ func New(config *Config, expiration func() time.Duration, nowMs int64) *Log {
 	}
 }
 
-// Configure gives the log other properties of its topic, as New does.
+// Configure replaces the topic configuration. The same rules apply as for New.
 func (l *Log) Configure(c *Config) { l.config = c }
 
-// Config is the topic's present properties.
+// Config returns the topic's current configuration.
 func (l *Log) Config() Config { return *l.config }
 
 // LogStartOffset is the first offset that can be read.
 func (l *Log) LogStartOffset() kafka.Offset { return l.logStart }
 
-// HighWatermark is where consumers stop: all below is replicated.
+// HighWatermark returns the offset below which all records are replicated.
+// Consumers cannot read past it.
 func (l *Log) HighWatermark() kafka.Offset { return l.highWatermark }
 
 // LogEndOffset is the offset of the next record.
 func (l *Log) LogEndOffset() kafka.Offset { return l.logEnd }
 
-// LastStableOffset is where read_committed readers stop: the first unstable
-// offset where there is one below the high watermark, else that (rule C10).
+// LastStableOffset returns the limit for read_committed consumers: the lower of
+// the first unstable offset and the high watermark (rule C10).
 func (l *Log) LastStableOffset() kafka.Offset {
 	if l.unstable != kafka.NoOffset && l.unstable < l.highWatermark {
 		return l.unstable
@@ -95,8 +95,8 @@ func (l *Log) Size() int64 {
 	return n
 }
 
-// Batches runs over the batches from the one that contains the offset up to
-// the log end offset. The log must not change meanwhile.
+// Batches iterates from the batch that contains the offset to the log end
+// offset. The log must not change during the iteration.
 func (l *Log) Batches(from kafka.Offset) iter.Seq[Batch] {
 	return func(yield func(Batch) bool) {
 		for _, s := range l.segments[l.segmentOf(from):] {
@@ -109,12 +109,12 @@ func (l *Log) Batches(from kafka.Offset) iter.Seq[Batch] {
 	}
 }
 
-// Producers lists what the log knows of its producers, by id.
+// Producers lists the log's producer states, ordered by ID.
 func (l *Log) Producers() []producer.State { return l.producers.States() }
 
-// StartVerification gives the guard under which a transaction may be opened
-// (rule G10); see producer.Manager. Errors: INVALID_PRODUCER_EPOCH if the log has
-// a later epoch, of which no coordinator need be asked.
+// StartVerification returns the guard that is needed to open a transaction
+// (rule G10); see producer.Manager. It returns INVALID_PRODUCER_EPOCH if the
+// log has a later epoch, so the coordinator need not be contacted.
 func (l *Log) StartVerification(p kafka.Producer, firstSequence int32, epochBump bool, nowMs int64) (producer.Guard, error) {
 	if l.producers.Fenced(p) {
 		return producer.Guard{}, kafka.ErrInvalidProducerEpoch
@@ -122,7 +122,7 @@ func (l *Log) StartVerification(p kafka.Producer, firstSequence int32, epochBump
 	return l.producers.StartVerification(p, firstSequence, epochBump, nowMs), nil
 }
 
-// ExpireProducers forgets idle producers (rule C11).
+// ExpireProducers removes idle producers (rule C11).
 func (l *Log) ExpireProducers(nowMs int64) { l.producers.Expire(nowMs, l.expireMs()) }
 
 func (l *Log) expireMs() int64 { return l.expiration().Milliseconds() }
@@ -145,8 +145,9 @@ func (l *Log) roll(nowMs int64) {
 	l.producers.TakeSnapshot()
 }
 
-// AdvanceHighWatermark raises a leader's high watermark, to the log end at
-// most, and says whether it rose (rule F1: it never falls on a leader).
+// AdvanceHighWatermark raises a leader's high watermark, at most to the log end
+// offset, and reports whether it moved. It never decreases on a leader (rule
+// F1).
 func (l *Log) AdvanceHighWatermark(to kafka.Offset) bool {
 	if to > l.logEnd {
 		panic(fmt.Sprintf("commitlog: high watermark %d beyond the log end %d", to, l.logEnd))
@@ -158,8 +159,8 @@ func (l *Log) AdvanceHighWatermark(to kafka.Offset) bool {
 	return true
 }
 
-// FollowHighWatermark takes over the leader's high watermark as far as the
-// local log reaches (rule F3); it may fall.
+// FollowHighWatermark adopts the leader's high watermark, capped at the local
+// log end offset (rule F3). The value may decrease.
 func (l *Log) FollowHighWatermark(leaders kafka.Offset) {
 	l.setHighWatermark(min(max(leaders, l.logStart), l.logEnd))
 }
@@ -197,9 +198,9 @@ func (l *Log) batchBase(offset kafka.Offset) kafka.Offset {
 	return l.logEnd
 }
 
-// DeleteBefore raises the log start offset (rules B8 and B9), never above the
-// high watermark: OFFSET_OUT_OF_RANGE. It says whether the offset rose.
-// Segments that it leaves behind go with the next DeleteOldSegments.
+// DeleteBefore raises the log start offset and reports whether it moved (rules
+// B8 and B9). It returns OFFSET_OUT_OF_RANGE for an offset above the high
+// watermark. The next DeleteOldSegments removes the obsolete segments.
 func (l *Log) DeleteBefore(offset kafka.Offset) (raised bool, err error) {
 	if offset > l.highWatermark {
 		return false, kafka.ErrOffsetOutOfRange
@@ -218,10 +219,10 @@ func (l *Log) raiseLogStart(to kafka.Offset) bool {
 	return true
 }
 
-// DeleteOldSegments applies retention (rule B7): whole segments go, oldest
-// first, that are wholly below the high watermark and too old, too many or
-// before the log start. Open transactions do not hold them. It returns how
-// many went.
+// DeleteOldSegments applies retention and returns the number of deleted
+// segments (rule B7). It deletes whole segments, oldest first, that are
+// entirely below the high watermark and exceed the time or size limit or
+// precede the log start offset. Open transactions do not prevent deletion.
 func (l *Log) DeleteOldSegments(nowMs int64) int {
 	n := l.deleteWhile(nowMs, func(i int) bool {
 		return i+1 < len(l.segments) && l.segments[i+1].base <= l.logStart
@@ -271,7 +272,7 @@ func (l *Log) deleteWhile(nowMs int64, expired func(i int) bool) int {
 	return n
 }
 
-// Check reports a broken invariant; nil for none.
+// Check returns an error if an invariant is violated.
 func (l *Log) Check() error {
 	if l.logStart > l.highWatermark || l.highWatermark > l.logEnd {
 		return fmt.Errorf("not log start ≤ high watermark ≤ log end: %v", l)

@@ -7,24 +7,25 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Read says what to read.
+// Read holds the parameters of a read.
 type Read struct {
 	From     kafka.Offset
 	Bound    kafka.Offset // log end, high watermark or last stable offset
 	MaxBytes int
 	// AtLeastOne returns the first batch even if it is larger than MaxBytes.
 	AtLeastOne bool
-	// Cut returns of the batch after the last one as much as MaxBytes allow, as
-	// Kafka does, whose clients pass over it.
+	// Cut fills the rest of MaxBytes with a partial batch, as Kafka does. Clients
+	// ignore the partial batch.
 	Cut bool
-	// Aborted asks for the aborted transactions of what is read.
+	// Aborted requests the aborted transactions in the range read.
 	Aborted bool
 }
 
-// Read returns batches from the one that contains the offset, all below the
-// bound and of one segment (rules D2 and D3), with the aborted transactions
-// that a read_committed reader must know, nil unless asked for (rule D5).
-// OFFSET_OUT_OF_RANGE outside log start and log end.
+// Read returns batches starting with the one that contains the offset. All are
+// below the bound and in one segment (rules D2 and D3). If requested, it also
+// returns the aborted transactions that a read_committed consumer needs (rule
+// D5); otherwise that list is nil. It returns OFFSET_OUT_OF_RANGE for an offset
+// outside the log.
 func (l *Log) Read(r Read) (Records, []AbortedTxn, error) {
 	if r.From < l.logStart || r.From > l.logEnd {
 		return Records{}, nil, kafka.ErrOffsetOutOfRange
@@ -93,10 +94,10 @@ func (l *Log) aborted(from kafka.Offset, read *segment, stop int64) []AbortedTxn
 	return found
 }
 
-// Available is the number of bytes that a read from the offset up to the bound
-// could return, without limit where the bound is in a later segment: a read
-// that waits for bytes must then be answered with what its segment holds
-// (rule D7).
+// Available returns the number of readable bytes between the offset and the
+// bound. The result is unlimited if the bound is in a later segment, because a
+// delayed fetch must then complete with the contents of its own segment (rule
+// D7).
 func (l *Log) Available(from, bound kafka.Offset) int64 {
 	if from >= bound {
 		return 0

@@ -9,7 +9,7 @@ import (
 
 // Record is one record of a batch.
 type Record struct {
-	Offset      kafka.Offset // told by the batch; ignored when building
+	Offset      kafka.Offset // derived from the batch; ignored when building
 	TimestampMs int64
 	Key         []byte // nil for none
 	Value       []byte // nil for a tombstone
@@ -22,10 +22,11 @@ type RecordHeader struct {
 	Value []byte // nil for none
 }
 
-// Records decodes the batch's records, decompressing them if need be. Where
-// the timestamp type is LogAppendTime all have the batch's. INVALID_RECORD if
-// they are malformed or fewer or more than the header says, CORRUPT_MESSAGE if
-// they cannot be decompressed, MESSAGE_TOO_LARGE if that makes too many bytes.
+// Records decodes the batch's records, decompressing them if necessary. With
+// LogAppendTime, all records have the batch's timestamp. Errors: INVALID_RECORD
+// if the records are malformed or their count differs from the header,
+// CORRUPT_MESSAGE if decompression fails, and MESSAGE_TOO_LARGE if the
+// decompressed data is too large.
 func (b Batch) Records() ([]Record, error) {
 	body, err := decompress(b.Attributes.Codec(), b.Raw[headerBytes:])
 	if err == errDecompressedSize {

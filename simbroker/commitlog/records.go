@@ -1,6 +1,6 @@
 package commitlog
 
-// Records is a run of batches as a read returns them.
+// Records is the sequence of batches that a read returns.
 type Records struct {
 	batches []Batch
 	rest    []byte // the beginning of another batch
@@ -18,11 +18,11 @@ func (r *Records) cut(b Batch, n int) {
 // Size is the number of bytes.
 func (r Records) Size() int { return r.size }
 
-// Batches are the whole batches one by one. Nobody may change them.
+// Batches returns the complete batches. The caller must not modify them.
 func (r Records) Batches() []Batch { return r.batches }
 
-// Bytes is the batches' bytes in a row, without a copy where they lie in a row
-// already. Nobody may change them.
+// Bytes returns the concatenated batches, without copying if they are already
+// contiguous. The caller must not modify the result.
 func (r Records) Bytes() []byte {
 	if len(r.batches) == 0 {
 		return nil

@@ -25,7 +25,7 @@ type indexEntry struct {
 	timedMs  int64 // the timestamp of the time index's entry with it, or -1 without one
 }
 
-// How many bytes an entry takes in the files that Kafka keeps.
+// Entry sizes in Kafka's index files, in bytes.
 const (
 	offsetIndexEntryBytes = 8
 	timeIndexEntryBytes   = 12

@@ -9,10 +9,10 @@ type TimestampOffset struct {
 	LeaderEpoch kafka.LeaderEpoch
 }
 
-// OffsetForTimestamp finds the first record in the log's order, at or after
-// the log start, whose timestamp is the target or later. Markers and aborted
-// records count (rule E8). Only the first segment that has such a timestamp is
-// searched, even if it has it below the log start alone.
+// OffsetForTimestamp finds the first record, at or after the log start offset,
+// whose timestamp is at least the target. Markers and aborted records count
+// (rule E8). It searches only the first segment that contains such a timestamp,
+// even if all of that segment's matches precede the log start offset.
 func (l *Log) OffsetForTimestamp(targetMs int64) (TimestampOffset, bool, error) {
 	for _, s := range l.segments {
 		if s.maxTimestampMs < targetMs {
@@ -32,8 +32,8 @@ func (l *Log) OffsetForTimestamp(targetMs int64) (TimestampOffset, bool, error) 
 	return TimestampOffset{}, false, nil
 }
 
-// MaxTimestampOffset finds the record with the greatest timestamp, the first of
-// several (rule E6).
+// MaxTimestampOffset finds the first record with the greatest timestamp (rule
+// E6).
 func (l *Log) MaxTimestampOffset() (TimestampOffset, bool, error) {
 	var greatest *segment
 	for _, s := range l.segments {

@@ -19,16 +19,16 @@ func (l *Log) LatestEpoch() kafka.LeaderEpoch {
 // EpochAt is the leader epoch of the record at the offset, -1 if unknown.
 func (l *Log) EpochAt(offset kafka.Offset) kafka.LeaderEpoch { return l.epochs.at(offset) }
 
-// EndOfEpoch is the largest epoch in the log that is not above the requested
-// one, and its end; UndefinedEpochEnd if it cannot be told, as when the log has
-// no such epoch yet (rule E5).
+// EndOfEpoch returns the largest epoch in the log that is not above the
+// requested one, and its end offset. It returns UndefinedEpochEnd if that
+// cannot be determined, for example if the log has no such epoch yet (rule E5).
 func (l *Log) EndOfEpoch(requested kafka.LeaderEpoch) EpochEnd {
 	return l.epochs.end(requested, l.logEnd)
 }
 
-// TruncateTo drops what lies at the offset and after it, with the whole batch
-// that contains it (rule C13): producers are those before it again, and a
-// transaction whose marker goes is open again.
+// TruncateTo removes the batch that contains the offset and all later batches
+// (rule C13). It rolls back the producer state, so a transaction whose marker
+// is removed is open again.
 func (l *Log) TruncateTo(offset kafka.Offset, nowMs int64) {
 	if offset >= l.logEnd {
 		// An epoch may have begun at the log end without a record.
@@ -56,8 +56,8 @@ func (l *Log) TruncateTo(offset kafka.Offset, nowMs int64) {
 	l.findUnstable()
 }
 
-// Reset makes the log an empty one that starts at the offset, as a follower
-// does whose end lies before the leader's start (rules F7 and F9).
+// Reset empties the log and restarts it at the offset. A follower does this if
+// its log ends before the leader's log start offset (rules F7 and F9).
 func (l *Log) Reset(offset kafka.Offset, nowMs int64) {
 	l.segments = []*segment{newSegment(offset, nowMs)}
 	l.epochs.clear()
@@ -86,12 +86,12 @@ func (l *Log) Checkpoint() { l.checkpoint = l.highWatermark }
 // (log-start-offset-checkpoint).
 func (l *Log) CheckpointStart() { l.savedStart = l.logStart }
 
-// Recover makes the log what a new process finds on disk (rule C12). A clean
-// stop has written the checkpoint and a snapshot of the producers; after a kill
-// the last segment is replayed whole, even below the log start. That a marker
-// was not replicated yet is forgotten either way, so that the last stable
-// offset may jump forward. What was deleted since the last checkpoint of the log
-// start is back after a kill, as far as its segments are there.
+// Recover resets the log to the state that a restarted broker finds on disk
+// (rule C12). A clean shutdown has written the checkpoint and a producer
+// snapshot. After a kill, the whole last segment is replayed, even below the
+// log start offset. In both cases unreplicated markers count as replicated, so
+// the last stable offset may jump forward. After a kill, records deleted since
+// the last log start checkpoint reappear if their segments still exist.
 func (l *Log) Recover(clean bool, nowMs int64) {
 	if clean {
 		l.Checkpoint()

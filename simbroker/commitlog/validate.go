@@ -10,13 +10,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// RecordError says what is wrong with one record of a batch (KIP-467).
+// RecordError describes an invalid record in a batch (KIP-467).
 type RecordError struct {
 	Index   int32 // within the batch
 	Message string
 }
 
-// RecordErrors is the refusal of a batch for the sake of single records.
+// RecordErrors is the error for a batch that is rejected because of individual
+// records.
 type RecordErrors struct {
 	Err     error // INVALID_RECORD or INVALID_TIMESTAMP
 	Records []RecordError
@@ -25,7 +26,7 @@ type RecordErrors struct {
 // shownRecordErrors is how many the text of a refusal tells.
 const shownRecordErrors = 3
 
-// Error is Kafka's text.
+// Error returns Kafka's message.
 func (e *RecordErrors) Error() string {
 	if e.Err == kafka.ErrInvalidTimestamp {
 		return "One or more records have been rejected due to invalid timestamp"

@@ -9,16 +9,16 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// Link takes a broker's request to the controller and brings the reply that it
-// returns back, each as an event of its own. Requests arrive in order, and a
-// reply after the updates that were published before it. What is sent by a
-// broker that dies meanwhile may be lost.
+// Link delivers a broker's request to the controller and the reply to the
+// broker, each in a separate event. Requests arrive in order. A reply arrives
+// after all updates that were published before it. Messages from a broker that
+// dies may be lost.
 type Link func(request func(*Controller) (reply func()))
 
-// Agent is a broker's side of the controller: it registers the broker, sends
-// its heartbeats, keeps its Image and its configuration up to date, and
-// forwards what only the controller can do (KIP-590). Functions named done are
-// called once, from a later event, unless the broker dies.
+// Agent is a broker's client of the controller. It registers the broker, sends
+// heartbeats, keeps the broker's Image and configuration current, and forwards
+// controller requests (KIP-590). Each done function is called once, from a
+// later event, unless the broker dies.
 type Agent struct {
 	id      kafka.BrokerID
 	clk     clock.Clock
@@ -33,9 +33,8 @@ type Agent struct {
 	heartbeat    *clock.Timer
 }
 
-// NewAgent returns the agent of a broker that has just been started with these
-// static properties. changed is called after each update that the image has
-// taken in.
+// NewAgent returns the agent for a newly started broker with the given static
+// properties. It calls changed after applying each update to the image.
 func NewAgent(r Registration, static property.Values, clk clock.Clock, link Link, changed func(*Update)) *Agent {
 	return &Agent{
 		id:           r.ID,
@@ -48,14 +47,14 @@ func NewAgent(r Registration, static property.Values, clk clock.Clock, link Link
 	}
 }
 
-// Image is what the broker knows now. It changes with every update: look
-// things up anew in each event.
+// Image returns the broker's current metadata. Every update changes it, so do
+// not cache lookups across events.
 func (a *Agent) Image() *Image { return a.image }
 
 // Config is the broker's configuration, dynamic changes included.
 func (a *Agent) Config() *property.Config { return a.config }
 
-// Epoch is the broker's registration; 0 until it has one.
+// Epoch returns the broker epoch, or 0 before registration.
 func (a *Agent) Epoch() int64 { return a.epoch }
 
 // Start reads the metadata, then registers the broker. An image that is read
@@ -67,7 +66,7 @@ func (a *Agent) Start() {
 	})
 }
 
-// Update takes an update in, as the controller published it.
+// Update applies an update that the controller published.
 func (a *Agent) Update(u *Update) {
 	if a.image.offset < 0 && !u.Snapshot {
 		return // the snapshot that is on its way has it
@@ -111,8 +110,8 @@ func (a *Agent) beaten(h Heartbeat, r HeartbeatResult, err error) {
 	}
 }
 
-// Stop asks for a controlled shutdown; done is called when the broker leads
-// nothing any more, with the epoch to give as PreviousEpoch at the next start.
+// Stop requests a controlled shutdown. It calls done when the broker no longer
+// leads any partition, passing the PreviousEpoch for the next start.
 func (a *Agent) Stop(done func(epoch int64)) {
 	a.stopped = func() { done(a.epoch) }
 	if a.epoch != 0 {
@@ -120,10 +119,10 @@ func (a *Agent) Stop(done func(epoch int64)) {
 	}
 }
 
-// DescribeConfigs describes one resource, or its properties of these names,
-// from the broker's own image. A broker answers for itself and for the
-// cluster-wide default only (ErrInvalidRequest); ErrUnknownTopicOrPartition for
-// a topic that does not exist.
+// DescribeConfigs describes all or the named properties of a resource, using
+// the broker's own image. It returns ErrInvalidRequest for a broker resource
+// other than this broker or the cluster-wide default, and
+// ErrUnknownTopicOrPartition for an unknown topic.
 func (a *Agent) DescribeConfigs(r ConfigResource, names []string) ([]property.Entry, error) {
 	switch r.Type {
 	case property.Topic:
@@ -148,10 +147,10 @@ func (a *Agent) DescribeConfigs(r ConfigResource, names []string) ([]property.En
 	return a.config.Describe(names), nil
 }
 
-// Coordinator is the broker that coordinates a key (rules G0, G1, H1): the
-// leader of its partition of topic, which is one of the internal two and is
-// created when it is not there. Errors: ErrCoordinatorNotAvailable until the
-// partition has a live leader.
+// Coordinator returns the coordinator for a key: the leader of the key's
+// partition of topic (rules G0, G1, H1). topic is one of the two internal
+// topics and is created if it is missing. The error is
+// ErrCoordinatorNotAvailable until the partition has a live leader.
 func (a *Agent) Coordinator(topic, key string) (*Broker, error) {
 	t, ok := a.image.topics[topic]
 	if !ok {
@@ -166,9 +165,9 @@ func (a *Agent) Coordinator(topic, key string) (*Broker, error) {
 	return b, nil
 }
 
-// AutoCreate asks for a topic that a client named in Metadata, if
-// auto.create.topics.enable; an internal one is always made. There is no
-// answer: the client asks again.
+// AutoCreate requests the creation of a topic named in a Metadata request, if
+// auto.create.topics.enable is set or the topic is internal. It returns no
+// result; the client retries.
 func (a *Agent) AutoCreate(topic string) {
 	if kafka.IsInternal(topic) || a.config.Bool("auto.create.topics.enable") {
 		a.createAutomatically(topic)

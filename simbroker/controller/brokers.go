@@ -5,13 +5,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Registration is a broker's application to join (KIP-631).
+// Registration is a broker's registration request (KIP-631).
 type Registration struct {
 	ID        kafka.BrokerID
 	Endpoints []Endpoint
 	Rack      string
-	// PreviousEpoch is the registration that the broker shut down cleanly from,
-	// -1 if it did not.
+	// PreviousEpoch is the broker epoch at the last shutdown, or -1 if that
+	// shutdown was not clean.
 	PreviousEpoch int64
 }
 
@@ -39,20 +39,20 @@ func (c *brokerControl) Register(r Registration) (epoch int64) {
 	return epoch
 }
 
-// Heartbeat is a sign of life.
+// Heartbeat is a broker's heartbeat request.
 type Heartbeat struct {
 	ID    kafka.BrokerID
 	Epoch int64
-	// MetadataOffset is how far the broker's image is.
+	// MetadataOffset is the offset of the broker's image.
 	MetadataOffset int64
-	// WantShutDown asks for a controlled shutdown.
+	// WantShutDown requests a controlled shutdown.
 	WantShutDown bool
 }
 
-// HeartbeatResult answers a Heartbeat.
+// HeartbeatResult is the response to a Heartbeat.
 type HeartbeatResult struct {
 	Fenced bool
-	// ShutDown says that the broker leads nothing any more and may end.
+	// ShutDown means that the broker no longer leads any partition and may exit.
 	ShutDown bool
 }
 

@@ -30,7 +30,7 @@ import (
 // producerIDBlock is how many producer ids a broker gets at a time (rule G0).
 const producerIDBlock = 1000
 
-// Controller decides. Its methods belong to events.
+// Controller owns the cluster metadata. Its methods must be called from events.
 type Controller struct {
 	*metadata
 	*brokerControl
@@ -45,10 +45,10 @@ type Controller struct {
 	nextProducerID kafka.ProducerID
 }
 
-// New returns the controller of a new cluster, formatted with the levels of
-// features. The static properties are those of a node that every broker has;
-// the seed decides topic ids and where first replicas go. publish sends an
-// update on its way to a broker; it must keep their order.
+// New returns the controller of a new cluster, formatted with the given feature
+// levels. static holds the properties common to all brokers. The seed
+// determines topic IDs and the placement of first replicas. publish sends an
+// update to a broker and must preserve the order of updates.
 func New(clk clock.Clock, static property.Values, features map[string]int16, seed uint64, publish func(to kafka.BrokerID, u *Update)) *Controller {
 	m := &metadata{image: newImage(), config: property.NewConfig(static), publish: publish}
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -82,8 +82,8 @@ func New(clk clock.Clock, static property.Values, features map[string]int16, see
 	return c
 }
 
-// AllocateProducerIDs gives a block of producer ids away: the first, and how
-// many there are.
+// AllocateProducerIDs allocates a block of producer IDs and returns its first
+// ID and its size.
 func (c *Controller) AllocateProducerIDs() (first kafka.ProducerID, count int64) {
 	first = c.nextProducerID
 	c.nextProducerID += producerIDBlock

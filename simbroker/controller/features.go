@@ -9,8 +9,8 @@ import (
 // eligibleLeaderReplicas is the feature behind ELR (KIP-966).
 const eligibleLeaderReplicas = "eligible.leader.replicas.version"
 
-// DefaultFeatures are the levels that Kafka 4.3 finalises when it formats a new
-// cluster (rule J4).
+// DefaultFeatures returns the feature levels that Kafka 4.3 finalizes when it
+// formats a new cluster (rule J4).
 func DefaultFeatures() map[string]int16 {
 	return map[string]int16{
 		"metadata.version":     30,
@@ -23,7 +23,7 @@ func DefaultFeatures() map[string]int16 {
 	}
 }
 
-// FeatureRange is the range of levels of a feature that there are.
+// FeatureRange is the range of a feature's supported levels.
 type FeatureRange struct{ Min, Max int16 }
 
 // SupportedFeatures returns the levels that nodes of Kafka 4.3 support (rule J4),
@@ -45,17 +45,17 @@ const metadataVersion = "metadata.version"
 // usesELR says whether partitions have eligible leader replicas.
 func (i *Image) usesELR() bool { return i.features.Levels[eligibleLeaderReplicas] > 0 }
 
-// UpgradeType says which way a feature may go.
+// UpgradeType determines whether a feature update may upgrade or downgrade.
 type UpgradeType int8
 
-// The ways that there are, by Kafka's numbers.
+// Upgrade types, numbered as in Kafka.
 const (
 	Upgrade UpgradeType = iota + 1
 	SafeDowngrade
 	UnsafeDowngrade
 )
 
-// FeatureUpdate asks for another level of a feature.
+// FeatureUpdate requests a new feature level.
 type FeatureUpdate struct {
 	Name  string
 	Level int16

@@ -18,13 +18,13 @@ type Endpoint struct {
 	Port     int32
 }
 
-// Broker is a registered broker. It never changes; a change makes a new value.
+// Broker is a registered broker. It is immutable.
 type Broker struct {
 	ID kafka.BrokerID
-	// Endpoints has at least one; all brokers have the same listeners.
+	// Endpoints is never empty. All brokers have the same listeners.
 	Endpoints []Endpoint
 	Rack      string
-	// Epoch tells the registrations of one broker apart (KIP-631).
+	// Epoch distinguishes a broker's registrations (KIP-631).
 	Epoch int64
 	// Fenced brokers lead nothing and are not shown to clients (rule F4).
 	Fenced bool
@@ -32,8 +32,9 @@ type Broker struct {
 	ShuttingDown bool
 }
 
-// At is where the broker is reached through a listener: a client is told of the
-// listener that it came by. Any other name stands for the first listener.
+// At returns the broker's endpoint for the named listener, since clients
+// receive the endpoints of the listener that they connected to. An unknown name
+// selects the first listener.
 func (b *Broker) At(listener string) Endpoint {
 	for _, e := range b.Endpoints {
 		if e.Listener == listener {
@@ -46,23 +47,22 @@ func (b *Broker) At(listener string) Endpoint {
 // active says whether the broker may lead and be in an ISR.
 func (b *Broker) active() bool { return !b.Fenced && !b.ShuttingDown }
 
-// Partition is a partition's metadata. It never changes; a change makes a new
-// value.
+// Partition is a partition's metadata. It is immutable.
 type Partition struct {
 	// Leader is kafka.NoBroker while there is none.
 	Leader kafka.BrokerID
-	// LeaderEpoch counts elections, Epoch every change of the partition.
+	// LeaderEpoch counts elections. Epoch counts all changes to the partition.
 	LeaderEpoch kafka.LeaderEpoch
 	Epoch       int32
 	// Replicas begin with the preferred leader.
 	Replicas []kafka.BrokerID
 	ISR      []kafka.BrokerID
-	// ELR are the replicas that are no longer in the ISR and yet hold all
-	// committed records (KIP-966). LastKnownELR is the last leader, once there
-	// is neither ISR nor ELR.
+	// ELR lists the replicas that left the ISR but still hold all committed
+	// records (KIP-966). LastKnownELR holds the last leader once both ISR and ELR
+	// are empty.
 	ELR          []kafka.BrokerID
 	LastKnownELR []kafka.BrokerID
-	// Adding and Removing are replicas of a reassignment under way.
+	// Adding and Removing list the replicas of a reassignment in progress.
 	Adding   []kafka.BrokerID
 	Removing []kafka.BrokerID
 }
@@ -73,12 +73,12 @@ type Topic struct {
 	Name       string
 	ID         kafka.TopicID
 	Partitions []*Partition
-	// Config are the topic's own properties.
+	// Config holds the topic's overrides.
 	Config property.Values
 }
 
-// Image is the metadata as one node knows it. It changes with every update:
-// look things up anew in each event.
+// Image is one node's copy of the metadata. Every update changes it, so do not
+// cache lookups across events.
 type Image struct {
 	clusterID     string
 	offset        int64
@@ -95,9 +95,9 @@ type Image struct {
 	credentials   map[credentialKey]sasl.Credential
 }
 
-// Features are the finalised features of the cluster (rule J4).
+// Features holds the cluster's finalized features (rule J4).
 type Features struct {
-	// Epoch is the metadata offset at which they were finalised, at least 0.
+	// Epoch is the metadata offset at which they were finalized, at least 0.
 	Epoch int64
 	// Levels leaves out features at level 0.
 	Levels map[string]int16
@@ -122,14 +122,14 @@ func newImage() *Image {
 	}
 }
 
-// Offset is the metadata offset up to which the image has been brought; -1
-// before the first update.
+// Offset returns the metadata offset of the last applied update, or -1 before
+// the first.
 func (i *Image) Offset() int64 { return i.offset }
 
 // ClusterID is the cluster's id, 22 characters of base64.
 func (i *Image) ClusterID() string { return i.clusterID }
 
-// Features are the finalised features.
+// Features returns the finalized features.
 func (i *Image) Features() Features { return i.features }
 
 // Broker is a registered broker, fenced or not.
@@ -183,8 +183,9 @@ func (i *Image) Partition(tp kafka.TopicPartition) (*Partition, bool) {
 	return t.Partitions[tp.Partition], true
 }
 
-// Leader is the live leader of a partition, as FindCoordinator answers it:
-// false when the partition is unknown, has no leader, or its leader is fenced.
+// Leader returns a partition's live leader, as FindCoordinator reports it. The
+// result is false if the partition is unknown, has no leader, or its leader is
+// fenced.
 func (i *Image) Leader(tp kafka.TopicPartition) (*Broker, bool) {
 	p, ok := i.Partition(tp)
 	if !ok || p.Leader == kafka.NoBroker {
@@ -204,10 +205,10 @@ func (i *Image) eachPartition(f func(kafka.TopicPartition, *Partition)) {
 	}
 }
 
-// GroupConfig are a group's own properties.
+// GroupConfig returns a group's configuration overrides.
 func (i *Image) GroupConfig(group string) property.Values { return i.groupConfigs[group] }
 
-// ConfiguredGroups are the groups that have properties of their own, by name.
+// ConfiguredGroups lists the groups that have overrides, ordered by name.
 func (i *Image) ConfiguredGroups() []string {
 	var names []string
 	for name, values := range i.groupConfigs {
@@ -244,7 +245,7 @@ func (i *Image) ACLs() []acl.Binding {
 	return i.sortedACLs
 }
 
-// Credential is what is kept of a user's password for a mechanism.
+// Credential returns a user's stored credential for a mechanism.
 func (i *Image) Credential(m sasl.Mechanism, user string) (sasl.Credential, bool) {
 	c, ok := i.credentials[credentialKey{user, m}]
 	return c, ok

@@ -11,13 +11,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// QuotaEntity is a part of whom a quota is for: a user, a client id or an address,
-// or the default of all that have none of their own.
+// QuotaEntity is one component of a quota's subject: a user, a client ID or an
+// IP address, or the default for its type.
 type QuotaEntity struct {
 	Type    string // user, client-id or ip
 	Name    string
 	Default bool
-	NoHost  bool // an ip that is neither an address nor a host's name
+	NoHost  bool // the ip is neither an address nor a host name
 }
 
 // QuotaChange sets one quota, or removes it.
@@ -33,7 +33,7 @@ type QuotaAlteration struct {
 	Changes []QuotaChange
 }
 
-// Quota is what is set for an entity.
+// Quota holds the quotas set for an entity.
 type Quota struct {
 	Entity []QuotaEntity // by type
 	Values map[string]float64

@@ -10,19 +10,19 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 
-// Errors that only brokers get to see.
+// Errors that only brokers receive.
 var (
-	// ErrStaleBrokerEpoch answers a broker whose registration was replaced.
+	// ErrStaleBrokerEpoch means that the broker's registration was replaced.
 	ErrStaleBrokerEpoch = errors.New("STALE_BROKER_EPOCH")
-	// ErrIneligibleReplica answers an ISR with a member that is fenced, shutting
-	// down or no replica (KIP-841, KIP-903).
+	// ErrIneligibleReplica means that a proposed ISR member is fenced, shutting
+	// down or not a replica (KIP-841, KIP-903).
 	ErrIneligibleReplica = errors.New("INELIGIBLE_REPLICA")
-	// ErrInvalidUpdateVersion answers a change of a partition that has changed
-	// since (KIP-497).
+	// ErrInvalidUpdateVersion means that a change is based on an outdated
+	// partition epoch (KIP-497).
 	ErrInvalidUpdateVersion = errors.New("INVALID_UPDATE_VERSION")
 )
 
-// Refusal is an error with the words that go out beside its code.
+// Refusal is an error with the message that accompanies its code.
 type Refusal struct {
 	Err     kafka.Error
 	Message string
@@ -38,21 +38,21 @@ func refuse(err kafka.Error, format string, args ...any) error {
 	return &Refusal{Err: err, Message: fmt.Sprintf(format, args...)}
 }
 
-// NewTopic asks for a topic (CreateTopics).
+// NewTopic describes a topic to create (CreateTopics).
 type NewTopic struct {
 	Name string
-	// Partitions and ReplicationFactor are -1 for the broker's defaults
-	// (num.partitions, default.replication.factor), and when Assignments says.
+	// Partitions and ReplicationFactor are -1 to use the broker's defaults
+	// (num.partitions, default.replication.factor), or if Assignments is set.
 	Partitions        int32
 	ReplicationFactor int16
 	// Assignments are the replicas of each partition, the preferred leader
 	// first.
 	Assignments map[int32][]kafka.BrokerID
-	// Configs are the topic's own properties; their Op is SetConfig.
+	// Configs are the topic's overrides. Their Op is SetConfig.
 	Configs []ConfigChange
 }
 
-// CreatedTopic answers a NewTopic.
+// CreatedTopic is the result for a NewTopic.
 type CreatedTopic struct {
 	Name              string
 	ID                kafka.TopicID
@@ -62,14 +62,15 @@ type CreatedTopic struct {
 	Err               error
 }
 
-// TopicResult answers a request about a topic as a whole.
+// TopicResult is the result of a topic-level request.
 type TopicResult struct {
 	Name string
 	ID   kafka.TopicID
 	Err  error
 }
 
-// MorePartitions asks for a topic to grow to Count (CreatePartitions).
+// MorePartitions requests that a topic grow to Count partitions
+// (CreatePartitions).
 type MorePartitions struct {
 	Topic string
 	Count int32
@@ -81,28 +82,28 @@ type MorePartitions struct {
 // Election is a kind of leader election (ElectLeaders).
 type Election int8
 
-// The elections a client can ask for, and the controller's own, which elects
-// only where there is no leader that is fit.
+// Election types: those that clients can request, and the controller's own,
+// which elects a leader only if the partition has no eligible one.
 const (
 	PreferredElection Election = iota + 1
 	UncleanElection
 	onlineElection Election = 0
 )
 
-// PartitionResult answers a request about one partition.
+// PartitionResult is the result for one partition.
 type PartitionResult struct {
 	TopicPartition kafka.TopicPartition
 	Err            error
 }
 
-// Reassignment asks for other replicas (AlterPartitionReassignments, KIP-455).
-// Nil Replicas cancel one that is under way.
+// Reassignment requests a new replica set (AlterPartitionReassignments,
+// KIP-455). Nil Replicas cancels a reassignment in progress.
 type Reassignment struct {
 	TopicPartition kafka.TopicPartition
 	Replicas       []kafka.BrokerID
 }
 
-// ISRChange is a leader's wish for another ISR (AlterPartition, KIP-497).
+// ISRChange is a leader's request to change the ISR (AlterPartition, KIP-497).
 type ISRChange struct {
 	TopicPartition kafka.TopicPartition
 	LeaderEpoch    kafka.LeaderEpoch
@@ -110,14 +111,14 @@ type ISRChange struct {
 	ISR            []kafka.BrokerID
 }
 
-// ConfigResource is a thing whose configuration is altered. An empty Name of a
-// broker's is the cluster-wide default.
+// ConfigResource identifies a configurable resource. A broker resource with an
+// empty Name is the cluster-wide default.
 type ConfigResource struct {
 	Type property.Resource
 	Name string
 }
 
-// BrokerResource is the configuration of one broker.
+// BrokerResource returns the configuration resource of one broker.
 func BrokerResource(id kafka.BrokerID) ConfigResource {
 	return ConfigResource{property.Broker, strconv.Itoa(int(id))}
 }
@@ -127,19 +128,19 @@ func (r ConfigResource) broker() (kafka.BrokerID, bool) {
 	return kafka.BrokerID(id), err == nil
 }
 
-// String is worded as Kafka's ConfigResource.
+// String uses the format of Kafka's ConfigResource.
 func (r ConfigResource) String() string {
 	kind := map[property.Resource]string{property.Broker: "BROKER", property.Topic: "TOPIC", property.Group: "GROUP"}[r.Type]
 	return fmt.Sprintf("ConfigResource(type=%s, name='%s')", kind, r.Name)
 }
 
-// ConfigResult answers a ConfigAlteration.
+// ConfigResult is the result for a ConfigAlteration.
 type ConfigResult struct {
 	Resource ConfigResource
 	Err      error
 }
 
-// ConfigOp is what is done to a property (KIP-339).
+// ConfigOp is an operation on a property (KIP-339).
 type ConfigOp int8
 
 // The operations of IncrementalAlterConfigs.
@@ -154,7 +155,7 @@ const (
 type ConfigAlteration struct {
 	Resource ConfigResource
 	Changes  []ConfigChange
-	// Replace unsets all that Changes do not set, as AlterConfigs does.
+	// Replace unsets every property that is not in Changes, as AlterConfigs does.
 	Replace bool
 }
 
@@ -167,15 +168,14 @@ type ConfigChange struct {
 	Null  bool
 }
 
-// CredentialChange is a user's new credential for a mechanism, or that there is
-// none any more.
+// CredentialChange sets or deletes a user's credential for a mechanism.
 type CredentialChange struct {
 	User       string
 	Mechanism  sasl.Mechanism
 	Credential *sasl.Credential // nil removes it
 }
 
-// CredentialResult answers a CredentialChange; each user has one.
+// CredentialResult is the result of the CredentialChanges for one user.
 type CredentialResult struct {
 	User string
 	Err  error

@@ -9,20 +9,20 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// Update is what one act of the controller changed, or, as a snapshot, all
-// there is. It is shared by its receivers and must not be changed.
+// Update holds the changes of one controller operation, or a full snapshot. Its
+// receivers share it and must not modify it.
 type Update struct {
 	// Offset is the metadata offset after the update.
 	Offset int64
 	// Snapshot updates replace the whole image.
 	Snapshot  bool
-	ClusterID string // of snapshots
+	ClusterID string // set in snapshots
 	Features  Features
 	Brokers   []*Broker // registered or changed
-	// Unregistered are brokers that are not registered any more.
+	// Unregistered lists the brokers that were unregistered.
 	Unregistered []kafka.BrokerID
-	NewFeatures  *Features // nil where they have not changed
-	Topics       []*Topic  // new or grown ones
+	NewFeatures  *Features // nil if unchanged
+	Topics       []*Topic  // new topics and topics with new partitions
 	Deleted      []*Topic
 	Partitions   []PartitionChange
 	Configs      []ConfigState
@@ -38,7 +38,8 @@ type PartitionChange struct {
 	Partition      *Partition
 }
 
-// ConfigState is all that is set for a resource; empty Values mean nothing is.
+// ConfigState holds all properties set for a resource. Values is empty if none
+// are set.
 type ConfigState struct {
 	Resource ConfigResource
 	Values   property.Values

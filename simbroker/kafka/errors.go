@@ -1,13 +1,13 @@
 package kafka
 
-// Error is what a room answers when it refuses. Its text is Kafka's own name
-// for the error; package wire knows the code on the wire for each.
+// Error is an error that a simulator component returns. Its text is Kafka's
+// name for the error. Package wire maps it to an error code.
 type Error string
 
 // Error implements error.
 func (e Error) Error() string { return string(e) }
 
-// The errors that rooms answer, by Kafka's names.
+// Errors that components return, named as in Kafka.
 const (
 	ErrUnknownServerError                 Error = "UNKNOWN_SERVER_ERROR"
 	ErrOffsetOutOfRange                   Error = "OFFSET_OUT_OF_RANGE"

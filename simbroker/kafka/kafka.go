@@ -8,10 +8,10 @@ import (
 	"strconv"
 )
 
-// BrokerID is a broker's node id. NoBroker stands for "no leader".
+// BrokerID is a broker's node ID.
 type BrokerID int32
 
-// NoBroker is the id of no broker: a partition without a leader has it.
+// NoBroker means no broker. It is the leader of a leaderless partition.
 const NoBroker BrokerID = -1
 
 // Offset is a position in a partition's log.
@@ -31,7 +31,7 @@ type ProducerEpoch int16
 // under which a marker was written (rule G1).
 type CoordinatorEpoch int32
 
-// Absent identifiers, as they stand in record batches (rule A3).
+// Values for absent identifiers in record batches (rule A3).
 const (
 	NoProducerID       ProducerID       = -1
 	NoProducerEpoch    ProducerEpoch    = -1
@@ -40,7 +40,7 @@ const (
 	NoCoordinatorEpoch CoordinatorEpoch = -1
 )
 
-// TopicID is a topic's UUID; a re-created topic has another one.
+// TopicID is a topic's UUID. A recreated topic gets a new one.
 type TopicID [16]byte
 
 // TopicPartition names one partition.
@@ -71,14 +71,13 @@ const (
 	ConsumerOffsetsTopic  = "__consumer_offsets"
 )
 
-// IsInternal says whether a topic is one of Kafka's own.
+// IsInternal reports whether a topic is one of Kafka's internal topics.
 func IsInternal(topic string) bool {
 	return topic == TransactionStateTopic || topic == ConsumerOffsetsTopic
 }
 
-// PartitionFor is the partition of an internal topic that keeps key: the
-// absolute value of Java's String.hashCode modulo count, with |MinInt32| = 0
-// (rules G1, H1).
+// PartitionFor returns the internal topic partition for key: the absolute value
+// of Java's String.hashCode modulo count, with |MinInt32| = 0 (rules G1, H1).
 func PartitionFor(key string, count int32) int32 {
 	h := javaHashCode(key)
 	if h == -1<<31 {

@@ -5,8 +5,8 @@ import (
 	"regexp/syntax"
 )
 
-// WholePattern compiles a regular expression (RE2) that is to match whole names, as
-// Kafka's do. The error is about the expression as it was written.
+// WholePattern compiles an RE2 expression that must match a whole name, as in
+// Kafka. Errors refer to the original expression.
 func WholePattern(text string) (*regexp.Regexp, error) {
 	// Around the text itself, anchors would balance a)(b, and be quoted by \Qa.
 	parsed, err := syntax.Parse(text, syntax.Perl)

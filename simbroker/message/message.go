@@ -13,10 +13,10 @@ import (
 	"errors"
 )
 
-// ErrMalformed is the error of bytes that are not what they are read as.
+// ErrMalformed is the error for input that cannot be decoded.
 var ErrMalformed = errors.New("malformed message")
 
-// Writer appends fields to B; Flexible says in which form.
+// Writer appends fields to B. Flexible selects the encoding.
 type Writer struct {
 	B        []byte
 	Flexible bool
@@ -62,7 +62,7 @@ func (w *Writer) NullableString(s *string) {
 	}
 }
 
-// Bytes appends bytes; nil counts as none.
+// Bytes appends a byte array; nil is written as empty.
 func (w *Writer) Bytes(b []byte) {
 	w.Length(len(b))
 	w.B = append(w.B, b...)
@@ -93,8 +93,8 @@ type Tag struct {
 	Value  []byte
 }
 
-// Tags ends a structure in the flexible form with its tagged fields, which must
-// be in the order of their numbers. In the classic form it appends nothing.
+// Tags ends a structure with its tagged fields, which must be ordered by
+// number. In the classic encoding it appends nothing.
 func (w *Writer) Tags(tags ...Tag) {
 	if !w.Flexible {
 		return
@@ -107,8 +107,8 @@ func (w *Writer) Tags(tags ...Tag) {
 	}
 }
 
-// Reader takes fields off B; Flexible says in which form. Err is ErrMalformed
-// once something could not be read, and everything reads as zero from then on.
+// Reader consumes fields from B. Flexible selects the encoding. After a failed
+// read, Err is ErrMalformed and all further reads return zero values.
 type Reader struct {
 	B        []byte
 	Flexible bool
@@ -129,16 +129,16 @@ func (r *Reader) take(n int) []byte {
 	return field
 }
 
-// Int8 takes an i8.
+// Int8 reads an i8.
 func (r *Reader) Int8() int8 { return int8(r.take(1)[0]) }
 
-// Int16 takes an i16.
+// Int16 reads an i16.
 func (r *Reader) Int16() int16 { return int16(binary.BigEndian.Uint16(r.take(2))) }
 
-// Int32 takes an i32.
+// Int32 reads an i32.
 func (r *Reader) Int32() int32 { return int32(binary.BigEndian.Uint32(r.take(4))) }
 
-// Int64 takes an i64.
+// Int64 reads an i64.
 func (r *Reader) Int64() int64 { return int64(binary.BigEndian.Uint64(r.take(8))) }
 
 func (r *Reader) uvarint() int {
@@ -153,8 +153,8 @@ func (r *Reader) uvarint() int {
 	return int(v)
 }
 
-// Length takes the length of an array or of bytes: 0 for null, and never more
-// than there are bytes left.
+// Length reads the length of an array or byte array. It returns 0 for null and
+// never more than the number of remaining bytes.
 func (r *Reader) Length() int {
 	n := 0
 	if r.Flexible {
@@ -171,7 +171,7 @@ func (r *Reader) Length() int {
 	return max(n, 0)
 }
 
-// String takes a string; null reads as empty.
+// String reads a string. It returns "" for null.
 func (r *Reader) String() string {
 	if s := r.NullableString(); s != nil {
 		return *s
@@ -179,7 +179,7 @@ func (r *Reader) String() string {
 	return ""
 }
 
-// NullableString takes a string, nil for null.
+// NullableString reads a string. It returns nil for null.
 func (r *Reader) NullableString() *string {
 	n := 0
 	if r.Flexible {
@@ -194,16 +194,16 @@ func (r *Reader) NullableString() *string {
 	return &s
 }
 
-// Bytes takes bytes into memory of their own, nil for none.
+// Bytes reads a byte array and returns a copy, or nil if it is empty.
 func (r *Reader) Bytes() []byte { return append([]byte(nil), r.take(r.Length())...) }
 
-// UUID takes the 16 bytes of a UUID.
+// UUID reads a 16-byte UUID.
 func (r *Reader) UUID() (id [16]byte) {
 	copy(id[:], r.take(len(id)))
 	return id
 }
 
-// Int32s takes an array of i32, nil for none.
+// Int32s reads an array of i32. It returns nil for an empty array.
 func (r *Reader) Int32s() []int32 {
 	var values []int32
 	for range r.Length() {
@@ -212,7 +212,7 @@ func (r *Reader) Int32s() []int32 {
 	return values
 }
 
-// Strings takes an array of strings, nil for none.
+// Strings reads an array of strings. It returns nil for an empty array.
 func (r *Reader) Strings() []string {
 	var values []string
 	for range r.Length() {
@@ -221,8 +221,8 @@ func (r *Reader) Strings() []string {
 	return values
 }
 
-// Tags takes the tagged fields that end a structure in the flexible form; a nil
-// visit skips them. A value is only valid during the visit.
+// Tags reads the tagged fields that end a structure in the flexible encoding. A
+// nil visit skips them. A value is valid only during the call to visit.
 func (r *Reader) Tags(visit func(number int, value Reader)) {
 	if !r.Flexible {
 		return

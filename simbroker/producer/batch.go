@@ -2,21 +2,21 @@ package producer
 
 import "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 
-// Origin says who appends, and so which checks apply.
+// Origin identifies the source of an append, which determines the checks that
+// apply.
 type Origin int
 
 const (
-	// Client batches meet every check.
+	// Client batches are subject to all checks.
 	Client Origin = iota
-	// Coordinator batches (transactional offsets, markers) have no sequences
-	// to check, but epochs and a guard.
+	// Coordinator batches (transactional offsets and markers) are checked for
+	// their epoch and guard, but have no sequence numbers to check.
 	Coordinator
-	// Replication replays what a leader has accepted: no check applies.
+	// Replication batches were already accepted by a leader and are not checked.
 	Replication
 )
 
-// Batch is what the manager needs to know of a data batch that has a producer
-// id.
+// Batch holds the metadata of a data batch that has a producer ID.
 type Batch struct {
 	Producer        kafka.Producer
 	Transactional   bool
@@ -27,14 +27,14 @@ type Batch struct {
 	LastTimestampMs int64 // the batch's greatest timestamp
 }
 
-// Marker is the end of a transaction, as it stands in the log.
+// Marker is a transaction marker in the log.
 type Marker struct {
 	Producer         kafka.Producer
 	Commit           bool
 	CoordinatorEpoch kafka.CoordinatorEpoch
 	Offset           kafka.Offset
 	TimestampMs      int64
-	// TransactionVersion is that of the request: 2 and above demand a higher
-	// epoch than the data's (rule C7).
+	// TransactionVersion comes from the request. Versions 2 and above require a
+	// higher epoch than the transaction's data (rule C7).
 	TransactionVersion int8
 }

@@ -25,9 +25,9 @@ type CompletedTxn struct {
 	FirstOffset kafka.Offset
 	LastOffset  kafka.Offset // of the marker
 	Commit      bool
-	// LastStableOffset is the first offset of the earliest transaction still
-	// open of another producer, else the offset after the marker; the high
-	// watermark plays no part (rule B4).
+	// LastStableOffset is the first offset of the earliest open transaction of
+	// another producer, or else the offset after the marker. It ignores the high
+	// watermark (rule B4).
 	LastStableOffset kafka.Offset
 }
 
@@ -35,7 +35,7 @@ type CompletedTxn struct {
 type State struct {
 	Producer              kafka.Producer
 	LastSequence          int32 // -1 if the epoch has no batch yet
-	LastTimestampMs       int64 // the last record's (client's) or marker's
+	LastTimestampMs       int64 // of the last record (set by the client) or marker
 	CoordinatorEpoch      kafka.CoordinatorEpoch
 	CurrentTxnStartOffset kafka.Offset // -1 without an open transaction
 }
@@ -48,8 +48,8 @@ type txn struct {
 	lastOffset  kafka.Offset
 }
 
-// Manager is the producer state of one replica. Its maps are nil until there is
-// something to put in: most partitions of a large cluster have no producer.
+// Manager holds the producer state of one replica. Its maps are allocated on
+// first use, because most partitions of a large cluster have no producer.
 type Manager struct {
 	entries map[kafka.ProducerID]*entry
 	// ongoing and unreplicated are sorted by first offset.
@@ -76,9 +76,9 @@ func (m *Manager) enter(id kafka.ProducerID, e *entry) {
 	m.entries[id] = e
 }
 
-// Duplicate looks for the batch among the producer's last five: the same
-// epoch, first and last sequence (rule C2). It returns the offsets and the
-// timestamp that the original got.
+// Duplicate searches the producer's last five batches for one with the same
+// epoch and the same first and last sequence numbers (rule C2). It returns the
+// original's offsets and timestamp.
 func (m *Manager) Duplicate(b Batch) (original Batch, found bool) {
 	e, ok := m.entries[b.Producer.ID]
 	if !ok || e.epoch != b.Producer.Epoch {
@@ -99,10 +99,11 @@ func (m *Manager) Fenced(p kafka.Producer) bool {
 	return e != nil && p.Epoch < e.epoch
 }
 
-// StartVerification gives the guard for a transaction that a batch with this
-// first sequence is about to open, or the zero Guard if the producer has one
-// open in this epoch. epochBump says that the client speaks transaction
-// protocol 2. The guard of a pending verification is shared.
+// StartVerification returns the guard for the transaction that a batch with
+// this first sequence number will open. It returns the zero Guard if the
+// producer already has an open transaction in this epoch. epochBump means that
+// the client uses transaction protocol 2. Calls during a pending verification
+// share its guard.
 func (m *Manager) StartVerification(p kafka.Producer, firstSequence int32, epochBump bool, nowMs int64) Guard {
 	if m.HasOngoing(p) {
 		return Guard{}
@@ -110,11 +111,10 @@ func (m *Manager) StartVerification(p kafka.Producer, firstSequence int32, epoch
 	return m.verifications.start(p, firstSequence, epochBump, nowMs)
 }
 
-// Append takes a data batch into account, or refuses it in the order of rule
-// C1 (after the look for duplicates, which is the caller's). With verify set,
-// a transactional batch that opens a transaction must bring the guard of its
-// verification. Errors: INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE,
-// OUT_OF_ORDER_SEQUENCE_NUMBER.
+// Append applies a data batch or rejects it, with checks in the order of rule
+// C1. The caller must check for duplicates first. If verify is set, a batch
+// that opens a transaction must supply its verification guard. Errors:
+// INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE, OUT_OF_ORDER_SEQUENCE_NUMBER.
 func (m *Manager) Append(b Batch, origin Origin, guard Guard, verify bool) error {
 	e := m.entries[b.Producer.ID]
 	if origin != Replication {
@@ -183,9 +183,9 @@ func follows(last, next int32) bool {
 	return int64(next) == int64(last)+1 || next == 0 && last == math.MaxInt32
 }
 
-// End takes a marker into account (rules C7 and C8). If it ends a transaction
-// that has data here, that transaction is returned, and it pins the first
-// unstable offset until the marker is replicated. Errors:
+// End applies a transaction marker (rules C7 and C8). If the marker ends a
+// transaction with data in this partition, End returns that transaction. It
+// holds back the first unstable offset until the marker is replicated. Errors:
 // INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED.
 func (m *Manager) End(mk Marker, origin Origin) (completed CompletedTxn, ok bool, err error) {
 	e := m.entries[mk.Producer.ID]
@@ -234,8 +234,8 @@ func insert(ts []txn, t txn) []txn {
 	return slices.Insert(ts, i, t)
 }
 
-// HasOngoing says whether the producer has a transaction open here in this
-// very epoch.
+// HasOngoing reports whether the producer has an open transaction in exactly
+// this epoch.
 func (m *Manager) HasOngoing(p kafka.Producer) bool {
 	e := m.entries[p.ID]
 	return e != nil && e.epoch == p.Epoch && e.txnStart != kafka.NoOffset
@@ -255,8 +255,8 @@ func (m *Manager) FirstUnstableOffset() (kafka.Offset, bool) {
 	return min(m.ongoing[0].firstOffset, m.unreplicated[0].firstOffset), true
 }
 
-// Replicated forgets completed transactions whose marker lies below the
-// offset, the high watermark or the log start offset (rule C9).
+// Replicated removes completed transactions whose marker is below the offset,
+// which is the high watermark or the log start offset (rule C9).
 func (m *Manager) Replicated(below kafka.Offset) {
 	if len(m.unreplicated) == 0 {
 		return
@@ -264,8 +264,8 @@ func (m *Manager) Replicated(below kafka.Offset) {
 	m.unreplicated = slices.DeleteFunc(m.unreplicated, func(t txn) bool { return t.lastOffset < below })
 }
 
-// Expire forgets producers without an open transaction, and verifications,
-// that are idle for the expiration or longer by their timestamps (rule C11).
+// Expire removes verifications, and producers without an open transaction,
+// whose timestamps are at least the expiration time old (rule C11).
 func (m *Manager) Expire(nowMs, expirationMs int64) {
 	for id, e := range m.entries {
 		if e.expired(nowMs, expirationMs) {
@@ -312,15 +312,15 @@ func describe(ts []txn) string {
 	return "[" + strings.Join(s, " ") + "]"
 }
 
-// Last is the last of a producer that a log has: where its last data is, of those
-// batches of which sequences are known, or NoOffset if a marker came since; and
-// its epoch.
+// Last holds a producer's epoch and the offset of its last data batch with
+// known sequence numbers. The offset is NoOffset if a marker followed that
+// batch.
 type Last struct {
 	DataOffset kafka.Offset
 	Epoch      kafka.ProducerEpoch
 }
 
-// Last tells what must stay in a log for the sake of a known producer.
+// Last returns the position that compaction must retain for a known producer.
 func (m *Manager) Last(id kafka.ProducerID) (Last, bool) {
 	e := m.entries[id]
 	if e == nil {

@@ -6,9 +6,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// TakeSnapshot keeps the state at its end, unless the last snapshot stands
-// there already. Logs take one at the end offset when they roll or close, and
-// say with AdvanceTo how far they are.
+// TakeSnapshot saves the state at its end offset, unless the last snapshot is
+// already there. A log calls it when it rolls or closes, and reports its end
+// offset with AdvanceTo.
 func (m *Manager) TakeSnapshot() {
 	if m.mapEnd <= m.lastSnap {
 		return
@@ -17,12 +17,12 @@ func (m *Manager) TakeSnapshot() {
 	m.lastSnap = m.mapEnd
 }
 
-// AdvanceTo says that the state covers the log up to the offset, whose records
-// have no producer.
+// AdvanceTo extends the state to the offset, across records without a producer
+// ID.
 func (m *Manager) AdvanceTo(offset kafka.Offset) { m.mapEnd = offset }
 
-// DropSnapshot forgets the snapshot at the offset, as when the segment that
-// starts there is deleted.
+// DropSnapshot deletes the snapshot at the offset, for example when the segment
+// that starts there is deleted.
 func (m *Manager) DropSnapshot(offset kafka.Offset) {
 	m.snapshots = slices.DeleteFunc(m.snapshots, func(s snapshot) bool { return s.offset == offset })
 }
@@ -30,8 +30,8 @@ func (m *Manager) DropSnapshot(offset kafka.Offset) {
 // HasSnapshots says whether any snapshot is kept.
 func (m *Manager) HasSnapshots() bool { return len(m.snapshots) > 0 }
 
-// LogStartAdvanced forgets completed transactions below the log start offset;
-// the producers stay (rule B8).
+// LogStartAdvanced removes completed transactions below the log start offset.
+// It keeps the producers (rule B8).
 func (m *Manager) LogStartAdvanced(logStart kafka.Offset) {
 	m.Replicated(logStart)
 	m.mapEnd = max(m.mapEnd, logStart)
@@ -41,10 +41,10 @@ func (m *Manager) LogStartAdvanced(logStart kafka.Offset) {
 	}
 }
 
-// Truncate prepares the replay of a log that now ends at logEnd: it loads the
-// newest snapshot with logStart < offset ≤ logEnd, without expired producers,
-// and returns the offset from which the caller must replay. There is nothing
-// to replay when the state ends at logEnd already, or was empty (rules C12 and
+// Truncate prepares to replay a log that now ends at logEnd. It loads the
+// newest snapshot with logStart < offset ≤ logEnd, omitting expired producers,
+// and returns the offset from which the caller must replay. Nothing needs
+// replaying if the state already ends at logEnd or was empty (rules C12 and
 // C13).
 func (m *Manager) Truncate(logStart, logEnd kafka.Offset, nowMs, expirationMs int64) (replayFrom kafka.Offset, replay bool) {
 	empty := len(m.entries) == 0 && m.mapEnd >= logEnd
@@ -59,8 +59,8 @@ func (m *Manager) Truncate(logStart, logEnd kafka.Offset, nowMs, expirationMs in
 	return m.mapEnd, m.mapEnd < logEnd && !empty
 }
 
-// Recover is Truncate after a restart: memory is gone, so that even a state
-// that was complete is loaded and replayed.
+// Recover is like Truncate after a restart. The in-memory state is lost, so it
+// always loads a snapshot and requires a replay.
 func (m *Manager) Recover(logStart, logEnd kafka.Offset, nowMs, expirationMs int64) (replayFrom kafka.Offset, replay bool) {
 	m.snapshots = slices.DeleteFunc(m.snapshots, func(s snapshot) bool {
 		return s.offset > logEnd || s.offset <= logStart
@@ -92,7 +92,7 @@ func (m *Manager) load(logStart kafka.Offset, nowMs, expirationMs int64) {
 	m.mapEnd, m.lastSnap = s.offset, s.offset
 }
 
-// Reset makes the state that of an empty log that starts at the offset.
+// Reset clears the state for an empty log that starts at the offset.
 func (m *Manager) Reset(logStart kafka.Offset) {
 	guards := m.verifications.guards // guards given before must not match those to come
 	*m = *NewManager(logStart)

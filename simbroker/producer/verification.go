@@ -2,14 +2,14 @@ package producer
 
 import "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 
-// Guard is the right to begin a transaction in a partition, given by a
-// verification and lost when a marker or a transactional batch lands meanwhile
-// (rule G11, KIP-890). The zero Guard gives no right; an open transaction
-// needs none.
+// Guard permits a producer to open a transaction in a partition. A verification
+// issues it, and an intervening marker or transactional batch invalidates it
+// (rule G11, KIP-890). The zero Guard permits nothing. An open transaction
+// needs no guard.
 type Guard struct{ id uint64 }
 
-// Needed says whether a verification has to be asked for: the zero Guard
-// stands for a transaction that is already open in the partition.
+// Needed reports whether verification is required. The zero Guard means that
+// the transaction is already open in the partition.
 func (g Guard) Needed() bool { return g.id != 0 }
 
 // verification is the state of a producer that is to be verified: the guard,

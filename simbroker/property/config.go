@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// Values are properties as somebody set them, by name.
+// Values maps the names of explicitly set properties to their values.
 type Values map[string]string
 
-// Config is one broker's configuration: what its server.properties said, and
-// over it what was altered while the cluster ran.
+// Config is one broker's configuration: its server.properties, overridden by
+// dynamic changes.
 type Config struct {
 	static  Values
 	cluster Values // dynamic defaults of all brokers
@@ -24,19 +24,21 @@ type Config struct {
 // properties, which must have passed Collect.
 func NewConfig(static Values) *Config { return &Config{static: static} }
 
-// SetDynamic replaces what was altered at run time: the cluster-wide defaults
-// and this broker's own. The maps are kept and must not change any more.
+// SetDynamic replaces the dynamic cluster-wide defaults and this broker's
+// dynamic properties. It retains the maps, which must not be modified
+// afterwards.
 func (c *Config) SetDynamic(cluster, broker Values) { c.cluster, c.broker = cluster, broker }
 
-// Static is what the broker was started with. It must not be changed.
+// Static returns the properties that the broker was started with. The caller
+// must not modify them.
 func (c *Config) Static() Values { return c.static }
 
-// Int is a number. Asking for a property that is none, or that has no value,
-// panics.
+// Int returns an integer property. It panics if the property is not an integer
+// or has no value.
 func (c *Config) Int(name string) int64 { return parseInt(name, c.String(name)) }
 
-// Duration is a property that counts milliseconds. Negative stays negative; what
-// is too long for a Duration is the longest one.
+// Duration returns a property given in milliseconds. Negative values stay
+// negative, and values that overflow return the maximum Duration.
 func (c *Config) Duration(name string) time.Duration { return duration(c.Int(name)) }
 
 // Bool is a boolean property.
@@ -85,7 +87,7 @@ func (c *Config) levels() [3]level {
 type Entry struct {
 	Name      string
 	Value     string
-	Null      bool // there is no value, or none that may be shown
+	Null      bool // the value is unset or hidden
 	Source    Source
 	Type      Type // zero for a property that Kafka does not know
 	ReadOnly  bool
@@ -93,7 +95,8 @@ type Entry struct {
 	Synonyms  []Synonym
 }
 
-// Synonym is a value that an Entry has at one level, highest precedence first.
+// Synonym is an Entry's value at one configuration level. Synonyms are listed
+// highest precedence first.
 type Synonym struct {
 	Name   string
 	Value  string
@@ -101,8 +104,8 @@ type Synonym struct {
 	Source Source
 }
 
-// Describe lists the broker's properties of these names, or all when names is
-// nil, by name. Those that nobody knows are left out.
+// Describe lists the named broker properties, or all if names is nil, ordered
+// by name. It omits unknown properties.
 func (c *Config) Describe(names []string) []Entry {
 	if names == nil {
 		all := maps.Clone(index[Broker])

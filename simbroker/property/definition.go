@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Type is what a property's text must parse as.
+// Type is the data type of a property.
 type Type int8
 
 // The types of ConfigDef.Type.
@@ -27,8 +27,8 @@ func (t Type) String() string {
 	return [...]string{"unknown", "boolean", "string", "int", "short", "long", "double", "list", "class", "password"}[t]
 }
 
-// Update says how a broker property can be changed in a running cluster
-// (KIP-226). Topic properties can always be.
+// Update is a broker property's dynamic update mode (KIP-226). Topic properties
+// can always be updated.
 type Update int8
 
 // The update modes, as Kafka's documentation names them.
@@ -38,27 +38,26 @@ const (
 	ClusterWide
 )
 
-// Definition is what Kafka knows of one property.
+// Definition is Kafka's definition of one property.
 type Definition struct {
 	Name string
 	Type Type
-	// Default is the value of a broker or topic on which nothing is set. It
-	// means nothing when Null is set.
+	// Default is the value used if the property is not set. It is ignored if Null
+	// is set.
 	Default string
-	// Null marks a property whose default is no value at all.
+	// Null means that the property has no default value.
 	Null bool
-	// Update says how a broker property is changed; unused for topics.
+	// Update is the update mode of a broker property. It is unused for topics.
 	Update Update
-	// Range bounds a number; the zero Range bounds nothing.
+	// Range limits a number. The zero Range is unlimited.
 	Range Range
-	// Values are the legal words, for a list those of each element; empty means
+	// Values lists the valid values, or the valid elements of a list. Empty means
 	// any.
 	Values []string
-	// Inherits are the broker properties whose value a topic or group property
-	// has unless it has one of its own, or the further names of a broker
-	// property, in order of precedence.
+	// Inherits lists, in order of precedence, the broker properties that a topic
+	// or group property falls back to, or the synonyms of a broker property.
 	Inherits []string
-	// Internal properties are obeyed but not described unless they are set.
+	// Internal properties take effect but are described only if they are set.
 	Internal bool
 
 	anyCase       bool // Values may be written in capitals or not
@@ -68,7 +67,7 @@ type Definition struct {
 	check func(d *Definition, text string) *ValueError
 }
 
-// Range is what a number may be, both ends included.
+// Range is an inclusive range of valid numbers.
 type Range struct {
 	Low, High float64
 	bounded   bool
@@ -78,7 +77,7 @@ func atLeast(low float64) Range { return Range{Low: low, High: math.Inf(1), boun
 
 func between(low, high float64) Range { return Range{Low: low, High: high, bounded: true} }
 
-// String reads as in "must be at least 1".
+// String returns a phrase for messages such as "must be at least 1".
 func (r Range) String() string {
 	switch {
 	case !r.bounded:
@@ -89,8 +88,8 @@ func (r Range) String() string {
 	return "between " + bound(r.Low) + " and " + bound(r.High)
 }
 
-// Documentation says what values there are and, of a broker property, when it
-// can be changed: "A long, at least 0. It can be changed cluster-wide while
+// Documentation describes the valid values and, for a broker property, the
+// update mode: "A long, at least 0. It can be changed cluster-wide while
 // brokers run."
 func (d *Definition) Documentation() string {
 	text := "A " + d.Type.String()
@@ -112,18 +111,17 @@ func (d *Definition) Documentation() string {
 // Sensitive says whether a value must never be shown.
 func (d *Definition) Sensitive() bool { return d.Type == Password }
 
-// ValueError says what is wrong with a property's value and what would be
-// right.
+// ValueError describes an invalid property value and how to fix it.
 type ValueError struct {
 	Name   string
-	Value  string // as Kafka shows it: a number or an element of a list that was parsed, or the text as it was given
-	Reason string // what is wrong, in Kafka's words
-	Remedy string // what would be right
+	Value  string // as Kafka shows it: a parsed number or list element, or the original text
+	Reason string // Kafka's description of the problem
+	Remedy string // how to fix it
 
 	whole bool // Reason is all that Kafka says
 }
 
-// Error is worded as Kafka's ConfigException.
+// Error uses the wording of Kafka's ConfigException.
 func (e *ValueError) Error() string {
 	if e.whole {
 		return e.Reason

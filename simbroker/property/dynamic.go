@@ -16,7 +16,7 @@ var dynamicOnly = byName([]Definition{
 	{Name: "replica.alter.log.dirs.io.max.bytes.per.second", Type: Long, Range: atLeast(0)},
 })
 
-// CheckDynamic is CheckValue for a property of a running broker. The error is a
+// CheckDynamic is like CheckValue for a dynamic broker update. The error is a
 // *ValueError.
 func CheckDynamic(name, value string) error {
 	if d, ok := dynamicOnly[name]; ok {
@@ -55,13 +55,14 @@ var perListener = []string{
 	"ssl.keystore.type", "ssl.truststore.certificates", "ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.type",
 }
 
-// PerListener says whether a running broker takes a property only with the
-// prefix of a listener.
+// PerListener reports whether a dynamic update of the property requires a
+// listener prefix.
 func PerListener(name string) bool { return slices.Contains(perListener, name) }
 
-// CheckDynamic says whether a running broker takes these values over those that
-// it has, each of which is legal by itself; clusterWide says at which level. Nil
-// takes a property away. The error is a *ValueError.
+// CheckDynamic checks that a running broker accepts these changes to its
+// current configuration. Each value must already be valid on its own.
+// clusterWide selects the level, and a nil value removes a property. The error
+// is a *ValueError.
 func (c *Config) CheckDynamic(clusterWide bool, changed map[string]*string) error {
 	next := *c
 	level := &next.broker

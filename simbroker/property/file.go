@@ -10,24 +10,24 @@ import (
 	"strings"
 )
 
-// Setting is a property as it stands in a file or on a command line.
+// Setting is a property from a file or the command line.
 type Setting struct {
 	Name  string
 	Value string
-	// File and Line say where it stands; File is empty outside files.
+	// File and Line give its location. File is empty if it is not from a file.
 	File string
 	Line int
 }
 
-// SettingError says what is wrong with a Setting and what would be right.
+// SettingError describes an invalid Setting and how to fix it.
 type SettingError struct {
 	Setting Setting
-	Reason  string // what is wrong
-	Remedy  string // what would be right
+	Reason  string // the problem
+	Remedy  string // how to fix it
 }
 
-// Error is one line: file and line if it stands in a file, name, value, what is
-// wrong, what would be right.
+// Error returns one line with the file and line number, if any, and the name,
+// value, reason and remedy.
 func (e *SettingError) Error() string {
 	at := ""
 	if e.Setting.File != "" {
@@ -46,10 +46,10 @@ func ReadFile(name string) ([]Setting, error) {
 	return Parse(name, f)
 }
 
-// Parse reads properties in the syntax of java.util.Properties: comments after
-// # or !, names ended by =, : or space, escapes, and lines continued by a
-// backslash, in ISO 8859-1. A name that comes twice stands twice in the result.
-// The name of the file is for messages.
+// Parse reads properties in the syntax of java.util.Properties: ISO 8859-1,
+// comments after # or !, names ended by =, : or space, escapes, and backslash
+// line continuations. A repeated name appears repeatedly in the result. The
+// file name is used in errors.
 func Parse(file string, r io.Reader) ([]Setting, error) {
 	var settings []Setting
 	lines := bufio.NewScanner(r)
@@ -90,8 +90,8 @@ func ParseAssignment(s string) (Setting, error) {
 	return Setting{Name: name, Value: strings.TrimSpace(value)}, nil
 }
 
-// Collect checks settings as a broker does when it starts, each by itself and
-// all together, and gathers them, later ones winning. The error is a
+// Collect validates settings individually and together, as a broker does at
+// startup, and merges them. Later settings take precedence. The error is a
 // *SettingError.
 func Collect(settings ...Setting) (Values, error) {
 	values := make(Values, len(settings))

@@ -28,7 +28,7 @@ const (
 	SourceGroup
 )
 
-// Resource is a kind of thing that has configuration.
+// Resource is a type of configurable resource.
 type Resource int8
 
 // The resources whose properties this package knows.
@@ -68,8 +68,8 @@ func Names(r Resource) []string {
 	return names
 }
 
-// Known says whether Kafka has a broker property of this name. What starts with
-// the prefix of a listener or of a plug-in's own settings counts as known.
+// Known reports whether Kafka has a broker property with this name. Names with
+// a listener or plugin prefix count as known.
 func Known(name string) bool {
 	if _, ok := index[Broker][name]; ok {
 		return true

@@ -7,10 +7,9 @@ import (
 	"strings"
 )
 
-// Check says whether a broker starts with this configuration, each value of
-// which is legal by itself: whether they agree with each other, as KafkaConfig,
-// GroupCoordinatorConfig and ShareGroupConfig ask. The error is a *ValueError
-// with the name of a property that somebody set.
+// Check verifies that individually valid values are consistent with each other,
+// as KafkaConfig, GroupCoordinatorConfig and ShareGroupConfig require at
+// startup. The error is a *ValueError that names an explicitly set property.
 func (c *Config) Check() error {
 	for _, check := range []func(*Config) *ValueError{
 		checkOrders(brokerOrders, (*Config).brokerNumber), checkSegments, checkCleaner, checkFollowers, checkLogDirs, checkConnections,
@@ -22,8 +21,8 @@ func (c *Config) Check() error {
 	return nil
 }
 
-// CheckTopic says whether a topic may have these values of its own on a broker
-// without tiered storage, each of which is legal by itself. The error is a
+// CheckTopic verifies that a broker without tiered storage accepts this
+// combination of individually valid topic overrides. The error is a
 // *ValueError.
 func (c *Config) CheckTopic(own Values) error {
 	t := c.Topic(own)
@@ -40,9 +39,8 @@ func (c *Config) CheckTopic(own Values) error {
 	return nil
 }
 
-// CheckGroup says whether a group may have these values of its own, each of
-// which is legal by itself: whether they lie within the bounds that the broker
-// sets. The error is a *ValueError.
+// CheckGroup verifies that individually valid group overrides are within the
+// broker's bounds. The error is a *ValueError.
 func (c *Config) CheckGroup(own Values) error {
 	g := c.Group(own)
 	number := func(_ *Config, name string) int64 {

@@ -2,8 +2,8 @@ package property
 
 import "time"
 
-// Inherited is the configuration of a topic or of a group as one broker sees
-// it: the values of its own over what it inherits from that broker.
+// Inherited is the effective configuration of a topic or group on one broker:
+// its overrides, with the broker's values as defaults.
 type Inherited struct {
 	resource Resource
 	broker   *Config
@@ -11,19 +11,19 @@ type Inherited struct {
 	source   Source // of own values
 }
 
-// Topic is the configuration of a topic with these values of its own.
+// Topic returns the configuration of a topic with the given overrides.
 func (c *Config) Topic(own Values) Inherited { return Inherited{Topic, c, own, SourceTopic} }
 
-// Group is the configuration of a group with these values of its own.
+// Group returns the configuration of a group with the given overrides.
 func (c *Config) Group(own Values) Inherited { return Inherited{Group, c, own, SourceGroup} }
 
-// Int is a number; see Config.Int.
+// Int returns an integer property; see Config.Int.
 func (t Inherited) Int(name string) int64 { return parseInt(name, t.String(name)) }
 
-// Duration is a property that counts milliseconds; see Config.Duration.
+// Duration returns a property given in milliseconds; see Config.Duration.
 func (t Inherited) Duration(name string) time.Duration { return duration(t.Int(name)) }
 
-// Float is a number that need not be whole.
+// Float returns a floating-point property.
 func (t Inherited) Float(name string) float64 { return parseFloat(name, t.String(name)) }
 
 // Bool is a boolean property.
@@ -55,8 +55,8 @@ func (t Inherited) value(d *Definition) (string, Source) {
 	return d.Default, SourceDefault
 }
 
-// Describe lists the properties of these names, or all when names is nil, by
-// name. Those that nobody knows are left out.
+// Describe lists the named properties, or all if names is nil, ordered by name.
+// It omits unknown properties.
 func (t Inherited) Describe(names []string) []Entry {
 	if names == nil {
 		names = Names(t.resource)

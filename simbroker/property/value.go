@@ -6,10 +6,9 @@ import (
 	"strings"
 )
 
-// CheckValue says whether a value is legal for a property of a resource: it
-// must parse as the property's type and lie within its bounds. A property that
-// Kafka does not know passes. What a value must be beside others is for the
-// checks of Config. The error is a *ValueError.
+// CheckValue verifies that a value parses as the property's type and is within
+// its bounds. Unknown properties pass. The Check methods of Config verify
+// constraints between properties. The error is a *ValueError.
 func CheckValue(r Resource, name, value string) error {
 	d, ok := Lookup(r, name)
 	if !ok {

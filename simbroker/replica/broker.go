@@ -45,8 +45,8 @@ func (b *Broker) boot() {
 	b.schedule()
 }
 
-// Configure changes the broker's properties. Periodic tasks keep to the new
-// intervals at once.
+// Configure changes the broker's properties. Periodic tasks use the new
+// intervals immediately.
 func (b *Broker) Configure(cfg Config) {
 	b.cfg = cfg
 	b.schedule()
@@ -87,10 +87,10 @@ func (b *Broker) regularly(task int, interval time.Duration, f func()) {
 	})
 }
 
-// Apply takes a partition's published state: the broker creates the log that
-// it is to host, becomes leader or follower, and deletes the log when it is no
-// longer among the replicas or when the topic id has changed. A state whose
-// partition epoch is older than the known one changes the configuration only.
+// Apply applies a partition's published state. The broker creates the log if
+// necessary and becomes leader or follower. It deletes the log if it is no
+// longer a replica or the topic ID has changed. A state with an outdated
+// partition epoch changes only the configuration.
 func (b *Broker) Apply(state PartitionState) {
 	state.Config = b.shared(state.Config)
 	p := b.get(state.Partition)
@@ -109,14 +109,14 @@ func (b *Broker) Apply(state PartitionState) {
 	p.apply(state)
 }
 
-// FetchAnew begins all sessions with leaders anew, as when what may be fetched has
-// changed.
+// FetchAnew restarts all fetch sessions with leaders, for example after the set
+// of fetchable partitions has changed.
 func (b *Broker) FetchAnew() {
 	b.fetchers.restart()
 }
 
-// Delete forgets a partition and its log, as when its topic is deleted. What
-// waits for it is answered NOT_LEADER_OR_FOLLOWER.
+// Delete removes a partition and its log, as when its topic is deleted. Pending
+// requests for it fail with NOT_LEADER_OR_FOLLOWER.
 func (b *Broker) Delete(tp kafka.TopicPartition) {
 	if p := b.get(tp); p != nil {
 		b.remove(tp)
@@ -124,12 +124,11 @@ func (b *Broker) Delete(tp kafka.TopicPartition) {
 	}
 }
 
-// Restart is the start of a new process on the old one's disk (rule C12): logs,
-// leader epochs, checkpoints and producer snapshots survive, everything
-// waiting is forgotten, and no partition has a role until Apply gives it one.
-// A clean stop wrote its checkpoints and snapshots; a kill did not. It must be
-// called after the broker's clock was killed, since it starts the periodic
-// tasks anew.
+// Restart simulates a new process on the same disk (rule C12). Logs, leader
+// epochs, checkpoints and producer snapshots survive. Pending requests are
+// dropped, and no partition has a role until the next Apply. Only a clean
+// shutdown writes final checkpoints and snapshots. Call Restart after the
+// broker's clock was killed, because it restarts the periodic tasks.
 func (b *Broker) Restart(clean bool) {
 	b.boot()
 	for _, p := range b.order {
@@ -137,10 +136,11 @@ func (b *Broker) Restart(clean bool) {
 	}
 }
 
-// Fetch reads records (section D, rule F3), waiting for MinBytes up to MaxWait.
-// Errors, divergence and a partition whose bound lies in a later segment end
-// the wait; so does a newer fetch of the same follower. News of the high
-// watermark alone does not: a follower learns it with its next answer.
+// Fetch reads records, waiting up to MaxWait for MinBytes (section D, rule F3).
+// The wait ends early on an error, on log divergence, if a partition's bound is
+// in a later segment, or on a newer fetch from the same follower. A high
+// watermark change alone does not end it; the follower learns of the change in
+// its next response.
 func (b *Broker) Fetch(req FetchRequest, done func(FetchResult)) {
 	if req.Session != nil {
 		b.sessions.fetch(req, done)
@@ -149,8 +149,8 @@ func (b *Broker) Fetch(req FetchRequest, done func(FetchResult)) {
 	}
 }
 
-// Log is the local log of a hosted partition, nil if there is none. It is for
-// reading only.
+// Log returns the local log of a hosted partition, or nil. The caller must not
+// modify it.
 func (b *Broker) Log(tp kafka.TopicPartition) *commitlog.Log {
 	if p := b.get(tp); p != nil {
 		return p.log
@@ -181,7 +181,7 @@ func (b *Broker) Partitions() []kafka.TopicPartition {
 	return tps
 }
 
-// Check reports a broken invariant of any log; nil for none.
+// Check returns an error if any log violates an invariant.
 func (b *Broker) Check() error {
 	for _, p := range b.order {
 		if err := p.log.Check(); err != nil {

@@ -7,11 +7,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Append writes a coordinator's records as one batch. It returns the batch's
-// base offset at once, or why nothing was appended, in which case done is never
-// called. done is called when the high watermark has passed the batch, or with
-// NOT_LEADER_OR_FOLLOWER or REQUEST_TIMED_OUT. Errors: those of a partition
-// that this broker does not lead, NOT_ENOUGH_REPLICAS,
+// Append writes a coordinator's records as one batch and returns its base
+// offset immediately. If it returns an error, nothing was appended and done is
+// never called. Otherwise done is called when the high watermark has passed the
+// batch, or with NOT_LEADER_OR_FOLLOWER or REQUEST_TIMED_OUT. Errors: those for
+// a partition that this broker does not lead, NOT_ENOUGH_REPLICAS,
 // INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE.
 func (b *Broker) Append(req AppendRequest, done func(error)) (kafka.Offset, error) {
 	p, err := b.writable(req.Partition, req.MinISR)
@@ -38,9 +38,9 @@ func (b *Broker) Append(req AppendRequest, done func(error)) (kafka.Offset, erro
 	return appended.FirstOffset, nil
 }
 
-// AppendMarker writes one end marker as a coordinator's Append writes records,
-// with acks=-1 (rules C7 and C8); a timeout of 0 waits for ever. Errors: those of a partition that this broker
-// does not lead, NOT_ENOUGH_REPLICAS, INVALID_PRODUCER_EPOCH,
+// AppendMarker is like Append for one transaction marker, with acks=-1 (rules
+// C7 and C8). A timeout of 0 waits indefinitely. Errors: those for a partition
+// that this broker does not lead, NOT_ENOUGH_REPLICAS, INVALID_PRODUCER_EPOCH,
 // TRANSACTION_COORDINATOR_FENCED.
 func (b *Broker) AppendMarker(tp kafka.TopicPartition, m commitlog.Marker, transactionVersion int8, timeout time.Duration, done func(error)) (kafka.Offset, error) {
 	p, err := b.writable(tp, true)
@@ -65,10 +65,9 @@ func (b *Broker) writable(tp kafka.TopicPartition, minISR bool) (*partition, err
 	return p, err
 }
 
-// WriteMarkers appends end markers and answers, partition by partition in the
-// request's order, when all of them are replicated or refused (rule G17). A
-// partition that this broker does not host is UNKNOWN_TOPIC_OR_PARTITION,
-// whether it exists or not.
+// WriteMarkers appends transaction markers. It responds, in request order, when
+// each is replicated or rejected (rule G17). A partition that this broker does
+// not host fails with UNKNOWN_TOPIC_OR_PARTITION, whether or not it exists.
 func (b *Broker) WriteMarkers(req MarkersRequest, done func([]MarkerResult)) {
 	results := make([]MarkerResult, len(req.Partitions))
 	m := commitlog.Marker{Producer: req.Producer, Commit: req.Commit, CoordinatorEpoch: req.CoordinatorEpoch}

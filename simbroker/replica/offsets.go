@@ -11,9 +11,10 @@ import (
 // nothingListed is the answer where no offset fits the question.
 var nothingListed = ListedOffset{Offset: kafka.NoOffset, TimestampMs: -1, LeaderEpoch: -1}
 
-// ListOffsets answers section E. Errors: UNKNOWN_TOPIC_OR_PARTITION,
-// NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH,
-// OFFSET_NOT_AVAILABLE, UNSUPPORTED_VERSION for an unknown special timestamp.
+// ListOffsets looks up an offset (section E). Errors:
+// UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH,
+// UNKNOWN_LEADER_EPOCH, OFFSET_NOT_AVAILABLE, and UNSUPPORTED_VERSION for an
+// unknown special timestamp.
 func (b *Broker) ListOffsets(req ListOffsetsRequest) (ListedOffset, error) {
 	if req.Timestamp < EarliestPendingUpload {
 		return nothingListed, kafka.ErrUnsupportedVersion
@@ -82,10 +83,10 @@ func (p *partition) listByTimestamp(req ListOffsetsRequest) (ListedOffset, error
 	return nothingListed, nil
 }
 
-// OffsetForLeaderEpoch is where the largest epoch not above the requested one
-// ends in the leader's log, (-1, -1) if it cannot be told (rule E5, KIP-320).
-// current is the leader epoch that the asker knows, -1 if none. Errors as for
-// ListOffsets.
+// OffsetForLeaderEpoch returns the end, in the leader's log, of the largest
+// epoch that is not above the requested one, or (-1, -1) if that is unknown
+// (rule E5, KIP-320). current is the caller's current leader epoch, or -1. The
+// errors are those of ListOffsets.
 func (b *Broker) OffsetForLeaderEpoch(tp kafka.TopicPartition, current, requested kafka.LeaderEpoch) (commitlog.EpochEnd, error) {
 	p, err := b.lookup(tp)
 	if err == nil {
@@ -100,8 +101,8 @@ func (b *Broker) OffsetForLeaderEpoch(tp kafka.TopicPartition, current, requeste
 	return p.log.EndOfEpoch(requested), nil
 }
 
-// DescribeProducers lists a partition's producers by id (rule G23); any
-// replica answers, other brokers NOT_LEADER_OR_FOLLOWER or
+// DescribeProducers lists a partition's producers, ordered by ID (rule G23).
+// Any replica can serve it. Other brokers return NOT_LEADER_OR_FOLLOWER or
 // UNKNOWN_TOPIC_OR_PARTITION.
 func (b *Broker) DescribeProducers(tp kafka.TopicPartition) ([]producer.State, error) {
 	p, err := b.lookup(tp)
@@ -111,11 +112,11 @@ func (b *Broker) DescribeProducers(tp kafka.TopicPartition) ([]producer.State, e
 	return p.log.Producers(), nil
 }
 
-// DeleteRecords raises log start offsets (rules B8 and B9) and answers,
-// partition by partition in order, when every live replica has followed.
-// Errors: those of a partition that this broker does not lead,
-// INVALID_TOPIC_EXCEPTION, POLICY_VIOLATION, OFFSET_OUT_OF_RANGE,
-// REQUEST_TIMED_OUT, with the low watermark of the beginning.
+// DeleteRecords raises log start offsets (rules B8 and B9). It responds, in
+// request order, when every live replica has followed. Errors: those for a
+// partition that this broker does not lead, INVALID_TOPIC_EXCEPTION,
+// POLICY_VIOLATION, OFFSET_OUT_OF_RANGE, and REQUEST_TIMED_OUT with the initial
+// low watermark.
 func (b *Broker) DeleteRecords(partitions []DeleteRecordsPartition, timeout time.Duration, done func([]DeletedRecords)) {
 	results := make([]DeletedRecords, len(partitions))
 	waiting := 1 // this loop

@@ -21,10 +21,10 @@ type produce struct {
 	waiting int
 }
 
-// Produce appends a client's batches (sections A, C, rules F8 and G10). Refusals
-// come in this order: transactional records without a transactional id, records
-// that are not one v2 batch, several producer ids, verification, acks, and
-// then those of the partition and its log.
+// Produce appends a client's batches (sections A and C, rules F8 and G10). It
+// checks, in this order: transactional records without a transactional ID,
+// records that are not a single v2 batch, multiple producer IDs, partition
+// verification, acks, and then the partition and its log.
 func (b *Broker) Produce(req ProduceRequest, done func(ProduceResult)) {
 	n := len(req.Partitions)
 	r := &produce{

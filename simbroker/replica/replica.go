@@ -32,8 +32,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
-// Config holds the broker properties that the room obeys, by Kafka's names.
-// All may change while the broker runs (Broker.Configure).
+// Config holds the broker properties that this package uses. Broker.Configure
+// can change all of them at run time.
 type Config struct {
 	ReplicaLagTimeMax            time.Duration // replica.lag.time.max.ms
 	ReplicaFetchWaitMax          time.Duration // replica.fetch.wait.max.ms
@@ -53,8 +53,9 @@ type Config struct {
 	// transaction.partition.verification.enable (rule G10).
 	TransactionPartitionVerification bool
 	// AddPartitionsToTxnRetryBackoff and its Max are
-	// add.partitions.to.txn.retry.backoff(.max).ms: how often and how long the
-	// broker itself retries CONCURRENT_TRANSACTIONS for Produce v12+.
+	// add.partitions.to.txn.retry.backoff(.max).ms. They set the interval and
+	// total duration of the broker's retries on CONCURRENT_TRANSACTIONS for
+	// Produce v12+.
 	AddPartitionsToTxnRetryBackoff    time.Duration
 	AddPartitionsToTxnRetryBackoffMax time.Duration
 	// RackAware sends consumers to a replica in their own rack (KIP-392):
@@ -93,11 +94,11 @@ type PartitionState struct {
 	PartitionEpoch int32            // counts every change of leader, ISR or replicas
 	Replicas       []kafka.BrokerID // in order of preference
 	ISR            []kafka.BrokerID
-	ELR            []kafka.BrokerID // eligible leader replicas (KIP-966); the room only carries them
-	Config         *TopicConfig     // may be that of many partitions; it must not change
+	ELR            []kafka.BrokerID // eligible leader replicas (KIP-966); stored but not used here
+	Config         *TopicConfig     // may be shared between partitions; must not be modified
 }
 
-// TopicConfig holds the topic properties that the room obeys.
+// TopicConfig holds the topic properties that this package uses.
 type TopicConfig struct {
 	Log               commitlog.Config
 	MinInsyncReplicas int // min.insync.replicas
@@ -108,21 +109,21 @@ func DefaultTopicConfig() *TopicConfig {
 	return &TopicConfig{Log: commitlog.DefaultConfig(), MinInsyncReplicas: 1}
 }
 
-// Peers reaches other brokers and the controller. Implementations call done
-// exactly once, from an event of the asking broker (so that a paused broker
-// sees the answer when it is resumed, and a killed one never), and never
-// before Fetch or AlterPartition has returned.
+// Peers sends requests to other brokers and the controller. An implementation
+// calls done exactly once, after the method has returned, from an event of the
+// requesting broker. A paused broker therefore receives the response when it
+// resumes, and a killed broker never does.
 type Peers interface {
 	// Fetch hands a follower's fetch to the leader's Broker.Fetch. The error is
 	// non-nil only when the leader could not be reached.
 	Fetch(leader kafka.BrokerID, req FetchRequest, done func(FetchResult, error))
-	// AlterPartition proposes another ISR to the controller (KIP-497) and
-	// answers the partition's state afterwards. Any error leaves the ISR as it
-	// was; the broker proposes again when there is still reason to.
+	// AlterPartition proposes a new ISR to the controller (KIP-497) and returns
+	// the resulting partition state. On error the ISR is unchanged, and the
+	// broker proposes again if the change is still needed.
 	AlterPartition(change ISRChange, done func(PartitionState, error))
 }
 
-// ISRChange is a leader's wish for another ISR.
+// ISRChange is a leader's request to change the ISR.
 type ISRChange struct {
 	Partition      kafka.TopicPartition
 	Leader         kafka.BrokerID
@@ -131,30 +132,30 @@ type ISRChange struct {
 	ISR            []kafka.BrokerID
 }
 
-// Metadata is what the broker knows of the cluster beyond the partitions that
-// it hosts.
+// Metadata provides the broker's cluster metadata beyond the partitions that it
+// hosts.
 type Metadata interface {
-	// Exists says whether the partition exists anywhere: if it does, a broker
-	// that does not host it answers NOT_LEADER_OR_FOLLOWER, otherwise
+	// Exists reports whether the partition exists in the cluster. A broker that
+	// does not host it returns NOT_LEADER_OR_FOLLOWER if it exists, and otherwise
 	// UNKNOWN_TOPIC_OR_PARTITION.
 	Exists(kafka.TopicPartition) bool
-	// Unfenced says whether the broker is registered and not fenced; only such
-	// a broker may enter an ISR (KIP-841) or holds back a low watermark (B8).
+	// Unfenced reports whether a broker is registered and not fenced. Only such a
+	// broker may join an ISR (KIP-841) or hold back the low watermark (rule B8).
 	Unfenced(kafka.BrokerID) bool
 	// Rack is broker.rack of a broker that is not fenced; empty if it has none.
 	Rack(kafka.BrokerID) string
 }
 
-// Verifier asks the transaction coordinator about a transaction (rule G10).
+// Verifier verifies partitions with the transaction coordinator (rule G10).
 type Verifier interface {
-	// Verify answers one error per partition of the request, nil for those
-	// that belong to the producer's ongoing transaction, of a transactional id
-	// whose coordinator it finds by itself. With Add it makes them belong.
-	// Errors are the coordinator's: TRANSACTION_ABORTABLE where verification
-	// found the partition not in the transaction, PRODUCER_FENCED,
-	// INVALID_PRODUCER_ID_MAPPING, CONCURRENT_TRANSACTIONS,
-	// COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR;
-	// the room translates them for the client's version.
+	// Verify finds the transactional ID's coordinator and returns one error per
+	// partition, which is nil if the partition is in the producer's ongoing
+	// transaction. If Add is set, it adds the partitions. The errors come from
+	// the coordinator: TRANSACTION_ABORTABLE if the partition is not in the
+	// transaction, PRODUCER_FENCED, INVALID_PRODUCER_ID_MAPPING,
+	// CONCURRENT_TRANSACTIONS, COORDINATOR_LOAD_IN_PROGRESS,
+	// COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR. This package translates them
+	// for the client's version.
 	Verify(req VerifyRequest, done func(errs []error))
 }
 
@@ -163,10 +164,10 @@ type VerifyRequest struct {
 	TransactionalID string
 	Producer        kafka.Producer
 	Partitions      []kafka.TopicPartition
-	Add             bool // add the partitions (transaction protocol 2) instead of only looking
+	Add             bool // add the partitions (transaction protocol 2) instead of only verifying them
 }
 
-// Deps is what a Broker needs from its surroundings. RoleChanged may be nil.
+// Deps holds a Broker's dependencies. RoleChanged may be nil.
 type Deps struct {
 	Clock       clock.Clock // the broker's own host
 	Peers       Peers
@@ -175,10 +176,10 @@ type Deps struct {
 	RoleChanged func(RoleChange)
 }
 
-// Role is what a broker is to a partition.
+// Role is a broker's role for a partition.
 type Role int8
 
-// Roles. A follower may be without a leader to follow.
+// Roles. A follower may have no leader.
 const (
 	NotHosted Role = iota
 	Follower
@@ -188,18 +189,18 @@ const (
 // String names the role.
 func (r Role) String() string { return [...]string{"not-hosted", "follower", "leader"}[r] }
 
-// RoleChange tells what the broker has become to a partition. It is told on
-// every change of role or leader epoch, after the log is ready: a leader can
-// be read from (Log) and appended to (Append) within the notification.
+// RoleChange reports a broker's new role for a partition. It is sent on every
+// change of role or leader epoch, after the log is ready. The callback can
+// therefore call Log and Append on a new leader.
 type RoleChange struct {
 	Partition   kafka.TopicPartition
 	Role        Role
 	LeaderEpoch kafka.LeaderEpoch
 }
 
-// TransactionSupport is what the client's protocol version knows of
-// transactions, which decides how an unverified write is handled (rule G10).
-// Kafka calls it TransactionSupportedOperation.
+// TransactionSupport is the level of transaction support in the client's
+// protocol version. It determines how an unverified write is handled (rule
+// G10). Kafka calls it TransactionSupportedOperation.
 type TransactionSupport int
 
 const (
@@ -225,30 +226,31 @@ type ProduceRequest struct {
 	Partitions     []ProducePartition
 }
 
-// ProducePartition is the records for one partition. The room keeps Records
-// and writes to it: the caller must not use it again.
+// ProducePartition holds the records for one partition. The broker retains and
+// modifies Records, so the caller must not reuse it.
 type ProducePartition struct {
 	Partition kafka.TopicPartition
 	Records   []byte
 }
 
-// ProduceResult answers a ProduceRequest, partition by partition in its order.
+// ProduceResult is the response to a ProduceRequest, with partitions in request
+// order.
 type ProduceResult struct {
 	Partitions []ProducedPartition
 }
 
-// ProducedPartition is what became of one partition's records. After
-// REQUEST_TIMED_OUT and NOT_ENOUGH_REPLICAS_AFTER_APPEND the records are in
-// the log at BaseOffset (rule F8); after other errors nothing was appended and
-// BaseOffset is -1. Err may be a *commitlog.RecordErrors.
+// ProducedPartition is the result for one partition. After REQUEST_TIMED_OUT
+// and NOT_ENOUGH_REPLICAS_AFTER_APPEND, the records are in the log at
+// BaseOffset (rule F8). After other errors, nothing was appended and BaseOffset
+// is -1. Err may be a *commitlog.RecordErrors.
 type ProducedPartition struct {
 	Partition       kafka.TopicPartition
 	Err             error
 	BaseOffset      kafka.Offset
 	LogAppendTimeMs int64 // -1 unless the topic uses LogAppendTime
 	LogStartOffset  kafka.Offset
-	LeaderEpoch     kafka.LeaderEpoch // of the present leader, with NOT_LEADER_OR_FOLLOWER (KIP-951); else -1
-	Leader          kafka.BrokerID    // the same; else NoBroker
+	LeaderEpoch     kafka.LeaderEpoch // current leader's epoch with NOT_LEADER_OR_FOLLOWER (KIP-951); else -1
+	Leader          kafka.BrokerID    // current leader in the same case; else NoBroker
 }
 
 // IsolationLevel is the consumer's isolation.level.
@@ -260,7 +262,7 @@ const (
 	ReadCommitted   IsolationLevel = 1
 )
 
-// Replica ids of those who are not brokers.
+// Replica IDs of clients that are not brokers.
 const (
 	ConsumerReplica kafka.BrokerID = -1 // an ordinary client
 	DebugReplica    kafka.BrokerID = -2 // LATEST is the log end offset (rule E1)
@@ -274,24 +276,23 @@ type FetchRequest struct {
 	Isolation IsolationLevel
 	// FromFollowers allows any replica to serve a consumer: Fetch v11+ (rule D1).
 	FromFollowers bool
-	// Rack is where a consumer is; empty if it does not say.
+	// Rack is the consumer's rack, or empty if it sends none.
 	Rack string
-	// Cut fills up what is read with the beginning of the next batch.
+	// Cut fills the remaining space with the start of the next batch.
 	Cut        bool
 	MaxWait    time.Duration
 	MinBytes   int
 	MaxBytes   int
 	Partitions []FetchPartition
-	// Session makes the fetch one of a follower's session, of which Partitions
-	// are those that have changed; nil for a fetch of Partitions alone.
+	// Session is the follower's fetch session, in which case Partitions lists
+	// only the changed partitions. It is nil for a sessionless fetch.
 	Session *FetchSession
 }
 
-// FetchSession says to which session of the follower with its leader a fetch
-// belongs (KIP-227).
+// FetchSession identifies a follower's fetch session with its leader (KIP-227).
 type FetchSession struct {
 	Number uint64
-	Full   bool // opens the session: Partitions are all of them
+	Full   bool // opens the session; Partitions is the full list
 	Forget []kafka.TopicPartition
 }
 
@@ -302,23 +303,23 @@ type FetchPartition struct {
 	Offset             kafka.Offset
 	MaxBytes           int
 	CurrentLeaderEpoch kafka.LeaderEpoch // -1 if unknown (rule E4)
-	LastFetchedEpoch   kafka.LeaderEpoch // -1 if unknown; asks for divergence (KIP-595)
+	LastFetchedEpoch   kafka.LeaderEpoch // -1 if unknown; enables the divergence check (KIP-595)
 	LogStartOffset     kafka.Offset      // a follower's own; -1 for consumers
 }
 
-// FetchResult answers a FetchRequest, partition by partition in its order. In a
-// session, it has only partitions of which there is something new, each with the
-// position that it is about.
+// FetchResult is the response to a FetchRequest, with partitions in request
+// order. In a session, it includes only partitions with changes, each with its
+// fetch position.
 type FetchResult struct {
 	Partitions []FetchedPartition
-	// Err is FETCH_SESSION_ID_NOT_FOUND where the leader has no such session.
+	// Err is FETCH_SESSION_ID_NOT_FOUND if the leader has no such session.
 	Err error
 }
 
-// FetchedPartition is what was read of one partition. Offsets are those of the
-// moment before the read, and -1 after an error (rule D4), except that a
-// follower learns LogStartOffset and LogEndOffset with OFFSET_OUT_OF_RANGE
-// (it would ask ListOffsets for them, rule F9).
+// FetchedPartition is the fetch result for one partition. Its offsets are taken
+// just before the read and are -1 after an error (rule D4). As an exception, a
+// follower receives LogStartOffset and LogEndOffset with OFFSET_OUT_OF_RANGE;
+// in Kafka it would call ListOffsets for them (rule F9).
 type FetchedPartition struct {
 	Partition        kafka.TopicPartition
 	At               FetchPartition // the position, in a session
@@ -327,23 +328,24 @@ type FetchedPartition struct {
 	LastStableOffset kafka.Offset
 	LogStartOffset   kafka.Offset
 	LogEndOffset     kafka.Offset // for followers only; not on the wire
-	// Aborted is nil for read_uncommitted, else the aborted transactions,
-	// perhaps none (rule D5).
+	// Aborted is nil for read_uncommitted. Otherwise it lists the aborted
+	// transactions and may be empty (rule D5).
 	Aborted []commitlog.AbortedTxn
-	// Diverging is set when the follower's log departs from the leader's: the
-	// largest epoch both may share, and where it ends (KIP-595).
+	// Diverging is set if the follower's log diverges from the leader's. It holds
+	// the largest epoch that both may share and its end offset (KIP-595).
 	Diverging *commitlog.EpochEnd
 	Records   commitlog.Records
-	// LeaderEpoch and Leader name the present leader with
-	// NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH (KIP-951); else -1.
+	// LeaderEpoch and Leader identify the current leader with
+	// NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH (KIP-951). Otherwise they
+	// are -1.
 	LeaderEpoch kafka.LeaderEpoch
 	Leader      kafka.BrokerID
-	// Preferred is the replica from which a consumer is to read instead; then
-	// there are no records. Otherwise NoBroker.
+	// Preferred is the preferred read replica, or NoBroker. If it is set, there
+	// are no records.
 	Preferred kafka.BrokerID
 }
 
-// Timestamps of ListOffsets that are questions of their own.
+// Special timestamps of ListOffsets.
 const (
 	Latest                int64 = -1
 	Earliest              int64 = -2
@@ -353,10 +355,9 @@ const (
 	EarliestPendingUpload int64 = -6
 )
 
-// ListOffsetsRequest asks one partition for an offset. Which special
-// timestamps a protocol version knows (rule E7), and that versions below 5
-// answer LEADER_NOT_AVAILABLE for OFFSET_NOT_AVAILABLE (rule E9), is the
-// wire's to say.
+// ListOffsetsRequest requests an offset of one partition. Package wire decides
+// which special timestamps each version supports (rule E7), and maps
+// OFFSET_NOT_AVAILABLE to LEADER_NOT_AVAILABLE below v5 (rule E9).
 type ListOffsetsRequest struct {
 	ReplicaID          kafka.BrokerID
 	Isolation          IsolationLevel
@@ -365,21 +366,22 @@ type ListOffsetsRequest struct {
 	Timestamp          int64             // ms, or one of the special ones
 }
 
-// ListedOffset answers ListOffsets; all fields are -1 where nothing was found.
+// ListedOffset is the result of ListOffsets. All fields are -1 if nothing was
+// found.
 type ListedOffset struct {
 	Offset      kafka.Offset
 	TimestampMs int64
 	LeaderEpoch kafka.LeaderEpoch
 }
 
-// DeleteRecordsPartition asks to drop what lies before Offset; -1 stands for
-// the high watermark.
+// DeleteRecordsPartition requests deletion of the records before Offset. An
+// Offset of -1 means the high watermark.
 type DeleteRecordsPartition struct {
 	Partition kafka.TopicPartition
 	Offset    kafka.Offset
 }
 
-// DeletedRecords is what became of one partition: the least log start offset
+// DeletedRecords is the result for one partition: the lowest log start offset
 // of its live replicas (rule B8), or -1 and an error.
 type DeletedRecords struct {
 	Partition    kafka.TopicPartition
@@ -387,20 +389,20 @@ type DeletedRecords struct {
 	Err          error
 }
 
-// MarkersRequest writes one transaction's end markers (WriteTxnMarkers, rules
+// MarkersRequest writes the markers of one transaction (WriteTxnMarkers, rules
 // C7, C8 and G17).
 type MarkersRequest struct {
 	Producer         kafka.Producer
 	CoordinatorEpoch kafka.CoordinatorEpoch
 	Commit           bool
-	// TransactionVersion is that of the marker: 2 demands a higher epoch than
-	// that of the data (rule C7).
+	// TransactionVersion is the marker's version. Version 2 requires a higher
+	// epoch than the transaction's data (rule C7).
 	TransactionVersion int8
-	Timeout            time.Duration // for the acknowledgement of all replicas; 0 waits for ever
+	Timeout            time.Duration // for acknowledgement by all replicas; 0 waits indefinitely
 	Partitions         []kafka.TopicPartition
 }
 
-// MarkerResult is what became of one partition's marker.
+// MarkerResult is the result for one partition's marker.
 type MarkerResult struct {
 	Partition kafka.TopicPartition
 	Offset    kafka.Offset // of the marker; -1 if it was not appended
@@ -413,17 +415,17 @@ type AppendRequest struct {
 	Partition kafka.TopicPartition
 	Records   []commitlog.Record
 	// Producer and Transactional make the batch part of a transaction
-	// (TxnOffsetCommit, rule H5); Guard then is what Verify answered.
+	// (TxnOffsetCommit, rule H5). Guard must then be the result of Verify.
 	Producer      kafka.Producer
 	Transactional bool
 	Guard         producer.Guard
-	// Sequenced begins the batch with sequence 0, as Kafka's group coordinator
-	// does whether there is a producer or not.
+	// Sequenced starts the batch at sequence 0. Kafka's group coordinator does
+	// this with or without a producer.
 	Sequenced bool
 	// MinISR refuses the append with NOT_ENOUGH_REPLICAS while the ISR is
 	// smaller than min.insync.replicas, as acks=-1 does.
 	MinISR  bool
-	Timeout time.Duration // for the acknowledgement; 0 waits for ever
+	Timeout time.Duration // for the acknowledgement; 0 waits indefinitely
 }
 
 // PartitionStatus is a hosted partition at one moment.

@@ -34,11 +34,12 @@ func fencedError(err error, support TransactionSupport) error {
 	return err
 }
 
-// Verify asks for a Guard to write transactional offsets to an internal
-// partition that this broker leads (rule G10, TxnOffsetCommit). The guard is
-// the zero one where none is needed. Unlike Produce it passes
-// CONCURRENT_TRANSACTIONS on in every version; a coordinator that is not to be
-// found is COORDINATOR_NOT_AVAILABLE or whatever it answered.
+// Verify obtains a Guard for writing transactional offsets to an internal
+// partition that this broker leads (rule G10, TxnOffsetCommit). It returns the
+// zero Guard if none is needed. Unlike Produce, it returns
+// CONCURRENT_TRANSACTIONS in every version. If the coordinator cannot be found,
+// the error is COORDINATOR_NOT_AVAILABLE or the one that the coordinator
+// returned.
 func (b *Broker) Verify(tp kafka.TopicPartition, transactionalID string, p kafka.Producer, support TransactionSupport, done func(producer.Guard, error)) {
 	add := support == AddPartition
 	if !add && !b.cfg.TransactionPartitionVerification {

@@ -12,23 +12,23 @@ import (
 	"strings"
 )
 
-// Credential is what a broker keeps of a user's password for one SCRAM
-// mechanism. It never changes; a change makes a new value.
+// Credential is a user's stored credential for one SCRAM mechanism. It is
+// immutable.
 type Credential struct {
 	Salt, StoredKey, ServerKey []byte
 	Iterations                 int
 }
 
-// The iterations that Kafka accepts, and what it takes where none are given
-// when a cluster is formatted.
+// The iteration counts that Kafka accepts, and its default when formatting a
+// cluster.
 const (
 	MinIterations     = 4096
 	MaxIterations     = 16384
 	defaultIterations = 4096
 )
 
-// NewCredential is the credential of a salted password, as a client sends it
-// (AlterUserScramCredentials).
+// NewCredential derives a credential from a salted password, as sent in
+// AlterUserScramCredentials.
 func NewCredential(m Mechanism, saltedPassword, salt []byte, iterations int) Credential {
 	return Credential{
 		Salt:       salt,
@@ -38,7 +38,7 @@ func NewCredential(m Mechanism, saltedPassword, salt []byte, iterations int) Cre
 	}
 }
 
-// SaltPassword is a password as NewCredential takes it.
+// SaltPassword returns the salted password for NewCredential.
 func SaltPassword(m Mechanism, password string, salt []byte, iterations int) []byte {
 	salted, err := pbkdf2.Key(m.hash(), password, salt, iterations, m.hash()().Size())
 	if err != nil {
@@ -70,7 +70,7 @@ func (m Mechanism) mac(key []byte, message string) []byte {
 	return h.Sum(nil)
 }
 
-// NewUser is a user that a cluster is formatted with.
+// NewUser is a user to create when the cluster is formatted.
 type NewUser struct {
 	Mechanism  Mechanism
 	Name       string
@@ -78,10 +78,10 @@ type NewUser struct {
 	Iterations int
 }
 
-// ErrNewUser is wrapped by what ParseNewUser returns.
+// ErrNewUser is wrapped by the errors from ParseNewUser.
 var ErrNewUser = errors.New("expected MECHANISM=[name=NAME,password=PASSWORD], optionally with iterations=NUMBER")
 
-// ParseNewUser reads a user as kafka-storage.sh takes it after --add-scram:
+// ParseNewUser parses a user in the format of kafka-storage.sh --add-scram:
 // SCRAM-SHA-256=[name=alice,iterations=8192,password=secret].
 func ParseNewUser(text string) (NewUser, error) {
 	fail := func(format string, args ...any) (NewUser, error) {

@@ -2,32 +2,32 @@ package sasl
 
 import "time"
 
-// Exchange is the broker's side of one login.
+// Exchange is the broker side of one SASL authentication.
 type Exchange interface {
-	// Next answers a token of the client. done says that the client is logged in
-	// as User, once it has the answer. An error is an *AuthenticationError and
-	// ends the exchange.
+	// Next returns the response to a client token. If done is true, the client is
+	// authenticated as User once it receives that response. An error is an
+	// *AuthenticationError and ends the exchange.
 	Next(token []byte) (answer []byte, done bool, err error)
-	// User is who has logged in.
+	// User returns the authenticated user.
 	User() string
 }
 
-// Expiring is an Exchange whose credentials end at some time, and with them the
+// Expiring is an Exchange whose credentials expire, which also ends the
 // session.
 type Expiring interface {
 	Exchange
 	Expires() time.Time
 }
 
-// AuthenticationError says that a login failed.
+// AuthenticationError describes a failed authentication.
 type AuthenticationError struct {
-	// Message is what the client is told.
+	// Message is sent to the client.
 	Message string
-	// Reason is what the broker knows besides, for its log; it may be empty.
+	// Reason holds additional detail for the broker's log. It may be empty.
 	Reason string
 }
 
-// Error implements error. It is for the broker's side.
+// Error implements error. Its text is meant for the broker, not the client.
 func (e *AuthenticationError) Error() string {
 	if e.Reason == "" {
 		return e.Message
@@ -35,15 +35,15 @@ func (e *AuthenticationError) Error() string {
 	return e.Message + " (" + e.Reason + ")"
 }
 
-// Users are those who may log in with some mechanism.
+// Users holds the data that the mechanisms need to authenticate users.
 type Users struct {
-	// Passwords are for PLAIN, by user.
+	// Passwords maps user names to PLAIN passwords.
 	Passwords map[string]string
-	// Credential is what is kept of a user's password, for SCRAM.
+	// Credential returns a user's SCRAM credential.
 	Credential func(user string) (Credential, bool)
-	// Nonce makes a text that is new each time, of printable characters without
-	// a comma, for SCRAM.
+	// Nonce returns a unique SCRAM nonce of printable characters other than the
+	// comma.
 	Nonce func() string
-	// Validate judges a token, for OAUTHBEARER.
+	// Validate validates an OAUTHBEARER token.
 	Validate func(token string) (Token, *TokenError)
 }

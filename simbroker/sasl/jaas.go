@@ -8,14 +8,14 @@ import (
 	"strings"
 )
 
-// The login modules that a JAAS line of a mechanism must name.
+// The JAAS login modules that the mechanisms require.
 const (
 	plainModule = "org.apache.kafka.common.security.plain.PlainLoginModule"
 	scramModule = "org.apache.kafka.common.security.scram.ScramLoginModule"
 	oauthModule = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
 )
 
-// Module is the login module that a JAAS line of the mechanism names.
+// Module returns the mechanism's JAAS login module.
 func (m Mechanism) Module() string {
 	switch m {
 	case Plain:
@@ -26,12 +26,11 @@ func (m Mechanism) Module() string {
 	return scramModule
 }
 
-// ErrJAAS is wrapped by what ParseJAAS returns.
+// ErrJAAS is wrapped by the errors from ParseJAAS.
 var ErrJAAS = errors.New("expected MODULE required NAME=\"VALUE\" … ;")
 
-// ParseJAAS reads the value of sasl.jaas.config for a mechanism: one login
-// module with its options. The error says what is wrong with the line, and
-// nothing of its values.
+// ParseJAAS parses a mechanism's sasl.jaas.config: one login module and its
+// options. The error describes the problem without revealing option values.
 func ParseJAAS(m Mechanism, line string) (options map[string]string, err error) {
 	words, err := jaasWords(line)
 	if err != nil {
@@ -60,7 +59,8 @@ func ParseJAAS(m Mechanism, line string) (options map[string]string, err error) 
 	return options, nil
 }
 
-// Passwords are those of PLAIN's users, from options such as user_alice="secret".
+// Passwords extracts the PLAIN passwords from options such as
+// user_alice="secret".
 func Passwords(options map[string]string) map[string]string {
 	passwords := make(map[string]string)
 	for name, value := range options {

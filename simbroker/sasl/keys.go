@@ -14,7 +14,7 @@ import (
 	"math/big"
 )
 
-// Keys are the public keys with which tokens are checked, by key id.
+// Keys holds the public keys that verify tokens, by key ID.
 type Keys struct {
 	keys []key
 }
@@ -24,11 +24,11 @@ type key struct {
 	public crypto.PublicKey // *rsa.PublicKey or *ecdsa.PublicKey
 }
 
-// ErrNoKeys is returned for a set without a key that can be used.
+// ErrNoKeys is returned for a key set without a usable key.
 var ErrNoKeys = errors.New("the key set contains no RSA or EC key")
 
-// ParseKeys reads a JSON Web Key Set (RFC 7517). Keys of other kinds, and those
-// for encryption, are left out.
+// ParseKeys parses a JSON Web Key Set (RFC 7517). It skips encryption keys and
+// keys of unsupported types.
 func ParseKeys(document []byte) (*Keys, error) {
 	var set struct {
 		Keys []struct {

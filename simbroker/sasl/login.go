@@ -2,7 +2,7 @@ package sasl
 
 import "fmt"
 
-// NewExchange begins a login with a mechanism, which must be Known.
+// NewExchange starts authentication with a mechanism, which must be Known.
 func NewExchange(m Mechanism, users Users) Exchange {
 	if !m.Known() {
 		panic(fmt.Sprintf("sasl: no mechanism %s", m))

@@ -2,10 +2,10 @@ package sasl
 
 import "slices"
 
-// Mechanism is a way to log in, by its registered name.
+// Mechanism is the registered name of a SASL mechanism.
 type Mechanism string
 
-// The mechanisms.
+// Supported mechanisms.
 const (
 	Plain       Mechanism = "PLAIN"
 	ScramSHA256 Mechanism = "SCRAM-SHA-256"
@@ -13,11 +13,11 @@ const (
 	OAuthBearer Mechanism = "OAUTHBEARER"
 )
 
-// Mechanisms lists what there is.
+// Mechanisms lists the supported mechanisms.
 func Mechanisms() []Mechanism { return []Mechanism{Plain, ScramSHA256, ScramSHA512, OAuthBearer} }
 
-// IsScram says whether it is one of the SCRAM mechanisms.
+// IsScram reports whether m is a SCRAM mechanism.
 func (m Mechanism) IsScram() bool { return m == ScramSHA256 || m == ScramSHA512 }
 
-// Known says whether there is such a mechanism.
+// Known reports whether m is supported.
 func (m Mechanism) Known() bool { return slices.Contains(Mechanisms(), m) }

@@ -20,7 +20,7 @@ type oauthBearer struct {
 	refusal  string // what was answered
 }
 
-// clientResponse is the form of the first message, as Kafka reads it.
+// clientResponse matches the client's first message, as Kafka parses it.
 var (
 	clientResponse = regexp.MustCompile("^n,(?:a=(" + oauthName + "))?,\x01((?:[A-Za-z]+=[\\x21-\\x7E \t\r\n]+\x01)*)\x01$")
 	bearer         = regexp.MustCompile(`^(\w+) +([-_~+/.a-zA-Z0-9]+=*)$`)

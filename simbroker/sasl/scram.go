@@ -26,7 +26,7 @@ type scram struct {
 	nonce       string
 }
 
-// The forms of a client's messages, as Kafka reads them.
+// Patterns for client messages, as Kafka parses them.
 const (
 	saslName   = `(?:[\x01-\x2B\x2D-\x3C\x3E-\x7F]|=2C|=3D)+`
 	printable  = `[\x21-\x2B\x2D-\x7E]+`

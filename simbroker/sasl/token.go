@@ -9,23 +9,24 @@ import (
 	"time"
 )
 
-// Token is what a broker takes from a token that it accepts.
+// Token holds the claims that a broker uses from a valid token.
 type Token struct {
-	// Principal is who it is for, without a type.
+	// Principal is the token's subject, without a principal type.
 	Principal string
-	// Expires ends the sessions that were begun with it.
+	// Expires is when the token and the sessions that use it expire.
 	Expires time.Time
 }
 
-// TokenError says why a token is not accepted.
+// TokenError describes why a token was rejected.
 type TokenError struct {
-	// Scope is the scope that it lacks; empty for another reason.
+	// Scope is the missing scope, or empty if the token failed for another
+	// reason.
 	Scope string
 	// Reason is for the broker's log.
 	Reason string
 }
 
-// Error implements error. It is for the broker's side.
+// Error implements error. Its text is meant for the broker, not the client.
 func (e *TokenError) Error() string { return e.Reason }
 
 // document is what the client is told.
@@ -42,22 +43,22 @@ func badToken(format string, args ...any) *TokenError {
 
 // TokenValidator decides which tokens are accepted.
 type TokenValidator interface {
-	// Validate judges a token at a time.
+	// Validate validates a token at the given time.
 	Validate(token string, now time.Time) (Token, *TokenError)
 }
 
-// Unsecured accepts tokens that nobody has signed, as Kafka does by default
-// (OAuthBearerUnsecuredValidatorCallbackHandler): for development only.
+// Unsecured accepts unsigned tokens, like Kafka's default
+// OAuthBearerUnsecuredValidatorCallbackHandler. It is for development only.
 type Unsecured struct {
 	// PrincipalClaim and ScopeClaim are the names of claims.
 	PrincipalClaim, ScopeClaim string
-	// RequiredScope are those that a token must have.
+	// RequiredScope lists the scopes that a token must have.
 	RequiredScope []string
-	// Skew is by how much clocks may differ.
+	// Skew is the allowed clock skew.
 	Skew time.Duration
 }
 
-// NewUnsecured is the validator that options of a JAAS line describe.
+// NewUnsecured returns a validator configured by JAAS options.
 func NewUnsecured(options map[string]string) (Unsecured, error) {
 	u := Unsecured{PrincipalClaim: "sub", ScopeClaim: "scope"}
 	if name := options["unsecuredValidatorPrincipalClaimName"]; name != "" {
@@ -99,14 +100,14 @@ func (u Unsecured) Validate(token string, now time.Time) (Token, *TokenError) {
 	return accepted, nil
 }
 
-// Signed accepts tokens that one of some keys has signed
-// (OAuthBearerValidatorCallbackHandler, KIP-768).
+// Signed accepts tokens signed with one of its keys, like
+// OAuthBearerValidatorCallbackHandler (KIP-768).
 type Signed struct {
 	Keys *Keys
 	// SubjectClaim is the name of the claim with the principal.
 	SubjectClaim string
-	// Audience are those of which a token must be for one, Issuer whose it must
-	// be; empty for any.
+	// Audience lists the accepted audiences, of which a token needs one. Issuer
+	// is the required issuer. An empty value accepts any.
 	Audience []string
 	Issuer   string
 	Skew     time.Duration

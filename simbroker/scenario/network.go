@@ -126,14 +126,14 @@ func (n *Network) Wait(ctx context.Context, d time.Duration) error {
 // answerWithin is how long a Network waits for an answer.
 const answerWithin = 10 * time.Second
 
-// Request implements Cluster. A connection that the broker had closed
-// beforehand is replaced; after an error it is not used again.
+// Request implements Cluster. It replaces a connection that the broker has
+// already closed, and discards a connection after an error.
 func (n *Network) Request(ctx context.Context, broker int32, client string, req kmsg.Request) (kmsg.Response, error) {
 	return n.request(ctx, n.addresses[broker], connKey{broker: broker, client: client}, req)
 }
 
-// request sends one request over the connection of a key, which is to lead to an
-// address.
+// request sends one request on the connection for key, which must lead to the
+// given address.
 func (n *Network) request(ctx context.Context, address string, key connKey, req kmsg.Request) (kmsg.Response, error) {
 	if address == "" {
 		return nil, fmt.Errorf("unknown broker %d", key.broker)
@@ -157,7 +157,7 @@ func (n *Network) request(ctx context.Context, address string, key connKey, req 
 	return resp, err
 }
 
-// processes is what controls the brokers' processes.
+// processes returns the Faults that control the broker processes.
 func (n *Network) processes() Faults { return n.Faults }
 
 // conn is a connection that carries one request at a time.

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Replica ids that clients use (rule E1).
+// Replica IDs that clients use (rule E1).
 const (
 	consumerReplica = int32(-1)
 	debugReplica    = int32(-2)
@@ -51,7 +51,7 @@ func (p *Play) listOffsets(ctx context.Context, tps []topicPartition, q offsetQu
 	return resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions, "", nil
 }
 
-// listOffset asks for one partition's offset.
+// listOffset requests one partition's offset.
 func (p *Play) listOffset(ctx context.Context, tp topicPartition, q offsetQuery) (offset int64, code int16, err error) {
 	parts, refusal, err := p.listOffsets(ctx, []topicPartition{tp}, q)
 	if err != nil {
@@ -66,8 +66,8 @@ func (p *Play) listOffset(ctx context.Context, tp topicPartition, q offsetQuery)
 // firstManyGroups is the version of OffsetFetch that takes many groups at once.
 const firstManyGroups = 8
 
-// fetchOffsets asks for a group's offsets, of all partitions if it names none, in
-// a version, or in the one that suits the cluster if that is -1.
+// fetchOffsets requests a group's committed offsets, for all partitions if none
+// are named. Version -1 selects a version that the cluster supports.
 func (p *Play) fetchOffsets(ctx context.Context, broker int32, version int16, stable bool, g kmsg.OffsetFetchRequestGroup) (kmsg.OffsetFetchResponseGroup, error) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.Version, req.RequireStable, req.Groups = p.version(req.Key(), version), stable, []kmsg.OffsetFetchRequestGroup{g}

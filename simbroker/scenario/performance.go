@@ -29,8 +29,8 @@ func newPerformance(ctx context.Context, s *Scenario, cluster Cluster, opts Opti
 	return p, p.checkRequirements()
 }
 
-// Offered says whether the cluster has what the scenario requires. The error
-// wraps ErrNotOffered if it has not, and names what is missing.
+// Offered checks that the cluster meets the scenario's requirements. Otherwise
+// the error wraps ErrNotOffered and names the missing requirement.
 func (s *Scenario) Offered(ctx context.Context, cluster Cluster) error {
 	_, err := newPerformance(ctx, s, cluster, Options{})
 	return err

@@ -15,8 +15,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/application"
 )
 
-// Play is a scenario that is being played, as far as its commands know it: the
-// cluster, and what the text's symbols stand for on it.
+// Play is the state of a running scenario that its commands use: the cluster
+// and the values of the scenario's symbols.
 type Play struct {
 	cluster  Cluster
 	trace    func(Exchange) // told each request as it is answered; nil for nobody
@@ -70,7 +70,7 @@ func newPlay(cluster Cluster) *Play {
 		silent: map[int32]string{}, altered: map[string]bool{}, levels: map[string]int16{}}
 }
 
-// learnVersions asks what the cluster serves.
+// learnVersions requests the cluster's supported API versions.
 func (p *Play) learnVersions(ctx context.Context) error { return p.learnVersionsAt(ctx, p.brokers[0]) }
 
 func (p *Play) learnVersionsAt(ctx context.Context, broker int32) error {
@@ -114,8 +114,8 @@ const adminClientID = "__admin_client"
 // topic ids.
 var preferred = map[int16]int16{0: 12, 1: 12, 2: 11, 3: 12, 8: 9, 9: 9}
 
-// version is the version in which to send a request: the one that the text
-// names, else the preferred one.
+// version returns the version for a request: the one that the scenario names,
+// or else the preferred one.
 func (p *Play) version(key int16, named int16) int16 {
 	if named >= 0 {
 		return named
@@ -130,16 +130,16 @@ func (p *Play) version(key int16, named int16) int16 {
 	return v
 }
 
-// Exchange is one request with its answer, as it happened.
+// Exchange records one request and its response.
 type Exchange struct {
 	Begin, End time.Time // on the cluster's clock
 	Broker     int32
 	Request    kmsg.Request
-	Response   kmsg.Response // nil if Err is not
+	Response   kmsg.Response // nil if Err is set
 	Err        error
 }
 
-// ask sends a request whose version is set and waits for the answer.
+// ask sends a request whose version is set and waits for the response.
 func (p *Play) ask(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	return p.askAs(ctx, broker, clientID, req)
 }
@@ -165,7 +165,8 @@ func (p *Play) askAs(ctx context.Context, broker int32, client string, req kmsg.
 	return resp, nil
 }
 
-// lookUp is ask by one who may do everything, whoever gives the command.
+// lookUp is like ask but runs as a super user, regardless of the command's
+// user.
 func (p *Play) lookUp(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	user := p.user
 	p.user = ""
@@ -173,7 +174,7 @@ func (p *Play) lookUp(ctx context.Context, broker int32, req kmsg.Request) (kmsg
 	return p.ask(ctx, broker, req)
 }
 
-// broker is the node id of a letter.
+// broker returns the node ID for a letter.
 func (p *Play) broker(letter string) (int32, error) {
 	i := int(letter[0] - 'A')
 	if !brokerLetter.MatchString(letter) || i >= len(p.brokers) {
@@ -201,7 +202,7 @@ func (p *Play) lettersOf(brokers []int32) string {
 	return "[" + strings.Join(letters, " ") + "]"
 }
 
-// anyBroker is the first broker that the scenario has left in peace.
+// anyBroker returns the first broker that the scenario has not disrupted.
 func (p *Play) anyBroker() (int32, error) {
 	for _, b := range p.brokers {
 		if p.silent[b] == "" {
@@ -237,7 +238,7 @@ func (p *Play) userName(symbol string) string {
 	return p.prefix + strings.ToLower(symbol)
 }
 
-// symbolOf renders a partition as texts do; one that the text has no symbol for
+// symbolOf formats a partition in scenario syntax. A partition without a symbol
 // keeps its name.
 func (p *Play) symbolOf(topic string, partition int32) string {
 	if symbol, found := strings.CutPrefix(topic, p.prefix); found {
@@ -262,8 +263,7 @@ func (p *Play) idSymbolOf(name string) string {
 	return ""
 }
 
-// count counts a request of a step, and gives the step up when there were too
-// many.
+// count counts a request and aborts the step if it exceeds the limit.
 func (p *Play) count() error {
 	if p.giveUp == nil {
 		return nil // of the preparation, which has its deadlines
@@ -280,7 +280,7 @@ func (p *Play) count() error {
 // errEndless is why a step is given up that makes more and more requests.
 var errEndless = errors.New("step does not terminate")
 
-// How long a cluster is waited for.
+// Timeouts for waiting on the cluster.
 const (
 	prepareWithin = 60 * time.Second      // for each part of the preparation
 	pollPeriod    = 20 * time.Millisecond // between two attempts

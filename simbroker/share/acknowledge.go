@@ -6,7 +6,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// AckType is what a member says of a record, by Kafka's numbers.
+// AckType is an acknowledgement type, numbered as in Kafka.
 type AckType int8
 
 // The types of acknowledgements.
@@ -15,7 +15,7 @@ const (
 	Accept  AckType = 1
 	Release AckType = 2
 	Reject  AckType = 3
-	Renew   AckType = 4 // it needs more time
+	Renew   AckType = 4 // the member needs more time
 )
 
 // becomes is the state of a record after an acknowledgement.
@@ -29,8 +29,8 @@ func (t AckType) becomes() RecordState {
 	return Archived
 }
 
-// AckBatch acknowledges a run of records: each with its own type, or all with
-// one.
+// AckBatch acknowledges a range of records, with one type per record or one for
+// all.
 type AckBatch struct {
 	First, Last kafka.Offset
 	Types       []AckType
@@ -50,10 +50,10 @@ type Ack struct {
 	Batches   []AckBatch
 }
 
-// AckRules say what a request may acknowledge.
+// AckRules determine which acknowledgement types a request may use.
 type AckRules struct {
-	// KnowsRenew is set where the version has the type Renew; Renews, where the
-	// request says that it uses it.
+	// KnowsRenew is set if the request's version supports Renew. Renews is set if
+	// the request declares that it uses it.
 	KnowsRenew, Renews bool
 }
 

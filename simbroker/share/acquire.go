@@ -7,10 +7,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Run is a run of records that a member has now.
+// Run is a range of records that a member has acquired.
 type Run struct {
 	First, Last kafka.Offset
-	Deliveries  int // of each, this one included
+	Deliveries  int // delivery count of each record, including this delivery
 }
 
 // acquisition is what a member wants of what was read.

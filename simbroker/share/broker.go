@@ -9,14 +9,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
-// Epochs of share sessions with a meaning of their own.
+// Special share session epochs.
 const (
 	firstEpoch int32 = 0  // opens a session
 	finalEpoch int32 = -1 // closes it
 )
 
-// Broker is what one broker knows of share groups: the sessions of members, the
-// connections by which they came, and the partitions that it leads.
+// Broker holds one broker's share group state: the members' sessions, their
+// connections and the partitions that it leads.
 type Broker struct {
 	clk         clock.Clock
 	env         Environment
@@ -44,7 +44,7 @@ type TopicPartition struct {
 	Partition int32
 }
 
-// New returns a broker to which nobody has come yet.
+// New returns a broker without sessions.
 func New(clk clock.Clock, env Environment) *Broker {
 	return &Broker{
 		clk: clk, env: env, sessions: make(map[memberKey]*session),
@@ -138,9 +138,9 @@ func (b *Broker) forget(group string) {
 	}
 }
 
-// Disconnected ends what members had by a connection that is gone now: their
-// sessions, and with the last connection of a group all that is known of it. A
-// session that is closed leaves that as it is.
+// Disconnected ends the sessions of a closed connection. If it was a group's
+// last connection, all state for the group is dropped. Closing a session does
+// not have that effect.
 func (b *Broker) Disconnected(client any) {
 	var gone []memberKey
 	for k, c := range b.connections {
@@ -221,17 +221,17 @@ func (b *Broker) drop(p *partition) {
 	p.wake()
 }
 
-// Offsets is how far a group is in a partition.
+// Offsets is a share group's progress in a partition.
 type Offsets struct {
 	Start       kafka.Offset // -1 before the first acknowledgement
 	LeaderEpoch kafka.LeaderEpoch
 	Lag         int64 // -1 before the first acknowledgement
-	// Err is that of the leader, who was asked for the end.
+	// Err is the error from requesting the end offset from the leader.
 	Err error
 }
 
-// Offsets tells how far a group is in a partition, going by what was written.
-// done is invoked once, in a later event or before Offsets returns.
+// Offsets returns a group's progress in a partition, based on the persisted
+// state. done is called once, before Offsets returns or from a later event.
 func (b *Broker) Offsets(k Key, tp kafka.TopicPartition, done func(Offsets)) {
 	s := b.env.Store.Summary(k)
 	told := Offsets{Start: s.Start, LeaderEpoch: s.LeaderEpoch, Lag: -1}

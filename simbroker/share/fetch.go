@@ -10,53 +10,55 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
-// Member is who asks, in which epoch of its session.
+// Member identifies the requesting member and its session epoch.
 type Member struct {
 	GroupID  string
 	MemberID string
 	Epoch    int32
-	// Client is the connection, if sessions are to end with it (Disconnected).
+	// Client identifies the connection, if closing it should end the session (see
+	// Disconnected).
 	Client any
-	// Check refuses partitions that the client may not read, or that there are
-	// not; nil stands for none.
+	// Check rejects partitions that do not exist or that the client may not read.
+	// Nil accepts all.
 	Check func(kafka.TopicPartition) error
 }
 
 func (m Member) key() memberKey { return memberKey{m.GroupID, m.MemberID} }
 
-// FetchRequest acquires records for a member (ShareFetch), after it has
-// acknowledged others.
+// FetchRequest acknowledges records and then acquires new ones for a member
+// (ShareFetch).
 type FetchRequest struct {
 	Member
 	MaxWait    time.Duration
 	MinBytes   int
 	MaxBytes   int
 	MaxRecords int
-	// Exact asks for no more than MaxRecords; otherwise a batch is given whole.
+	// Exact limits the result to MaxRecords. Otherwise whole batches are
+	// returned.
 	Exact bool
-	// BatchSize is from how many records on a run is split where the log's batches
-	// begin, when it is delivered for the first time.
+	// BatchSize is the record count from which a range is split at the log's
+	// batch boundaries on first delivery.
 	BatchSize int
-	// Add and Forget change what the session is about.
+	// Add and Forget change the session's partitions.
 	Add, Forget []TopicPartition
 	Acks        []Ack
 	AckRules
 }
 
-// FetchedPartition is what a member gets of a partition.
+// FetchedPartition is the fetch result for one partition.
 type FetchedPartition struct {
 	TopicPartition
 	Err      error
 	AckErr   error
 	Records  commitlog.Records
-	Acquired []Run // runs of records in Records that are the member's now
+	Acquired []Run // ranges in Records that the member acquired
 }
 
-// FetchResult answers a FetchRequest: all partitions of a new session, else
-// those for which there is something to say.
+// FetchResult is the response to a FetchRequest. It includes all partitions for
+// a new session, and otherwise only those with something to report.
 type FetchResult struct {
 	Partitions   []FetchedPartition
-	LockDuration time.Duration // until an acquisition ends
+	LockDuration time.Duration // acquisition lock timeout
 }
 
 // Fetch serves ShareFetch. It waits up to MaxWait for something to acquire.
@@ -324,7 +326,7 @@ type AckRequest struct {
 	AckRules
 }
 
-// AckedPartition is what became of acknowledgements of a partition.
+// AckedPartition is the acknowledgement result for one partition.
 type AckedPartition struct {
 	TopicPartition
 	Err error

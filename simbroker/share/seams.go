@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
-// Replicas are the logs of this broker; replica.Broker is one.
+// Replicas provides this broker's logs. replica.Broker implements it.
 type Replicas interface {
 	Fetch(req replica.FetchRequest, done func(replica.FetchResult))
 	ListOffsets(req replica.ListOffsetsRequest) (replica.ListedOffset, error)
@@ -20,7 +20,8 @@ type Replicas interface {
 
 var _ Replicas = (*replica.Broker)(nil)
 
-// Reset says where a group begins with a partition (share.auto.offset.reset).
+// Reset determines a group's initial offset in a partition
+// (share.auto.offset.reset).
 type Reset struct {
 	Earliest bool
 	// Since is how far back to begin; 0 begins at the end, unless Earliest is set.
@@ -53,7 +54,7 @@ func ParseReset(s string) (Reset, error) {
 	return r, nil
 }
 
-// Settings are those of one group.
+// Settings holds one group's configuration.
 type Settings struct {
 	Reset         Reset         // share.auto.offset.reset
 	LockDuration  time.Duration // share.record.lock.duration.ms
@@ -63,23 +64,23 @@ type Settings struct {
 	Renew         bool          // share.renew.acknowledge.enable
 }
 
-// DefaultSettings is what groups do that set nothing.
+// DefaultSettings returns the settings of a group without overrides.
 func DefaultSettings() Settings {
 	return Settings{LockDuration: 30 * time.Second, DeliveryLimit: 5, MaxLocks: 2000, Renew: true}
 }
 
-// Environment is all that a broker's share groups need from elsewhere.
+// Environment holds a Broker's dependencies.
 type Environment struct {
 	Replicas Replicas
 	Store    *Store
-	// Topic is the name that a topic id has now.
+	// Topic returns the current name for a topic ID.
 	Topic func(kafka.TopicID) (string, bool)
-	// Settings are those of one group.
+	// Settings holds one group's configuration.
 	Settings func(groupID string) Settings
-	// MaxSessions is how many sessions the broker has at most, of all groups.
+	// MaxSessions limits the broker's sessions across all groups.
 	MaxSessions int
-	// EndOffset asks a partition's leader for the high watermark. done is invoked
-	// once, in a later event or before the call returns.
+	// EndOffset requests the high watermark from a partition's leader. done is
+	// called once, before the call returns or from a later event.
 	EndOffset func(tp kafka.TopicPartition, done func(kafka.Offset, error))
 }
 

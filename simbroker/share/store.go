@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Key names a partition that a group shares.
+// Key identifies a share partition: a group and a partition.
 type Key struct {
 	Group     string
 	TopicID   kafka.TopicID
@@ -19,7 +19,7 @@ func (k Key) compare(other Key) int {
 	return cmp.Or(cmp.Compare(k.Group, other.Group), bytes.Compare(k.TopicID[:], other.TopicID[:]), cmp.Compare(k.Partition, other.Partition))
 }
 
-// RecordState is what has become of a record in flight, by Kafka's numbers.
+// RecordState is the state of an in-flight record, numbered as in Kafka.
 type RecordState int8
 
 // The states of records in flight.
@@ -27,38 +27,39 @@ const (
 	Available    RecordState = 0
 	Acquired     RecordState = 1
 	Acknowledged RecordState = 2
-	Archived     RecordState = 4 // given up: rejected, a gap, aborted, or delivered too often
+	Archived     RecordState = 4 // rejected, a gap, aborted, or over the delivery limit
 )
 
 // terminal says whether nobody will get the record any more.
 func (s RecordState) terminal() bool { return s == Acknowledged || s == Archived }
 
-// Record is a record in flight as it is kept; an acquired one is not.
+// Record is the persisted state of an in-flight record. Acquisitions are not
+// persisted.
 type Record struct {
 	State      RecordState
 	Deliveries int
 }
 
-// State is what is kept of a partition that a group shares.
+// State is the persisted state of a share partition.
 type State struct {
-	// Start is where what is not done with begins, NoOffset before anything was
-	// written.
+	// Start is the first offset that is not complete, or NoOffset before the
+	// first write.
 	Start kafka.Offset
 	// Complete is how many records from Start on are acknowledged or archived, -1
 	// before anything was written.
 	Complete int
-	// Epoch is the group's when the state was set up.
+	// Epoch is the group epoch at initialization.
 	Epoch int32
-	// LeaderEpoch is that of the last leader who read it.
+	// LeaderEpoch is the epoch of the last leader that read the state.
 	LeaderEpoch kafka.LeaderEpoch
-	// Records are those in flight whose state was written.
+	// Records holds the in-flight records whose state was persisted.
 	Records map[kafka.Offset]Record
 }
 
 // nothing is the state of a partition for which none is set up.
 var nothing = State{Start: kafka.NoOffset, Complete: -1}
 
-// Store keeps the states of a cluster, whatever becomes of its brokers.
+// Store holds a cluster's share partition states. It survives broker failures.
 type Store struct {
 	states map[Key]State
 }
@@ -66,9 +67,10 @@ type Store struct {
 // NewStore returns an empty store.
 func NewStore() *Store { return &Store{states: make(map[Key]State)} }
 
-// Initialize sets a partition up, or anew, for a group of an epoch, to begin at
-// an offset, or with NoOffset where the group's setting says. Errors:
-// FENCED_STATE_EPOCH if that was done for a later one.
+// Initialize initializes or resets a share partition in a group epoch. It
+// starts at the given offset, or according to the group's Reset if that is
+// NoOffset. It returns FENCED_STATE_EPOCH if the partition was initialized in a
+// later epoch.
 func (s *Store) Initialize(k Key, epoch int32, start kafka.Offset) error {
 	if known, ok := s.states[k]; ok && known.Epoch > epoch {
 		return kafka.ErrFencedStateEpoch
@@ -116,8 +118,8 @@ func (s *Store) save(k Key, said State) error {
 	return nil
 }
 
-// Summary is the state of a partition without its records; one that is not set
-// up has start offset and count -1.
+// Summary returns a partition's state without its records. The start offset and
+// count are -1 if it is not initialized.
 func (s *Store) Summary(k Key) State {
 	state, ok := s.states[k]
 	if !ok {
@@ -127,17 +129,17 @@ func (s *Store) Summary(k Key) State {
 	return state
 }
 
-// DeleteGroup forgets a group.
+// DeleteGroup deletes a group's state.
 func (s *Store) DeleteGroup(group string) {
 	maps.DeleteFunc(s.states, func(k Key, _ State) bool { return k.Group == group })
 }
 
-// DeleteGroupTopic forgets a topic of one group.
+// DeleteGroupTopic deletes one group's state for a topic.
 func (s *Store) DeleteGroupTopic(group string, id kafka.TopicID) {
 	maps.DeleteFunc(s.states, func(k Key, _ State) bool { return k.Group == group && k.TopicID == id })
 }
 
-// DeleteTopic forgets a topic.
+// DeleteTopic deletes all state for a topic.
 func (s *Store) DeleteTopic(id kafka.TopicID) {
 	maps.DeleteFunc(s.states, func(k Key, _ State) bool { return k.TopicID == id })
 }

@@ -29,7 +29,7 @@ type Config struct {
 	IDExpiration time.Duration
 }
 
-// DefaultConfig is what Kafka does without being told otherwise.
+// DefaultConfig returns Kafka's defaults.
 func DefaultConfig() Config {
 	return Config{
 		Partitions:            50,
@@ -64,11 +64,12 @@ type shard struct {
 	transactions *table
 }
 
-// Configure replaces the configuration; the scans take new intervals up at
-// their next run.
+// Configure replaces the configuration. The periodic scans use new intervals
+// from their next run.
 func (c *Coordinator) Configure(cfg Config) { c.cfg = cfg }
 
-// PartitionFor is the partition of __transaction_state that keeps an id.
+// PartitionFor returns the __transaction_state partition for a transactional
+// ID.
 func (c *Coordinator) PartitionFor(transactionalID string) int32 {
 	return kafka.PartitionFor(transactionalID, c.cfg.Partitions)
 }

@@ -11,12 +11,12 @@ const (
 	proceed                // persist the Prepare state
 )
 
-// EndTxn commits or aborts (rules G12 to G15). It answers when the Prepare
-// state is replicated, with the producer id and epoch for the next
-// transaction; to a TV1 client, which goes on with its own, with NoProducerID.
-// Errors: INVALID_REQUEST, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
+// EndTxn commits or aborts a transaction (rules G12 to G15). It responds when
+// the Prepare state is replicated, with the producer ID and epoch for the next
+// transaction. A TV1 client keeps its own and receives NoProducerID. Errors:
+// INVALID_REQUEST, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
 // INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED, CONCURRENT_TRANSACTIONS,
-// INVALID_TXN_STATE and what the log answers.
+// INVALID_TXN_STATE and log errors.
 func (c *Coordinator) EndTxn(req EndTxnRequest, done func(kafka.Producer, error)) {
 	s, t, err := c.known(req.TransactionalID)
 	if err != nil {

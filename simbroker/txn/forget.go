@@ -1,10 +1,9 @@
 package txn
 
-// Forget loses what is known of a transactional id without ending its
-// transaction, as when the log has lost its records (litmus test 29): a
-// tombstone is written, and the id leaves memory at once. It reports whether
-// this coordinator knew the id. What was already on its way, such as markers,
-// goes on.
+// Forget deletes a transactional ID's state without ending its transaction, as
+// if the log had lost its records (litmus test 29). It writes a tombstone and
+// removes the ID from memory immediately. Operations in flight, such as
+// markers, continue. It reports whether this coordinator knew the ID.
 func (c *Coordinator) Forget(transactionalID string) bool {
 	s, ok := c.shards[c.PartitionFor(transactionalID)]
 	if !ok || s.loading || s.transactions.get(transactionalID) == nil {

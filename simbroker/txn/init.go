@@ -6,11 +6,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// InitProducerID allocates a producer id, or bumps the epoch of the one a
-// transactional id has, aborting what it left open (rules G5, G6, G15). Errors:
-// INVALID_REQUEST, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
-// INVALID_TRANSACTION_TIMEOUT, CONCURRENT_TRANSACTIONS, PRODUCER_FENCED and
-// what the log answers.
+// InitProducerID allocates a producer ID, or bumps the epoch of a transactional
+// ID's existing one and aborts its open transaction (rules G5, G6, G15).
+// Errors: INVALID_REQUEST, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
+// INVALID_TRANSACTION_TIMEOUT, CONCURRENT_TRANSACTIONS, PRODUCER_FENCED and log
+// errors.
 func (c *Coordinator) InitProducerID(req InitProducerIDRequest, done func(kafka.Producer, error)) {
 	refuse := func(err error) { done(noProducer, err) }
 	if (req.Expected.ID == kafka.NoProducerID) != (req.Expected.Epoch == kafka.NoProducerEpoch) {

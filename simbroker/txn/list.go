@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Describe tells of one transactional id (rule G22). Errors: INVALID_REQUEST,
+// Describe describes one transactional ID (rule G22). Errors: INVALID_REQUEST,
 // NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, TRANSACTIONAL_ID_NOT_FOUND.
 func (c *Coordinator) Describe(transactionalID string) (Description, error) {
 	if transactionalID == "" {
@@ -34,10 +34,10 @@ func (c *Coordinator) Describe(transactionalID string) (Description, error) {
 	return d, nil
 }
 
-// List lists the transactions of this broker, by partition of
-// __transaction_state, and by id within one (rule G21). Errors:
-// COORDINATOR_LOAD_IN_PROGRESS while any partition loads,
-// INVALID_REGULAR_EXPRESSION. Expressions are Go's, not Java's.
+// List lists this broker's transactions, ordered by __transaction_state
+// partition and then by ID (rule G21). Patterns use Go's regular expression
+// syntax, not Java's. Errors: COORDINATOR_LOAD_IN_PROGRESS while any partition
+// is loading, INVALID_REGULAR_EXPRESSION.
 func (c *Coordinator) List(req ListRequest) (ListResult, error) {
 	shards := c.sortedShards()
 	if slices.ContainsFunc(shards, func(s *shard) bool { return s.loading }) {

@@ -7,9 +7,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// New returns a coordinator that leads no partition yet, with its scans
-// running on clk. What it held in memory is lost with the broker: a restarted
-// broker gets a new one.
+// New returns a coordinator that leads no partition yet and runs its periodic
+// scans on clk. Its state is in memory only, so a restarted broker needs a new
+// coordinator.
 func New(broker kafka.BrokerID, clk clock.Clock, cfg Config, env Environment) *Coordinator {
 	c := &Coordinator{
 		broker: broker,
@@ -32,16 +32,16 @@ func (c *Coordinator) every(interval func() time.Duration, scan func()) {
 	})
 }
 
-// Load makes the coordinator the owner of a partition of __transaction_state
-// under a leader epoch. Reading the log takes one event, during which the
-// partition answers COORDINATOR_LOAD_IN_PROGRESS; then every transaction in a
-// Prepare state sends its markers again, with the new epoch (rule G18).
-// Loading a partition that is already owned, under a later epoch, reloads it.
+// Load makes the coordinator the owner of a __transaction_state partition in a
+// leader epoch. Reading the log takes one event, during which requests fail
+// with COORDINATOR_LOAD_IN_PROGRESS. Every transaction in a Prepare state then
+// resends its markers with the new epoch (rule G18). Loading an owned partition
+// with a later epoch reloads it.
 func (c *Coordinator) Load(partition int32, epoch kafka.CoordinatorEpoch) {
 	c.LoadWithin(partition, epoch, 0)
 }
 
-// LoadWithin is Load of a log that takes so long to read.
+// LoadWithin is like Load, but reading the log takes the given time.
 func (c *Coordinator) LoadWithin(partition int32, epoch kafka.CoordinatorEpoch, duration time.Duration) {
 	s := &shard{partition: partition, epoch: epoch, loading: true, transactions: newTable()}
 	c.shards[partition] = s
@@ -52,8 +52,8 @@ func (c *Coordinator) LoadWithin(partition int32, epoch kafka.CoordinatorEpoch, 
 	})
 }
 
-// Unload gives a partition up: its transactions leave memory, markers in
-// flight are forgotten, and requests get NOT_COORDINATOR.
+// Unload gives up a partition. It drops the partition's transactions and
+// in-flight markers. Later requests fail with NOT_COORDINATOR.
 func (c *Coordinator) Unload(partition int32) { delete(c.shards, partition) }
 
 func (c *Coordinator) load(s *shard) {

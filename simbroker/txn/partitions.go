@@ -2,10 +2,10 @@ package txn
 
 import "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 
-// AddPartitions adds partitions to a transaction and begins it if need be
+// AddPartitions adds partitions to a transaction, starting it if necessary
 // (rule G8). Errors: INVALID_REQUEST, NOT_COORDINATOR,
 // COORDINATOR_LOAD_IN_PROGRESS, INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED,
-// CONCURRENT_TRANSACTIONS and what the log answers.
+// CONCURRENT_TRANSACTIONS and log errors.
 func (c *Coordinator) AddPartitions(req AddPartitionsRequest, done func(error)) {
 	s, t, err := c.known(req.TransactionalID)
 	switch {
@@ -26,10 +26,10 @@ func (c *Coordinator) AddPartitions(req AddPartitionsRequest, done func(error)) 
 	}
 }
 
-// VerifyPartitions says for each partition, in the order asked, whether it is
-// in the transaction: nil, or TRANSACTION_ABORTABLE (rule G10). The errors of
-// AddPartitions stand for all partitions. A pending step is not looked at,
-// only the state (rule G4).
+// VerifyPartitions returns one result per partition, in request order: nil if
+// it is in the transaction, or else TRANSACTION_ABORTABLE (rule G10). The
+// errors of AddPartitions apply to all partitions. Only the current state
+// counts, not a pending transition (rule G4).
 func (c *Coordinator) VerifyPartitions(req VerifyPartitionsRequest) []error {
 	errs := make([]error, len(req.Partitions))
 	_, t, err := c.known(req.TransactionalID)

@@ -6,12 +6,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// ClientVersion is the transaction protocol that a request speaks, which its
-// API version decides (rule G14).
+// ClientVersion is a request's transaction protocol, which follows from its API
+// version (rule G14).
 type ClientVersion int16
 
-// The protocols. TV1 stands for transaction versions 0 and 1, which clients
-// cannot tell apart: EndTxn up to v4, AddPartitionsToTxn up to v4, Produce up
+// Transaction protocols. TV1 covers transaction versions 0 and 1, which clients
+// cannot distinguish: EndTxn up to v4, AddPartitionsToTxn up to v4, Produce up
 // to v11, TxnOffsetCommit up to v4. TV2 is KIP-890 part 2: EndTxn v5,
 // AddPartitionsToTxn v5, Produce v12, TxnOffsetCommit v5.
 const (
@@ -19,7 +19,7 @@ const (
 	TV2 ClientVersion = 2
 )
 
-// InitProducerIDRequest asks for a producer id and epoch.
+// InitProducerIDRequest requests a producer ID and epoch.
 type InitProducerIDRequest struct {
 	// TransactionalID is nil for an idempotent producer without transactions.
 	TransactionalID *string
@@ -30,9 +30,9 @@ type InitProducerIDRequest struct {
 	Expected kafka.Producer
 }
 
-// AddPartitionsRequest adds partitions to a transaction. One error answers for
-// all of them, as in Kafka; topics that do not exist are the caller's affair
-// (rule G8).
+// AddPartitionsRequest adds partitions to a transaction. One error applies to
+// all of them, as in Kafka. The caller must check that the topics exist (rule
+// G8).
 type AddPartitionsRequest struct {
 	TransactionalID string
 	Producer        kafka.Producer
@@ -40,7 +40,7 @@ type AddPartitionsRequest struct {
 	ClientVersion   ClientVersion
 }
 
-// VerifyPartitionsRequest asks which partitions are in a transaction
+// VerifyPartitionsRequest checks which partitions are in a transaction
 // (AddPartitionsToTxn v4+ with verifyOnly).
 type VerifyPartitionsRequest struct {
 	TransactionalID string
@@ -56,8 +56,8 @@ type EndTxnRequest struct {
 	ClientVersion   ClientVersion
 }
 
-// Description is what DescribeTransactions tells of one transactional id
-// (rule G22).
+// Description is the DescribeTransactions result for one transactional ID (rule
+// G22).
 type Description struct {
 	TransactionalID string
 	State           State
@@ -65,8 +65,8 @@ type Description struct {
 	// Start is when the transaction began; the zero time if the state is Empty.
 	Start    time.Time
 	Producer kafka.Producer
-	// Partitions are all of an Ongoing transaction, those without a marker in a
-	// Prepare state, and none after; sorted.
+	// Partitions is sorted. It lists all partitions in state Ongoing, those
+	// without a marker in a Prepare state, and none afterwards.
 	Partitions []kafka.TopicPartition
 }
 
@@ -74,7 +74,8 @@ type Description struct {
 type ListRequest struct {
 	States      []string // Kafka's names, case-sensitive
 	ProducerIDs []kafka.ProducerID
-	// Duration keeps transactions that run longer; negative is no filter.
+	// Duration selects transactions that have run longer than this. A negative
+	// value disables the filter.
 	Duration time.Duration
 	// Pattern is a regular expression for the whole id; "" is no filter.
 	Pattern string
@@ -87,7 +88,7 @@ type Listing struct {
 	State           State
 }
 
-// ListResult is the answer to ListTransactions.
+// ListResult is the response to ListTransactions.
 type ListResult struct {
 	UnknownStates []string // state filters that name no state, in the order given
 	Transactions  []Listing

@@ -16,34 +16,34 @@ type Record struct {
 // Log is the part of this broker's logs that the coordinator needs.
 // An implementation must never run a callback after the broker was killed.
 type Log interface {
-	// Append appends one batch to a partition of __transaction_state that this
-	// broker leads, with acks=-1; timeout bounds the wait for replication (Kafka
-	// takes the transaction's own timeout). done is invoked once, before Append returns or
-	// later: with nil when the high watermark has passed the batch, else with the
-	// error of the log (for example NOT_ENOUGH_REPLICAS, REQUEST_TIMED_OUT,
-	// NOT_LEADER_OR_FOLLOWER). A timed-out batch may still become replicated.
+	// Append appends one batch with acks=-1 to a __transaction_state partition
+	// that this broker leads. timeout limits the wait for replication; Kafka uses
+	// the transaction's timeout. done is called once, before Append returns or
+	// later. It receives nil when the high watermark has passed the batch, or
+	// else the log's error, such as NOT_ENOUGH_REPLICAS, REQUEST_TIMED_OUT or
+	// NOT_LEADER_OR_FOLLOWER. A batch that timed out may still be replicated.
 	Append(partition int32, records []Record, timeout time.Duration, done func(error))
-	// Records yields what a partition's local log holds, from its start to its
-	// end, in order.
+	// Records yields all records of a partition's local log, in order.
 	Records(partition int32) iter.Seq[Record]
 }
 
-// Marker is one transaction's end marker for some partitions of one leader.
+// Marker is a transaction marker for some partitions of one leader.
 type Marker struct {
 	Producer         kafka.Producer
 	Commit           bool // COMMIT, otherwise ABORT
 	CoordinatorEpoch kafka.CoordinatorEpoch
-	// TransactionVersion is 2 for a marker whose epoch was bumped when the end
-	// was prepared, which the log checks strictly (rule C7), otherwise 0.
+	// TransactionVersion is 2 if the epoch was bumped on entering the Prepare
+	// state, and otherwise 0. The log checks version 2 markers strictly (rule
+	// C7).
 	TransactionVersion int16
 	Partitions         []kafka.TopicPartition
 }
 
-// Markers takes end markers to the leaders of partitions (WriteTxnMarkers).
+// Markers sends transaction markers to partition leaders (WriteTxnMarkers).
 type Markers interface {
-	// Leader is a partition's leader by this broker's metadata. It reports false
-	// for a partition that does not exist or has no leader: its marker is skipped
-	// (rule G17).
+	// Leader returns a partition's leader according to this broker's metadata. It
+	// returns false if the partition does not exist or has no leader; its marker
+	// is then skipped (rule G17).
 	Leader(tp kafka.TopicPartition) (kafka.BrokerID, bool)
 	// Write sends a marker to a broker. done is invoked once, in a later event or
 	// before Write returns, with one result for each partition of the marker in
@@ -52,20 +52,21 @@ type Markers interface {
 	Write(leader kafka.BrokerID, m Marker, done func(results []error, err error))
 }
 
-// IDs allocates blocks of producer ids (rule G0), which the controller gives.
+// IDs allocates blocks of producer IDs from the controller (rule G0).
 type IDs interface {
-	// Block asks for a block for this broker; done is invoked once with its first
-	// id and its length, or with an error.
+	// Block requests a block for this broker. It calls done once with the block's
+	// first ID and length, or with an error.
 	Block(done func(first kafka.ProducerID, length int64, err error))
 }
 
-// Features tells what the cluster has finalised.
+// Features provides the cluster's finalized feature levels.
 type Features interface {
-	// TransactionVersion is the finalised level of transaction.version, 0 to 2.
+	// TransactionVersion returns the finalized level of transaction.version, 0 to
+	// 2.
 	TransactionVersion() int16
 }
 
-// Environment is all that a coordinator needs from elsewhere.
+// Environment holds a coordinator's dependencies.
 type Environment struct {
 	Log      Log
 	Markers  Markers

@@ -2,13 +2,14 @@ package txn
 
 import "slices"
 
-// State is a transaction's state, by its byte in the log (rule G3).
+// State is a transaction's state. Its value is the byte stored in the log (rule
+// G3).
 type State int8
 
-// The states. Dead and PrepareEpochFence are only ever pending in Kafka: they
-// are neither persisted nor listed, though ListTransactions knows their names.
-// Fencing and the PrepareAbort that follows it fall into one event here, so
-// PrepareEpochFence lasts no time at all.
+// Transaction states. In Kafka, Dead and PrepareEpochFence occur only as
+// pending states. They are neither persisted nor listed, although
+// ListTransactions accepts their names. Here, fencing and the following
+// PrepareAbort happen in one event, so PrepareEpochFence takes no time.
 const (
 	Empty             State = 0
 	Ongoing           State = 1

@@ -67,7 +67,7 @@ func refuseAlterClientQuotas(req *kmsg.AlterClientQuotasRequest, code int16) kms
 	return resp
 }
 
-// What the components of a filter ask for, by Kafka's numbers.
+// Match types of filter components, numbered as in Kafka.
 const (
 	matchExact   kmsg.QuotasMatchType = 0
 	matchDefault kmsg.QuotasMatchType = 1

@@ -7,11 +7,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// Cluster is the metadata and the controller as one broker knows them;
-// controller.Agent is one. Methods that answer at once read the broker's own
-// view and must not change anything. Those with a done function ask the
-// controller, which answers in the order of the request; done is called once,
-// from an event of the same loop, unless the broker dies.
+// Cluster is one broker's access to the metadata and the controller.
+// controller.Agent implements it. Synchronous methods read the broker's own
+// metadata and must have no side effects. Methods with a done function call the
+// controller, which returns results in request order. done is called once, from
+// an event on the same loop, unless the broker dies.
 type Cluster interface {
 	Image() *controller.Image
 	Config() *property.Config

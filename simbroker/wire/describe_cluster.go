@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The types of endpoints, by Kafka's numbers. A broker tells of the first only.
+// Endpoint types, numbered as in Kafka. A broker describes only the first.
 const (
 	brokerEndpoints     = 1
 	controllerEndpoints = 2

@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// The kinds of election, by Kafka's number.
+// Election types, numbered as in Kafka.
 const (
 	preferredElection = 0
 	uncleanElection   = 1

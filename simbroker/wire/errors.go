@@ -6,7 +6,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Errors that only the protocol knows; no room answers them.
+// Protocol-level errors that no component returns.
 const (
 	errInvalidFetchSessionEpoch   kafka.Error = "INVALID_FETCH_SESSION_EPOCH"
 	errTopicDeletionDisabled      kafka.Error = "TOPIC_DELETION_DISABLED"

@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Epochs of fetch sessions with a meaning of their own (KIP-227).
+// Special fetch session epochs (KIP-227).
 const (
 	firstFetchEpoch int32 = 0  // a full fetch, which opens a session
 	finalFetchEpoch int32 = -1 // a full fetch without one

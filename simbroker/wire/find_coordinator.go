@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// The kinds of coordinators, by Kafka's number.
+// Coordinator types, numbered as in Kafka.
 const (
 	groupCoordinator       = 0
 	transactionCoordinator = 1

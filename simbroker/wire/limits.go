@@ -6,20 +6,21 @@ import (
 	"strings"
 )
 
-// Limits are how many connections a broker has at a time. The zero Limits limit
-// nothing.
+// Limits restricts a broker's concurrent connections. The zero value is
+// unlimited.
 type Limits struct {
-	// Total is max.connections: above it no further connection is accepted until
-	// another has ended. 0 limits nothing.
+	// Total is max.connections. At the limit, no connection is accepted until
+	// another closes. 0 means no limit.
 	Total int
-	// PerIP are max.connections.per.ip and its overrides: a connection above it is
-	// closed at once. Nil limits nothing.
+	// PerIP returns max.connections.per.ip or its override. A connection above
+	// the limit is closed immediately. Nil means no limit.
 	PerIP func(address string) int
 }
 
-// PerIP is the limit for each address: what is set for all, but for those that
-// overrides name, as max.connections.per.ip.overrides has them (HOST:CONNECTIONS,
-// with commas between). Hosts are addresses, or localhost.
+// PerIP returns a function that gives each address the limit all, unless
+// overrides names it. The overrides are the comma-separated HOST:CONNECTIONS
+// entries of max.connections.per.ip.overrides. A host is an IP address or
+// localhost.
 func PerIP(all int, overrides []string) func(address string) int {
 	own := make(map[string]int)
 	for _, o := range overrides {
@@ -67,7 +68,7 @@ func (s *Server) admit(e *entrance, from net.Listener, address string) (ok, rese
 	return n < s.limits.PerIP(address), false
 }
 
-// Limit sets how many connections there may be. Those that there are stay.
+// Limit sets the connection limits. Existing connections stay open.
 func (s *Server) Limit(l Limits) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

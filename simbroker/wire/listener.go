@@ -8,27 +8,28 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 
-// Listener says how clients come in at one of a broker's addresses: under which
-// name the listener is known, and whether they have to log in.
+// Listener configures one of a broker's listeners: its name and how clients
+// authenticate.
 type Listener struct {
-	// Name is what the properties call the listener. Clients that come by it are
-	// told the addresses of other brokers' listeners of this name.
+	// Name is the listener's name in the broker properties. Its clients receive
+	// the addresses of the other brokers' listeners with the same name.
 	Name string
-	// TLS is nil in clear.
+	// TLS is nil for plaintext.
 	TLS *tls.Config
-	// Principals name a client by its certificate, where it shows one and does not
-	// log in (security protocol SSL).
+	// Principals maps a client certificate to a principal if the client does not
+	// use SASL (security protocol SSL).
 	Principals PrincipalRules
-	// Mechanisms are those that a client may log in with; with none, it need not
-	// log in, and is AnonymousPrincipal, unless a certificate names it.
+	// Mechanisms lists the enabled SASL mechanisms. If it is empty, clients do
+	// not use SASL and are AnonymousPrincipal unless a certificate identifies
+	// them.
 	Mechanisms []sasl.Mechanism
-	// Sessions are how long sessions last at most, by mechanism
-	// (connections.max.reauth.ms, KIP-368); 0 for ever.
+	// Sessions holds the maximum session lifetime per mechanism
+	// (connections.max.reauth.ms, KIP-368). 0 means unlimited.
 	Sessions map[sasl.Mechanism]time.Duration
-	// LoginSize is how many bytes a frame of a login may have
-	// (sasl.server.max.receive.size); 0 for Kafka's default.
+	// LoginSize is the maximum size of a SASL frame in bytes
+	// (sasl.server.max.receive.size). 0 means Kafka's default.
 	LoginSize int32
-	// Users are those who may log in with a mechanism. It is called in events.
+	// Users returns the users for a mechanism. It is called from events.
 	Users func(sasl.Mechanism) sasl.Users
 }
 

@@ -42,7 +42,7 @@ type login struct {
 
 type loginState int8
 
-// The states of a login. ApiVersions may come once, before SaslHandshake.
+// Authentication states. One ApiVersions request may precede SaslHandshake.
 const (
 	awaitVersionsOrHandshake loginState = iota
 	awaitHandshake

@@ -13,7 +13,7 @@ var kafkaNames = map[string]kmsg.Key{
 	"AlterPartitionReassignments": kmsg.AlterPartitionAssignments,
 }
 
-// APINamed finds an API that a broker may serve by its name, whatever its case.
+// APINamed looks up an API that a broker can serve by name, ignoring case.
 func APINamed(name string) (key kmsg.Key, ok bool) {
 	for own, key := range kafkaNames {
 		if strings.EqualFold(own, name) {
@@ -28,7 +28,7 @@ func APINamed(name string) (key kmsg.Key, ok bool) {
 	return 0, false
 }
 
-// ErrorNamed finds an error that has a code by Kafka's name.
+// ErrorNamed looks up an error that has an error code by its Kafka name.
 func ErrorNamed(name string) (kafka.Error, bool) {
 	_, ok := codes[kafka.Error(name)]
 	return kafka.Error(name), ok

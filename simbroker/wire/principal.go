@@ -12,10 +12,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// PrincipalRules are the rules by which the name of a certificate becomes that of
-// a principal (ssl.principal.mapping.rules, KIP-371), the first whose pattern
-// matches the whole name. What it makes of the name is the name with each match of
-// the pattern replaced.
+// PrincipalRules map a certificate's distinguished name to a principal
+// (ssl.principal.mapping.rules, KIP-371). The first rule whose pattern matches
+// the whole name applies. It replaces each match of the pattern in the name.
 type PrincipalRules []principalRule
 
 type principalRule struct {

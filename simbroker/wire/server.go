@@ -12,8 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/clock"
 )
 
-// Server serves one broker's clients. A Server without a listener serves
-// in-process calls of Handle alone.
+// Server serves one broker's clients. Without a listener, it serves only
+// in-process calls to Handle.
 type Server struct {
 	dispatcher *dispatcher
 
@@ -25,24 +25,26 @@ type Server struct {
 	running   sync.WaitGroup // goroutines
 }
 
-// NewServer returns a server of a broker. Broker's fields may change later, in
-// events.
+// NewServer returns a server for a broker. Events may change the Broker's
+// fields later.
 func NewServer(broker *Broker) *Server {
 	s := &Server{dispatcher: &dispatcher{broker: broker, handlers: handlers}, conns: make(map[*connection]string)}
 	s.changed = sync.NewCond(&s.mu)
 	return s
 }
 
-// Versions is what the broker offers.
+// Versions returns the API versions that the broker supports.
 func (s *Server) Versions() Versions { return s.dispatcher.broker.offered() }
 
-// Handle answers one request, whose version must be set to one that Versions
-// offers (see Versions.Check); ApiVersions may have any. It belongs to events.
-// reply is called from this or a later event with the response, its version
-// set, or with nil where Kafka sends none (acks=0); where Kafka falls silent
-// (rule A5), and when the broker dies, it is never called. Neither side may
-// change request or response afterwards. An answer that Broker.Shape cuts is nil,
-// and one that it trickles comes when its last byte would.
+// Handle serves one request and must be called from an event. The request's
+// version must be supported (see Versions.Check), except for ApiVersions. reply
+// is called from this or a later event with the response, whose version is set.
+// It receives nil if Kafka sends no response (acks=0). It is never called if
+// Kafka would hang (rule A5) or the broker dies. Neither side may modify the
+// request or response afterwards.
+//
+// If Broker.Shape truncates the response, reply receives nil. If it throttles
+// the response, reply is called when the last byte would arrive.
 func (s *Server) Handle(conn ConnInfo, req kmsg.Request, reply func(kmsg.Response)) {
 	c := &call{conn: conn, hangUp: func() { reply(nil) }}
 	c.reply = func(resp kmsg.Response) {
@@ -75,10 +77,10 @@ func trickle(clk clock.Clock, shape Shape, left int, arrived func()) {
 	clk.After(shape.Every, func() { trickle(clk, shape, left-shape.Bytes, arrived) })
 }
 
-// Listen opens a listener on a TCP address (host:port, port 0 lets the system
+// Listen opens a listener on a TCP address (host:port; port 0 lets the system
 // choose) and accepts connections. It returns the address to advertise. The
-// port stays this server's until Close, even while Kill or Stop have it closed.
-// A server may have several listeners.
+// server keeps the port until Close, even after Kill or Stop. A server may have
+// several listeners.
 func (s *Server) Listen(l Listener, address string) (*net.TCPAddr, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -95,8 +97,8 @@ func (s *Server) Listen(l Listener, address string) (*net.TCPAddr, error) {
 	return p.addr, nil
 }
 
-// Start opens the listeners again after Kill or Stop. Without a Listen before it
-// does nothing.
+// Start reopens the listeners after Kill or Stop. It does nothing if Listen was
+// never called.
 func (s *Server) Start() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -111,22 +113,22 @@ func (s *Server) Start() error {
 	return nil
 }
 
-// Kill resets all connections and refuses new ones, as the death of a process
-// does. It belongs to events: no request of before is handled afterwards.
+// Kill resets all connections and refuses new ones, like a killed process. It
+// must be called from an event. No earlier request is handled afterwards.
 func (s *Server) Kill() {
 	s.dispatcher.memory.fetches.clear()
 	s.shut(true)
 }
 
-// Stop closes all connections and refuses new ones, as a controlled shutdown
-// does at its end. It belongs to events.
+// Stop closes all connections and refuses new ones, as at the end of a
+// controlled shutdown. It must be called from an event.
 func (s *Server) Stop() {
 	s.dispatcher.memory.fetches.clear()
 	s.shut(false)
 }
 
-// Close stops the server for good and waits for its goroutines. It must not be
-// called from an event.
+// Close stops the server permanently and waits for its goroutines. It must not
+// be called from an event.
 func (s *Server) Close() {
 	s.shut(false)
 	s.mu.Lock()

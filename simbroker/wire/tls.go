@@ -16,19 +16,19 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 
-// Stores are where the certificates of a listener with TLS stand, all of them
-// PEM (KIP-651). Of a file and a text, the text counts.
+// Stores holds a TLS listener's keys and certificates in PEM format (KIP-651).
+// An inline value takes precedence over a file.
 type Stores struct {
-	// KeyStore is a file with the broker's key (PKCS#8, not encrypted) and its
-	// certificates; Key and Chain are the same as texts.
+	// KeyStore is a file with the broker's unencrypted PKCS#8 key and its
+	// certificates. Key and Chain are the inline equivalents.
 	KeyStore, Key, Chain string
-	// TrustStore is a file with the authorities that may have signed clients'
-	// certificates; Authorities is the same as a text.
+	// TrustStore is a file with the CA certificates that verify client
+	// certificates. Authorities is the inline equivalent.
 	TrustStore, Authorities string
 	// ClientAuth is none, requested or required, as in ssl.client.auth.
 	ClientAuth string
-	// Protocols are the versions of TLS, as in ssl.enabled.protocols; empty for both
-	// that there are, 1.2 and 1.3.
+	// Protocols lists the TLS versions, as in ssl.enabled.protocols. Empty
+	// enables both supported versions, 1.2 and 1.3.
 	Protocols string
 }
 
@@ -40,7 +40,7 @@ var clientAuth = map[string]tls.ClientAuthType{
 // ErrStores is wrapped by the errors of NewTLS.
 var ErrStores = errors.New("expected a key in PKCS#8 and certificates, as PEM")
 
-// NewTLS reads the stores. Certificates are judged by the machine's clock.
+// NewTLS loads the stores. Certificates are validated against the system clock.
 func NewTLS(s Stores) (*tls.Config, error) {
 	if s.KeyStore == "" && s.Chain == "" {
 		return nil, errors.New("no key store is configured: set ssl.keystore.location, or ssl.keystore.certificate.chain and ssl.keystore.key")

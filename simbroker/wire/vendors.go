@@ -10,20 +10,20 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/controller"
 )
 
-// Vendor is what brokers offer that are not those of Kafka 4.3: older ones, and
-// others that speak Kafka's protocol. Only what they offer differs: what a request
-// in a version means is the same here as in Kafka 4.3.
+// Vendor describes the capabilities of a broker other than Kafka 4.3: an older
+// Kafka version or another implementation of the protocol. Only the supported
+// APIs and features differ. Each request version behaves as in Kafka 4.3.
 type Vendor struct {
 	Versions Versions
-	// Features are the levels that are finalised when a cluster is formatted, and
-	// Supported those that there are.
+	// Features holds the levels finalized when a cluster is formatted. Supported
+	// holds the supported levels.
 	Features  map[string]int16
 	Supported map[string]controller.FeatureRange
-	// NoVerification says that brokers do not ask whether a partition belongs to a
-	// transaction (before Kafka 3.6).
+	// NoVerification disables partition verification for transactions, as before
+	// Kafka 3.6.
 	NoVerification bool
-	// Resets resets the connection of whoever asks for ApiVersions in a version that
-	// is not offered, instead of answering in v0 (KIP-511).
+	// Resets makes the broker reset the connection on an unsupported ApiVersions
+	// version instead of responding with v0 (KIP-511).
 	Resets bool
 }
 

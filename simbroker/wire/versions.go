@@ -13,15 +13,15 @@ type VersionRange struct{ Min, Max int16 }
 // Contains says whether a version lies in the range.
 func (r VersionRange) Contains(version int16) bool { return r.Min <= version && version <= r.Max }
 
-// Versions is what a broker offers: the versions of each API, by its key. An
-// API that is not in it does not exist for a client.
+// Versions maps API keys to the versions that a broker supports. Clients cannot
+// use an API that is absent.
 type Versions map[int16]VersionRange
 
 // kafka43 is what a broker offers that is not told otherwise.
 var kafka43 = Kafka43()
 
-// Kafka43 returns the ranges of Apache Kafka 4.3 (rule J1), of the APIs that
-// the simulator has. The caller may change its copy.
+// Kafka43 returns Apache Kafka 4.3's version ranges for the APIs that the
+// simulator implements (rule J1). The caller may modify the result.
 func Kafka43() Versions {
 	return Versions{
 		// Produce shows versions below 3 for librdkafka's sake (KAFKA-18659) and
@@ -109,13 +109,13 @@ func (v Versions) Keys() []int16 {
 	return keys
 }
 
-// UnsupportedError says that a broker does not serve an API in a version. At a
-// socket the connection is closed without an answer, as Kafka does.
+// UnsupportedError means that a broker does not support an API version. Over
+// TCP, the connection is closed without a response, as in Kafka.
 type UnsupportedError struct {
 	Key     int16
 	Version int16
 	Offered VersionRange
-	Known   bool // the API, in other versions
+	Known   bool // other versions of the API are supported
 }
 
 // Error implements error.
@@ -130,9 +130,9 @@ func (e *UnsupportedError) Error() string {
 // v2 format.
 const oldestServedProduce = 3
 
-// Check says whether an API is served in a version. The error is an
-// *UnsupportedError. ApiVersions passes in every version: it answers for itself
-// (rule J3).
+// Check returns an *UnsupportedError unless the API version is supported. Every
+// version of ApiVersions passes, because its handler deals with unsupported
+// versions (rule J3).
 func (v Versions) Check(key, version int16) error {
 	offered, known := v[key]
 	served := offered

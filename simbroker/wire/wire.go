@@ -34,17 +34,16 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
-// Broker is one broker as its clients meet it: the rooms that answer them. The
-// fields belong to events of the loop, one of which may replace them (a restart
-// that builds new rooms).
+// Broker holds the components that serve one broker's clients. Its fields are
+// accessed only from events. An event may replace them, for example when a
+// restart creates new components.
 type Broker struct {
 	// ID is the broker's node id.
 	ID kafka.BrokerID
-	// Loop runs the events of the cluster; what arrives at a socket is posted to
-	// it.
+	// Loop runs the cluster's events. Requests from sockets are posted to it.
 	Loop *clock.Loop
-	// Host is the machine of the broker: while it is paused, requests are read
-	// and held back, unanswered.
+	// Host is the broker's machine. While it is paused, requests are read but not
+	// processed.
 	Host *clock.Host
 
 	Replicas *replica.Broker
@@ -53,29 +52,29 @@ type Broker struct {
 	Shares   *share.Broker
 	Cluster  Cluster
 
-	// Versions is what the broker offers. Nil stands for Kafka43. It must not
-	// change while the broker listens.
+	// Versions holds the supported API versions; nil means Kafka43. It must not
+	// change while the broker is listening.
 	Versions Versions
-	// Vendor is whose broker this is, with what Versions then are; nil for Kafka
-	// 4.3's. It must not change while the broker listens.
+	// Vendor is the imitated product, which also determines the API versions; nil
+	// means Kafka 4.3. It must not change while the broker is listening.
 	Vendor *Vendor
-	// MaxRequestBytes is socket.request.max.bytes, above which a request closes
-	// its connection; 0 stands for Kafka's default. It must not change while the
-	// broker listens.
+	// MaxRequestBytes is socket.request.max.bytes; 0 means Kafka's default. A
+	// larger request closes its connection. It must not change while the broker
+	// is listening.
 	MaxRequestBytes int32
-	// MaxIdle is connections.max.idle.ms, after which a connection on which nothing
-	// happens is closed; 0 or less stands for never. It must not change while the
-	// broker listens.
+	// MaxIdle is connections.max.idle.ms, after which an idle connection is
+	// closed; 0 or less means never. It must not change while the broker is
+	// listening.
 	MaxIdle time.Duration
-	// Authorizer decides who may do what; nil allows everything, and has no
-	// ACLs, as a Kafka without authorizer.class.name.
+	// Authorizer authorizes requests. Nil allows everything and disables ACLs,
+	// like Kafka without authorizer.class.name.
 	Authorizer Authorizer
-	// Intercept, if not nil, sees every request before its handler does. It must
-	// call one of handle and refuse, once, at once or in a later event; refuse
-	// answers with an error wherever the response has room for one. What it does
-	// not want to touch it handles.
+	// Intercept, if not nil, receives every request before its handler. It must
+	// call either handle or refuse once, immediately or from a later event.
+	// refuse sets the error in every error field of the response. handle
+	// processes the request normally.
 	Intercept func(conn ConnInfo, req kmsg.Request, handle func(), refuse func(error))
-	// Shape, if not nil, says how the answer to a request is to be written.
+	// Shape, if not nil, determines how the response to a request is written.
 	Shape func(req kmsg.Request) Shape
 }
 
@@ -97,30 +96,30 @@ func (b *Broker) maxRequestBytes() int32 {
 	return b.MaxRequestBytes
 }
 
-// Shape says how an answer is written to a socket. The zero Shape is as fast as
-// the client reads.
+// Shape determines how a response is written to a socket. The zero Shape writes
+// as fast as the client reads.
 type Shape struct {
-	Bytes int           // at a time, or before the end
-	Every time.Duration // between two times
+	Bytes int           // bytes per chunk, or before the connection closes
+	Every time.Duration // interval between chunks
 	Cut   bool          // close the connection after Bytes
 }
 
-// ConnInfo says who makes a request.
+// ConnInfo identifies the sender of a request.
 type ConnInfo struct {
 	// ClientID is the client.id of the request's header; empty if it was null.
 	ClientID string
 	// ClientHost is the client's address as Kafka shows it in DescribeGroups:
 	// with a leading slash, without the port.
 	ClientHost string
-	// ServerHost is the address at which the client has reached the broker; a
-	// client of a broker that listens on all addresses is told this one.
+	// ServerHost is the address that the client connected to. A broker that
+	// listens on all addresses advertises it to that client.
 	ServerHost string
 	// Principal names the user in Kafka's form, User:alice.
 	Principal string
-	// Listener is the name of the listener that the client came by, which
-	// decides the addresses that it is told; empty stands for the first.
+	// Listener names the listener that the client connected to, which determines
+	// the addresses in responses. Empty means the first listener.
 	Listener string
 }
 
-// AnonymousPrincipal is the user of a connection that did not log in.
+// AnonymousPrincipal is the principal of an unauthenticated connection.
 const AnonymousPrincipal = "User:ANONYMOUS"
