@@ -12,7 +12,7 @@ type Protocol struct {
 	Metadata []byte
 }
 
-// JoinRequest asks to join a classic group (rule H2).
+// JoinRequest is a request to join a classic group (rule H2).
 type JoinRequest struct {
 	GroupID          string
 	MemberID         string // "" for a new member
@@ -23,25 +23,25 @@ type JoinRequest struct {
 	Protocols        []Protocol // in the member's order of preference
 	SessionTimeout   time.Duration
 	RebalanceTimeout time.Duration
-	Reason           string // why, for people; it changes nothing
-	// RequireKnownMemberID is set from v4 on: a new dynamic member first gets its
-	// id with MEMBER_ID_REQUIRED.
+	Reason           string // informational only
+	// RequireKnownMemberID is set for v4+. A new dynamic member then first
+	// receives its ID with MEMBER_ID_REQUIRED.
 	RequireKnownMemberID bool
-	// SupportsSkipAssignment is set from v9 on: a leader that rejoins a stable
-	// group is told to leave the assignment as it is.
+	// SupportsSkipAssignment is set for v9+. A leader that rejoins a stable group
+	// is then instructed to keep the current assignment.
 	SupportsSkipAssignment bool
 }
 
-// JoinMember is what the leader is told of each member.
+// JoinMember describes a member to the group leader.
 type JoinMember struct {
 	MemberID   string
 	InstanceID *string
 	Metadata   []byte
 }
 
-// JoinResult answers JoinGroup. With an error, MemberID is what the request
-// had or, with MEMBER_ID_REQUIRED, what the client must come back with, and
-// GenerationID is -1.
+// JoinResult is the response to JoinGroup. On error, GenerationID is -1 and
+// MemberID is copied from the request. With MEMBER_ID_REQUIRED, MemberID is the
+// ID that the client must rejoin with.
 type JoinResult struct {
 	GenerationID   int32
 	ProtocolType   *string
@@ -49,19 +49,20 @@ type JoinResult struct {
 	Leader         string
 	SkipAssignment bool
 	MemberID       string
-	Members        []JoinMember // for the leader alone
+	Members        []JoinMember // only for the leader
 }
 
-// RefusedJoin is the answer to a member that does not get into a generation.
+// RefusedJoin returns the response for a member that is not admitted to a
+// generation.
 func RefusedJoin(memberID string) JoinResult { return JoinResult{GenerationID: -1, MemberID: memberID} }
 
-// MemberAssignment is what the leader gives to one member.
+// MemberAssignment is the leader's assignment for one member.
 type MemberAssignment struct {
 	MemberID   string
 	Assignment []byte
 }
 
-// SyncRequest brings the leader's assignment and asks for the member's own.
+// SyncRequest delivers the leader's assignments and requests the member's own.
 type SyncRequest struct {
 	GroupID      string
 	GenerationID int32
@@ -72,7 +73,7 @@ type SyncRequest struct {
 	Assignments  []MemberAssignment
 }
 
-// SyncResult answers SyncGroup.
+// SyncResult is the response to SyncGroup.
 type SyncResult struct {
 	ProtocolType *string
 	ProtocolName *string
@@ -91,16 +92,16 @@ type HeartbeatRequest struct {
 type LeavingMember struct {
 	MemberID   string
 	InstanceID *string
-	Reason     string // why, for people; it changes nothing
+	Reason     string // informational only
 }
 
-// LeaveRequest takes members out of a group.
+// LeaveRequest removes members from a group.
 type LeaveRequest struct {
 	GroupID string
 	Members []LeavingMember
 }
 
-// LeftMember answers for one leaving member.
+// LeftMember is the result for one leaving member.
 type LeftMember struct {
 	MemberID   string
 	InstanceID *string
@@ -114,7 +115,7 @@ type MemberDescription struct {
 	ClientID   string
 	ClientHost string
 	Metadata   []byte // empty unless the group is Stable
-	Assignment []byte // the last one given; a rebalance does not clear it
+	Assignment []byte // the most recent assignment; a rebalance does not clear it
 }
 
 // Description describes one classic group.
@@ -124,8 +125,8 @@ type Description struct {
 	ProtocolType string
 	Protocol     string // empty unless the group is Stable
 	Members      []MemberDescription
-	// Err is nil, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, INVALID_GROUP_ID,
-	// or GROUP_ID_NOT_FOUND with state Dead, which versions below 6 do not show;
-	// a Refusal has a message.
+	// Err is nil, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
+	// INVALID_GROUP_ID, or GROUP_ID_NOT_FOUND with state Dead. Versions below 6
+	// omit that last error. A Refusal carries a message.
 	Err error
 }

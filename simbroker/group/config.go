@@ -42,7 +42,7 @@ type Config struct {
 	StreamsMaxSize int
 }
 
-// DefaultConfig is what Kafka does without being told otherwise.
+// DefaultConfig returns Kafka's defaults.
 func DefaultConfig() Config {
 	return Config{
 		Partitions:                    50,
@@ -64,8 +64,8 @@ func DefaultConfig() Config {
 	}
 }
 
-// MigrationPolicy is group.consumer.migration.policy: which groups change their
-// protocol while they have members.
+// MigrationPolicy is group.consumer.migration.policy. It determines which
+// non-empty groups may switch protocols.
 type MigrationPolicy string
 
 // The policies, by Kafka's names.
@@ -76,14 +76,14 @@ const (
 	MigrationDisabled      MigrationPolicy = "disabled"
 )
 
-// Upgrades says whether a classic group may become one of the consumer
-// protocol.
+// Upgrades reports whether a classic group may become a consumer protocol
+// group.
 func (p MigrationPolicy) Upgrades() bool {
 	return p == MigrationBidirectional || p == MigrationUpgrade
 }
 
-// Downgrades says whether a group of the consumer protocol may become a classic
-// one.
+// Downgrades reports whether a consumer protocol group may become a classic
+// group.
 func (p MigrationPolicy) Downgrades() bool {
 	return p == MigrationBidirectional || p == MigrationDowngrade
 }

@@ -6,21 +6,21 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// AssignedTopic is partitions of one topic in an assignment.
+// AssignedTopic holds one topic's partitions in an assignment.
 type AssignedTopic struct {
 	TopicID kafka.TopicID
-	// Topic is the name, in descriptions.
+	// Topic is the topic name. It is set in descriptions.
 	Topic      string
 	Partitions []int32
 }
 
-// ConsumerHeartbeatRequest is what a member of the consumer protocol says (rule
-// H3). What is nil or negative has not changed.
+// ConsumerHeartbeatRequest is a heartbeat in the consumer protocol (rule H3). A
+// nil or negative field means unchanged.
 type ConsumerHeartbeatRequest struct {
 	GroupID  string
 	MemberID string
-	// MemberEpoch is 0 to join, -1 to leave, -2 for a static member that leaves
-	// and means to come back.
+	// MemberEpoch is 0 to join, -1 to leave, or -2 for a static member that
+	// leaves temporarily.
 	MemberEpoch      int32
 	InstanceID       *string
 	RackID           *string
@@ -30,22 +30,23 @@ type ConsumerHeartbeatRequest struct {
 	SubscribedTopics []string
 	SubscribedRegex  *string
 	ServerAssignor   *string
-	// Owned is what the member has, by topic id.
+	// Owned lists the partitions that the member owns, by topic ID.
 	Owned []AssignedTopic
-	// RequireMemberID is set from v1 on, where members make their ids themselves.
+	// RequireMemberID is set for v1+, in which members generate their own IDs.
 	RequireMemberID bool
-	// MayDescribe says whether the member may know of a topic that its regular
-	// expression matches; nil stands for all.
+	// MayDescribe reports whether the member is authorized to describe a topic
+	// that matches its regular expression. Nil allows all topics.
 	MayDescribe func(topic string) bool
 }
 
-// ConsumerHeartbeatResult answers a heartbeat.
+// ConsumerHeartbeatResult is the response to a consumer heartbeat.
 type ConsumerHeartbeatResult struct {
 	MemberID    string
 	MemberEpoch int32
-	// Interval is until the next heartbeat.
+	// Interval is the time until the next heartbeat.
 	Interval time.Duration
-	// Assignment is what the member may read now; nil if nothing changed.
+	// Assignment lists the partitions that the member may now read, or is nil if
+	// unchanged.
 	Assignment []AssignedTopic
 }
 
@@ -60,8 +61,9 @@ type ConsumerMemberDescription struct {
 	ClientHost       string
 	SubscribedTopics []string
 	SubscribedRegex  string
-	Classic          bool // it speaks the classic protocol
-	// Assignment is what the member has, what it is to give up included.
+	Classic          bool // uses the classic protocol
+	// Assignment lists the member's partitions, including those that it must
+	// revoke.
 	Assignment []AssignedTopic
 	Target     []AssignedTopic
 }

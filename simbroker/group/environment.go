@@ -1,14 +1,14 @@
 package group
 
-// Environment is all that a coordinator needs from elsewhere.
+// Environment holds a coordinator's dependencies.
 type Environment struct {
 	Log      Log
 	Verifier Verifier
 	Topics   Topics
 	Shares   ShareStates
-	// Settings are those of one group.
+	// Settings returns one group's settings.
 	Settings func(groupID string) Settings
-	// UUID returns a random UUID in its text form; member ids end in one. It
-	// draws on the cluster's seed.
+	// UUID returns a random UUID as text, derived from the cluster's seed. Member
+	// IDs end with one.
 	UUID func() string
 }

@@ -14,12 +14,12 @@ type Record struct {
 	Value []byte
 }
 
-// Batch is what one append writes.
+// Batch holds the records of one append.
 type Batch struct {
-	// Producer is set for the offsets of a transaction, whose batch is
-	// transactional; otherwise its id is NoProducerID.
+	// Producer is set for a transactional offset commit, whose batch is
+	// transactional. Otherwise its ID is NoProducerID.
 	Producer kafka.Producer
-	// Guard is what the verification of such a batch gave (rule G11).
+	// Guard is the verification result for a transactional batch (rule G11).
 	Guard   producer.Guard
 	Records []Record
 	// Timeout bounds the wait for replication (offsets.commit.timeout.ms).
@@ -38,38 +38,38 @@ type Marker struct {
 	Timeout time.Duration
 }
 
-// Entry is one record as a log holds it: an offset record, a group's record,
-// or an end marker.
+// Entry is one record in the log: an offset record, a group record or a
+// transaction marker.
 type Entry struct {
 	Offset   kafka.Offset
 	Producer kafka.Producer // of a transactional record or marker, else NoProducerID
 	Marker   bool
 	Commit   bool // of a marker: COMMIT, otherwise ABORT
-	Record        // of a record that is no marker
+	Record        // unless the entry is a marker
 }
 
-// Log is the part of this broker's logs that the coordinator needs. As in
-// Kafka, an append does not ask for min.insync.replicas; it waits for the high
-// watermark, which stands still while they are too few. An implementation must
-// never run a callback after the broker was killed.
+// Log is the coordinator's access to this broker's logs. As in Kafka, an append
+// does not check min.insync.replicas. It waits for the high watermark, which
+// stalls while the ISR is too small. An implementation must never run a
+// callback after the broker was killed.
 type Log interface {
-	// Append appends one batch to a partition of __consumer_offsets that this
-	// broker leads and returns the offset of its first record, or the log's error
-	// if nothing was appended. After an append, done is invoked once, in a later
-	// event or before Append returns: with nil when the high watermark has passed
-	// the batch, else with the error (REQUEST_TIMED_OUT, NOT_LEADER_OR_FOLLOWER);
-	// done is not invoked when Append returns an error.
+	// Append appends one batch to a __consumer_offsets partition that this broker
+	// leads and returns its base offset. If it returns an error, nothing was
+	// appended and done is not called. Otherwise done is called once, before
+	// Append returns or from a later event. It receives nil when the high
+	// watermark has passed the batch, or else REQUEST_TIMED_OUT or
+	// NOT_LEADER_OR_FOLLOWER.
 	Append(partition int32, b Batch, done func(error)) (kafka.Offset, error)
-	// AppendMarker appends an end marker. done is invoked once, in a later event
-	// or before AppendMarker returns, with the marker's offset, NoOffset if it was
-	// not appended, and with the error of the append or of the replication.
+	// AppendMarker appends a transaction marker. done is called once, before
+	// AppendMarker returns or from a later event. It receives the marker's
+	// offset, or NoOffset if it was not appended, and any append or replication
+	// error.
 	AppendMarker(partition int32, m Marker, done func(kafka.Offset, error))
-	// HighWatermark is the partition's high watermark as this leader has it.
+	// HighWatermark returns the partition's high watermark on this leader.
 	HighWatermark(partition int32) kafka.Offset
-	// Entries yields what a partition's local log holds, from its start to its
-	// end, in order.
+	// Entries yields all entries of a partition's local log, in order.
 	Entries(partition int32) iter.Seq[Entry]
 }
 
-// NoTime stands for no moment, in milliseconds.
+// NoTime is the millisecond timestamp that means unset.
 const NoTime int64 = -1

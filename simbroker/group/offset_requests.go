@@ -17,7 +17,7 @@ type CommittedOffset struct {
 // CommitTopic holds the offsets of one topic.
 type CommitTopic struct {
 	Topic      string
-	TopicID    kafka.TopicID // zero if the request came by name
+	TopicID    kafka.TopicID // zero if the request used the topic name
 	Partitions []CommittedOffset
 }
 
@@ -29,8 +29,8 @@ type CommitRequest struct {
 	Generation int32
 	MemberID   string
 	InstanceID *string
-	// Retention is how long to keep the offsets (v2 to v4); negative means as the
-	// broker is configured.
+	// Retention is how long to keep the offsets (v2 to v4). A negative value
+	// selects the broker's default.
 	Retention time.Duration
 	Topics    []CommitTopic
 	// GroupIDNotFoundSupported is set from v9 on: GROUP_ID_NOT_FOUND instead of
@@ -50,13 +50,13 @@ type TxnCommitRequest struct {
 	Mode            VerifyMode
 }
 
-// PartitionResult answers for one partition.
+// PartitionResult is the result for one partition.
 type PartitionResult struct {
 	Partition int32
 	Err       error
 }
 
-// TopicResult answers for one topic.
+// TopicResult is the result for one topic.
 type TopicResult struct {
 	Topic      string
 	TopicID    kafka.TopicID
@@ -82,8 +82,8 @@ type FetchRequest struct {
 	RequireStable bool
 }
 
-// FetchedOffset is what is committed for one partition: offset -1, leader
-// epoch -1 and no metadata if nothing is, without an error.
+// FetchedOffset is one partition's committed offset. If there is none, the
+// offset and leader epoch are -1, and there is no metadata or error.
 type FetchedOffset struct {
 	Partition   int32
 	Offset      kafka.Offset

@@ -6,7 +6,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Refusal is an error with the words that Kafka adds to it.
+// Refusal is an error with Kafka's accompanying message.
 type Refusal struct {
 	Err     kafka.Error
 	Message string
@@ -15,7 +15,7 @@ type Refusal struct {
 // Error is the message.
 func (r *Refusal) Error() string { return r.Message }
 
-// Unwrap is the error as Kafka names it.
+// Unwrap returns the kafka.Error.
 func (r *Refusal) Unwrap() error { return r.Err }
 
 // Refuse makes a Refusal.
@@ -23,12 +23,13 @@ func Refuse(err kafka.Error, format string, args ...any) error {
 	return &Refusal{Err: err, Message: fmt.Sprintf(format, args...)}
 }
 
-// NotA refuses a request for a group of another kind, in Kafka's words.
+// NotA returns Kafka's error for a request that targets a group of another
+// type.
 func NotA(kind, id string) error {
 	return Refuse(kafka.ErrGroupIDNotFound, "Group %s is not a %s group.", id, kind)
 }
 
-// NotFound refuses a request for a group that does not exist.
+// NotFound returns the error for a group that does not exist.
 func NotFound(id string) error {
 	return Refuse(kafka.ErrGroupIDNotFound, "Group %s not found.", id)
 }

@@ -2,8 +2,8 @@ package group
 
 import "time"
 
-// Settings are what a group may set for itself over the broker's own values
-// (the configuration resource GROUP).
+// Settings holds the broker defaults that a group can override (the GROUP
+// configuration resource).
 type Settings struct {
 	ConsumerSessionTimeout     time.Duration // consumer.session.timeout.ms
 	ConsumerHeartbeatInterval  time.Duration // consumer.heartbeat.interval.ms
@@ -18,8 +18,8 @@ type Settings struct {
 	StreamsStandbys            int           // streams.num.standby.replicas
 }
 
-// DefaultSettings is what groups do that set nothing, at a broker that was told
-// nothing.
+// DefaultSettings returns the settings that apply if neither the group nor the
+// broker overrides them.
 func DefaultSettings() Settings {
 	return Settings{
 		ConsumerSessionTimeout:     45 * time.Second,

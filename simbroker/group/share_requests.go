@@ -6,8 +6,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// ShareHeartbeatRequest is what a member of a share group says. What is nil has
-// not changed.
+// ShareHeartbeatRequest is a heartbeat of a share group member. A nil field
+// means unchanged.
 type ShareHeartbeatRequest struct {
 	GroupID          string
 	MemberID         string
@@ -18,7 +18,7 @@ type ShareHeartbeatRequest struct {
 	SubscribedTopics []string
 }
 
-// ShareHeartbeatResult answers a heartbeat of a share group.
+// ShareHeartbeatResult is the response to a share group heartbeat.
 type ShareHeartbeatResult struct {
 	MemberID    string
 	MemberEpoch int32
@@ -49,7 +49,7 @@ type ShareDescription struct {
 	Err error
 }
 
-// ShareStart says where a share group goes on in partitions of a topic.
+// ShareStart holds a share group's start offsets for one topic.
 type ShareStart struct {
 	Topic      string
 	Partitions []ShareStartPartition
@@ -58,7 +58,7 @@ type ShareStart struct {
 // ShareStartPartition is one partition of a ShareStart.
 type ShareStartPartition struct {
 	Partition int32
-	Start     kafka.Offset // NoOffset for where the group's setting says
+	Start     kafka.Offset // NoOffset uses the group's reset setting
 }
 
 // AlterShareOffsetsRequest sets the offsets of a share group without members.
@@ -67,9 +67,9 @@ type AlterShareOffsetsRequest struct {
 	Topics  []ShareStart
 }
 
-// ShareTopicResult answers for one topic of a share group.
+// ShareTopicResult is the result for one topic of a share group.
 type ShareTopicResult struct {
 	Topic   string
-	TopicID kafka.TopicID // zero if the group had nothing of it
+	TopicID kafka.TopicID // zero if the group had no state for the topic
 	Err     error
 }

@@ -2,24 +2,24 @@ package group
 
 import "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 
-// SharePartition is a partition, by its topic's id, that a share group begins
-// with.
+// SharePartition is a partition, identified by topic ID, to initialize for a
+// share group.
 type SharePartition struct {
 	TopicID   kafka.TopicID
 	Partition int32
-	// Start is where, NoOffset for where the group's setting says.
+	// Start is the start offset. NoOffset uses the group's reset setting.
 	Start kafka.Offset
 }
 
-// ShareStates keeps what share groups were delivered, as the share coordinator
-// does (KIP-932). done is invoked once, in a later event or before the call
-// returns; an error says that the state is as it was.
+// ShareStates stores the delivery state of share groups, like the share
+// coordinator (KIP-932). done is called once, before the call returns or from a
+// later event. On error the state is unchanged.
 type ShareStates interface {
-	// Initialize sets state up for partitions, in place of what there is; epoch
-	// is the group's.
+	// Initialize creates the partitions' state, replacing any existing state.
+	// epoch is the group epoch.
 	Initialize(groupID string, partitions []SharePartition, epoch int32, done func(error))
-	// Delete forgets all that is kept for a group.
+	// Delete deletes all state of a group.
 	Delete(groupID string, done func(error))
-	// DeleteTopics forgets what is kept for topics of a group.
+	// DeleteTopics deletes a group's state for the given topics.
 	DeleteTopics(groupID string, topics []kafka.TopicID, done func(error))
 }

@@ -1,19 +1,18 @@
 package group
 
-// State is a group's state. Classic groups move from state to state by a table
-// (rule H2); those of the other kinds have the state that their members and
-// epochs amount to (rule H3).
+// State is a group's state. Classic groups follow a transition table (rule H2).
+// The state of other groups is derived from their members and epochs (rule H3).
 type State int8
 
 // The states of groups.
 const (
 	Empty               State = iota // no members; offsets may remain
-	PreparingRebalance               // classic: members are to join
-	CompletingRebalance              // classic: the leader is to bring the assignment
-	Stable                           // all members have theirs
-	Dead                             // the coordinator gave the group up
+	PreparingRebalance               // classic: waiting for members to join
+	CompletingRebalance              // classic: waiting for the leader's assignment
+	Stable                           // all members have their assignments
+	Dead                             // removed from the coordinator
 	Assigning                        // consumer, streams: the group epoch has no target assignment yet
-	Reconciling                      // consumer, streams: members are on the way to their targets
+	Reconciling                      // consumer, streams: members are converging on their targets
 	NotReady                         // streams: topics that the topology needs are missing
 )
 
@@ -31,7 +30,7 @@ var stateNames = [...]string{
 // String is Kafka's name of the state, as ListGroups shows it.
 func (s State) String() string { return stateNames[s] }
 
-// Kind is a group's type: which protocol its members speak.
+// Kind is a group's type, which is the protocol that its members use.
 type Kind int8
 
 // The kinds of groups.

@@ -2,13 +2,13 @@ package group
 
 import "time"
 
-// TaskIDs is tasks of one subtopology of a streams group.
+// TaskIDs lists tasks of one subtopology of a streams group.
 type TaskIDs struct {
 	Subtopology string
 	Partitions  []int32
 }
 
-// StreamsStatus is something that keeps a streams group from its work.
+// StreamsStatus is a condition that prevents a streams group from working.
 type StreamsStatus struct {
 	Code   int8
 	Detail string
@@ -24,8 +24,8 @@ const (
 	StatusAssignmentDelayed     int8 = 5
 )
 
-// StreamsHeartbeatRequest is what a member of a streams group says. What is nil
-// or negative has not changed.
+// StreamsHeartbeatRequest is a heartbeat of a streams group member. A nil or
+// negative field means unchanged.
 type StreamsHeartbeatRequest struct {
 	GroupID          string
 	MemberID         string
@@ -35,37 +35,37 @@ type StreamsHeartbeatRequest struct {
 	ClientID         string
 	ClientHost       string
 	RebalanceTimeout time.Duration
-	// Topology is what the application does, told when the member joins.
+	// Topology is the application's topology. A member sends it when it joins.
 	Topology *Topology
-	// Whether it tells where its tasks are in their changelogs, and where those end.
+	// Whether the request includes the tasks' changelog offsets and end offsets.
 	TaskOffsets, TaskEndOffsets bool
 	// The tasks that the member has.
 	Active, Standby, Warmup []TaskIDs
 	ProcessID               *string
 	Endpoint                *Endpoint
-	// EndpointEpoch is that of the endpoints which the member was told last.
+	// EndpointEpoch is the epoch of the endpoints that the member last received.
 	EndpointEpoch int32
 	Tags          []KeyValue
 }
 
-// StreamsHeartbeatResult answers a heartbeat of a streams group.
+// StreamsHeartbeatResult is the response to a streams group heartbeat.
 type StreamsHeartbeatResult struct {
 	MemberID    string
 	MemberEpoch int32
 	Interval    time.Duration
 	Status      []StreamsStatus
-	Active      []TaskIDs // nil if nothing changed, as Standby then
+	Active      []TaskIDs // nil if unchanged, and so is Standby
 	Standby     []TaskIDs
-	// Endpoints are those of all members, nil if the member knows them: they are of
-	// EndpointEpoch.
+	// Endpoints lists the endpoints of all members at EndpointEpoch. It is nil if
+	// the member already has them.
 	Endpoints     []EndpointPartitions
 	EndpointEpoch int32
-	// Create is the internal topics that the broker is to create.
+	// Create lists the internal topics that the broker must create.
 	Create []InternalTopic
 }
 
-// EndpointPartitions is what can be asked for at a member's endpoint: the partitions
-// of which its tasks make their state, by the topics' names.
+// EndpointPartitions lists the partitions that can be queried at a member's
+// endpoint: those from which its tasks build their state, by topic name.
 type EndpointPartitions struct {
 	Endpoint
 	Active, Standby []AssignedTopic

@@ -13,16 +13,16 @@ type Topic struct {
 	Partitions int32
 }
 
-// Topics is the metadata of topics as this broker has it. It answers at once
-// and changes with the broker's metadata only.
+// Topics provides this broker's topic metadata. Its methods are synchronous,
+// and their results change only with the broker's metadata.
 type Topics interface {
 	Topic(name string) (Topic, bool)
 	TopicByID(id kafka.TopicID) (Topic, bool)
 	// Names lists all topics, sorted.
 	Names() []string
-	// Version is the metadata offset up to which the broker has come.
+	// Version returns the broker's current metadata offset.
 	Version() int64
 }
 
-// SortedNames is topic names in order, each once.
+// SortedNames returns the names sorted and without duplicates.
 func SortedNames(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

@@ -2,8 +2,8 @@ package group
 
 import "slices"
 
-// Topology is what a streams application reads and writes, as its members tell
-// the coordinator (KIP-1071).
+// Topology describes the topics that a streams application reads and writes, as
+// its members report them (KIP-1071).
 type Topology struct {
 	Epoch         int32
 	Subtopologies []Subtopology
@@ -20,26 +20,26 @@ type Subtopology struct {
 	CopartitionGroups  []CopartitionGroup
 }
 
-// InternalTopic is a topic that the application has made for itself.
+// InternalTopic is a topic created for the application's own use.
 type InternalTopic struct {
 	Name              string
-	Partitions        int32 // 0 to have it decided
+	Partitions        int32 // 0 lets the coordinator decide
 	ReplicationFactor int16 // 0 for the broker's default
 	Configs           []KeyValue
 }
 
-// CopartitionGroup is topics that must have the same number of partitions, by
-// their places in the subtopology's lists.
+// CopartitionGroup lists topics that must have the same partition count, as
+// indexes into the subtopology's lists.
 type CopartitionGroup struct {
 	SourceTopics       []int16
 	SourceRegexes      []int16
 	RepartitionSources []int16
 }
 
-// KeyValue is a configuration, or a tag of a client.
+// KeyValue is a configuration entry or a client tag.
 type KeyValue struct{ Key, Value string }
 
-// Endpoint is where a member can be asked about its state.
+// Endpoint is the address at which a member serves queries about its state.
 type Endpoint struct {
 	Host string
 	Port uint16
@@ -63,7 +63,7 @@ func (s *Subtopology) sources() []string {
 	return names
 }
 
-// Required is all topics that a topology needs.
+// Required returns all topics that the topology needs.
 func (t *Topology) Required() []string {
 	names := t.SourceTopics()
 	for _, s := range t.Subtopologies {
@@ -74,8 +74,8 @@ func (t *Topology) Required() []string {
 	return SortedNames(names)
 }
 
-// Size is how many tasks a subtopology has: the most partitions of a topic that
-// it reads.
+// Size returns a subtopology's task count: the largest partition count among
+// the topics that it reads.
 func (s *Subtopology) Size(counts map[string]int32) int32 {
 	size := int32(0)
 	for _, name := range s.sources() {

@@ -6,7 +6,7 @@ import "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 type Assignee struct {
 	ID         string
 	InstanceID *string
-	// Topics is what the member subscribes to, with the number of partitions.
+	// Topics maps the subscribed topics to their partition counts.
 	Topics map[kafka.TopicID]int32
-	Has    Set // its present target
+	Has    Set // current target assignment
 }

@@ -1,26 +1,26 @@
 package assignment
 
-// State says how far a member has come on the way to its target. The values are
-// those of the records.
+// State is a member's reconciliation state. The values are those stored in
+// records.
 type State int8
 
-// How far a member has come.
+// Reconciliation states.
 const (
-	Stable     State = 0   // it is there, or waits for nothing
-	Unrevoked  State = 1   // it has to give something up
-	Unreleased State = 2   // others have to
-	Unknown    State = 127 // a state of later versions
+	Stable     State = 0   // at its target, or not waiting for anything
+	Unrevoked  State = 1   // the member must revoke partitions
+	Unreleased State = 2   // other members must revoke partitions
+	Unknown    State = 127 // a state from a later version
 )
 
-// Holding is what a member has: partitions (P is Partition) of a group of the
-// consumer protocol, or tasks of a streams group. Each is mapped to the member
-// epoch at which it was assigned (KIP-1251).
+// Holding is a member's current assignment: partitions in a consumer group (P
+// is Partition) or tasks in a streams group. Each maps to the member epoch at
+// which it was assigned (KIP-1251).
 type Holding[P comparable] struct {
 	Epoch    int32
-	Previous int32 // epoch, which is accepted from a member that missed the answer
+	Previous int32 // previous epoch; accepted from a member that missed the response
 	State    State
-	Assigned map[P]int32 // what the member may use
-	Revoking map[P]int32 // what it still has and must give up
+	Assigned map[P]int32 // available to the member
+	Revoking map[P]int32 // still owned, pending revocation
 }
 
 // ReconciledTo says whether the member has reached a target assignment.
@@ -28,7 +28,7 @@ func (h Holding[P]) ReconciledTo(targetEpoch int32) bool {
 	return h.State == Stable && h.Epoch == targetEpoch
 }
 
-// Owns says whether the member has something, be it only to give it up.
+// Owns reports whether the member owns p, even if it is pending revocation.
 func (h Holding[P]) Owns(p P) bool {
 	_, assigned := h.Assigned[p]
 	_, revoking := h.Revoking[p]

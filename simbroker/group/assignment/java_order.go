@@ -9,15 +9,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// JavaTable is how many buckets a java.util.HashMap has that nobody gave a size.
+// JavaTable is the default bucket count of a java.util.HashMap.
 const JavaTable = 16
 
 // javaCopy is how many buckets a java.util.HashSet is made with for n items.
 func javaCopy(n int) int { return max(JavaTable, 4*n/3+1) }
 
-// InJavaOrder is items as a java.util.HashMap with their hashes as keys goes through
-// them; that is how Kafka comes by members, topics and processes. The table is made
-// with a number of buckets, and grows.
+// InJavaOrder returns items in the iteration order of a java.util.HashMap with
+// the given hashes. Kafka iterates over members, topics and processes in this
+// order. The table starts with made buckets and grows.
 func InJavaOrder[T any](items []T, made int, hash func(T) uint32) []T {
 	buckets := 1
 	for buckets < made || 4*len(items) > 3*buckets {
@@ -30,7 +30,7 @@ func InJavaOrder[T any](items []T, made int, hash func(T) uint32) []T {
 	return slices.SortedStableFunc(slices.Values(items), func(a, b T) int { return cmp.Compare(bucket(a), bucket(b)) })
 }
 
-// JavaHash is Java's hash of a text.
+// JavaHash returns Java's String.hashCode.
 func JavaHash(text string) uint32 {
 	var hash uint32
 	for _, unit := range utf16.Encode([]rune(text)) {

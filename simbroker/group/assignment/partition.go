@@ -13,8 +13,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Partition names a partition by its topic's id, as assignments do: a topic
-// that was created anew is another one.
+// Partition identifies a partition by topic ID, as assignments do. A recreated
+// topic is a different topic.
 type Partition struct {
 	Topic  kafka.TopicID
 	Number int32
@@ -30,16 +30,16 @@ func (p Partition) compare(other Partition) int {
 // Set is a set of partitions, such as a target assignment.
 type Set = map[Partition]bool
 
-// Ownership is partitions that a member has, each with the member epoch at
-// which it was assigned.
+// Ownership maps a member's partitions to the member epoch at which each was
+// assigned.
 type Ownership = map[Partition]int32
 
-// Sorted is partitions in order of topic id and number.
+// Sorted returns the partitions ordered by topic ID and partition number.
 func Sorted[V any](m map[Partition]V) []Partition {
 	return slices.SortedFunc(maps.Keys(m), Partition.compare)
 }
 
-// SetOfKeys is what maps map, without what they map it to.
+// SetOfKeys returns the union of the maps' keys.
 func SetOfKeys[P comparable](all ...map[P]int32) map[P]bool {
 	s := make(map[P]bool)
 	for _, m := range all {
@@ -63,14 +63,14 @@ func EachTopic(sorted []Partition, visit func(topic kafka.TopicID, partitions []
 	}
 }
 
-// CountTopics is how many topics sorted partitions have.
+// CountTopics returns the number of distinct topics among sorted partitions.
 func CountTopics(sorted []Partition) int {
 	n := 0
 	EachTopic(sorted, func(kafka.TopicID, []int32) { n++ })
 	return n
 }
 
-// ToTopics is partitions as heartbeats carry them: by topic id.
+// ToTopics groups partitions by topic ID, as in heartbeats.
 func ToTopics(sorted []Partition) []group.AssignedTopic {
 	topics := []group.AssignedTopic{}
 	EachTopic(sorted, func(topic kafka.TopicID, partitions []int32) {
@@ -79,8 +79,8 @@ func ToTopics(sorted []Partition) []group.AssignedTopic {
 	return topics
 }
 
-// NamedTopics is partitions as descriptions show them: with the names of topics,
-// in their order, without topics that no longer exist.
+// NamedTopics groups partitions by topic name, in name order, as in
+// descriptions. It omits topics that no longer exist.
 func NamedTopics(sorted []Partition, topics group.Topics) []group.AssignedTopic {
 	named := slices.DeleteFunc(ToTopics(sorted), func(t group.AssignedTopic) bool {
 		_, ok := topics.TopicByID(t.TopicID)
@@ -94,7 +94,7 @@ func NamedTopics(sorted []Partition, topics group.Topics) []group.AssignedTopic 
 	return named
 }
 
-// FromTopics is partitions that a heartbeat carried.
+// FromTopics converts a heartbeat's partitions to a Set.
 func FromTopics(topics []group.AssignedTopic) Set {
 	s := make(Set)
 	for _, t := range topics {
@@ -105,8 +105,8 @@ func FromTopics(topics []group.AssignedTopic) Set {
 	return s
 }
 
-// FromNames is partitions of topics by name as those of topics by id; topics
-// that do not exist are left out.
+// FromNames converts partitions named by topic to a Set. It omits topics that
+// do not exist.
 func FromNames(named []group.AssignedTopic, topics group.Topics) Set {
 	s := make(Set)
 	for _, t := range named {

@@ -7,9 +7,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Range gives each member a range of every topic that it subscribes to,
-// static members first by their instance ids, the others by their ids; the
-// first ones get one more.
+// Range assigns each member a range of every topic that it subscribes to.
+// Static members come first, ordered by instance ID, then the others by member
+// ID. The first members receive the remaining partitions, one each.
 func Range(members []Assignee) map[string]Set {
 	ordered := slices.SortedFunc(slices.Values(members), func(a, b Assignee) int {
 		switch {

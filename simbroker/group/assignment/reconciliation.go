@@ -5,27 +5,29 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Reconciliation is what it takes to bring a member nearer to its target
-// (Kafka's CurrentAssignmentBuilder). It computes, and changes nothing.
+// Reconciliation holds the inputs for moving a member toward its target, like
+// Kafka's CurrentAssignmentBuilder. It has no side effects.
 type Reconciliation[P comparable] struct {
 	Has         Holding[P]
 	Target      map[P]bool
 	TargetEpoch int32
-	// Subscribed says whether the member may have something at all, which the
-	// target may not know yet.
+	// Subscribed reports whether the member's subscription covers an item. The
+	// target may not reflect the subscription yet.
 	Subscribed func(P) bool
-	// SubscriptionChanged is set when the member has changed its subscription
-	// in this very heartbeat.
+	// SubscriptionChanged is set if the current heartbeat changed the
+	// subscription.
 	SubscriptionChanged bool
-	// Taken says whether another member still has something.
+	// Taken reports whether another member still owns an item.
 	Taken func(P) bool
-	// Owned is what the member says that it has; nil if it does not say.
+	// Owned holds the items that the member reports as owned, or nil if it
+	// reports nothing.
 	Owned map[P]bool
 }
 
-// Next is the member's next step, which is where it is if it cannot move. A
-// member gets something only after its old owner has reported that it gave it
-// up; until a member has given up its own, it stays at its epoch.
+// Next returns the member's next assignment, or the current one if it cannot
+// progress. A member receives an item only after the previous owner has
+// confirmed its revocation. A member stays at its epoch until it has revoked
+// its own items.
 func (r Reconciliation[P]) Next() (Holding[P], error) {
 	switch r.Has.State {
 	case Stable:

@@ -11,8 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Sizes is the partition counts of topics by id; those that do not exist are
-// left out.
+// Sizes maps topic IDs to partition counts. It omits topics that do not exist.
 func Sizes(names []string, topics group.Topics) map[kafka.TopicID]int32 {
 	sizes := make(map[kafka.TopicID]int32, len(names))
 	for _, name := range names {
@@ -23,9 +22,9 @@ func Sizes(names []string, topics group.Topics) map[kafka.TopicID]int32 {
 	return sizes
 }
 
-// Hash is a hash of what a group's topics are: another one when a topic came,
-// went, was created anew or has more partitions. Kafka's is an XXH3 that knows
-// of racks, too; nobody compares the two.
+// Hash returns a hash of a group's topics. It changes when a topic is created,
+// deleted, recreated or expanded. Kafka uses XXH3 and includes racks, but the
+// two hashes are never compared.
 func Hash(names []string, topics group.Topics) uint64 {
 	h := fnv.New64a()
 	some := false

@@ -7,8 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Uniform spreads all partitions evenly and moves few of them, by Kafka's rules to
-// the last partition.
+// Uniform spreads all partitions evenly with little movement. Its result
+// matches Kafka's exactly.
 func Uniform(members []Assignee) map[string]Set {
 	if len(members) == 0 {
 		return map[string]Set{}

@@ -6,7 +6,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group"
 )
 
-// Describe describes the group of an id, which may be none of these.
+// Describe describes a group. The ID need not belong to a classic group.
 func (p Protocol) Describe(id string) group.Description {
 	found := p.Groups[id]
 	g, ok := found.(*Group)

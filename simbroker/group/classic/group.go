@@ -20,10 +20,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Group is a group of the classic protocol, or a simple group: one without a
-// protocol type, which only keeps offsets. It knows its members and the rules
-// about them; when they come into play (sessions, rebalances) is the
-// protocol's.
+// Group is a classic group, or a simple group, which has no protocol type and
+// only stores offsets. It holds the members and the membership rules. Protocol
+// drives the sessions and rebalances.
 type Group struct {
 	ID       string
 	state    group.State
@@ -32,7 +31,7 @@ type Group struct {
 
 	protocolType string // "" of a simple group
 	Protocol     *string
-	Number       int32 // of the generation
+	Number       int32 // generation ID
 	leader       string
 	Members      []*Member // in the order in which they joined
 	// subscribed is the topics that members subscribe to; nil if unknown.
@@ -50,7 +49,7 @@ type Group struct {
 	syncTimer *clock.Timer
 }
 
-// New is an Empty group that nobody has joined.
+// New returns an Empty group without members.
 func New(id string, now int64) *Group {
 	return &Group{
 		ID:          id,
@@ -62,8 +61,9 @@ func New(id string, now int64) *Group {
 	}
 }
 
-// Restored is a Stable group of members that come from another protocol, at a
-// generation, under the protocol that they vote for.
+// Restored returns a Stable group at the given generation, for members
+// converted from another group protocol. It selects the assignment protocol by
+// their votes.
 func Restored(id string, number int32, members []*Member, now int64) *Group {
 	c := New(id, now)
 	c.state, c.Number = group.Stable, number
@@ -83,7 +83,7 @@ func (g *Group) move(to group.State, now int64) {
 	g.previous, g.state, g.since = g.state, to, now
 }
 
-// Kill ends a group in memory: nothing that waits or runs for it goes on.
+// Kill ends the group in memory and cancels its pending operations and timers.
 func (g *Group) Kill(now int64) {
 	g.move(group.Dead, now)
 	g.joinTimer.Stop()
@@ -97,7 +97,7 @@ func (g *Group) Kill(now int64) {
 	g.SendAway(kafka.ErrNotCoordinator)
 }
 
-// SendAway answers those who wait with an error.
+// SendAway fails the pending requests with err.
 func (g *Group) SendAway(err error) {
 	for _, m := range slices.Clone(g.Members) {
 		m.answerJoin(group.RefusedJoin(m.ID), err)
@@ -235,7 +235,7 @@ func (g *Group) next(now int64) {
 // Kind is Classic.
 func (g *Group) Kind() group.Kind { return group.Classic }
 
-// Listing is how ListGroups shows the group.
+// Listing returns the group's entry for ListGroups.
 func (g *Group) Listing() group.Listing {
 	return group.Listing{GroupID: g.ID, ProtocolType: g.protocolType, State: g.state, Kind: group.Classic}
 }

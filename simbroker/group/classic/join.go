@@ -13,7 +13,8 @@ import (
 // generation: it has no other way to show that it lives.
 const newMemberJoinTimeout = 5 * time.Minute
 
-// Join answers JoinGroup when the generation has its members.
+// Join serves JoinGroup. It responds when the generation's membership is
+// complete.
 func (p Protocol) Join(req group.JoinRequest, done func(group.JoinResult, error)) {
 	refuse := func(err error) { done(group.RefusedJoin(req.MemberID), err) }
 	g, err := p.classicFor(req)

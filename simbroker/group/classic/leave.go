@@ -5,7 +5,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Leave takes members out, one result each in the order asked.
+// Leave removes members and returns one result for each, in request order.
 func (p Protocol) Leave(req group.LeaveRequest) []group.LeftMember {
 	g, _ := p.Groups[req.GroupID].(*Group)
 	left := make([]group.LeftMember, len(req.Members))

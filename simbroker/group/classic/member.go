@@ -28,8 +28,8 @@ type Member struct {
 	sync    func(group.SyncResult, error) // of a member that waits for its assignment
 }
 
-// Metadata is what the member says for a protocol, nil if it does not support
-// it.
+// Metadata returns the member's metadata for a protocol, or nil if it does not
+// support it.
 func (m *Member) Metadata(protocol string) *[]byte {
 	for i := range m.Protocols {
 		if m.Protocols[i].Name == protocol {

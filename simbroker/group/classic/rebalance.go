@@ -167,7 +167,7 @@ func (p Protocol) drop(g *Group, m *Member) {
 	m.answerJoin(group.RefusedJoin(""), kafka.ErrUnknownMemberID)
 }
 
-// Resume lets the sessions of a loaded group's members run.
+// Resume starts the session timers of a loaded group's members.
 func (p Protocol) Resume(g *Group) {
 	for _, m := range g.Members {
 		p.expectHeartbeat(g, m, m.SessionTimeout)
@@ -177,8 +177,8 @@ func (p Protocol) Resume(g *Group) {
 	}
 }
 
-// TakeBack gives a group that has come back to the classic protocol what its
-// record does not have: all of its members' protocols, and their sessions.
+// TakeBack restores the state that a downgraded group's record omits: its
+// members' full protocol lists and their sessions.
 func (p Protocol) TakeBack(was *Group, rebalance bool) {
 	g, ok := p.Groups[was.ID].(*Group)
 	if !ok {

@@ -5,8 +5,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/record"
 )
 
-// Decode is the group of a record value, Stable if it has members, otherwise
-// Empty; it reports false for a version that is not known.
+// Decode decodes a group from a record value. The group is Stable if it has
+// members, and otherwise Empty. known is false for an unknown version.
 func Decode(id string, value []byte, now int64) (c *Group, known bool, err error) {
 	g, known, err := decodeGeneration(value)
 	if err != nil || !known {
@@ -55,5 +55,5 @@ func (g *Group) Record(assignment map[string][]byte) group.Record {
 	return group.Record{Key: record.ClassicKey(g.ID), Value: encodeGeneration(r)}
 }
 
-// Tombstones end the group in the log.
+// Tombstones returns the records that delete the group from the log.
 func (g *Group) Tombstones() []group.Record { return []group.Record{{Key: record.ClassicKey(g.ID)}} }

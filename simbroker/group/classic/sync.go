@@ -5,8 +5,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Sync answers SyncGroup when the leader has brought the assignment and it is
-// replicated.
+// Sync serves SyncGroup. It responds when the leader's assignment has arrived
+// and is replicated.
 func (p Protocol) Sync(g *Group, req group.SyncRequest, done func(group.SyncResult, error)) {
 	m, err := g.validateSync(req)
 	switch {
@@ -70,7 +70,7 @@ func (p Protocol) Heartbeat(g *Group, req group.HeartbeatRequest) error {
 	return nil
 }
 
-// Committed takes a commit of a member for a heartbeat.
+// Committed treats a member's offset commit as a heartbeat.
 func (p Protocol) Committed(g *Group, memberID string) {
 	if g.state == group.Stable || g.state == group.PreparingRebalance {
 		m := g.member(memberID)

@@ -25,7 +25,7 @@ func (g *Group) validate(id string, instanceID *string) (*Member, error) {
 	return m, nil
 }
 
-// ValidateCommit says who may commit offsets (rules H4, H5).
+// ValidateCommit checks that the client may commit offsets (rules H4, H5).
 func (g *Group) ValidateCommit(a shard.CommitAttempt) (shard.CommitCheck, error) {
 	switch {
 	case a.Epoch < 0 && g.state == group.Empty:
@@ -46,10 +46,11 @@ func (g *Group) ValidateCommit(a shard.CommitAttempt) (shard.CommitCheck, error)
 	return nil, nil
 }
 
-// ValidateFetch lets everybody read.
+// ValidateFetch allows every client.
 func (g *Group) ValidateFetch(*string, int32) error { return nil }
 
-// ValidateOffsetDelete refuses while there are members that are no consumers.
+// ValidateOffsetDelete fails while the group has members that are not
+// consumers.
 func (g *Group) ValidateOffsetDelete() error {
 	if g.state != group.Empty && !g.IsConsumer() {
 		return kafka.ErrNonEmptyGroup
@@ -57,9 +58,9 @@ func (g *Group) ValidateOffsetDelete() error {
 	return nil
 }
 
-// ExpiresFrom is rule H11: offsets of a group without members count from when
-// it became Empty, those of a simple group, and of topics that a Stable group
-// no longer consumes, from each commit.
+// ExpiresFrom implements rule H11. For a group without members, retention
+// starts when the group became Empty. For a simple group, and for topics that a
+// Stable group no longer consumes, it starts at each commit.
 func (g *Group) ExpiresFrom(topic string, stored *offsets.Commit) (int64, bool) {
 	switch {
 	case g.Subscribes(topic):

@@ -66,8 +66,8 @@ func (g *Group) subscriptions() map[string]bool {
 	return all
 }
 
-// Subscribes says whether members consume a topic; consumers whose
-// subscriptions are unknown may consume any.
+// Subscribes reports whether members consume a topic. Consumers with unknown
+// subscriptions are assumed to consume every topic.
 func (g *Group) Subscribes(topic string) bool {
 	if g.subscribed == nil {
 		return g.IsConsumer()

@@ -28,9 +28,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Group is a group of the consumer protocol (KIP-848, rule H3). It changes by
-// its records and by nothing else, so that a loaded group is what its writer had
-// in memory. Members never change; a change makes a new value.
+// Group is a consumer protocol group (KIP-848, rule H3). It changes only
+// through its records, so a loaded group matches its writer's state. Members
+// are immutable.
 type Group struct {
 	id           string
 	epoch        int32 // of the group: rises with what members subscribe to and with topics
@@ -44,7 +44,7 @@ type Group struct {
 	regexes     map[string]resolvedRegex
 }
 
-// New is a group that nobody has joined.
+// New returns a group without members.
 func New(id string) *Group {
 	return &Group{
 		id: id, epoch: group.InitialEpoch, targetEpoch: group.InitialEpoch,
@@ -161,7 +161,7 @@ func (g *Group) ownedByOthers(p assignment.Partition, memberID string) bool {
 // Kind is Consumer.
 func (g *Group) Kind() group.Kind { return group.Consumer }
 
-// Listing is how ListGroups shows the group.
+// Listing returns the group's entry for ListGroups.
 func (g *Group) Listing() group.Listing {
 	return group.Listing{GroupID: g.id, ProtocolType: group.ConsumerProtocol, State: g.state(), Kind: group.Consumer}
 }
@@ -169,17 +169,17 @@ func (g *Group) Listing() group.Listing {
 // Subscribes says whether members consume a topic.
 func (g *Group) Subscribes(topic string) bool { return slices.Contains(g.allTopics(), topic) }
 
-// ExpiresFrom is rule H11: from each commit, unless members subscribe to the
-// topic.
+// ExpiresFrom implements rule H11. Retention starts at each commit, unless
+// members subscribe to the topic.
 func (g *Group) ExpiresFrom(topic string, stored *offsets.Commit) (int64, bool) {
 	return stored.At, !g.Subscribes(topic)
 }
 
-// ValidateOffsetDelete allows it, also while there are members.
+// ValidateOffsetDelete always succeeds, even if the group has members.
 func (g *Group) ValidateOffsetDelete() error { return nil }
 
-// ValidateCommit is rules H4 and H5 for members of the consumer protocol, and
-// for those of the classic one beside them.
+// ValidateCommit applies rules H4 and H5 to both consumer protocol and classic
+// members.
 func (g *Group) ValidateCommit(a shard.CommitAttempt) (shard.CommitCheck, error) {
 	if a.Epoch < 0 && len(g.members) == 0 || a.Transactional && a.Anonymous() {
 		return nil, nil
@@ -214,7 +214,7 @@ func (g *Group) ValidateCommit(a shard.CommitAttempt) (shard.CommitCheck, error)
 	}, nil
 }
 
-// ValidateFetch holds a client that names itself to its member's epoch.
+// ValidateFetch checks the member epoch if the client supplies a member ID.
 func (g *Group) ValidateFetch(memberID *string, epoch int32) error {
 	if memberID == nil && epoch < 0 {
 		return nil

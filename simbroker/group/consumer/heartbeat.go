@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Heartbeat serves a member that joins, stays or leaves, and answers when what
-// it changed is replicated.
+// Heartbeat serves a member that joins, stays or leaves. It responds when its
+// changes are replicated.
 func (p Protocol) Heartbeat(req group.ConsumerHeartbeatRequest, done func(group.ConsumerHeartbeatResult, error)) {
 	var result group.ConsumerHeartbeatResult
 	var d *draft
@@ -32,7 +32,7 @@ func (p Protocol) Heartbeat(req group.ConsumerHeartbeatRequest, done func(group.
 	})
 }
 
-// Validate refuses what no member may ask.
+// Validate rejects requests that are invalid regardless of the group's state.
 func Validate(req group.ConsumerHeartbeatRequest, assignors []string) error {
 	memberNeeded := req.RequireMemberID || req.MemberEpoch > group.JoinEpoch || req.MemberEpoch == group.LeaveEpoch
 	blank := func(s *string) bool { return s != nil && strings.TrimSpace(*s) == "" }

@@ -50,7 +50,7 @@ func (m *member) away() *member {
 	return &n
 }
 
-// LeaveMixed serves LeaveGroup to a group of the consumer protocol.
+// LeaveMixed serves LeaveGroup for a consumer protocol group.
 func (p Protocol) LeaveMixed(g *Group, req group.LeaveRequest, done func([]group.LeftMember, error)) {
 	left := make([]group.LeftMember, len(req.Members))
 	var gone []*member

@@ -14,8 +14,7 @@ import (
 // the member epoch is the generation, and REBALANCE_IN_PROGRESS says that there
 // is another one to come for; nobody waits for others, and nobody leads.
 
-// JoinMixed serves JoinGroup to a group of the consumer protocol that has
-// members.
+// JoinMixed serves JoinGroup for a non-empty consumer protocol group.
 func (p Protocol) JoinMixed(g *Group, req group.JoinRequest, done func(group.JoinResult, error)) {
 	refuse := func(err error) { done(group.RefusedJoin(req.MemberID), err) }
 	if p.Config.ConsumerMigrationPolicy == group.MigrationDisabled {
@@ -162,8 +161,8 @@ func (g *Group) classicMember(id string, instanceID *string, generation int32) (
 	return m, nil
 }
 
-// SyncMixed serves SyncGroup to a classic member of a group of the consumer
-// protocol: its assignment is there already.
+// SyncMixed serves SyncGroup for a classic member of a consumer protocol group.
+// The member's assignment already exists.
 func (p Protocol) SyncMixed(g *Group, req group.SyncRequest, done func(group.SyncResult, error)) {
 	m, err := g.classicMember(req.MemberID, req.InstanceID, req.GenerationID)
 	switch {
@@ -198,9 +197,9 @@ func (p Protocol) SyncMixed(g *Group, req group.SyncRequest, done func(group.Syn
 	})
 }
 
-// HeartbeatMixed serves Heartbeat to a classic member of a group of the
-// consumer protocol. It is to join again when there is a new target, when it
-// has partitions to give up, and when those that it waits for are free.
+// HeartbeatMixed serves Heartbeat for a classic member of a consumer protocol
+// group. The member must rejoin if there is a new target, if it has partitions
+// to revoke, or if the partitions that it awaits are free.
 func (p Protocol) HeartbeatMixed(g *Group, req group.HeartbeatRequest) error {
 	m, err := g.classicMember(req.MemberID, req.InstanceID, req.GenerationID)
 	if err != nil {

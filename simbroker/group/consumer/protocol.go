@@ -2,5 +2,5 @@ package consumer
 
 import "github.com/lso-exporter/lso-exporter/simbroker/group/shard"
 
-// Protocol serves the groups of the consumer protocol of a shard.
+// Protocol serves a shard's consumer protocol groups.
 type Protocol struct{ *shard.Shard }

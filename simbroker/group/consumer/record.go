@@ -167,7 +167,7 @@ func regexRecord(groupID, regex string, resolved resolvedRegex) group.Record {
 	return group.Record{Key: record.MemberKey(record.ConsumerRegex, groupID, regex), Value: w.B}
 }
 
-// Replay takes one record into the group. What cannot be read changes nothing.
+// Replay applies one record to the group. It ignores malformed records.
 func (g *Group) Replay(entry group.Record, _ int64) {
 	k, r, ok := record.Read(entry)
 	if !ok {
@@ -224,7 +224,7 @@ func (g *Group) replayTombstone(k record.ModernKey) {
 	}
 }
 
-// Tombstones end the group.
+// Tombstones returns the records that delete the group.
 func (g *Group) Tombstones() []group.Record {
 	var records []group.Record
 	perMember := func(kind int16) {
@@ -256,7 +256,7 @@ func (m *member) sameAssignment(other *member) bool {
 	return bytes.Equal(encodeCurrent(m), encodeCurrent(other))
 }
 
-// Snapshot is the records that say all that a group is.
+// Snapshot returns records that describe the group's full state.
 func (g *Group) Snapshot() []group.Record {
 	var records []group.Record
 	for _, m := range g.sorted() {

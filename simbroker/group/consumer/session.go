@@ -62,7 +62,7 @@ func (p Protocol) expectClassic(groupID string, m *member, kind shard.TimerKind)
 	p.Timers.Set(shard.Timer{Group: groupID, Member: m.id, Kind: kind}, p.Clock.After(m.rebalanceTimeout, func() { p.expel(groupID, m.id) }))
 }
 
-// Resume lets the sessions of a loaded group's members run.
+// Resume starts the session timers of a loaded group's members.
 func (p Protocol) Resume(g *Group) {
 	for _, m := range g.sorted() {
 		p.expectMember(g.id, m.id, p.Env.Settings(g.id).ConsumerSessionTimeout)

@@ -11,10 +11,11 @@ import (
 // The classic protocol. Where a group of the consumer protocol has members, it
 // takes those of the classic one in.
 
-// Join answers JoinGroup when the generation has its members. Errors, beside
-// those of a coordinator that is not there: INVALID_GROUP_ID,
-// INVALID_SESSION_TIMEOUT, MEMBER_ID_REQUIRED, UNKNOWN_MEMBER_ID,
-// FENCED_INSTANCE_ID, INCONSISTENT_GROUP_PROTOCOL, GROUP_MAX_SIZE_REACHED.
+// Join serves JoinGroup. It responds when the generation's membership is
+// complete. Errors, in addition to those of an unavailable coordinator:
+// INVALID_GROUP_ID, INVALID_SESSION_TIMEOUT, MEMBER_ID_REQUIRED,
+// UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, INCONSISTENT_GROUP_PROTOCOL,
+// GROUP_MAX_SIZE_REACHED.
 func (c *Coordinator) Join(req group.JoinRequest, done func(group.JoinResult, error)) {
 	refuse := func(err error) { done(group.RefusedJoin(req.MemberID), err) }
 	if req.GroupID == "" {
@@ -37,9 +38,10 @@ func (c *Coordinator) Join(req group.JoinRequest, done func(group.JoinResult, er
 	classic.Protocol{Shard: s}.Join(req, done)
 }
 
-// Sync answers SyncGroup when the leader has brought the assignment and it is
-// replicated. Errors: INVALID_GROUP_ID, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID,
-// ILLEGAL_GENERATION, INCONSISTENT_GROUP_PROTOCOL, REBALANCE_IN_PROGRESS.
+// Sync serves SyncGroup. It responds when the leader's assignment has arrived
+// and is replicated. Errors: INVALID_GROUP_ID, UNKNOWN_MEMBER_ID,
+// FENCED_INSTANCE_ID, ILLEGAL_GENERATION, INCONSISTENT_GROUP_PROTOCOL,
+// REBALANCE_IN_PROGRESS.
 func (c *Coordinator) Sync(req group.SyncRequest, done func(group.SyncResult, error)) {
 	s, found, err := c.findMembers(req.GroupID)
 	if err != nil {
@@ -53,9 +55,9 @@ func (c *Coordinator) Sync(req group.SyncRequest, done func(group.SyncResult, er
 	classic.Protocol{Shard: s}.Sync(found.(*classic.Group), req, done)
 }
 
-// Heartbeat keeps a member alive. Errors: INVALID_GROUP_ID, NOT_COORDINATOR,
-// UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION, FENCED_INSTANCE_ID,
-// REBALANCE_IN_PROGRESS. While the group is loading every heartbeat is good.
+// Heartbeat keeps a member alive. Every heartbeat succeeds while the group is
+// loading. Errors: INVALID_GROUP_ID, NOT_COORDINATOR, UNKNOWN_MEMBER_ID,
+// ILLEGAL_GENERATION, FENCED_INSTANCE_ID, REBALANCE_IN_PROGRESS.
 func (c *Coordinator) Heartbeat(req group.HeartbeatRequest) error {
 	s, found, err := c.findMembers(req.GroupID)
 	if err == kafka.ErrCoordinatorLoadInProgress {
@@ -86,10 +88,10 @@ func (c *Coordinator) findMembers(groupID string) (*shard.Shard, shard.Group, er
 	return s, g, nil
 }
 
-// Leave takes members out, one result each in the order asked:
-// UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. The error stands for all of them:
-// INVALID_GROUP_ID, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS. A group of
-// the consumer protocol answers when it is replicated.
+// Leave removes members and returns one result for each, in request order. A
+// consumer protocol group responds when the change is replicated. Member
+// errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. Top-level errors:
+// INVALID_GROUP_ID, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS.
 func (c *Coordinator) Leave(req group.LeaveRequest, done func([]group.LeftMember, error)) {
 	if req.GroupID == "" {
 		done(nil, kafka.ErrInvalidGroupID)

@@ -13,13 +13,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
-// Commit commits offsets and answers when they are replicated, topics and
-// partitions in the order asked (rule H4). OFFSET_METADATA_TOO_LARGE is a
-// partition's own error; the others stand for all partitions: NOT_COORDINATOR,
-// COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE,
-// ILLEGAL_GENERATION, GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID,
-// FENCED_INSTANCE_ID, REBALANCE_IN_PROGRESS, and of a group of the consumer
-// protocol STALE_MEMBER_EPOCH and UNSUPPORTED_VERSION.
+// Commit commits offsets and responds, in request order, when they are
+// replicated (rule H4). OFFSET_METADATA_TOO_LARGE applies to a single
+// partition. The other errors apply to all partitions: NOT_COORDINATOR,
+// COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, ILLEGAL_GENERATION,
+// GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID,
+// REBALANCE_IN_PROGRESS and, for a consumer protocol group, STALE_MEMBER_EPOCH
+// and UNSUPPORTED_VERSION.
 func (c *Coordinator) Commit(req group.CommitRequest, done func([]group.TopicResult, error)) {
 	s, err := c.find(req.GroupID)
 	if err != nil {
@@ -62,12 +62,11 @@ func validateCommit(g shard.Group, req group.CommitRequest) (shard.CommitCheck, 
 	return nil, kafka.ErrIllegalGeneration
 }
 
-// TxnCommit commits offsets in a transaction: they are pending until its
-// marker comes (rules H5, H6). The transaction coordinator is asked before the
-// group is looked at, so that a refused request may leave the partition in the
-// transaction (rule G10). Errors are those of Commit, without
-// GROUP_ID_NOT_FOUND and REBALANCE_IN_PROGRESS, INVALID_GROUP_ID, and those of
-// the verification.
+// TxnCommit commits offsets in a transaction. They are pending until its marker
+// arrives (rules H5, H6). The transaction coordinator is contacted before the
+// group is checked, so a rejected request may leave the partition in the
+// transaction (rule G10). It returns INVALID_GROUP_ID, verification errors, and
+// the errors of Commit other than GROUP_ID_NOT_FOUND and REBALANCE_IN_PROGRESS.
 func (c *Coordinator) TxnCommit(req group.TxnCommitRequest, done func([]group.TopicResult, error)) {
 	if req.GroupID == "" {
 		done(nil, kafka.ErrInvalidGroupID)

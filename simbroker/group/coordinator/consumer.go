@@ -5,13 +5,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/consumer"
 )
 
-// ConsumerHeartbeat serves a member of the consumer protocol: it joins, leaves,
-// says what it subscribes to and has, and learns what it is to have (KIP-848,
-// rule H3). It answers when what it changed is replicated. Errors, beside those
-// of a coordinator that is not there: INVALID_REQUEST, GROUP_ID_NOT_FOUND,
-// UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, UNRELEASED_INSTANCE_ID,
-// FENCED_INSTANCE_ID, UNSUPPORTED_ASSIGNOR, INVALID_REGULAR_EXPRESSION,
-// GROUP_MAX_SIZE_REACHED.
+// ConsumerHeartbeat serves ConsumerGroupHeartbeat (KIP-848, rule H3). A member
+// uses it to join, leave, report its subscription and owned partitions, and
+// receive its assignment. It responds when its changes are replicated. Errors,
+// in addition to those of an unavailable coordinator: INVALID_REQUEST,
+// GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH,
+// UNRELEASED_INSTANCE_ID, FENCED_INSTANCE_ID, UNSUPPORTED_ASSIGNOR,
+// INVALID_REGULAR_EXPRESSION, GROUP_MAX_SIZE_REACHED.
 func (c *Coordinator) ConsumerHeartbeat(req group.ConsumerHeartbeatRequest, done func(group.ConsumerHeartbeatResult, error)) {
 	if err := consumer.Validate(req, c.broker.Config.ConsumerAssignors); err != nil {
 		done(group.ConsumerHeartbeatResult{}, err)

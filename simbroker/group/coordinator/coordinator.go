@@ -27,25 +27,26 @@ type Coordinator struct {
 	shards map[int32]*shard.Shard // by partition of __consumer_offsets
 }
 
-// New returns a coordinator that leads no partition yet, with its scan running
-// on clk. What it held in memory is lost with the broker: a restarted broker
-// gets a new one.
+// New returns a coordinator that leads no partition yet and runs its periodic
+// scan on clk. Its state is in memory only, so a restarted broker needs a new
+// coordinator.
 func New(id kafka.BrokerID, clk clock.Clock, cfg group.Config, env group.Environment) *Coordinator {
 	c := &Coordinator{broker: shard.Broker{ID: id, Clock: clk, Config: cfg, Env: env}, shards: make(map[int32]*shard.Shard)}
 	c.scan()
 	return c
 }
 
-// Configure replaces the configuration; the scan takes a new interval up at
-// its next run.
+// Configure replaces the configuration. The periodic scan uses a new interval
+// from its next run.
 func (c *Coordinator) Configure(cfg group.Config) { c.broker.Config = cfg }
 
-// PartitionFor is the partition of __consumer_offsets that keeps a group.
+// PartitionFor returns the __consumer_offsets partition for a group.
 func (c *Coordinator) PartitionFor(groupID string) int32 {
 	return kafka.PartitionFor(groupID, c.broker.Config.Partitions)
 }
 
-// TopicsCreated is told that the broker's metadata has new topics.
+// TopicsCreated notifies the coordinator of new topics in the broker's
+// metadata.
 func (c *Coordinator) TopicsCreated() { c.broker.TopicsCreatedAt = c.broker.Env.Topics.Version() }
 
 // sortedShards is the shards in the order of their partitions.

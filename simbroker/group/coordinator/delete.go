@@ -10,12 +10,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// DeleteOffsets deletes committed offsets, and pending ones with them (rule
-// H11), and answers when that is replicated, topics and partitions in the order
-// asked. Partitions of a topic that members subscribe to get
-// GROUP_SUBSCRIBED_TO_TOPIC. Errors for all: INVALID_GROUP_ID,
-// NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE,
-// GROUP_ID_NOT_FOUND, and NON_EMPTY_GROUP of members that are no consumers.
+// DeleteOffsets deletes committed and pending offsets (rule H11). It responds,
+// in request order, when the deletion is replicated. Partitions of a subscribed
+// topic fail with GROUP_SUBSCRIBED_TO_TOPIC. Top-level errors:
+// INVALID_GROUP_ID, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
+// COORDINATOR_NOT_AVAILABLE, GROUP_ID_NOT_FOUND, and NON_EMPTY_GROUP if the
+// members are not consumers.
 func (c *Coordinator) DeleteOffsets(req group.DeleteOffsetsRequest, done func([]group.TopicResult, error)) {
 	s, g, err := c.findDeletable(req.GroupID)
 	if err != nil {
@@ -62,11 +62,11 @@ func (c *Coordinator) findDeletable(groupID string) (*shard.Shard, shard.Group, 
 	return s, g, g.ValidateOffsetDelete()
 }
 
-// DeleteGroups deletes groups with all their offsets, and answers when that is
-// replicated with one error each in the order asked: nil, NON_EMPTY_GROUP,
-// GROUP_ID_NOT_FOUND, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
-// COORDINATOR_NOT_AVAILABLE. Pending offsets go too, and a later marker revives
-// nothing (rule H11).
+// DeleteGroups deletes groups and all their offsets. This includes pending
+// offsets, which a later marker does not restore (rule H11). It responds when
+// the deletion is replicated, with one result per group in request order: nil,
+// NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND, NOT_COORDINATOR,
+// COORDINATOR_LOAD_IN_PROGRESS or COORDINATOR_NOT_AVAILABLE.
 func (c *Coordinator) DeleteGroups(groupIDs []string, done func([]error)) {
 	errs := make([]error, len(groupIDs))
 	outstanding := len(groupIDs)
@@ -102,8 +102,8 @@ func (c *Coordinator) deleteGroup(id string, done func(error)) {
 	}
 }
 
-// TopicsDeleted drops what is committed for deleted topics, by their ids where
-// the commit knows one, and what share groups know of them.
+// TopicsDeleted removes the committed offsets and share group state of deleted
+// topics. It matches by topic ID if the commit recorded one.
 func (c *Coordinator) TopicsDeleted(topics []group.DeletedTopic) {
 	for _, s := range c.sortedShards() {
 		if s.Loading {

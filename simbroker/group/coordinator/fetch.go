@@ -7,16 +7,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// FetchOffsets reads committed offsets, topics and partitions in the order
-// asked, or sorted if all were asked for (rules H7, H9). The error stands for
-// the group: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, and
-// UNKNOWN_MEMBER_ID or STALE_MEMBER_EPOCH of a group of the consumer protocol
-// whose member is named and is not one. A group that does not exist, and a share
-// group, has no offsets.
+// FetchOffsets returns committed offsets in request order, or sorted if all
+// were requested (rules H7, H9). Unknown groups and share groups have no
+// offsets. Group-level errors: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
+// and UNKNOWN_MEMBER_ID or STALE_MEMBER_EPOCH if the request names an invalid
+// member of a consumer protocol group.
 //
-// A plain read sees what is replicated. One that requires stable offsets sees
-// all that is written, answers UNSTABLE_OFFSET_COMMIT for partitions with
-// pending commits, and waits until what it saw is replicated.
+// A plain read sees only replicated data. A read that requires stable offsets
+// sees all written data, returns UNSTABLE_OFFSET_COMMIT for partitions with
+// pending commits, and waits until the data that it read is replicated.
 func (c *Coordinator) FetchOffsets(req group.FetchRequest, done func([]group.FetchedTopic, error)) {
 	s, err := c.find(req.GroupID)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// List lists the groups of this broker, sorted by id (rule H10). It answers
-// COORDINATOR_LOAD_IN_PROGRESS while any partition loads.
+// List lists this broker's groups, sorted by ID (rule H10). It returns
+// COORDINATOR_LOAD_IN_PROGRESS while any partition is loading.
 func (c *Coordinator) List(req group.ListRequest) ([]group.Listing, error) {
 	selects := func(names []string, name string) bool {
 		return len(names) == 0 ||

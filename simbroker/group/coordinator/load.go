@@ -11,15 +11,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Load makes the coordinator the owner of a partition of __consumer_offsets.
-// Reading the log takes one event, during which the partition answers
-// COORDINATOR_LOAD_IN_PROGRESS. Loading a partition that is already owned,
-// under a later epoch, reloads it.
+// Load makes the coordinator the owner of a __consumer_offsets partition.
+// Reading the log takes one event, during which requests fail with
+// COORDINATOR_LOAD_IN_PROGRESS. Loading an owned partition with a later epoch
+// reloads it.
 func (c *Coordinator) Load(partition int32, epoch kafka.LeaderEpoch) {
 	c.LoadWithin(partition, epoch, 0)
 }
 
-// LoadWithin is Load of a log that takes so long to read.
+// LoadWithin is like Load, but reading the log takes the given time.
 func (c *Coordinator) LoadWithin(partition int32, epoch kafka.LeaderEpoch, duration time.Duration) {
 	c.Unload(partition)
 	s := shard.New(&c.broker, partition, epoch, replay)
@@ -48,8 +48,8 @@ func resume(s *shard.Shard) {
 	}
 }
 
-// Unload gives a partition up: its groups leave memory, waiting members get
-// NOT_COORDINATOR, and so do later requests.
+// Unload gives up a partition and drops its groups from memory. Pending and
+// later requests fail with NOT_COORDINATOR.
 func (c *Coordinator) Unload(partition int32) {
 	s := c.shards[partition]
 	if s == nil {

@@ -6,11 +6,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// ShareHeartbeat serves a member of a share group: it joins, leaves, says what
-// it subscribes to and learns what it may share (KIP-932). It answers when what
-// it changed is replicated. Errors, beside those of a coordinator that is not
-// there: INVALID_REQUEST, GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID,
-// FENCED_MEMBER_EPOCH, GROUP_MAX_SIZE_REACHED.
+// ShareHeartbeat serves ShareGroupHeartbeat (KIP-932). A member uses it to
+// join, leave, report its subscription and receive its assignment. It responds
+// when its changes are replicated. Errors, in addition to those of an
+// unavailable coordinator: INVALID_REQUEST, GROUP_ID_NOT_FOUND,
+// UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, GROUP_MAX_SIZE_REACHED.
 func (c *Coordinator) ShareHeartbeat(req group.ShareHeartbeatRequest, done func(group.ShareHeartbeatResult, error)) {
 	if err := share.Validate(req); err != nil {
 		done(group.ShareHeartbeatResult{}, err)
@@ -38,9 +38,9 @@ func (c *Coordinator) DescribeShares(groupIDs []string) []group.ShareDescription
 	return descriptions
 }
 
-// SharedPartitions lists the partitions for which a share group has its state
-// set up, by topic name; nothing for a group that is none. Errors are those of a
-// coordinator that is not there.
+// SharedPartitions lists a share group's initialized partitions by topic name.
+// It returns nothing if the ID is not a share group. It fails only if the
+// coordinator is unavailable.
 func (c *Coordinator) SharedPartitions(groupID string) ([]group.AssignedTopic, error) {
 	s, err := c.find(groupID)
 	if err != nil {
@@ -49,13 +49,12 @@ func (c *Coordinator) SharedPartitions(groupID string) ([]group.AssignedTopic, e
 	return share.Protocol{Shard: s}.Partitions(groupID), nil
 }
 
-// AlterShareOffsets says where a share group goes on in partitions. The group
-// must have no members; where there is none of this id, it is made. It answers
-// once that is kept, topics and partitions in the order asked: a partition that
-// there is not gets UNKNOWN_TOPIC_OR_PARTITION. Errors for all:
-// INVALID_GROUP_ID, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
-// COORDINATOR_NOT_AVAILABLE, GROUP_ID_NOT_FOUND for a group of another kind, and
-// NON_EMPTY_GROUP.
+// AlterShareOffsets sets a share group's start offsets. The group must be empty
+// and is created if it does not exist. It responds, in request order, when the
+// change is stored. An unknown partition fails with UNKNOWN_TOPIC_OR_PARTITION.
+// Top-level errors: INVALID_GROUP_ID, NOT_COORDINATOR,
+// COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, GROUP_ID_NOT_FOUND
+// for a group of another type, and NON_EMPTY_GROUP.
 func (c *Coordinator) AlterShareOffsets(req group.AlterShareOffsetsRequest, done func([]group.TopicResult, error)) {
 	if req.GroupID == "" {
 		done(nil, group.Refuse(kafka.ErrInvalidGroupID, "The group id is invalid."))
@@ -73,11 +72,11 @@ func (c *Coordinator) AlterShareOffsets(req group.AlterShareOffsetsRequest, done
 	share.Protocol{Shard: s}.Alter(req, done)
 }
 
-// DeleteShareOffsets makes a share group forget topics: it begins with them
-// anew. The group must have no members. It answers once that is done, with the
-// topics that were forgotten, in the order asked, and after them the others: a
-// topic of which the group has nothing gets UNKNOWN_TOPIC_OR_PARTITION and no
-// id. Errors for all are those of AlterShareOffsets, and GROUP_ID_NOT_FOUND.
+// DeleteShareOffsets deletes an empty share group's state for topics, so that
+// it starts over on them. It responds when the deletion is complete. The
+// deleted topics come first, in request order. Topics without state follow,
+// with UNKNOWN_TOPIC_OR_PARTITION and no ID. The top-level errors are those of
+// AlterShareOffsets, and GROUP_ID_NOT_FOUND.
 func (c *Coordinator) DeleteShareOffsets(groupID string, topics []string, done func([]group.ShareTopicResult, error)) {
 	if groupID == "" {
 		done(nil, group.Refuse(kafka.ErrInvalidGroupID, "The group id is invalid."))

@@ -5,12 +5,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/streams"
 )
 
-// StreamsHeartbeat serves a member of a streams group: it joins with its
-// topology, leaves, says which tasks it has and learns which it is to have
-// (KIP-1071). It answers when what it changed is replicated. Errors, beside
-// those of a coordinator that is not there: INVALID_REQUEST,
-// STREAMS_INVALID_TOPOLOGY, GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID,
-// FENCED_MEMBER_EPOCH, GROUP_MAX_SIZE_REACHED.
+// StreamsHeartbeat serves StreamsGroupHeartbeat (KIP-1071). A member uses it to
+// join with its topology, leave, report its tasks and receive its assignment.
+// It responds when its changes are replicated. Errors, in addition to those of
+// an unavailable coordinator: INVALID_REQUEST, STREAMS_INVALID_TOPOLOGY,
+// GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH,
+// GROUP_MAX_SIZE_REACHED.
 func (c *Coordinator) StreamsHeartbeat(req group.StreamsHeartbeatRequest, done func(group.StreamsHeartbeatResult, error)) {
 	if err := streams.Validate(req); err != nil {
 		done(group.StreamsHeartbeatResult{}, err)

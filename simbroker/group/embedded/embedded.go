@@ -16,7 +16,7 @@ import (
 // newestVersion is the newest version that the coordinator writes.
 const newestVersion = 3
 
-// Subscription is what a classic consumer says when it joins.
+// Subscription is the metadata that a classic consumer sends when it joins.
 type Subscription struct {
 	Version int16
 	Topics  []string
@@ -24,8 +24,8 @@ type Subscription struct {
 	RackID  *string
 }
 
-// DecodeSubscription reads a consumer's subscription; every version begins with
-// what the ones before it have.
+// DecodeSubscription decodes a consumer's subscription. Each version extends
+// the previous one.
 func DecodeSubscription(b []byte) (Subscription, error) {
 	r := message.Reader{B: b}
 	s := Subscription{Version: r.Int16()}
@@ -51,8 +51,8 @@ func readNamedPartitions(r *message.Reader) []group.AssignedTopic {
 	return topics
 }
 
-// EncodeAssignment is an assignment as a classic consumer reads it, in the
-// version of its subscription.
+// EncodeAssignment encodes an assignment for a classic consumer, in the version
+// of its subscription.
 func EncodeAssignment(version int16, topics []group.AssignedTopic) []byte {
 	w := message.Writer{}
 	w.Int16(min(version, newestVersion))
@@ -65,8 +65,8 @@ func EncodeAssignment(version int16, topics []group.AssignedTopic) []byte {
 	return w.B
 }
 
-// DecodeAssignment reads an assignment; custom says that it has data of its own
-// assignor's, which no other would understand.
+// DecodeAssignment decodes an assignment. custom reports whether it has user
+// data, which only its own assignor can interpret.
 func DecodeAssignment(b []byte) (topics []group.AssignedTopic, custom bool, err error) {
 	if len(b) == 0 {
 		return nil, false, nil

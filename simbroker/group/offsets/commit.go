@@ -6,16 +6,16 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/message"
 )
 
-// Commit is a committed offset as its record has it. Times are milliseconds
-// since 1970.
+// Commit is a committed offset as stored in its record. Times are Unix
+// milliseconds.
 type Commit struct {
 	Offset      kafka.Offset
 	LeaderEpoch kafka.LeaderEpoch
 	Metadata    string
 	At          int64
-	Expires     int64 // of a commit with a retention of its own, else group.NoTime
+	Expires     int64 // set if the commit has its own retention, else group.NoTime
 	TopicID     kafka.TopicID
-	Record      kafka.Offset // where the commit's record lies in the log
+	Record      kafka.Offset // offset of the commit's record in the log
 }
 
 // NoLeaderEpoch stands for an unknown leader epoch.
@@ -60,8 +60,8 @@ func Encode(c Commit) []byte {
 	return w.B
 }
 
-// Decode is the commit of a record value; it reports false for a version that is
-// not known.
+// Decode decodes a commit from a record value. known is false for an unknown
+// version.
 func Decode(b []byte) (c Commit, known bool, err error) {
 	r := message.Reader{B: b}
 	version := r.Int16()

@@ -19,15 +19,15 @@ type pendingCommit struct {
 	commit   Commit
 }
 
-// Slot is all that a group committed for one partition, in log order. The last
-// version holds as soon as the high watermark has passed it; until then readers
-// see an earlier one.
+// Slot holds a group's commits for one partition, in log order. The latest
+// becomes visible when the high watermark passes it. Until then, readers see an
+// earlier one.
 type Slot struct {
 	versions []version
 	pending  []pendingCommit
 }
 
-// Latest is the committed offset by the log's end, nil if there is none.
+// Latest returns the committed offset as of the log end offset, or nil.
 func (s *Slot) Latest() *Commit {
 	if len(s.versions) == 0 {
 		return nil
@@ -35,13 +35,13 @@ func (s *Slot) Latest() *Commit {
 	return s.versions[len(s.versions)-1].commit
 }
 
-// Pending is how many commits of transactions that have not ended there are.
+// Pending returns the number of commits in open transactions.
 func (s *Slot) Pending() int { return len(s.pending) }
 
 // Exists says whether there is anything to delete.
 func (s *Slot) Exists() bool { return s != nil && (s.Latest() != nil || len(s.pending) > 0) }
 
-// Visible is the committed offset by the high watermark.
+// Visible returns the committed offset as of the high watermark.
 func (s *Slot) Visible(hwm kafka.Offset) *Commit {
 	for _, v := range slices.Backward(s.versions) {
 		if v.from < hwm {
@@ -61,8 +61,8 @@ func (s *Slot) forget(hwm kafka.Offset) {
 	}
 }
 
-// Belongs says whether anything in the slot is for a topic of this id, or does
-// not know for which.
+// Belongs reports whether any commit in the slot has this topic ID or no topic
+// ID.
 func (s *Slot) Belongs(id kafka.TopicID) bool {
 	is := func(c *Commit) bool { return c.TopicID == kafka.TopicID{} || c.TopicID == id }
 	return s.Latest() != nil && is(s.Latest()) ||

@@ -11,16 +11,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Table is the committed and pending offsets of one partition of
-// __consumer_offsets. It changes by replaying what the log says and by nothing
-// else.
+// Table holds the committed and pending offsets of one __consumer_offsets
+// partition. It changes only by replaying the log.
 type Table struct {
 	groups map[string]map[kafka.TopicPartition]*Slot
 	// open finds the slots with pending commits of a producer.
 	open map[kafka.ProducerID]map[*Slot]bool
 }
 
-// New is a table of nothing.
+// New returns an empty table.
 func New() Table {
 	return Table{
 		groups: make(map[string]map[kafka.TopicPartition]*Slot),
@@ -45,8 +44,8 @@ func (o *Table) getOrAdd(groupID string, tp kafka.TopicPartition) *Slot {
 	return s
 }
 
-// ReplayCommit takes a commit's record: a plain one holds at once, one of a
-// transaction when its marker comes (rule H5).
+// ReplayCommit applies a commit record. A plain commit takes effect
+// immediately, and a transactional one when its marker arrives (rule H5).
 func (o *Table) ReplayCommit(groupID string, tp kafka.TopicPartition, c Commit, producer kafka.ProducerID) {
 	s := o.getOrAdd(groupID, tp)
 	if producer == kafka.NoProducerID {
@@ -60,7 +59,8 @@ func (o *Table) ReplayCommit(groupID string, tp kafka.TopicPartition, c Commit, 
 	o.open[producer][s] = true
 }
 
-// ReplayTombstone takes a tombstone, which ends pending commits too (rule H6).
+// ReplayTombstone applies a tombstone, which also removes pending commits (rule
+// H6).
 func (o *Table) ReplayTombstone(groupID string, tp kafka.TopicPartition, record kafka.Offset) {
 	s := o.Get(groupID, tp)
 	if s == nil {
@@ -75,9 +75,9 @@ func (o *Table) ReplayTombstone(groupID string, tp kafka.TopicPartition, record 
 	}
 }
 
-// ReplayMarker ends a producer's transaction at some place in the log: of what
-// is pending before it, an abort drops all and a commit makes the last one
-// hold, unless a later record has set the partition meanwhile (rule H6).
+// ReplayMarker applies a transaction marker to the producer's earlier pending
+// commits. An abort drops them. A commit applies the last one, unless a later
+// record has set the partition's offset (rule H6).
 func (o *Table) ReplayMarker(producer kafka.ProducerID, commits bool, at kafka.Offset) {
 	for s := range o.open[producer] {
 		var last *Commit
@@ -107,7 +107,7 @@ func (o *Table) close(producer kafka.ProducerID, s *Slot) {
 	}
 }
 
-// Tidy drops what a group no longer needs below the high watermark.
+// Tidy drops a group's obsolete commits below the high watermark.
 func (o *Table) Tidy(groupID string, hwm kafka.Offset) {
 	slots := o.groups[groupID]
 	for tp, s := range slots {
@@ -126,8 +126,8 @@ func (o *Table) Partitions(groupID string) []kafka.TopicPartition {
 	return slices.SortedFunc(maps.Keys(o.groups[groupID]), kafka.TopicPartition.Compare)
 }
 
-// Present is the partitions for which a group has committed something by the
-// log's end or has something pending, sorted.
+// Present returns, sorted, the partitions for which a group has a pending
+// commit or a committed offset as of the log end offset.
 func (o *Table) Present(groupID string) []kafka.TopicPartition {
 	return slices.DeleteFunc(o.Partitions(groupID), func(tp kafka.TopicPartition) bool { return !o.Get(groupID, tp).Exists() })
 }

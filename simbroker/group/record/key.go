@@ -8,15 +8,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/message"
 )
 
-// Key is a decoded key: of an offset if its partition has a topic, otherwise of
-// a classic group.
+// Key is a decoded record key. It is an offset key if its partition has a
+// topic, and otherwise a classic group key.
 type Key struct {
 	Group     string
 	Partition kafka.TopicPartition
 }
 
-// DecodeKey reports false for a key of a type that is not served, which a
-// loader skips.
+// DecodeKey decodes a key. known is false for an unsupported key type, which
+// the loader skips.
 func DecodeKey(b []byte) (k Key, known bool, err error) {
 	r := message.Reader{B: b}
 	switch r.Int16() {
@@ -31,7 +31,7 @@ func DecodeKey(b []byte) (k Key, known bool, err error) {
 	return k, true, r.Err
 }
 
-// OffsetKey is the key of what a group committed for a partition.
+// OffsetKey returns the key of a group's committed offset for a partition.
 func OffsetKey(groupID string, tp kafka.TopicPartition) []byte {
 	w := message.Writer{}
 	w.Int16(Offset)

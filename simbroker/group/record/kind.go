@@ -16,7 +16,7 @@ import (
 //	share groups       10 to 15 (KIP-932)      │ group string │ of some: member string
 //	streams groups     17, 19 to 23 (KIP-1071) │ group string │ of some: member string
 
-// The types of keys. 18 was never in use.
+// Key types. 18 was never used.
 const (
 	OldOffset = 0
 	Offset    = 1
@@ -45,7 +45,7 @@ const (
 	StreamsTopology    = 23
 )
 
-// KindOf is the type of a key, -1 for one that has none.
+// KindOf returns a key's type, or -1 if it has none.
 func KindOf(key []byte) int16 {
 	r := message.Reader{B: key}
 	kind := r.Int16()
@@ -55,8 +55,7 @@ func KindOf(key []byte) int16 {
 	return kind
 }
 
-// OwnerOf says to groups of which kind a type of key belongs, of those that
-// are not classic.
+// OwnerOf returns the non-classic group type that a key type belongs to.
 func OwnerOf(kind int16) (group.Kind, bool) {
 	switch {
 	case ConsumerGroup <= kind && kind <= ConsumerCurrent, kind == ConsumerRegex:
@@ -69,7 +68,8 @@ func OwnerOf(kind int16) (group.Kind, bool) {
 	return group.Classic, false
 }
 
-// Endings are the types of the records whose tombstones end a group.
+// Endings holds, for each group type, the record type whose tombstone deletes
+// the group.
 var Endings = map[group.Kind]int16{group.Consumer: ConsumerGroup, group.Share: ShareGroup, group.Streams: StreamsGroup}
 
 // NamesMember says whether keys of a kind have a second string.

@@ -17,7 +17,7 @@ func WritePartitions(w *message.Writer, s assignment.Set) {
 	})
 }
 
-// ReadPartitions reads what WritePartitions writes.
+// ReadPartitions reads the output of WritePartitions.
 func ReadPartitions(r *message.Reader) assignment.Set {
 	s := make(assignment.Set)
 	for range r.Length() {
@@ -30,8 +30,8 @@ func ReadPartitions(r *message.Reader) assignment.Set {
 	return s
 }
 
-// TagEpochs is the tagged field of a topic's partitions that has their
-// assignment epochs.
+// TagEpochs is the tag of the field that holds the assignment epochs of a
+// topic's partitions.
 const TagEpochs = 0
 
 // WriteOwnership appends [topic id uuid │ [partition i32] │ tag 0 [epoch i32]].
@@ -50,8 +50,8 @@ func WriteOwnership(w *message.Writer, o assignment.Ownership) {
 	})
 }
 
-// ReadOwnership reads what WriteOwnership writes. Partitions without epochs, as
-// brokers before 4.3 wrote them, were assigned at the member's epoch.
+// ReadOwnership reads the output of WriteOwnership. Brokers before 4.3 wrote no
+// epochs; such partitions get the member epoch.
 func ReadOwnership(r *message.Reader, memberEpoch int32) assignment.Ownership {
 	o := make(assignment.Ownership)
 	for range r.Length() {

@@ -13,16 +13,15 @@ func NewValue() message.Writer {
 	return w
 }
 
-// ReadValue begins to read a value; it reports false for a version that is
-// not known.
+// ReadValue starts reading a value. It returns false for an unknown version.
 func ReadValue(b []byte) (message.Reader, bool) {
 	r := message.Reader{B: b, Flexible: true}
 	return r, r.Int16() == 0 && r.Err == nil
 }
 
-// Read takes a record of a modern group apart: its key, and a reader of its value,
-// which is empty for a tombstone. It reports false for a key that cannot be read,
-// and for a value in a version that is not known.
+// Read splits a record of a non-classic group into its key and a reader for its
+// value, which is empty for a tombstone. It returns false for a malformed key
+// or an unknown value version.
 func Read(r group.Record) (ModernKey, message.Reader, bool) {
 	k, err := DecodeModernKey(r.Key)
 	if err != nil || r.Value == nil {
@@ -32,7 +31,7 @@ func Read(r group.Record) (ModernKey, message.Reader, bool) {
 	return k, value, known
 }
 
-// Int64Tag is a tagged field, left out if it has its default.
+// Int64Tag returns a tagged field, or nothing if v is the default.
 func Int64Tag(number int, v int64) []message.Tag {
 	if v == 0 {
 		return nil
@@ -42,8 +41,8 @@ func Int64Tag(number int, v int64) []message.Tag {
 	return []message.Tag{{Number: number, Value: w.B}}
 }
 
-// ReadInt64Tag reads the tagged fields at the end of a value, of which one is
-// known.
+// ReadInt64Tag reads the tagged fields at the end of a value and returns the
+// one with the given number.
 func ReadInt64Tag(r *message.Reader, number int) int64 {
 	var v int64
 	r.Tags(func(n int, value message.Reader) {
@@ -57,8 +56,8 @@ func ReadInt64Tag(r *message.Reader, number int) int64 {
 // tagTime is the tagged field of a target epoch that has its time.
 const tagTime = 0
 
-// TargetEpoch is the value that says for which epoch of a group there are
-// targets, and since when, in milliseconds.
+// TargetEpoch encodes the group epoch of a target assignment and the time it
+// was computed, in milliseconds.
 func TargetEpoch(epoch int32, at int64) []byte {
 	w := NewValue()
 	w.Int32(epoch)
@@ -66,13 +65,13 @@ func TargetEpoch(epoch int32, at int64) []byte {
 	return w.B
 }
 
-// ReadTargetEpoch reads what TargetEpoch writes, behind the version.
+// ReadTargetEpoch reads the output of TargetEpoch, after the version.
 func ReadTargetEpoch(r *message.Reader) (epoch int32, at int64) {
 	epoch = r.Int32()
 	return epoch, ReadInt64Tag(r, tagTime)
 }
 
-// Target is the value that says what a member is to have.
+// Target encodes a member's target assignment.
 func Target(target assignment.Set) []byte {
 	w := NewValue()
 	WritePartitions(&w, target)

@@ -6,8 +6,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Broker is what the partitions of __consumer_offsets that one broker leads have
-// in common.
+// Broker holds the state shared by all __consumer_offsets partitions that one
+// broker leads.
 type Broker struct {
 	ID     kafka.BrokerID
 	Clock  clock.Clock
@@ -17,5 +17,5 @@ type Broker struct {
 	TopicsCreatedAt int64
 }
 
-// Now is the present moment as records carry it.
+// Now returns the current time as a record timestamp.
 func (b *Broker) Now() int64 { return b.Clock.Now().UnixMilli() }

@@ -8,45 +8,46 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/offsets"
 )
 
-// Group is a group of any kind, as far as the coordinator treats them alike.
+// Group is the interface common to all group types.
 type Group interface {
 	fmt.Stringer
 	Kind() group.Kind
-	// Listing is how ListGroups shows the group.
+	// Listing returns the group's entry for ListGroups.
 	Listing() group.Listing
-	// ValidateCommit says whether offsets may be committed, and for which
-	// partitions: a nil check allows all.
+	// ValidateCommit checks that offsets may be committed. It returns a
+	// per-partition check, or nil to allow all partitions.
 	ValidateCommit(a CommitAttempt) (CommitCheck, error)
-	// ValidateFetch says whether a client that names a member may read offsets.
+	// ValidateFetch checks that a client that names a member may read offsets.
 	ValidateFetch(memberID *string, epoch int32) error
-	// ValidateOffsetDelete says whether the group is of a kind, and in a state,
-	// in which single offsets may be deleted.
+	// ValidateOffsetDelete checks that the group's type and state allow deleting
+	// individual offsets.
 	ValidateOffsetDelete() error
 	// Subscribes says whether members consume a topic.
 	Subscribes(topic string) bool
-	// ExpiresFrom is when the retention of a commit for a topic begins, in
-	// milliseconds; false while it may not expire.
+	// ExpiresFrom returns the start of a commit's retention period in
+	// milliseconds, or false while it must not expire.
 	ExpiresFrom(topic string, stored *offsets.Commit) (int64, bool)
-	// Tombstones end the group in the log, its offsets aside.
+	// Tombstones returns the records that delete the group, but not its offsets.
 	Tombstones() []group.Record
 }
 
-// Modern is a group of one of the newer protocols. It changes by its records
-// alone.
+// Modern is a group of a non-classic protocol. It changes only through its
+// records.
 type Modern interface {
 	Group
-	// Replay takes one record into the group, at a moment in milliseconds. What
-	// cannot be read changes nothing.
+	// Replay applies one record at the given time in milliseconds. It ignores
+	// malformed records.
 	Replay(r group.Record, now int64)
 }
 
 // mortal is a group with members that wait for answers.
 type mortal interface {
-	// Kill ends the group in memory: nothing that waits or runs for it goes on.
+	// Kill ends the group in memory and cancels its pending operations and
+	// timers.
 	Kill(now int64)
 }
 
-// CommitAttempt is what a commit says of who commits (rules H4, H5).
+// CommitAttempt identifies the sender of an offset commit (rules H4, H5).
 type CommitAttempt struct {
 	MemberID      string
 	InstanceID    *string
@@ -62,11 +63,11 @@ func (a CommitAttempt) Anonymous() bool {
 	return a.Epoch < 0 && a.MemberID == "" && a.InstanceID == nil
 }
 
-// CommitCheck says whether one partition may be committed. Its error refuses
-// the whole request.
+// CommitCheck checks that one partition may be committed. An error rejects the
+// whole request.
 type CommitCheck func(tp assignment.Partition) error
 
-// Allows says whether all partitions of a commit pass.
+// Allows applies the check to all partitions of a commit.
 func (check CommitCheck) Allows(topics []group.CommitTopic) error {
 	if check == nil {
 		return nil

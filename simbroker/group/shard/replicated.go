@@ -6,8 +6,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// WhenReplicated answers when the high watermark has passed all that has been
-// written, or with NOT_COORDINATOR after offsets.commit.timeout.ms.
+// WhenReplicated calls answer when the high watermark has passed all writes so
+// far, or with NOT_COORDINATOR after offsets.commit.timeout.ms.
 func (s *Shard) WhenReplicated(answer func(error)) {
 	if s.Env.Log.HighWatermark(s.Partition) >= s.end {
 		answer(nil)

@@ -14,9 +14,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Shard is one partition of __consumer_offsets while this broker leads it
-// under one epoch: its groups and offsets, what is written to its log, and what
-// is waited for.
+// Shard is one __consumer_offsets partition during one leader epoch on this
+// broker. It holds the groups, offsets, log writes and pending operations.
 type Shard struct {
 	*Broker
 	Partition int32
@@ -40,7 +39,7 @@ type stableRead struct {
 	timer  *clock.Timer // of its wait
 }
 
-// New is a partition of which nothing has been read yet.
+// New returns a shard that has not loaded its log yet.
 func New(b *Broker, partition int32, epoch kafka.LeaderEpoch, replay func(*Shard, group.Entry)) *Shard {
 	return &Shard{
 		Broker: b, Partition: partition, epoch: epoch, Loading: true, replay: replay,
@@ -69,7 +68,7 @@ func (s *Shard) takeBatch(b group.Batch, base kafka.Offset) {
 	}
 }
 
-// GiveUp ends the shard: its groups leave memory, and who waits gets
+// GiveUp closes the shard. It drops the groups and fails pending requests with
 // NOT_COORDINATOR.
 func (s *Shard) GiveUp() {
 	s.gone = true
@@ -87,7 +86,7 @@ func (s *Shard) GiveUp() {
 	}
 }
 
-// Owned says whether the shard still counts.
+// Owned reports whether the broker still owns the shard.
 func (s *Shard) Owned() bool { return !s.gone }
 
 // Sorted is the shard's groups in the order of their ids.
@@ -99,7 +98,7 @@ func (s *Shard) Sorted() []Group {
 	return groups
 }
 
-// Find is a group of a shard that must be of one kind.
+// Find returns the group with the given ID, which must have type G.
 func Find[G Group](s *Shard, id, kind string) (G, error) {
 	var none G
 	found, exists := s.Groups[id]

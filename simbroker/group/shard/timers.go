@@ -6,31 +6,31 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/clock"
 )
 
-// TimerKind is what a member of the newer protocols is waited for.
+// TimerKind identifies the purpose of a timer in a non-classic group.
 type TimerKind int8
 
 // The kinds of timers.
 const (
-	SessionTimer   TimerKind = iota // its next heartbeat
-	RebalanceTimer                  // its giving partitions up
-	JoinTimer                       // classic, in a group of the consumer protocol: its rejoining
-	SyncTimer                       // the same: its SyncGroup
-	InitialTimer                    // of a streams group, not of a member: the first assignment
-	RegexTimer                      // of a group: the resolution of its regular expressions
+	SessionTimer   TimerKind = iota // the member's next heartbeat
+	RebalanceTimer                  // the member's revocation of partitions
+	JoinTimer                       // the rejoin of a classic member in a consumer protocol group
+	SyncTimer                       // the SyncGroup of such a member
+	InitialTimer                    // a streams group's first assignment
+	RegexTimer                      // the resolution of a group's regular expressions
 )
 
-// Timer names a timer of a member. Timers are found by name, since members are
-// values that come and go with their records.
+// Timer identifies a member's timer. Timers are looked up by name because
+// members are values that each record replaces.
 type Timer struct {
 	Group  string
 	Member string
 	Kind   TimerKind
 }
 
-// Timers are what a shard waits for.
+// Timers holds a shard's running timers.
 type Timers map[Timer]*clock.Timer
 
-// Set takes the place of the timer of that name.
+// Set replaces the named timer.
 func (t Timers) Set(name Timer, timer *clock.Timer) {
 	t.Stop(name)
 	t[name] = timer
@@ -42,7 +42,7 @@ func (t Timers) Stop(name Timer) {
 	delete(t, name)
 }
 
-// StopMember stops waiting for a member.
+// StopMember stops all timers of a member.
 func (t Timers) StopMember(groupID, member string) {
 	for kind := SessionTimer; kind <= SyncTimer; kind++ {
 		t.Stop(Timer{groupID, member, kind})
@@ -56,6 +56,6 @@ func (t Timers) stopAll() {
 	}
 }
 
-// ExpulsionBackoff is the time until an expulsion is tried again that could not
+// ExpulsionBackoff is the delay before retrying a member removal that could not
 // be written.
 const ExpulsionBackoff = 500 * time.Millisecond

@@ -6,14 +6,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Write appends records and replays them; done gets the error as a client is
-// to see it when they are replicated, or when they will not be.
+// Write appends records and replays them. done receives the client-facing
+// result when replication succeeds or fails.
 func (s *Shard) Write(b group.Batch, done func(error)) {
 	s.append(b, func(base kafka.Offset) { s.takeBatch(b, base) }, done)
 }
 
-// Persist appends the record of a classic group whose members are in memory
-// already, and what stands before it.
+// Persist appends a classic group's record and the records that precede it. The
+// group's members are already in memory.
 func (s *Shard) Persist(records []group.Record, done func(error)) {
 	s.append(s.Plain(records...), func(base kafka.Offset) { s.end = base + kafka.Offset(len(records)) }, done)
 }
@@ -54,7 +54,8 @@ func (s *Shard) append(b group.Batch, apply func(base kafka.Offset), done func(e
 	}
 }
 
-// Mark appends an end marker and ends what its producer had pending before it.
+// Mark appends a transaction marker and completes the producer's earlier
+// pending commits.
 func (s *Shard) Mark(m group.Marker, done func(error)) {
 	s.Env.Log.AppendMarker(s.Partition, m, func(at kafka.Offset, err error) {
 		// A marker that was appended counts, even if its replication was not
@@ -71,13 +72,13 @@ func (s *Shard) Mark(m group.Marker, done func(error)) {
 // Changes are records that are written together.
 type Changes struct {
 	Records []group.Record
-	// Written, if not nil, is called when the records are in the log, replicated
-	// or not.
+	// Written, if not nil, is called when the records are appended, without
+	// waiting for replication.
 	Written func()
 }
 
-// WriteChanges writes what was gathered; without anything it waits until what
-// was written before is replicated, as the answer tells of it.
+// WriteChanges writes the collected records. If there are none, it waits until
+// earlier writes are replicated, because the response depends on them.
 func (s *Shard) WriteChanges(w Changes, done func(error)) {
 	if len(w.Records) == 0 {
 		s.WhenReplicated(done)
@@ -101,7 +102,7 @@ func (s *Shard) Bury(tombstones []group.Record, done func(error)) {
 	s.Write(s.Plain(tombstones...), done)
 }
 
-// Funeral is the tombstones of a group and of all that it has committed.
+// Funeral returns the tombstones for a group and all its committed offsets.
 func (s *Shard) Funeral(id string, g Group) []group.Record {
 	var tombstones []group.Record
 	for _, tp := range s.Offsets.Present(id) {
@@ -110,7 +111,7 @@ func (s *Shard) Funeral(id string, g Group) []group.Record {
 	return append(tombstones, g.Tombstones()...)
 }
 
-// CoordinatorError is what a client is told of an error of the log.
+// CoordinatorError translates a log error into the error for the client.
 func CoordinatorError(err error) error {
 	switch err {
 	case kafka.ErrUnknownTopicOrPartition, kafka.ErrNotEnoughReplicas, kafka.ErrRequestTimedOut:

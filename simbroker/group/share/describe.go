@@ -6,7 +6,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/shard"
 )
 
-// Describe describes the group of an id, which may be none of these.
+// Describe describes a group. The ID need not belong to a share group.
 func (p Protocol) Describe(id string) group.ShareDescription {
 	g, err := shard.Find[*Group](p.Shard, id, "share")
 	if err != nil {

@@ -20,10 +20,10 @@ import (
 // protocolType is the protocol type of share groups.
 const protocolType = "share"
 
-// Group is a share group (KIP-932). It changes by its records and by nothing
-// else. Its members share partitions: nobody has to give one up before another
-// gets it. What was delivered is kept elsewhere (ShareStates); the group knows
-// for which partitions that has been set up.
+// Group is a share group (KIP-932). It changes only through its records.
+// Members share partitions, so reassignment needs no revocation. ShareStates
+// holds the delivery state; the group tracks which partitions are initialized
+// there.
 type Group struct {
 	id           string
 	epoch        int32
@@ -36,7 +36,7 @@ type Group struct {
 	initialized  map[kafka.TopicID]sharedTopic
 }
 
-// New is a group that nobody has joined.
+// New returns a group without members.
 func New(id string) *Group {
 	return &Group{
 		id:           id,
@@ -102,7 +102,7 @@ func (g *Group) member(id string) (*member, error) {
 // Kind is Share.
 func (g *Group) Kind() group.Kind { return group.Share }
 
-// Listing is how ListGroups shows the group.
+// Listing returns the group's entry for ListGroups.
 func (g *Group) Listing() group.Listing {
 	return group.Listing{GroupID: g.id, ProtocolType: protocolType, State: g.state(), Kind: group.Share}
 }
@@ -113,18 +113,19 @@ func (g *Group) Subscribes(topic string) bool { return slices.Contains(g.allTopi
 // A share group has no committed offsets, and is no consumer group to those who
 // ask for some.
 
-// ValidateCommit refuses.
+// ValidateCommit always fails.
 func (g *Group) ValidateCommit(shard.CommitAttempt) (shard.CommitCheck, error) {
 	return nil, group.NotA("consumer", g.id)
 }
 
-// ValidateFetch lets everybody read, and there is nothing.
+// ValidateFetch allows every client, but there are no offsets to read.
 func (g *Group) ValidateFetch(*string, int32) error { return nil }
 
-// ValidateOffsetDelete refuses.
+// ValidateOffsetDelete always fails.
 func (g *Group) ValidateOffsetDelete() error { return group.NotA("consumer", g.id) }
 
-// ExpiresFrom is never: there are no offsets.
+// ExpiresFrom always returns false, because share groups have no committed
+// offsets.
 func (g *Group) ExpiresFrom(string, *offsets.Commit) (int64, bool) { return 0, false }
 
 // String is the group in one line: G1 Stable epoch 3 [a@3 b@3].

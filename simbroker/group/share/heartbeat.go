@@ -11,8 +11,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Heartbeat serves a member that joins, stays or leaves, and answers when what
-// it changed is replicated.
+// Heartbeat serves a member that joins, stays or leaves. It responds when its
+// changes are replicated.
 func (p Protocol) Heartbeat(req group.ShareHeartbeatRequest, done func(group.ShareHeartbeatResult, error)) {
 	fail := func(err error) { done(group.ShareHeartbeatResult{}, err) }
 	var result group.ShareHeartbeatResult
@@ -36,7 +36,7 @@ func (p Protocol) Heartbeat(req group.ShareHeartbeatRequest, done func(group.Sha
 	})
 }
 
-// Validate refuses what no member may ask.
+// Validate rejects requests that are invalid regardless of the group's state.
 func Validate(req group.ShareHeartbeatRequest) error {
 	switch {
 	case strings.TrimSpace(req.MemberID) == "":

@@ -9,8 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Alter says where a group without members goes on in partitions, and makes it
-// if there is none of this id.
+// Alter sets an empty group's start offsets. It creates the group if necessary.
 func (p Protocol) Alter(req group.AlterShareOffsetsRequest, done func([]group.TopicResult, error)) {
 	d, err := p.draftGroup(req.GroupID, true)
 	if err == nil && len(d.members) > 0 {
@@ -69,8 +68,8 @@ func (p Protocol) alterable(topics []group.ShareStart, now int64) (results []gro
 	return results, partitions, named
 }
 
-// Forget makes a group forget topics, and answers with those that were
-// forgotten, in the order asked, and after them the others.
+// Forget deletes a group's state for topics. The result lists the deleted
+// topics in request order, followed by the others.
 func (p Protocol) Forget(groupID string, topics []string, done func([]group.ShareTopicResult, error)) {
 	g, err := shard.Find[*Group](p.Shard, groupID, "share")
 	if err == nil && len(g.members) > 0 {
@@ -108,8 +107,8 @@ func (p Protocol) Forget(groupID string, topics []string, done func([]group.Shar
 	})
 }
 
-// Delete deletes a group once what it was delivered is forgotten, unless
-// somebody has joined it meanwhile.
+// Delete deletes a group's delivery state and then the group, unless a member
+// has joined in the meantime.
 func (p Protocol) Delete(g shard.Group, done func(error)) {
 	id := g.Listing().GroupID
 	p.Env.Shares.Delete(id, func(err error) {

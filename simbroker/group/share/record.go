@@ -97,7 +97,7 @@ func readSharedTopics(r *message.Reader, now int64) map[kafka.TopicID]sharedTopi
 	return topics
 }
 
-// Replay takes one record into the group. What cannot be read changes nothing.
+// Replay applies one record to the group. It ignores malformed records.
 func (g *Group) Replay(entry group.Record, now int64) {
 	k, r, ok := record.Read(entry)
 	if !ok {
@@ -153,7 +153,7 @@ func (g *Group) replayTombstone(k record.ModernKey) {
 	}
 }
 
-// Tombstones end the group.
+// Tombstones returns the records that delete the group.
 func (g *Group) Tombstones() []group.Record {
 	var records []group.Record
 	for _, kind := range []int16{record.ShareCurrent, record.ShareTarget, record.ShareTargetEpoch, record.ShareMember, record.ShareState, record.ShareGroup} {

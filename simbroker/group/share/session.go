@@ -38,7 +38,7 @@ func (p Protocol) expectMember(groupID, memberID string, timeout time.Duration) 
 	p.Timers.Set(shard.Timer{Group: groupID, Member: memberID, Kind: shard.SessionTimer}, p.Clock.After(timeout, func() { p.expel(groupID, memberID) }))
 }
 
-// Resume lets the sessions of a loaded group's members run.
+// Resume starts the session timers of a loaded group's members.
 func (p Protocol) Resume(g *Group) {
 	for _, m := range g.sorted() {
 		p.expectMember(g.id, m.id, p.Env.Settings(g.id).ShareSessionTimeout)

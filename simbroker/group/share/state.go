@@ -79,7 +79,7 @@ func (p Protocol) stateSetUp(id string, topics map[kafka.TopicID]sharedTopic, er
 	p.Write(p.Plain(stateRecord(id, initializing, initialized)), func(failed error) { done(cmp.Or(err, failed)) })
 }
 
-// Without is the records of share groups that lose topics.
+// Without returns the records that remove deleted topics from share groups.
 func (p Protocol) Without(topics []group.DeletedTopic) []group.Record {
 	var records []group.Record
 	for _, found := range p.Sorted() {
@@ -99,8 +99,8 @@ func (p Protocol) Without(topics []group.DeletedTopic) []group.Record {
 	return records
 }
 
-// Partitions is the partitions for which a group has its state set up, by topic
-// name; nothing for a group that is none.
+// Partitions returns a group's initialized partitions by topic name. It returns
+// nothing if the ID is not a share group.
 func (p Protocol) Partitions(groupID string) []group.AssignedTopic {
 	g, ok := p.Groups[groupID].(*Group)
 	if !ok {

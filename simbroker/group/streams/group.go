@@ -21,9 +21,9 @@ import (
 // protocolType is the protocol type of streams groups.
 const protocolType = "streams"
 
-// Group is a group of the streams protocol (KIP-1071). It changes by its
-// records, and by nothing else unless a field says so. There are no warm-ups:
-// Kafka 4.3 assigns none.
+// Group is a streams group (KIP-1071). It changes only through its records,
+// except where a field's comment notes otherwise. There are no warm-up tasks,
+// because Kafka 4.3 assigns none.
 type Group struct {
 	id           string
 	epoch        int32
@@ -46,7 +46,7 @@ type Group struct {
 	endpointEpoch int32
 }
 
-// New is a group that nobody has joined.
+// New returns a group without members.
 func New(id string) *Group {
 	return &Group{
 		id: id, epoch: group.InitialEpoch, targetEpoch: group.InitialEpoch,
@@ -109,7 +109,7 @@ func (g *Group) taken(t task, m *member) bool {
 // Kind is Streams.
 func (g *Group) Kind() group.Kind { return group.Streams }
 
-// Listing is how ListGroups shows the group.
+// Listing returns the group's entry for ListGroups.
 func (g *Group) Listing() group.Listing {
 	return group.Listing{GroupID: g.id, ProtocolType: protocolType, State: g.state(), Kind: group.Streams}
 }
@@ -119,15 +119,16 @@ func (g *Group) Subscribes(topic string) bool {
 	return len(g.members) > 0 && g.topology != nil && slices.Contains(g.topology.SourceTopics(), topic)
 }
 
-// ExpiresFrom is rule H11: from each commit, unless members read the topic.
+// ExpiresFrom implements rule H11. Retention starts at each commit, unless
+// members read the topic.
 func (g *Group) ExpiresFrom(topic string, stored *offsets.Commit) (int64, bool) {
 	return stored.At, !g.Subscribes(topic)
 }
 
-// ValidateOffsetDelete allows it, also while there are members.
+// ValidateOffsetDelete always succeeds, even if the group has members.
 func (g *Group) ValidateOffsetDelete() error { return nil }
 
-// ValidateCommit is rules H4 and H5 for members of the streams protocol.
+// ValidateCommit applies rules H4 and H5 to streams members.
 func (g *Group) ValidateCommit(a shard.CommitAttempt) (shard.CommitCheck, error) {
 	if a.Epoch < 0 && len(g.members) == 0 || a.Transactional && a.Anonymous() {
 		return nil, nil
@@ -160,7 +161,7 @@ func (g *Group) ValidateCommit(a shard.CommitAttempt) (shard.CommitCheck, error)
 	}, nil
 }
 
-// ValidateFetch holds a client that names itself to its member's epoch.
+// ValidateFetch checks the member epoch if the client supplies a member ID.
 func (g *Group) ValidateFetch(memberID *string, epoch int32) error {
 	if memberID == nil && epoch < 0 {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Heartbeat serves a member that joins, stays or leaves, and answers when what
-// it changed is replicated.
+// Heartbeat serves a member that joins, stays or leaves. It responds when its
+// changes are replicated.
 func (p Protocol) Heartbeat(req group.StreamsHeartbeatRequest, done func(group.StreamsHeartbeatResult, error)) {
 	fail := func(err error) { done(group.StreamsHeartbeatResult{}, err) }
 	var result group.StreamsHeartbeatResult
@@ -36,7 +36,7 @@ func (p Protocol) Heartbeat(req group.StreamsHeartbeatRequest, done func(group.S
 	})
 }
 
-// Validate refuses what no member may ask.
+// Validate rejects requests that are invalid regardless of the group's state.
 func Validate(req group.StreamsHeartbeatRequest) error {
 	invalid := func(format string, args ...any) error { return group.Refuse(kafka.ErrInvalidRequest, format, args...) }
 	some := 0

@@ -282,7 +282,7 @@ func readPlaces(r *message.Reader) []int16 {
 	return places
 }
 
-// Replay takes one record into the group. What cannot be read changes nothing.
+// Replay applies one record to the group. It ignores malformed records.
 func (g *Group) Replay(entry group.Record, _ int64) {
 	k, r, ok := record.Read(entry)
 	if !ok {
@@ -358,7 +358,7 @@ func (g *Group) replayTombstone(k record.ModernKey) {
 	}
 }
 
-// Tombstones end the group.
+// Tombstones returns the records that delete the group.
 func (g *Group) Tombstones() []group.Record {
 	var records []group.Record
 	for _, kind := range []int16{record.StreamsCurrent, record.StreamsTarget, record.StreamsTargetEpoch, record.StreamsMember, record.StreamsTopology, record.StreamsGroup} {

@@ -48,7 +48,7 @@ func (p Protocol) expectRevocation(groupID string, m *member) {
 	}))
 }
 
-// Resume lets the sessions of a loaded group's members run.
+// Resume starts the session timers of a loaded group's members.
 func (p Protocol) Resume(g *Group) {
 	for _, m := range g.sorted() {
 		p.expectMember(g.id, m.id, p.Env.Settings(g.id).StreamsSessionTimeout)
