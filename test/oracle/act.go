@@ -37,7 +37,8 @@ const (
 	AddPartition Kind = "add_partition"
 	// EndTransaction is a commit or an abort, by the client or by whoever fenced
 	// it: TransactionalID, Committed. Answered means that the outcome is
-	// persisted; the markers come later (rule G12).
+	// persisted; the markers come later (rule G12). Maybe marks a request that may
+	// have aborted a transaction that no response has shown to be open (rule G5).
 	EndTransaction Kind = "end_transaction"
 	// CompleteTransaction is the sight of CompleteCommit or CompleteAbort:
 	// TransactionalID. Every marker of the transaction that ended last is written

@@ -91,6 +91,13 @@ func (l *ledger) end(a Act) {
 	if t.ended && t.answered {
 		return // a retry
 	}
+	if a.Maybe {
+		// As after a timeout, abort markers may follow, and no offsets are committed.
+		if t.begun != never {
+			t.end.early = min(t.end.early, momentOf(a.Sent))
+		}
+		return
+	}
 	t.ended = true
 	t.end.early = min(t.end.early, momentOf(a.Sent))
 	t.committed = a.Committed

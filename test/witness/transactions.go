@@ -138,7 +138,11 @@ func (x exchange) initProducerID(req *kmsg.InitProducerIDRequest, resp *kmsg.Ini
 			if t.asked { // it may be on its way to be committed
 				x.acts[i].Answered = time.Time{}
 			}
+			return
 		}
+		// No response has shown an open transaction, but a request that timed out or is
+		// still in flight may have opened one.
+		x.record(oracle.Act{Kind: oracle.EndTransaction, TransactionalID: ProducerKey(producer), Maybe: true})
 	}
 }
 
