@@ -122,7 +122,7 @@ func (v *verdict) blocker(s sample) {
 	var allowed []string
 	for _, p := range list {
 		for _, sp := range p.active(v.s, v.e) {
-			if ambiguous && sp.first >= int64(lso) || sp.first == int64(lso) || sp.first < int64(lso) && p.start.holds(int64(lso), v.s, v.e) {
+			if ambiguous && sp.first >= int64(lso) || sp.first == int64(lso) || sp.first < int64(lso) && p.stableAtStart(int64(lso), v.s, v.e) {
 				if sp.id == "producer "+id {
 					return
 				}

@@ -33,6 +33,10 @@ type partition struct {
 	end  steps // log end offset: one event an entry of the log
 	high steps // high watermark: the same entries, when they were replicated
 
+	// batchEnds maps each possible base offset to the highest possible end (exclusive)
+	// of the batch that begins there.
+	batchEnds map[int64]int64
+
 	spans   []span
 	latest  []moment // of spans[:i+1], the latest closing: for cutting a search short
 	wild    []window // open transactions whose first offset is not known
@@ -118,7 +122,29 @@ func (p *partition) rebuild(f *fleet, acts []written, markers map[string][]int64
 	log := layOut(known, unsure, closings)
 	p.stamp(f, log, known, unsure, closings)
 	p.pin(acts, log, known, closings)
+	p.batchEnds = batchEnds(log, known, unsure)
 	return nil
+}
+
+// batchEnds computes partition.batchEnds. Between acknowledged batches, any offset may
+// begin one of the batches whose base offset is unknown.
+func batchEnds(log []logEntry, known, unsure []written) map[int64]int64 {
+	longest := int64(1) // a transaction marker
+	for _, w := range unsure {
+		longest = max(longest, w.act.Records)
+	}
+	ends := make(map[int64]int64, len(log))
+	nextKnown := beyond
+	for _, e := range slices.Backward(log) {
+		if e.known >= 0 {
+			nextKnown = known[e.known].base
+			ends[nextKnown] = e.next
+			continue
+		}
+		base := e.next - 1
+		ends[base] = min(base+longest, nextKnown)
+	}
+	return ends
 }
 
 func splitKnown(acts []written) (known, unsure []written) {
@@ -635,7 +661,7 @@ func reachable(from, to moment, spans []span, limit int64) bool {
 // start)), each read at a moment of its own in that order.
 func (p *partition) stable(v, high int64, s, e moment) bool {
 	spans := p.active(s, e)
-	starts := func(v int64) bool { return p.start.holds(v, s, e) }
+	starts := func(v int64) bool { return p.stableAtStart(v, s, e) }
 	if v == high {
 		from := p.high.earliest(v, s)
 		_, start := p.start.bounds(s, e)
@@ -657,6 +683,23 @@ func (p *partition) stable(v, high int64, s, e moment) bool {
 	for _, w := range p.wild {
 		if w.early <= e && s <= w.late && (v == p.end.first || p.isBase(v) || starts(v)) &&
 			reachable(max(w.early, s), min(w.late, e), spans, v) {
+			return true
+		}
+	}
+	return false
+}
+
+// stableAtStart reports whether a transaction that began below the log start offset may
+// hold the LSO at v within [s, e]. Kafka returns the base offset of the batch that
+// contains the log start offset (rule B9). The exporter raises that to the log start
+// offset it has read, which has no effect if the records were deleted after that read.
+func (p *partition) stableAtStart(v int64, s, e moment) bool {
+	if p.start.holds(v, s, e) {
+		return true
+	}
+	lo, hi := p.start.between(s, e)
+	for i := lo; i <= hi; i++ {
+		if start := p.start.value(i); v < start && start < p.batchEnds[v] {
 			return true
 		}
 	}
