@@ -14,10 +14,10 @@ import (
 
 const module = "github.com/lso-exporter/lso-exporter/simbroker/"
 
-// rooms are the packages of the simulator, each with the packages that it may
+// dependencies maps each package of the simulator to the packages that it may
 // import: those in lower layers, so that a change to a package cannot affect
 // its dependencies.
-var rooms = map[string][]string{
+var dependencies = map[string][]string{
 	"kafka":     nil,
 	"property":  nil,
 	"clock":     nil,
@@ -60,7 +60,7 @@ var rooms = map[string][]string{
 // reason.
 var outside = []struct {
 	packages []string // a trailing slash matches everything below
-	rooms    []string
+	allowed  []string
 	reason   string
 }{
 	{[]string{"github.com/twmb/franz-go/"}, []string{"wire", "internal/fault", "internal/node", "."}, "protocol types and error codes belong to the wire layer"},
@@ -74,7 +74,7 @@ var outside = []struct {
 // wallClock lists the functions of package time that read the wall clock.
 var wallClock = []string{"Now", "Since", "Until", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick", "Sleep"}
 
-func TestRoomsAreHeldApart(t *testing.T) {
+func TestPackageDependencies(t *testing.T) {
 	seen := make(map[string]bool)
 	err := filepath.WalkDir(".", func(file string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -86,26 +86,26 @@ func TestRoomsAreHeldApart(t *testing.T) {
 		if !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 			return nil
 		}
-		room := path.Dir(filepath.ToSlash(file))
-		if _, ok := rooms[room]; !ok {
-			t.Errorf("%s: package %s is not in the dependency table", file, room)
+		pkg := path.Dir(filepath.ToSlash(file))
+		if _, ok := dependencies[pkg]; !ok {
+			t.Errorf("%s: package %s is not in the dependency table", file, pkg)
 			return nil
 		}
-		seen[room] = true
-		checkFile(t, room, file)
+		seen[pkg] = true
+		checkFile(t, pkg, file)
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for room := range rooms {
-		if !seen[room] {
-			t.Errorf("package %s is in the dependency table but has no files", room)
+	for pkg := range dependencies {
+		if !seen[pkg] {
+			t.Errorf("package %s is in the dependency table but has no files", pkg)
 		}
 	}
 }
 
-func checkFile(t *testing.T, room, file string) {
+func checkFile(t *testing.T, pkg, file string) {
 	t.Helper()
 	f, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
 	if err != nil {
@@ -116,16 +116,16 @@ func checkFile(t *testing.T, room, file string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if other, ok := strings.CutPrefix(imported, module); ok && !slices.Contains(rooms[room], other) {
-			t.Errorf("%s: package %s must not import package %s", file, room, other)
+		if other, ok := strings.CutPrefix(imported, module); ok && !slices.Contains(dependencies[pkg], other) {
+			t.Errorf("%s: package %s must not import package %s", file, pkg, other)
 		}
 		for _, rule := range outside {
-			if covers(rule.packages, imported) && !slices.Contains(rule.rooms, room) {
-				t.Errorf("%s: package %s must not import %s: %s", file, room, imported, rule.reason)
+			if covers(rule.packages, imported) && !slices.Contains(rule.allowed, pkg) {
+				t.Errorf("%s: package %s must not import %s: %s", file, pkg, imported, rule.reason)
 			}
 		}
 	}
-	if room != "clock" {
+	if pkg != "clock" {
 		checkWallClock(t, file)
 	}
 }

@@ -14,25 +14,25 @@ import (
 	"testing"
 )
 
-// A command is a command line of a page, as a reader would paste it.
+// A command is a command line in the documentation, as a reader would paste it.
 type command struct {
-	page  string // its path from the root
+	page  string // path relative to the repository root
 	line  int
 	text  string // one line, without a prompt
-	block int    // line at which its block begins; 0 in a sentence
+	block int    // first line of its code block; 0 if inline
 }
 
 func (c command) String() string { return fmt.Sprintf("%s:%d: %s", c.page, c.line, c.text) }
 
-// assignment is a variable that a command line sets.
+// assignment matches a variable assignment in a command line.
 var assignment = regexp.MustCompile(`^[A-Z_]+=\S+$`)
 
-// program is what a text begins with, if it is a command line.
+// program returns the program that text runs, if text is a command line.
 func program(text string) string {
 	for _, word := range strings.Fields(text) {
 		if !assignment.MatchString(word) {
 			if strings.HasSuffix(word, "/"+path.Base(word)) && strings.HasPrefix(word, "deploy/") {
-				return word // a script of the project's own
+				return word // one of the project's scripts
 			}
 			return path.Base(word)
 		}
@@ -40,8 +40,8 @@ func program(text string) string {
 	return ""
 }
 
-// complete says whether a reader could run a command, as opposed to a name of a tool
-// and of what it can do.
+// complete reports whether a command is runnable, as opposed to a mention of a
+// tool or subcommand.
 func (c command) complete() bool {
 	switch name := program(c.text); {
 	case strings.HasPrefix(name, "kafka-"):
@@ -52,8 +52,9 @@ func (c command) complete() bool {
 	return c.block > 0 || strings.Contains(c.text, " --")
 }
 
-// judges say by whom the commands of each program are run.
-var judges = map[string]string{
+// runBy maps each program to the test or ledger that runs its documented
+// commands.
+var runBy = map[string]string{
 	"lso-exporter":         "this package, on the simulator",
 	"mkdir":                "this package, on the simulator",
 	"curl":                 "this package, on the simulator",
@@ -68,7 +69,7 @@ var judges = map[string]string{
 	"kubectl":              kubernetesLedger,
 	"promtool":             "alerting and metrics, which run it where it is installed",
 
-	// The way of an alert is gone by test/e2e/alerts, with other addresses.
+	// test/e2e/alerts tests alert delivery, with different addresses.
 	"prometheus":              "test/e2e/alerts",
 	"prometheus-alertmanager": "test/e2e/alerts",
 
@@ -85,18 +86,19 @@ var judges = map[string]string{
 	"kafka-transactions.sh":        kafkaLedger,
 }
 
-// Ledgers list what is run elsewhere; the head of each says by whom.
+// Ledgers list the commands that run elsewhere. Each file's header names the
+// test.
 const (
 	kafkaLedger      = "test/lint/docs/kafka-tools.txt"
 	kubernetesLedger = "test/deploy/chart/apiserver/commands.txt"
 	containersLedger = "test/deploy/image/commands.txt"
 )
 
-// A line that begins so is a command, whatever it is of.
+// likeCommand matches the start of a command line for any program.
 var likeCommand = regexp.MustCompile(`^(\$ |(sudo |[A-Z_]+=\S+ )?[a-z][a-z0-9./-]* ([a-z-]+ )*-)`)
 
-// commands are all command lines of the pages for users: each line of the blocks that
-// hold some, and what sentences quote.
+// commands returns all command lines in the user documentation, from code
+// blocks and inline code.
 func commands(t *testing.T) []command {
 	t.Helper()
 	var all []command
@@ -113,10 +115,10 @@ func commands(t *testing.T) []command {
 var (
 	fence = regexp.MustCompile("^\\s*```(\\S*)\\s*$")
 	span  = regexp.MustCompile("`([^`]+)`")
-	gap   = regexp.MustCompile(`\s{3,}.*`) // behind it a line explains itself
+	gap   = regexp.MustCompile(`\s{3,}.*`) // separates a command from its explanation
 )
 
-// farIn begins a line that goes on with such an explanation.
+// farIn is the indentation of a line that continues such an explanation.
 const farIn = "          "
 
 func commandsOf(t *testing.T, page, content string) (all []command) {
@@ -130,7 +132,7 @@ func commandsOf(t *testing.T, page, content string) (all []command) {
 		}
 		if !inside {
 			for _, m := range span.FindAllStringSubmatch(line, -1) {
-				if _, known := judges[program(m[1])]; known && strings.Contains(m[1], " ") {
+				if _, known := runBy[program(m[1])]; known && strings.Contains(m[1], " ") {
 					all = append(all, command{page, i + 1, m[1], 0})
 				}
 			}
@@ -150,7 +152,7 @@ func commandsOf(t *testing.T, page, content string) (all []command) {
 		line, text = text, ""
 		prompted, prompt := strings.CutPrefix(line, "$ ")
 		prompted = strings.TrimSuffix(gap.ReplaceAllString(prompted, ""), " &")
-		_, known := judges[program(prompted)]
+		_, known := runBy[program(prompted)]
 		switch {
 		case known && strings.Contains(prompted, " ") || strings.HasPrefix(program(prompted), "deploy/"):
 			all = append(all, command{page, begun, prompted, block})
@@ -161,7 +163,7 @@ func commandsOf(t *testing.T, page, content string) (all []command) {
 	return all
 }
 
-// Every command is run by somebody.
+// Every documented command is run by some test.
 func TestEveryCommandIsRun(t *testing.T) {
 	ran := make(map[string][]string) // by ledger
 	for _, ledger := range []string{kafkaLedger, kubernetesLedger, containersLedger} {
@@ -169,9 +171,9 @@ func TestEveryCommandIsRun(t *testing.T) {
 	}
 	used := make(map[string]bool)
 	for _, c := range commands(t) {
-		ledger := judges[program(c.text)]
-		if _, last, piped := strings.Cut(c.text, " | "); piped && ran[judges[program(last)]] != nil {
-			ledger = judges[program(last)]
+		ledger := runBy[program(c.text)]
+		if _, last, piped := strings.Cut(c.text, " | "); piped && ran[runBy[program(last)]] != nil {
+			ledger = runBy[program(last)]
 		}
 		lines, isLedger := ran[ledger]
 		if !isLedger {
@@ -197,7 +199,8 @@ func TestEveryCommandIsRun(t *testing.T) {
 	}
 }
 
-// named says whether each word of a text stands in a ledger's commands of its tool.
+// named reports whether every word of text appears in the ledger's commands for
+// the same tool.
 func named(lines []string, text string) bool {
 	var words []string
 	for _, line := range lines {
@@ -214,8 +217,9 @@ func named(lines []string, text string) bool {
 	return true
 }
 
-// readLedger is the commands of a ledger, one a line. One behind a plus is run for what
-// pages name without all that it needs; a line that begins with # is a comment.
+// readLedger returns a ledger's commands, one per line. A leading + marks a
+// complete form of a command that the documentation shows only in part. A
+// leading # marks a comment.
 func readLedger(t *testing.T, file string) (lines []string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, file))
@@ -230,7 +234,7 @@ func readLedger(t *testing.T, file string) (lines []string) {
 	return lines
 }
 
-// What go and make are asked for exists.
+// The arguments of documented go and make commands exist.
 func TestGoAndMake(t *testing.T) {
 	makefile, err := os.ReadFile(filepath.Join(root, "Makefile"))
 	if err != nil {
@@ -252,14 +256,16 @@ func TestGoAndMake(t *testing.T) {
 	}
 }
 
-// goFlags are those of go itself that pages use, and whether a value follows. Others have
-// to be declared by the package that is tested.
+// goFlags lists the go command's own flags that the documentation uses, and
+// whether each takes a value. The package under test must declare any other
+// flag.
 var goFlags = map[string]bool{
 	"-o": true, "-run": true, "-bench": true, "-benchtime": true, "-fuzz": true, "-fuzztime": true,
 	"-count": true, "-timeout": true, "-p": true, "-v": false, "-race": false, "-short": false, "-benchmem": false,
 }
 
-// wrongWithGo looks for the packages, the flags, and the tests that expressions name.
+// wrongWithGo checks that a go command's packages, flags and test patterns
+// exist.
 func wrongWithGo(t *testing.T, text string) (problems []string) {
 	t.Helper()
 	_, text, _ = strings.Cut(text, "go ")
@@ -297,8 +303,8 @@ func wrongWithGo(t *testing.T, text string) (problems []string) {
 
 const module = "github.com/lso-exporter/lso-exporter"
 
-// sourceOf is the text of the files of a package, tests included, or of all packages
-// below a folder.
+// sourceOf returns the source of a package, including tests, or of all packages
+// below a directory.
 func sourceOf(t *testing.T, name string) string {
 	t.Helper()
 	folder, all := strings.CutSuffix(name, "/...")
@@ -323,8 +329,8 @@ func sourceOf(t *testing.T, name string) string {
 
 var function = regexp.MustCompile(`(?m)^func ((?:Test|Benchmark|Fuzz)\w+)\(`)
 
-// declares says whether there is a test, benchmark or fuzz test for each way in which an
-// expression may match. What stands behind a slash names parts of them.
+// declares reports whether each alternative of a pattern matches a test,
+// benchmark or fuzz test. The part after a slash names subtests.
 func declares(source, expression string) bool {
 	expression, _, _ = strings.Cut(expression, "/")
 	for alternative := range strings.SplitSeq(expression, "|") {
@@ -338,7 +344,8 @@ func declares(source, expression string) bool {
 
 var flag = regexp.MustCompile(`--[a-z][a-z.-]*`)
 
-// What the programs of Prometheus are given are flags of theirs, where they are here.
+// The documented flags of the Prometheus programs exist. The test checks only
+// installed programs.
 func TestFlagsOfPrometheus(t *testing.T) {
 	for _, c := range commands(t) {
 		name := program(c.text)

@@ -76,8 +76,8 @@ func TestDiagnoseFormIsDocumented(t *testing.T) {
 	}
 }
 
-// Every runbook that a report points to is there, and has the sections that
-// somebody looks for at night.
+// Every runbook that a report links to exists and has the sections that an
+// on-call engineer needs.
 func TestRunbooks(t *testing.T) {
 	for page, content := range pages(t) {
 		if !strings.HasPrefix(page, "docs/runbooks/") || strings.HasSuffix(page, "README.md") {

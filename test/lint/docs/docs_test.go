@@ -16,7 +16,7 @@ import (
 
 const root = "../../.."
 
-// pages are all pages by their path from the root.
+// pages returns all pages, keyed by their path relative to the repository root.
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	found := make(map[string]string)
@@ -52,7 +52,7 @@ func TestMetricsExist(t *testing.T) {
 	}
 	for page, content := range pages(t) {
 		if page == "docs/reference/metric-mapping.md" {
-			content = withoutFirstColumns(content) // names of others
+			content = withoutFirstColumns(content) // metric names of other exporters
 		}
 		for _, name := range metricName.FindAllString(content, -1) {
 			if !slices.Contains(known, name) {
@@ -62,13 +62,13 @@ func TestMetricsExist(t *testing.T) {
 	}
 }
 
-// withoutFirstColumns is a page without the first cell of each row of its tables.
+// withoutFirstColumns removes the first cell of each table row from a page.
 func withoutFirstColumns(page string) string {
 	return regexp.MustCompile(`(?m)^\|[^|]*\|`).ReplaceAllString(page, "|")
 }
 
-// setting matches what pages write as `section.key`, variable an environment
-// variable of the exporter.
+// setting matches a `section.key` reference. variable matches one of the
+// exporter's environment variables.
 var (
 	setting  = regexp.MustCompile("`((?:kafka|sweep|collectors|transactions|audit|alerts|topics|groups|compatibility|web|reload|log)\\.[a-z_]+)`")
 	variable = regexp.MustCompile(`LSO_EXPORTER_[A-Z0-9_]*[A-Z0-9]`)
@@ -79,7 +79,7 @@ func TestSettingsExist(t *testing.T) {
 	for page, content := range pages(t) {
 		for _, m := range setting.FindAllStringSubmatch(content, -1) {
 			if ofChart := strings.HasPrefix(page, "deploy/helm/") && strings.HasPrefix(m[1], "web."); ofChart {
-				continue // a value, as test/deploy holds, or a file
+				continue // a chart value, which test/deploy checks, or a file
 			}
 			if !strings.Contains(known, "`"+m[1]+"`") {
 				t.Errorf("%s names the setting %s, which does not exist", page, m[1])
@@ -95,7 +95,7 @@ func TestSettingsExist(t *testing.T) {
 	}
 }
 
-// The first thing that a visitor types works, and there are only two of it.
+// The README starts with exactly two commands, and they work.
 func TestReadmeHasTwoCommandsToStartWith(t *testing.T) {
 	_, section, found := strings.Cut(pages(t)["README.md"], "\n## Try it\n")
 	section, _, ended := strings.Cut(section, "\n## ")
@@ -112,10 +112,10 @@ func TestReadmeHasTwoCommandsToStartWith(t *testing.T) {
 	}
 }
 
-// logLine matches what pages quote of the log.
+// logLine matches a quoted log line.
 var logLine = regexp.MustCompile(`(?m)^\s*(?:ERR|WRN|INF) (.+?)(?: [a-z_]+=.*)?$`)
 
-// What pages quote of the log is what the program logs.
+// Quoted log lines match the program's log messages.
 func TestLogLines(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(root, "internal/*/*.go"))
 	if err != nil {

@@ -16,11 +16,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
-// complaint is how tools tell of what went wrong that end with status 0.
+// complaint matches the error output of tools that exit with status 0 on
+// failure.
 var complaint = regexp.MustCompile(`(?m)^Error|^\s*at [a-z]+\.|Exception`)
 
-// Kafka's own tools take the commands of the pages: each is given to a shell, with the
-// scripts of the tools, and what it names is there.
+// Kafka's tools accept the documented commands. Each runs in a shell with the
+// tools' scripts, against resources that exist.
 func TestKafkaTools(t *testing.T) {
 	version := kafka.Version(t)
 	kafka.Long(t)
@@ -51,8 +52,8 @@ func TestKafkaTools(t *testing.T) {
 	}
 }
 
-// held is the offset from which a transaction holds orders-3; one that a command has
-// ended is begun anew.
+// held returns the first offset of the open transaction in orders-3. If a
+// command ended that transaction, it starts another.
 func held(t *testing.T, admin *kadm.Client, seeds []string) int64 {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -75,7 +76,7 @@ func held(t *testing.T, admin *kadm.Client, seeds []string) int64 {
 	return begin(t, seeds)
 }
 
-// segment is the file in which a broker keeps orders-3.
+// segment returns the path of a broker's segment file for orders-3.
 func segment(t *testing.T, admin *kadm.Client) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -93,7 +94,7 @@ func segment(t *testing.T, admin *kadm.Client) string {
 	return file
 }
 
-// fill puts what there is into the place of what pages speak of.
+// fill replaces the documentation's example values with real ones.
 func fill(text, brokers, offset, segment string) string {
 	return strings.NewReplacer(
 		"--bootstrap-server …", "--bootstrap-server "+brokers,
@@ -102,7 +103,7 @@ func fill(text, brokers, offset, segment string) string {
 		"--partition PARTITION", "--partition 3", "--partition P", "--partition 3", "--partition …", "--partition 3",
 		"--group GROUP", "--group billing", "--group …", "--group billing",
 		"--transactional-id ID", "--transactional-id billing-7", "--transactionalId ID", "--transactionalId billing-7", "--transactionalId …", "--transactionalId billing-7",
-		"--max-messages 1463", "--max-messages 1", // there is no other
+		"--max-messages 1463", "--max-messages 1", // there is only one record
 		"--start-offset OFFSET", "--start-offset "+offset, "--start-offset …", "--start-offset "+offset, "9123", offset,
 		"--broker-id B", "--broker-id 1",
 		"--to-offset N", "--to-offset 0", "--to-datetime …", "--to-datetime 2026-01-01T00:00:00.000", "retention.ms=…", "retention.ms=604800000",

@@ -23,24 +23,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// patience is how long a command may take.
+// patience is the timeout for a command.
 const patience = 60 * time.Second
 
-// A desk is where a reader sits who follows the pages: with the program, a
-// configuration, a cluster, and an exporter that watches it.
+// A desk is the environment of a reader who follows the documentation: the
+// program, a configuration, a cluster and an exporter that monitors it.
 type desk struct {
-	things   string // the folder with the program and its configuration
+	things   string // directory with the program and its configuration
 	cluster  string // bootstrap addresses
-	control  string // URL of the control surface of another cluster
+	control  string // control API URL of a second cluster
 	exporter string // host:port of the exporter
 }
 
-// The commands of the pages that need nothing but the program do what they are there
-// for: each is given to a shell, with what there is at the desk in the place of what
-// the pages speak of, and ends with the status that they promise.
+// Documented commands that need only the program exit with the documented
+// status. Each runs in a shell, with the example values replaced by the desk's.
 func TestCommandsOfTheProgram(t *testing.T) {
 	d := sit(t)
-	blocks := make(map[string][]string) // their commands follow each other, in one folder
+	blocks := make(map[string][]string) // a block's commands run in order, in one directory
 	for _, c := range commands(t) {
 		if text, ours := ofTheProgram(c); ours {
 			block := fmt.Sprintf("%s:%d", strings.ReplaceAll(c.page, "/", "."), c.line)
@@ -61,8 +60,8 @@ func TestCommandsOfTheProgram(t *testing.T) {
 	}
 }
 
-// ofTheProgram is the part of a command that is the program's, or that works on what
-// it serves or prints.
+// ofTheProgram returns the part of a command that runs the program or processes
+// its output.
 func ofTheProgram(c command) (text string, ours bool) {
 	switch program(c.text) {
 	case "mkdir", "curl":
@@ -70,7 +69,7 @@ func ofTheProgram(c command) (text string, ours bool) {
 	case "go":
 		return c.text, strings.HasPrefix(c.text, "go run ./cmd/")
 	case "docker", "kubectl":
-		// Behind the image's name, or in the pod.
+		// After the image name, or inside the pod.
 		for _, before := range []string{" lso-exporter ", " -- /lso-exporter "} {
 			_, arguments, found := strings.Cut(c.text, before)
 			if found && !strings.Contains(c.text, "docker build") {
@@ -78,7 +77,7 @@ func ofTheProgram(c command) (text string, ours bool) {
 			}
 		}
 	case "lso-exporter":
-		text, _, _ = strings.Cut(c.text, " | ") // to a program that has a judge of its own
+		text, _, _ = strings.Cut(c.text, " | ") // piped to a program that another test checks
 		switch m := bareFlag.FindStringSubmatch(text); {
 		case m != nil && c.block == 0:
 			text = m[1] + " --help-long | grep -q -e " + m[2]
@@ -96,7 +95,7 @@ var bareFlag = regexp.MustCompile(`^(.*) (--[a-z.-]+)$`)
 // someText matches the name of a scenario's file.
 var someText = regexp.MustCompile(`\b[\w-]+\.txt\b`)
 
-// translate puts what there is at the desk into the place of what pages speak of.
+// translate replaces the documentation's example values with the desk's.
 func (d desk) translate(text string) string {
 	if strings.Contains(text, " scenario ") {
 		text = someText.ReplaceAllString(text, "scenario.txt")
@@ -121,7 +120,7 @@ func (d desk) translate(text string) string {
 	).Replace(text)
 }
 
-// folder is a new one, with the program and its configuration.
+// folder returns a new directory with the program and its configuration.
 func (d desk) folder(t *testing.T) string {
 	t.Helper()
 	folder := t.TempDir()
@@ -133,7 +132,7 @@ func (d desk) folder(t *testing.T) string {
 	return folder
 }
 
-// check runs a command, and holds it to its status.
+// check runs a command and verifies its exit status.
 func (d desk) check(t *testing.T, folder, text string) {
 	t.Helper()
 	if _, err := exec.LookPath("curl"); err != nil && program(text) == "curl" {
@@ -142,7 +141,7 @@ func (d desk) check(t *testing.T, folder, text string) {
 	status, output := run(t, folder, text)
 	want := 0
 	if strings.Contains(text, "lso-exporter diagnose") && !strings.HasSuffix(text, "--help") {
-		want = 1 // the cluster of the desk has something that is held back
+		want = 1 // the desk's cluster has a blocked partition
 	}
 	if strings.Contains(text, "lso-exporter repair") && strings.Contains(text, "--execute --backup") {
 		want = 1 // the transaction is live, so repair must refuse
@@ -152,8 +151,8 @@ func (d desk) check(t *testing.T, folder, text string) {
 	}
 }
 
-// run gives a command to a shell, has it end once it says that it serves, and returns
-// its status and all that it has printed.
+// run runs a command in a shell and returns its exit status and output. It
+// stops a server as soon as it reports that it is ready.
 func run(t *testing.T, folder, text string) (status int, output string) {
 	t.Helper()
 	p := start(t, folder, text)
@@ -165,24 +164,26 @@ func run(t *testing.T, folder, text string) (status int, output string) {
 	return p.end(t)
 }
 
-// A process is a command line that runs.
+// A process is a running command line.
 type process struct {
 	shell  *exec.Cmd
-	serves chan string     // what it had printed when it said that it serves; closed at its end
-	output strings.Builder // all of it, at its end
+	serves chan string     // output up to the ready message; closed on exit
+	output strings.Builder // complete after exit
 }
 
-// serving is what says so: the exporter, the demo, the simulated cluster.
+// serving matches the ready message of the exporter, the demo and the simulated
+// cluster.
 var serving = regexp.MustCompile(`Listening on address=|^status +http|^control API on`)
 
-// start gives a command to a shell, in a folder with the program.
+// start runs a command in a shell, in a directory with the program.
 func start(t *testing.T, folder, text string) *process {
 	t.Helper()
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The shell lives through an interrupt, to say how the command has ended.
+	// The shell survives an interrupt, so that it can report the command's
+	// status.
 	p := &process{shell: exec.Command("sh", "-c", "trap : INT\n"+text), serves: make(chan string, 1)}
 	p.shell.Dir = folder
 	p.shell.Env = []string{"PATH=" + folder + ":" + os.Getenv("PATH"), "LSO_EXPORTER_WEB_LISTEN_ADDRESS=127.0.0.1:0"}
@@ -208,12 +209,12 @@ func start(t *testing.T, folder, text string) *process {
 	return p
 }
 
-// interrupt does what Ctrl-C does.
+// interrupt sends SIGINT, like Ctrl-C.
 func (p *process) interrupt() { p.signal(syscall.SIGINT) }
 
 func (p *process) signal(s syscall.Signal) { _ = syscall.Kill(-p.shell.Process.Pid, s) } // it may have ended
 
-// end waits for the end, and returns the status and all that was printed.
+// end waits for the process to exit and returns its status and output.
 func (p *process) end(t *testing.T) (status int, output string) {
 	t.Helper()
 	for range p.serves {
@@ -225,8 +226,8 @@ func (p *process) end(t *testing.T) (status int, output string) {
 	return p.shell.ProcessState.ExitCode(), p.output.String()
 }
 
-// serve starts what runs as long as the test, and returns the submatches of what it
-// prints as it begins to serve.
+// serve starts a server for the duration of the test and returns the submatches
+// of its startup output.
 func (d desk) serve(t *testing.T, text string, expression *regexp.Regexp) []string {
 	t.Helper()
 	p := start(t, d.folder(t), text)
@@ -241,8 +242,8 @@ func (d desk) serve(t *testing.T, text string, expression *regexp.Regexp) []stri
 	return found
 }
 
-// sit builds the program as the README says, and starts a cluster, on which a
-// transaction holds a partition and a group back, and an exporter.
+// sit builds the program as the README describes, and starts an exporter and a
+// cluster in which a transaction blocks a partition and a group.
 func sit(t *testing.T) desk {
 	t.Helper()
 	d := desk{things: t.TempDir()}
@@ -279,8 +280,8 @@ func sit(t *testing.T) desk {
 	return d
 }
 
-// hold has the transaction billing-7 hold back the group billing in orders-3, for five
-// minutes, as its brokers' clocks have it.
+// hold makes the transaction billing-7 block the group billing in orders-3 for
+// five minutes of broker time.
 func (d desk) hold(t *testing.T, control string) {
 	t.Helper()
 	response, err := http.Post(control+"/faults", "application/json", strings.NewReader(`{"fault": "skew_clock", "by": "-5m"}`))
@@ -291,8 +292,9 @@ func (d desk) hold(t *testing.T, control string) {
 	begin(t, strings.Split(d.cluster, ","))
 }
 
-// begin makes the topic orders, unless it is there, leaves a transaction open in its
-// partition 3, and has the group billing wait there. It returns the first offset.
+// begin creates the topic orders if necessary, leaves a transaction open in
+// partition 3, and positions the group billing at it. It returns the
+// transaction's first offset.
 func begin(t *testing.T, seeds []string) int64 {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

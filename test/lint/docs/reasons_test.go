@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// row is a row of a table whose first cell is a value of a label.
+// row matches a table row whose first cell is a label value.
 var row = regexp.MustCompile("(?m)^\\| `([a-z_]+)` \\|")
 
 // The page about blocking transactions explains every verdict, every reason and
