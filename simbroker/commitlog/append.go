@@ -75,7 +75,7 @@ func (l *Log) appendLeader(b Batch, origin producer.Origin, a Append) (Appended,
 	return Appended{b.BaseOffset, b.LastOffset(), logAppendTimeMs, false}, nil
 }
 
-// producing is what the producer state needs to know of a data batch.
+// producing returns a data batch's metadata for the producer state.
 func producing(b Batch) producer.Batch {
 	return producer.Batch{
 		Producer: b.Producer, Transactional: b.Attributes.IsTransactional(),
@@ -143,9 +143,10 @@ func (l *Log) replay(b Batch) (producer.CompletedTxn, bool) {
 	return producer.CompletedTxn{}, false
 }
 
-// makeRoom rolls the last segment if the batch does not fit (rule B6). It comes
-// before the producers learn of the batch, as their snapshot is of what lies
-// before the new segment. Like Kafka it rolls even for a batch that is refused.
+// makeRoom rolls the active segment if the batch does not fit (rule B6). It
+// runs before the producer state is updated, because the snapshot must cover
+// only the earlier segments. Like Kafka, it rolls even for a batch that is then
+// rejected.
 func (l *Log) makeRoom(b Batch, nowMs int64) {
 	if l.active().shouldRoll(*l.config, int64(len(b.Raw)), b.MaxTimestampMs, b.LastOffset(), nowMs) {
 		l.roll(nowMs)

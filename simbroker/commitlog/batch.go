@@ -24,9 +24,9 @@ const (
 	atCount           = 57
 	headerBytes       = 61
 
-	// overheadBytes are those before what the length counts.
+	// overheadBytes is the size of the fields that the batch length excludes.
 	overheadBytes = 12
-	// magicBytes is how much must be there to tell the magic.
+	// magicBytes is the minimum length that includes the magic byte.
 	magicBytes = atMagic + 1
 	// leastLength is the least length of a batch of any magic.
 	leastLength = 14
@@ -164,7 +164,8 @@ func (b Batch) ValidCRC() bool {
 	return crc32.Checksum(b.Raw[atAttributes:], castagnoli) == binary.BigEndian.Uint32(b.Raw[atCRC:])
 }
 
-// stamp writes what the leader decides, which lies outside the CRC (rule A2).
+// stamp writes the fields that the leader assigns, which the CRC does not cover
+// (rule A2).
 func (b *Batch) stamp(base kafka.Offset, epoch kafka.LeaderEpoch) {
 	b.BaseOffset, b.LeaderEpoch = base, epoch
 	binary.BigEndian.PutUint64(b.Raw, uint64(base))
@@ -180,8 +181,8 @@ func (b *Batch) stampLogAppendTime(nowMs int64) {
 	b.sign()
 }
 
-// stampCreateTime keeps the records' own timestamps, of which max is the
-// greatest, whatever the header says.
+// stampCreateTime keeps the records' timestamps and sets the maximum to max,
+// regardless of the header's value.
 func (b *Batch) stampCreateTime(max int64) {
 	if b.MaxTimestampMs == max && b.Attributes.TimestampType() == CreateTime {
 		return

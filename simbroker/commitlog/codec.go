@@ -37,7 +37,7 @@ const (
 	// maxDecompressed is how many bytes a batch may decompress to where its
 	// records are wanted whole.
 	maxDecompressed = 32 << 20
-	// maxZstdWindow is what zstd's decoders allow by default.
+	// maxZstdWindow is the default window limit of zstd decoders.
 	maxZstdWindow = 128 << 20
 )
 
@@ -63,8 +63,8 @@ func decompress(c Codec, b []byte) ([]byte, error) {
 	return out, err
 }
 
-// decompressor reads compressed bytes piece by piece: memory does not grow with
-// what they decompress to. Its Read returns io.EOF only where the data is whole.
+// decompressor returns a streaming decoder, whose memory use does not depend on
+// the decompressed size. Its Read returns io.EOF only if the data is complete.
 func decompressor(c Codec, b []byte) (io.ReadCloser, error) {
 	if len(b) == 0 && c != Zstd { // of which nothing is an empty file
 		return nil, errNothingCompressed
@@ -86,8 +86,8 @@ func decompressor(c Codec, b []byte) (io.ReadCloser, error) {
 	return nil, fmt.Errorf("unknown codec %d", c)
 }
 
-// gzipMembers reads one gzip member after the other, as Java does: what follows
-// the last and is none is passed over.
+// gzipMembers reads consecutive gzip members and ignores trailing data, as Java
+// does.
 type gzipMembers struct {
 	*gzip.Reader
 	from *bytes.Reader

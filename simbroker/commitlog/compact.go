@@ -43,8 +43,9 @@ func (l *Log) cleanable(nowMs int64) kafka.Offset {
 	return l.logStart
 }
 
-// dirtyEnough says whether the share of dirty bytes exceeds
-// min.cleanable.dirty.ratio, or the oldest of them max.compaction.lag.ms.
+// dirtyEnough reports whether the dirty ratio exceeds
+// min.cleanable.dirty.ratio, or the oldest dirty data exceeds
+// max.compaction.lag.ms.
 func (l *Log) dirtyEnough(from, to kafka.Offset, nowMs int64) bool {
 	var clean, dirty int64
 	oldest := int64(-1)
@@ -64,8 +65,8 @@ func (l *Log) dirtyEnough(from, to kafka.Offset, nowMs int64) bool {
 	return dirty > 0 && (overdue || float64(dirty) > l.config.MinCleanableDirtyRatio*float64(clean+dirty))
 }
 
-// latestOffsets is where each key of the dirty segments stands last. Aborted
-// records do not count.
+// latestOffsets maps each key in the dirty segments to its last offset. It
+// ignores aborted records.
 func (l *Log) latestOffsets(from, to kafka.Offset) map[string]kafka.Offset {
 	latest := make(map[string]kafka.Offset)
 	transactions := newCleanedTransactions(l)
@@ -89,8 +90,8 @@ func (l *Log) latestOffsets(from, to kafka.Offset) map[string]kafka.Offset {
 	return latest
 }
 
-// clean replaces the segments before an offset by what is left of them, as many
-// in one as fit into segment.bytes.
+// clean compacts the segments before an offset and merges them up to
+// segment.bytes.
 func (l *Log) clean(c *cleaning, to kafka.Offset) {
 	c.transactions = newCleanedTransactions(l)
 	n := l.segmentOf(to)
@@ -127,8 +128,8 @@ type cleaning struct {
 	transactions *cleanedTransactions
 }
 
-// segment is what is left of several, with the index of those aborted
-// transactions whose marker is.
+// segment merges the retained data of several segments. Its index keeps the
+// aborted transactions whose marker is retained.
 func (c *cleaning) segment(of []*segment) *segment {
 	into := newSegment(of[0].base, c.nowMs)
 	into.createdMs = of[0].createdMs
@@ -144,7 +145,8 @@ func (c *cleaning) segment(of []*segment) *segment {
 	return into
 }
 
-// retain is what is left of a batch, the batch itself if nothing goes.
+// retain returns the retained part of a batch, or the batch itself if nothing
+// is removed.
 func (c *cleaning) retain(b Batch) (Batch, bool) {
 	discardable := c.transactions.observe(b)
 	horizonMs, met := b.deleteHorizon()
@@ -176,8 +178,8 @@ func (c *cleaning) retain(b Batch) (Batch, bool) {
 	return b.emptied(), c.lastOfProducer(b) || b.LastOffset()+1 == c.end
 }
 
-// wanted says whether a record is the last one with its key, and no tombstone
-// that is past its horizon. A record without a key is not.
+// wanted reports whether a record is the last with its key and is not a
+// tombstone past its delete horizon. Records without a key are not wanted.
 func (c *cleaning) wanted(r Record, pastHorizon bool) bool {
 	if r.Offset >= c.end {
 		return true
@@ -186,8 +188,9 @@ func (c *cleaning) wanted(r Record, pastHorizon bool) bool {
 	return r.Key != nil && (!dirty || r.Offset >= last) && (r.Value != nil || !pastHorizon)
 }
 
-// lastOfProducer says whether the producer state hangs on a batch: it has the
-// last sequence of a producer that is known or, if that is a marker, its epoch.
+// lastOfProducer reports whether the producer state depends on a batch. That is
+// the case if it holds a known producer's last sequence number or, for a
+// marker, its epoch.
 func (c *cleaning) lastOfProducer(b Batch) bool {
 	if !b.HasProducer() {
 		return false
@@ -226,8 +229,9 @@ func newCleanedTransactions(l *Log) *cleanedTransactions {
 	return t
 }
 
-// observe takes the next batch and says whether it may go: it has the data of an
-// aborted transaction, or is the marker of one without data.
+// observe processes the next batch and reports whether it may be discarded.
+// That is the case for aborted data and for the marker of a transaction without
+// data.
 func (t *cleanedTransactions) observe(b Batch) (discard bool) {
 	t.begin(b.LastOffset())
 	switch {
@@ -273,7 +277,7 @@ func (t *cleanedTransactions) end(b Batch) (discard bool) {
 	return false
 }
 
-// takeKept returns what has come to kept since the last call.
+// takeKept returns the entries added to kept since the last call.
 func (t *cleanedTransactions) takeKept() []AbortedTxn {
 	kept := t.kept
 	t.kept = nil

@@ -22,7 +22,7 @@ const AsProduced Compression = 0
 // Uncompressed.
 func CompressTo(c Codec) Compression { return Compression(c) + 1 }
 
-// codec is what a batch of that codec is to have.
+// codec returns the codec with which to store a produced batch.
 func (c Compression) codec(produced Codec) Codec {
 	if c == AsProduced {
 		return produced

@@ -18,7 +18,7 @@ type EpochEnd struct {
 // unknown.
 var UndefinedEpochEnd = EpochEnd{Epoch: -1, EndOffset: -1}
 
-// epochStart says where a leader epoch begins.
+// epochStart is a leader epoch and its start offset.
 type epochStart struct {
 	epoch kafka.LeaderEpoch
 	start kafka.Offset

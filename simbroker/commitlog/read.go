@@ -56,8 +56,8 @@ func (l *Log) Read(r Read) (Records, []AbortedTxn, error) {
 	if !r.Aborted {
 		return records, nil, nil
 	}
-	// Kafka cuts the last batch where the bytes end; the search for aborted
-	// transactions goes by that cut.
+	// Kafka truncates the last batch at the byte limit, and the search for
+	// aborted transactions uses that position.
 	return records, l.aborted(r.From, s, stop), nil
 }
 

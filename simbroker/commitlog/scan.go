@@ -7,10 +7,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// scan goes through a batch's records one by one and passes over keys, values
-// and headers, so that its memory does not grow with what the batch decompresses
-// to. It is as strict as Kafka is: the declared size of a record counts only
-// where the batch is not compressed.
+// scan iterates over a batch's records and skips keys, values and headers, so
+// that its memory use does not depend on the decompressed size. It is as strict
+// as Kafka: a record's declared size is checked only in uncompressed batches.
 type scan struct {
 	batch   Batch
 	left    int32         // records to come
@@ -21,7 +20,7 @@ type scan struct {
 	err     error
 }
 
-// glimpse is what a scan tells of a record. Sizes are -1 for what is not there.
+// glimpse is a scan's summary of a record. A size of -1 means null.
 type glimpse struct {
 	timestampMs int64
 	offsetDelta int64
@@ -47,10 +46,9 @@ func (b Batch) scan() *scan {
 	return s
 }
 
-// next returns the next record. ok is false after the last one, and err then
-// says whether the records are those that the header declares: INVALID_RECORD
-// if not, UNKNOWN_SERVER_ERROR if they cannot be decompressed, which is what
-// becomes of that in Kafka.
+// next returns the next record. After the last one, ok is false and err holds
+// the result: INVALID_RECORD if the records do not match the header, or
+// UNKNOWN_SERVER_ERROR if decompression fails, as in Kafka.
 func (s *scan) next() (g glimpse, ok bool) {
 	if s.left <= 0 || s.err != nil {
 		s.end()

@@ -124,15 +124,15 @@ func (s *segment) shouldRoll(c Config, size int64, maxTimestampMs int64, last ka
 	return waited > (c.segmentTime() - s.jitter(c)).Milliseconds()
 }
 
-// indexesFull says whether an index of so many bytes has no room for another
-// entry. The time index keeps its last one for the end of the segment.
+// indexesFull reports whether an index of the given size is full. The time
+// index reserves its last entry for the end of the segment.
 func (s *segment) indexesFull(bytes int) bool {
 	return len(s.index) >= bytes/offsetIndexEntryBytes || s.timed >= bytes/timeIndexEntryBytes-1
 }
 
-// jitter is how much earlier the segment rolls than segment.ms says, up to
-// segment.jitter.ms: for each segment something else, which Kafka leaves to
-// chance, and which is the same here when a history is played again.
+// jitter returns how much earlier than segment.ms the segment rolls, up to
+// segment.jitter.ms. It differs per segment. Kafka chooses it at random; here
+// it is deterministic, so that histories are reproducible.
 func (s *segment) jitter(c Config) time.Duration {
 	most := min(c.SegmentJitter, c.SegmentTime).Milliseconds()
 	if most <= 0 {
@@ -151,8 +151,8 @@ func (s *segment) largestTimestampMs() int64 {
 	return s.modifiedMs
 }
 
-// truncate drops the batch that contains the offset and all after it. What is
-// kept moves to arrays of its own, as readers may still hold the old ones.
+// truncate removes the batch that contains the offset and all later ones. It
+// copies the rest to new arrays, because readers may still hold the old ones.
 func (s *segment) truncate(to kafka.Offset) {
 	n := s.find(to)
 	s.size = s.position(n)

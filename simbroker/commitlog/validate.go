@@ -23,7 +23,7 @@ type RecordErrors struct {
 	Records []RecordError
 }
 
-// shownRecordErrors is how many the text of a refusal tells.
+// shownRecordErrors is the maximum number of record errors in an error message.
 const shownRecordErrors = 3
 
 // Error returns Kafka's message.
@@ -54,9 +54,9 @@ type validation struct {
 	lateOrEarly    bool // one of them is about a timestamp
 }
 
-// validate checks the batch that raw is, in Kafka's order, and returns what the
-// log is to keep: the same bytes with the right maximum timestamp, or others
-// where compression.type asks for another codec.
+// validate checks the batch in raw, in Kafka's order, and returns the batch to
+// store. That is the same bytes with a corrected maximum timestamp, or a
+// recompressed batch if compression.type requires another codec.
 func (l *Log) validate(raw []byte, a Append) (Batch, error) {
 	b, err := Parse(raw)
 	switch {
@@ -139,7 +139,7 @@ func (v *validation) timestamp(i int32, g glimpse) {
 	}
 }
 
-// milliseconds of a duration, of which the greatest stands for no limit.
+// milliseconds converts a duration. The maximum duration means no limit.
 func milliseconds(d time.Duration) int64 {
 	if ms := d.Milliseconds(); ms < math.MaxInt64/int64(time.Millisecond) {
 		return ms
@@ -156,10 +156,9 @@ func (v *validation) describe(g glimpse) string {
 	return fmt.Sprintf("%s(offset=%d, timestamp=%d, key=%d bytes, value=%d bytes)", kind, g.offsetDelta, g.timestampMs, g.keySize, g.valueSize)
 }
 
-// kept is the batch as the log keeps it. A compressed batch whose records do
-// not count their offsets from 0 can only be kept by compressing it anew: where
-// it is to be kept as it is, Kafka trips over it. Of one that is not
-// compressed nobody looks at them.
+// kept returns the batch to store. A compressed batch whose relative offsets do
+// not count from 0 must be recompressed; Kafka fails if it has to store such a
+// batch unchanged. The offsets of an uncompressed batch are not checked.
 func (v *validation) kept() (Batch, error) {
 	b := v.batch
 	from := b.Attributes.Codec()

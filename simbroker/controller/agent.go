@@ -106,7 +106,7 @@ func (a *Agent) beaten(h Heartbeat, r HeartbeatResult, err error) {
 		a.heartbeat.Stop()
 		a.stopped()
 	case h.WantShutDown:
-		a.beat() // the updates that came before the answer are in the image
+		a.beat() // the image includes all updates that preceded the response
 	}
 }
 

@@ -76,7 +76,7 @@ func (c *brokerControl) Heartbeat(h Heartbeat) (HeartbeatResult, error) {
 	return HeartbeatResult{Fenced: c.image.brokers[h.ID].Fenced}, nil
 }
 
-// renew starts a broker's session anew.
+// renew restarts a broker's session timeout.
 func (c *brokerControl) renew(id kafka.BrokerID) {
 	c.sessions[id].Stop()
 	c.sessions[id] = c.clk.After(c.config.Duration("broker.session.timeout.ms"), func() { c.fence(id) })
@@ -103,7 +103,7 @@ func (c *brokerControl) unfence(b *Broker) {
 	c.commit()
 }
 
-// beginShutdown moves what a broker leads elsewhere.
+// beginShutdown moves a broker's leaderships to other brokers.
 func (c *brokerControl) beginShutdown(b *Broker) {
 	next := *b
 	next.ShuttingDown = true

@@ -61,7 +61,8 @@ func (c *configControl) alterConfigs(a ConfigAlteration, validateOnly bool) erro
 	return nil
 }
 
-// checkDynamic refuses to change what a running broker cannot (KIP-226).
+// checkDynamic rejects changes to properties that a running broker cannot
+// update (KIP-226).
 func checkDynamic(a ConfigAlteration) error {
 	_, one := a.Resource.broker()
 	if !one && a.Resource.Name != "" {
@@ -139,7 +140,7 @@ func checkSizes(values property.Values, changes []ConfigChange) error {
 	return nil
 }
 
-// changeConfigs applies changes to what is set for a resource.
+// changeConfigs applies changes to a resource's properties.
 func changeConfigs(r property.Resource, values property.Values, changes []ConfigChange) (property.Values, error) {
 	next := maps.Clone(values)
 	if next == nil {
@@ -193,7 +194,7 @@ func opName(op ConfigOp) string {
 	return "SUBTRACT"
 }
 
-// changeList adds elements to what is set for a list, or takes them away.
+// changeList appends elements to a list property or subtracts them.
 func changeList(d *property.Definition, values property.Values, op ConfigOp, elements string) string {
 	now, ok := values[d.Name]
 	if !ok {

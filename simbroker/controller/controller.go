@@ -90,9 +90,8 @@ func (c *Controller) AllocateProducerIDs() (first kafka.ProducerID, count int64)
 	return first, producerIDBlock
 }
 
-// scheduleElections looks for partitions to elect leaders for, from time to
-// time: away from replicas that are not preferred, and unclean ones where they
-// are allowed.
+// scheduleElections runs periodic elections: preferred leader elections, and
+// unclean ones where they are allowed.
 func (c *Controller) scheduleElections() {
 	balance := time.Duration(c.config.Int("leader.imbalance.check.interval.seconds")) * time.Second
 	c.every(balance, func() {

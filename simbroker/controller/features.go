@@ -68,7 +68,7 @@ type featureControl struct {
 	supported map[string]FeatureRange
 }
 
-// Support says which levels the nodes support, instead of SupportedFeatures.
+// Support overrides SupportedFeatures with the levels that the nodes support.
 func (c *featureControl) Support(ranges map[string]FeatureRange) { c.supported = ranges }
 
 // UpdateFeatures finalises other levels, all or none (KIP-584, KIP-1022). Error:

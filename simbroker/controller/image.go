@@ -220,7 +220,7 @@ func (i *Image) ConfiguredGroups() []string {
 	return names
 }
 
-// config is what is set for a resource.
+// config returns the properties set for a resource.
 func (i *Image) config(r ConfigResource) property.Values {
 	switch r.Type {
 	case property.Topic:

@@ -6,9 +6,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// metadata is what the controller decides on and what it has decided: its own
-// image, which each change is made to at once, and the update that tells the
-// brokers of all that one act has changed.
+// metadata holds the controller's own image, which each change updates
+// immediately, and the pending update that publishes one operation's changes to
+// the brokers.
 type metadata struct {
 	image    *Image
 	config   *property.Config // of the controller's node
@@ -40,7 +40,7 @@ func (m *metadata) change() *Update {
 	return m.pending
 }
 
-// commit publishes what the act under way has changed, if anything.
+// commit publishes the current operation's changes, if any.
 func (m *metadata) commit() {
 	if m.pending == nil {
 		return

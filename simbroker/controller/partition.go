@@ -7,7 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// edit is what is to become of a partition; what is nil stays.
+// edit describes a change to a partition. A nil field means unchanged.
 type edit struct {
 	isr      []kafka.BrokerID
 	replicas []kafka.BrokerID // with adding and removing
@@ -52,8 +52,9 @@ func (c *partitionControl) update(tp kafka.TopicPartition, p *Partition, e edit)
 	return &next
 }
 
-// updateELR keeps the eligible leader replicas (KIP-966): what left the ISR
-// while it was below its minimum, but for a broker that may have lost records.
+// updateELR maintains the eligible leader replicas (KIP-966): the replicas that
+// left the ISR while it was below its minimum, except a broker that may have
+// lost records.
 func (c *partitionControl) updateELR(topic string, p, next *Partition, lost kafka.BrokerID) {
 	if len(next.ISR) >= c.minISR(topic, next) {
 		next.ELR, next.LastKnownELR = nil, nil

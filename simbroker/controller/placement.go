@@ -52,7 +52,7 @@ func place(image *Image, count, factor int, random *rand.Rand) ([][]kafka.Broker
 			}
 			replicas = append(replicas, brokers[at%len(brokers)].ID)
 		}
-		// One that can lead goes first.
+		// Put an eligible leader first.
 		slices.SortStableFunc(replicas, func(a, b kafka.BrokerID) int {
 			return rank(image.active(a)) - rank(image.active(b))
 		})

@@ -6,7 +6,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 
-// securityControl changes rights and credentials.
+// securityControl manages ACLs and credentials.
 type securityControl struct{ *metadata }
 
 // CreateACLs adds bindings, one error each in their order; nil is for those
@@ -46,9 +46,9 @@ func (c *securityControl) DeleteACLs(filters []acl.Filter) [][]acl.Binding {
 	return chosen
 }
 
-// AlterCredentials changes what is kept of users' passwords (KIP-554), with one
-// result a user, in the order of their first change. A user may be changed once
-// only, else nothing is. Errors: ErrDuplicateResource, ErrResourceNotFound,
+// AlterCredentials changes SCRAM credentials (KIP-554). It returns one result
+// per user, in order of first appearance. A user that appears more than once is
+// not changed. Errors: ErrDuplicateResource, ErrResourceNotFound,
 // ErrUnacceptableCredential, ErrUnsupportedSASLMechanism.
 func (c *securityControl) AlterCredentials(changes []CredentialChange) []CredentialResult {
 	var users []string

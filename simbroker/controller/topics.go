@@ -73,8 +73,8 @@ func (c *topicControl) createTopic(t NewTopic, validateOnly bool, before []NewTo
 
 var legalName = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
 
-// checkName refuses what cannot be the name of a topic. Names collide with those
-// of topics that were there before the request, but not of its own.
+// checkName rejects invalid topic names. It detects collisions with existing
+// topics, but not between topics in the same request.
 func (c *topicControl) checkName(name string, before []NewTopic) error {
 	switch {
 	case name == "":
@@ -101,7 +101,7 @@ func (c *topicControl) checkName(name string, before []NewTopic) error {
 	return nil
 }
 
-// assign says where the replicas of a new topic go.
+// assign returns the replica assignment for a new topic.
 func (c *topicControl) assign(t NewTopic) ([][]kafka.BrokerID, error) {
 	if len(t.Assignments) > 0 {
 		return c.manual(t)
@@ -160,9 +160,9 @@ func newID(random *rand.Rand) kafka.TopicID {
 	return id
 }
 
-// DeleteTopics deletes topics, each given by Name or, if that is empty, by ID,
-// and answers with both. Errors: ErrUnknownTopicOrPartition, ErrUnknownTopicID,
-// ErrInvalidRequest when delete.topic.enable is false.
+// DeleteTopics deletes topics by Name, or by ID if Name is empty. Each result
+// has both. Errors: ErrUnknownTopicOrPartition, ErrUnknownTopicID, and
+// ErrInvalidRequest if delete.topic.enable is false.
 func (c *topicControl) DeleteTopics(topics []TopicResult) []TopicResult {
 	results := slices.Clone(topics)
 	for i := range results {

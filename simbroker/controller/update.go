@@ -84,7 +84,8 @@ func (i *Image) apply(u *Update) {
 	}
 }
 
-// setTopic takes over a topic with partitions of its own, which the image replaces.
+// setTopic stores a topic with its own Partitions slice, whose elements the
+// image replaces.
 func (i *Image) setTopic(t *Topic) {
 	own := *t
 	own.Partitions = slices.Clone(t.Partitions)

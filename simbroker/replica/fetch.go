@@ -21,16 +21,16 @@ type fetches struct {
 type fetch struct {
 	among *partitions
 	req   FetchRequest
-	done  func(FetchResult) // nil once answered
+	done  func(FetchResult) // nil once completed
 	parts []*partition      // those of the request as they were last found, nil where not hosted
 	timer *clock.Timer
-	due   bool // it will be answered in the next event
+	due   bool // completes in the next event
 }
 
 // isFollower says whether the fetch counts as an acknowledgement.
 func (f *fetch) isFollower() bool { return f.req.ReplicaID >= 0 }
 
-// fetch answers at once or when there is enough.
+// fetch responds immediately, or when enough data is available.
 func (fs *fetches) fetch(req FetchRequest, done func(FetchResult)) {
 	f := &fetch{among: fs.partitions, req: req, done: done, parts: make([]*partition, len(req.Partitions))}
 	if f.isFollower() {
@@ -59,7 +59,7 @@ func (f *fetch) wait() {
 	f.timer = f.among.deps.Clock.After(f.req.MaxWait, f.answer)
 }
 
-// ready answers the fetch in the next event, with what there is then.
+// ready completes the fetch in the next event, with the data available then.
 func (f *fetch) ready() {
 	if !f.due && f.done != nil {
 		f.due = true
@@ -78,9 +78,9 @@ func (f *fetch) answer() {
 	done(result)
 }
 
-// read reads all partitions, into an array that may be used again. With acknowledge
-// set the fetch offsets of a follower are taken as news, after the offsets to answer
-// were looked at. It also says whether the answer need not wait.
+// read reads all partitions into a reusable slice. If acknowledge is set, it
+// records a follower's fetch offsets, after taking the offsets for the
+// response. It also reports whether the fetch can complete now.
 func (f *fetch) read(into []FetchedPartition, acknowledge bool) (result FetchResult, enough bool) {
 	left := min(f.req.MaxBytes, f.among.cfg.FetchMaxBytes)
 	atLeastOne := true
@@ -172,7 +172,8 @@ func (f *fetch) preferred(p *partition, offset kafka.Offset) kafka.BrokerID {
 	return best
 }
 
-// tellRange tells a follower where the leader's log starts and ends.
+// tellRange sets the leader's log start and end offsets in a response to a
+// follower.
 func (f *fetch) tellRange(got *FetchedPartition, start, end kafka.Offset) {
 	if f.isFollower() {
 		got.LogStartOffset, got.LogEndOffset = start, end
@@ -204,8 +205,8 @@ func (f *fetch) find(i int) (p *partition, err error) {
 	return p, nil
 }
 
-// readsToEnd says whether the reader sees what is not replicated yet: brokers,
-// and replica id -3 (rule D1).
+// readsToEnd reports whether the fetch may read unreplicated records. Brokers
+// and replica ID -3 may (rule D1).
 func (f *fetch) readsToEnd() bool { return f.isFollower() || f.req.ReplicaID == FutureReplica }
 
 func (f *fetch) bound(log *commitlog.Log) kafka.Offset {
@@ -218,8 +219,9 @@ func (f *fetch) bound(log *commitlog.Log) kafka.Offset {
 	return log.HighWatermark()
 }
 
-// diverging says where the reader's log departs from this one (KIP-595), nil if
-// it does not. OFFSET_OUT_OF_RANGE if that cannot be told.
+// diverging returns the point where the fetcher's log diverges from this one,
+// or nil (KIP-595). It returns OFFSET_OUT_OF_RANGE if that cannot be
+// determined.
 func diverging(log *commitlog.Log, at *FetchPartition) (*commitlog.EpochEnd, error) {
 	end := log.EndOfEpoch(at.LastFetchedEpoch)
 	if end == commitlog.UndefinedEpochEnd || at.Offset < log.LogStartOffset() {
@@ -267,9 +269,8 @@ func (f *fetch) enough(index int) bool {
 	return total >= int64(f.req.MinBytes)
 }
 
-// available is what the fetch could read of a partition. Bytes beyond the
-// partition's limit do not count, but a bound in a later segment always
-// suffices.
+// available returns the bytes that the fetch could read from a partition, up to
+// the partition's limit. A bound in a later segment always counts as enough.
 func (f *fetch) available(p *partition, at *FetchPartition) int64 {
 	n := p.log.Available(at.Offset, f.bound(p.log))
 	if n > manyBytes {
@@ -278,8 +279,8 @@ func (f *fetch) available(p *partition, at *FetchPartition) int64 {
 	return min(n, int64(at.MaxBytes))
 }
 
-// again is room for n values: in an array that is no longer used, if they fit. A
-// large array is let go, as few fetches are about as many partitions.
+// again returns space for n values, reusing the unused array if they fit. It
+// drops a large array, because few fetches cover that many partitions.
 func again[T any](unused []T, n int) []T {
 	if n <= cap(unused) && cap(unused) <= fewPartitions {
 		return unused[:n]

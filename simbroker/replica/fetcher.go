@@ -29,30 +29,29 @@ func (fs *fetchers) follow(p *partition) {
 // unfollow ends to fetch a partition.
 func (fs *fetchers) unfollow(p *partition) { fs.ofLeaders[p.follows].remove(p) }
 
-// restart begins all sessions with leaders anew.
+// restart restarts all fetch sessions with leaders.
 func (fs *fetchers) restart() {
 	for _, id := range slices.Sorted(maps.Keys(fs.ofLeaders)) {
 		fs.ofLeaders[id].restart()
 	}
 }
 
-// fetcher follows one leader in all partitions that this broker follows there,
-// with one fetch at a time, as a fetcher thread does (num.replica.fetchers is
-// 1). The fetches are of one session, which begins anew when partitions come.
-// Unlike the thread it does not wait for the answer then, but sends another fetch
-// and ignores the answer to the older one.
+// fetcher replicates all partitions that this broker follows from one leader,
+// with one fetch at a time, like a fetcher thread with num.replica.fetchers=1.
+// Its fetch session restarts when partitions are added. Unlike Kafka's thread,
+// it then sends a new fetch immediately and ignores the older one's response.
 type fetcher struct {
 	*fetchers
 	leader     kafka.BrokerID
 	followed   []*partition // sorted
 	turn       int          // which partition the next full fetch names first
-	exchange   *exchange    // the fetch whose answer counts; nil if there is none
+	exchange   *exchange    // the current fetch, or nil
 	session    uint64       // number of the session; 0 for none
 	moved      []*partition // whose positions the session does not know
 	forget     []kafka.TopicPartition
-	retrying   []*partition // out of the session until they are asked for again
+	retrying   []*partition // out of the session until they are retried
 	restarting bool
-	overdue    *clock.Timer // of a fetch that is not answered
+	overdue    *clock.Timer // timeout of the pending fetch
 	retry      *clock.Timer
 }
 
@@ -89,15 +88,15 @@ func (f *fetcher) restart() {
 	f.restarting = true
 	f.later(func() {
 		f.restarting = false
-		if f.session == 0 { // else an answer that came before has begun it
+		if f.session == 0 { // otherwise an earlier response has already started it
 			f.exchange = nil
 			f.send()
 		}
 	})
 }
 
-// exchange is a fetch and its answer. The next fetch takes the place of one that is
-// answered, whose arrays nobody uses any more.
+// exchange is a fetch and its response. The next fetch reuses a completed
+// exchange, whose arrays are no longer in use.
 type exchange struct {
 	at      []FetchPartition
 	session FetchSession
@@ -133,7 +132,7 @@ func (f *fetcher) send() {
 		e.session = FetchSession{Number: f.session, Full: true}
 	}
 	f.forget = nil
-	// A leader that never answers, as one that is stopped, is asked anew.
+	// Retry if the leader never responds, for example because it is paused.
 	if f.overdue == nil {
 		f.overdue = f.deps.Clock.After(cfg.ReplicaSocketTimeout, f.restart)
 	} else {
@@ -145,7 +144,7 @@ func (f *fetcher) send() {
 	}, e.done)
 }
 
-// answered takes the answer in that counts, and fetches again.
+// answered applies the response to the current fetch and fetches again.
 func (f *fetcher) answered(result FetchResult, err error) {
 	switch {
 	case err != nil:
@@ -169,10 +168,10 @@ func (f *fetcher) retryIn(d time.Duration) {
 	}
 }
 
-// positions are where to fetch of which partitions: of all, each time with
-// another one first, since the first is served best, when a session begins; else
-// of those that have moved or are to be asked for again. The array that is no longer
-// used is used for them.
+// positions returns the fetch positions, reusing the unused array. A new
+// session lists all partitions and rotates their order, because the first is
+// served best. Otherwise it lists the partitions that moved or are due for a
+// retry.
 func (f *fetcher) positions(unused []FetchPartition) []FetchPartition {
 	now := f.nowMs()
 	waits := func(p *partition) bool { return p.retryAtMs > now }
@@ -207,8 +206,8 @@ func (f *fetcher) positions(unused []FetchPartition) []FetchPartition {
 	return at
 }
 
-// nextRetry is how long to wait until the first of the partitions that wait is
-// to be asked for again; 0 if none waits.
+// nextRetry returns the time until the next partition is due for a retry, or 0
+// if none is waiting.
 func (f *fetcher) nextRetry() time.Duration {
 	var next time.Duration
 	for _, p := range f.retrying {
@@ -219,8 +218,8 @@ func (f *fetcher) nextRetry() time.Duration {
 	return next
 }
 
-// take applies an answer to the partitions that are still where they were, and
-// notes what the session has to learn of them.
+// take applies a response to the partitions whose position has not changed, and
+// records the updates for the session.
 func (f *fetcher) take(result FetchResult) {
 	now := f.nowMs()
 	for i := range result.Partitions {
@@ -244,9 +243,9 @@ func (f *fetcher) take(result FetchResult) {
 	}
 }
 
-// take applies what the leader has answered for one partition. Where that does not
-// fit, Kafka counts the partition among the failed ones, and fetches it no more until
-// it gets another leader.
+// take applies the leader's response for one partition. If the records do not
+// fit, Kafka marks the partition as failed and stops fetching it until its
+// leader changes.
 func (p *partition) take(got *FetchedPartition) {
 	again := false
 	switch {

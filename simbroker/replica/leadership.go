@@ -9,13 +9,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// leadership is what a leader knows of its followers, and what follows from it for
-// the high watermark and the ISR.
+// leadership holds a leader's follower state and derives the high watermark and
+// ISR from it.
 type leadership struct {
 	replica    *replica
 	epochStart kafka.Offset     // the log end when the epoch began
 	followers  []follower       // in the order of the replicas
-	proposed   []kafka.BrokerID // the ISR that the controller was asked for; nil if none is under way
+	proposed   []kafka.BrokerID // ISR proposed to the controller; nil if none is pending
 }
 
 // follower is a remote replica as its leader sees it (rule F3).
@@ -76,8 +76,7 @@ func newLeadership(r *replica) *leadership {
 	return l
 }
 
-// renew begins another epoch of the same leader: what it knows of its
-// followers stays.
+// renew starts a new epoch with the same leader and keeps the follower state.
 func (l *leadership) renew() {
 	r := l.replica
 	l.settle()
@@ -94,8 +93,8 @@ func (l *leadership) renew() {
 	}
 }
 
-// settle must be called before the log end changes, and before it is asked who is
-// caught up.
+// settle must be called before the log end offset changes and before checking
+// which followers are caught up.
 func (l *leadership) settle() {
 	for i := range l.followers {
 		l.followers[i].settle(l.replica.log.LogEndOffset())
@@ -128,8 +127,8 @@ func (l *leadership) follower(id kafka.BrokerID) *follower {
 	return nil
 }
 
-// maximalISR is the ISR with the members that have been proposed: whoever may
-// already be in it holds back the high watermark (KIP-497).
+// maximalISR returns the ISR and its proposed members. Any replica that may
+// already be in the ISR holds back the high watermark (KIP-497).
 func (l *leadership) maximalISR() []kafka.BrokerID {
 	if len(l.proposed) > len(l.replica.state.ISR) {
 		return l.proposed
@@ -137,7 +136,7 @@ func (l *leadership) maximalISR() []kafka.BrokerID {
 	return l.replica.state.ISR
 }
 
-// mayJoin says whether the controller would take the broker into an ISR.
+// mayJoin reports whether the controller would accept the broker into an ISR.
 func (l *leadership) mayJoin(id kafka.BrokerID) bool { return l.replica.deps.Metadata.Unfenced(id) }
 
 // highWatermark is rules F1 and F2: the least log end of leader, ISR and replicas
@@ -159,8 +158,8 @@ func (l *leadership) highWatermark() (kafka.Offset, bool) {
 	return to, true
 }
 
-// uncertain says whether the high watermark may still be below what was committed
-// under the leader before (rule E9, KIP-207).
+// uncertain reports whether the high watermark may still be below the previous
+// leader's (rule E9, KIP-207).
 func (l *leadership) uncertain() bool { return l.epochStart > l.replica.log.HighWatermark() }
 
 // lowWatermark is the least log start of the live replicas (rule B8).
@@ -187,9 +186,9 @@ func (l *leadership) with(f *follower) []kafka.BrokerID {
 	return append(slices.Clone(isr), f.id)
 }
 
-// withoutLaggards is the ISR to propose without the members that have not been
-// caught up for replica.lag.time.max.ms (rule F4); nil if there is nothing to
-// propose. behind says whether any is not at the log end.
+// withoutLaggards returns the ISR without the members that have lagged for
+// replica.lag.time.max.ms, or nil if there is nothing to propose (rule F4).
+// behind reports whether any member is short of the log end offset.
 func (l *leadership) withoutLaggards() (isr []kafka.BrokerID, behind bool) {
 	r := l.replica
 	l.settle()

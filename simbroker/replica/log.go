@@ -5,8 +5,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// replica is a partition's log on this broker, with what metadata says of the
-// partition.
+// replica is a partition's log on this broker, with the partition's metadata.
 type replica struct {
 	*process
 	state PartitionState // the newest that was applied since the start
@@ -32,12 +31,12 @@ func (r *replica) minISR() int {
 	return min(r.state.Config.MinInsyncReplicas, len(r.state.Replicas))
 }
 
-// append takes over a leader's records, high watermark and log start (rules F3
-// and F9). It says whether the records fit.
+// append applies a leader's records, high watermark and log start offset (rules
+// F3 and F9). It reports whether the records fit.
 //
-// What a deposed leader alone has may end amid a batch of the new leader, whose log
-// starts in that batch since records were deleted: no epoch is left there by which it
-// would show that they differ, and the batch does not fit.
+// A former leader's unreplicated records may end inside a batch of the new
+// leader. If record deletion moved the new leader's log start offset into that
+// batch, no epoch remains to reveal the divergence, and the batch does not fit.
 func (r *replica) append(got *FetchedPartition) (fits bool) {
 	if batches := got.Records.Batches(); len(batches) > 0 {
 		first := batches[0].BaseOffset
@@ -59,7 +58,8 @@ func (r *replica) append(got *FetchedPartition) (fits bool) {
 	return true
 }
 
-// truncate drops what the leader does not have (rule F5, KIP-595).
+// truncate removes the records that the leader does not have (rule F5,
+// KIP-595).
 func (r *replica) truncate(d commitlog.EpochEnd) {
 	to := min(d.EndOffset, r.log.LogEndOffset())
 	if own := r.log.EndOfEpoch(d.Epoch); own.Epoch >= 0 {
@@ -71,8 +71,8 @@ func (r *replica) truncate(d commitlog.EpochEnd) {
 	r.log.TruncateTo(to, r.nowMs())
 }
 
-// recoverRange follows a leader whose log lies from start to end, elsewhere than
-// this one (rules F7 and F9). It says whether that was possible.
+// recoverRange adjusts this log to a leader whose log spans a different range,
+// from start to end (rules F7 and F9). It reports whether it succeeded.
 func (r *replica) recoverRange(start, end kafka.Offset) bool {
 	switch {
 	case end < r.log.LogEndOffset():

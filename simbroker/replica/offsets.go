@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
-// nothingListed is the answer where no offset fits the question.
+// nothingListed is the result if no offset matches.
 var nothingListed = ListedOffset{Offset: kafka.NoOffset, TimestampMs: -1, LeaderEpoch: -1}
 
 // ListOffsets looks up an offset (section E). Errors:
@@ -26,7 +26,7 @@ func (b *Broker) ListOffsets(req ListOffsetsRequest) (ListedOffset, error) {
 	if err := p.checkEpoch(req.CurrentLeaderEpoch); err != nil {
 		return nothingListed, err
 	}
-	// A debugging client may ask any replica (rule E3).
+	// A debugging client may query any replica (rule E3).
 	if p.role != Leader && req.ReplicaID != DebugReplica {
 		return nothingListed, kafka.ErrNotLeaderOrFollower
 	}
@@ -45,7 +45,8 @@ func (b *Broker) ListOffsets(req ListOffsetsRequest) (ListedOffset, error) {
 	return p.listByTimestamp(req)
 }
 
-// listBound is where what the asker may see ends (rule E1).
+// listBound returns the end of the range that is visible to the client (rule
+// E1).
 func (p *partition) listBound(req ListOffsetsRequest) kafka.Offset {
 	switch {
 	case req.ReplicaID != ConsumerReplica:
@@ -56,13 +57,14 @@ func (p *partition) listBound(req ListOffsetsRequest) kafka.Offset {
 	return p.log.HighWatermark()
 }
 
-// boundUncertain says whether a client's bound may still grow to what was
-// committed under the leader before (rule E9, KIP-207).
+// boundUncertain reports whether a client's bound may still be below the
+// offsets committed under the previous leader (rule E9, KIP-207).
 func (p *partition) boundUncertain(req ListOffsetsRequest) bool {
 	return req.ReplicaID == ConsumerReplica && p.leadership != nil && p.leadership.uncertain()
 }
 
-// listByTimestamp is rule E8: what lies at the bound or beyond is not found.
+// listByTimestamp implements rule E8. It ignores records at or beyond the
+// bound.
 func (p *partition) listByTimestamp(req ListOffsetsRequest) (ListedOffset, error) {
 	var at commitlog.TimestampOffset
 	var found bool

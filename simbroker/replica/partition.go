@@ -8,14 +8,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// host is what the partitions of a broker share.
+// host holds the state that a broker's partitions share.
 type host struct {
 	*process
 	unsaved []*partition // whose high watermark has moved since the last checkpoint
 	behind  []*partition // led here, with followers that may not be at the log end
 
-	// What partitions have the broker do: fetch a partition from its leader, or no
-	// longer from the one that it follows, and take in what the controller answers.
+	// Callbacks into the broker: start fetching a partition from its leader, stop
+	// fetching it, and apply the controller's response.
 	follow   func(*partition)
 	unfollow func(*partition)
 	apply    func(PartitionState)
@@ -27,10 +27,10 @@ type partition struct {
 	// The regular tasks look at the role and the configuration of every partition:
 	// they lie side by side, which counts with hundreds of thousands.
 	role       Role           // NotHosted after a restart until metadata comes
-	isUnsaved  bool           // stands in the host's unsaved
-	isBehind   bool           // stands in the host's behind
-	follows    kafka.BrokerID // whom it is fetched from; NoBroker if from nobody
-	retryAtMs  int64          // when a follower asks again after an error
+	isUnsaved  bool           // listed in the host's unsaved
+	isBehind   bool           // listed in the host's behind
+	follows    kafka.BrokerID // the broker it is fetched from, or NoBroker
+	retryAtMs  int64          // when a follower retries after an error
 	host       *host
 	leadership *leadership // of leaders
 
@@ -44,7 +44,7 @@ type partition struct {
 // index of it.
 type reader struct {
 	fetch interface {
-		over() bool // it has been answered
+		over() bool // it has completed
 		changed(index int)
 	}
 	index int
@@ -52,7 +52,7 @@ type reader struct {
 
 // watcher is the session of a follower that follows the partition.
 type watcher interface {
-	changed() // in what may be read
+	changed() // the readable range changed
 	ledAnew() // with other replicas, another ISR, or in another epoch
 	left()    // the partition is no longer hosted
 }
@@ -82,8 +82,8 @@ func (p *partition) tellRole() {
 	}
 }
 
-// lead becomes the leader, or goes on being it with other replicas or another
-// ISR (rule F5).
+// lead becomes the leader, or remains it with new replicas or a new ISR (rule
+// F5).
 func (p *partition) lead(old PartitionState, oldRole Role) {
 	p.stopFetching()
 	p.role = Leader
@@ -106,7 +106,7 @@ func (p *partition) lead(old PartitionState, oldRole Role) {
 	p.wakeAll()
 }
 
-// followLeader becomes a follower, of nobody while there is no leader.
+// followLeader becomes a follower, even if there is no leader.
 func (p *partition) followLeader(old PartitionState, oldRole Role) {
 	p.role = Follower
 	p.leadership = nil
@@ -135,7 +135,7 @@ func (p *partition) leave() {
 	}
 }
 
-// restart forgets what a process forgets.
+// restart discards the in-memory state.
 func (p *partition) restart(clean bool) {
 	p.role, p.leadership, p.follows, p.retryAtMs = NotHosted, nil, kafka.NoBroker, 0
 	p.isUnsaved, p.isBehind = false, false
@@ -179,8 +179,8 @@ func (p *partition) compact() {
 	}
 }
 
-// advanceHighWatermark has the leader's high watermark follow what it knows of the
-// ISR.
+// advanceHighWatermark updates the leader's high watermark from the ISR's
+// positions.
 func (p *partition) advanceHighWatermark() {
 	if to, ok := p.leadership.highWatermark(); ok && p.log.AdvanceHighWatermark(to) {
 		p.watermarkMoved()
@@ -245,8 +245,8 @@ func (h *host) shrinkISRs() {
 	})
 }
 
-// shrinkISR proposes to do without laggards. It says whether any member of the ISR
-// is not at the log end.
+// shrinkISR proposes removing lagging followers. It reports whether any ISR
+// member is short of the log end offset.
 func (p *partition) shrinkISR() (behind bool) {
 	isr, behind := p.leadership.withoutLaggards()
 	if isr != nil {
@@ -255,8 +255,8 @@ func (p *partition) shrinkISR() (behind bool) {
 	return behind
 }
 
-// propose asks the controller for another ISR. A refusal leaves things as they
-// were: the next fetch or check proposes again.
+// propose requests a new ISR from the controller. A rejection changes nothing;
+// the next fetch or check proposes again.
 func (p *partition) propose(isr []kafka.BrokerID) {
 	l := p.leadership
 	l.proposed = isr
@@ -266,7 +266,7 @@ func (p *partition) propose(isr []kafka.BrokerID) {
 	}
 	p.deps.Peers.AlterPartition(change, func(state PartitionState, err error) {
 		if p.leadership != l || p.state.PartitionEpoch != change.PartitionEpoch {
-			return // metadata has overtaken the answer
+			return // a newer metadata update arrived first
 		}
 		l.proposed = nil
 		if err == nil {
@@ -289,8 +289,8 @@ func (p *partition) awaitAck(required kafka.Offset, timeout time.Duration, done 
 	p.acks.add(p.process, required, p.log.HighWatermark(), timeout, done)
 }
 
-// ackError is what an acknowledged append is told if the ISR fell below the
-// minimum meanwhile.
+// ackError returns the error for an acknowledged append if the ISR has since
+// fallen below the minimum.
 func (p *partition) ackError() error {
 	if p.minISR() > len(p.leadership.maximalISR()) {
 		return kafka.ErrNotEnoughReplicasAfterAppend
@@ -298,8 +298,9 @@ func (p *partition) ackError() error {
 	return nil
 }
 
-// awaitLowWatermark calls done when all live replicas have dropped what lies before
-// the offset, at once or later, or with REQUEST_TIMED_OUT after the timeout.
+// awaitLowWatermark calls done, possibly immediately, when all live replicas
+// have deleted the records before the offset. After the timeout it calls done
+// with REQUEST_TIMED_OUT.
 func (p *partition) awaitLowWatermark(required kafka.Offset, timeout time.Duration, done func(low kafka.Offset, err error)) {
 	low := p.leadership.lowWatermark()
 	if low >= required {
@@ -309,8 +310,8 @@ func (p *partition) awaitLowWatermark(required kafka.Offset, timeout time.Durati
 	p.deletes.add(p.process, required, low, timeout, done)
 }
 
-// wakeAcks answers the appends that the high watermark has passed, or all of
-// them when this broker no longer leads.
+// wakeAcks completes the appends that the high watermark has passed, or all of
+// them if this broker is no longer the leader.
 func (p *partition) wakeAcks() {
 	switch {
 	case len(p.acks) == 0:
@@ -321,8 +322,8 @@ func (p *partition) wakeAcks() {
 	}
 }
 
-// wakeDeletes answers the deletions that all replicas have followed, or all of
-// them when this broker no longer leads.
+// wakeDeletes completes the deletions that all replicas have applied, or all of
+// them if this broker is no longer the leader.
 func (p *partition) wakeDeletes() {
 	switch {
 	case len(p.deletes) == 0:
@@ -333,7 +334,7 @@ func (p *partition) wakeDeletes() {
 	}
 }
 
-// wakeReaders answers the waiting fetches for which there is enough now.
+// wakeReaders completes the delayed fetches that now have enough data.
 func (p *partition) wakeReaders() {
 	p.wakeWatchers()
 	for _, r := range p.readers {

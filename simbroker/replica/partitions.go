@@ -12,9 +12,9 @@ import (
 type partitions struct {
 	*host
 	byName  table[partition]
-	order   []*partition                 // sorted, for whatever visits all
+	order   []*partition                 // sorted, for iteration
 	configs map[TopicConfig]*TopicConfig // one of a kind, which partitions share
-	expires func() time.Duration         // what all logs ask for producer.id.expiration.ms
+	expires func() time.Duration         // supplies producer.id.expiration.ms to all logs
 }
 
 func newPartitions(h *host) *partitions {
@@ -63,7 +63,7 @@ func (ps *partitions) shared(c *TopicConfig) *TopicConfig {
 	return one
 }
 
-// lookup finds a hosted partition, or says why not.
+// lookup returns a hosted partition, or the error for one that is not hosted.
 func (ps *partitions) lookup(tp kafka.TopicPartition) (*partition, error) {
 	if p := ps.get(tp); p != nil && p.role != NotHosted {
 		return p, nil

@@ -7,15 +7,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// process is what all parts of a running broker share: who it is, what it obeys,
-// what it reaches, and what its present event leaves to the next one.
+// process holds the state that all parts of a running broker share: its ID,
+// configuration, dependencies and the work deferred to the next event.
 type process struct {
 	id   kafka.BrokerID
 	cfg  Config
 	deps Deps
 
-	due    []func()     // answers and checks for the next event
-	spare  []func()     // what was due, empty
+	due    []func()     // responses and checks for the next event
+	spare  []func()     // the previous due slice, emptied for reuse
 	answer *clock.Timer // that event
 }
 
@@ -24,8 +24,8 @@ func (p *process) nowMs() int64 { return p.deps.Clock.Now().UnixMilli() }
 // producerIDExpiration is producer.id.expiration.ms as it is now.
 func (p *process) producerIDExpiration() time.Duration { return p.cfg.ProducerIDExpiration }
 
-// later runs f as an event of its own: answers given from within a change of
-// state must not meet it half done.
+// later runs f in a separate event, so that callbacks never observe a partial
+// state change.
 func (p *process) later(f func()) {
 	p.due = append(p.due, f)
 	switch {
@@ -47,5 +47,5 @@ func (p *process) answerDue() {
 	p.spare = due[:0]
 }
 
-// boot forgets what a process forgets when it ends.
+// boot discards the in-memory state of the previous process.
 func (p *process) boot() { p.due, p.spare, p.answer = nil, nil, nil }

@@ -83,8 +83,8 @@ func (r *produce) parse() bool {
 	return true
 }
 
-// onlyBatch parses records that must be one v2 batch. After an error the batch
-// may still tell its attributes.
+// onlyBatch parses records that must be a single v2 batch. The batch's
+// attributes may be valid even on error.
 func onlyBatch(records []byte) (commitlog.Batch, error) {
 	raw, rest, err := commitlog.Split(records)
 	switch {
@@ -97,7 +97,7 @@ func onlyBatch(records []byte) (commitlog.Batch, error) {
 	if err != nil {
 		return batch, err
 	}
-	// What follows and is no whole batch is passed over.
+	// A trailing partial batch is ignored.
 	switch another, _, err := commitlog.Split(rest); {
 	case err != nil:
 		return batch, kafka.ErrCorruptMessage
@@ -127,13 +127,13 @@ func (r *produce) severalProducers() bool {
 	return false
 }
 
-// verify asks the coordinator about the partitions in which the producer has no
-// transaction open (rule G10), and goes on when it has answered.
+// verify verifies with the coordinator the partitions in which the producer has
+// no open transaction (rule G10), and then calls next.
 //
-// While partitions are to be added and the coordinator answers
-// CONCURRENT_TRANSACTIONS, because the transaction before is still being completed,
-// it begins anew until giveUp, sparing the client the retry (KIP-890): the marker
-// that ends that transaction takes the guards of before with it (rule G11).
+// When adding partitions, the coordinator returns CONCURRENT_TRANSACTIONS while
+// the previous transaction is completing. verify then retries until giveUp, so
+// that the client need not (KIP-890). Each retry starts over, because the
+// previous transaction's marker invalidates the earlier guards (rule G11).
 func (r *produce) verify(giveUp time.Time, next func()) {
 	req, asked := r.guard()
 	if len(asked) == 0 {
@@ -155,8 +155,9 @@ func (r *produce) verify(giveUp time.Time, next func()) {
 	})
 }
 
-// guard begins the verification in the partitions that need one. It returns what to
-// ask the coordinator, and the places of those partitions in the request.
+// guard starts verification in the partitions that need it. It returns the
+// request for the coordinator and those partitions' indexes in the produce
+// request.
 func (r *produce) guard() (req VerifyRequest, asked []int) {
 	req = VerifyRequest{TransactionalID: r.req.TransactionalID, Add: r.req.Support == AddPartition}
 	if !req.Add && !r.broker.cfg.TransactionPartitionVerification {
@@ -233,9 +234,8 @@ func (r *produce) appendTo(i int) {
 	}
 }
 
-// failAt refuses a partition with what is known of its leader (KIP-951) and,
-// unless the error is one of those that need no look at the log, where its log
-// starts.
+// failAt fails a partition and adds its current leader (KIP-951). It also adds
+// the log start offset, unless the error arises without accessing the log.
 func (r *produce) failAt(i int, p *partition, err error) {
 	r.fail(i, err)
 	out := &r.result.Partitions[i]
@@ -248,7 +248,7 @@ func (r *produce) failAt(i int, p *partition, err error) {
 	}
 }
 
-// finish answers when nothing is waited for any more.
+// finish responds once nothing is pending.
 func (r *produce) finish() {
 	if r.waiting--; r.waiting == 0 {
 		r.done(r.result)

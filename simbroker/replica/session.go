@@ -14,9 +14,9 @@ type sessions struct {
 	ofFollowers map[kafka.BrokerID]*followerSession
 }
 
-// followerSession is what one follower fetches from this leader (KIP-227). Its
-// fetches name the partitions in which it has moved, and the leader looks at
-// those and at the ones in which something has happened: what a fetch costs does
+// followerSession is one follower's fetch session with this leader (KIP-227).
+// Each fetch names only the partitions whose position moved. The leader
+// examines those and the partitions that changed, so the cost of a fetch does
 // not grow with the number of partitions.
 type followerSession struct {
 	among    *partitions
@@ -24,23 +24,24 @@ type followerSession struct {
 	number   uint64
 	fetched  acknowledgement
 	followed table[followed]
-	news     []*followed // of which there may be something to tell, in that order
+	news     []*followed // partitions that may have changed, in order
 	spare    []*followed // empty
 	outside  []*followed // in whose ISR the follower is not
 	moved    []*followed // those of the last fetch
 	reading  reading     // the last one
 
 	waiting bool   // a fetch does, for which there may not be enough (rule D7)
-	due     bool   // it will be answered in the next event
+	due     bool   // completes in the next event
 	ready   func() // that event
 	req     FetchRequest
 	done    func(FetchResult)
 	timer   *clock.Timer
 }
 
-// reading reads the partitions of a session with news. The next one uses its arrays,
-// that of the answer too: a follower has taken an answer in when it fetches again, and
-// after a fetch that it has given up it begins another session.
+// reading reads a session's changed partitions. The next reading reuses its
+// arrays, including the response's. This is safe because a follower applies a
+// response before it fetches again, and starts a new session after abandoning a
+// fetch.
 type reading struct {
 	fetch
 	got []FetchedPartition
@@ -55,11 +56,11 @@ type followed struct {
 	told      bool // anything; then these
 	highest   kafka.Offset
 	logStart  kafka.Offset
-	hasNews   bool // stands in news
-	isOutside bool // stands in outside
+	hasNews   bool // listed in news
+	isOutside bool // listed in outside
 }
 
-// fetch answers at once or when there is something to tell.
+// fetch responds immediately, or when there is something to report.
 func (ss *sessions) fetch(req FetchRequest, done func(FetchResult)) {
 	s := ss.ofFollowers[req.ReplicaID]
 	if req.Session.Full {
@@ -108,7 +109,7 @@ func (ss *sessions) meet(p *partition) {
 	}
 }
 
-// end answers what waits and lets go of all partitions.
+// end completes the pending fetch and releases all partitions.
 func (s *followerSession) end() {
 	s.answer()
 	for _, of := range s.followed {
@@ -151,7 +152,7 @@ func (fp *followed) left() {
 	fp.p = nil
 }
 
-// update takes over where the follower is, and returns those partitions.
+// update records the follower's positions and returns the affected partitions.
 func (s *followerSession) update(positions []FetchPartition) []*followed {
 	moved := again(s.moved, len(positions))[:0]
 	for _, at := range positions {
@@ -179,7 +180,7 @@ func (fp *followed) meet(p *partition) {
 	}
 }
 
-// notice has the session look at the partition when it next answers.
+// notice marks the partition for the session's next response.
 func (fp *followed) notice() {
 	if !fp.hasNews {
 		fp.hasNews = true
@@ -187,8 +188,8 @@ func (fp *followed) notice() {
 	}
 }
 
-// read reads the partitions with news. It also says whether the answer need not
-// wait.
+// read reads the changed partitions. It also reports whether the fetch can
+// complete now.
 func (s *followerSession) read(req FetchRequest) (result FetchResult, enough bool) {
 	f := &s.reading
 	if len(s.news) > fewPartitions {
@@ -208,8 +209,8 @@ func (s *followerSession) read(req FetchRequest) (result FetchResult, enough boo
 	return result, enough && len(s.news) > 0
 }
 
-// acknowledge takes what the follower has as news to the partitions in which it
-// has moved, and to those whose ISR it is to join.
+// acknowledge reports the follower's position to the partitions in which it
+// moved, and to those whose ISR it should join.
 func (s *followerSession) acknowledge(moved []*followed) {
 	for _, fp := range moved {
 		fp.acknowledge()
@@ -255,8 +256,8 @@ func (fp *followed) ledAnew() {
 	}
 }
 
-// told cuts an answer down to what the follower does not know, and notes that it
-// will. What is left to read stays news.
+// told reduces a response to the changes and records them as sent. Partitions
+// with unread data stay marked.
 func (s *followerSession) told(result FetchResult) FetchResult {
 	news := s.news
 	s.news = s.spare
@@ -265,7 +266,7 @@ func (s *followerSession) told(result FetchResult) FetchResult {
 		fp.hasNews = false
 		got := &result.Partitions[i]
 		if got.Err == nil && got.Diverging == nil && got.Records.Size() == 0 && fp.at.Offset < got.LogEndOffset {
-			fp.notice() // there was no room
+			fp.notice() // the response was full
 		}
 		if got.Err != nil || got.Diverging != nil || got.Records.Size() > 0 || !fp.told || fp.highest != got.HighWatermark || fp.logStart != got.LogStartOffset {
 			fp.told, fp.highest, fp.logStart = got.Err == nil, got.HighWatermark, got.LogStartOffset
@@ -278,7 +279,7 @@ func (s *followerSession) told(result FetchResult) FetchResult {
 	return result
 }
 
-// answer answers the waiting fetch, with what there is.
+// answer completes the pending fetch with the available data.
 func (s *followerSession) answer() {
 	if !s.waiting {
 		return
@@ -290,8 +291,8 @@ func (s *followerSession) answer() {
 	done(s.told(result))
 }
 
-// changed implements watcher: the session looks at the partition, and its wait ends
-// if it has reason to be answered.
+// changed implements watcher. It marks the partition and completes the pending
+// fetch if the change warrants it.
 func (fp *followed) changed() {
 	fp.notice()
 	if s := fp.session; s.waiting && !s.due && fp.pressing() {
@@ -300,7 +301,7 @@ func (fp *followed) changed() {
 	}
 }
 
-// pressing says whether there is something in a partition on which no fetch waits.
+// pressing reports whether a partition has a change that must not wait.
 func (fp *followed) pressing() bool {
 	f := &fetch{among: fp.session.among, req: FetchRequest{ReplicaID: fp.session.follower, MinBytes: 1, Partitions: []FetchPartition{fp.at}}, parts: []*partition{fp.p}}
 	return f.enough(0)

@@ -2,9 +2,9 @@ package replica
 
 import "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 
-// table holds something for partitions, by topic and number; nil stands for
-// nothing. For most partitions of a topic it takes a word each, much less than a
-// map by partition does.
+// table stores values by topic and partition number; nil means absent. If most
+// partitions of a topic are present, it uses one word each, much less than a
+// map keyed by partition.
 type table[T any] map[string][]*T
 
 func (t table[T]) get(tp kafka.TopicPartition) *T {
@@ -23,7 +23,7 @@ func (t table[T]) set(tp kafka.TopicPartition, v *T) {
 	of[tp.Partition] = v
 }
 
-// remove forgets what is held for a partition, if anything is.
+// remove deletes a partition's value, if any.
 func (t table[T]) remove(tp kafka.TopicPartition) {
 	if t.get(tp) == nil {
 		return

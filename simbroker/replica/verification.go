@@ -5,8 +5,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
-// verificationError is what a client of that protocol version is told of the
-// coordinator's refusal (rule G10).
+// verificationError translates the coordinator's error for the client's
+// protocol version (rule G10).
 func verificationError(err error, support TransactionSupport) error {
 	switch err {
 	case kafka.ErrConcurrentTransactions:

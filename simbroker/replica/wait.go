@@ -9,9 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// waits are those who wait until something has reached an offset: the high
-// watermark that of an append (rule F8), or the low watermark that of a deletion
-// (rule B8).
+// waits holds operations that wait for an offset: appends for the high
+// watermark (rule F8), or deletions for the low watermark (rule B8).
 type waits []*wait
 
 type wait struct {
@@ -20,8 +19,9 @@ type wait struct {
 	done     func(reached kafka.Offset, err error)
 }
 
-// add has done called when the required offset is reached, or after the timeout,
-// which may be forever, with REQUEST_TIMED_OUT and what was reached at first.
+// add calls done when the required offset is reached. After the timeout, which
+// may be unlimited, it calls done with REQUEST_TIMED_OUT and the initially
+// reached offset.
 func (ws *waits) add(on *process, required, reached kafka.Offset, timeout time.Duration, done func(reached kafka.Offset, err error)) {
 	w := &wait{required: required, done: done}
 	if timeout != forever {
@@ -35,8 +35,8 @@ func (ws *waits) add(on *process, required, reached kafka.Offset, timeout time.D
 	*ws = append(*ws, w)
 }
 
-// wake answers those whose offset is reached, in the next event, with err; all of
-// them if everybody is to be told.
+// wake completes, with err in the next event, the waits whose offset is
+// reached. If everybody is set, it completes all of them.
 func (ws *waits) wake(on *process, reached kafka.Offset, everybody bool, err error) {
 	waiting := (*ws)[:0]
 	for _, w := range *ws {

@@ -44,8 +44,8 @@ func decodeKey(key []byte) (id string, known bool, err error) {
 	return id, true, r.Err
 }
 
-// encodeValue is the record value of an entry. Version 0 cannot say what the
-// tags say.
+// encodeValue encodes an entry as a record value. Version 0 cannot hold the
+// tagged fields.
 func encodeValue(e entry, version int16) []byte {
 	w := message.Writer{Flexible: version >= 1}
 	w.Int16(version)

@@ -7,9 +7,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// retryBackoff is the pause before markers or a Complete record are tried
-// again. Kafka has none of its own: it waits for the answer of a broker or for
-// a connection, which takes it as long.
+// retryBackoff is the delay before retrying markers or a Complete record. Kafka
+// has no explicit backoff, but waiting for a response or a connection takes
+// about as long.
 const retryBackoff = 100 * time.Millisecond
 
 // completion takes one transaction from Prepare to Complete: a marker for
@@ -18,12 +18,13 @@ type completion struct {
 	shard *shard
 	txn   *transaction
 	next  entry // Complete, to be persisted
-	// over says that nothing is to follow: the record is on its way, or a
-	// partition's log refused the marker for good (rule G17).
+	// over is set when nothing remains to do: the Complete record is being
+	// written, or a partition rejected the marker permanently (rule G17).
 	over bool
 }
 
-// begin makes the step to Complete pending and returns what starts it.
+// begin makes the transition to Complete pending and returns a function that
+// starts it.
 func (c *Coordinator) begin(s *shard, t *transaction) (start func()) {
 	comp := &completion{shard: s, txn: t, next: t.finish(c.now())}
 	return func() { c.send(comp, t.partitions) }
@@ -32,9 +33,9 @@ func (c *Coordinator) begin(s *shard, t *transaction) (start func()) {
 // complete takes a transaction that is in a Prepare state to its end.
 func (c *Coordinator) complete(s *shard, t *transaction) { c.begin(s, t)() }
 
-// send sends the marker to the leaders of partitions, and skips those that
-// have none. Markers leave with the log that asks for them: a coordinator that
-// lost its partition sends nothing.
+// send sends the marker to the partitions' leaders and skips leaderless
+// partitions. A coordinator that has lost its __transaction_state partition
+// sends nothing.
 func (c *Coordinator) send(comp *completion, tps []kafka.TopicPartition) {
 	if c.owned(comp.shard) != nil {
 		return
@@ -68,7 +69,7 @@ func (c *Coordinator) send(comp *completion, tps []kafka.TopicPartition) {
 	c.finish(comp)
 }
 
-// written takes the answer of one leader.
+// written handles one leader's response.
 func (c *Coordinator) written(comp *completion, m Marker, results []error, err error) {
 	if c.owned(comp.shard) != nil {
 		return
@@ -89,9 +90,10 @@ func (c *Coordinator) written(comp *completion, m Marker, results []error, err e
 			kafka.ErrNotEnoughReplicas, kafka.ErrNotEnoughReplicasAfterAppend, kafka.ErrKafkaStorageError:
 			again = append(again, tp)
 		default:
-			// INVALID_PRODUCER_EPOCH and TRANSACTION_COORDINATOR_FENCED: somebody
-			// newer has been there. Anything else makes Kafka lose the marker.
-			// Either way the transaction stays as it is until a failover.
+			// INVALID_PRODUCER_EPOCH and TRANSACTION_COORDINATOR_FENCED mean that a
+			// newer producer or coordinator has written there. On any other error,
+			// Kafka loses the marker. In both cases the transaction keeps its state
+			// until a failover.
 			comp.over = true
 			return
 		}
@@ -103,12 +105,12 @@ func (c *Coordinator) written(comp *completion, m Marker, results []error, err e
 	c.finish(comp)
 }
 
-// retry sends markers again after a pause, to whoever leads by then.
+// retry resends markers to the current leaders after a backoff.
 func (c *Coordinator) retry(comp *completion, tps []kafka.TopicPartition) {
 	c.clk.After(retryBackoff, func() { c.send(comp, tps) })
 }
 
-// finish persists Complete once no partition lacks its marker.
+// finish persists Complete once every partition has its marker.
 func (c *Coordinator) finish(comp *completion) {
 	if comp.over || len(comp.txn.partitions) > 0 {
 		return

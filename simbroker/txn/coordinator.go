@@ -54,9 +54,8 @@ type Coordinator struct {
 	shards map[int32]*shard
 }
 
-// shard is one partition of __transaction_state while this broker leads it
-// under one epoch. Its identity stands for both: what began under another
-// shard ends without effect.
+// shard is one __transaction_state partition during one leader epoch on this
+// broker. Operations that began on a different shard have no effect.
 type shard struct {
 	partition    int32
 	epoch        kafka.CoordinatorEpoch
@@ -91,7 +90,7 @@ func (c *Coordinator) find(id string) (*shard, *transaction, error) {
 	return s, s.transactions.get(id), nil
 }
 
-// owned says why a shard no longer counts, or nil if it does.
+// owned returns an error if the broker no longer owns the shard.
 func (c *Coordinator) owned(s *shard) error {
 	now, ok := c.shards[s.partition]
 	switch {
@@ -105,9 +104,9 @@ func (c *Coordinator) owned(s *shard) error {
 	return nil
 }
 
-// append persists the pending step of a transaction and makes it real when its
-// record is replicated. If that fails the step is given up, unless keep says of
-// the error that the caller will try again.
+// append persists a transaction's pending transition and applies it once the
+// record is replicated. On failure it cancels the transition, unless keep
+// reports that the caller will retry after that error.
 func (c *Coordinator) append(s *shard, t *transaction, next entry, keep func(error) bool, done func(error)) {
 	version := min(c.env.Features.TransactionVersion(), 1)
 	record := Record{Key: encodeKey(t.id), Value: encodeValue(next, version)}
@@ -126,10 +125,10 @@ func (c *Coordinator) append(s *shard, t *transaction, next entry, keep func(err
 	})
 }
 
-// never is the keep of a step that nobody tries again.
+// never is the keep function of a transition that is not retried.
 func never(error) bool { return false }
 
-// coordinatorError is what a client is told of an error of the log.
+// coordinatorError translates a log error into the error for the client.
 func coordinatorError(err error) error {
 	switch err {
 	case kafka.ErrUnknownTopicOrPartition, kafka.ErrNotEnoughReplicas,

@@ -2,12 +2,12 @@ package txn
 
 import "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 
-// verdict is what becomes of a request to end a transaction.
+// verdict is the outcome of a request to end a transaction.
 type verdict int8
 
 const (
 	refused verdict = iota // with an error
-	ended                  // it has ended like this already: say so again
+	ended                  // it already ended this way; repeat the response
 	proceed                // persist the Prepare state
 )
 
@@ -94,11 +94,11 @@ func (t *transaction) decideTV2(p kafka.Producer, commit bool) (verdict, error) 
 	return proceed, nil // an abort of nothing bumps the epoch
 }
 
-// committing says of a Prepare or Complete state whether it is a commit.
+// committing reports whether a Prepare or Complete state is a commit.
 func (s State) committing() bool { return s == PrepareCommit || s == CompleteCommit }
 
-// prepare persists PrepareCommit or PrepareAbort, answers, and starts to write
-// the end markers (rule G12).
+// prepare persists PrepareCommit or PrepareAbort, responds, and starts writing
+// the markers (rule G12).
 func (c *Coordinator) prepare(s *shard, t *transaction, commit bool, v ClientVersion, done func(kafka.Producer, error)) {
 	nextID := kafka.NoProducerID
 	if v == TV2 && t.exhausted() {
@@ -121,8 +121,8 @@ func (c *Coordinator) prepare(s *shard, t *transaction, commit bool, v ClientVer
 				answer = kafka.Producer{ID: t.nextID}
 			}
 		}
-		// The step to Complete is pending before anybody hears of Prepare, so that
-		// whoever comes next finds it so; the markers leave after the answer.
+		// Make the transition to Complete pending before responding, so that the
+		// next request sees it. The markers are sent after the response.
 		begin := c.begin(s, t)
 		done(answer, nil)
 		begin()

@@ -11,9 +11,9 @@ import (
 // from being made.
 const idRetryBackoff = 50 * time.Millisecond
 
-// producerIDs hands out the producer ids of this broker's blocks. The next
-// block is asked for when nine tenths of the present one are gone, and by the
-// first producer that finds nothing left, who has to come again.
+// producerIDs allocates producer IDs from this broker's blocks. It requests the
+// next block when 90% of the current one is used, or when a producer finds none
+// left. That producer must retry.
 type producerIDs struct {
 	clk      clock.Clock
 	ids      IDs
@@ -29,8 +29,8 @@ type block struct {
 	next, end, prefetch kafka.ProducerID
 }
 
-// generate is a producer id that nobody in the cluster has had, or
-// COORDINATOR_LOAD_IN_PROGRESS while this broker waits for a block (rule G0).
+// generate returns a producer ID that is unique in the cluster, or
+// COORDINATOR_LOAD_IN_PROGRESS while the broker waits for a block (rule G0).
 func (p *producerIDs) generate() (kafka.ProducerID, error) {
 	if p.current.next == p.current.end {
 		p.current, p.next = p.next, block{}

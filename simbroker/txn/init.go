@@ -80,9 +80,9 @@ func (c *Coordinator) initial(id string, timeout time.Duration) (*shard, *transa
 	return s, t, nil
 }
 
-// mayInit says whether the producer id that a client brings may go on: it is
-// the present one, or the one before if its epochs ran out, which makes the
-// request a retry of the rotation.
+// mayInit reports whether the client's producer ID is valid. It must be the
+// current ID, or the previous one if its epochs were exhausted, in which case
+// the request retries the rotation.
 func (t *transaction) mayInit(expected kafka.Producer) bool {
 	return expected == noProducer ||
 		t.producer.Epoch == kafka.NoProducerEpoch ||

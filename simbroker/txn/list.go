@@ -65,8 +65,9 @@ func (c *Coordinator) List(req ListRequest) (ListResult, error) {
 	return result, nil
 }
 
-// filter is what a request selects but for producer ids, and its state names that
-// name no state. A filter of unknown names alone selects nothing.
+// filter returns a predicate for all of a request's filters except the producer
+// IDs, and the request's unknown state names. A filter with only unknown names
+// selects nothing.
 func (c *Coordinator) filter(req ListRequest) (selects func(*transaction) bool, unknown []string, err error) {
 	var states []State
 	for _, name := range req.States {

@@ -59,7 +59,7 @@ func (c *Coordinator) Unload(partition int32) { delete(c.shards, partition) }
 func (c *Coordinator) load(s *shard) {
 	for r := range c.env.Log.Records(s.partition) {
 		if s.replay(r) != nil {
-			break // Kafka, too, serves what it read before a record it cannot read
+			break // Kafka also serves the records that precede an unreadable one
 		}
 	}
 	s.loading = false

@@ -58,8 +58,8 @@ func ParseState(name string) (State, bool) {
 	return State(i), i >= 0
 }
 
-// preparing says whether end markers are on their way.
+// preparing reports whether markers are being written.
 func (s State) preparing() bool { return s == PrepareCommit || s == PrepareAbort }
 
-// mayFollow says whether the table allows the step from one state to s.
+// mayFollow reports whether the table allows the transition from a state to s.
 func (s State) mayFollow(from State) bool { return slices.Contains(predecessors[s], from) }

@@ -14,14 +14,14 @@ import (
 // is kept for fencing (rules G6, G15).
 const lastUsableEpoch kafka.ProducerEpoch = math.MaxInt16 - 1
 
-// noProducer stands for no producer at all.
 var noProducer = kafka.Producer{ID: kafka.NoProducerID, Epoch: kafka.NoProducerEpoch}
 
-// noTime stands for a transaction that has not started, in milliseconds.
+// noTime is the start time, in milliseconds, of a transaction that has not
+// started.
 const noTime int64 = -1
 
-// entry is what a record of __transaction_state holds, and lastEpoch, which
-// Kafka keeps in memory alone. Times are milliseconds since 1970.
+// entry holds the fields of a __transaction_state record, and lastEpoch, which
+// Kafka keeps only in memory. Times are Unix milliseconds.
 type entry struct {
 	producer      kafka.Producer
 	previousID    kafka.ProducerID // of the step before; equal to the id unless it rotated
@@ -66,10 +66,10 @@ func newTransaction(id string, producerID kafka.ProducerID, timeout time.Duratio
 	}
 }
 
-// moving says whether a step is pending.
+// moving reports whether a transition is pending.
 func (t *transaction) moving() bool { return t.pending != notPending }
 
-// exhausted says whether the epoch may not be bumped for a client any more.
+// exhausted reports whether the epoch can no longer be bumped for a client.
 func (t *transaction) exhausted() bool { return t.producer.Epoch >= lastUsableEpoch }
 
 // begin makes a step pending and returns the entry to persist. It is the only
@@ -96,7 +96,7 @@ func (t *transaction) complete(next entry) {
 func (t *transaction) giveUp() { t.pending = notPending }
 
 // bump prepares the epoch that InitProducerId returns (rules G5, G6). expected
-// is what the client says it has, or noProducer.
+// is the client's current producer, or noProducer.
 func (t *transaction) bump(expected kafka.Producer, timeout time.Duration, now int64) (entry, error) {
 	next := t.idle(timeout, now)
 	switch {
@@ -109,15 +109,15 @@ func (t *transaction) bump(expected kafka.Producer, timeout time.Duration, now i
 		next.producer.Epoch++
 		next.lastEpoch = t.producer.Epoch
 	case expected.Epoch == t.lastEpoch:
-		// A retry whose first answer was lost: the same answer again.
+		// A retry after a lost response gets the same result.
 	default:
 		return entry{}, kafka.ErrProducerFenced
 	}
 	return t.begin(next), nil
 }
 
-// rotate prepares a new producer id for an exhausted epoch. expected says
-// whether the client brought its own, so that a retry can be recognised.
+// rotate prepares a new producer ID for an exhausted epoch. expected is set if
+// the client supplied its ID, so that a retry can be recognized.
 func (t *transaction) rotate(id kafka.ProducerID, expected bool, timeout time.Duration, now int64) entry {
 	next := t.idle(timeout, now)
 	next.producer = kafka.Producer{ID: id}
@@ -154,8 +154,8 @@ func (t *transaction) add(partitions []kafka.TopicPartition, v ClientVersion, no
 }
 
 // end prepares PrepareCommit or PrepareAbort (rules G12 to G15). Protocol 2
-// bumps the epoch here, so that the markers carry it, and names the producer id
-// that takes over from an exhausted one.
+// bumps the epoch here, so that the markers carry it, and records the producer
+// ID that replaces an exhausted one.
 func (t *transaction) end(commit bool, v ClientVersion, nextID kafka.ProducerID, now int64) entry {
 	next := t.entry
 	if t.state != Ongoing {
@@ -229,7 +229,7 @@ func (t *transaction) has(tp kafka.TopicPartition) bool {
 	return ok
 }
 
-// hasAll says whether all of the partitions are.
+// hasAll reports whether all the partitions are in the transaction.
 func (t *transaction) hasAll(tps []kafka.TopicPartition) bool {
 	return !slices.ContainsFunc(tps, func(tp kafka.TopicPartition) bool { return !t.has(tp) })
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/acl"
 )
 
-// operationCodes are the operations of rights, by Kafka's number.
+// operationCodes maps ACL operations to Kafka's codes.
 var operationCodes = map[acl.Operation]kmsg.ACLOperation{
 	acl.AnyOperation:    1,
 	acl.AllOperations:   2,
@@ -56,8 +56,8 @@ func wordOf[W ~string, C ~int8](codes map[W]C, code C) (word W, ok bool) {
 	return "UNKNOWN", code != 0
 }
 
-// aclWords are what bindings and filters have in common, decoded; ok is false
-// where the request cannot be read.
+// aclWords decodes the fields that bindings and filters share. ok is false for
+// an invalid request.
 func aclWords(kind kmsg.ACLResourceType, pattern kmsg.ACLResourcePatternType, op kmsg.ACLOperation, permission kmsg.ACLPermissionType) (b acl.Binding, ok bool) {
 	var known [4]bool
 	b.ResourceType, known[0] = wordOf(aclResourceCodes, kind)

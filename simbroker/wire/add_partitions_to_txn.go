@@ -10,12 +10,11 @@ import (
 
 // addPartitionsToTxn serves AddPartitionsToTxn (rule G8).
 //
-// v0 to v3: from clients, one transaction. A partition that does not exist, or
-// that may not be written, as no client may write an internal one, keeps all of
-// them out: it has its error, the others OPERATION_NOT_ATTEMPTED. v2: PRODUCER_FENCED, before that
-// INVALID_PRODUCER_EPOCH (rule G7). v4: from brokers, many transactions, each
-// of which may ask for verification alone (rule G10). v5: the transactions go
-// by protocol 2.
+// v0 to v3: sent by clients, for one transaction. If any partition is unknown,
+// unauthorized or internal, none is added: it gets its own error and the others
+// get OPERATION_NOT_ATTEMPTED. v2: PRODUCER_FENCED replaces
+// INVALID_PRODUCER_EPOCH (rule G7). v4: sent by brokers, for many transactions,
+// each of which may be verify-only (rule G10). v5: transaction protocol 2.
 func (c *call) addPartitionsToTxn(req *kmsg.AddPartitionsToTxnRequest) {
 	resp := kmsg.NewPtrAddPartitionsToTxnResponse()
 	if req.Version < 4 {
@@ -59,8 +58,8 @@ func singleTransaction(req *kmsg.AddPartitionsToTxnRequest) kmsg.AddPartitionsTo
 	return t
 }
 
-// addToTransaction adds or verifies partitions, and answers an error for each
-// in the order of the request.
+// addToTransaction adds or verifies partitions and returns one result for each,
+// in request order.
 func (c *call) addToTransaction(t *kmsg.AddPartitionsToTxnRequestTransaction, version int16, done func([]error)) {
 	partitions := transactionPartitions(t)
 	if version < 4 && !c.may(acl.Write, acl.TransactionalID, t.TransactionalID) {

@@ -6,8 +6,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/controller"
 )
 
-// alterConfigs serves AlterConfigs, the older of two ways to alter a
-// configuration: what is not named is unset. Each resource has its own error.
+// alterConfigs serves AlterConfigs, the non-incremental API, which unsets every
+// property that the request omits. Errors are per resource.
 func (c *call) alterConfigs(req *kmsg.AlterConfigsRequest) {
 	errs := make([]error, len(req.Resources))
 	var alterations []controller.ConfigAlteration

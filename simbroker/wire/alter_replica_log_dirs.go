@@ -31,7 +31,8 @@ func (c *call) alterReplicaLogDirs(req *kmsg.AlterReplicaLogDirsRequest) {
 	}))
 }
 
-// movedLogDirs answers with one error for each partition, by topic.
+// movedLogDirs builds a response with one result per partition, grouped by
+// topic.
 func movedLogDirs(req *kmsg.AlterReplicaLogDirsRequest, move func(dir string, tp kafka.TopicPartition) error) *kmsg.AlterReplicaLogDirsResponse {
 	resp := kmsg.NewPtrAlterReplicaLogDirsResponse()
 	for _, d := range req.Dirs {

@@ -15,16 +15,16 @@ import (
 // support (rule J4), by name.
 var supportedFeatures = controller.SupportedFeatures()
 
-// softwareName is what a client may call itself and its version.
+// softwareName matches a valid client software name or version.
 var softwareName = regexp.MustCompile(`^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$`)
 
 // apiVersions serves ApiVersions (rules J1 to J4).
 //
-// A version that is not offered is answered in v0, with UNSUPPORTED_VERSION and
-// the range of ApiVersions itself, from which clients choose again (KIP-511).
-// v1: throttle time. v3: client software, features; flexible, but for the
-// response header. v4: supported features whose minimum is 0 are shown, which
-// older clients cannot read (KAFKA-17492).
+// An unsupported version gets a v0 response with UNSUPPORTED_VERSION and the
+// range of ApiVersions itself, so that the client can retry (KIP-511). v1:
+// throttle time. v3: client software and features; flexible, except for the
+// response header. v4: includes supported features with minimum level 0, which
+// older clients cannot parse (KAFKA-17492).
 func (c *call) apiVersions(req *kmsg.ApiVersionsRequest) {
 	offered := c.broker.offered()
 	vendor := c.broker.Vendor

@@ -7,7 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// call is one request being answered. It belongs to events.
+// call is a request in progress. It is used only from events.
 type call struct {
 	broker *Broker
 	memory *memory
@@ -15,22 +15,21 @@ type call struct {
 	// socket is the connection; nil in process.
 	socket socket
 	reply  func(kmsg.Response)
-	// hangUp closes the connection instead of answering; in process it answers
-	// nothing.
+	// hangUp closes the connection instead of responding. In process, it returns
+	// no response.
 	hangUp func()
-	// ownsRequest says that nobody else has the memory of the request.
+	// ownsRequest is set if the request's memory is not shared.
 	ownsRequest bool
 
 	request kmsg.Request
-	// refusal answers a request of its API that fails as a whole.
+	// refusal builds this API's response for a top-level error.
 	refusal func(kmsg.Request, int16) kmsg.Response
 }
 
-// memory is what a broker remembers from one request of its clients to the next,
-// besides what its rooms do.
+// memory is the state that the wire layer keeps between requests.
 type memory struct {
 	fetches fetchSessions
-	named   int // how many answers have named a controller
+	named   int // number of responses that named a controller
 }
 
 // socket is the connection that a request came by.
@@ -39,14 +38,13 @@ type socket interface {
 	reset()
 }
 
-// send answers with a response.
 func (c *call) send(resp kmsg.Response) {
 	resp.SetVersion(c.request.GetVersion())
 	c.reply(resp)
 }
 
-// refuse answers with an error for the request as a whole. Where the response
-// is nothing but an error, nil is success.
+// refuse responds with a top-level error. If the response holds only an error
+// code, nil means success.
 func (c *call) refuse(err error) {
 	if resp := c.refusal(c.request, codeOf(err)); resp != nil {
 		c.send(resp)
@@ -59,8 +57,9 @@ func (c *call) cluster() Cluster { return c.broker.Cluster }
 
 func (c *call) image() *controller.Image { return c.broker.Cluster.Image() }
 
-// timedOut refuses a request that leaves the controller no time, and reports whether it
-// did. Kafka's controller drops what is past its deadline before it begins with it.
+// timedOut rejects a request whose timeout leaves the controller no time, and
+// reports whether it did. Kafka's controller drops expired requests without
+// processing them.
 func (c *call) timedOut(timeoutMs int32) bool {
 	if timeoutMs <= 0 {
 		c.refuse(kafka.ErrRequestTimedOut)

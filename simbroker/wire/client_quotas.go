@@ -13,9 +13,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// alterClientQuotas serves AlterClientQuotas (KIP-546), each entry with its own
-// error. What is set is remembered, and nobody keeps to it. It needs
-// ALTER_CONFIGS on the cluster.
+// alterClientQuotas serves AlterClientQuotas (KIP-546). Errors are per entry.
+// Quotas are stored but not enforced. It requires ALTER_CONFIGS on the cluster.
 func (c *call) alterClientQuotas(req *kmsg.AlterClientQuotasRequest) {
 	if !c.mayCluster(acl.AlterConfigs) {
 		c.send(alteredQuotas(req, slices.Repeat([]error{denied(kafka.ErrClusterAuthorizationFailed)}, len(req.Entries))))

@@ -20,8 +20,8 @@ var resourceTypes = map[kmsg.ConfigResourceType]property.Resource{
 	kmsg.ConfigResourceTypeGroupConfig: property.Group,
 }
 
-// checkConfigs is the error for lack of a right on the configuration of a
-// resource.
+// checkConfigs returns the authorization error, if any, for a resource's
+// configuration.
 func (c *call) checkConfigs(op acl.Operation, kind property.Resource, name string) error {
 	switch {
 	case kind == property.Topic && !c.may(op, acl.Topic, name):

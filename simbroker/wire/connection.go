@@ -73,7 +73,7 @@ func (c *connection) close(reset bool) {
 			c.raw.Close()
 			return
 		}
-		// The end of TLS is told, to a client that may not be reading.
+		// Closing TLS writes an alert to a client that may not be reading.
 		c.running.Go(func() { c.socket.Close() })
 		close(c.closed)
 	})
@@ -91,9 +91,9 @@ func (c *connection) isClosed() bool {
 	}
 }
 
-// read posts the connection's requests in order, until it ends or sends what is
-// no request. The end is posted like a request: those before it are answered
-// first, as in Kafka, which does not read on before.
+// read posts the connection's requests in order, until it closes or sends an
+// invalid request. The close is queued like a request, so earlier requests get
+// their responses first. Kafka behaves the same because it does not read ahead.
 func (c *connection) read() {
 	offered, limit := c.broker().offered(), c.broker().maxRequestBytes()
 	if c.listener.TLS != nil && !c.secure() {
@@ -118,12 +118,13 @@ func (c *connection) read() {
 	}
 }
 
-// notTLS is the alert (internal_error) with which Java's TLS answers a client
-// that speaks in clear.
+// notTLS is the internal_error alert that Java's TLS sends to a plaintext
+// client.
 var notTLS = []byte{21, 3, 3, 0, 2, 2, 80}
 
-// secure makes the TLS handshake, once the broker is not paused, and names the
-// client by its certificate. It says whether there is a connection to read.
+// secure performs the TLS handshake once the broker is not paused, and derives
+// the principal from the client certificate. It reports whether the connection
+// is usable.
 func (c *connection) secure() bool {
 	begin := make(chan struct{})
 	c.post(func() { close(begin) })
@@ -174,12 +175,11 @@ func (c *connection) arrive(req request) {
 	c.next()
 }
 
-// end closes the connection when everything before is answered.
+// end closes the connection after all earlier requests have their responses.
 func (c *connection) end() { c.arrive(request{}) }
 
-// next handles waiting requests up to the first that is not answered at once.
-// Kafka does not begin with a request while another of the same connection is
-// unanswered.
+// next handles queued requests until one does not complete immediately. Kafka
+// processes one request per connection at a time.
 func (c *connection) next() {
 	if c.starting {
 		return
@@ -249,15 +249,15 @@ func (c *connection) reply(req request, resp kmsg.Response) {
 	c.next()
 }
 
-// hangUp closes the connection when the answers so far are written; what waits
-// is not handled.
+// hangUp closes the connection after writing the responses so far. Queued
+// requests are dropped.
 func (c *connection) hangUp() {
 	c.waiting = nil
 	c.busy = true // for good
 	c.put(answer{last: true})
 }
 
-// serve writes answers until the end of the connection, and ends what ends with it.
+// serve writes responses until the connection closes, and then cleans up.
 func (c *connection) serve() {
 	defer c.post(c.gone)
 	defer c.close(false)
@@ -265,7 +265,7 @@ func (c *connection) serve() {
 	c.write()
 }
 
-// gone ends what ends with the connection.
+// gone releases the state that is tied to the connection.
 func (c *connection) gone() {
 	c.endIdle()
 	if shares := c.broker().Shares; shares != nil {

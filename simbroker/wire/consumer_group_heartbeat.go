@@ -11,10 +11,10 @@ import (
 )
 
 // consumerGroupHeartbeat serves ConsumerGroupHeartbeat (KIP-848, rule H3). It
-// needs group.version 1, and the right to describe every topic that the member
+// requires group.version 1, and DESCRIBE on every topic that the member
 // subscribes to by name.
 //
-// v1: regular expressions; member ids are the members' own.
+// v1: regular expressions; members generate their own IDs.
 func (c *call) consumerGroupHeartbeat(req *kmsg.ConsumerGroupHeartbeatRequest) {
 	switch {
 	case !c.finalized("group.version", "consumer"):

@@ -41,8 +41,8 @@ func (c *call) createACLs(req *kmsg.CreateACLsRequest) {
 	})
 }
 
-// isForFilters says whether a binding has a word that only filters may have,
-// over which Kafka stumbles.
+// isForFilters reports whether a binding has a value that is valid only in
+// filters. Kafka fails on such a binding.
 func isForFilters(b acl.Binding) bool {
 	return b.ResourceType == acl.AnyResource || b.Operation == acl.AnyOperation || b.Permission == acl.AnyPermission ||
 		b.PatternType == acl.AnyPattern || b.PatternType == acl.Match

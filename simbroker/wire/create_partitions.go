@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// createPartitions serves CreatePartitions; any broker forwards it to the
-// controller. A topic that stands there twice is INVALID_REQUEST, once.
+// createPartitions serves CreatePartitions by forwarding it to the controller.
+// A duplicate topic gets a single INVALID_REQUEST result.
 func (c *call) createPartitions(req *kmsg.CreatePartitionsRequest) {
 	times := make(map[string]int)
 	for _, t := range req.Topics {
@@ -20,7 +20,7 @@ func (c *call) createPartitions(req *kmsg.CreatePartitionsRequest) {
 	for _, t := range req.Topics {
 		switch {
 		case times[t.Topic] > 1:
-			times[t.Topic] = -1 // answered
+			times[t.Topic] = -1 // already in the response
 			resp.Topics = append(resp.Topics, morePartitionsResult(t.Topic, invalidRequest("Duplicate topic name.")))
 		case times[t.Topic] < 0:
 		case !c.may(acl.Alter, acl.Topic, t.Topic):

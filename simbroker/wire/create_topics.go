@@ -11,12 +11,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// createTopics serves CreateTopics; any broker forwards it to the controller.
-// A name that stands there twice is INVALID_REQUEST, once.
+// createTopics serves CreateTopics by forwarding it to the controller. A
+// duplicate name gets a single INVALID_REQUEST result.
 //
-// v4: partitions and replication factor may be -1, for the broker's defaults.
-// v5: the response tells the new topic's partitions, replication factor and
-// configuration; the last needs a right of its own. v7: the topic id.
+// v4: a partition count or replication factor of -1 selects the broker's
+// default. v5: the response includes the partition count, replication factor
+// and configuration; the configuration requires a separate ACL. v7: topic ID.
 func (c *call) createTopics(req *kmsg.CreateTopicsRequest) {
 	times := make(map[string]int)
 	for i := range req.Topics {
@@ -29,7 +29,7 @@ func (c *call) createTopics(req *kmsg.CreateTopicsRequest) {
 		name := req.Topics[i].Topic
 		switch {
 		case times[name] > 1:
-			times[name] = -1 // answered
+			times[name] = -1 // already in the response
 			resp.Topics = append(resp.Topics, createdTopicError(name, invalidRequest("Duplicate topic name.")))
 		case times[name] < 0:
 		case name == clusterMetadataTopic:

@@ -6,8 +6,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// There are no delegation tokens (delegation.token.secret.key is not set): whoever
-// has logged in is told so, and others that they may not ask (KIP-48).
+// tokenError returns the error for delegation token requests (KIP-48).
+// Authenticated clients learn that tokens are disabled
+// (delegation.token.secret.key is not set). Other clients are not allowed to
+// make the request.
 func (c *call) tokenError() error {
 	if c.conn.Principal == AnonymousPrincipal || c.conn.Principal == "" {
 		return errTokenRequestNotAllowed
@@ -17,7 +19,7 @@ func (c *call) tokenError() error {
 
 // createDelegationToken serves CreateDelegationToken.
 //
-// v3: who asked for the token.
+// v3: the token's requester.
 func (c *call) createDelegationToken(req *kmsg.CreateDelegationTokenRequest) {
 	resp := refuseCreateDelegationToken(req, codeOf(c.tokenError())).(*kmsg.CreateDelegationTokenResponse)
 	principal := c.conn.Principal

@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// deleteGroups serves DeleteGroups (rule H11), each group with its own error. A
-// group that is named twice is answered once.
+// deleteGroups serves DeleteGroups (rule H11). Errors are per group. A
+// duplicate group gets a single result.
 func (c *call) deleteGroups(req *kmsg.DeleteGroupsRequest) {
 	var allowed, forbidden []string
 	for _, id := range req.Groups {

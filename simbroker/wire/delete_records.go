@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
-// deleteRecords serves DeleteRecords (rules B8 and B9), each partition with its
-// own error. The answer comes when every live replica has followed.
+// deleteRecords serves DeleteRecords (rules B8 and B9). Errors are per
+// partition. It responds when every live replica has followed.
 func (c *call) deleteRecords(req *kmsg.DeleteRecordsRequest) {
 	topics := lastOfEach(req.Topics, func(t *kmsg.DeleteRecordsRequestTopic) (topicKey, *[]kmsg.DeleteRecordsRequestTopicPartition) {
 		return topicKey{name: t.Topic}, &t.Partitions

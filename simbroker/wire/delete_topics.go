@@ -8,11 +8,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// deleteTopics serves DeleteTopics; any broker forwards it to the controller, who
-// knows better than the broker whether an id is still that of the topic.
+// deleteTopics serves DeleteTopics by forwarding it to the controller, whose
+// topic IDs may be more current than the broker's.
 //
-// v3: TOPIC_DELETION_DISABLED where delete.topic.enable is false, before that
-// INVALID_REQUEST. v5: error messages. v6: topics by name or by id, not both.
+// v3: TOPIC_DELETION_DISABLED replaces INVALID_REQUEST if delete.topic.enable
+// is false. v5: error messages. v6: topics by name or by ID, but not both.
 func (c *call) deleteTopics(req *kmsg.DeleteTopicsRequest) {
 	if !c.cluster().Config().Bool("delete.topic.enable") {
 		if req.Version < 3 {
@@ -58,14 +58,14 @@ func deletableTopics(req *kmsg.DeleteTopicsRequest) []kmsg.DeleteTopicsRequestTo
 	return topics
 }
 
-// deletion is what is asked of one topic.
+// deletion is the request to delete one topic.
 type deletion struct {
 	asked kmsg.DeleteTopicsRequestTopic
 	name  string
 	err   error
 }
 
-// target is the topic as it was asked for, by name or by id.
+// target returns the topic as the request identified it, by name or by ID.
 func (d *deletion) target() controller.TopicResult {
 	if d.asked.Topic == nil {
 		return controller.TopicResult{ID: d.asked.TopicID}
@@ -73,8 +73,8 @@ func (d *deletion) target() controller.TopicResult {
 	return controller.TopicResult{Name: d.name}
 }
 
-// shown is the name that an error tells: of a topic asked for by its id, only
-// where the client may know it.
+// shown returns the topic name for an error response. For a request by ID, it
+// is set only if the client is authorized to see it.
 func (d *deletion) shown() *string {
 	if d.asked.Topic == nil && d.name != "" {
 		return &d.name
@@ -82,8 +82,8 @@ func (d *deletion) shown() *string {
 	return d.asked.Topic
 }
 
-// distinctDeletions leaves one of the deletions that ask for the same topic,
-// and makes it an error: which was meant?
+// distinctDeletions merges duplicate deletions of a topic into one and fails it
+// as ambiguous.
 func (c *call) distinctDeletions(topics []kmsg.DeleteTopicsRequestTopic) []*deletion {
 	var distinct []*deletion
 	first := make(map[topicKey]*deletion)
@@ -137,8 +137,9 @@ func (c *call) deletableTopic(t kmsg.DeleteTopicsRequestTopic) (string, error) {
 	return c.undeletableTopic(name, byID)
 }
 
-// undeletableTopic is the error for a topic that the client may not delete: who
-// may describe it is told of its name, and that it does not exist.
+// undeletableTopic returns the error for a topic that the client may not
+// delete. A client with DESCRIBE learns the topic's name, or that it does not
+// exist.
 func (c *call) undeletableTopic(name string, byID bool) (string, error) {
 	_, exists := c.image().Topic(name)
 	switch describable := c.may(acl.Describe, acl.Topic, name); {

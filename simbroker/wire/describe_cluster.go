@@ -12,10 +12,10 @@ const (
 	controllerEndpoints = 2
 )
 
-// describeCluster serves DescribeCluster, from the broker's image.
+// describeCluster serves DescribeCluster from the broker's image.
 //
-// v1: endpoint types; controllers are not told of here
-// (MISMATCHED_ENDPOINT_TYPE). v2: fenced brokers, if asked for.
+// v1: endpoint types; a request for controllers fails with
+// MISMATCHED_ENDPOINT_TYPE. v2: fenced brokers, on request.
 func (c *call) describeCluster(req *kmsg.DescribeClusterRequest) {
 	if req.Version >= 1 && req.EndpointType != brokerEndpoints {
 		resp := refuseDescribeCluster(req, codeOf(errMismatchedEndpointType)).(*kmsg.DescribeClusterResponse)

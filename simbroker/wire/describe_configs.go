@@ -36,12 +36,13 @@ var typeNumbers = map[property.Type]kmsg.ConfigType{
 	property.Password: kmsg.ConfigTypePassword,
 }
 
-// describeConfigs serves DescribeConfigs, each resource with its own error. A
-// broker tells of topics, groups, itself and the cluster-wide defaults. Null
-// names, or none, ask for all properties.
+// describeConfigs serves DescribeConfigs. Errors are per resource. A broker
+// describes topics, groups, itself and the cluster-wide defaults. A null or
+// empty list of names selects all properties.
 //
-// v1: sources, and synonyms if asked for. v3: types; documentation, if asked
-// for, says what values there are: the simulator does not carry Kafka's texts.
+// v1: sources, and synonyms on request. v3: types, and documentation on
+// request. The documentation lists only the valid values, because the simulator
+// does not include Kafka's texts.
 func (c *call) describeConfigs(req *kmsg.DescribeConfigsRequest) {
 	resp := kmsg.NewPtrDescribeConfigsResponse()
 	for _, r := range req.Resources {
@@ -91,8 +92,8 @@ func (c *call) configsOf(r kmsg.DescribeConfigsRequestResource) ([]property.Entr
 	return c.cluster().DescribeConfigs(controller.ConfigResource{Type: kind, Name: r.ResourceName}, names)
 }
 
-// checkLoggers refuses to tell of the loggers of another broker; this one has none
-// that could be told of.
+// checkLoggers rejects a request for another broker's loggers. This broker has
+// no loggers to describe.
 func (c *call) checkLoggers(broker string) error {
 	own := strconv.Itoa(int(c.broker.ID))
 	switch {
@@ -106,8 +107,8 @@ func (c *call) checkLoggers(broker string) error {
 	return nil
 }
 
-// clientMetrics are the properties of a subscription to clients' metrics, which
-// nobody can change here.
+// clientMetrics returns the properties of a client metrics subscription, which
+// are read-only here.
 func (c *call) clientMetrics(r kmsg.DescribeConfigsRequestResource) ([]property.Entry, error) {
 	switch {
 	case !c.mayCluster(acl.DescribeConfigs):

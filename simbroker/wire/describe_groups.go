@@ -8,11 +8,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// describeGroups serves DescribeGroups, of classic groups.
+// describeGroups serves DescribeGroups for classic groups.
 //
-// v3: authorized operations, if asked for. v4: instance ids. v6: a
-// group that does not exist is GROUP_ID_NOT_FOUND with a message; before, it
-// was Dead and no error (rule H10).
+// v3: authorized operations, on request. v4: instance IDs. v6: an unknown group
+// gets GROUP_ID_NOT_FOUND with a message; earlier versions return state Dead
+// without an error (rule H10).
 func (c *call) describeGroups(req *kmsg.DescribeGroupsRequest) {
 	resp := kmsg.NewPtrDescribeGroupsResponse()
 	var allowed []string

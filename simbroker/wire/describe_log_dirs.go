@@ -9,13 +9,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// describeLogDirs serves DescribeLogDirs: the sizes of this broker's replicas.
-// All of them lie in the first of log.dirs, by name only. Null topics ask for
-// all. The offset lag is 0 but while the replica's end is below its high
-// watermark.
+// describeLogDirs serves DescribeLogDirs, which returns the sizes of this
+// broker's replicas. All are reported in the first of log.dirs. Null topics
+// selects all. The offset lag is 0 unless the replica's log end offset is below
+// its high watermark.
 //
-// v3: an error for the request as a whole. v4: the size of the volume and what
-// is free of it. v5: cordoned directories, of which there are none.
+// v3: top-level error. v4: total and usable bytes of the volume. v5: cordoned
+// directories, of which there are none.
 func (c *call) describeLogDirs(req *kmsg.DescribeLogDirsRequest) {
 	if !c.mayCluster(acl.Describe) {
 		c.refuse(kafka.ErrClusterAuthorizationFailed)

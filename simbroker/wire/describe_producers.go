@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
-// describeProducers serves DescribeProducers (rule G23), each partition with
-// its own error. Any replica answers; a broker without one is
+// describeProducers serves DescribeProducers (rule G23). Errors are per
+// partition. Any replica can serve it; other brokers return
 // NOT_LEADER_OR_FOLLOWER.
 func (c *call) describeProducers(req *kmsg.DescribeProducersRequest) {
 	resp := kmsg.NewPtrDescribeProducersResponse()

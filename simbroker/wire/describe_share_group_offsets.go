@@ -11,12 +11,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
-// describeShareGroupOffsets serves DescribeShareGroupOffsets: how far share
-// groups are, by what was written of them. A group that is no share group, or
-// none at all, has no topics and no error. Without topics in the request it is
-// all that the group shares and the client may describe.
+// describeShareGroupOffsets serves DescribeShareGroupOffsets from the persisted
+// share state. An unknown group, or one of another type, gets no topics and no
+// error. A request without topics selects all of the group's topics that the
+// client may describe.
 //
-// v1: the lag.
+// v1: lag.
 func (c *call) describeShareGroupOffsets(req *kmsg.DescribeShareGroupOffsetsRequest) {
 	resp := kmsg.NewPtrDescribeShareGroupOffsetsResponse()
 	resp.Groups = make([]kmsg.DescribeShareGroupOffsetsResponseGroup, len(req.Groups))
@@ -72,8 +72,8 @@ func (c *call) describableShared(asked *kmsg.DescribeShareGroupOffsetsRequestGro
 	return slices.DeleteFunc(shared, func(t group.AssignedTopic) bool { return !c.may(acl.Describe, acl.Topic, t.Topic) }), err
 }
 
-// namedShared is the partitions that a client asks about. Topics that there are
-// not have no id.
+// namedShared returns the partitions that the request names. Unknown topics
+// have no ID.
 func (c *call) namedShared(topics []kmsg.DescribeShareGroupOffsetsRequestGroupTopic) []group.AssignedTopic {
 	var named []group.AssignedTopic
 	for _, t := range topics {
@@ -86,7 +86,7 @@ func (c *call) namedShared(topics []kmsg.DescribeShareGroupOffsetsRequestGroupTo
 	return named
 }
 
-// fillShareOffsets asks how far the group is in each partition.
+// fillShareOffsets looks up the group's offsets in each partition.
 func (c *call) fillShareOffsets(g kmsg.DescribeShareGroupOffsetsResponseGroup, done func(kmsg.DescribeShareGroupOffsetsResponseGroup)) {
 	left := 1
 	finish := func() {

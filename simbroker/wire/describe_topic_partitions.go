@@ -11,10 +11,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// describeTopicPartitions serves DescribeTopicPartitions (KIP-966): topics in
-// order of their names, so many partitions a response, and a cursor where the
-// next one goes on. No topics named means all; then those that the client may
-// not describe are left out. What it may do with the others is told unasked.
+// describeTopicPartitions serves DescribeTopicPartitions (KIP-966). It returns
+// topics in name order, with a partition limit per response and a cursor for
+// the next. An empty list selects all topics that the client may describe.
+// Authorized operations are always included.
 func (c *call) describeTopicPartitions(req *kmsg.DescribeTopicPartitionsRequest) {
 	names := c.topicsFromCursor(req)
 	if at := req.Cursor; at != nil && (at.Partition < 0 || len(req.Topics) > 0 && !slices.Contains(names, at.Topic)) {
@@ -55,7 +55,7 @@ func (c *call) describeTopicPartitions(req *kmsg.DescribeTopicPartitionsRequest)
 	c.send(resp)
 }
 
-// topicsFromCursor lists the topics asked for, from that of the cursor on.
+// topicsFromCursor lists the requested topics, starting at the cursor.
 func (c *call) topicsFromCursor(req *kmsg.DescribeTopicPartitionsRequest) []string {
 	names := make(map[string]bool)
 	for _, t := range req.Topics {
@@ -71,8 +71,8 @@ func (c *call) topicsFromCursor(req *kmsg.DescribeTopicPartitionsRequest) []stri
 	})
 }
 
-// describedTopic describes at most limit partitions of a topic, and says with
-// which number the rest begins, 0 if there is none.
+// describedTopic describes at most limit partitions of a topic. It also returns
+// the next partition number, or 0 if none remain.
 func (c *call) describedTopic(name string, first, limit int) (topic kmsg.DescribeTopicPartitionsResponseTopic, next int) {
 	t, ok := c.image().Topic(name)
 	if !ok {

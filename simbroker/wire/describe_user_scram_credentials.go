@@ -8,10 +8,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// describeUserSCRAMCredentials serves DescribeUserScramCredentials (KIP-554):
-// which mechanisms each user has, and nothing of what is kept of passwords. No
-// users named means all. It needs DESCRIBE on the cluster. Who lacks that right
-// and sends null in place of users gets no answer: Kafka stumbles over it.
+// describeUserSCRAMCredentials serves DescribeUserScramCredentials (KIP-554).
+// It returns each user's mechanisms, never the credentials. An empty list
+// selects all users. It requires DESCRIBE on the cluster. An unauthorized
+// request with a null list gets no response, because Kafka fails on it.
 func (c *call) describeUserSCRAMCredentials(req *kmsg.DescribeUserSCRAMCredentialsRequest) {
 	if !c.mayCluster(acl.Describe) {
 		if req.Users == nil {

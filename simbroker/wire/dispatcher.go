@@ -10,7 +10,7 @@ type dispatcher struct {
 	memory   memory
 }
 
-// handle answers a request, after Intercept.
+// handle serves a request that has passed Intercept.
 func (d *dispatcher) handle(c *call, req kmsg.Request) {
 	h := d.address(c, req)
 	d.intercept(c, func() { h.serve(c, req) })

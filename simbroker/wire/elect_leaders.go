@@ -16,12 +16,11 @@ const (
 	uncleanElection   = 1
 )
 
-// electLeaders serves ElectLeaders; any broker forwards it to the controller.
-// Null topics mean all partitions, of which only those with a new leader, or
-// without one, are answered.
+// electLeaders serves ElectLeaders by forwarding it to the controller. Null
+// topics selects all partitions; the response then lists only those with a new
+// leader or no leader.
 //
-// v0: the preferred leader. v1: unclean elections, an error for the request as
-// a whole.
+// v0: preferred leader elections. v1: unclean elections and a top-level error.
 func (c *call) electLeaders(req *kmsg.ElectLeadersRequest) {
 	kind := controller.PreferredElection
 	switch {
@@ -49,7 +48,7 @@ func (c *call) electLeaders(req *kmsg.ElectLeadersRequest) {
 	}
 	c.cluster().ElectLeaders(kind, partitions, func(results []controller.PartitionResult) {
 		resp := kmsg.NewPtrElectLeadersResponse()
-		if req.Topics == nil { // Kafka names them all, with what was elected in them
+		if req.Topics == nil { // Kafka lists all topics, with the elections that took place in each
 			for _, t := range c.image().Topics() {
 				electedTopic(resp, t.Name)
 			}

@@ -8,12 +8,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
-// endTxn serves EndTxn (rules G12 to G15). The answer comes when the Prepare
-// state is replicated: markers are written after it.
+// endTxn serves EndTxn (rules G12 to G15). It responds when the Prepare state
+// is replicated, before the markers are written.
 //
-// v2: PRODUCER_FENCED, before that INVALID_PRODUCER_EPOCH (rule G7). v5:
-// protocol 2, whatever transaction.version says (rule G14); the response has
-// the producer id and epoch to go on with.
+// v2: PRODUCER_FENCED replaces INVALID_PRODUCER_EPOCH (rule G7). v5: protocol
+// 2, regardless of transaction.version (rule G14); the response has the
+// producer ID and epoch for the next transaction.
 func (c *call) endTxn(req *kmsg.EndTxnRequest) {
 	if !c.may(acl.Write, acl.TransactionalID, req.TransactionalID) {
 		c.refuse(kafka.ErrTransactionalIDAuthorizationFailed)

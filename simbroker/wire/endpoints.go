@@ -57,9 +57,10 @@ func (c *call) offline(ids []kafka.BrokerID) []kafka.BrokerID {
 	return slices.DeleteFunc(slices.Clone(ids), c.isAlive)
 }
 
-// anyAlive is the broker that an answer names as controller: under KRaft any live
-// one, as brokers forward what is the controller's (KIP-590). Kafka draws lots;
-// here they take turns. NoBroker when none lives.
+// anyAlive returns the broker to report as controller, or NoBroker if none is
+// alive. With KRaft this is any live broker, since brokers forward controller
+// requests (KIP-590). Kafka picks one at random; the simulator rotates through
+// them.
 func (c *call) anyAlive() kafka.BrokerID {
 	alive := c.image().Alive()
 	if len(alive) == 0 {

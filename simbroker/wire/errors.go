@@ -19,7 +19,7 @@ const (
 	errSASLAuthenticationFailed   kafka.Error = "SASL_AUTHENTICATION_FAILED"
 )
 
-// codes gives the code on the wire of each error that a room answers.
+// codes maps the components' errors to protocol error codes.
 var codes = map[kafka.Error]int16{
 	kafka.ErrUnknownServerError:                 -1,
 	kafka.ErrOffsetOutOfRange:                   1,
@@ -137,8 +137,8 @@ func codeOf(err error) int16 {
 	return codes[kafka.ErrUnknownServerError]
 }
 
-// messageOf is the text that goes with an error's code: null where the error
-// says no more than its name does.
+// messageOf returns an error's message for a response, or null if it only
+// repeats the error's name.
 func messageOf(err error) *string {
 	if err == nil || err == error(domainError(err)) {
 		return nil

@@ -8,16 +8,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
-// fetch serves Fetch (section D), and the long poll in it (rule D7).
+// fetch serves Fetch (section D), including long polling (rule D7).
 //
 // v4: isolation level, aborted transactions. v5: log start offsets. v7: fetch
-// sessions (KIP-227). v9: leader
-// epochs (rule E4). v11: any replica serves a consumer (rule D1), and
-// the leader sends it to one in its rack (KIP-392). v12:
-// divergence (KIP-595). v13: topic ids in place of names. v15: the replica's
-// id in a tagged field. v16: the leader and its address with
-// NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH (KIP-951). v17 and v18 say
-// more of the replica, which the simulator does not need.
+// sessions (KIP-227). v9: leader epochs (rule E4). v11: any replica can serve a
+// consumer (rule D1), and the leader redirects it to one in its rack (KIP-392).
+// v12: divergence (KIP-595). v13: topic IDs instead of names. v15: the replica
+// ID moves to a tagged field. v16: the leader and its address accompany
+// NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH (KIP-951). v17 and v18 add
+// replica details that the simulator does not need.
 func (c *call) fetch(req *kmsg.FetchRequest) {
 	if !knownIsolation(req.IsolationLevel) {
 		c.refuse(kafka.ErrUnknownServerError)
@@ -66,7 +65,7 @@ func (c *call) fetchSessionSlots() int64 {
 	return c.cluster().Config().Int("max.incremental.fetch.session.cache.slots")
 }
 
-// knownIsolation says whether there is such an isolation level.
+// knownIsolation reports whether level is a valid isolation level.
 func knownIsolation(level int8) bool {
 	return level == int8(replica.ReadUncommitted) || level == int8(replica.ReadCommitted)
 }
@@ -79,8 +78,8 @@ func fetchingReplica(req *kmsg.FetchRequest) kafka.BrokerID {
 	return kafka.BrokerID(req.ReplicaID)
 }
 
-// fetchTopic adds a topic to the answer, and those of its partitions that can
-// be fetched to what the room is asked for.
+// fetchTopic adds a topic to the response, and its fetchable partitions to the
+// replica manager's request.
 func (c *call) fetchTopic(t *kmsg.FetchRequestTopic, room *replica.FetchRequest, answer *fetchAnswer) {
 	topic := kmsg.NewFetchResponseTopic()
 	topic.Topic, topic.TopicID = t.Topic, t.TopicID
@@ -135,7 +134,7 @@ func fetchPosition(tp kafka.TopicPartition, id kafka.TopicID, p *kmsg.FetchReque
 type fetchAnswer struct {
 	version int16
 	resp    *kmsg.FetchResponse
-	asked   []place // of the partitions that the room was asked for
+	asked   []place // positions of the partitions passed to the replica manager
 	// leaders are those whose addresses the client needs.
 	leaders []kafka.BrokerID
 }
@@ -162,15 +161,14 @@ func (a *fetchAnswer) set(at place, p *replica.FetchedPartition) {
 	a.resp.Topics[at.topic].Partitions[at.partition] = answer
 }
 
-// name tells the client where a partition's leader is.
+// name adds a partition's leader to the response.
 func (a *fetchAnswer) name(at place, leader leadership) {
 	p := &a.resp.Topics[at.topic].Partitions[at.partition]
 	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = int32(leader.id), int32(leader.epoch)
 	a.leaders = append(a.leaders, leader.id)
 }
 
-// leaderMoved says whether an error is one after which a client looks for
-// another leader.
+// leaderMoved reports whether an error makes a client look for a new leader.
 func leaderMoved(err error) bool {
 	domain := domainError(err)
 	return domain == kafka.ErrNotLeaderOrFollower || domain == kafka.ErrFencedLeaderEpoch

@@ -15,17 +15,17 @@ const (
 	finalFetchEpoch int32 = -1 // a full fetch without one
 )
 
-// fetchSessions are the sessions of a broker's clients: what each fetches, so
-// that a request names only what has changed since the one before, and an answer
-// only what there is to tell. They end with the broker's process.
+// fetchSessions holds the fetch sessions of a broker's clients. In a session,
+// requests and responses contain only changes. Sessions end with the broker's
+// process.
 type fetchSessions struct {
 	byID map[int32]*fetchSession
-	// last is the id of the last session. It goes on counting when the broker
-	// restarts: an id of before is not found then.
+	// last is the most recent session ID. It is not reset on restart, so old IDs
+	// are not found afterwards.
 	last int32
 }
 
-// fetchSession is what one client fetches.
+// fetchSession holds the partitions that one client fetches.
 type fetchSession struct {
 	id         int32
 	epoch      int32 // of the next request
@@ -42,27 +42,28 @@ type fetchKey struct {
 	partition int32
 }
 
-// fetchedInSession is where a client is in a partition, and what it knows of it.
+// fetchedInSession holds a client's position in a partition and the offsets
+// last sent to it.
 type fetchedInSession struct {
 	fetchKey
 	at                kmsg.FetchRequestTopicPartition
 	toldHighWatermark int64
 	toldLogStart      int64
-	served            bool // there were records of it in the present answer
+	served            bool // the current response has records for it
 }
 
 // clear ends all sessions.
 func (s *fetchSessions) clear() { s.byID = nil }
 
-// fetchContext is how one request is to be answered: with a session or without,
-// all partitions or what is new of them.
+// fetchContext determines the response to one request: with or without a
+// session, and full or incremental.
 type fetchContext struct {
 	session     *fetchSession // nil without one
 	incremental bool
 }
 
-// open finds what a request is about, now: all partitions that it names, or those
-// of its session. slots says how many sessions there may be. Errors:
+// open resolves a request's partitions: those that it names, or those of its
+// session. slots is the maximum number of sessions. Errors:
 // FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH,
 // FETCH_SESSION_TOPIC_ID_ERROR.
 func (s *fetchSessions) open(req *kmsg.FetchRequest, now time.Time, slots func() int64) (fetchContext, []kmsg.FetchRequestTopic, error) {
@@ -133,7 +134,7 @@ func (s *fetchSessions) evict(now time.Time) bool {
 	return true
 }
 
-// update takes over what a request says of the session's partitions.
+// update applies a request's partition changes to the session.
 func (s *fetchSession) update(req *kmsg.FetchRequest) {
 	for i := range req.Topics {
 		t := &req.Topics[i]
@@ -172,9 +173,9 @@ func (s *fetchSession) topics() []kmsg.FetchRequestTopic {
 	return topics
 }
 
-// finish puts the session into an answer, and takes out of it what the client
-// knows already. Partitions of which there were records come last in the next
-// answer, so that all get their turn.
+// finish sets the session in a response and removes unchanged partitions.
+// Partitions that returned records move to the end of the next response, for
+// fairness.
 func (f fetchContext) finish(resp *kmsg.FetchResponse) {
 	s := f.session
 	if s == nil {
@@ -210,8 +211,8 @@ func (p *fetchedInSession) turn() int {
 	return 0
 }
 
-// tell says whether there is anything in an answer that the client does not know,
-// and that it does from now on.
+// tell reports whether a partition's response has anything new for the client,
+// and records it as sent.
 func (p *fetchedInSession) tell(answer *kmsg.FetchResponseTopicPartition) (news bool) {
 	if p == nil {
 		return true // forgotten meanwhile
@@ -220,7 +221,7 @@ func (p *fetchedInSession) tell(answer *kmsg.FetchResponseTopicPartition) (news 
 		answer.HighWatermark != p.toldHighWatermark || answer.LogStartOffset != p.toldLogStart
 	p.toldHighWatermark, p.toldLogStart = answer.HighWatermark, answer.LogStartOffset
 	if answer.ErrorCode != 0 {
-		p.toldHighWatermark = -1 // whatever it is once that is over
+		p.toldHighWatermark = -1 // resend it after the error, whatever its value
 	}
 	return news
 }

@@ -19,12 +19,12 @@ const (
 	shareCoordinator       = 2
 )
 
-// findCoordinator serves FindCoordinator (rule G0): any broker answers from its
-// image. Where the internal topic does not exist, asking creates it, and the
-// answer is COORDINATOR_NOT_AVAILABLE until its partition has a live leader.
+// findCoordinator serves FindCoordinator from the broker's image (rule G0). The
+// request creates the internal topic if it is missing. The error is
+// COORDINATOR_NOT_AVAILABLE until the partition has a live leader.
 //
-// v0: groups only. v1: transactional ids, error messages. v4: many keys a
-// request, each with its own error. v6: share coordinators, which never come to be
+// v0: groups only. v1: transactional IDs, error messages. v4: many keys per
+// request, each with its own error. v6: share coordinators, which are never
 // available here.
 func (c *call) findCoordinator(req *kmsg.FindCoordinatorRequest) {
 	if req.Version >= 6 && req.CoordinatorType == shareCoordinator && !c.mayCluster(acl.ClusterAction) {
@@ -82,8 +82,8 @@ func (c *call) coordinatorOf(version int16, kind int8, key string) (*controller.
 	return nil, kafka.ErrInvalidRequest
 }
 
-// isSharePartitionKey says whether a key is one of share coordinators: group, topic
-// id and partition, with colons between them.
+// isSharePartitionKey reports whether a key has the share coordinator format:
+// group, topic ID and partition, separated by colons.
 func isSharePartitionKey(key string) bool {
 	parts := strings.Split(key, ":")
 	n := len(parts)

@@ -24,8 +24,8 @@ const maxRequestSize = 100 << 20
 // with tags only where the version is flexible (KIP-482), and never in the
 // response to ApiVersions (rule J3).
 
-// readFrame reads the content of one frame into memory of its own, which the
-// decoded request goes on using.
+// readFrame reads one frame's content into a new buffer, which the decoded
+// request retains.
 func readFrame(r io.Reader, limit int32) ([]byte, error) {
 	var prefix [4]byte
 	if _, err := io.ReadFull(r, prefix[:]); err != nil {
@@ -51,9 +51,9 @@ type request struct {
 
 var errTruncated = errors.New("frame ends within the request header")
 
-// decodeRequest decodes the content of a request frame and checks its version
-// against what is offered. Its bytes fields (records) go on referring to content,
-// which must not change any more. An error means that the connection must be closed.
+// decodeRequest decodes a request frame and checks that its version is
+// supported. The request's byte fields (records) alias content, which must not
+// be modified afterwards. On error, the connection must be closed.
 func decodeRequest(content []byte, offered Versions) (request, error) {
 	if len(content) < 8 {
 		return request{}, errTruncated

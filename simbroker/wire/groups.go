@@ -8,15 +8,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// finalized says whether a protocol of groups is switched on: by a finalised
-// feature, and by group.coordinator.rebalance.protocols unless protocol is
-// empty.
+// finalized reports whether a group protocol is enabled by its finalized
+// feature and, unless protocol is empty, by
+// group.coordinator.rebalance.protocols.
 func (c *call) finalized(feature, protocol string) bool {
 	protocols := c.cluster().Config().List("group.coordinator.rebalance.protocols")
 	return c.image().Features().Levels[feature] >= 1 && (protocol == "" || slices.Contains(protocols, protocol))
 }
 
-// mayDescribeAll says whether the client may know of all topics that it names.
+// mayDescribeAll reports whether the client may describe all the topics.
 func (c *call) mayDescribeAll(topics []string) bool {
 	return !slices.ContainsFunc(topics, func(t string) bool { return !c.may(acl.Describe, acl.Topic, t) })
 }
@@ -41,7 +41,7 @@ var errHiddenTopic = &group.Refusal{
 	Message: "The group has described topic(s) that the client is not authorized to describe.",
 }
 
-// mayDescribeAssigned says whether the client may know of all topics in
+// mayDescribeAssigned reports whether the client may describe all topics in the
 // assignments.
 func (c *call) mayDescribeAssigned(assignments ...[]group.AssignedTopic) bool {
 	return !slices.ContainsFunc(slices.Concat(assignments...), func(t group.AssignedTopic) bool {

@@ -6,11 +6,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/clock"
 )
 
-// idleness closes a connection on which nothing was read or written for
-// connections.max.idle.ms, even while a request waits for its answer. It belongs
-// to events.
+// idleness closes a connection without reads or writes for
+// connections.max.idle.ms, even if a request is pending. It is used only from
+// events.
 type idleness struct {
-	active time.Time // when a request came or an answer was ready
+	active time.Time // time of the last request or response
 	sent   int64     // bytes that the client had taken when that was looked at
 	timer  *clock.Timer
 }
@@ -32,9 +32,8 @@ func (c *connection) touch() {
 	}
 }
 
-// checkIdle closes the connection if it has been idle for long enough, and looks
-// again when it may have been. A client that takes an answer little by little is
-// not idle.
+// checkIdle closes the connection if it has been idle too long, and otherwise
+// schedules the next check. A client that slowly reads a response is not idle.
 func (c *connection) checkIdle() {
 	if c.isClosed() {
 		return

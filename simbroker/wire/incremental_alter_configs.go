@@ -59,8 +59,8 @@ func (c *call) incrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest)
 	})
 }
 
-// alteration is what is asked of one resource, if it is well-formed and
-// allowed.
+// alteration returns the requested change to one resource, if it is valid and
+// authorized.
 func (c *call) alteration(r kmsg.IncrementalAlterConfigsRequestResource) (controller.ConfigAlteration, error) {
 	kind, ok := resourceTypes[r.ResourceType]
 	if !ok {
@@ -115,8 +115,8 @@ func (c *call) checkLoggerChange(r kmsg.IncrementalAlterConfigsRequestResource) 
 	return &controller.Refusal{Err: kafka.ErrInvalidConfig, Message: "Logger " + r.Configs[0].Name + " does not exist!"}
 }
 
-// unknownConfigOp is what an operation that does not exist ends in: only for
-// brokers does Kafka look before it stumbles.
+// unknownConfigOp returns the error for an unknown operation. Kafka validates
+// the operation only for broker resources and fails unexpectedly for others.
 func unknownConfigOp(kind property.Resource, op kmsg.IncrementalAlterConfigOp) error {
 	if kind == property.Broker {
 		return invalidRequest(fmt.Sprintf("Unknown operations type %d", op))

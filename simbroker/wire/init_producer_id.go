@@ -9,12 +9,12 @@ import (
 )
 
 // initProducerID serves InitProducerId (rules G5 and G6). Without a
-// transactional id it takes the right to write to some topic, or the one to
-// write idempotently of before KIP-679.
+// transactional ID, it requires WRITE on any topic, or the IDEMPOTENT_WRITE ACL
+// that predates KIP-679.
 //
-// v3: the producer id and epoch that the client has; one without the other is
-// INVALID_REQUEST. v4: PRODUCER_FENCED, before that INVALID_PRODUCER_EPOCH
-// (rule G7). v6 (two-phase commit) is unstable in Kafka 4.3 and not offered.
+// v3: the client's current producer ID and epoch; one without the other is
+// INVALID_REQUEST. v4: PRODUCER_FENCED replaces INVALID_PRODUCER_EPOCH (rule
+// G7). v6 (two-phase commit) is unstable in Kafka 4.3 and not supported.
 func (c *call) initProducerID(req *kmsg.InitProducerIDRequest) {
 	switch {
 	case req.TransactionalID != nil && !c.may(acl.Write, acl.TransactionalID, *req.TransactionalID):

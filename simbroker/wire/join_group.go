@@ -8,13 +8,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// joinGroup serves JoinGroup (rule H2): the answer comes when the generation
-// has its members.
+// joinGroup serves JoinGroup (rule H2). It responds when the generation's
+// membership is complete.
 //
-// v0: the rebalance timeout is the session timeout. v4: a new dynamic member is
-// first given its id, with MEMBER_ID_REQUIRED (KIP-394). v5: static members.
+// v0: the rebalance timeout is the session timeout. v4: a new dynamic member
+// first receives its ID with MEMBER_ID_REQUIRED (KIP-394). v5: static members.
 // v7: protocol type, null protocol on errors. v8: reasons. v9: a leader that
-// rejoins a stable group may be told to leave the assignment as it is.
+// rejoins a stable group may be instructed to skip the assignment.
 func (c *call) joinGroup(req *kmsg.JoinGroupRequest) {
 	if !c.may(acl.Read, acl.Group, req.Group) {
 		c.refuse(kafka.ErrGroupAuthorizationFailed)

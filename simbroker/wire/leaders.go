@@ -6,14 +6,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
-// leadership is who leads a partition (KIP-951).
+// leadership identifies a partition's current leader (KIP-951).
 type leadership struct {
 	id    kafka.BrokerID
 	epoch kafka.LeaderEpoch
 }
 
-// presentLeader is what the room knows of a partition's leader or, where it
-// knows nothing, the broker's image.
+// presentLeader returns a partition's leader according to the replica manager,
+// falling back to the broker's image.
 func (c *call) presentLeader(tp kafka.TopicPartition, id kafka.BrokerID, epoch kafka.LeaderEpoch) leadership {
 	if p, ok := c.image().Partition(tp); ok && id == kafka.NoBroker {
 		return leadership{p.Leader, p.LeaderEpoch}
@@ -29,8 +29,8 @@ func (c *call) leaderOf(tp share.TopicPartition) leadership {
 	return leadership{kafka.NoBroker, -1}
 }
 
-// liveLeader is the leader of a partition as clients are told of it: NoBroker
-// if it is fenced.
+// liveLeader returns the leader to report to clients, which is NoBroker if the
+// leader is fenced.
 func (c *call) liveLeader(p *controller.Partition) kafka.BrokerID {
 	if c.isAlive(p.Leader) {
 		return p.Leader

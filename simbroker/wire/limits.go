@@ -46,9 +46,10 @@ func PerIP(all int, overrides []string) func(address string) int {
 	}
 }
 
-// admit waits until there is room for a connection from an address, and says
-// whether it is taken: not if the address has too many, or if the listener was
-// closed meanwhile, when it is to be reset. s.mu is held, and let go while it waits.
+// admit waits for a free connection slot and reports whether the connection is
+// accepted. It is rejected if the address is at its limit, or if the listener
+// closed during the wait, in which case it must be reset. The caller holds
+// s.mu, which admit releases while it waits.
 func (s *Server) admit(e *entrance, from net.Listener, address string) (ok, reset bool) {
 	for e.socket == from && s.limits.Total > 0 && len(s.conns) >= s.limits.Total {
 		s.changed.Wait()

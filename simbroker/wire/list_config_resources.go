@@ -10,12 +10,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// listConfigResources serves ListConfigResources (KIP-1142): what has a
-// configuration, by type. Of groups only those that have set something are
-// listed; there are no client metrics. It needs DESCRIBE_CONFIGS on the cluster.
+// listConfigResources serves ListConfigResources (KIP-1142), which lists
+// configurable resources by type. It lists only groups with overrides, and no
+// client metrics. It requires DESCRIBE_CONFIGS on the cluster.
 //
-// v0: client metrics alone (ListClientMetricsResources). v1: the types that are
-// asked for; none stands for all.
+// v0: client metrics only (ListClientMetricsResources). v1: the requested
+// types; an empty list selects all.
 func (c *call) listConfigResources(req *kmsg.ListConfigResourcesRequest) {
 	if !c.mayCluster(acl.DescribeConfigs) {
 		c.refuse(kafka.ErrClusterAuthorizationFailed)

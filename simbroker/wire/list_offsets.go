@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
-// timestampSince is the version that introduced each timestamp that is a
-// question of its own (rules E6 and E7).
+// timestampSince maps each special timestamp to the version that introduced it
+// (rules E6 and E7).
 var timestampSince = map[int64]int16{
 	replica.Latest:                1,
 	replica.Earliest:              1,
@@ -19,12 +19,12 @@ var timestampSince = map[int64]int16{
 	replica.EarliestPendingUpload: 11,
 }
 
-// listOffsets serves ListOffsets (section E). Each partition has its own error;
-// one that stands there twice is INVALID_REQUEST, once.
+// listOffsets serves ListOffsets (section E). Errors are per partition. A
+// duplicate partition gets a single INVALID_REQUEST result.
 //
-// v2: isolation level. v4: leader epochs. v5: OFFSET_NOT_AVAILABLE, before that
+// v2: isolation level. v4: leader epochs. v5: OFFSET_NOT_AVAILABLE replaces
 // LEADER_NOT_AVAILABLE (rule E9). v7, v8, v9, v11: special timestamps. v10: a
-// timeout, for tiered storage alone.
+// timeout, used only by tiered storage.
 func (c *call) listOffsets(req *kmsg.ListOffsetsRequest) {
 	repeated := repeatedPartitions(req)
 	resp := kmsg.NewPtrListOffsetsResponse()
@@ -50,9 +50,9 @@ func (c *call) listOffsets(req *kmsg.ListOffsetsRequest) {
 	c.send(resp)
 }
 
-// repeatedPartitions are the partitions that stand in a request more than once,
-// with false for each. Where topics differ and partitions come in order, as
-// clients have it, there can be none.
+// repeatedPartitions returns a request's duplicate partitions, each mapped to
+// false. There can be none if the topics are distinct and the partitions are in
+// order, as clients send them.
 func repeatedPartitions(req *kmsg.ListOffsetsRequest) map[kafka.TopicPartition]bool {
 	topics, inOrder := make(map[string]bool, len(req.Topics)), true
 	for _, t := range req.Topics {
@@ -78,7 +78,8 @@ func repeatedPartitions(req *kmsg.ListOffsetsRequest) map[kafka.TopicPartition]b
 	return repeated
 }
 
-// listOffset answers for one partition; its fields are all -1 with an error.
+// listOffset returns the result for one partition. On error, all its fields are
+// -1.
 func (c *call) listOffset(req *kmsg.ListOffsetsRequest, tp kafka.TopicPartition, p kmsg.ListOffsetsRequestTopicPartition, twice bool) (replica.ListedOffset, error) {
 	nothing := replica.ListedOffset{Offset: -1, TimestampMs: -1, LeaderEpoch: -1}
 	if !c.may(acl.Describe, acl.Topic, tp.Topic) {

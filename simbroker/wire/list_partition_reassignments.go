@@ -10,9 +10,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// listPartitionReassignments serves ListPartitionReassignments (KIP-455), from
-// the broker's image. Null topics ask for all; partitions that are not being
-// reassigned, or do not exist, are left out.
+// listPartitionReassignments serves ListPartitionReassignments from the
+// broker's image (KIP-455). Null topics selects all. It omits partitions that
+// do not exist or are not being reassigned.
 func (c *call) listPartitionReassignments(req *kmsg.ListPartitionReassignmentsRequest) {
 	if !c.mayCluster(acl.Describe) {
 		c.refuse(kafka.ErrClusterAuthorizationFailed)

@@ -8,10 +8,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
-// listTransactions serves ListTransactions (rule G21): what this broker
-// coordinates. Ids that the client may not describe are left out silently.
+// listTransactions serves ListTransactions for the IDs that this broker
+// coordinates (rule G21). It silently omits IDs that the client may not
+// describe.
 //
-// v1: a filter on duration. v2: a filter on the id, a regular expression.
+// v1: duration filter. v2: regular expression filter on the ID.
 func (c *call) listTransactions(req *kmsg.ListTransactionsRequest) {
 	filter := txn.ListRequest{
 		States:   req.StateFilters,

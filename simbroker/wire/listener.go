@@ -33,12 +33,12 @@ type Listener struct {
 	Users func(sasl.Mechanism) sasl.Users
 }
 
-// entrance is a listener at its address.
+// entrance is a listener bound to an address.
 type entrance struct {
 	Listener
 	port   *port
 	socket net.Listener // nil while it is closed
 }
 
-// needsLogin says whether a client has to log in.
+// needsLogin reports whether clients must authenticate with SASL.
 func (l Listener) needsLogin() bool { return len(l.Mechanisms) > 0 }

@@ -16,15 +16,15 @@ import (
 // maxLoginSize is the default of sasl.server.max.receive.size.
 const maxLoginSize = 524288
 
-// login is what a connection does before it serves requests, on a listener with
-// SASL (KIP-43, KIP-152). One token is handled at a time:
+// login is a connection's SASL authentication, which precedes all other
+// requests (KIP-43, KIP-152). It handles one token at a time:
 //
-//	ApiVersions?  SaslHandshake v1  SaslAuthenticate…   requests as any others
+//	ApiVersions?  SaslHandshake v1  SaslAuthenticate…   ordinary requests
 //	ApiVersions?  SaslHandshake v0  token…              tokens are bare frames
 //
-// Anything else closes the connection. A login that fails is answered after
-// connection.failed.authentication.delay.ms, with Kafka's words, and then the
-// connection is closed. A client whose session ends logs in again on the same
+// Anything else closes the connection. A failed authentication gets Kafka's
+// error message after connection.failed.authentication.delay.ms, and then the
+// connection closes. A client whose session expires reauthenticates on the same
 // connection; see renewal.
 type login struct {
 	conn      *connection
@@ -32,11 +32,10 @@ type login struct {
 	mechanism sasl.Mechanism
 	exchange  sasl.Exchange
 	bare      bool // tokens come without a header
-	// settled is told after each frame whether there is more of the login to
-	// come.
+	// settled is called after each frame with whether authentication continues.
 	settled func(more bool)
-	// before is who logs in again, on a connection that serves requests; empty
-	// for a first login.
+	// before is the principal that is reauthenticating, or empty for the first
+	// authentication.
 	before string
 }
 
@@ -49,8 +48,8 @@ const (
 	awaitToken
 )
 
-// logIn reads a login and has it handled, frame by frame. It says whether the
-// client has logged in.
+// logIn reads and handles the authentication frames. It reports whether the
+// client authenticated.
 func (c *connection) logIn(from *bufio.Reader) bool {
 	settled := make(chan bool, 1)
 	l := &login{conn: c, settled: func(more bool) { settled <- more }}
@@ -77,7 +76,7 @@ func (c *connection) logIn(from *bufio.Reader) bool {
 	}
 }
 
-// handle answers one frame.
+// handle processes one frame.
 func (l *login) handle(content []byte) {
 	if l.state == awaitToken && l.bare {
 		l.handleToken(content)
@@ -93,7 +92,7 @@ func (l *login) handle(content []byte) {
 	}))
 }
 
-// call is a request of the login.
+// call creates the call for a request during authentication.
 func (l *login) call(req request, reply func(kmsg.Response)) *call {
 	info := l.conn.info
 	info.ClientID = req.clientID
@@ -102,7 +101,7 @@ func (l *login) call(req request, reply func(kmsg.Response)) *call {
 	return c
 }
 
-// handleRequest serves what may come in the present state.
+// handleRequest serves the requests that the current state allows.
 func (l *login) handleRequest(c *call) {
 	switch req := c.request.(type) {
 	case *kmsg.ApiVersionsRequest:
@@ -128,7 +127,7 @@ func (l *login) handleRequest(c *call) {
 	l.conn.hangUp()
 }
 
-// ending is a call that ends the login if a fault refuses it.
+// ending wraps a call so that authentication ends if a fault rejects it.
 func (l *login) ending(c *call) *call {
 	refused := *c
 	refused.reply = func(resp kmsg.Response) {
@@ -138,8 +137,8 @@ func (l *login) ending(c *call) *call {
 	return &refused
 }
 
-// tellVersions answers ApiVersions. A version that is not served is answered,
-// too, and may be followed by one that is (rule J3).
+// tellVersions serves ApiVersions. An unsupported version also gets a response,
+// and the client may then retry with a supported one (rule J3).
 func (l *login) tellVersions(c *call, req *kmsg.ApiVersionsRequest) {
 	reply := c.reply
 	c.reply = func(resp kmsg.Response) {
@@ -167,7 +166,7 @@ func (l *login) handshake(c *call, req *kmsg.SASLHandshakeRequest) {
 		return
 	}
 	if l.before != "" && req.Mechanism != string(l.conn.session.mechanism) {
-		l.fail(func() {}) // Kafka says nothing
+		l.fail(func() {}) // Kafka sends no response
 		return
 	}
 	l.mechanism = sasl.Mechanism(req.Mechanism)
@@ -177,8 +176,8 @@ func (l *login) handshake(c *call, req *kmsg.SASLHandshakeRequest) {
 	l.settled(true)
 }
 
-// authenticate passes a token on to the mechanism. The last answer tells how long
-// the session lasts, 0 for ever.
+// authenticate passes a token to the mechanism. The final response includes the
+// session lifetime; 0 means unlimited.
 func (l *login) authenticate(c *call, req *kmsg.SASLAuthenticateRequest) {
 	token, done, err := l.exchange.Next(req.SASLAuthBytes)
 	if err == nil && done {
@@ -209,13 +208,14 @@ func (l *login) unchanged() error {
 	return &sasl.AuthenticationError{Message: fmt.Sprintf("Cannot change principals during re-authentication from %s: %s", dotted(l.before), dotted(user))}
 }
 
-// failure is what the client is told of why its login failed.
+// failure returns the message that the client receives for a failed
+// authentication.
 func (l *login) failure(err error) *string {
 	failed := err.(*sasl.AuthenticationError)
 	return &failed.Message
 }
 
-// handleToken passes a bare token on to the mechanism; a failure has no answer.
+// handleToken passes a bare token to the mechanism. A failure gets no response.
 func (l *login) handleToken(token []byte) {
 	answered, done, err := l.exchange.Next(token)
 	if err != nil {
@@ -228,7 +228,7 @@ func (l *login) handleToken(token []byte) {
 	l.settled(!done)
 }
 
-// passed makes the client who it has proved to be, if it has.
+// passed sets the client's principal if authentication is complete.
 func (l *login) passed(done bool) {
 	if done {
 		l.conn.info.Principal = "User:" + l.exchange.User()
@@ -236,8 +236,8 @@ func (l *login) passed(done bool) {
 	}
 }
 
-// fail answers, and closes the connection, after a while in which guessing
-// passwords is no use.
+// fail responds and closes the connection, after a delay that slows password
+// guessing.
 func (l *login) fail(answer func()) {
 	broker := l.conn.broker()
 	broker.Host.After(broker.Cluster.Config().Duration("connection.failed.authentication.delay.ms"), func() {

@@ -10,18 +10,18 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// metadata serves Metadata, from the broker's own image of the cluster.
+// metadata serves Metadata from the broker's image.
 //
-// All topics are asked for by null (v1+) or by an empty list (v0). A topic that
-// does not exist is created if the client and the broker allow it, and answered
-// with UNKNOWN_TOPIC_OR_PARTITION all the same: the client asks again. A
-// partition without a live leader has LEADER_NOT_AVAILABLE and leader -1. Only
-// brokers that are not fenced are listed; as controller any of them (KIP-590).
+// Null (v1+) or an empty list (v0) selects all topics. A missing topic is
+// created if both client and broker allow it, but still gets
+// UNKNOWN_TOPIC_OR_PARTITION, so the client retries. A partition without a live
+// leader has LEADER_NOT_AVAILABLE and leader -1. Only unfenced brokers are
+// listed, and any of them may be named as controller (KIP-590).
 //
-// v0: replicas that are not alive are left out of the lists, and make the
-// partition's error REPLICA_NOT_AVAILABLE. v4: auto creation can be refused.
-// v5: offline replicas. v7: leader epochs. v10 shows topic ids, v12 takes them.
-// v8: authorized operations; those of the cluster up to v10.
+// v0: offline replicas are omitted and cause REPLICA_NOT_AVAILABLE. v4: the
+// client can disable auto-creation. v5: offline replicas. v7: leader epochs.
+// v8: authorized operations, for the cluster only up to v10. v10: topic IDs in
+// responses. v12: topic IDs in requests.
 func (c *call) metadata(req *kmsg.MetadataRequest) {
 	if slices.ContainsFunc(req.Topics, func(t kmsg.MetadataRequestTopic) bool {
 		return req.Version < 12 && (t.Topic == nil || t.TopicID != [16]byte{})
@@ -61,7 +61,8 @@ func (c *call) metadata(req *kmsg.MetadataRequest) {
 	c.send(resp)
 }
 
-// distinctTopics drops topics that were asked for before: Kafka answers a set.
+// distinctTopics removes duplicate topics, because Kafka treats the list as a
+// set.
 func distinctTopics(topics []kmsg.MetadataRequestTopic) []kmsg.MetadataRequestTopic {
 	seen := make(map[topicKey]bool, len(topics))
 	var distinct []kmsg.MetadataRequestTopic
@@ -119,7 +120,7 @@ func (c *call) metadataByName(name string, mayCreate bool, req *kmsg.MetadataReq
 	return topic
 }
 
-// authorizeTopic tells what the client may do with a topic, if it asked.
+// authorizeTopic sets a topic's authorized operations, if requested.
 func (c *call) authorizeTopic(topic *kmsg.MetadataResponseTopic, req *kmsg.MetadataRequest) {
 	if req.IncludeTopicAuthorizedOperations && req.Version >= 8 {
 		topic.AuthorizedOperations = c.authorizedOperations(acl.Topic, *topic.Topic)

@@ -55,7 +55,7 @@ func (c *call) offsetCommit(req *kmsg.OffsetCommitRequest) {
 	})
 }
 
-// splitCommit separates what can be committed of a topic from what cannot.
+// splitCommit separates a topic's committable partitions from those that fail.
 func (c *call) splitCommit(t *kmsg.OffsetCommitRequestTopic, version int16) (valid group.CommitTopic, refused kmsg.OffsetCommitResponseTopic) {
 	refused = kmsg.NewOffsetCommitResponseTopic()
 	refused.Topic, refused.TopicID = t.Topic, t.TopicID
@@ -107,8 +107,8 @@ func failedCommit(commit []group.CommitTopic, err error) []group.TopicResult {
 	return topics
 }
 
-// mergeCommitted adds what the coordinator answered to the errors of the same
-// topic.
+// mergeCommitted merges the coordinator's results with the earlier errors for
+// the same topic.
 func mergeCommitted(resp *kmsg.OffsetCommitResponse, t group.TopicResult) {
 	at := -1
 	for i := range resp.Topics {

@@ -47,8 +47,8 @@ func (c *call) offsetDelete(req *kmsg.OffsetDeleteRequest) {
 	})
 }
 
-// mergeDeletedOffsets adds what the coordinator answered to the errors of the
-// same topic.
+// mergeDeletedOffsets merges the coordinator's results with the earlier errors
+// for the same topic.
 func mergeDeletedOffsets(resp *kmsg.OffsetDeleteResponse, t group.TopicResult) {
 	at := -1
 	for i := range resp.Topics {

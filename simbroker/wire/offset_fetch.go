@@ -10,14 +10,14 @@ import (
 
 // offsetFetch serves OffsetFetch (rules H7 to H9).
 //
-// v2: null topics ask for all, errors of the whole group stand beside the
-// topics; in v1 they stand in each partition. v7: require stable. v8: many
-// groups a request. v9: the consumer protocol's member. v10: topic ids in place
-// of names; an unknown one is UNKNOWN_TOPIC_ID, and all topics leave out those
-// that no longer exist.
+// v2: null topics selects all, and group errors are top-level; v1 repeats them
+// in each partition. v7: require stable. v8: many groups per request. v9:
+// consumer protocol member ID and epoch. v10: topic IDs instead of names; an
+// unknown ID gets UNKNOWN_TOPIC_ID, and a request for all topics omits deleted
+// ones.
 //
-// Answers to several groups are collected: each coordinator reads its own, and
-// a group that another broker coordinates has NOT_COORDINATOR of its own.
+// Each group gets its own result. A group that another broker coordinates gets
+// NOT_COORDINATOR.
 func (c *call) offsetFetch(req *kmsg.OffsetFetchRequest) {
 	groups := req.Groups
 	if req.Version < 8 {
@@ -52,8 +52,8 @@ func singleGroup(req *kmsg.OffsetFetchRequest) kmsg.OffsetFetchRequestGroup {
 	return g
 }
 
-// fetchGroup answers for one group. Named topics that cannot be asked for come
-// last.
+// fetchGroup builds the result for one group. Requested topics that cannot be
+// fetched come last.
 func (c *call) fetchGroup(g *kmsg.OffsetFetchRequestGroup, req *kmsg.OffsetFetchRequest, done func(kmsg.OffsetFetchResponseGroup)) {
 	if !c.may(acl.Describe, acl.Group, g.Group) {
 		done(fetchedGroupError(g, codeOf(kafka.ErrGroupAuthorizationFailed), req.Version))
@@ -109,7 +109,8 @@ func (c *call) fetchableTopic(t kmsg.OffsetFetchRequestGroupTopic, version int16
 	return topic, nil
 }
 
-// visibleCommit says whether a topic's commits are shown, and under which id.
+// visibleCommit reports whether a topic's committed offsets are included, and
+// returns the topic ID to use.
 func (c *call) visibleCommit(t group.FetchedTopic, all bool, version int16) (kafka.TopicID, bool) {
 	if !all {
 		return t.TopicID, true

@@ -8,12 +8,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// offsetForLeaderEpoch serves OffsetForLeaderEpoch (rule E5, KIP-320): where
-// the largest epoch not above the one asked for ends in the leader's log, -1
-// and -1 where that cannot be told or with an error.
+// offsetForLeaderEpoch serves OffsetForLeaderEpoch (rule E5, KIP-320). It
+// returns the end, in the leader's log, of the largest epoch that is not above
+// the requested one. The result is (-1, -1) on error or if the end is unknown.
 //
-// v2: the current leader epoch (rule E4). v3: the replica's id, which makes no
-// difference.
+// v2: current leader epoch (rule E4). v3: replica ID, which has no effect.
 func (c *call) offsetForLeaderEpoch(req *kmsg.OffsetForLeaderEpochRequest) {
 	all := c.mayCluster(acl.ClusterAction)
 	resp := kmsg.NewPtrOffsetForLeaderEpochResponse()

@@ -18,7 +18,7 @@ import (
 type PrincipalRules []principalRule
 
 type principalRule struct {
-	whole *regexp.Regexp // what the name must match; nil stands for DEFAULT: the name as it is
+	whole *regexp.Regexp // must match the name; nil means DEFAULT, which keeps the name
 	substitution
 	fold string // L, U or nothing
 }
@@ -84,8 +84,8 @@ var attributeNames = map[string]string{
 	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
 }
 
-// attributeSET is a part of a name, with its values as they are encoded. The end of
-// the type's name tells package asn1 that it is a set.
+// attributeSET is one component of a name, with its values still encoded. The
+// SET suffix makes package asn1 treat it as a set.
 type attributeSET []struct {
 	Type  asn1.ObjectIdentifier
 	Value asn1.RawValue

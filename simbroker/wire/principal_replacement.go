@@ -57,9 +57,9 @@ func nextRune(text string, at int) int {
 	return len(text)
 }
 
-// find is the first match from a place in a text on, with what is before it in
-// view: where it is, and its groups. Go's own search does not tell of empty matches
-// behind others.
+// find returns the position and groups of the first match at or after from,
+// with the preceding text as context. Go's own search omits empty matches that
+// follow another match.
 func (s substitution) find(text string, from int) ([]int, error) {
 	behind, err := regexp.Compile(`\A` + regexp.QuoteMeta(text[:from]) + `(?s:.*?)(` + s.pattern.String() + `)`)
 	if err != nil {
@@ -72,8 +72,8 @@ func (s substitution) find(text string, from int) ([]int, error) {
 	return at[2:], nil
 }
 
-// expand writes a replacement with the groups of a match: $1, ${name}, and what
-// follows a backslash as it is.
+// expand writes a replacement, substituting $1 and ${name} with the match's
+// groups. A backslash escapes the next character.
 func (s substitution) expand(b *strings.Builder, text, replacement string, at []int) error {
 	for i := 0; i < len(replacement); i++ {
 		group := 0
@@ -123,10 +123,10 @@ func (s substitution) group(replacement string, i int) (group, last int, err err
 	return group, last, nil
 }
 
-// escapeMissingGroups puts a backslash before each reference to a group that a
-// pattern with groups does not have, so that it is left as it is. Kafka goes by
-// where references were before there were other backslashes: of two only the first
-// is left so, and so it is here.
+// escapeMissingGroups escapes each reference to a group that the pattern lacks,
+// so that it stays literal. It applies only to patterns with groups. Kafka uses
+// the positions from before it inserted any backslash, so only the first of two
+// references is escaped. This function does the same.
 func escapeMissingGroups(replacement string, groups int) string {
 	if groups == 0 {
 		return replacement

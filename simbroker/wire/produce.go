@@ -16,19 +16,20 @@ import (
 // adminClientID is the client.id that may write to internal topics.
 const adminClientID = "__admin_client"
 
-// produce serves Produce (rules A5, C1 to C6, F8 and G10). Each partition has
-// its own error. With acks=0 there is no response, and any error closes the
-// connection. Null records are never answered, and nothing after them on the
-// connection, since Kafka's handler dies of them (rule A5).
+// produce serves Produce (rules A5, C1 to C6, F8 and G10). Errors are per
+// partition. With acks=0 there is no response, and any error closes the
+// connection. Null records crash Kafka's handler, so neither that request nor
+// any later one on the connection gets a response (rule A5).
 //
-// v3: transactional ids; older versions are shown and not served (KAFKA-18659).
-// v7: zstd. v8: error messages. v10: the leader and its address with
-// NOT_LEADER_OR_FOLLOWER (KIP-951). v11: TRANSACTION_ABORTABLE. v12: adds
-// partitions to the transaction (KIP-890). v13: topic ids in place of names.
+// v3: transactional IDs; older versions are advertised but not served
+// (KAFKA-18659). v7: zstd. v8: error messages. v10: the leader and its address
+// accompany NOT_LEADER_OR_FOLLOWER (KIP-951). v11: TRANSACTION_ABORTABLE. v12:
+// adds partitions to the transaction (KIP-890). v13: topic IDs instead of
+// names.
 //
-// Of several records for one partition the last count, and a topic without
-// partitions is not answered. Records that do not begin with a batch make the
-// whole request fail.
+// If a partition appears more than once, the last entry wins. A topic without
+// partitions is omitted from the response. Records that do not begin with a
+// batch fail the whole request.
 func (c *call) produce(req *kmsg.ProduceRequest) {
 	req = distinctPartitions(req)
 	transactional, corrupt := hasTransactionalRecords(req)
@@ -91,8 +92,8 @@ func corruptAnswer(req *kmsg.ProduceRequest, err error) *produceAnswer {
 	return answer
 }
 
-// produceTopic adds those partitions of a topic that can be written to what the
-// room is asked for. It reports false if the request must never be answered.
+// produceTopic adds a topic's writable partitions to the replica manager's
+// request. It returns false if the request must never get a response.
 func (c *call) produceTopic(req *kmsg.ProduceRequest, i int, room *replica.ProduceRequest, answer *produceAnswer) bool {
 	t := &req.Topics[i]
 	name, topicErr := c.topicName(t.Topic, t.TopicID, req.Version >= 13)
@@ -119,8 +120,8 @@ func (c *call) produceTopic(req *kmsg.ProduceRequest, i int, room *replica.Produ
 	return true
 }
 
-// ownRecords are records that the log may keep and write to: those of a frame
-// are nobody else's, those of an in-process call are copied.
+// ownRecords returns records that the log may retain and modify. Records from a
+// frame are not shared; those from an in-process call are copied.
 func (c *call) ownRecords(records []byte) []byte {
 	if c.ownsRequest {
 		return records
@@ -141,7 +142,7 @@ func transactionSupport(version int16) replica.TransactionSupport {
 // produceAnswer is a response to Produce as it comes together.
 type produceAnswer struct {
 	resp   *kmsg.ProduceResponse
-	asked  []place // of the partitions that the room was asked for
+	asked  []place // positions of the partitions passed to the replica manager
 	acks   int16
 	failed bool
 	// leaders are those whose addresses the client needs.
@@ -169,8 +170,8 @@ func (a *produceAnswer) fail(at place, err error) {
 	a.failed = true
 }
 
-// set records what became of a partition's records: some errors come with
-// where they are, too (rule F8).
+// set records a partition's result. Some errors also include the records'
+// offset (rule F8).
 func (a *produceAnswer) set(at place, p replica.ProducedPartition) {
 	if p.Err != nil {
 		a.fail(at, p.Err)
@@ -179,14 +180,14 @@ func (a *produceAnswer) set(at place, p replica.ProducedPartition) {
 	answer.BaseOffset, answer.LogAppendTime, answer.LogStartOffset = int64(p.BaseOffset), p.LogAppendTimeMs, int64(p.LogStartOffset)
 }
 
-// name tells the client where a partition's leader is.
+// name adds a partition's leader to the response.
 func (a *produceAnswer) name(at place, leader leadership) {
 	p := a.partition(at)
 	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = int32(leader.id), int32(leader.epoch)
 	a.leaders = append(a.leaders, leader.id)
 }
 
-// produced sends the answer, as far as the client wants one.
+// produced sends the response, if the client expects one.
 func (c *call) produced(a *produceAnswer) {
 	switch {
 	case a.acks != 0:

@@ -5,10 +5,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// denied is a lack of rights with Kafka's own words.
+// denied returns an authorization error with Kafka's message.
 func denied(err kafka.Error) error { return &controller.Refusal{Err: err, Message: spelledOut[err]} }
 
-// invalidRequest is INVALID_REQUEST with words of its own.
+// invalidRequest returns INVALID_REQUEST with a custom message.
 func invalidRequest(message string) error {
 	return &controller.Refusal{Err: kafka.ErrInvalidRequest, Message: message}
 }

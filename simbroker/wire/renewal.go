@@ -16,9 +16,10 @@ type renewal struct {
 // renewPause is how long after a renewal began another may not begin.
 const renewPause = time.Second
 
-// renews takes a request that begins a renewal or belongs to one, and says
-// whether it was such. Where there is no session that ends, and too soon after
-// the last renewal, SaslHandshake is a request like others, which is refused.
+// renews handles a request that starts or continues reauthentication, and
+// reports whether it did. If the session never expires, or the last
+// reauthentication was too recent, SaslHandshake is treated as an ordinary
+// request and rejected.
 func (c *connection) renews(req request) bool {
 	r := &c.renewal
 	if r.login == nil {

@@ -6,10 +6,10 @@ type topicKey struct {
 	id   [16]byte
 }
 
-// lastOfEach is the topics of a request as Kafka has them once it has put them into a
-// map by partition: what is said last of a partition counts, in the place of what was
-// said first, and a topic without partitions is gone. open takes a topic apart, number
-// a partition. The request stays as it is.
+// lastOfEach deduplicates a request's topics as Kafka's map by partition does.
+// A partition's last entry takes the position of its first, and topics without
+// partitions are dropped. open and number access a topic's and a partition's
+// fields. The request is not modified.
 func lastOfEach[T, P any](topics []T, open func(*T) (topicKey, *[]P), number func(*P) int32) []T {
 	if len(topics) == 1 {
 		if _, partitions := open(&topics[0]); len(*partitions) == 1 {

@@ -8,28 +8,29 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// client is who makes the request, as the authorizer knows it.
+// client returns the request's sender for the authorizer.
 func (c *call) client() acl.Client {
 	return acl.Client{Principal: c.conn.Principal, Host: strings.TrimPrefix(c.conn.ClientHost, "/")}
 }
 
-// may says whether the client has a right.
+// may reports whether the client is authorized for op on a resource.
 func (c *call) may(op acl.Operation, kind acl.ResourceType, name string) bool {
 	authorizer := c.broker.Authorizer
 	return authorizer == nil || authorizer.Allows(c.client(), op, kind, name)
 }
 
-// mayCluster says whether the client has a right on the cluster.
+// mayCluster reports whether the client is authorized for op on the cluster.
 func (c *call) mayCluster(op acl.Operation) bool { return c.may(op, acl.Cluster, acl.ClusterName) }
 
-// maySome says whether the client has a right on some resource of a type.
+// maySome reports whether the client is authorized for op on any resource of a
+// type.
 func (c *call) maySome(op acl.Operation, kind acl.ResourceType) bool {
 	authorizer := c.broker.Authorizer
 	return authorizer == nil || authorizer.AllowsAny(c.client(), op, kind)
 }
 
-// authorizedOperations is what the client may do with a resource, as responses
-// tell it: the bit of each operation's code is set (KIP-430).
+// authorizedOperations returns the client's allowed operations on a resource as
+// a bit field, indexed by operation code (KIP-430).
 func (c *call) authorizedOperations(kind acl.ResourceType, name string) int32 {
 	operations := acl.Supported(kind)
 	if authorizer := c.broker.Authorizer; authorizer != nil {
@@ -42,8 +43,8 @@ func (c *call) authorizedOperations(kind acl.ResourceType, name string) int32 {
 	return bits
 }
 
-// clusterOperations is authorizedOperations of the cluster: none without the
-// right to describe it.
+// clusterOperations returns authorizedOperations for the cluster, or none if
+// the client lacks DESCRIBE on it.
 func (c *call) clusterOperations() int32 {
 	if !c.mayCluster(acl.Describe) {
 		return 0
@@ -51,8 +52,9 @@ func (c *call) clusterOperations() int32 {
 	return c.authorizedOperations(acl.Cluster, acl.ClusterName)
 }
 
-// checkTopic is TOPIC_AUTHORIZATION_FAILED without a right on a topic,
-// UNKNOWN_TOPIC_OR_PARTITION for one that does not exist, otherwise nil.
+// checkTopic returns TOPIC_AUTHORIZATION_FAILED if the client is not
+// authorized, UNKNOWN_TOPIC_OR_PARTITION if the topic does not exist, and
+// otherwise nil.
 func (c *call) checkTopic(op acl.Operation, topic string) error {
 	if !c.may(op, acl.Topic, topic) {
 		return kafka.ErrTopicAuthorizationFailed
@@ -74,7 +76,7 @@ func (c *call) checkPartition(op acl.Operation, tp kafka.TopicPartition) error {
 	return nil
 }
 
-// checkACLs is the error of who may not look at ACLs, or change them.
+// checkACLs returns an error if the client may not describe or alter ACLs.
 func (c *call) checkACLs(op acl.Operation) error {
 	if !c.mayCluster(op) {
 		return denied(kafka.ErrClusterAuthorizationFailed)

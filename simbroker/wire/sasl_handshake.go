@@ -4,9 +4,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// saslHandshake serves SaslHandshake where there is nothing to log in to: on a
-// listener without SASL, or after the login. On a connection that has to log in,
-// login answers it.
+// saslHandshake rejects SaslHandshake on a listener without SASL, or after
+// authentication. Type login handles it on an unauthenticated SASL connection.
 func (c *call) saslHandshake(*kmsg.SASLHandshakeRequest) { c.refuse(errIllegalSASLState) }
 
 func refuseSASLHandshake(_ *kmsg.SASLHandshakeRequest, code int16) kmsg.Response {

@@ -17,7 +17,7 @@ import (
 type Server struct {
 	dispatcher *dispatcher
 
-	mu        sync.Mutex // guards what accepting goroutines share with events
+	mu        sync.Mutex // guards the state that accept goroutines share with events
 	entrances []*entrance
 	conns     map[*connection]string // and the addresses that they are from
 	limits    Limits
@@ -207,7 +207,7 @@ func (s *Server) serve(e *entrance, from net.Listener, socket net.Conn) {
 	}()
 }
 
-// forget is told of a connection that has ended.
+// forget removes a closed connection.
 func (s *Server) forget(c *connection) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,17 +6,17 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 
-// session is the time for which a login counts (KIP-368). A client is told how
-// long that is, and logs in again before; the first request after the end closes
-// the connection. It belongs to events.
+// session is the lifetime of an authentication (KIP-368). The client receives
+// the lifetime and reauthenticates in time. The first request after expiry
+// closes the connection. A session is used only from events.
 type session struct {
 	mechanism sasl.Mechanism
 	lifetime  time.Duration
 	ends      time.Time // zero for never
 }
 
-// begin starts the session of a login that has succeeded. It ends with what the
-// client has proved, and after the longest time that is allowed, if that is not 0.
+// begin starts the session after a successful authentication. It expires with
+// the client's credentials, or after the maximum lifetime if that is not 0.
 func (s *session) begin(now time.Time, mechanism sasl.Mechanism, proof sasl.Exchange, longest time.Duration) {
 	s.mechanism, s.lifetime, s.ends = mechanism, 0, time.Time{}
 	expiring, expires := proof.(sasl.Expiring)
@@ -35,8 +35,8 @@ func (s *session) begin(now time.Time, mechanism sasl.Mechanism, proof sasl.Exch
 	s.ends = now.Add(s.lifetime)
 }
 
-// canEnd says whether there is a session that ends.
+// canEnd reports whether the session has an expiry time.
 func (s *session) canEnd() bool { return !s.ends.IsZero() }
 
-// over says whether the session has ended.
+// over reports whether the session has expired.
 func (s *session) over(now time.Time) bool { return s.canEnd() && now.After(s.ends) }

@@ -15,9 +15,9 @@ import (
 // UUID's text.
 const longestMemberID = 36
 
-// shareFetch serves ShareFetch (KIP-932), and the long poll in it.
+// shareFetch serves ShareFetch (KIP-932), including long polling.
 //
-// v2: as many records as were asked for and no more, renewed locks (KIP-1222).
+// v2: strict record limit, lock renewal (KIP-1222).
 func (c *call) shareFetch(req *kmsg.ShareFetchRequest) {
 	member, err := c.sharingMember(req.GroupID, req.MemberID, req.ShareSessionEpoch)
 	renews := req.Version >= 2 && req.IsRenewAck
@@ -62,7 +62,7 @@ func (c *call) shareFetch(req *kmsg.ShareFetchRequest) {
 	})
 }
 
-// sharingMember checks who wants to fetch from a share group.
+// sharingMember checks the sender of a share group request.
 func (c *call) sharingMember(groupID, memberID *string, epoch int32) (share.Member, error) {
 	switch id := stringOf(memberID); {
 	case !c.finalized("share.version", ""):

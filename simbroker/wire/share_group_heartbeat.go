@@ -10,9 +10,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// shareGroupHeartbeat serves ShareGroupHeartbeat (KIP-932). It needs
-// share.version 1, and the right to describe every topic that the member
-// subscribes to.
+// shareGroupHeartbeat serves ShareGroupHeartbeat (KIP-932). It requires
+// share.version 1, and DESCRIBE on every topic that the member subscribes to.
 func (c *call) shareGroupHeartbeat(req *kmsg.ShareGroupHeartbeatRequest) {
 	switch {
 	case !c.finalized("share.version", ""):

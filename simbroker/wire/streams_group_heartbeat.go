@@ -14,10 +14,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// streamsGroupHeartbeat serves StreamsGroupHeartbeat (KIP-1071). It needs
-// streams.version 1, and the right to describe every topic of the topology. The
-// broker creates the internal topics that the group needs, in the client's name
-// and without waiting.
+// streamsGroupHeartbeat serves StreamsGroupHeartbeat (KIP-1071). It requires
+// streams.version 1, and DESCRIBE on every topic of the topology. The broker
+// creates the group's internal topics asynchronously, on the client's behalf.
 func (c *call) streamsGroupHeartbeat(req *kmsg.StreamsGroupHeartbeatRequest) {
 	topology := streamsTopology(req.Topology)
 	err := c.checkTopology(topology)
@@ -149,8 +148,8 @@ func topologyTopics(t *group.Topology) []string {
 	return topics
 }
 
-// createInternal has topics created, or says for which of them the client lacks
-// the right.
+// createInternal creates topics, or returns those that the client is not
+// authorized to create.
 func (c *call) createInternal(topics []group.InternalTopic) (forbidden []string) {
 	var create []controller.NewTopic
 	for _, t := range topics {
@@ -167,7 +166,7 @@ func (c *call) createInternal(topics []group.InternalTopic) (forbidden []string)
 		create = append(create, n)
 	}
 	if len(forbidden) == 0 && len(create) > 0 {
-		c.cluster().CreateTopics(create, false, func([]controller.CreatedTopic) {}) // what failed is asked for again
+		c.cluster().CreateTopics(create, false, func([]controller.CreatedTopic) {}) // failed topics are requested again later
 	}
 	return forbidden
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// syncGroup serves SyncGroup (rule H2): the answer comes when the leader has
-// brought the assignment.
+// syncGroup serves SyncGroup (rule H2). It responds when the leader's
+// assignment has arrived.
 //
 // v3: static members. v5: protocol type and name, both required.
 func (c *call) syncGroup(req *kmsg.SyncGroupRequest) {

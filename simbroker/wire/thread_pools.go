@@ -14,10 +14,9 @@ import (
 // half or twice as large at a time, and no more (KIP-226).
 var threadPools = []string{"background.threads", "log.cleaner.threads", "num.io.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers"}
 
-// checkRunning refuses what this broker cannot take while it runs: values that
-// do not agree with the others that it has, and pools of threads that change by
-// too much. What a broker cannot change at all, and values that are wrong by
-// themselves, are for the controller to refuse.
+// checkRunning rejects dynamic changes that conflict with this broker's other
+// values or resize a thread pool too much. The controller rejects read-only
+// properties and individually invalid values.
 func (c *call) checkRunning(a controller.ConfigAlteration) error {
 	if a.Resource.Type != property.Broker {
 		return nil
@@ -69,8 +68,8 @@ func (c *call) checkThreads(a controller.ConfigAlteration) error {
 	return nil
 }
 
-// threadsReason is what Kafka says against another number of threads; empty if
-// it may be.
+// threadsReason returns Kafka's reason for rejecting a new thread count, or ""
+// if it is allowed.
 func threadsReason(name string, old, next int) string {
 	few, many := next < old/2, next > old*2
 	switch {
@@ -86,8 +85,8 @@ func threadsReason(name string, old, next int) string {
 	return ""
 }
 
-// valueAfter is what a broker's property has once a level of it is changed: what
-// is set at the first level.
+// valueAfter returns a broker property's effective value after one level has
+// changed: the value at the highest level that sets it.
 func valueAfter(levels []property.Synonym, changed property.Source, change controller.ConfigChange) string {
 	for _, l := range levels {
 		if l.Source < changed {

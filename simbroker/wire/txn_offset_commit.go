@@ -71,7 +71,8 @@ func verifyMode(version int16) group.VerifyMode {
 	return group.AddPartition
 }
 
-// splitTxnCommit separates what can be committed of a topic from what cannot.
+// splitTxnCommit separates a topic's committable partitions from those that
+// fail.
 func (c *call) splitTxnCommit(t *kmsg.TxnOffsetCommitRequestTopic) (valid group.CommitTopic, refused kmsg.TxnOffsetCommitResponseTopic) {
 	refused = kmsg.NewTxnOffsetCommitResponseTopic()
 	refused.Topic, valid.Topic = t.Topic, t.Topic
@@ -93,8 +94,8 @@ func (c *call) splitTxnCommit(t *kmsg.TxnOffsetCommitRequestTopic) (valid group.
 	return valid, refused
 }
 
-// mergeTxnCommitted adds what the coordinator answered to the errors of the
-// same topic.
+// mergeTxnCommitted merges the coordinator's results with the earlier errors
+// for the same topic.
 func mergeTxnCommitted(resp *kmsg.TxnOffsetCommitResponse, t group.TopicResult) {
 	at := -1
 	for i := range resp.Topics {

@@ -8,11 +8,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// updateFeatures serves UpdateFeatures (KIP-584): all levels are changed or none.
-// It needs ALTER on the cluster.
+// updateFeatures serves UpdateFeatures (KIP-584). It changes all levels or
+// none. It requires ALTER on the cluster.
 //
-// v0: whether a level may fall; v1: which way it may go. Up to v1 each feature is
-// answered for if nothing is wrong, in v2 none.
+// v0: allow-downgrade flag. v1: upgrade type. On success, v0 and v1 return a
+// result per feature, and v2 returns none.
 func (c *call) updateFeatures(req *kmsg.UpdateFeaturesRequest) {
 	if !c.mayCluster(acl.Alter) {
 		resp := kmsg.NewPtrUpdateFeaturesResponse()

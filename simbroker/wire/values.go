@@ -15,7 +15,7 @@ func stringOf(s *string) string {
 	return *s
 }
 
-// valueOf is a value as it stands in messages.
+// valueOf returns a value as a nullable protocol string.
 func valueOf(value string, null bool) *string {
 	if null {
 		return nil
@@ -23,8 +23,8 @@ func valueOf(value string, null bool) *string {
 	return &value
 }
 
-// milliseconds is a duration as requests give it; what is too long for a
-// Duration is the longest one.
+// milliseconds converts a request's milliseconds to a Duration, saturating on
+// overflow.
 func milliseconds[N int32 | int64](n N) time.Duration {
 	if int64(n) > math.MaxInt64/int64(time.Millisecond) {
 		return math.MaxInt64
@@ -32,7 +32,7 @@ func milliseconds[N int32 | int64](n N) time.Duration {
 	return time.Duration(n) * time.Millisecond
 }
 
-// int32s are broker ids as they stand in messages; never null.
+// int32s converts broker IDs to a protocol array, which is never null.
 func int32s(ids []kafka.BrokerID) []int32 {
 	numbers := make([]int32, len(ids))
 	for i, id := range ids {
@@ -49,6 +49,6 @@ func brokerIDs(numbers []int32) []kafka.BrokerID {
 	return ids
 }
 
-// place is where a partition stands in a request: the index of its topic, and
-// its own within that.
+// place is a partition's position in a request: its topic's index and its index
+// within the topic.
 type place struct{ topic, partition int }

@@ -84,8 +84,9 @@ func kafka4(release *kversion.Versions, metadataVersion int16, on, off []string)
 	return v
 }
 
-// olderKafka offers of Kafka 4.3's versions those that a release had, up to 3.9
-// with ZooKeeper, and no features then. What it had below them is left out.
+// olderKafka supports the versions that both the release and Kafka 4.3 support,
+// omitting older ones. Releases up to 3.9 are modeled with ZooKeeper and have
+// no features.
 func olderKafka(release *kversion.Versions) Vendor {
 	return Vendor{Versions: upTo(func(key int16) (int16, bool) { return release.LookupMaxKeyVersion(key) })}
 }
@@ -114,8 +115,9 @@ func tableOf(highest map[kmsg.Key]int16) Versions {
 	})
 }
 
-// eventHubs is Azure Event Hubs, as far as users have published what it answers:
-// no transactions, no groups of the consumer protocol, no log directories.
+// eventHubs models Azure Event Hubs from responses that its users have
+// published. It has no transactions, consumer protocol groups or log
+// directories.
 func eventHubs() Vendor {
 	return Vendor{Resets: true, Versions: tableOf(map[kmsg.Key]int16{
 		kmsg.Produce: 7, kmsg.Fetch: 6, kmsg.ListOffsets: 8, kmsg.Metadata: 5,

@@ -17,7 +17,7 @@ func (r VersionRange) Contains(version int16) bool { return r.Min <= version && 
 // use an API that is absent.
 type Versions map[int16]VersionRange
 
-// kafka43 is what a broker offers that is not told otherwise.
+// kafka43 holds the default API versions.
 var kafka43 = Kafka43()
 
 // Kafka43 returns Apache Kafka 4.3's version ranges for the APIs that the

@@ -78,7 +78,7 @@ type Broker struct {
 	Shape func(req kmsg.Request) Shape
 }
 
-// offered is what Versions and Vendor say that the broker offers.
+// offered returns the supported API versions, according to Versions and Vendor.
 func (b *Broker) offered() Versions {
 	switch {
 	case b.Versions != nil:

@@ -42,8 +42,8 @@ func (c *call) writeTxnMarkers(req *kmsg.WriteTxnMarkersRequest) {
 // markerResults are the outcomes of one marker in its partitions.
 type markerResults map[kafka.TopicPartition]error
 
-// writeMarker writes one marker to its partitions and answers when it is
-// replicated in all of them, or has failed.
+// writeMarker writes one marker to its partitions and calls done when every
+// write has been replicated or has failed.
 func (c *call) writeMarker(m *kmsg.WriteTxnMarkersRequestMarker, done func(markerResults)) {
 	results := make(markerResults)
 	var ours, offsets []kafka.TopicPartition

@@ -13,35 +13,35 @@ import (
 
 const (
 	// maxUnanswered is how many requests of a connection are read ahead of the
-	// answers that its client has taken: what a socket's buffer holds in Kafka,
-	// which reads a request when the one before is answered.
+	// responses that the client has consumed. It stands in for the socket buffer
+	// in Kafka, which reads a request only after responding to the previous one.
 	maxUnanswered = 32
-	// flushSize is how many bytes of answers are collected for one write.
+	// flushSize is the number of response bytes to collect for one write.
 	flushSize = 64 << 10
-	// keptBuffer is the largest write buffer that is kept for the next answers.
+	// keptBuffer is the size of the largest write buffer that is reused.
 	keptBuffer = 4 << 20
-	// maxUnsent is how many bytes of answers may wait for a client to read them
-	// before no further request of it is handled: one answer may go beyond.
+	// maxUnsent is the number of unread response bytes at which a client's
+	// requests are no longer handled. One response may exceed it.
 	maxUnsent = 1 << 20
 )
 
-// writer encodes the answers of a connection and writes them, on a goroutine of its
-// own, so that a client that does not read holds up nobody but itself.
+// writer encodes and writes a connection's responses on its own goroutine, so
+// that a client that does not read blocks only itself.
 type writer struct {
 	socket  net.Conn
 	slots   chan struct{} // one for each request that is read and unanswered
-	answers chan answer   // has room for all of them: events never block
-	unsent  atomic.Int64  // about how many bytes there are in answers
+	answers chan answer   // large enough that events never block
+	unsent  atomic.Int64  // approximate size of the queued responses
 	taken   atomic.Int64  // how many bytes the client's side has taken
 	closed  chan struct{} // with the connection
 	loop    *clock.Loop
-	// relieved is called when there is room again for requests that waited for it.
+	// relieved is called when blocked requests can proceed.
 	relieved func()
 }
 
-// answer is what the writer is given: a response; nothing, which frees the slot
-// of a request that gets no response; a login's bytes; or the end of the
-// connection.
+// answer is one item for the writer: a response, raw SASL bytes, the end of the
+// connection, or an empty item that frees the slot of a request without a
+// response.
 type answer struct {
 	correlationID int32
 	response      kmsg.Response
@@ -51,17 +51,17 @@ type answer struct {
 	last          bool
 }
 
-// put has an answer written after those before it.
+// put queues an item for writing.
 func (w *writer) put(a answer) {
 	w.unsent.Add(a.size)
 	w.answers <- a
 }
 
-// crowded says whether so much waits for the client that no further request of it
-// is to be handled.
+// crowded reports whether the unsent responses are large enough to block the
+// client's requests.
 func (w *writer) crowded() bool { return w.unsent.Load() >= maxUnsent }
 
-// write writes answers until the last one, or until the connection is closed.
+// write writes responses until the last one, or until the connection closes.
 func (w *writer) write() {
 	var buffer []byte
 	for {
@@ -88,8 +88,8 @@ func (w *writer) write() {
 	}
 }
 
-// collect encodes an answer and those that are ready behind it, of such a size
-// as was counted.
+// collect encodes a response and any that are queued after it. It also returns
+// the size that was counted for them.
 func (w *writer) collect(buffer []byte, a answer) (encoded []byte, size int64, last bool) {
 	for {
 		if a.last {
@@ -119,8 +119,8 @@ func (w *writer) collect(buffer []byte, a answer) (encoded []byte, size int64, l
 	}
 }
 
-// sendShaped writes an answer by itself, as its shape says, and reports whether
-// the connection goes on.
+// sendShaped writes a single response according to its Shape and reports
+// whether the connection stays open.
 func (w *writer) sendShaped(a answer) bool {
 	rest := appendResponse(nil, a.correlationID, a.response)
 	<-w.slots
@@ -156,7 +156,7 @@ func (w *writer) wait(d time.Duration) bool {
 	}
 }
 
-// sent counts bytes that have left, and goes on with requests that waited for it.
+// sent accounts for written bytes and resumes blocked requests.
 func (w *writer) sent(size int64) {
 	if left := w.unsent.Add(-size); left < maxUnsent && left+size >= maxUnsent {
 		w.relieved()
