@@ -104,9 +104,9 @@ func (a *Authorizer) about(kind ResourceType, name string) func(yield func(Bindi
 	}
 }
 
-// speaksOf says whether a binding is about a client's doing op. A permission
-// implies others, a denial does not: who may read, write, delete or alter a
-// thing may describe it, who may alter its configuration may describe that.
+// speaksOf reports whether a binding applies to a client and op. An allow
+// implies other operations, but a deny does not: READ, WRITE, DELETE and ALTER
+// imply DESCRIBE, and ALTER_CONFIGS implies DESCRIBE_CONFIGS.
 func (b Binding) speaksOf(c Client, op Operation) bool {
 	if b.Principal != c.Principal && b.Principal != everybody || b.Host != c.Host && b.Host != Wildcard {
 		return false

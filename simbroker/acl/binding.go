@@ -35,7 +35,7 @@ func (b Binding) String() string {
 // ErrInvalid is wrapped by the errors of Check.
 var ErrInvalid = errors.New("invalid ACL")
 
-// invalidError says in Kafka's words what is wrong with a binding.
+// invalidError is Kafka's message for an invalid binding.
 type invalidError string
 
 // Error implements error.

@@ -42,7 +42,7 @@ func (f Filter) matchesPattern(b Binding) bool {
 	return b.applies(*f.Name)
 }
 
-// applies says whether the binding's pattern names a resource.
+// applies reports whether the binding's pattern matches a resource name.
 func (b Binding) applies(name string) bool {
 	if b.PatternType == Prefixed {
 		return strings.HasPrefix(name, b.Name)

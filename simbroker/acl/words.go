@@ -75,8 +75,8 @@ const Wildcard = "*"
 // everybody is the principal of bindings that are about every user.
 const everybody = "User:" + Wildcard
 
-// supported are the operations that make sense on a resource of each type, in
-// the order of Kafka's codes: what a client is told that it may do.
+// supported lists each resource type's operations, in the order of Kafka's
+// codes. These are the candidates for a client's authorized operations.
 var supported = map[ResourceType][]Operation{
 	Topic:           {Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs},
 	Group:           {Read, Delete, Describe, DescribeConfigs, AlterConfigs},

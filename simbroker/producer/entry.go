@@ -29,7 +29,8 @@ type cachedBatch struct {
 
 func (c cachedBatch) firstOffset() kafka.Offset { return c.lastOffset - kafka.Offset(c.offsetDelta) }
 
-// firstSequence goes back over the wrap of sequences (rule A3).
+// firstSequence returns the batch's first sequence number, allowing for
+// wraparound (rule A3).
 func (c cachedBatch) firstSequence() int32 {
 	if c.lastSequence < c.offsetDelta {
 		return math.MaxInt32 - (c.offsetDelta - c.lastSequence) + 1

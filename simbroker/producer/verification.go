@@ -52,7 +52,7 @@ func (vs *verifications) start(p kafka.Producer, firstSequence int32, epochBump 
 	return v.guard
 }
 
-// holds says whether the guard is still that of the producer's verification.
+// holds reports whether the guard still matches the producer's verification.
 func (vs *verifications) holds(id kafka.ProducerID, guard Guard) bool {
 	v := vs.pending[id]
 	return v != nil && guard.Needed() && v.guard == guard

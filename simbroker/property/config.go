@@ -64,7 +64,7 @@ func (c *Config) definition(name string) *Definition {
 	return d
 }
 
-// set is the value that somebody set at the highest level.
+// set returns the explicitly set value with the highest precedence.
 func (c *Config) set(name string) (string, Source, bool) {
 	for _, l := range c.levels() {
 		if v, ok := l.values[name]; ok {
@@ -127,7 +127,7 @@ func (c *Config) entry(name string) (Entry, bool) {
 	value, source, set := c.set(name)
 	d, known := index[Broker][name]
 	if !known {
-		// Kafka shows what it does not know without its value: it might be secret.
+		// Kafka hides the value of an unknown property, because it might be secret.
 		return Entry{Name: name, Null: true, Source: source, ReadOnly: true, Sensitive: true}, set
 	}
 	if d.Internal && !set {
@@ -141,8 +141,8 @@ func (c *Config) entry(name string) (Entry, bool) {
 	return e.hide(), true
 }
 
-// synonyms lists what the broker properties of these names are set to, level by
-// level, and the default of the first.
+// synonyms lists the values of the named broker properties at each level, and
+// the default of the first.
 func (c *Config) synonyms(names []string) []Synonym {
 	var s []Synonym
 	for _, l := range c.levels() {
@@ -158,7 +158,7 @@ func (c *Config) synonyms(names []string) []Synonym {
 	return s
 }
 
-// hide takes the values of a sensitive entry away.
+// hide removes the values of a sensitive entry.
 func (e Entry) hide() Entry {
 	if e.Sensitive {
 		e.Value, e.Null = "", true

@@ -63,7 +63,7 @@ type Definition struct {
 	anyCase       bool // Values may be written in capitals or not
 	notEmpty      bool // a list must have an element
 	emptyElements bool // a list may have empty ones
-	// check, if not nil, is what a value must be besides, without spaces around it.
+	// check, if not nil, is an additional validation of the trimmed value.
 	check func(d *Definition, text string) *ValueError
 }
 
@@ -118,7 +118,7 @@ type ValueError struct {
 	Reason string // Kafka's description of the problem
 	Remedy string // how to fix it
 
-	whole bool // Reason is all that Kafka says
+	whole bool // Reason is Kafka's entire message
 }
 
 // Error uses the wording of Kafka's ConfigException.
@@ -134,7 +134,7 @@ func (d *Definition) bad(value, reason, remedy string) *ValueError {
 	return &ValueError{Name: d.Name, Value: value, Reason: reason, Remedy: remedy}
 }
 
-// refuse is the error of which Kafka says what is wrong without more.
+// refuse returns an error whose reason is Kafka's entire message.
 func (d *Definition) refuse(value, reason, remedy string) *ValueError {
 	return &ValueError{Name: d.Name, Value: value, Reason: reason, Remedy: remedy, whole: true}
 }

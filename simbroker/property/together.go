@@ -57,8 +57,8 @@ func (c *Config) CheckGroup(own Values) error {
 
 func (c *Config) brokerNumber(name string) int64 { return c.Int(name) }
 
-// order says that one number must not be below or above another, in Kafka's
-// words.
+// order is a constraint that one number is not below or above another, with
+// Kafka's message.
 type order struct {
 	name     string
 	relation string
@@ -154,7 +154,7 @@ func checkOrders(orders []order, number func(c *Config, name string) int64) func
 	}
 }
 
-// blamed is the first of the names that somebody set.
+// blamed returns the first of the names that is explicitly set.
 func (c *Config) blamed(names ...string) string {
 	for _, name := range names {
 		if _, _, set := c.set(name); set {
@@ -164,8 +164,8 @@ func (c *Config) blamed(names ...string) string {
 	return names[0]
 }
 
-// require is the error for a requirement that is not met, blamed on the first of
-// the names that somebody set.
+// require returns the error for an unmet requirement, attributed to the first
+// of the names that is explicitly set.
 func (c *Config) require(reason, remedy string, names ...string) *ValueError {
 	name := c.blamed(names...)
 	return &ValueError{Name: name, Value: c.String(name), Reason: "requirement failed: " + reason, Remedy: remedy, whole: true}
@@ -183,7 +183,7 @@ func (c *Config) firstSet(topicProperty string) (name string, ms int64) {
 	return d.Inherits[0], parseInt(d.Name, d.Default)
 }
 
-// checkSegments looks at what topics inherit of their segments.
+// checkSegments checks the segment properties that topics inherit.
 func checkSegments(c *Config) *ValueError {
 	if name, ms := c.firstSet("segment.ms"); ms < 1 {
 		return c.require("log.roll.ms must be greater than or equal to 1", "at least 1", name)

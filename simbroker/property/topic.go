@@ -42,7 +42,7 @@ func (t Inherited) String(name string) string {
 	return v
 }
 
-// value is what is in force, and where it comes from.
+// value returns the effective value and its source.
 func (t Inherited) value(d *Definition) (string, Source) {
 	if v, ok := t.own[d.Name]; ok {
 		return v, t.source
@@ -77,7 +77,8 @@ func (t Inherited) Describe(names []string) []Entry {
 		case len(d.Inherits) > 0:
 			e.Synonyms = append(e.Synonyms, t.broker.synonyms(d.Inherits)...)
 		case t.resource == Group:
-			// Of a topic's property that no broker has, Kafka does not tell the default.
+			// Kafka omits the default of a topic property that has no broker
+			// equivalent.
 			e.Synonyms = append(e.Synonyms, Synonym{Name: name, Value: d.Default, Source: SourceDefault})
 		}
 		entries = append(entries, e)

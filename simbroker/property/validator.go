@@ -40,7 +40,8 @@ func throttledReplicas(d *Definition, text string) *ValueError {
 		"* or a comma-separated list of PARTITION:BROKER")
 }
 
-// isoDuration is what Java's Duration.parse reads, in capitals and without signs.
+// isoDuration matches the input of Java's Duration.parse, in upper case and
+// without signs.
 var isoDuration = regexp.MustCompile(`^P(\d+D)?(T(\d+H)?(\d+M)?(\d+(\.\d{0,9})?S)?)?$`)
 
 // offsetReset is ShareGroupAutoOffsetResetStrategy's validator.
@@ -66,7 +67,8 @@ func assignors(names ...string) func(d *Definition, text string) *ValueError {
 	}
 }
 
-// classicProtocol is what group.coordinator.rebalance.protocols must have.
+// classicProtocol checks that group.coordinator.rebalance.protocols includes
+// the classic protocol.
 func classicProtocol(d *Definition, text string) *ValueError {
 	if slices.Contains(elementsOf(text), "classic") {
 		return nil

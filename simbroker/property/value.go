@@ -90,7 +90,7 @@ func (d *Definition) checkList(text string) *ValueError {
 	return nil
 }
 
-// number says what number a property wants.
+// number describes the kind of number that a property requires.
 func (d *Definition) number() string {
 	kind := map[Type]string{Short: "a 16-bit integer", Int: "a 32-bit integer", Long: "a 64-bit integer", Double: "a number such as 0.5"}[d.Type]
 	if !d.Range.bounded {

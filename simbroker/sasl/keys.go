@@ -73,7 +73,8 @@ func ParseKeys(document []byte) (*Keys, error) {
 
 var curves = map[string]elliptic.Curve{"P-256": elliptic.P256(), "P-384": elliptic.P384(), "P-521": elliptic.P521()}
 
-// number reads a number as RFC 7518 writes it; 0 for what is none.
+// number decodes an integer in the format of RFC 7518. It returns 0 for invalid
+// input.
 func number(text string) *big.Int {
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
@@ -95,7 +96,7 @@ var algorithms = map[string]crypto.Hash{
 	"ES256": crypto.SHA256, "ES384": crypto.SHA384, "ES512": crypto.SHA512,
 }
 
-// verify says whether one of the keys has signed a text.
+// verify checks that one of the keys signed the text.
 func (k *Keys) verify(header tokenHeader, signed string, signature []byte) bool {
 	hash, ok := algorithms[header.Algorithm]
 	if !ok {

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// oauthBearer is OAUTHBEARER (RFC 7628): one message with a token. A token that
-// is not accepted is answered with a document that says why, and the client's
-// empty answer to that ends the login (section 3.2.3).
+// oauthBearer implements OAUTHBEARER (RFC 7628), which uses one message with a
+// token. A rejected token gets a JSON error, and the client's empty reply to it
+// ends the exchange (section 3.2.3).
 //
 //	client: n,,^Aauth=Bearer TOKEN^ANAME=VALUE^A^A
 //	broker: nothing, or {"status":"invalid_token"}
@@ -17,7 +17,7 @@ import (
 type oauthBearer struct {
 	validate func(token string) (Token, *TokenError)
 	token    Token
-	refusal  string // what was answered
+	refusal  string // the error sent to the client
 }
 
 // clientResponse matches the client's first message, as Kafka parses it.

@@ -53,8 +53,8 @@ func (s *scram) Next(token []byte) ([]byte, bool, error) {
 // User implements Exchange.
 func (s *scram) User() string { return s.user }
 
-// refuse is a failure that tells the client nothing: the reason might say which
-// users there are.
+// refuse returns a failure that hides its reason from the client, since the
+// reason could reveal which users exist.
 func (s *scram) refuse(format string, args ...any) error {
 	return &AuthenticationError{
 		Message: "Authentication failed during authentication due to invalid credentials with SASL mechanism " + string(s.mechanism),
@@ -101,8 +101,9 @@ func (s *scram) final(message string) ([]byte, error) {
 	return []byte("v=" + base64.StdEncoding.EncodeToString(signature)), nil
 }
 
-// proves says whether a proof was made with the user's password: it is the
-// client's key, masked with a signature that only the stored key can make.
+// proves reports whether a proof was computed from the user's password. The
+// proof is the client key, masked with a signature that requires the stored
+// key.
 func (s *scram) proves(proof []byte, exchanged string) bool {
 	signature := s.mechanism.mac(s.credential.StoredKey, exchanged)
 	if len(proof) != len(signature) {

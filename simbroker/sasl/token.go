@@ -29,7 +29,7 @@ type TokenError struct {
 // Error implements error. Its text is meant for the broker, not the client.
 func (e *TokenError) Error() string { return e.Reason }
 
-// document is what the client is told.
+// document returns the error document for the client.
 func (e *TokenError) document() string {
 	if e.Scope != "" {
 		return fmt.Sprintf(`{"status":"insufficient_scope", "scope":"%s"}`, e.Scope)
@@ -166,8 +166,8 @@ func parseToken(token string) (header tokenHeader, c claims, signature []byte, b
 	return header, c, decoded[2], nil
 }
 
-// judge checks whom the token is for, and its times: its end, and its beginning by the
-// claim that a validator takes for it.
+// judge validates the token's principal, its expiry and its start time.
+// beginning names the claim that the validator uses for the start time.
 func (c claims) judge(principal, beginning string, skew time.Duration, now time.Time) (Token, *TokenError) {
 	name, ok := c[principal].(string)
 	if !ok || strings.TrimSpace(name) == "" {

@@ -66,7 +66,7 @@ const (
 	wordStore     = "STORE"
 )
 
-// keptWord stands for offsets in a store.
+// keptWord is the keyword for keeping offsets in a store.
 const keptWord = "kept"
 
 // applicationWords are a command's words, as they are on the cluster.
@@ -186,7 +186,8 @@ func (k applicationKind) parse(words []string) (Action, error) {
 		if err := checkWord(k.words[i], word); err != nil {
 			return nil, err
 		}
-		// What it writes must not be what it reads: its input would never be used up.
+		// The output must differ from the input, or the application would never
+		// finish.
 		if i > 0 && (k.words[i] == wordPartition || k.words[i] == wordTopic) && slices.Contains(args.position[:i], word) {
 			return nil, fmt.Errorf("%s cannot be both input and output; name another one", word)
 		}
@@ -438,11 +439,11 @@ func (p *Play) keysOf(ctx context.Context, word string, of func(*application.Sto
 	return all, nil
 }
 
-// performer is the cluster as applications see it: what they ask is traced like
-// everything else.
+// performer adapts the cluster for applications, so that their requests are
+// traced like all others.
 type performer struct {
 	p    *Play
-	user string // who has started it, whoever wakes it
+	user string // the user that started it, regardless of which user resumes it
 }
 
 func (c performer) Brokers() []int32 { return c.p.brokers }

@@ -118,8 +118,8 @@ func (m marker) encode() (key, value []byte) {
 	return key, binary.BigEndian.AppendUint32([]byte{0, 0}, uint32(m.coordinatorEpoch))
 }
 
-// readBatches reads what a Fetch returned; a batch that is cut off at the end
-// is left out, as consumers do.
+// readBatches decodes a Fetch response's records. Like a consumer, it ignores a
+// truncated final batch.
 func readBatches(data []byte) ([]batch, error) {
 	var batches []batch
 	for len(data) >= headerSize {

@@ -41,7 +41,7 @@ func (s *Scenario) checkBroker(name string) error {
 
 func (s *Scenario) checkStep(step Step, before []Step) error {
 	if step.verb == "" {
-		return nil // of another package, which knows what its words mean
+		return nil // another package's verb, which validates its own words
 	}
 	for _, word := range step.words {
 		for _, part := range strings.Split(word, ",") {
@@ -71,8 +71,8 @@ func (s *Scenario) checkStep(step Step, before []Step) error {
 	return nil
 }
 
-// checkMade says whether enough steps have made something for it to have a number
-// such as that of F2. What is repeated may make more than one.
+// checkMade checks that earlier steps created enough items for a numbered
+// symbol such as F2. A repeated step may create more than one.
 func checkMade(symbol, what string, before []Step, makes func(Step) bool) error {
 	n, err := strconv.Atoi(symbol[1:])
 	if err != nil {

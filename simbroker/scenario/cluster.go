@@ -35,7 +35,8 @@ type Vendored interface {
 	Vendor() string
 }
 
-// facet is what a cluster, or what controls its processes, is as well, if it is.
+// facet returns the cluster, or its process controller, as the optional
+// interface T.
 func facet[T any](c Cluster) (T, bool) {
 	var of any = c
 	if n, over := c.(interface{ processes() Faults }); over {

@@ -57,7 +57,7 @@ func (c Control) act(ctx context.Context, broker int32, act string) error {
 	return err
 }
 
-// maxAnswer is how much of an answer is read.
+// maxAnswer is the maximum response size to read.
 const maxAnswer = 1 << 20
 
 func (c Control) do(ctx context.Context, method, path string, document []byte) ([]byte, error) {

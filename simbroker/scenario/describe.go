@@ -51,7 +51,7 @@ func describeVerbs() []Verb {
 	}
 }
 
-// groupQuestion is what a verb asks the coordinator of a group, by its name.
+// groupQuestion is a verb's request to the coordinator of the named group.
 type groupQuestion func(ctx context.Context, p *Play, broker int32, name string, version int16) (string, error)
 
 // parseGroupVerb is a verb that wants a group and nothing else.
@@ -82,7 +82,7 @@ func parseGroupVerb(do groupQuestion) func([]string) (Action, error) {
 	}
 }
 
-// description is a group in one line: what it is, and its members in order.
+// description formats a group on one line: a summary and its members in order.
 func description(what string, members []string) string {
 	slices.Sort(members)
 	return strings.Join(append([]string{what}, members...), ", ")

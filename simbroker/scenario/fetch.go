@@ -36,7 +36,7 @@ func fetchVerbs() []Verb {
 
 // fetchQuery is one Fetch of one partition.
 type fetchQuery struct {
-	version   int16 // -1 lets the Play choose
+	version   int16 // -1 selects a version automatically
 	committed bool
 	offset    int64
 	maxBytes  int32

@@ -53,13 +53,13 @@ func formatComment(line string) string {
 	return line
 }
 
-// formatOutput is what follows the words of a command.
+// formatOutput formats the part of a step that follows the command.
 func formatOutput(s Step) string {
 	switch {
 	case !s.arrow:
 		return ""
 	case s.Want == "" && s.extent == 1:
-		return " " + arrow // nothing is expected, and said so
+		return " " + arrow // explicitly empty output
 	case strings.TrimSpace(s.Want) != s.Want || s.Want == "":
 		// A line alone that would lose its spaces behind the arrow.
 		return " " + arrow + "\n" + continuation + strings.ReplaceAll(s.Want, "\n", "\n"+continuation)

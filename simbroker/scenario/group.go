@@ -87,7 +87,7 @@ func parseOffsetCommit(words []string) (Action, error) {
 	}, nil
 }
 
-// committer is the member that commits; the zero one stands for none.
+// committer is the committing member. The zero value means no member.
 type committer struct {
 	member string
 	epoch  int32

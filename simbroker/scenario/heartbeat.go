@@ -41,7 +41,7 @@ type beat struct {
 	epoch    int32
 	instance string
 	topics   []string
-	owns     []string // nil if the text does not say
+	owns     []string // nil if the scenario omits it
 	version  int16
 }
 
@@ -81,7 +81,7 @@ func parseBeat(words []string) (b beat, err error) {
 	return b, err
 }
 
-// owned is the partitions that a member says it has.
+// owned returns the partitions that a member reports as owned.
 func (b beat) owned(ctx context.Context, p *Play) (topics map[string][]int32, err error) {
 	topics = make(map[string][]int32)
 	for _, word := range b.owns {

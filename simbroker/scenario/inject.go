@@ -38,7 +38,7 @@ func injectVerbs() []Verb {
 	}
 }
 
-// faultVerbName is the verb that a cluster without an Injector cannot play.
+// faultVerbName is the verb that requires an Injector.
 const faultVerbName = "fault"
 
 // faultOrder is a fault command.

@@ -150,7 +150,7 @@ func (p *Play) askCoordinator(ctx context.Context, symbol, name string) (broker 
 		return -1, 0, err
 	}
 	got := resp.(*kmsg.FindCoordinatorResponse)
-	if req.Version < 4 { // which asks for one at a time
+	if req.Version < 4 { // these versions take one key per request
 		return got.NodeID, got.ErrorCode, nil
 	}
 	return got.Coordinators[0].NodeID, got.Coordinators[0].ErrorCode, nil
@@ -162,7 +162,7 @@ func (p *Play) coordinatorServes(ctx context.Context, coordinator int32, symbol,
 	if symbol[0] == 'X' {
 		req := kmsg.NewPtrDescribeTransactionsRequest()
 		if _, offered := p.offered[req.Key()]; !offered {
-			return true, nil // who coordinates it is known, and nobody can be asked for more
+			return true, nil // the coordinator is known, and no broker can be queried further
 		}
 		req.TransactionalIDs = []string{name}
 		resp, err := p.ask(ctx, coordinator, req)

@@ -123,7 +123,7 @@ func (n *Network) Wait(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// answerWithin is how long a Network waits for an answer.
+// answerWithin is a Network's response timeout.
 const answerWithin = 10 * time.Second
 
 // Request implements Cluster. It replaces a connection that the broker has
@@ -280,7 +280,8 @@ func (c *conn) readFrame() ([]byte, error) {
 	return body, err
 }
 
-// apiVersions alone has an answer whose header is never flexible (rule J3).
+// apiVersions is the only API whose response header is never flexible (rule
+// J3).
 const apiVersions = 18
 
 func (c *conn) decode(body []byte, req kmsg.Request, resp kmsg.Response) error {

@@ -13,11 +13,11 @@ const (
 	debugReplica    = int32(-2)
 )
 
-// latest is the timestamp that asks for the end of the log.
+// latest is the special timestamp for the end of the log.
 const latest = int64(-1)
 
 type offsetQuery struct {
-	version   int16 // 0 lets the Play choose
+	version   int16 // 0 selects a version automatically
 	replica   int32
 	committed bool
 	epoch     int32 // current leader epoch; 0 sends none, else it is one more

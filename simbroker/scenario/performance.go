@@ -8,17 +8,17 @@ import (
 	"time"
 )
 
-// performance is a scenario that is being played: its text besides what its
-// commands know.
+// performance is a running scenario: the parsed scenario and the Play that its
+// commands use.
 type performance struct {
 	*Play
 	scenario *Scenario
 	opts     Options
-	within   time.Duration // what an awaited output may take
+	within   time.Duration // timeout for an awaited output
 }
 
-// newPerformance is one that can begin. The error wraps ErrNotOffered if the
-// cluster lacks what the scenario requires, and names it.
+// newPerformance returns a performance that is ready to start. If the cluster
+// does not meet a requirement, the error wraps ErrNotOffered and names it.
 func newPerformance(ctx context.Context, s *Scenario, cluster Cluster, opts Options) (*performance, error) {
 	p := &performance{Play: newPlay(cluster), scenario: s, opts: opts, within: cmp.Or(opts.Within, DefaultWithin)}
 	p.prefix, p.topics, p.coordinators = opts.Namespace+s.Name+"-", s.Topics, s.coordinators
@@ -77,8 +77,8 @@ func (p *performance) meets(r Requirement) bool {
 	return level >= r.Level
 }
 
-// serves says whether the cluster can be asked in the version that a step names.
-// A name that is none needs nothing.
+// serves reports whether the cluster supports the API version that a step
+// names. A name that is not an API always passes.
 func (p *performance) serves(r Requirement) bool {
 	if r.Name == "" {
 		return true
@@ -87,8 +87,8 @@ func (p *performance) serves(r Requirement) bool {
 	return known && offered.lowest <= r.Level && r.Level <= offered.highest
 }
 
-// levelOf is the level at which the story has a feature: the one that the cluster
-// was given in the place of the text's, if it was, or the text's.
+// levelOf returns a feature's level: the override that the cluster was given,
+// if any, or else the scenario's.
 func (p *performance) levelOf(f Feature) int16 {
 	if given, ok := p.opts.Features[f.Name]; ok {
 		return given

@@ -19,7 +19,7 @@ import (
 // and the values of the scenario's symbols.
 type Play struct {
 	cluster  Cluster
-	trace    func(Exchange) // told each request as it is answered; nil for nobody
+	trace    func(Exchange) // called when each request completes; may be nil
 	brokers  []int32
 	offered  map[int16]span   // versions that the cluster serves, by API key
 	features map[string]int16 // finalised features
@@ -30,7 +30,7 @@ type Play struct {
 
 	prefix       string            // of the real names of topics, groups, ids and users
 	topics       []Topic           // that the text declares
-	coordinators map[string]string // X1 or G1 → broker letter, where the text says it
+	coordinators map[string]string // X1 or G1 → broker letter, if the scenario specifies it
 
 	stores map[string]*application.Store // S1, …
 	lives  []*application.Life           // L1, …: instances that are paused; nil once they go on
@@ -39,14 +39,14 @@ type Play struct {
 	most     int                     // of one step
 	giveUp   context.CancelCauseFunc // ends that step; nil between steps
 
-	user string // as whom requests are made, "" for one who may do everything
+	user string // user for requests; "" is the super user
 
 	silent   map[int32]string // brokers that were paused ("paused") or ended ("down")
 	altered  map[string]bool  // dynamic properties of all brokers to reset
 	levels   map[string]int16 // of features that were changed, as they were before
 	created  []string         // symbols of users to delete
 	granted  []kmsg.CreateACLsRequestCreation
-	injected []func(context.Context) error // F1, F2, …: what withdraws them; nil once it has
+	injected []func(context.Context) error // removes F1, F2, …; nil once removed
 }
 
 // keeper is the partition of an internal topic that keeps a group or id, with
@@ -56,7 +56,8 @@ type keeper struct {
 	base int64
 }
 
-// classicMember is what the coordinator of a classic group has told a member.
+// classicMember holds the state that a classic group member received from its
+// coordinator.
 type classicMember struct {
 	id         string
 	generation int32

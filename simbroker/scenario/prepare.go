@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// prepare brings the cluster to where the story begins: every broker serves,
-// properties are in force, topics exist with all replicas in sync, and every
-// group and transactional id that the text names has its coordinator.
+// prepare puts the cluster in the scenario's initial state. All brokers are
+// serving, the properties are applied, the topics exist with all replicas in
+// sync, and every named group and transactional ID has a coordinator.
 func (p *performance) prepare(ctx context.Context) error {
 	if err := p.awaitBrokers(ctx); err != nil {
 		return err

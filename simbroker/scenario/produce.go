@@ -320,7 +320,7 @@ func (p *Play) producingID(ctx context.Context, named, owner string) (*string, e
 	return &name, err
 }
 
-// nobody owns the producers that no transactional id ever named.
+// nobody is the owner of producers that never had a transactional ID.
 const nobody = "nobody"
 
 func (p *Play) producerClient(log keeper) string {

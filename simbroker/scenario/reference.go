@@ -67,7 +67,7 @@ type topicPartition struct {
 	partition int32
 }
 
-// split returns the symbol before the dash and what follows it.
+// split returns the parts before and after the dash.
 func (r partitionRef) split() (symbol, rest string) {
 	symbol, rest, _ = strings.Cut(string(r), "-")
 	return symbol, rest
@@ -87,7 +87,7 @@ func parseGroup(word string) (string, error) {
 	return "", fmt.Errorf("invalid group %s", word)
 }
 
-// nullWord stands for an absent transactional id.
+// nullWord is the keyword for an absent transactional ID.
 const nullWord = "null"
 
 // letter renders the broker at an index of Cluster.Brokers.

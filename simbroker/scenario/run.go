@@ -10,7 +10,7 @@ import (
 const (
 	holdDefault = time.Second            // how long a held output must stay
 	maxAttempts = 5000                   // of a step; where its time is long they lie further apart
-	sendWithin  = 500 * time.Millisecond // what a step that does not wait allows for the way
+	sendWithin  = 500 * time.Millisecond // delivery time allowed for a step that does not wait
 	// afterFailure replaces the deadline once an awaited output failed to come:
 	// the rest is played for the reader of the differences.
 	afterFailure = 2 * time.Second

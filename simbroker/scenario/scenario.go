@@ -37,7 +37,7 @@ type Scenario struct {
 	Steps []Step
 
 	coordinators map[string]string // X1 or G1 → broker letter
-	declared     map[string]int    // the line of a directive, by its word and what it is about: "topic T1"
+	declared     map[string]int    // line number by keyword and subject, such as "topic T1"
 	lines        []string          // of the text, without line breaks
 }
 
@@ -182,7 +182,7 @@ func splitLines(text string) []string {
 	return lines
 }
 
-// lineKind is what a line is.
+// lineKind classifies a line.
 type lineKind uint8
 
 const (
@@ -193,8 +193,8 @@ const (
 	outputLine
 )
 
-// kindOf tells what a line is, however it is indented. Only lines of output must
-// begin in one way: what follows is as it is.
+// kindOf classifies a line, ignoring indentation. Only output lines need an
+// exact prefix, because the rest of such a line is literal.
 func kindOf(line string) lineKind {
 	words := strings.Fields(line)
 	switch {
@@ -224,8 +224,7 @@ func parseStep(lines []string, at int, verbs map[string]Verb) (Step, error) {
 	return step, err
 }
 
-// splitStep tells the words of a step from its output, without understanding
-// them.
+// splitStep separates a step's words from its output, without parsing them.
 func splitStep(lines []string, at int) (step Step, words []string, err error) {
 	step = Step{Line: at + 1, extent: 1}
 	command, want, found := strings.Cut(lines[at], arrow)

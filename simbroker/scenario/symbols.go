@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// symbols are the names that a text uses for what the cluster named: producers
-// P1, P2, … and each producer's coordinator epochs CE1, CE2, …, numbered in the
-// order in which they appear in commands and outputs.
+// symbols holds a scenario's names for values that the cluster assigns:
+// producers P1, P2, … and each producer's coordinator epochs CE1, CE2, …. They
+// are numbered in order of appearance in commands and outputs.
 type symbols struct {
 	producers []int64           // P1 is at 0
 	owners    map[int64]string  // the transactional id symbol of a producer

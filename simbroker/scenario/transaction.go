@@ -64,7 +64,7 @@ func transactionVerbs() []Verb {
 	}
 }
 
-// transactionTimeout is what InitProducerId asks for unless the text says more.
+// transactionTimeout is the default transaction timeout for InitProducerId.
 const transactionTimeout = 60 * time.Second
 
 // producerOf resolves a reference such as (P1,0) and records the producer's

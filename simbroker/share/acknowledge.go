@@ -57,7 +57,8 @@ type AckRules struct {
 	KnowsRenew, Renews bool
 }
 
-// valid says whether batches make sense, whatever is in flight.
+// valid reports whether the batches are well-formed, regardless of the
+// in-flight records.
 func (r AckRules) valid(batches []AckBatch) bool {
 	most := Reject
 	if r.KnowsRenew {
@@ -77,9 +78,9 @@ func (r AckRules) valid(batches []AckBatch) bool {
 	return true
 }
 
-// acknowledge takes a member's word for records that it has: all of it or, with
-// an error, nothing. INVALID_RECORD_STATE for what is not the member's,
-// INVALID_REQUEST for what is not in flight at all.
+// acknowledge applies a member's acknowledgements atomically. It returns
+// INVALID_RECORD_STATE for a record that the member has not acquired, and
+// INVALID_REQUEST for one that is not in flight.
 func (p *partition) acknowledge(member string, batches []AckBatch) error {
 	said := make(map[kafka.Offset]AckType)
 	for _, b := range batches {
@@ -126,7 +127,7 @@ func (p *partition) checkRecord(member string, o kafka.Offset, t AckType) error 
 	return nil
 }
 
-// apply does what was said of records, which is in order.
+// apply applies validated acknowledgements.
 func (p *partition) apply(said map[kafka.Offset]AckType) error {
 	renewed := new(lock)
 	var changed []kafka.Offset

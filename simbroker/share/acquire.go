@@ -13,12 +13,12 @@ type Run struct {
 	Deliveries  int // delivery count of each record, including this delivery
 }
 
-// acquisition is what a member wants of what was read.
+// acquisition is a member's request to acquire fetched records.
 type acquisition struct {
 	member string
 	from   kafka.Offset // where reading began
 	max    int          // how many records, and the rest of the batch that holds the last one
-	// exact asks for no more than max.
+	// exact makes max a strict limit.
 	exact bool
 	// batchSize is how many records a run that was never delivered may have before
 	// it is split where the log's batches begin; exact ones are not.
@@ -27,9 +27,9 @@ type acquisition struct {
 	aborted   []commitlog.AbortedTxn
 }
 
-// acquire gives a member what is available of what was read: batch by batch, and
-// alone what failed often enough to be throttled. What belongs to aborted
-// transactions is archived instead.
+// acquire gives a member the available fetched records, batch by batch. A
+// record that has failed often enough to be throttled is delivered alone.
+// Records of aborted transactions are archived instead.
 func (p *partition) acquire(a acquisition) (runs []Run, count int) {
 	end, limit := p.reach(a)
 	if limit <= 0 {
@@ -72,8 +72,8 @@ func (p *partition) acquire(a acquisition) (runs []Run, count int) {
 	return runs, total(runs)
 }
 
-// reach is how far an acquisition may go: to which record, and to how many. When
-// there is no room in flight, it is for those that are there.
+// reach returns an acquisition's end offset and record limit. At the in-flight
+// limit, only records that are already in flight can be acquired.
 func (p *partition) reach(a acquisition) (end kafka.Offset, limit int) {
 	batches := a.records.Batches()
 	if len(batches) == 0 {
@@ -86,9 +86,9 @@ func (p *partition) reach(a acquisition) (end kafka.Offset, limit int) {
 	return min(end, p.next()-1), a.max
 }
 
-// archiveHole archives the records that the log does not have any more before
-// those that were read. Where they were in no batch they are from now on, so that
-// nobody takes them for records that were never delivered.
+// archiveHole archives the records that precede the fetched ones and are no
+// longer in the log. It adds any that were in no batch to one, so that they are
+// not mistaken for undelivered records.
 func (p *partition) archiveHole(from, begin kafka.Offset) {
 	if len(p.inFlight) == 0 {
 		p.start = max(p.start, begin)
@@ -133,8 +133,8 @@ func (p *partition) untouched(o, end kafka.Offset) kafka.Offset {
 // on: half of the limit, rounded up.
 func throttleFrom(limit int) int { return max(2, (limit+1)/2) }
 
-// throttled says whether one of the records that are available in a range was
-// delivered so often that it is not to come with others.
+// throttled reports whether an available record in the range has been delivered
+// so often that it must be delivered alone.
 func (p *partition) throttled(first, last kafka.Offset) bool {
 	from := throttleFrom(p.settings().DeliveryLimit)
 	for o := first; o <= last; o++ {
@@ -175,10 +175,9 @@ func (p *partition) acquireAgain(member string, l *lock, b *batch, first, last k
 	return runs
 }
 
-// acquireFresh takes records that were never delivered, in batches that are in
-// flight from now on. If an exact number is wanted, the rest of what the log has
-// in a batch comes to be in flight, too, and is available. next is where those
-// records end.
+// acquireFresh acquires records that were never delivered and puts their
+// batches in flight. With an exact limit, the rest of the log batch also goes
+// in flight, as available. next is the end of those records.
 func (p *partition) acquireFresh(a acquisition, l *lock, first, last kafka.Offset, atMost int) (runs []Run, next kafka.Offset) {
 	logged := a.records.Batches()
 	if wanted := first + kafka.Offset(atMost) - 1; wanted < last {
@@ -227,8 +226,8 @@ func endOfBatch(logged []commitlog.Batch, o kafka.Offset) kafka.Offset {
 	return o
 }
 
-// archiveAborted archives what was acquired of aborted transactions, and leaves
-// the rest.
+// archiveAborted archives the acquired records of aborted transactions and
+// returns the rest.
 func (p *partition) archiveAborted(runs []Run, a acquisition) (left []Run) {
 	if len(a.aborted) == 0 {
 		return runs
@@ -251,8 +250,8 @@ func (p *partition) archiveAborted(runs []Run, a acquisition) (left []Run) {
 	return left
 }
 
-// isAborted says whether a batch belongs to one of the aborted transactions that
-// came with it.
+// isAborted reports whether a batch belongs to one of the aborted transactions
+// fetched with it.
 func isAborted(b commitlog.Batch, aborted []commitlog.AbortedTxn) bool {
 	return b.Attributes.IsTransactional() && !b.Attributes.IsControl() && slices.ContainsFunc(aborted, func(t commitlog.AbortedTxn) bool {
 		return t.ProducerID == b.Producer.ID && t.FirstOffset <= b.BaseOffset && b.BaseOffset <= t.LastOffset

@@ -31,7 +31,7 @@ func (k memberKey) compare(other memberKey) int {
 	return cmp.Or(cmp.Compare(k.group, other.group), cmp.Compare(k.member, other.member))
 }
 
-// session is what a member fetches from this broker.
+// session is a member's share session on this broker.
 type session struct {
 	epoch      int32
 	partitions []TopicPartition
@@ -52,9 +52,8 @@ func New(clk clock.Clock, env Environment) *Broker {
 	}
 }
 
-// session finds a member's session, which it must be at the epoch of, and moves
-// it on. A nil session and no error stand for one that is not needed: the first
-// epoch's.
+// session finds a member's session, checks its epoch and advances it. It
+// returns nil without an error for the initial epoch, which needs no session.
 func (b *Broker) session(k memberKey, epoch int32) (*session, error) {
 	s := b.sessions[k]
 	switch {
@@ -74,8 +73,8 @@ func (b *Broker) session(k memberKey, epoch int32) (*session, error) {
 // nextEpoch is the epoch after another, which never is the first one again.
 func nextEpoch(epoch int32) int32 { return max(1, epoch+1) }
 
-// open opens a session, in place of one that the member may have. Where there are
-// as many as there may be, none makes room: SHARE_SESSION_LIMIT_REACHED.
+// open opens a session, replacing the member's existing one. At the limit it
+// evicts nothing and returns SHARE_SESSION_LIMIT_REACHED.
 func (b *Broker) open(k memberKey, client any) (*session, error) {
 	if b.sessions[k] == nil && len(b.sessions) >= b.env.MaxSessions {
 		return nil, kafka.ErrShareSessionLimitReached
@@ -97,7 +96,7 @@ func (s *session) update(add, forget []TopicPartition) {
 	}
 }
 
-// closeSession ends a session: what the member has becomes available to others.
+// closeSession ends a session and releases the member's acquired records.
 func (b *Broker) closeSession(k memberKey) {
 	s := b.sessions[k]
 	delete(b.sessions, k)
@@ -108,8 +107,8 @@ func (b *Broker) closeSession(k memberKey) {
 	}
 }
 
-// connected says whether a member of a group has a connection that has had a
-// session.
+// connected reports whether any member of a group has an open connection that
+// has had a session.
 func (b *Broker) connected(group string) bool {
 	for k := range b.connections {
 		if k.group == group {
@@ -119,9 +118,9 @@ func (b *Broker) connected(group string) bool {
 	return false
 }
 
-// forget drops a group's partitions: who comes next begins with what is kept,
-// which may be set to something else meanwhile (AlterShareGroupOffsets). Fetches
-// that still wait get nothing.
+// forget drops a group's partitions. The next member starts from the persisted
+// state, which AlterShareGroupOffsets may change in the meantime. Pending
+// fetches return nothing.
 func (b *Broker) forget(group string) {
 	var of []*partition
 	for k, p := range b.partitions {
@@ -177,8 +176,8 @@ func (b *Broker) find(k Key, tp kafka.TopicPartition) (*partition, error) {
 	return b.load(k, tp, status)
 }
 
-// load begins with a partition where the leader before left it, or where the
-// group's setting says.
+// load starts a partition from the previous leader's state, or else from the
+// group's reset setting.
 func (b *Broker) load(k Key, tp kafka.TopicPartition, status replica.PartitionStatus) (*partition, error) {
 	state, err := b.env.Store.load(k, status.State.LeaderEpoch)
 	if err != nil {

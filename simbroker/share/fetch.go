@@ -81,7 +81,7 @@ func (b *Broker) Fetch(req FetchRequest, done func(FetchResult, error)) {
 	switch {
 	case req.Epoch == finalEpoch:
 		b.closeSession(req.key())
-	case req.Renews: // what was renewed is not to run out in a wait
+	case req.Renews: // renewed locks must not expire during the wait
 		s.update(req.Add, req.Forget)
 	default:
 		s.update(req.Add, req.Forget)
@@ -97,8 +97,8 @@ func (b *Broker) Fetch(req FetchRequest, done func(FetchResult, error)) {
 	f.try()
 }
 
-// knowsTopics says whether there are the topics that a session is about. A
-// Kafka stumbles over those that there are not.
+// knowsTopics reports whether all topics of a session exist. Kafka fails
+// unexpectedly if one does not.
 func (b *Broker) knowsTopics(s *session) bool {
 	return !slices.ContainsFunc(s.partitions, func(p TopicPartition) bool {
 		_, known := b.env.Topic(p.TopicID)
@@ -123,8 +123,8 @@ func rotated(partitions []TopicPartition, epoch int32) []TopicPartition {
 type fetch struct {
 	broker   *Broker
 	req      FetchRequest
-	done     func(FetchResult, error) // nil once answered
-	acks     []FetchedPartition       // what became of acknowledgements
+	done     func(FetchResult, error) // nil once completed
+	acks     []FetchedPartition       // acknowledgement results
 	wanted   []TopicPartition
 	deadline time.Time
 	round    int // of trying
@@ -143,17 +143,17 @@ func (f *fetch) again() {
 	}
 }
 
-// giveUp answers with nothing, if that is still to be done.
+// giveUp completes a pending fetch with no records.
 func (f *fetch) giveUp() {
 	if f.waits() {
 		f.answer(nil)
 	}
 }
 
-// waits says whether the fetch is yet to be answered.
+// waits reports whether the fetch is still pending.
 func (f *fetch) waits() bool { return f.done != nil }
 
-// try reads what is available, or waits for it.
+// try reads the available records, or waits for some.
 func (f *fetch) try() {
 	f.round++
 	got, read := f.positions()
@@ -190,8 +190,8 @@ type reading struct {
 	partition *partition
 }
 
-// positions says which partitions can be read, and what is wrong with others.
-// Those that are full are neither.
+// positions returns the failed partitions and the readable ones. Partitions at
+// their in-flight limit are in neither list.
 func (f *fetch) positions() (failed []FetchedPartition, read []reading) {
 	for _, tp := range f.wanted {
 		name, p, err := f.broker.resolve(f.req.Member, tp, f.broker.find)
@@ -207,8 +207,8 @@ func (f *fetch) positions() (failed []FetchedPartition, read []reading) {
 	return failed, read
 }
 
-// take acquires what was read. It answers if there is anything, or anything went
-// wrong.
+// take acquires the fetched records. It responds if there are any, or on an
+// error.
 func (f *fetch) take(got []FetchedPartition, read []reading, ask replica.FetchRequest, result replica.FetchResult) {
 	left, enough := f.req.MaxRecords, false
 	for i, r := range read {
@@ -239,8 +239,8 @@ func (f *fetch) take(got []FetchedPartition, read []reading, ask replica.FetchRe
 	f.settle(got, enough)
 }
 
-// settle answers if there is enough or no time left. Otherwise it tries again,
-// when there is something new if nothing was to be read.
+// settle responds if there is enough data or the deadline has passed. Otherwise
+// it retries, first waiting for new data if nothing was readable.
 func (f *fetch) settle(got []FetchedPartition, enough bool) {
 	left := f.deadline.Sub(f.broker.clk.Now())
 	switch {
@@ -308,7 +308,7 @@ func (b *Broker) acknowledgeOne(m Member, rules AckRules, tp TopicPartition, bat
 		return kafka.ErrInvalidRequest
 	}
 	_, p, err := b.resolve(m, tp, func(k Key, name kafka.TopicPartition) (*partition, error) {
-		if b.partitions[k] == nil { // nobody has got anything of it
+		if b.partitions[k] == nil { // no member has received any of its records
 			return nil, kafka.ErrUnknownTopicOrPartition
 		}
 		return b.find(k, name)

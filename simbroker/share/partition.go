@@ -12,23 +12,23 @@ type partition struct {
 	clk clock.Clock
 	env Environment
 	key Key
-	// lost tells the broker that it may not write about the partition any more.
+	// lost notifies the broker that it may no longer write the partition's state.
 	lost func()
 	// epoch is the leader's; stateEpoch comes from the store.
 	epoch      kafka.LeaderEpoch
 	stateEpoch int32
 	start      kafka.Offset
 	inFlight   []delivery // from start on, in a row
-	waiting    []waiter   // to be told when something becomes available
+	waiting    []waiter   // notified when records become available
 }
 
-// waiter is who waits for records of a partition.
+// waiter waits for records of a partition.
 type waiter interface {
 	// again has it look for them in the next event.
 	again()
 	// giveUp ends its waiting: there will be none.
 	giveUp()
-	// waits says whether it does still.
+	// waits reports whether it is still waiting.
 	waits() bool
 }
 
@@ -36,7 +36,7 @@ type waiter interface {
 type delivery struct {
 	Record
 	batch  *batch // nil for one that was not delivered, between others that were
-	member string // of an acquired one, who has it
+	member string // owner of an acquired record
 	lock   *lock  // and until when
 }
 
@@ -68,7 +68,8 @@ func (p *partition) position() kafka.Offset {
 	return p.next()
 }
 
-// full says whether there is neither an available record nor room for another.
+// full reports whether no record is available and the in-flight limit is
+// reached.
 func (p *partition) full() bool {
 	return p.position() == p.next() && len(p.inFlight) >= p.settings().MaxLocks
 }
@@ -84,8 +85,8 @@ func (p *partition) complete() int {
 	return n
 }
 
-// restore takes over what the store has. Records of which it knows nothing are
-// available, whoever may have acquired them from the leader before.
+// restore loads the persisted state. Records that it does not mention are
+// available, even if a member acquired them from the previous leader.
 func (p *partition) restore(s State) {
 	for o := range s.Records {
 		for p.next() <= o {
@@ -109,7 +110,7 @@ func (p *partition) restore(s State) {
 	p.advance()
 }
 
-// advance moves the start offset over what is done with.
+// advance moves the start offset past completed records.
 func (p *partition) advance() {
 	n := 0
 	for n < len(p.inFlight) && p.inFlight[n].State.terminal() {
@@ -148,8 +149,8 @@ func (p *partition) giveBack(match func(*delivery) bool) {
 			changed = append(changed, p.start+kafka.Offset(i))
 		}
 	}
-	// What could not be written is given back all the same; who leads the
-	// partition now knows of no acquisition.
+	// Release the records even if the write fails. The new leader has no record
+	// of the acquisition.
 	_ = p.save(changed)
 }
 
@@ -162,8 +163,9 @@ func (p *partition) settle(d *delivery, s RecordState) {
 	*d = delivery{Record: Record{s, d.Deliveries}, batch: d.batch}
 }
 
-// save writes what changed, and moves the start offset after that: what the store
-// has stays behind. A partition whose leader may not write any more is given up.
+// save persists the changes and then advances the start offset, so the
+// persisted start offset trails. The partition is dropped if its leader may no
+// longer write.
 func (p *partition) save(changed []kafka.Offset) error {
 	if len(changed) == 0 {
 		return nil
@@ -189,7 +191,7 @@ func fenced(err error) error {
 	return err
 }
 
-// wake tells those who wait that they may find something.
+// wake notifies the waiters that records may be available.
 func (p *partition) wake() {
 	waiting := p.waiting
 	p.waiting = nil

@@ -30,7 +30,7 @@ const (
 	Archived     RecordState = 4 // rejected, a gap, aborted, or over the delivery limit
 )
 
-// terminal says whether nobody will get the record any more.
+// terminal reports whether the record will never be delivered again.
 func (s RecordState) terminal() bool { return s == Acknowledged || s == Archived }
 
 // Record is the persisted state of an in-flight record. Acquisitions are not
@@ -100,7 +100,7 @@ func (s *Store) load(k Key, leader kafka.LeaderEpoch) (State, error) {
 	return state, nil
 }
 
-// save lays what a leader says over the state.
+// save merges a leader's update into the state.
 func (s *Store) save(k Key, said State) error {
 	state, ok := s.states[k]
 	switch {

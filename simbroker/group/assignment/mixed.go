@@ -9,15 +9,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// mixed spreads partitions over members that do not all subscribe to the same
-// topics, topic by topic, by Kafka's rules: which partitions move, and to whom, is
-// what a broker decides.
+// mixed assigns partitions, topic by topic, to members with different
+// subscriptions. It follows Kafka's rules, so the same partitions move to the
+// same members as on a real broker.
 type mixed struct {
 	members     []Assignee
 	topics      []kafka.TopicID         // in the order in which they are dealt with
 	sizes       map[kafka.TopicID]int32 // their partitions
 	subscribers map[kafka.TopicID][]int // by number, in order
-	owner       map[Partition]int       // who has what; nobody has what is missing
+	owner       map[Partition]int       // unassigned partitions are absent
 	load        []int                   // how many partitions a member has
 }
 
@@ -71,8 +71,8 @@ func compareIDs(a, b kafka.TopicID) int {
 	return cmp.Or(cmp.Compare(half(a, 0), half(b, 0)), cmp.Compare(half(a, 8), half(b, 8)))
 }
 
-// assignRest gives the partitions of a topic that nobody has to subscribers with
-// the fewest.
+// assignRest gives a topic's unassigned partitions to the least loaded
+// subscribers.
 func (x *mixed) assignRest(t kafka.TopicID) {
 	s := x.newScale(t)
 	for n := range x.sizes[t] {
@@ -175,7 +175,8 @@ func (x *mixed) newScale(t kafka.TopicID) *scale {
 // spread is how far loads are apart when the scale is made.
 func (s *scale) spread() int { return s.load[s.sorted[len(s.sorted)-1]] - s.load[s.sorted[0]] }
 
-// balanced says whether those that give and those that get are at most one apart.
+// balanced reports whether the loads of the giving and receiving members differ
+// by at most one.
 func (s *scale) balanced() bool { return s.high-s.low <= 1 }
 
 // lightest is the next one to get something.

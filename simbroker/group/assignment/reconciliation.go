@@ -56,8 +56,8 @@ func (r Reconciliation[P]) Next() (Holding[P], error) {
 	return r.advance(r.TargetEpoch), nil
 }
 
-// holds says whether the member has any of some things, as it must be assumed
-// to if it does not say.
+// holds reports whether the member owns any of the items. If it reports no
+// ownership, it is assumed to.
 func (r Reconciliation[P]) holds(things map[P]int32) bool {
 	if r.Owned == nil {
 		return true
@@ -70,8 +70,8 @@ func (r Reconciliation[P]) holds(things map[P]int32) bool {
 	return false
 }
 
-// unsubscribe takes away what the member no longer subscribes to, without
-// waiting for a target that says so.
+// unsubscribe revokes the items that the member no longer subscribes to,
+// without waiting for a new target.
 func (r Reconciliation[P]) unsubscribe() Holding[P] {
 	keeps, revoking := make(map[P]int32), make(map[P]int32)
 	for p, since := range r.Has.Revoking {

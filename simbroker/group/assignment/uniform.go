@@ -20,7 +20,7 @@ func Uniform(members []Assignee) map[string]Set {
 	return uniformAlike(members)
 }
 
-// keeps is what a member has of what it subscribes to.
+// keeps returns the member's current partitions that it still subscribes to.
 func keeps(m Assignee) Set {
 	kept := make(Set)
 	for p := range m.Has {
@@ -31,9 +31,10 @@ func keeps(m Assignee) Set {
 	return kept
 }
 
-// uniformAlike is Uniform for members that all subscribe to the same topics. Each
-// has the same share, and the first ones that fill it have one more if it is uneven.
-// What is beyond a share goes to those who have less, one after the other.
+// uniformAlike implements Uniform for members with identical subscriptions.
+// Each gets an equal quota, and the first members to fill it get one partition
+// of the remainder each. Partitions above a quota go to the members below it,
+// in turn.
 func uniformAlike(members []Assignee) map[string]Set {
 	targets := make(map[string]Set)
 	free, total := unassigned(members)
@@ -72,7 +73,7 @@ func uniformAlike(members []Assignee) map[string]Set {
 	return targets
 }
 
-// unassigned is the partitions that nobody has, and how many there are in all.
+// unassigned returns the unassigned partitions and the total partition count.
 func unassigned(members []Assignee) (free []Partition, total int) {
 	taken := make(Set)
 	for _, m := range members {
@@ -90,7 +91,7 @@ func unassigned(members []Assignee) (free []Partition, total int) {
 	return free, total
 }
 
-// inKafkaOrder is what a member has, in the order in which Kafka goes through it.
+// inKafkaOrder returns a member's partitions in Kafka's iteration order.
 func inKafkaOrder(has Set) []Partition {
 	byTopic := make(map[kafka.TopicID][]Partition)
 	for _, p := range Sorted(has) {

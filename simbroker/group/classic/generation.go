@@ -19,8 +19,8 @@ import (
 // groupVersion is the version that Kafka 4.3 writes.
 const groupVersion = 3
 
-// generation is what the record of a group holds. The members' subscriptions
-// are those of the chosen protocol.
+// generation is the content of a group's record. The members' subscriptions are
+// those of the selected protocol.
 type generation struct {
 	protocolType string
 	number       int32

@@ -42,7 +42,7 @@ type Group struct {
 	pendingJoin map[string]*clock.Timer
 	// pendingSync has the members that have joined the generation and not synced.
 	pendingSync map[string]bool
-	// joined says that a member joined during the initial delay, so that it may
+	// joined is set if a member joined during the initial delay, which may then
 	// be extended.
 	joined    bool
 	joinTimer *clock.Timer
@@ -136,7 +136,7 @@ func (g *Group) waiting() int {
 	return n
 }
 
-// allJoined says whether nobody has to be waited for.
+// allJoined reports whether no member's join is outstanding.
 func (g *Group) allJoined() bool { return g.waiting() == len(g.Members) && len(g.pendingJoin) == 0 }
 
 // rebalanceTimeout is the longest of the members.
@@ -163,8 +163,8 @@ func (g *Group) add(m *Member) {
 	g.dropPending(m.ID)
 }
 
-// remove takes a member out, or an id that was never used; another leader takes
-// over.
+// remove removes a member, or a pending ID that was never used. If it was the
+// leader, another member takes over.
 func (g *Group) remove(id string) {
 	if m := g.member(id); m != nil {
 		m.session.Stop()
@@ -186,8 +186,8 @@ func (g *Group) dropPending(id string) {
 	delete(g.pendingJoin, id)
 }
 
-// replaceStatic gives a static member another id, and with it to another
-// client; whoever waits under the old id is fenced.
+// replaceStatic gives a static member a new ID, and thus a new client. Pending
+// requests with the old ID are fenced.
 func (g *Group) replaceStatic(m *Member, id string) {
 	if g.leader == m.ID {
 		g.leader = id
@@ -197,8 +197,8 @@ func (g *Group) replaceStatic(m *Member, id string) {
 	m.ID = id
 }
 
-// electJoined makes sure that the leader has joined, and reports false if
-// nobody has.
+// electJoined ensures that the leader is a member that has joined. It returns
+// false if none has.
 func (g *Group) electJoined() bool {
 	leader := g.member(g.leader)
 	if leader == nil {
@@ -240,7 +240,7 @@ func (g *Group) Listing() group.Listing {
 	return group.Listing{GroupID: g.ID, ProtocolType: g.protocolType, State: g.state, Kind: group.Classic}
 }
 
-// accepts says whether the group's size lets a member join.
+// accepts reports whether the size limit allows a member to join.
 func (g *Group) accepts(id string, limit int) bool {
 	m := g.member(id)
 	switch g.state {
@@ -252,8 +252,8 @@ func (g *Group) accepts(id string, limit int) bool {
 	return m != nil || len(g.Members) < limit
 }
 
-// joinResult is what a member is told of the generation; the leader learns of
-// the members.
+// joinResult returns a member's JoinGroup response. The leader's includes the
+// members.
 func (g *Group) joinResult(m *Member) group.JoinResult {
 	r := group.JoinResult{
 		GenerationID: g.Number, ProtocolType: &g.protocolType, ProtocolName: g.Protocol,
@@ -273,7 +273,7 @@ func (g *Group) joinMembers() []group.JoinMember {
 	return members
 }
 
-// syncResult is what a member is told of its assignment.
+// syncResult returns a member's SyncGroup response.
 func (g *Group) syncResult(m *Member) group.SyncResult {
 	return group.SyncResult{ProtocolType: &g.protocolType, ProtocolName: g.Protocol, Assignment: m.Assignment}
 }

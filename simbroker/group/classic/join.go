@@ -58,9 +58,9 @@ func (p Protocol) classicFor(req group.JoinRequest) (*Group, error) {
 	return p.create(req.GroupID, nil)
 }
 
-// create makes a group and its first record, behind the tombstones of what it
-// takes the place of. If the record is not replicated in time the group stays;
-// those who wait are told, and come again.
+// create creates a group and writes its first record, after the tombstones of
+// the group that it replaces. If the record is not replicated in time, the
+// group remains, and waiting members get an error and retry.
 func (p Protocol) create(id string, tombstones []group.Record) (*Group, error) {
 	g := New(id, p.Now())
 	created := group.Record{Key: record.ClassicKey(id), Value: encodeGeneration(generation{since: g.since})}
@@ -85,8 +85,8 @@ func (p Protocol) create(id string, tombstones []group.Record) (*Group, error) {
 	return g, nil
 }
 
-// joinNew is a join without a member id: of a static member that may take its
-// old place, or of a dynamic one that is first told its id.
+// joinNew handles a join without a member ID. A static member may resume its
+// membership, and a dynamic member first receives its ID.
 func (p Protocol) joinNew(g *Group, req group.JoinRequest, done func(group.JoinResult, error)) {
 	name := req.ClientID
 	if req.InstanceID != nil {
@@ -123,8 +123,8 @@ func (p Protocol) joinKnown(g *Group, req group.JoinRequest, done func(group.Joi
 		done(group.RefusedJoin(req.MemberID), err)
 		return
 	}
-	// Nothing new from a member that has its generation: it missed the answer. A
-	// leader that joins again wants a rebalance, for reasons of its own.
+	// An unchanged join from a member of the current generation means that it
+	// missed the response. A leader that rejoins always triggers a rebalance.
 	settled := g.state == group.CompletingRebalance || g.state == group.Stable && g.leader != m.ID
 	if settled && m.matches(req.Protocols) {
 		done(g.joinResult(m), nil)
@@ -149,8 +149,9 @@ func (p Protocol) enter(g *Group, id string, req group.JoinRequest, done func(gr
 	p.rebalance(g)
 }
 
-// rejoinStatic gives a static member's place to the client that says it is it.
-// In a Stable group nobody else notices, as long as the protocol stays.
+// rejoinStatic transfers a static membership to a new client with the same
+// instance ID. In a Stable group, other members are unaffected unless the
+// protocol changes.
 func (p Protocol) rejoinStatic(g *Group, m *Member, id string, req group.JoinRequest, done func(group.JoinResult, error)) {
 	before, leader := *m, g.leader
 	g.replaceStatic(m, id)
@@ -174,7 +175,7 @@ func (p Protocol) rejoinStatic(g *Group, m *Member, id string, req group.JoinReq
 	}
 	p.Persist([]group.Record{g.Record(assignment)}, func(err error) {
 		if g.state == group.Dead || m.ID != id || m.join == nil {
-			return // others have answered meanwhile
+			return // already completed elsewhere
 		}
 		if err != nil {
 			m.Protocols, m.RebalanceTimeout, m.SessionTimeout = before.Protocols, before.RebalanceTimeout, before.SessionTimeout
@@ -186,10 +187,10 @@ func (p Protocol) rejoinStatic(g *Group, m *Member, id string, req group.JoinReq
 	})
 }
 
-// rejoined is what a static member is told that took its place in a Stable
-// group. A leader that knows of skipping need not assign anew; for others the
-// leader is named as it was before, so that the member takes itself for a
-// follower.
+// rejoined returns the response for a static member that rejoined a Stable
+// group. A leader that supports skipping the assignment is instructed to skip
+// it. Otherwise the response names the previous leader ID, so that the member
+// acts as a follower.
 func (g *Group) rejoined(m *Member, leader string, skips bool) group.JoinResult {
 	r := g.joinResult(m)
 	if skips {

@@ -20,8 +20,8 @@ func (p Protocol) Leave(req group.LeaveRequest) []group.LeftMember {
 	return left
 }
 
-// leaveOne takes one member out. Without a member id it is an administrator who
-// removes a static member.
+// leaveOne removes one member. A request without a member ID is an
+// administrator's removal of a static member.
 func (p Protocol) leaveOne(g *Group, leaving group.LeavingMember) error {
 	if g == nil {
 		return kafka.ErrUnknownMemberID

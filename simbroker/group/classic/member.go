@@ -20,8 +20,8 @@ type Member struct {
 	ProtocolType     string
 	Protocols        []group.Protocol
 	Assignment       []byte
-	// fresh says that the member has not been in a generation yet, so that its
-	// session can end even while it waits for one.
+	// fresh is set until the member has been in a generation. Its session can
+	// then expire even while it waits to join.
 	fresh   bool
 	session *clock.Timer
 	join    func(group.JoinResult, error) // of a member that waits for the generation
@@ -39,24 +39,24 @@ func (m *Member) Metadata(protocol string) *[]byte {
 	return nil
 }
 
-// matches says whether the member has said the same before.
+// matches reports whether the member's protocols are unchanged.
 func (m *Member) matches(protocols []group.Protocol) bool {
 	return slices.EqualFunc(m.Protocols, protocols, func(a, b group.Protocol) bool {
 		return a.Name == b.Name && bytes.Equal(a.Metadata, b.Metadata)
 	})
 }
 
-// update takes what the member says now.
+// update applies a member's join request.
 func (m *Member) update(req group.JoinRequest, done func(group.JoinResult, error)) {
 	m.Protocols = req.Protocols
 	m.RebalanceTimeout, m.SessionTimeout = req.RebalanceTimeout, req.SessionTimeout
 	m.join = done
 }
 
-// excused says whether the member need not send heartbeats now.
+// excused reports whether the member is currently exempt from heartbeats.
 func (m *Member) excused() bool { return !m.fresh && (m.join != nil || m.sync != nil) }
 
-// answerJoin answers a member that waits for the generation.
+// answerJoin completes a member's pending JoinGroup.
 func (m *Member) answerJoin(r group.JoinResult, err error) {
 	if done := m.join; done != nil {
 		m.join = nil
@@ -64,7 +64,7 @@ func (m *Member) answerJoin(r group.JoinResult, err error) {
 	}
 }
 
-// answerSync answers a member that waits for its assignment.
+// answerSync completes a member's pending SyncGroup.
 func (m *Member) answerSync(r group.SyncResult, err error) {
 	if done := m.sync; done != nil {
 		m.sync = nil

@@ -78,7 +78,8 @@ func (p Protocol) completeJoin(g *Group) {
 		}
 	}
 	if !g.electJoined() && len(g.Members) > 0 {
-		// Time must pass for their sessions to end, whatever timeout they have named.
+		// Time must advance for their sessions to expire, whatever their rebalance
+		// timeout.
 		p.joinWithin(g, max(g.rebalanceTimeout(), time.Millisecond))
 		return
 	}
@@ -113,8 +114,7 @@ func (p Protocol) expireSync(g *Group, number int32) {
 	p.prepareRebalance(g)
 }
 
-// assign gives every member its assignment, or clears it and answers with an
-// error.
+// assign sends each member its assignment, or clears it and sends an error.
 func (p Protocol) assign(g *Group, assignment map[string][]byte, err error) {
 	for _, m := range g.Members {
 		m.Assignment = assignment[m.ID]

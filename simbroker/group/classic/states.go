@@ -16,5 +16,5 @@ var predecessors = [...][]group.State{
 	group.Dead:                {group.Stable, group.PreparingRebalance, group.CompletingRebalance, group.Empty, group.Dead},
 }
 
-// mayFollow says whether the table allows the step from one state to another.
+// mayFollow reports whether the table allows a state transition.
 func mayFollow(to, from group.State) bool { return slices.Contains(predecessors[to], from) }

@@ -8,7 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/embedded"
 )
 
-// supported says whether a member with these protocols could take part.
+// supported reports whether a member with these protocols is compatible with
+// the group.
 func (g *Group) supported(protocolType string, protocols []group.Protocol) bool {
 	if g.state == group.Empty {
 		return protocolType != "" && len(protocols) > 0

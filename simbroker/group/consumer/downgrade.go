@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/embedded"
 )
 
-// downgrades says whether a group goes back to the classic protocol when some
-// members leave: all the others speak it.
+// downgrades reports whether a group reverts to the classic protocol when the
+// given members leave, which requires that all remaining members use it.
 func (p Protocol) downgrades(g *Group, leaving []*member) bool {
 	stay := 0
 	for _, m := range g.members {

@@ -46,7 +46,7 @@ func (d *draft) removeMember(id string) {
 	d.emit(group.Record{Key: record.MemberKey(record.ConsumerMember, d.id, id)})
 }
 
-// dropUnusedRegexes forgets regular expressions that nobody subscribes by.
+// dropUnusedRegexes removes regular expressions without subscribers.
 func (d *draft) dropUnusedRegexes() {
 	subscribers := d.regexSubscribers()
 	for _, regex := range slices.Sorted(maps.Keys(d.regexes)) {

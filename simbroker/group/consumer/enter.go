@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// acceptsMember says whether the group's size lets a member in.
+// acceptsMember reports whether the size limit allows a member to join.
 func (g *Group) acceptsMember(id string, instanceID *string, limit int) error {
 	if instanceID != nil && g.static(*instanceID) != nil || g.members[id] != nil || len(g.members) < limit {
 		return nil
@@ -51,8 +51,8 @@ func (d *draft) enter(id string, instanceID *string, epoch int32, owned []group.
 	return d.replace(static, id), nil
 }
 
-// checkStatic says whether a request comes from the present holder of an
-// instance id.
+// checkStatic checks that a request comes from the current owner of an instance
+// ID.
 func (g *Group) checkStatic(static *member, id, instanceID string) error {
 	switch {
 	case static == nil:
@@ -63,9 +63,9 @@ func (g *Group) checkStatic(static *member, id, instanceID string) error {
 	return nil
 }
 
-// acceptsEpoch says whether a member may come with an epoch. The previous one
-// is good if the member has nothing beyond its assignment: it missed the answer
-// that told it of the present one.
+// acceptsEpoch validates a member epoch. The previous epoch is valid if the
+// member owns nothing beyond its assignment, because it may have missed the
+// response with the current one.
 func (m *member) acceptsEpoch(epoch int32, owned []group.AssignedTopic) error {
 	switch {
 	case epoch == group.JoinEpoch || epoch == m.Epoch:
@@ -80,7 +80,7 @@ func (m *member) acceptsEpoch(epoch int32, owned []group.AssignedTopic) error {
 		"The member must abandon all its partitions and rejoin.", epoch, m.Epoch)
 }
 
-// covers says whether all of some partitions are assigned to the member.
+// covers reports whether all the partitions are assigned to the member.
 func (m *member) covers(partitions assignment.Set) bool {
 	for p := range partitions {
 		if _, ok := m.Assigned[p]; !ok {

@@ -33,7 +33,7 @@ import (
 // are immutable.
 type Group struct {
 	id           string
-	epoch        int32 // of the group: rises with what members subscribe to and with topics
+	epoch        int32 // group epoch; bumped when subscriptions or topics change
 	metadataHash uint64
 	// targetEpoch is the group epoch for which target was computed; -1 once its
 	// record was deleted.
@@ -92,8 +92,8 @@ func (g *Group) static(instanceID string) *member {
 	return nil
 }
 
-// subscribedTo is the topic names that a member subscribes to, by name and by
-// what its regular expression has been resolved to.
+// subscribedTo returns a member's topics, from its topic list and its resolved
+// regular expression.
 func (g *Group) subscribedTo(m *member) []string {
 	if m.regex == "" || len(g.regexes[m.regex].topics) == 0 {
 		return m.topics
@@ -130,8 +130,8 @@ func (g *Group) regexSubscribers() map[string]int {
 	return counts
 }
 
-// preferredAssignor is the server-side assignor that most members ask for, of
-// several the first by name; fallback if nobody asks.
+// preferredAssignor returns the server-side assignor that most members request,
+// breaking ties by name. It returns fallback if no member requests one.
 func (g *Group) preferredAssignor(fallback string) string {
 	counts := make(map[string]int)
 	for _, m := range g.members {
@@ -148,7 +148,7 @@ func (g *Group) preferredAssignor(fallback string) string {
 	return chosen
 }
 
-// ownedByOthers says whether a partition is still with another member.
+// ownedByOthers reports whether another member still owns a partition.
 func (g *Group) ownedByOthers(p assignment.Partition, memberID string) bool {
 	for id, m := range g.members {
 		if id != memberID && m.Owns(p) {
@@ -250,9 +250,9 @@ func (g *Group) String() string {
 	return fmt.Sprintf("%s %s epoch %d [%s]", g.id, g.state(), g.epoch, strings.Join(members, " "))
 }
 
-// resolvedRegex is the topics that matched a regular expression, by the
-// metadata of a certain version, which the first member of the group to ask may
-// describe.
+// resolvedRegex holds the topics that matched a regular expression at one
+// metadata version. It includes only topics that the first requesting member
+// may describe.
 type resolvedRegex struct {
 	topics  []string // sorted
 	version int64

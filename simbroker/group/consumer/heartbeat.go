@@ -103,8 +103,8 @@ func (p Protocol) beat(req group.ConsumerHeartbeatRequest) (group.ConsumerHeartb
 	settings := p.Env.Settings(req.GroupID)
 	p.expectMember(d.id, after.id, settings.ConsumerSessionTimeout)
 	result := group.ConsumerHeartbeatResult{MemberID: after.id, MemberEpoch: after.Epoch, Interval: settings.ConsumerHeartbeatInterval}
-	// The member is told of its assignment when it changed, and when it says all
-	// there is to say, as it does on joining and after errors.
+	// Send the assignment if it changed or the request is a full one, as on
+	// joining and after errors.
 	full := req.RebalanceTimeout >= 0 && (req.SubscribedTopics != nil || req.SubscribedRegex != nil) && req.Owned != nil
 	if req.MemberEpoch == group.JoinEpoch || full || !slices.Equal(assignment.Sorted(before.Assigned), assignment.Sorted(after.Assigned)) {
 		result.Assignment = assignment.ToTopics(assignment.Sorted(after.Assigned))

@@ -39,7 +39,8 @@ func (p Protocol) leave(req group.ConsumerHeartbeatRequest) (group.ConsumerHeart
 	return result, d, nil
 }
 
-// away is a static member that left and keeps its place and its partitions.
+// away returns the state of a static member that has left but keeps its
+// membership and partitions.
 func (m *member) away() *member {
 	n := *m
 	n.Epoch, n.Revoking = group.StaticLeaveEpoch, nil

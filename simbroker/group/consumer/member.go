@@ -27,7 +27,7 @@ type member struct {
 	classic *classicMembership
 }
 
-// classicMembership is what a member of the classic protocol brought along.
+// classicMembership holds the fields specific to a classic protocol member.
 type classicMembership struct {
 	sessionTimeout time.Duration
 	protocols      []group.Protocol
@@ -38,8 +38,8 @@ func newMember(id string) *member {
 	return &member{id: id, Holding: assignment.Holding[assignment.Partition]{Previous: -1}, rebalanceTimeout: -time.Millisecond}
 }
 
-// update is the member with what a heartbeat says anew; what it leaves out
-// stays.
+// update returns the member with a heartbeat applied. Omitted fields keep their
+// values.
 func (m *member) update(req group.ConsumerHeartbeatRequest) *member {
 	n := *m
 	if req.InstanceID != nil {
@@ -64,7 +64,7 @@ func (m *member) update(req group.ConsumerHeartbeatRequest) *member {
 	return &n
 }
 
-// epochName is what the member calls its epoch.
+// epochName returns the name that the member's protocol uses for its epoch.
 func (m *member) epochName() string {
 	if m.classic != nil {
 		return "generation id"

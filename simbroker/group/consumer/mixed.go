@@ -10,9 +10,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Members of the classic protocol in a group of the consumer protocol. To them
-// the member epoch is the generation, and REBALANCE_IN_PROGRESS says that there
-// is another one to come for; nobody waits for others, and nobody leads.
+// This file serves classic members of a consumer protocol group. Their
+// generation is the member epoch, and REBALANCE_IN_PROGRESS prompts them to
+// rejoin for a new one. Members do not wait for each other, and there is no
+// leader.
 
 // JoinMixed serves JoinGroup for a non-empty consumer protocol group.
 func (p Protocol) JoinMixed(g *Group, req group.JoinRequest, done func(group.JoinResult, error)) {
@@ -45,8 +46,8 @@ func (p Protocol) JoinMixed(g *Group, req group.JoinRequest, done func(group.Joi
 	p.enterMixed(g, id, fresh, req, sub, done)
 }
 
-// enterMixed takes a classic member a step nearer to its target, and answers
-// when that is replicated.
+// enterMixed moves a classic member one step toward its target and responds
+// when the change is replicated.
 func (p Protocol) enterMixed(g *Group, id string, fresh bool, req group.JoinRequest, sub embedded.Subscription, done func(group.JoinResult, error)) {
 	refuse := func(err error) { done(group.RefusedJoin(req.MemberID), err) }
 	d := &draft{Group: g}
@@ -90,8 +91,8 @@ func (p Protocol) enterMixed(g *Group, id string, fresh bool, req group.JoinRequ
 	})
 }
 
-// supportsClassic says whether a classic member with these protocols could take
-// part.
+// supportsClassic reports whether a classic member with these protocols is
+// compatible with the group.
 func (g *Group) supportsClassic(protocolType string, protocols []group.Protocol) bool {
 	if protocolType != group.ConsumerProtocol || len(protocols) == 0 {
 		return false
@@ -124,7 +125,7 @@ func (d *draft) enterClassic(id string, instanceID *string, fresh bool) (*member
 	return d.replace(static, id), nil
 }
 
-// updateClassic is the member with what a JoinGroup says.
+// updateClassic returns the member with a JoinGroup request applied.
 func (m *member) updateClassic(req group.JoinRequest, sub embedded.Subscription) *member {
 	n := *m
 	if req.InstanceID != nil {
@@ -215,7 +216,7 @@ func (p Protocol) HeartbeatMixed(g *Group, req group.HeartbeatRequest) error {
 	return nil
 }
 
-// waits says whether others still have something of a member's target.
+// waits reports whether other members still own part of a member's target.
 func (g *Group) waits(m *member) bool {
 	for p := range g.target[m.id] {
 		if _, has := m.Assigned[p]; !has && g.ownedByOthers(p, m.id) {

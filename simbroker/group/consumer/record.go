@@ -40,7 +40,7 @@ const (
 	tagClassic      = 0 // of a member
 )
 
-// epochRecord says the group's epoch.
+// epochRecord encodes the group epoch.
 func epochRecord(groupID string, epoch int32, hash uint64) group.Record {
 	w := record.NewValue()
 	w.Int32(epoch)
@@ -48,7 +48,7 @@ func epochRecord(groupID string, epoch int32, hash uint64) group.Record {
 	return group.Record{Key: record.GroupKey(record.ConsumerGroup, groupID), Value: w.B}
 }
 
-// memberRecord says what a member said.
+// memberRecord encodes a member's metadata.
 func memberRecord(groupID string, m *member) group.Record {
 	return group.Record{Key: record.MemberKey(record.ConsumerMember, groupID, m.id), Value: encodeMember(m)}
 }
@@ -81,7 +81,7 @@ func encodeMember(m *member) []byte {
 	return w.B
 }
 
-// decodeMember lays what a record says over a member.
+// decodeMember applies a metadata record to a member.
 func decodeMember(b []byte, m *member) bool {
 	r, known := record.ReadValue(b)
 	if !known {
@@ -114,17 +114,17 @@ func readClassicMembership(r message.Reader) *classicMembership {
 	return c
 }
 
-// targetEpochRecord says for which epoch of the group there are targets.
+// targetEpochRecord encodes the epoch of the target assignment.
 func targetEpochRecord(groupID string, epoch int32, at int64) group.Record {
 	return group.Record{Key: record.GroupKey(record.ConsumerTargetEpoch, groupID), Value: record.TargetEpoch(epoch, at)}
 }
 
-// targetRecord says what a member is to have.
+// targetRecord encodes a member's target assignment.
 func targetRecord(groupID, member string, target assignment.Set) group.Record {
 	return group.Record{Key: record.MemberKey(record.ConsumerTarget, groupID, member), Value: record.Target(target)}
 }
 
-// currentRecord says what a member has.
+// currentRecord encodes a member's current assignment.
 func currentRecord(groupID string, m *member) group.Record {
 	return group.Record{Key: record.MemberKey(record.ConsumerCurrent, groupID, m.id), Value: encodeCurrent(m)}
 }
@@ -140,7 +140,7 @@ func encodeCurrent(m *member) []byte {
 	return w.B
 }
 
-// decodeCurrent lays what a record says over a member.
+// decodeCurrent applies a current assignment record to a member.
 func decodeCurrent(b []byte, m *member) bool {
 	r, known := record.ReadValue(b)
 	if !known {
@@ -157,7 +157,7 @@ func decodeCurrent(b []byte, m *member) bool {
 	return r.Err == nil
 }
 
-// regexRecord says what a regular expression was resolved to.
+// regexRecord encodes a resolved regular expression.
 func regexRecord(groupID, regex string, resolved resolvedRegex) group.Record {
 	w := record.NewValue()
 	w.Strings(resolved.topics)
@@ -244,14 +244,13 @@ func (g *Group) Tombstones() []group.Record {
 		group.Record{Key: record.GroupKey(record.ConsumerGroup, g.id)})
 }
 
-// sameMetadata says whether the record of what the member said would be the
-// same.
+// sameMetadata reports whether two members have the same metadata record.
 func (m *member) sameMetadata(other *member) bool {
 	return bytes.Equal(encodeMember(m), encodeMember(other))
 }
 
-// sameAssignment says whether the record of what the member has would be the
-// same.
+// sameAssignment reports whether two members have the same current assignment
+// record.
 func (m *member) sameAssignment(other *member) bool {
 	return bytes.Equal(encodeCurrent(m), encodeCurrent(other))
 }

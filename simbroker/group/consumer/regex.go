@@ -16,7 +16,7 @@ import (
 // regular expressions.
 const regexRefreshMin = 10 * time.Second
 
-// regexChange says what a heartbeat did to a member's regular expression.
+// regexChange describes how a heartbeat changed a member's regular expression.
 type regexChange int8
 
 const (
@@ -35,9 +35,9 @@ func compileRegex(regex string) (*regexp.Regexp, error) {
 	return whole, nil
 }
 
-// updateRegex takes a member's change of its regular expression in and has the
-// group's expressions resolved if it is time to. The resolution comes in an
-// event of its own.
+// updateRegex applies a change to a member's regular expression. If a refresh
+// is due, it schedules resolution of the group's expressions in a separate
+// event.
 func (p Protocol) updateRegex(d *draft, before, after *member, mayDescribe func(string) bool) (regexChange, error) {
 	change, must := regexUnchanged, false
 	subscribers := d.regexSubscribers()
@@ -69,8 +69,8 @@ func (p Protocol) updateRegex(d *draft, before, after *member, mayDescribe func(
 	return change, nil
 }
 
-// regexesDue says whether a group's regular expressions are to be resolved:
-// some never were, topics were created, or it was long ago.
+// regexesDue reports whether a group's regular expressions need resolving: one
+// is unresolved, topics were created, or the refresh interval has passed.
 func (p Protocol) regexesDue(g *Group, subscribers map[string]int, must bool) bool {
 	last, version := group.NoTime, int64(0)
 	for _, r := range g.regexes {
@@ -85,7 +85,7 @@ func (p Protocol) regexesDue(g *Group, subscribers map[string]int, must bool) bo
 		now > last+p.Config.ConsumerRegexRefresh.Milliseconds()
 }
 
-// resolveSoon resolves regular expressions in an event of its own.
+// resolveSoon resolves regular expressions in a separate event.
 func (p Protocol) resolveSoon(id string, regexes []string, mayDescribe func(string) bool) {
 	name := shard.Timer{Group: id, Kind: shard.RegexTimer}
 	p.Timers.Set(name, p.Clock.After(0, func() {
@@ -103,8 +103,7 @@ func (p Protocol) resolveSoon(id string, regexes []string, mayDescribe func(stri
 	}))
 }
 
-// resolve writes what topics match, and raises the group's epoch if they are
-// others than before.
+// resolve writes the matching topics and bumps the group epoch if they changed.
 func (p Protocol) resolve(d *draft, regexes []string, mayDescribe func(string) bool) {
 	subscribers := d.regexSubscribers()
 	changed := false

@@ -8,9 +8,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/shard"
 )
 
-// subscribe writes what a member said, and raises the group's epoch if that, or
-// what became of its topics, calls for a new target. It reports whether the
-// member's subscription changed.
+// subscribe writes a member's metadata. It bumps the group epoch if that
+// change, or a change to the topics, requires a new target. It reports whether
+// the member's subscription changed.
 func (p Protocol) subscribe(d *draft, before, after *member, mayDescribe func(string) bool) (bool, error) {
 	regex, err := p.updateRegex(d, before, after, mayDescribe)
 	if err != nil {

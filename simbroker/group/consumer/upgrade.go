@@ -9,9 +9,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// upgrade makes a classic group with members one of the consumer protocol: its
-// members go on with the classic protocol in it, at the generation that they
-// have, and those who wait are told to come again.
+// upgrade converts a non-empty classic group to the consumer protocol. Its
+// members keep using the classic protocol at their current generation. Pending
+// requests fail, so that their members rejoin.
 func (p Protocol) upgrade(g *classic.Group) (*draft, error) {
 	switch {
 	case !p.Config.ConsumerMigrationPolicy.Upgrades():
@@ -79,8 +79,8 @@ func (p Protocol) upgradedMember(g *classic.Group, m *classic.Member) (*member, 
 	return converted, nil
 }
 
-// draftGroup begins with the group as it is, with a new one, or with what
-// becomes of a classic group when a member of the consumer protocol joins it.
+// draftGroup starts a draft from the existing group, a new group, or the
+// upgrade of a classic group that a consumer protocol member joins.
 func (p Protocol) draftGroup(id string, create bool) (*draft, error) {
 	switch g := p.Groups[id].(type) {
 	case *Group:

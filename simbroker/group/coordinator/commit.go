@@ -46,8 +46,8 @@ func (c *Coordinator) Commit(req group.CommitRequest, done func([]group.TopicRes
 	}, done)
 }
 
-// validateCommit says whether a plain commit is good. A group that does not
-// exist is made by one of no generation: a simple group.
+// validateCommit validates a non-transactional commit. A commit without a
+// generation creates a simple group if the group does not exist.
 func validateCommit(g shard.Group, req group.CommitRequest) (shard.CommitCheck, error) {
 	switch {
 	case g != nil:
@@ -107,8 +107,8 @@ func (c *Coordinator) commitVerified(req group.TxnCommitRequest, guard producer.
 	}, done)
 }
 
-// validateTxnCommit says whether a transactional commit is good. Transactional
-// producers know nothing of member epochs: a stale one is ILLEGAL_GENERATION.
+// validateTxnCommit validates a transactional commit. Transactional producers
+// do not handle member epoch errors, so a stale epoch is ILLEGAL_GENERATION.
 func validateTxnCommit(g shard.Group, req group.TxnCommitRequest) error {
 	if g == nil {
 		if req.Generation >= 0 {
@@ -128,8 +128,8 @@ func validateTxnCommit(g shard.Group, req group.TxnCommitRequest) error {
 	return err
 }
 
-// store writes the offsets of a commit into a batch. begin is what all commits
-// of a topic have in common.
+// store writes a commit's offsets into a batch. begin supplies the fields that
+// all commits of a topic share.
 func (c *Coordinator) store(s *shard.Shard, b group.Batch, groupID string, topics []group.CommitTopic, begin func(group.CommitTopic) offsets.Commit, done func([]group.TopicResult, error)) {
 	results := make([]group.TopicResult, len(topics))
 	for i, topic := range topics {
@@ -160,6 +160,6 @@ func (c *Coordinator) store(s *shard.Shard, b group.Batch, groupID string, topic
 	})
 }
 
-// javaLength is the length of a string as Java counts it, which is what
-// offset.metadata.max.bytes is compared with.
+// javaLength returns a string's length as Java counts it, which is the length
+// that offset.metadata.max.bytes limits.
 func javaLength(s string) int { return len(utf16.Encode([]rune(s))) }

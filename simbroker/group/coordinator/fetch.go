@@ -52,8 +52,8 @@ func (c *Coordinator) FetchOffsets(req group.FetchRequest, done func([]group.Fet
 	})
 }
 
-// fetchAll lists what has a committed offset; partitions that have only a
-// pending one are not listed (rule H7).
+// fetchAll lists the partitions with a committed offset. It omits those with
+// only a pending one (rule H7).
 func fetchAll(s *shard.Shard, req group.FetchRequest, look func(*offsets.Slot) *offsets.Commit) []group.FetchedTopic {
 	topics := []group.FetchedTopic{}
 	for _, tp := range s.Offsets.Partitions(req.GroupID) {
@@ -82,8 +82,8 @@ func fetchNamed(s *shard.Shard, req group.FetchRequest, look func(*offsets.Slot)
 	return topics
 }
 
-// fetched is the answer for one partition. A commit for another topic of the
-// same name is none.
+// fetched returns the result for one partition. It ignores a commit for a
+// different topic with the same name.
 func fetched(partition int32, s *offsets.Slot, topicID kafka.TopicID, stable bool, look func(*offsets.Slot) *offsets.Commit) group.FetchedOffset {
 	none := group.FetchedOffset{Partition: partition, Offset: kafka.NoOffset, LeaderEpoch: offsets.NoLeaderEpoch}
 	if s == nil {

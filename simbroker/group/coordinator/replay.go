@@ -11,8 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/streams"
 )
 
-// replay takes one entry of the log into memory. What cannot be read changes
-// nothing.
+// replay applies one log entry. It ignores malformed entries.
 func replay(s *shard.Shard, e group.Entry) {
 	if e.Marker {
 		s.Offsets.ReplayMarker(e.Producer.ID, e.Commit, e.Offset)
@@ -30,8 +29,8 @@ func replay(s *shard.Shard, e group.Entry) {
 	}
 }
 
-// replayOffset takes the record of a commit. A group that has no record of its
-// own yet is a simple one.
+// replayOffset applies a commit record. A group without a group record is a
+// simple group.
 func replayOffset(s *shard.Shard, e group.Entry) {
 	k, known, err := record.DecodeKey(e.Key)
 	if err != nil || !known {
@@ -71,9 +70,8 @@ func replayGroup(s *shard.Shard, e group.Entry) {
 	}
 }
 
-// replayModern takes a record of a group of the newer protocols, which begins
-// with the first one. It takes the place of a simple group, which has no record
-// of its own.
+// replayModern applies a record of a non-classic group. The first record
+// creates the group and replaces any simple group, which has no group record.
 func replayModern(s *shard.Shard, kind group.Kind, r group.Record) {
 	k, err := record.DecodeModernKey(r.Key)
 	if err != nil {
@@ -94,7 +92,7 @@ func replayModern(s *shard.Shard, kind group.Kind, r group.Record) {
 	g.Replay(r, s.Now())
 }
 
-// newModern is a group that nobody has joined.
+// newModern returns a group without members.
 func newModern(kind group.Kind, id string) shard.Modern {
 	switch kind {
 	case group.Consumer:

@@ -7,8 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/shard"
 )
 
-// scan deletes what has expired, at the interval of
-// offsets.retention.check.interval.ms.
+// scan deletes expired state every offsets.retention.check.interval.ms.
 func (c *Coordinator) scan() {
 	c.broker.Clock.After(c.broker.Config.OffsetsRetentionCheckInterval, func() {
 		for _, s := range c.sortedShards() {

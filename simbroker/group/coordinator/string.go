@@ -29,7 +29,7 @@ func (c *Coordinator) String() string {
 	return fmt.Sprintf("%d: [%s]", c.broker.ID, strings.Join(parts, " | "))
 }
 
-// committed is what a group has committed by the end of the log, for people.
+// committed formats a group's committed offsets as of the log end offset.
 func committed(s *shard.Shard, groupID string) string {
 	var parts []string
 	for _, tp := range s.Offsets.Present(groupID) {

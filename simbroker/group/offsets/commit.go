@@ -30,7 +30,7 @@ const NoLeaderEpoch kafka.LeaderEpoch = -1
 // The versions that Kafka 4.3 writes.
 const (
 	offsetVersion        = 4
-	offsetExpiresVersion = 1 // for a commit with a retention of its own
+	offsetExpiresVersion = 1 // for a commit with an explicit retention
 
 	tagTopicID = 0
 )

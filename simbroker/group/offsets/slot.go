@@ -6,8 +6,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// version is what a partition's committed offset became at some place in the
-// log: by a commit's record, by a marker, or nil by a tombstone.
+// version is a partition's committed offset at one log position. A commit
+// record or a marker sets it, and a tombstone makes it nil.
 type version struct {
 	from   kafka.Offset
 	commit *Commit
@@ -51,7 +51,7 @@ func (s *Slot) Visible(hwm kafka.Offset) *Commit {
 	return nil
 }
 
-// forget drops versions that nobody can see any more.
+// forget drops versions that are no longer visible.
 func (s *Slot) forget(hwm kafka.Offset) {
 	for len(s.versions) > 1 && s.versions[1].from < hwm {
 		s.versions = s.versions[1:]

@@ -99,7 +99,7 @@ func (o *Table) ReplayMarker(producer kafka.ProducerID, commits bool, at kafka.O
 	}
 }
 
-// close says that a producer has nothing pending in a slot any more.
+// close records that a producer has no pending commits left in a slot.
 func (o *Table) close(producer kafka.ProducerID, s *Slot) {
 	delete(o.open[producer], s)
 	if len(o.open[producer]) == 0 {

@@ -40,7 +40,7 @@ type Modern interface {
 	Replay(r group.Record, now int64)
 }
 
-// mortal is a group with members that wait for answers.
+// mortal is a group whose members can have pending requests.
 type mortal interface {
 	// Kill ends the group in memory and cancels its pending operations and
 	// timers.

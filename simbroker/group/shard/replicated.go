@@ -24,7 +24,7 @@ func (s *Shard) WhenReplicated(answer func(error)) {
 	s.waiting = append(s.waiting, r)
 }
 
-// wake answers the reads for which the high watermark is high enough.
+// wake completes the reads that the high watermark has reached.
 func (s *Shard) wake() {
 	if len(s.waiting) == 0 || !s.Owned() {
 		return

@@ -26,7 +26,7 @@ type Shard struct {
 	Offsets   offsets.Table
 	// replay takes one entry of the log into groups and offsets.
 	replay  func(*Shard, group.Entry)
-	end     kafka.Offset // of what was replayed
+	end     kafka.Offset // end of the replayed log
 	waiting []*stableRead
 	Timers  Timers
 }

@@ -27,8 +27,8 @@ func (s *Shard) Plain(records ...group.Record) group.Batch {
 	}
 }
 
-// append appends a batch, applies it, and only then lets the answer out, even
-// if the log gave it at once.
+// append appends a batch and applies it before responding, even if the log
+// completes the append immediately.
 func (s *Shard) append(b group.Batch, apply func(base kafka.Offset), done func(error)) {
 	applied := false
 	var early func()

@@ -110,8 +110,8 @@ func (g *Group) Listing() group.Listing {
 // Subscribes says whether members consume a topic.
 func (g *Group) Subscribes(topic string) bool { return slices.Contains(g.allTopics(), topic) }
 
-// A share group has no committed offsets, and is no consumer group to those who
-// ask for some.
+// A share group has no committed offsets. Offset requests get the error for a
+// group that is not a consumer group.
 
 // ValidateCommit always fails.
 func (g *Group) ValidateCommit(shard.CommitAttempt) (shard.CommitCheck, error) {

@@ -10,7 +10,7 @@ import (
 type sharedTopic struct {
 	name       string
 	partitions []int32 // sorted
-	since      int64   // when that was said, in milliseconds; not in the records
+	since      int64   // when it was recorded, in milliseconds; not persisted
 }
 
 // member is one member of a share group. It never changes; a change makes a new
@@ -26,8 +26,8 @@ type member struct {
 	assigned   assignment.Set
 }
 
-// acceptsEpoch says whether a member may come with an epoch: its own, or the
-// one before if it missed the answer.
+// acceptsEpoch validates a member epoch. It accepts the current one, or the
+// previous one in case the member missed a response.
 func (m *member) acceptsEpoch(epoch int32) error {
 	switch {
 	case epoch == group.JoinEpoch || epoch == m.epoch || epoch == m.previous:
@@ -40,7 +40,7 @@ func (m *member) acceptsEpoch(epoch int32) error {
 		"and it does not match the previous member epoch (%d). The member must abandon all its partitions and rejoin.", epoch, m.epoch, m.previous)
 }
 
-// update is the member with what a heartbeat says anew.
+// update returns the member with a heartbeat applied.
 func (m *member) update(req group.ShareHeartbeatRequest) *member {
 	n := *m
 	if req.RackID != nil {

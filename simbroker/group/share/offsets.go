@@ -38,11 +38,11 @@ func (p Protocol) Alter(req group.AlterShareOffsetsRequest, done func([]group.To
 	})
 }
 
-// groupNotEmpty is what Kafka says of a group that has members.
+// groupNotEmpty is Kafka's message for a group that has members.
 const groupNotEmpty = "The group is not empty."
 
-// alterable is what to answer for topics, and of what there is of them the
-// partitions, also by topic.
+// alterable returns the results for the topics, and their existing partitions
+// both as a list and by topic.
 func (p Protocol) alterable(topics []group.ShareStart, now int64) (results []group.TopicResult, partitions []group.SharePartition, named map[kafka.TopicID]sharedTopic) {
 	named = make(map[kafka.TopicID]sharedTopic)
 	for _, asked := range topics {

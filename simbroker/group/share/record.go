@@ -58,7 +58,7 @@ func targetRecord(groupID, member string, target assignment.Set) group.Record {
 	return group.Record{Key: record.MemberKey(record.ShareTarget, groupID, member), Value: record.Target(target)}
 }
 
-// currentRecord says what a member has. It is always stable.
+// currentRecord encodes a member's current assignment, which is always stable.
 func currentRecord(groupID string, m *member) group.Record {
 	w := record.NewValue()
 	w.Int32(m.epoch)
@@ -69,8 +69,8 @@ func currentRecord(groupID string, m *member) group.Record {
 	return group.Record{Key: record.MemberKey(record.ShareCurrent, groupID, m.id), Value: w.B}
 }
 
-// stateRecord says for which partitions share state is, or is being, set up.
-// Topics on the way out have no part in it: they go at once.
+// stateRecord encodes the partitions whose share state is initialized or
+// initializing. It lists no deleting topics, because deletion is immediate.
 func stateRecord(groupID string, initializing, initialized map[kafka.TopicID]sharedTopic) group.Record {
 	w := record.NewValue()
 	for _, topics := range []map[kafka.TopicID]sharedTopic{initializing, initialized} {

@@ -57,8 +57,8 @@ func union(a, b map[kafka.TopicID]sharedTopic) map[kafka.TopicID]sharedTopic {
 	return all
 }
 
-// stateSetUp is told that share state was set up, or could not be: then it is
-// tried again by a later heartbeat. done is told once that is written.
+// stateSetUp handles the result of initializing share state. After a failure, a
+// later heartbeat retries. done is called once the result is written.
 func (p Protocol) stateSetUp(id string, topics map[kafka.TopicID]sharedTopic, err error, done func(error)) {
 	g, ok := p.Groups[id].(*Group)
 	if !ok || !p.Owned() {

@@ -6,8 +6,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/assignment"
 )
 
-// awaitsAssignment says whether share state was set up for partitions that the
-// target does not have yet.
+// awaitsAssignment reports whether any initialized partition is not yet in the
+// target assignment.
 func (g *Group) awaitsAssignment() bool {
 	given := make(assignment.Set)
 	for _, target := range g.target {

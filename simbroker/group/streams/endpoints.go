@@ -6,9 +6,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group"
 )
 
-// tellEndpoints tells a member the endpoints of all members, if it knows older ones.
-// They have a new epoch whenever a member with an endpoint is told other tasks. A
-// group that comes to be with this heartbeat has none yet, as in Kafka.
+// tellEndpoints sends all members' endpoints to a member whose copy is
+// outdated. Their epoch is bumped whenever a member with an endpoint receives
+// different tasks. A group that this heartbeat creates has no endpoints yet, as
+// in Kafka.
 func (p Protocol) tellEndpoints(d *draft, m *member, topology configured, known int32, result *group.StreamsHeartbeatResult) {
 	g, ok := p.Groups[d.id].(*Group)
 	if !ok {
@@ -41,8 +42,9 @@ func (p Protocol) appendEndpoint(endpoints []group.EndpointPartitions, d *draft,
 	})
 }
 
-// partitionsOf is what tasks read: of each source and repartition topic of their
-// subtopologies as many partitions as it has.
+// partitionsOf returns the partitions that the tasks read from their
+// subtopologies' source and repartition topics, limited to each topic's
+// partition count.
 func (p Protocol) partitionsOf(d *draft, tasks map[task]int32) []group.AssignedTopic {
 	var topics []group.AssignedTopic
 	for _, s := range d.topology.Subtopologies {

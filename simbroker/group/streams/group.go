@@ -37,12 +37,12 @@ type Group struct {
 	topology    *group.Topology
 	members     map[string]*member
 	target      map[string]map[task]bool // by member id
-	// configured says that a heartbeat came to the group as it is in memory; it is
-	// in no record. Like Kafka, which only then knows what the topology amounts to,
-	// the first assignment waits for it.
+	// configured is set once the in-memory group has received a heartbeat. It is
+	// not persisted. The first assignment waits for it, because Kafka configures
+	// the topology only then.
 	configured bool
-	// endpointEpoch counts the changes of what members with an endpoint have. It is
-	// in no record either.
+	// endpointEpoch counts the assignment changes of members with an endpoint. It
+	// is not persisted either.
 	endpointEpoch int32
 }
 
@@ -93,9 +93,9 @@ func (g *Group) member(id string) (*member, error) {
 	return nil, group.Refuse(kafka.ErrUnknownMemberID, "Member %s is not a member of group %s.", id, g.id)
 }
 
-// taken says whether a member has to wait for a task: for an active one, until
-// nobody works on it any more, and for either until its own process has it in no
-// role.
+// taken reports whether a member must wait for a task. An active task must be
+// released by its current owner. Any task must be released by the member's own
+// process, in every role.
 func (g *Group) taken(t task, m *member) bool {
 	for _, other := range g.members {
 		same := other.processID == m.processID

@@ -30,8 +30,7 @@ func newMember(id string) *member {
 	return &member{id: id, Holding: assignment.Holding[task]{Previous: -1}, rebalanceTimeout: -time.Millisecond, topologyEpoch: -1}
 }
 
-// acceptsEpoch says whether a member may come with an epoch; see the consumer
-// protocol's.
+// acceptsEpoch validates a member epoch, as in the consumer protocol.
 func (m *member) acceptsEpoch(epoch int32, owned map[task]bool) error {
 	switch {
 	case epoch == group.JoinEpoch || epoch == m.Epoch:
@@ -55,7 +54,7 @@ func (m *member) covers(tasks map[task]bool) bool {
 	return true
 }
 
-// update is the member with what a heartbeat says anew.
+// update returns the member with a heartbeat applied.
 func (m *member) update(req group.StreamsHeartbeatRequest) *member {
 	n := *m
 	if req.RackID != nil {

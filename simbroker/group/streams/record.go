@@ -173,8 +173,8 @@ func writeTasks(w *message.Writer, sorted []task, epochs map[task]int32) {
 	}
 }
 
-// readTasks reads active tasks, standbys and warm-ups, of which there are none; a
-// task without an epoch of its own was assigned at the member's.
+// readTasks reads active, standby and warm-up tasks, though warm-ups never
+// occur. A task without an epoch gets the member epoch.
 func readTasks(r *message.Reader, memberEpoch int32) map[task]int32 {
 	tasks := make(map[task]int32)
 	readRole(r, memberEpoch, false, tasks)
@@ -183,7 +183,7 @@ func readTasks(r *message.Reader, memberEpoch int32) map[task]int32 {
 	return tasks
 }
 
-// readRole reads into tasks what writeTasks writes.
+// readRole reads the output of writeTasks into tasks.
 func readRole(r *message.Reader, memberEpoch int32, standby bool, tasks map[task]int32) {
 	for range r.Length() {
 		subtopology := r.String()

@@ -7,10 +7,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/assignment"
 )
 
-// assignTasks spreads tasks over members by the rules of Kafka's sticky assignor.
-// Tasks stay with who has them, then go where a standby is, then to the process
-// with the lowest load; standbys of the tasks that have state are on other
-// processes than their active task, as many as there are processes for.
+// assignTasks assigns tasks like Kafka's sticky assignor. It prefers a task's
+// current owner, then a member with its standby, then the least loaded process.
+// Standbys of stateful tasks go to processes other than the active task's, as
+// far as there are enough processes.
 func assignTasks(members []*member, has map[string]map[task]bool, topology configured, standbys int) map[string]map[task]bool {
 	if len(members) == 0 {
 		return nil
@@ -29,7 +29,7 @@ type sticky struct {
 	standbys  int
 	processes map[string]*process
 	ordered   []*process
-	// had and stood is who had a task before, as an active one and as standbys.
+	// had and stood hold each task's previous active owner and standby owners.
 	had   map[task]place
 	stood map[task][]place
 	// active and all are shares of active tasks and of all tasks.

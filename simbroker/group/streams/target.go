@@ -43,8 +43,8 @@ func (p Protocol) delayFirstAssignment(id string, empty bool) {
 	}))
 }
 
-// computeTarget computes a target for the group's epoch, unless it has one. It
-// says so if it has to wait.
+// computeTarget computes the target for the group epoch, unless one exists. It
+// returns a status if it has to wait.
 func (p Protocol) computeTarget(d *draft, topology configured) *group.StreamsStatus {
 	if p.Timers[shard.Timer{Group: d.id, Kind: shard.InitialTimer}] != nil {
 		return &group.StreamsStatus{Code: group.StatusAssignmentDelayed, Detail: "Assignment delayed due to the configured initial rebalance delay."}

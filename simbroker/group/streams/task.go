@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group"
 )
 
-// task is what members of a streams group are assigned: one partition of a
-// subtopology, to work on it or to keep a copy of its state.
+// task is the unit of assignment in a streams group: one partition of a
+// subtopology, either active or standby.
 type task struct {
 	subtopology string
 	partition   int32

@@ -15,12 +15,11 @@ type configured struct {
 	tasks    map[task]bool         // none unless all topics are there; true for those that have state
 	internal []group.InternalTopic // with their partitions decided
 	missing  []group.InternalTopic // of them
-	status   *group.StreamsStatus  // what is wrong; nil if nothing is
+	status   *group.StreamsStatus  // nil if the topology is ready
 }
 
-// configure decides how many partitions internal topics are to have, and finds
-// what is missing. Whether topics that are joined have as many partitions as
-// each other is not looked at.
+// configure determines the partition counts of internal topics and finds
+// missing topics. It does not check copartitioning.
 func configure(t *group.Topology, topics group.Topics) configured {
 	var absent []string
 	counts := make(map[string]int32)
@@ -63,8 +62,9 @@ func configure(t *group.Topology, topics group.Topics) configured {
 	return c
 }
 
-// decide gives internal topics their partitions: a repartition topic those of
-// the subtopologies that write to it, a changelog those of its own.
+// decide sets the partition counts of internal topics. A repartition topic
+// follows the subtopologies that write to it, and a changelog follows its own
+// subtopology.
 func decide(t *group.Topology, counts map[string]int32) []group.InternalTopic {
 	for range t.Subtopologies { // one subtopology may wait for another
 		for _, s := range t.Subtopologies {

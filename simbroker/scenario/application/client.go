@@ -32,14 +32,14 @@ const transactionVersion = "transaction.version"
 
 // client is an application's connection to a cluster.
 type client struct {
-	// ctx is that of the moment: of whoever lets the application go on.
+	// ctx is the context of the call that currently runs the application.
 	ctx       context.Context
 	cluster   Cluster
 	offered   map[int16]int16 // highest version by API; nil until it is learned
 	protocol2 bool
 }
 
-// learn asks what the cluster serves, once.
+// learn requests the cluster's API versions, once.
 func (c *client) learn() error {
 	if c.offered != nil {
 		return nil
@@ -85,7 +85,7 @@ func (c *client) to(broker int32, req kmsg.Request) (kmsg.Response, error) {
 	return c.cluster.Request(c.ctx, broker, clientID, req)
 }
 
-// toAny sends a request to the first broker that answers.
+// toAny sends a request to the first broker that responds.
 func (c *client) toAny(req kmsg.Request) (resp kmsg.Response, err error) {
 	for _, broker := range c.cluster.Brokers() {
 		if resp, err = c.to(broker, req); err == nil {
@@ -95,8 +95,8 @@ func (c *client) toAny(req kmsg.Request) (resp kmsg.Response, err error) {
 	return nil, err
 }
 
-// retried repeats a request, as clients do, while there is no answer or Kafka
-// says that it may be sent again. The error wraps Kafka's.
+// retried repeats a request, like a real client, after a missing response or a
+// retriable error. The error wraps Kafka's.
 func (c *client) retried(what string, try func() (int16, error)) error {
 	deadline := c.cluster.Now().Add(patience)
 	for {
@@ -123,7 +123,7 @@ func (c *client) retried(what string, try func() (int16, error)) error {
 	}
 }
 
-// metadata asks for a topic.
+// metadata requests a topic's metadata.
 func (c *client) metadata(topic string) (t kmsg.MetadataResponseTopic, err error) {
 	if err := c.learn(); err != nil {
 		return t, err
@@ -165,7 +165,8 @@ const (
 	ofTransaction = 1
 )
 
-// toCoordinator sends a request to who coordinates a group or transactional id.
+// toCoordinator sends a request to the coordinator of a group or transactional
+// ID.
 func (c *client) toCoordinator(kind int8, key string, req kmsg.Request) (kmsg.Response, error) {
 	if err := c.learn(); err != nil {
 		return nil, err

@@ -22,7 +22,7 @@ type App interface {
 	live(l *Life) error
 }
 
-// errStopped is what a moment returns to an application that is not to go on.
+// errStopped is returned at a moment to an application that must stop.
 var errStopped = errors.New("stopped")
 
 // errReplaced is a Store's refusal of an instance that has a successor.

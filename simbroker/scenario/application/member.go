@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// member is who commits offsets of a group.
+// member is the identity that commits a group's offsets.
 type member struct {
 	group      string
 	generation int32
@@ -17,12 +17,12 @@ type member struct {
 // outsider commits offsets of a group without being a member of it.
 func outsider(group string) member { return member{group: group, generation: -1} }
 
-// session is how long a member stays one without a word. It sends no heartbeats, and
-// asks for as much as brokers allow by default.
+// session is the session timeout. The member sends no heartbeats, so it
+// requests the brokers' default maximum.
 const session = 30 * time.Minute
 
-// join makes the client the only member of a group, a static one (KIP-345) that has
-// these partitions of a topic. Who was it before is fenced by that.
+// join makes the client the group's only member: a static member (KIP-345) with
+// the given partitions of a topic. This fences the previous member.
 func (c *client) join(group, topic string, partitions []int32) (member, error) {
 	m := member{group: group, instanceID: new(clientID)}
 	join := kmsg.NewPtrJoinGroupRequest()

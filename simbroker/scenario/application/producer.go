@@ -20,7 +20,7 @@ type Producer struct {
 // at a time.
 const DefaultBatch = 10
 
-// errLost is what a producer sees of a connection that breaks.
+// errLost is the producer's error for a broken connection.
 var errLost = errors.New("connection lost")
 
 func (a Producer) live(l *Life) (err error) {

@@ -27,15 +27,15 @@ func (c *client) plainProducer() *producer {
 	return &producer{client: c, producerID: noProducer, epoch: -1}
 }
 
-// idempotentProducer has a producer id that nobody had before.
+// idempotentProducer returns a producer with a new producer ID.
 func (c *client) idempotentProducer() (*producer, error) {
 	p := &producer{client: c}
 	req := kmsg.NewPtrInitProducerIDRequest()
 	return p, p.initialize(req, c.toAny)
 }
 
-// transactionalProducer initializes a transactional id, which fences who had it
-// before and aborts the transaction that it left.
+// transactionalProducer initializes a transactional ID. This fences the
+// previous producer and aborts its open transaction.
 func (c *client) transactionalProducer(id string, timeout time.Duration) (*producer, error) {
 	p := &producer{client: c, transactionalID: id}
 	req := kmsg.NewPtrInitProducerIDRequest()
@@ -59,8 +59,8 @@ func (p *producer) initialize(req *kmsg.InitProducerIDRequest, ask func(kmsg.Req
 	})
 }
 
-// goOn has the next transaction begin with a producer and epoch; sequences begin
-// anew with each epoch.
+// goOn sets the producer ID and epoch for the next transaction. Sequence
+// numbers restart with each epoch.
 func (p *producer) goOn(producerID int64, epoch int16) {
 	if producerID != p.producerID || epoch != p.epoch || p.sequences == nil {
 		p.sequences = map[Partition]int32{}

@@ -41,12 +41,12 @@ func (r *reader) poll(most int) (keys []string, next int64, err error) {
 		next = record.Offset + 1
 	}
 	if r.buffer = r.buffer[n:]; len(r.buffer) == 0 {
-		next = r.position // behind markers and what was aborted
+		next = r.position // past markers and aborted records
 	}
 	return keys, next, nil
 }
 
-// fetch fills the buffer; end says that there is nothing left to fetch.
+// fetch fills the buffer. end is true if nothing is left to fetch.
 func (r *reader) fetch() (end bool, err error) {
 	err = r.retried("Fetch", func() (int16, error) {
 		if err := r.learn(); err != nil {
@@ -102,15 +102,16 @@ func (r *reader) reset() (int16, error) {
 	switch {
 	case part.ErrorCode != 0:
 		return part.ErrorCode, nil
-	case part.Offset == r.position: // asking again would never end
+	case part.Offset == r.position: // fetching again would loop forever
 		return kerr.OffsetOutOfRange.Code, nil
 	}
 	r.position = part.Offset
 	return 0, nil
 }
 
-// begin finds where a group has committed that it goes on, which waits for open
-// transactions with its offsets (KIP-447); 0 if it has committed nothing.
+// begin positions the reader at the group's committed offset, or 0 if there is
+// none. It waits for open transactions that contain the group's offsets
+// (KIP-447).
 func (r *reader) begin(group string) error {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	err := r.retried("OffsetFetch", func() (int16, error) {
@@ -134,7 +135,7 @@ func (r *reader) begin(group string) error {
 	return err
 }
 
-// commit commits an offset of a group that nobody is a member of.
+// commit commits an offset for a group without members.
 func (c *client) commit(group string, of Partition, offset int64) error {
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Version, req.Group, req.Generation = c.version(req.Key()), group, -1

@@ -94,14 +94,15 @@ func (a Sink) restore(l *Life) error {
 			return err
 		}
 		if p.epoch == 0 {
-			return nil // nobody had it
+			return nil // the ID was unused
 		}
 		l.Counts.Aborted++
 	}
 }
 
-// ended says whether an error of EndTxn means that the transaction has an end
-// already, its own or that of its timeout, which the producer cannot tell apart.
+// ended reports whether an EndTxn error means that the transaction has already
+// ended. The producer cannot tell whether its own request or a timeout ended
+// it.
 func ended(err error) bool {
 	return Fenced(err) || errors.Is(err, kerr.InvalidTxnState)
 }

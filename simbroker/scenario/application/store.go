@@ -84,7 +84,7 @@ func Count(sent, arrived []string) Tally {
 	return t
 }
 
-// occurrences is how often each key stands there.
+// occurrences counts each key.
 func occurrences(keys []string) map[string]int {
 	times := map[string]int{}
 	for _, key := range keys {

@@ -28,8 +28,8 @@ func timeoutOf(d time.Duration) time.Duration {
 }
 
 func (a Transform) live(l *Life) error {
-	// Whoever had the id before is fenced, and its transaction aborted, before
-	// the offsets are read.
+	// Fence the ID's previous producer and abort its transaction before reading
+	// the offsets.
 	p, err := l.client.transactionalProducer(a.TransactionalID, timeoutOf(a.Timeout))
 	if err != nil {
 		return err

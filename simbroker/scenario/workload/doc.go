@@ -22,12 +22,11 @@ type App interface {
 	Run(ctx context.Context) error
 }
 
-// retryAfter is the pause of an application whose cluster does not answer.
+// retryAfter is an application's backoff while the cluster is unresponsive.
 const retryAfter = 500 * time.Millisecond
 
-// run calls work again and again with a client of its own until ctx is done.
-// An error of work is what happens to every application when brokers come and
-// go: it begins anew with a new client.
+// run calls work repeatedly with a dedicated client until ctx is done. Errors
+// are expected when brokers restart, so run then starts over with a new client.
 func run(ctx context.Context, opts []kgo.Opt, work func(context.Context, *kgo.Client) error) error {
 	for ctx.Err() == nil {
 		cl, err := kgo.NewClient(opts...)
@@ -55,7 +54,7 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// fetchError is the first error of a poll that is worth beginning anew for.
+// fetchError returns the first error of a poll that warrants a restart.
 func fetchError(fetches kgo.Fetches) error {
 	if err := fetches.Err0(); err != nil && !errors.Is(err, context.DeadlineExceeded) {
 		return err

@@ -159,7 +159,7 @@ func (h *hang) aborted(ctx context.Context) error {
 	})
 }
 
-// retried repeats a request while Kafka answers that it may.
+// retried repeats a request while its error is retriable.
 func retried(ctx context.Context, request func() (int16, error)) error {
 	for {
 		code, err := request()

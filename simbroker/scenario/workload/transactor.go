@@ -35,7 +35,7 @@ func (t Transactor) Run(ctx context.Context) error {
 			if t.AbortEvery > 0 && ended%t.AbortEvery == 0 {
 				commit = kgo.TryAbort
 			}
-			// The end is worth waiting for even when the application is told to stop.
+			// Finish the transaction even if the application is stopping.
 			if err := cl.EndTransaction(context.WithoutCancel(ctx), commit); err != nil {
 				return err
 			}
