@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -59,6 +60,9 @@ type Config struct {
 	// is the default. Those ports also increase by one per broker. So do the ports of
 	// advertised.listeners, unless BrokerProperties sets them.
 	ListenAddress string
+	// Listen, if set, replaces net.Listen. With an in-memory network and the default
+	// Clock, a cluster and its clients can run under testing/synctest.
+	Listen func(network, address string) (net.Listener, error)
 	// Users receive SCRAM credentials before the brokers start.
 	Users []sasl.NewUser
 	// Clock defaults to the wall clock. A simulated clock cannot be used with TCP.

@@ -22,6 +22,7 @@ func (c *Cluster) listen() error {
 		return fmt.Errorf("listen address %s: invalid port %q: must be an integer from 0 to 65535", c.cfg.ListenAddress, portText)
 	}
 	for i, b := range c.brokers {
+		b.Server.OpenListener = c.cfg.Listen
 		_, own := b.Static["listeners"]
 		var settings []string
 		for n := range b.Listeners {

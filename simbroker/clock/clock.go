@@ -273,11 +273,7 @@ func (l *Loop) run() {
 			return
 		default:
 		}
-		if busy {
-			continue
-		}
-		if wait < finest {
-			l.spin(wait)
+		if busy || wait < finest && l.spin(wait) {
 			continue
 		}
 		timer.Reset(wait)
@@ -295,15 +291,20 @@ func (l *Loop) run() {
 // nodes.
 const finest = 300 * time.Microsecond
 
-// spin busy-waits. A posted function ends the wait.
-func (l *Loop) spin(wait time.Duration) {
-	for until := time.Now().Add(wait); time.Now().Before(until); runtime.Gosched() {
+// spin busy-waits. A posted function ends the wait. It returns false at once if the
+// clock does not move, as under testing/synctest.
+func (l *Loop) spin(wait time.Duration) bool {
+	for begun := time.Now(); time.Since(begun) < wait; {
 		select {
 		case <-l.wake:
-			return
+			return true
 		default:
 		}
+		if runtime.Gosched(); time.Since(begun) == 0 {
+			return false
+		}
 	}
+	return true
 }
 
 // turn runs one step and returns how long the loop will be idle unless a

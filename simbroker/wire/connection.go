@@ -65,7 +65,7 @@ func newConnection(d *dispatcher, listener Listener, socket net.Conn, running *s
 // closed.
 func (c *connection) close(reset bool) {
 	c.once.Do(func() {
-		if tcp, ok := c.raw.(*net.TCPConn); ok && reset {
+		if tcp, ok := c.raw.(interface{ SetLinger(int) error }); ok && reset {
 			tcp.SetLinger(0) // its failure leaves an ordinary close
 		}
 		if reset || c.listener.TLS == nil {

@@ -36,7 +36,7 @@ type Listener struct {
 // entrance is a listener bound to an address.
 type entrance struct {
 	Listener
-	port   *port
+	port   binding
 	socket net.Listener // nil while it is closed
 }
 

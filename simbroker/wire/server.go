@@ -15,6 +15,9 @@ import (
 // Server serves one broker's clients. Without a listener, it serves only
 // in-process calls to Handle.
 type Server struct {
+	// OpenListener, if set before Listen, replaces the system's TCP sockets.
+	OpenListener func(network, address string) (net.Listener, error)
+
 	dispatcher *dispatcher
 
 	mu        sync.Mutex // guards the state that accept goroutines share with events
@@ -84,7 +87,7 @@ func trickle(clk clock.Clock, shape Shape, left int, arrived func()) {
 func (s *Server) Listen(l Listener, address string) (*net.TCPAddr, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p, err := reservePort(address)
+	p, err := s.bind(address)
 	if err != nil {
 		return nil, fmt.Errorf("listen on %s: %w", address, err)
 	}
