@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,6 +29,8 @@ type crowd struct {
 	w     *world
 	seeds []string
 	wg    sync.WaitGroup
+	// sweeps counts the exporter's completed sweeps.
+	sweeps atomic.Int64
 }
 
 // client returns a recorded client that closes with the test. A broker may not
@@ -73,10 +76,11 @@ func (c *crowd) transactor(ctx context.Context, id string, seed uint64, places [
 	})
 }
 
-// lingerer commits transactions that stay open for a while.
-func (c *crowd) lingerer(ctx context.Context, id string, open time.Duration, places ...place) {
+// lingerer commits transactions that stay open for a number of sweeps, however long
+// these take.
+func (c *crowd) lingerer(running context.Context, id string, sweeps int64, places ...place) {
 	cl := c.client(kgo.TransactionalID(id), kgo.TransactionTimeout(time.Minute))
-	c.run(ctx, cl, func(ctx context.Context) error {
+	c.run(running, cl, func(ctx context.Context) error {
 		if err := cl.BeginTransaction(); err != nil {
 			return err
 		}
@@ -85,8 +89,8 @@ func (c *crowd) lingerer(ctx context.Context, id string, open time.Duration, pla
 				return fmt.Errorf("%s: produce: %w", id, err)
 			}
 		}
-		if err := c.w.Wait(ctx, open); err != nil {
-			return err
+		for until := c.sweeps.Load() + sweeps; c.sweeps.Load() < until && running.Err() == nil; {
+			time.Sleep(time.Millisecond)
 		}
 		return cl.EndTransaction(ctx, kgo.TryCommit)
 	})
@@ -162,19 +166,16 @@ func underCrowd(t *testing.T, bootstrap []string, faults scenario.Faults, while 
 	for i := range 3 {
 		c.transactor(ctx, fmt.Sprint("x", i), uint64(i), transactions)
 	}
-	c.lingerer(ctx, "lingering-0", 150*time.Millisecond, transactions...)
-	c.lingerer(ctx, "lingering-1", 250*time.Millisecond, transactions[1:]...)
+	c.lingerer(ctx, "lingering-0", 3, transactions...)
+	c.lingerer(ctx, "lingering-1", 8, transactions[1:]...)
 	c.plain(ctx, transactions[2])
 	c.plain(ctx, place{"plain", 0, 1})
 	for i, p := range append(transactions, place{"plain", 0, 1}) {
 		c.reader(ctx, fmt.Sprint("committed-", i), p, true)
 		c.reader(ctx, fmt.Sprint("uncommitted-", i), p, false)
 	}
-	sweeps := 0
 	verdicts := map[string]int{}
-	// A busy machine may need longer to find a stalled transaction.
-	began := time.Now()
-	for ; time.Since(began) < while || len(verdicts) == 0 && time.Since(began) < 10*while; sweeps++ {
+	for began := time.Now(); time.Since(began) < while || len(verdicts) == 0 && c.sweeps.Load() < 1000; c.sweeps.Add(1) {
 		for _, m := range parsePage(e.sweep())["kafka_partition_blocking_transaction_info"] {
 			verdicts[labelsOf(m)["verdict"]]++
 		}
@@ -183,10 +184,13 @@ func underCrowd(t *testing.T, bootstrap []string, faults scenario.Faults, while 
 	c.wg.Wait()
 	page := parsePage(e.scrape())
 	below := value(t, page, "kafka_partition_lso_below_hwm_seconds_total", "topic", "transactions", "partition", "0")
-	t.Logf("%d sweeps, %d acts; below on transactions-0 for %v of %v s", sweeps, len(w.witness.Acts()), below,
+	t.Logf("%d sweeps, %d acts; below on transactions-0 for %v of %v s", c.sweeps.Load(), len(w.witness.Acts()), below,
 		value(t, page, "kafka_partition_observed_seconds_total", "topic", "transactions", "partition", "0"))
 	t.Logf("transactions that held partitions: %v", verdicts)
-	if n := verdicts["hanging"] + verdicts["ownerless"] + verdicts["overdue"]; n > 0 || len(verdicts) == 0 {
+	if len(verdicts) == 0 {
+		t.Error("no blocking transaction was found")
+	}
+	if n := verdicts["hanging"] + verdicts["ownerless"] + verdicts["overdue"]; n > 0 {
 		t.Errorf("%d healthy transactions of %v were called hanging, ownerless or overdue", n, verdicts)
 	}
 	if below == 0 {
