@@ -10,6 +10,8 @@ import (
 	"time"
 
 	toolkit "github.com/prometheus/exporter-toolkit/web"
+
+	"github.com/lso-exporter/lso-exporter/internal/socket"
 )
 
 // Listen listens on each host:port address. On an error it closes all listeners and
@@ -17,7 +19,7 @@ import (
 func Listen(addresses []string) ([]net.Listener, error) {
 	var listeners []net.Listener
 	for _, address := range addresses {
-		l, err := net.Listen("tcp", address)
+		l, err := socket.Listen("tcp", address)
 		if err != nil {
 			for _, open := range listeners {
 				open.Close()

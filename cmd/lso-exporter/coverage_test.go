@@ -1,31 +1,37 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/lso-exporter/lso-exporter/test/memnet"
+)
 
 // A report is healthy only if something was examined.
 func TestDiagnoseThatExaminesNothing(t *testing.T) {
-	t.Parallel()
-	s := newPatient(t, nil)
-	s.create("ledger", everywhere(1))
-	s.commit("billing", "ledger", 0, 0)
-	for argument, want := range map[string]string{
-		"--topics.include=led*":           `did you mean --topics.include='led\.\*'`,
-		"--topics.include=orders,ledger":  `did you mean --topics.include='orders\|ledger'`,
-		"--topics.exclude=.*":             `topics.exclude select none`,
-		"--groups.include=bill":           `did you mean --groups.include='bill\.\*'`,
-		"--transactional-id=ledger-imprt": `transactional ID ledger-imprt not found`,
-		"--no-collector.groups":           `the groups collector is disabled`,
-		"--no-collector.transactions":     `the transactions collector is disabled`,
-	} {
-		s.diagnose(argument).mustSay(t, 2, want)
-	}
-	s.diagnose("--scope.kind=assigned", "--scope.client-id=nobody").mustSay(t, 2, `the scope selects no partition`)
+	memnet.Test(t, func(t *testing.T) {
+		s := newPatient(t, nil)
+		s.create("ledger", everywhere(1))
+		s.commit("billing", "ledger", 0, 0)
+		for argument, want := range map[string]string{
+			"--topics.include=led*":           `did you mean --topics.include='led\.\*'`,
+			"--topics.include=orders,ledger":  `did you mean --topics.include='orders\|ledger'`,
+			"--topics.exclude=.*":             `topics.exclude select none`,
+			"--groups.include=bill":           `did you mean --groups.include='bill\.\*'`,
+			"--transactional-id=ledger-imprt": `transactional ID ledger-imprt not found`,
+			"--no-collector.groups":           `the groups collector is disabled`,
+			"--no-collector.transactions":     `the transactions collector is disabled`,
+		} {
+			s.diagnose(argument).mustSay(t, 2, want)
+		}
+		s.diagnose("--scope.kind=assigned", "--scope.client-id=nobody").mustSay(t, 2, `the scope selects no partition`)
+	})
 }
 
 func TestDiagnoseFindsAStallWithoutLookups(t *testing.T) {
-	t.Parallel()
-	s := newPatient(t, nil)
-	s.create("ledger", everywhere(1))
-	s.begin(s.writer("ledger-import"), "ledger", 0, 3)
-	s.diagnose("--no-collector.transactions").mustSay(t, 1, `1 partition is stalled by an unknown transaction`)
+	memnet.Test(t, func(t *testing.T) {
+		s := newPatient(t, nil)
+		s.create("ledger", everywhere(1))
+		s.begin(s.writer("ledger-import"), "ledger", 0, 3)
+		s.diagnose("--no-collector.transactions").mustSay(t, 1, `1 partition is stalled by an unknown transaction`)
+	})
 }

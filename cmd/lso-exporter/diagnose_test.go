@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -19,8 +18,10 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/socket"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
 // newPatient is a cluster with clients, and no exporter.
@@ -29,38 +30,20 @@ func newPatient(t *testing.T, properties map[string]string) *site {
 	all := map[string]string{
 		"offsets.topic.num.partitions":         "3",
 		"transaction.state.log.num.partitions": "3",
-		"broker.session.timeout.ms":            "1000",
-		"broker.heartbeat.interval.ms":         "200",
 	}
 	for name, value := range properties {
 		all[name] = value
 	}
-	cluster, err := simbroker.Start(simbroker.Config{Brokers: 3, ListenAddress: "127.0.0.1:0", Properties: all})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := cluster.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.Close)
+	cluster := startCluster(t, simbroker.Config{Brokers: 3, Properties: all})
+	client := connect(t, cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	return &site{t: t, cluster: cluster, client: client, admin: kadm.NewClient(client)}
 }
 
 // writer is a client that writes in transactions.
 func (s *site) writer(id string) *kgo.Client {
 	s.t.Helper()
-	cl, err := kgo.NewClient(kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.TransactionalID(id),
+	cl := connect(s.t, s.cluster, kgo.TransactionalID(id),
 		kgo.TransactionTimeout(15*time.Minute), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	s.t.Cleanup(cl.Close)
 	return cl
 }
 
@@ -99,11 +82,7 @@ func (s *site) diagnose(arguments ...string) diagnosis {
 // diagnoseAt runs the command against some brokers.
 func diagnoseAt(brokers string, arguments ...string) diagnosis {
 	var out, errs bytes.Buffer
-	p := &cli.Process{Stop: context.Background(), Stdout: &out, Stderr: &errs, Environment: []string{
-		"LSO_EXPORTER_KAFKA_BROKERS=" + brokers,
-		"LSO_EXPORTER_TRANSACTIONS_LOOK_UP_AFTER=1s", "LSO_EXPORTER_GROUPS_STILL_AFTER=8s",
-		"LSO_EXPORTER_SWEEP_INTERVAL=1s", "LSO_EXPORTER_SWEEP_TIMEOUT=1s", "LSO_EXPORTER_KAFKA_REQUEST_TIMEOUT=1s",
-	}}
+	p := &cli.Process{Stop: context.Background(), Stdout: &out, Stderr: &errs, Environment: []string{"LSO_EXPORTER_KAFKA_BROKERS=" + brokers}}
 	status := runProgram(p, append([]string{"diagnose"}, arguments...))
 	return diagnosis{status, out.String(), errs.String()}
 }
@@ -111,12 +90,13 @@ func diagnoseAt(brokers string, arguments ...string) diagnosis {
 // awaitDiagnosis runs the command until its report holds a text.
 func (s *site) awaitDiagnosis(text string, arguments ...string) diagnosis {
 	s.t.Helper()
-	deadline := time.Now().Add(30 * time.Second)
+	deadline := time.Now().Add(patience)
 	for {
 		d := s.diagnose(arguments...)
 		if strings.Contains(d.stdout, text) {
 			return d
 		}
+		time.Sleep(time.Second)
 		if time.Now().After(deadline) {
 			s.t.Fatalf("no report came with %q; the last:\n%s%s", text, d.stdout, d.stderr)
 		}
@@ -141,290 +121,277 @@ func (d diagnosis) mustSay(t *testing.T, status int, expressions ...string) {
 }
 
 func TestDiagnoseHealthy(t *testing.T) {
-	t.Parallel()
-	s := newPatient(t, nil)
-	s.create("orders", everywhere(1))
-	s.produce("orders", 0, 10)
-	s.commit("billing", "orders", 0, 10)
-	s.diagnose().mustSay(t, 0, `^HEALTHY: nothing is held back$`, `^cluster \S+: 3 brokers, 2 topics, 4 partitions, 1 group; `)
+	memnet.Test(t, func(t *testing.T) {
+		s := newPatient(t, nil)
+		s.create("orders", everywhere(1))
+		s.produce("orders", 0, 10)
+		s.commit("billing", "orders", 0, 10)
+		s.diagnose().mustSay(t, 0, `^HEALTHY: nothing is held back$`, `^cluster \S+: 3 brokers, 2 topics, 4 partitions, 1 group; `)
+	})
 }
 
 // An open transaction blocks a group. It is reported as ongoing, with its
 // deadline. Filters select it and nothing else.
 func TestDiagnoseOngoing(t *testing.T) {
-	t.Parallel()
-	s := newPatient(t, nil)
-	s.create("orders", everywhere(2))
-	s.create("payments", everywhere(1))
-	s.produce("orders", 0, 5)
-	s.produce("payments", 0, 5)
-	s.commit("billing", "orders", 0, 5)
-	s.commit("other", "payments", 0, 5)
-	cl := s.writer("billing-7")
-	s.begin(cl, "orders", 0, 3)
-	s.produce("orders", 0, 2)
+	memnet.Test(t, func(t *testing.T) {
+		s := newPatient(t, nil)
+		s.create("orders", everywhere(2))
+		s.create("payments", everywhere(1))
+		s.produce("orders", 0, 5)
+		s.produce("payments", 0, 5)
+		s.commit("billing", "orders", 0, 5)
+		s.commit("other", "payments", 0, 5)
+		cl := s.writer("billing-7")
+		s.begin(cl, "orders", 0, 3)
+		s.produce("orders", 0, 2)
 
-	d := s.awaitDiagnosis("WHAT IS HELD BACK")
-	headline := `^Ongoing transaction billing-7 blocks orders-0
+		d := s.awaitDiagnosis("WHAT IS HELD BACK")
+		headline := `^Ongoing transaction billing-7 blocks orders-0
   Partitions:  orders-0 on broker 2: LSO 5, HWM 10, producer epoch \d+
   Groups:      billing is blocked
   Producer ID: \d+
   Coordinator: broker \d, latest state Ongoing
-  Age:         \d+ s
-  Deadline:    .* \(in 14 m\)$`
-	d.mustSay(t, 1, `^HELD BACK: 1 ongoing transaction holds back 1 partition; 1 group is blocked$`, headline,
-		`docs/runbooks/group-blocked\.md$`, `^    kafka-transactions.sh --bootstrap-server \S+ forceTerminateTransaction --transactionalId billing-7$`)
-	if strings.Contains(d.stdout, " abort --topic") {
-		t.Errorf("an abort by hand is offered for a transaction that is well:\n%s", d.stdout)
-	}
-	for _, filter := range []string{"--group=billing", "--topic=orders", "--transactional-id=billing-7"} {
-		s.diagnose(filter).mustSay(t, 1, headline)
-	}
-	if _, _, err := s.writer("billing-8").ProducerID(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	for _, filter := range []string{"--group=other", "--topic=payments", "--transactional-id=billing-8"} {
-		s.diagnose(filter).mustSay(t, 0, `^HEALTHY: nothing is held back in the selection$`)
-	}
-	s.diagnose("--group=nobody").mustSay(t, 2, `^COULD NOT TELL: `, `^  - group nobody is not listed`)
+  Age:         1 m
+  Deadline:    .* \(in 13 m\)$`
+		d.mustSay(t, 1, `^HELD BACK: 1 ongoing transaction holds back 1 partition; 1 group is blocked$`, headline,
+			`docs/runbooks/group-blocked\.md$`, `^    kafka-transactions.sh --bootstrap-server \S+ forceTerminateTransaction --transactionalId billing-7$`)
+		if strings.Contains(d.stdout, " abort --topic") {
+			t.Errorf("an abort by hand is offered for a transaction that is well:\n%s", d.stdout)
+		}
+		for _, filter := range []string{"--group=billing", "--topic=orders", "--transactional-id=billing-7"} {
+			s.diagnose(filter).mustSay(t, 1, headline)
+		}
+		if _, _, err := s.writer("billing-8").ProducerID(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		for _, filter := range []string{"--group=other", "--topic=payments", "--transactional-id=billing-8"} {
+			s.diagnose(filter).mustSay(t, 0, `^HEALTHY: nothing is held back in the selection$`)
+		}
+		s.diagnose("--group=nobody").mustSay(t, 2, `^COULD NOT TELL: `, `^  - group nobody is not listed`)
 
-	s.end(cl, kgo.TryCommit)
-	s.awaitDiagnosis("HEALTHY").mustSay(t, 0)
+		s.end(cl, kgo.TryCommit)
+		s.awaitDiagnosis("HEALTHY").mustSay(t, 0)
+	})
 }
 
 // A partition is leaderless when the transaction marker is due, so the
 // coordinator skips it. The transaction hangs there although its commit was
 // acknowledged. The report gives the outcome and the repair command.
 func TestDiagnoseHanging(t *testing.T) {
-	t.Parallel()
-	s := newPatient(t, nil)
-	s.create("orders", []int32{2})
-	s.create("elsewhere", everywhere(1))
-	s.produce("orders", 0, 5)
-	s.commit("billing", "orders", 0, 5)
-	id := s.idNotOn(2)
-	cl := s.writer(id)
-	s.begin(cl, "orders", 0, 3)
-	if err := s.cluster.Kill(2); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitFenced(2)
-	s.end(cl, kgo.TryCommit)
-	s.awaitState(id, "CompleteCommit")
-	if err := s.cluster.Start(2); err != nil {
-		t.Fatal(err)
-	}
-	d := s.awaitDiagnosis("1 hanging transaction")
-	brokers := regexp.QuoteMeta(strings.Join(s.cluster.Bootstrap(), ","))
-	d.mustSay(t, 1,
-		`^Hanging transaction `+id+` blocks orders-0\n.* on broker 2: LSO 5, .*\n.* billing is blocked$`, `latest state CompleteCommit$`,
-		`The transaction was committed`, `__transaction_state-\d has PrepareCommit`, `Stop the application that uses `+id,
-		`^ +lso-exporter repair --kafka.brokers `+brokers+` --topic orders --partition 0 --start-offset 5$`,
-		`docs/runbooks/hanging-transaction\.md$`)
+	memnet.Test(t, func(t *testing.T) {
+		s := newPatient(t, nil)
+		s.create("orders", []int32{2})
+		s.create("elsewhere", everywhere(1))
+		s.produce("orders", 0, 5)
+		s.commit("billing", "orders", 0, 5)
+		id, cl := s.hang("orders")
+		d := s.awaitDiagnosis("1 hanging transaction")
+		brokers := regexp.QuoteMeta(strings.Join(s.cluster.Bootstrap(), ","))
+		d.mustSay(t, 1,
+			`^Hanging transaction `+id+` blocks orders-0\n.* on broker 2: LSO 5, .*\n.* billing is blocked$`, `latest state CompleteCommit$`,
+			`The transaction was committed`, `__transaction_state-\d has PrepareCommit`, `Stop the application that uses `+id,
+			`^ +lso-exporter repair --kafka.brokers `+brokers+` --topic orders --partition 0 --start-offset 5$`,
+			`docs/runbooks/hanging-transaction\.md$`)
 
-	// The printed command connects as diagnose did.
-	configFile := filepath.Join(t.TempDir(), "exporter.yml")
-	if err := os.WriteFile(configFile, []byte("cluster: test\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	d = s.diagnose("--output=json", "--config.file="+configFile, "--no-kafka.tls.enabled", "--kafka.client-id=on call", "--log.level=warn")
-	if want := "lso-exporter repair --config.file " + configFile + " --kafka.tls.enabled=false --kafka.client-id 'on call' --topic orders"; !strings.Contains(d.stdout, want) {
-		t.Errorf("no command %q in\n%s", want, d.stdout)
-	}
-	var r diagnose.Report
-	if err := json.Unmarshal([]byte(d.stdout), &r); err != nil {
-		t.Fatal(err)
-	}
-	if d.status != 1 || r.Status != diagnose.HeldBack || len(r.Transactions) != 1 || r.Transactions[0].TransactionalID != id ||
-		!strings.HasSuffix(r.Transactions[0].Partitions[0].Abort.Command, " --start-offset 5") {
-		t.Errorf("status %d, report %s", d.status, d.stdout)
-	}
+		// The printed command connects as diagnose did.
+		configFile := filepath.Join(t.TempDir(), "exporter.yml")
+		if err := os.WriteFile(configFile, []byte("cluster: test\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		d = s.diagnose("--output=json", "--config.file="+configFile, "--no-kafka.tls.enabled", "--kafka.client-id=on call", "--log.level=warn")
+		if want := "lso-exporter repair --config.file " + configFile + " --kafka.tls.enabled=false --kafka.client-id 'on call' --topic orders"; !strings.Contains(d.stdout, want) {
+			t.Errorf("no command %q in\n%s", want, d.stdout)
+		}
+		var r diagnose.Report
+		if err := json.Unmarshal([]byte(d.stdout), &r); err != nil {
+			t.Fatal(err)
+		}
+		if d.status != 1 || r.Status != diagnose.HeldBack || len(r.Transactions) != 1 || r.Transactions[0].TransactionalID != id ||
+			!strings.HasSuffix(r.Transactions[0].Partitions[0].Abort.Command, " --start-offset 5") {
+			t.Errorf("status %d, report %s", d.status, d.stdout)
+		}
 
-	// The ID's next commit in the partition also commits the hanging records.
-	s.begin(cl, "orders", 0, 1)
-	s.end(cl, kgo.TryCommit)
-	s.awaitDiagnosis("HEALTHY").mustSay(t, 0)
-	if got := s.readCommitted("orders"); got != 5+3+1 {
-		t.Errorf("%d records can be read under read_committed, want 9", got)
-	}
+		// The ID's next commit in the partition also commits the hanging records.
+		s.begin(cl, "orders", 0, 1)
+		s.end(cl, kgo.TryCommit)
+		s.awaitDiagnosis("HEALTHY").mustSay(t, 0)
+		if got := s.readCommitted("orders"); got != 5+3+1 {
+			t.Errorf("%d records can be read under read_committed, want 9", got)
+		}
+	})
 }
 
 // A group that consumes but is far behind is slow, not blocked.
 func TestDiagnoseSlow(t *testing.T) {
-	t.Parallel()
-	s := newPatient(t, nil)
-	s.create("orders", everywhere(1))
-	s.produce("orders", 0, 1000)
-	member, err := kgo.NewClient(kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"),
-		kgo.DisableAutoCommit(), kgo.ClientID("worker-1"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer member.Close()
-	if fetched := member.PollRecords(t.Context(), 1); fetched.Err() != nil {
-		t.Fatal(fetched.Err())
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		tick := time.NewTicker(50 * time.Millisecond)
-		defer tick.Stop()
-		for at := int64(1); at < 900; at++ {
-			// An error means that the test has ended.
-			member.CommitOffsetsSync(ctx, map[string]map[int32]kgo.EpochOffset{"orders": {0: {Epoch: -1, Offset: at}}}, nil)
-			select {
-			case <-tick.C:
-			case <-ctx.Done():
-				return
-			}
+	memnet.Test(t, func(t *testing.T) {
+		s := newPatient(t, nil)
+		s.create("orders", everywhere(1))
+		s.produce("orders", 0, 1000)
+		member := connect(t, s.cluster, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"),
+			kgo.DisableAutoCommit(), kgo.ClientID("worker-1"))
+		if fetched := member.PollRecords(t.Context(), 1); fetched.Err() != nil {
+			t.Fatal(fetched.Err())
 		}
-	}()
-	d := s.awaitDiagnosis(" is slow: ", "--groups.still-after=1s")
-	cancel()
-	<-done
-	d.mustSay(t, 0, `^HEALTHY: nothing is held back$`,
-		`^group billing on orders-0 is slow: \d+ offsets behind the last stable offset, its next record \d+ s old$`,
-		`^  Details: +The group is consuming, and no transaction blocks it\.$`, ` Assigned to worker-1 at \S+\.$`)
+		ctx, cancel := context.WithCancel(t.Context())
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			tick := time.NewTicker(50 * time.Millisecond)
+			defer tick.Stop()
+			for at := int64(1); at < 900; at++ {
+				// An error means that the test has ended.
+				member.CommitOffsetsSync(ctx, map[string]map[int32]kgo.EpochOffset{"orders": {0: {Epoch: -1, Offset: at}}}, nil)
+				select {
+				case <-tick.C:
+				case <-ctx.Done():
+					return
+				}
+			}
+		}()
+		d := s.awaitDiagnosis(" is slow: ", "--groups.still-after=1s")
+		cancel()
+		<-done
+		d.mustSay(t, 0, `^HEALTHY: nothing is held back$`,
+			`^group billing on orders-0 is slow: \d+ offsets behind the last stable offset, its next record \d+ s old$`,
+			`^  Details: +The group is consuming, and no transaction blocks it\.$`, ` Assigned to worker-1 at \S+\.$`)
+	})
 }
 
 // A consumer that has read everything has a lag of 1 because of a transaction
 // marker. There is nothing to read.
 func TestDiagnoseTransactionMarker(t *testing.T) {
-	t.Parallel()
-	s := newPatient(t, nil)
-	s.create("orders", everywhere(1))
-	cl := s.writer("billing-7")
-	s.begin(cl, "orders", 0, 10)
-	s.end(cl, kgo.TryCommit)
-	s.commit("billing", "orders", 0, 10)
-	d := s.awaitDiagnosis("transaction markers or aborted records")
-	d.mustSay(t, 0, `^group billing on orders-0 has read everything: its lag of 1 offset is transaction markers or aborted records$`)
+	memnet.Test(t, func(t *testing.T) {
+		s := newPatient(t, nil)
+		s.create("orders", everywhere(1))
+		cl := s.writer("billing-7")
+		s.begin(cl, "orders", 0, 10)
+		s.end(cl, kgo.TryCommit)
+		s.commit("billing", "orders", 0, 10)
+		d := s.awaitDiagnosis("transaction markers or aborted records")
+		d.mustSay(t, 0, `^group billing on orders-0 has read everything: its lag of 1 offset is transaction markers or aborted records$`)
+	})
 }
 
 // A group with readable records and no commits is reported as stopped only
 // after it was observed for long enough.
 func TestDiagnoseStopped(t *testing.T) {
-	t.Parallel()
-	s := newPatient(t, nil)
-	s.create("orders", everywhere(1))
-	s.produce("orders", 0, 10)
-	s.commit("billing", "orders", 0, 4)
-	member, err := kgo.NewClient(kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"),
-		kgo.DisableAutoCommit(), kgo.ClientID("worker-1"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer member.Close()
-	if fetched := member.PollFetches(t.Context()); fetched.Err() != nil {
-		t.Fatal(fetched.Err())
-	}
-	s.diagnose("--wait=0s", "--group=billing").mustSay(t, 2, `^COULD NOT TELL: 1 group that may be stopped$`, `^group billing on orders-0 may be stopped: 6 offsets behind`)
-	s.diagnose("--groups.still-after=2s", "--group=billing").mustSay(t, 1,
-		`^HELD BACK: 1 group is stopped$`,
-		`^group billing on orders-0 is stopped: 6 offsets to read and no commit for 2 s$`,
-		` Assigned to worker-1 at \S+\.$`, `docs/runbooks/group-stopped\.md$`)
+	memnet.Test(t, func(t *testing.T) {
+		s := newPatient(t, nil)
+		s.create("orders", everywhere(1))
+		s.produce("orders", 0, 10)
+		s.commit("billing", "orders", 0, 4)
+		member := connect(t, s.cluster, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"),
+			kgo.DisableAutoCommit(), kgo.ClientID("worker-1"))
+		if fetched := member.PollFetches(t.Context()); fetched.Err() != nil {
+			t.Fatal(fetched.Err())
+		}
+		s.diagnose("--wait=0s", "--group=billing").mustSay(t, 2, `^COULD NOT TELL: 1 group that may be stopped$`, `^group billing on orders-0 may be stopped: 6 offsets behind`)
+		s.diagnose("--groups.still-after=2s", "--group=billing").mustSay(t, 1,
+			`^HELD BACK: 1 group is stopped$`,
+			`^group billing on orders-0 is stopped: 6 offsets to read and no commit for 2 s$`,
+			` Assigned to worker-1 at \S+\.$`, `docs/runbooks/group-stopped\.md$`)
+	})
 }
 
 // Resources hidden by ACLs are never reported as healthy. The report names the
 // missing ACL and the command that grants it.
 func TestDiagnoseACLs(t *testing.T) {
-	t.Parallel()
-	s := newPatient(t, map[string]string{
-		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-		"super.users":           "User:admin",
-		// The test's own clients need this until the ACLs are removed.
-		"allow.everyone.if.no.acl.found": "true",
+	memnet.Test(t, func(t *testing.T) {
+		s := newPatient(t, map[string]string{
+			"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+			"super.users":           "User:admin",
+			// The test's own clients need this until the ACLs are removed.
+			"allow.everyone.if.no.acl.found": "true",
+		})
+		s.create("orders", everywhere(1))
+		s.produce("orders", 0, 5)
+		s.commit("billing", "orders", 0, 5)
+		cl := s.writer("billing-7")
+		s.begin(cl, "orders", 0, 3)
+		s.awaitDiagnosis("1 ongoing transaction")
+
+		// An ACL for another principal does not allow this one.
+		for _, resource := range []kmsg.ACLResourceType{kmsg.ACLResourceTypeTopic, kmsg.ACLResourceTypeGroup, kmsg.ACLResourceTypeTransactionalId, kmsg.ACLResourceTypeCluster} {
+			s.allow("User:somebody", resource, kmsg.ACLOperationAll)
+		}
+		const acls = `^    kafka-acls.sh --bootstrap-server \S+ --add --allow-principal User:ANONYMOUS --operation `
+		s.awaitDiagnosis("3 brokers, 0 topics").mustSay(t, 2, `^COULD NOT TELL: 2 ACLs missing$`, acls+`Describe --topic '\*'$`, acls+`Describe --group '\*'$`)
+
+		s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTopic, kmsg.ACLOperationDescribe)
+		s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeGroup, kmsg.ACLOperationDescribe)
+		d := s.awaitDiagnosis("READ on topic orders")
+		d.mustSay(t, 1, `^Unknown transaction blocks orders-0\n.*\n.* billing is blocked\n  Age: +at least `, `^  READ on topic orders hides which transaction holds its partitions`, acls+`Read --topic orders$`)
+		if strings.Contains(d.stdout, "Hanging transaction") {
+			t.Errorf("called hanging without the right to know:\n%s", d.stdout)
+		}
+
+		s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTopic, kmsg.ACLOperationRead)
+		d = s.awaitDiagnosis("DESCRIBE on transactional ids * hides which")
+		d.mustSay(t, 1, `^Unknown transaction blocks orders-0\n.* producer epoch \d+\n.* billing is blocked\n  Producer ID: \d+$`, acls+`Describe --transactional-id '\*'$`)
+
+		s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTransactionalId, kmsg.ACLOperationDescribe)
+		s.awaitDiagnosis("1 ongoing transaction").mustSay(t, 1,
+			`^  DESCRIBE_CONFIGS on the cluster hides `, acls+`DescribeConfigs --cluster$`, `^  - not checked: verification; it needs the DescribeConfigs ACL on the cluster$`)
 	})
-	s.create("orders", everywhere(1))
-	s.produce("orders", 0, 5)
-	s.commit("billing", "orders", 0, 5)
-	cl := s.writer("billing-7")
-	s.begin(cl, "orders", 0, 3)
-	s.awaitDiagnosis("1 ongoing transaction")
-
-	// An ACL for another principal does not allow this one.
-	for _, resource := range []kmsg.ACLResourceType{kmsg.ACLResourceTypeTopic, kmsg.ACLResourceTypeGroup, kmsg.ACLResourceTypeTransactionalId, kmsg.ACLResourceTypeCluster} {
-		s.allow("User:somebody", resource, kmsg.ACLOperationAll)
-	}
-	const acls = `^    kafka-acls.sh --bootstrap-server \S+ --add --allow-principal User:ANONYMOUS --operation `
-	s.awaitDiagnosis("3 brokers, 0 topics").mustSay(t, 2, `^COULD NOT TELL: 2 ACLs missing$`, acls+`Describe --topic '\*'$`, acls+`Describe --group '\*'$`)
-
-	s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTopic, kmsg.ACLOperationDescribe)
-	s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeGroup, kmsg.ACLOperationDescribe)
-	d := s.awaitDiagnosis("READ on topic orders")
-	d.mustSay(t, 1, `^Unknown transaction blocks orders-0\n.*\n.* billing is blocked\n  Age: +at least `, `^  READ on topic orders hides which transaction holds its partitions`, acls+`Read --topic orders$`)
-	if strings.Contains(d.stdout, "Hanging transaction") {
-		t.Errorf("called hanging without the right to know:\n%s", d.stdout)
-	}
-
-	s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTopic, kmsg.ACLOperationRead)
-	d = s.awaitDiagnosis("DESCRIBE on transactional ids * hides which")
-	d.mustSay(t, 1, `^Unknown transaction blocks orders-0\n.* producer epoch \d+\n.* billing is blocked\n  Producer ID: \d+$`, acls+`Describe --transactional-id '\*'$`)
-
-	s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTransactionalId, kmsg.ACLOperationDescribe)
-	s.awaitDiagnosis("1 ongoing transaction").mustSay(t, 1,
-		`^  DESCRIBE_CONFIGS on the cluster hides `, acls+`DescribeConfigs --cluster$`, `^  - not checked: verification; it needs the DescribeConfigs ACL on the cluster$`)
 }
 
 // The audit appears in the report but does not affect the result.
 func TestDiagnoseAudit(t *testing.T) {
-	t.Parallel()
-	s := newPatient(t, map[string]string{"transaction.max.timeout.ms": "7200000"})
-	s.create("orders", everywhere(1))
-	s.diagnose().mustSay(t, 0, `^CLUSTER AUDIT: `, `^transaction.max.timeout.ms=7200000 allows transactions of 2 h$`)
+	memnet.Test(t, func(t *testing.T) {
+		s := newPatient(t, map[string]string{"transaction.max.timeout.ms": "7200000"})
+		s.create("orders", everywhere(1))
+		s.diagnose().mustSay(t, 0, `^CLUSTER AUDIT: `, `^transaction.max.timeout.ms=7200000 allows transactions of 2 h$`)
+	})
 }
 
 // If no broker responds, the command exits with status 2 within one sweep and
 // reports why.
 func TestDiagnoseUnreachable(t *testing.T) {
-	t.Parallel()
-	refusing, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	refused := refusing.Addr().String()
-	refusing.Close()
-	silent, err := net.Listen("tcp", "127.0.0.1:0") // accepts, and never answers
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer silent.Close()
-	for brokers, reason := range map[string]string{
-		refused:                `connection refused`,
-		silent.Addr().String(): `not connected after .*kafka.connect_timeout`,
-	} {
-		d := diagnoseAt(brokers, "--kafka.request-timeout=500ms")
-		d.mustSay(t, 2, `^COULD NOT TELL: no broker responded: .*(`+reason+`)`)
-		if d = diagnoseAt(brokers, "--kafka.request-timeout=500ms", "--output=json"); d.status != 2 || !strings.Contains(d.stdout, `"status": "unknown"`) {
-			t.Errorf("status %d, JSON %s", d.status, d.stdout)
+	memnet.Test(t, func(t *testing.T) {
+		refusing, err := socket.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
+		refused := refusing.Addr().String()
+		refusing.Close()
+		silent, err := socket.Listen("tcp", "127.0.0.1:0") // accepts, and never answers
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer silent.Close()
+		for brokers, reason := range map[string]string{
+			refused:                `connection refused`,
+			silent.Addr().String(): `not connected after .*kafka.connect_timeout`,
+		} {
+			d := diagnoseAt(brokers)
+			d.mustSay(t, 2, `^COULD NOT TELL: no broker responded: .*(`+reason+`)`)
+			if d = diagnoseAt(brokers, "--output=json"); d.status != 2 || !strings.Contains(d.stdout, `"status": "unknown"`) {
+				t.Errorf("status %d, JSON %s", d.status, d.stdout)
+			}
+		}
+	})
 }
 
 // An interrupted run prints its results so far.
 func TestDiagnoseInterrupted(t *testing.T) {
-	t.Parallel()
-	s := newPatient(t, nil)
-	s.create("orders", everywhere(1))
-	s.produce("orders", 0, 10)
-	s.commit("billing", "orders", 0, 4)
-	member, err := kgo.NewClient(kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer member.Close()
-	if fetched := member.PollFetches(t.Context()); fetched.Err() != nil {
-		t.Fatal(fetched.Err())
-	}
-	stop, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-	defer cancel()
-	var out, errs bytes.Buffer
-	p := &cli.Process{Stop: stop, Stdout: &out, Stderr: &errs}
-	status := runProgram(p, []string{"diagnose", "--kafka.brokers=" + strings.Join(s.cluster.Bootstrap(), ",")})
-	if status != 2 || !strings.Contains(out.String(), "group billing on orders-0 may be stopped") {
-		t.Errorf("status %d, report\n%s%s", status, &out, &errs)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		s := newPatient(t, nil)
+		s.create("orders", everywhere(1))
+		s.produce("orders", 0, 10)
+		s.commit("billing", "orders", 0, 4)
+		member := connect(t, s.cluster, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+		if fetched := member.PollFetches(t.Context()); fetched.Err() != nil {
+			t.Fatal(fetched.Err())
+		}
+		stop, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		var out, errs bytes.Buffer
+		p := &cli.Process{Stop: stop, Stdout: &out, Stderr: &errs}
+		status := runProgram(p, []string{"diagnose", "--kafka.brokers=" + strings.Join(s.cluster.Bootstrap(), ",")})
+		if status != 2 || !strings.Contains(out.String(), "group billing on orders-0 may be stopped") {
+			t.Errorf("status %d, report\n%s%s", status, &out, &errs)
+		}
+	})
 }
 
 // allow creates an ACL as the cluster administrator.
@@ -448,6 +415,24 @@ func (s *site) allow(principal string, resource kmsg.ACLResourceType, operation 
 	}
 }
 
+// hang leaves a committed transaction of 3 records open in partition 0 of a topic,
+// whose only replica must be on broker 2. It returns the ID and its producer.
+func (s *site) hang(topic string) (string, *kgo.Client) {
+	id := s.idNotOn(2)
+	cl := s.writer(id)
+	s.begin(cl, topic, 0, 3)
+	if err := s.cluster.Kill(2); err != nil {
+		s.t.Fatal(err)
+	}
+	s.awaitFenced(2)
+	s.end(cl, kgo.TryCommit)
+	s.awaitState(id, "CompleteCommit")
+	if err := s.cluster.Start(2); err != nil {
+		s.t.Fatal(err)
+	}
+	return id, cl
+}
+
 // idNotOn is a transactional id that a broker does not coordinate.
 func (s *site) idNotOn(broker int32) string {
 	s.t.Helper()
@@ -464,7 +449,7 @@ func (s *site) idNotOn(broker int32) string {
 // poll retries until the condition holds, and names the condition on timeout.
 func (s *site) poll(what string, done func() bool) {
 	s.t.Helper()
-	deadline := time.After(20 * time.Second)
+	deadline := time.After(patience)
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for !done() {
@@ -512,12 +497,8 @@ func (s *site) readCommitted(topic string) int {
 		s.t.Fatal(err)
 	}
 	end, _ := ends.Lookup(topic, 0)
-	cl, err := kgo.NewClient(kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
+	cl := connect(s.t, s.cluster, kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().AtStart()}}))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	defer cl.Close()
 	n := 0
 	for at := int64(0); at < end.Offset; {
 		fetched := cl.PollFetches(s.t.Context())

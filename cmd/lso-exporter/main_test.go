@@ -16,8 +16,10 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/socket"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
 // execute runs a command line that ends by itself.
@@ -153,62 +155,64 @@ func TestEnvironment(t *testing.T) {
 // If no broker responds, the exporter still serves, reports why it is not ready
 // and shuts down on request.
 func TestServeWithoutKafka(t *testing.T) {
-	nobody, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := nobody.Addr().String()
-	nobody.Close()
+	memnet.Test(t, func(t *testing.T) {
+		nobody, err := socket.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		address := nobody.Addr().String()
+		nobody.Close()
 
-	stop, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	reader, writer := io.Pipe()
-	p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer}
-	status := make(chan int, 1)
-	go func() {
-		status <- runProgram(p, []string{"--kafka.brokers=" + address, "--web.listen-address=127.0.0.1:0", "--sweep.interval=500ms", "--log.format=json"})
-		writer.Close()
-	}()
-	log := &journal{lines: logLines(reader)}
-	listening := log.await(t, "Listening on")
-	base := "http://" + listening["address"].(string)
-	// The reason is logged once, however many sweeps fail.
-	if reason, _ := log.await(t, "no broker reachable")["reason"].(string); !strings.Contains(reason, "refused") {
-		t.Errorf("logged the reason %q, want that the connection was refused", reason)
-	}
-	code, body := get(t, base+"/readyz")
-	if code != http.StatusServiceUnavailable || !strings.Contains(body, "no broker reachable") || !strings.Contains(body, "refused") {
-		t.Errorf("/readyz: %d %q, want 503 and the reason", code, body)
-	}
-	if code, body = get(t, base+"/healthz"); code != http.StatusOK {
-		t.Errorf("/healthz: %d %q", code, body)
-	}
-	// Once a second sweep has failed, the reason was not logged a second time.
-	again := regexp.MustCompile(`lso_exporter_sweeps_total\{result="failed"\} ([2-9]|\d\d+)\n`)
-	deadline := time.After(10 * time.Second)
-	for poll := time.NewTicker(20 * time.Millisecond); !again.MatchString(body); {
-		select {
-		case <-poll.C:
-		case <-deadline:
-			t.Fatalf("no second sweep:\n%s", body)
+		stop, cancel := context.WithCancel(context.Background())
+		defer cancel()
+		reader, writer := io.Pipe()
+		p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer}
+		status := make(chan int, 1)
+		go func() {
+			status <- runProgram(p, []string{"--kafka.brokers=" + address, "--web.listen-address=127.0.0.1:0", "--sweep.interval=500ms", "--log.format=json"})
+			writer.Close()
+		}()
+		log := &journal{lines: logLines(reader)}
+		listening := log.await(t, "Listening on")
+		base := "http://" + listening["address"].(string)
+		// The reason is logged once, however many sweeps fail.
+		if reason, _ := log.await(t, "no broker reachable")["reason"].(string); !strings.Contains(reason, "refused") {
+			t.Errorf("logged the reason %q, want that the connection was refused", reason)
 		}
-		code, body = get(t, base+"/metrics")
-		if code != http.StatusOK || strings.Contains(body, "\nkafka_") {
-			t.Fatalf("/metrics: %d\n%s", code, body)
+		code, body := get(t, base+"/readyz")
+		if code != http.StatusServiceUnavailable || !strings.Contains(body, "no broker reachable") || !strings.Contains(body, "refused") {
+			t.Errorf("/readyz: %d %q, want 503 and the reason", code, body)
 		}
-	}
-	cancel()
-	if n := log.count("no broker reachable"); n != 1 {
-		t.Errorf("the reason was logged %d times", n)
-	}
-	if got := <-status; got != cli.ExitOK {
-		t.Errorf("status %d after a stop, want 0", got)
-	}
+		if code, body = get(t, base+"/healthz"); code != http.StatusOK {
+			t.Errorf("/healthz: %d %q", code, body)
+		}
+		// Once a second sweep has failed, the reason was not logged a second time.
+		again := regexp.MustCompile(`lso_exporter_sweeps_total\{result="failed"\} ([2-9]|\d\d+)\n`)
+		deadline := time.After(10 * time.Second)
+		for poll := time.NewTicker(20 * time.Millisecond); !again.MatchString(body); {
+			select {
+			case <-poll.C:
+			case <-deadline:
+				t.Fatalf("no second sweep:\n%s", body)
+			}
+			code, body = get(t, base+"/metrics")
+			if code != http.StatusOK || strings.Contains(body, "\nkafka_") {
+				t.Fatalf("/metrics: %d\n%s", code, body)
+			}
+		}
+		cancel()
+		if n := log.count("no broker reachable"); n != 1 {
+			t.Errorf("the reason was logged %d times", n)
+		}
+		if got := <-status; got != cli.ExitOK {
+			t.Errorf("status %d after a stop, want 0", got)
+		}
+	})
 }
 
 // logLines decodes JSON log lines as they come.
 func logLines(r io.Reader) <-chan map[string]any {
-	lines := make(chan map[string]any, 100)
+	lines := make(chan map[string]any, 1000)
 	go func() {
 		defer close(lines)
 		for scanner := bufio.NewScanner(r); scanner.Scan(); {

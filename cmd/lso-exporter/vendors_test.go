@@ -5,11 +5,11 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
 // On brokers with fewer APIs than Kafka 4.3, all available data is exported:
@@ -36,64 +36,53 @@ func TestOtherBrokers(t *testing.T) {
 		"event-hubs": {false, "", "", true},
 	} {
 		t.Run(vendor, func(t *testing.T) {
-			t.Parallel()
-			cluster, err := simbroker.Start(simbroker.Config{ListenAddress: "127.0.0.1:0", Vendor: vendor})
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(func() { cluster.Close() })
-			interval := 200 * time.Millisecond
-			if offers.lacking {
-				interval = 3 * time.Second // time for the first census, which is repeated only after a minute
-			}
-			s := newSite(t, cluster, interval, "--transactions.look-up-after=1s")
-			if _, err := s.admin.CreateTopic(t.Context(), 1, 1, nil, "orders"); err != nil {
-				t.Fatal(err)
-			}
-			plain, err := kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.DisableIdempotentWrite())
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(plain.Close)
-			for range 5 {
-				if err := plain.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("v")}).FirstErr(); err != nil {
+			memnet.Test(t, func(t *testing.T) {
+				cluster := startCluster(t, simbroker.Config{Vendor: vendor})
+				s := newSite(t, cluster)
+				if _, err := s.admin.CreateTopic(t.Context(), 1, 1, nil, "orders"); err != nil {
 					t.Fatal(err)
 				}
-			}
-			for i := range 3 {
-				s.commit([]string{"billing", "settlement", "waiting"}[i], "orders", 0, []int64{2, 0, 5}[i])
-			}
-			hwm := 5.0
-			if offers.transactions {
-				s.begin(s.writer("tx"), "orders", 0, 2)
-				hwm = 7
-			}
-			want := offsetsOf("orders", 0, 0, 5, hwm, hwm)
-			for group, committed := range map[string]float64{"billing": 2, "settlement": 0, "waiting": 5} {
-				of := fmt.Sprintf(`{group=%q,partition="0",topic="orders"}`, group)
-				want["kafka_group_partition_committed_offset"+of] = committed
-				want["kafka_group_partition_lso_lag"+of] = 5 - committed
-				want["kafka_group_partition_hwm_lag"+of] = hwm - committed
-				want[fmt.Sprintf(`kafka_group_members{group=%q}`, group)] = 0
-			}
-			want[fmt.Sprintf(`kafka_group_info{coordinator="1",group="billing",protocol_type="",type=%q}`, offers.groupType)] = 1
-			want["lso_exporter_groups{}"] = 3
-			want["lso_exporter_last_sweep_success{}"] = 1
-			p := s.await(func(p page) string {
-				if got := holds(p, "orders"); got != offers.blocker {
-					return fmt.Sprintf("%s (last: %s)", offers.blocker, got)
+				plain := connect(t, cluster, kgo.DisableIdempotentWrite())
+				for range 5 {
+					if err := plain.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("v")}).FirstErr(); err != nil {
+						t.Fatal(err)
+					}
 				}
-				if offers.lacking && p[missing] == 0 {
-					return "an API that is missing"
+				for i := range 3 {
+					s.commit([]string{"billing", "settlement", "waiting"}[i], "orders", 0, []int64{2, 0, 5}[i])
 				}
-				return has(want)(p)
+				hwm := 5.0
+				if offers.transactions {
+					s.begin(s.writer("tx"), "orders", 0, 2)
+					hwm = 7
+				}
+				want := offsetsOf("orders", 0, 0, 5, hwm, hwm)
+				for group, committed := range map[string]float64{"billing": 2, "settlement": 0, "waiting": 5} {
+					of := fmt.Sprintf(`{group=%q,partition="0",topic="orders"}`, group)
+					want["kafka_group_partition_committed_offset"+of] = committed
+					want["kafka_group_partition_lso_lag"+of] = 5 - committed
+					want["kafka_group_partition_hwm_lag"+of] = hwm - committed
+					want[fmt.Sprintf(`kafka_group_members{group=%q}`, group)] = 0
+				}
+				want[fmt.Sprintf(`kafka_group_info{coordinator="1",group="billing",protocol_type="",type=%q}`, offers.groupType)] = 1
+				want["lso_exporter_groups{}"] = 3
+				want["lso_exporter_last_sweep_success{}"] = 1
+				p := s.await(func(p page) string {
+					if got := holds(p, "orders"); got != offers.blocker {
+						return fmt.Sprintf("%s (last: %s)", offers.blocker, got)
+					}
+					if offers.lacking && p[missing] == 0 {
+						return "an API that is missing"
+					}
+					return has(want)(p)
+				})
+				if !offers.lacking && p[missing] > 0 {
+					t.Errorf("APIs that are missing: counted %v", p[missing])
+				}
+				if d := s.diagnose("--wait=0s", "--group=billing"); strings.Contains(d.stdout, "cannot tell what the groups") || strings.Contains(d.stdout, "has no commits") {
+					t.Errorf("a diagnosis with the status %d:\n%s", d.status, d.stdout)
+				}
 			})
-			if !offers.lacking && p[missing] > 0 {
-				t.Errorf("APIs that are missing: counted %v", p[missing])
-			}
-			if d := s.diagnose("--wait=0s", "--group=billing"); strings.Contains(d.stdout, "cannot tell what the groups") || strings.Contains(d.stdout, "has no commits") {
-				t.Errorf("a diagnosis with the status %d:\n%s", d.status, d.stdout)
-			}
 		})
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
+
+	"github.com/lso-exporter/lso-exporter/internal/socket"
 )
 
 // Connector opens connections to brokers. The clients of one cluster should share
@@ -133,7 +135,7 @@ func (c *Connector) dial(ctx context.Context, network, address string) (net.Conn
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.settings.ConnectTimeout)
 	defer cancel()
-	conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
+	conn, err := socket.Dial(ctx, network, address)
 	if err != nil || c.tls == nil {
 		return conn, err
 	}

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/input"
+	"github.com/lso-exporter/lso-exporter/internal/socket"
 )
 
 // An endpoint is an HTTP service that issues credentials.
@@ -30,7 +31,7 @@ type endpoint struct {
 // send sends a request and limits the size of the response. It follows no
 // redirect, because requests carry secrets.
 func (e endpoint) send(request *http.Request) (*http.Response, error) {
-	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: e.roots}, DisableKeepAlives: true}
+	transport := &http.Transport{DialContext: socket.Dial, TLSClientConfig: &tls.Config{RootCAs: e.roots}, DisableKeepAlives: true}
 	if !e.direct {
 		transport.Proxy = http.ProxyFromEnvironment
 	}

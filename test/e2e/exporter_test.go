@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"net/http"
 	"net/http/httptest"
@@ -36,7 +35,7 @@ type exporter struct {
 	now     func() time.Time
 	client  collector.Client
 	runner  *collector.Runner
-	server  *httptest.Server
+	routes  http.Handler
 	mu      sync.Mutex
 	sweeps  map[int64]sweepTime // by the millisecond of their end
 	scrapes []oracle.Scrape
@@ -64,9 +63,8 @@ func newExporter(t testing.TB, name string, client collector.Client, now func() 
 		defer e.mu.Unlock()
 		e.sweeps[v.Ended.UnixMilli()] = sweepTime{v.Started, v.Ended}
 	})
-	e.server = httptest.NewServer(web.NewHandler(web.Options{
-		Metrics: pipeline.Exposition(), TelemetryPath: "/metrics", View: e.runner.View, Status: http.NotFoundHandler(), Now: now}))
-	t.Cleanup(e.server.Close)
+	e.routes = web.NewHandler(web.Options{
+		Metrics: pipeline.Exposition(), TelemetryPath: "/metrics", View: e.runner.View, Status: http.NotFoundHandler(), Now: now})
 	return e
 }
 
@@ -101,10 +99,6 @@ func (e *exporter) scrape() string {
 	return text
 }
 
-// plainClient disables compression, which dominates the time of a scrape.
-// Package metrics tests that the content is the same.
-var plainClient = &http.Client{Transport: &http.Transport{DisableCompression: true}}
-
 // withoutHelp removes help texts and buckets, which are most of a scrape
 // response.
 func withoutHelp(text string) []byte {
@@ -122,16 +116,9 @@ var lastSweep = regexp.MustCompile(`(?m)^lso_exporter_last_sweep_timestamp_secon
 
 // get fetches a URL.
 func (e *exporter) get(path string) (status int, body string) {
-	resp, err := plainClient.Get(e.server.URL + path)
-	if err != nil {
-		e.t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	b, err := io.ReadAll(resp.Body)
-	if err != nil {
-		e.t.Fatal(err)
-	}
-	return resp.StatusCode, string(b)
+	response := httptest.NewRecorder()
+	e.routes.ServeHTTP(response, httptest.NewRequest(http.MethodGet, path, nil))
+	return response.Code, response.Body.String()
 }
 
 // judge verifies every scrape of the exporter with the oracle.

@@ -8,12 +8,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/socket"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/litmus"
+	"github.com/lso-exporter/lso-exporter/test/memnet"
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 	"github.com/lso-exporter/lso-exporter/test/witness"
 )
@@ -28,14 +30,14 @@ type overTCP struct {
 // watchOverTCP starts an exporter of a cluster that is reached over TCP.
 func watchOverTCP(t *testing.T, bootstrap []string, faults scenario.Faults, timing oracle.Timing, interval time.Duration) *overTCP {
 	t.Helper()
-	network, err := scenario.Dial(t.Context(), bootstrap, faults)
+	network, err := scenario.Dialer{Connect: socket.Dial}.Dial(t.Context(), bootstrap, faults)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(network.Close)
 	w := &world{t: t, witness: witness.New(network.Brokers(), timing, network.Now())}
 	w.Cluster = w.witness.Watch(network)
-	client, err := collector.NewKafka(kgo.SeedBrokers(bootstrap...))
+	client, err := collector.NewKafka(kgo.SeedBrokers(bootstrap...), kgo.Dialer(socket.Dial))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,13 +127,15 @@ func (o *overTCP) hang(t *testing.T, interval, stillness time.Duration) {
 }
 
 func TestHungBroker(t *testing.T) {
-	sim, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: litmus.Properties(), ListenAddress: "127.0.0.1:0"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { sim.Close() })
-	o := watchOverTCP(t, sim.Bootstrap(), simulated.New(sim), timing, time.Second)
-	o.hang(t, time.Second, 6*time.Second)
+	memnet.Test(t, func(t *testing.T) {
+		sim, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: litmus.Properties(), ListenAddress: "127.0.0.1:0", Listen: socket.Listen})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { sim.Close() })
+		o := watchOverTCP(t, sim.Bootstrap(), simulated.New(sim), timing, time.Second)
+		o.hang(t, time.Second, 6*time.Second)
+	})
 }
 
 func TestHungBrokerOnKafka(t *testing.T) {

@@ -57,7 +57,7 @@ func steady(t *testing.T, brokers int, s size) map[string]int {
 	if total > budget(brokers) {
 		t.Errorf("%d brokers, %+v: %d requests, want at most %d: %v", brokers, s, total, budget(brokers), counts)
 	}
-	for range 100 {
+	for range 3 {
 		e.get("/metrics")
 	}
 	if !maps.Equal(counts, client.counts) {

@@ -147,7 +147,7 @@ func (s *scopeStory) await(state string, members int) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
 	defer cancel()
 	var last kadm.DescribedGroup
-	for ctx.Err() == nil {
+	for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 		if last = s.state(); last.State == state && (members == 0 || len(last.Members) == members) {
 			return
 		}

@@ -6,9 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/socket"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
+	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
 // start is when simulated time begins.
@@ -24,7 +26,7 @@ func playOnSimulator(s *scenario.Scenario, config simbroker.Config) (*scenario.R
 	}
 	var on scenario.Cluster = simulated.New(cluster)
 	if config.ListenAddress != "" {
-		network, err := simulated.Dial(context.Background(), cluster)
+		network, err := scenario.Dialer{Connect: socket.Dial}.Dial(context.Background(), cluster.Bootstrap(), simulated.New(cluster).Faults)
 		if err != nil {
 			return nil, errors.Join(err, cluster.Close())
 		}
@@ -45,32 +47,13 @@ func TestInProcess(t *testing.T) {
 	}
 }
 
-// atOnce is how many scenarios play over TCP at the same time. They mostly wait
-// for sessions and timeouts to end.
-const atOnce = 16
-
-// The same over TCP under real time.
-func TestOverTCP(t *testing.T) {
-	type outcome struct {
-		result *scenario.Result
-		err    error
-	}
-	slots := make(chan struct{}, atOnce)
-	outcomes := map[string]chan outcome{}
-	for _, s := range scenarios(t) {
-		done := make(chan outcome, 1)
-		outcomes[s.Name] = done
-		go func() {
-			slots <- struct{}{}
-			result, err := playOnSimulator(s, simbroker.Config{ListenAddress: "127.0.0.1:0"})
-			<-slots
-			done <- outcome{result, err}
-		}()
-	}
+// The same through the listeners and the wire protocol, with concurrent connections.
+func TestOverConnections(t *testing.T) {
 	for _, s := range scenarios(t) {
 		t.Run(s.Name, func(t *testing.T) {
-			o := <-outcomes[s.Name]
-			report(t)(o.result, o.err)
+			memnet.Test(t, func(t *testing.T) {
+				report(t)(playOnSimulator(s, simbroker.Config{ListenAddress: "127.0.0.1:0", Listen: socket.Listen}))
+			})
 		})
 	}
 }

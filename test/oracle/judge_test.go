@@ -146,6 +146,9 @@ func TestWrongScrapesAreFound(t *testing.T) {
 				for _, v := range watch(t, seed, order, 100*time.Microsecond, tt.change) {
 					rules[v.Rule]++
 				}
+				if rules[tt.rule] > 0 {
+					break
+				}
 			}
 			if rules[tt.rule] == 0 {
 				t.Errorf("not found: %q; found: %v", tt.rule, rules)

@@ -16,6 +16,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/test/program"
 )
 
 // A site runs the demo, Prometheus and Alertmanager.
@@ -69,8 +71,7 @@ var thresholds = []string{
 func begin(t *testing.T) *site {
 	t.Helper()
 	folder := t.TempDir()
-	program := filepath.Join(folder, "lso-exporter")
-	run(t, nil, "go", "build", "-o", program, "../../../cmd/lso-exporter")
+	program := program.Path(t)
 	rules := filepath.Join(folder, "rules.yml")
 	write(t, rules, run(t, nil, program, append([]string{"rules"}, thresholds...)...))
 

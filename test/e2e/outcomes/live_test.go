@@ -3,7 +3,6 @@ package outcomes
 import (
 	"context"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -16,15 +15,16 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/program"
 )
 
 // live is a three-broker cluster on TCP. Broker 1 coordinates all transactions.
 type live struct {
-	t            *testing.T
-	ctx          context.Context
-	brokers      scenario.Faults
-	seed, binary string
-	admin        *kadm.Client
+	t       *testing.T
+	ctx     context.Context
+	brokers scenario.Faults
+	seed    string
+	admin   *kadm.Client
 }
 
 var liveProperties = map[string]string{"offsets.topic.num.partitions": "1", "transaction.state.log.num.partitions": "1", "broker.heartbeat.interval.ms": "100"}
@@ -49,10 +49,7 @@ func onKafka(t *testing.T) *live {
 }
 
 func newLive(t *testing.T, brokers scenario.Faults, seed string) *live {
-	l := &live{t: t, brokers: brokers, seed: seed, binary: filepath.Join(t.TempDir(), "lso-exporter")}
-	if out, err := exec.Command("go", "build", "-o", l.binary, "../../../cmd/lso-exporter").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	l := &live{t: t, brokers: brokers, seed: seed}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	t.Cleanup(cancel)
 	l.ctx, l.admin = ctx, kadm.NewClient(l.client())
@@ -130,7 +127,7 @@ func (l *live) end(cl *kgo.Client, how kgo.TransactionEndTry) {
 // run runs the binary and requires an exit status and a text in its output.
 func (l *live) run(status int, text string, args ...string) string {
 	l.t.Helper()
-	cmd := exec.CommandContext(l.ctx, l.binary, append(args, "--kafka.brokers="+l.seed)...)
+	cmd := exec.CommandContext(l.ctx, program.Path(l.t), append(args, "--kafka.brokers="+l.seed)...)
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState.ExitCode() != status || !strings.Contains(string(out), text) {
 		l.t.Fatalf("%s: %v, want status %d and %q in\n%s", args, err, status, text, out)

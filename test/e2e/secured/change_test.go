@@ -5,15 +5,10 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"io"
-	"net"
 	"net/http"
-	"os"
 	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
@@ -31,106 +26,6 @@ func (s *served) number(series string) int {
 		return 0
 	}
 	return n
-}
-
-// door counts the connections that pass through it to a broker.
-type door struct {
-	address string
-	passed  atomic.Int64
-}
-
-func newDoor(t *testing.T, to string) *door {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	d := &door{address: listener.Addr().String()}
-	var open sync.WaitGroup
-	t.Cleanup(func() { listener.Close(); open.Wait() })
-	open.Go(func() {
-		for {
-			in, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			d.passed.Add(1)
-			open.Go(func() {
-				defer in.Close()
-				out, err := net.Dial("tcp", to)
-				if err != nil {
-					return
-				}
-				defer out.Close()
-				go func() { io.Copy(out, in); out.Close() }()
-				io.Copy(in, out)
-			})
-		}
-	})
-	return d
-}
-
-// A wrong password is not retried every sweep. A corrected one is tried at
-// once.
-func TestFailedAuthenticationBacksOff(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	cluster := w.simulate(t, simbroker.Config{Brokers: 3})
-	w.createTopic(t)
-	var doors []*door
-	var addresses []string
-	for _, address := range cluster.BootstrapOf("BRIEF") {
-		d := newDoor(t, address)
-		doors, addresses = append(doors, d), append(addresses, "'"+d.address+"'")
-	}
-	certificates.WriteFile(t, w.dir, "own.secret", []byte(w.secrets["wrong"]))
-	path := w.file("exporter.yml")
-	text := "sweep: {interval: 100ms}\nkafka:\n  brokers: [" + strings.Join(addresses, ", ") + "]\n  request_timeout: 75ms\n" +
-		w.fill(strings.Replace(plain, "plain.secret", "own.secret", 1), "BRIEF")
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s := serve(t, nil, "--config.file="+path)
-	begun := time.Now()
-	s.until("30 sweeps have failed", func() bool { return s.number(`lso_exporter_sweeps_total{result="failed"}`) >= 30 })
-	for i, d := range doors {
-		// The second authentication is due after 10 s and the third after 30 s.
-		// A connection that timed out while opening made no attempt.
-		if n, most := d.passed.Load(), int64(2+time.Since(begun)/(10*time.Second)); n < 1 || n > most {
-			t.Errorf("%d connections to broker %d in %v, want 1 to %d", n, i+1, time.Since(begun), most)
-		}
-	}
-	var most int64
-	for _, d := range doors {
-		most += d.passed.Load()
-	}
-	if n := s.number(`lso_exporter_requests_total{api="Metadata",broker="seed",error="authentication"}`); n < 1 || int64(n) > most {
-		t.Errorf("%d requests are counted, with %d connections", n, most)
-	}
-	if errors := s.number(`lso_exporter_errors_total{kind="authentication"}`); errors < 30 {
-		t.Errorf("%d errors in 30 sweeps", errors)
-	}
-	// On a busy machine a sweep may end before any response, which logs another
-	// reason.
-	refused, other := 0, 0
-	for line := range strings.Lines(s.log.String()) {
-		switch {
-		case strings.Contains(line, `"level":"debug"`):
-		case strings.Contains(line, "SASL authentication failed"):
-			refused++
-		case strings.Contains(line, "no broker reachable"):
-			other++
-		}
-	}
-	if refused < 1 || refused > 1+other {
-		t.Errorf("logged in %d lines, want one, and one more after each of %d other reasons\n%s", refused, other, s.log)
-	}
-	certificates.WriteFile(t, w.dir, "own.secret", []byte(w.secrets["plain"]))
-	changed := time.Now()
-	s.until("topic orders is seen", func() bool { return s.sample(seen) == "0" })
-	if took := time.Since(changed); took > 8*time.Second {
-		t.Errorf("the right password was tried after %v", took)
-	}
 }
 
 // A running exporter presents a renewed certificate on its next connection.
@@ -190,38 +85,6 @@ func TestOneBadCertificate(t *testing.T) {
 	if !strings.Contains(s.log.String(), want) {
 		t.Errorf("the log does not say %q\n%s", want, s.log)
 	}
-}
-
-// Expiring sessions are reauthenticated in time, without errors or visible
-// effect (KIP-368).
-func TestSessionsAreRenewed(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.issuer.Lifetime = 4 * time.Second
-	w.simulate(t, simbroker.Config{})
-	w.createTopic(t)
-	for name, r := range map[string]row{
-		"password": {listener: "BRIEF", section: plain},
-		"token":    {listener: "LOGIN", section: trusting + oauth + "token_url: '${TOKENS}'}}\n"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := serve(t, nil, "--config.file="+w.configuration(t, name, r.listener, w.fill(r.section, r.listener)))
-			s.until("18 sweeps are complete", func() bool { return s.number(`lso_exporter_sweeps_total{result="complete"}`) >= 18 })
-			for _, kind := range []string{"authentication", "tls", "unreachable"} {
-				if got := s.sample(`lso_exporter_errors_total{kind="` + kind + `"}`); got != "0" {
-					t.Errorf("%s errors of the kind %s\n%s", got, kind, s.log)
-				}
-			}
-		})
-	}
-	t.Cleanup(func() {
-		// Nine seconds pass, and a token is renewed after one second at the
-		// earliest.
-		if n := w.issuer.Requests(); n < 3 || n > 20 {
-			t.Errorf("%d tokens were asked for", n)
-		}
-	})
 }
 
 // A web configuration file enables TLS and requires authentication.

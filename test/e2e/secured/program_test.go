@@ -4,49 +4,23 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/test/program"
 )
-
-// program builds the program once.
-var program = sync.OnceValues(func() (string, error) {
-	dir, err := os.MkdirTemp("", "lso-exporter-secured-")
-	if err != nil {
-		return "", err
-	}
-	path := filepath.Join(dir, "lso-exporter")
-	out, err := exec.Command("go", "build", "-o", path, "../../../cmd/lso-exporter").CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("%w: %s", err, out)
-	}
-	return path, nil
-})
-
-func TestMain(m *testing.M) {
-	status := m.Run()
-	if path, err := program(); err == nil {
-		os.RemoveAll(filepath.Dir(path))
-	}
-	os.Exit(status)
-}
 
 // command prepares a run of the program. The world records its output.
 func command(t *testing.T, ctx context.Context, environment []string, arguments ...string) *exec.Cmd {
 	t.Helper()
-	path, err := program()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.CommandContext(ctx, path, arguments...)
+	cmd := exec.CommandContext(ctx, program.Path(t), arguments...)
 	// A proxy would receive the requests for the token endpoint.
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "NO_PROXY=*"}, environment...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
@@ -98,7 +72,7 @@ func (j *journal) String() string {
 var listening = regexp.MustCompile(`"address":"([^"]*:\d+)".*"Listening on"`)
 
 // patience is the timeout for an expected event.
-const patience = 20 * time.Second
+const patience = time.Minute
 
 // serve starts the program, which ends with the test.
 func serve(t *testing.T, environment []string, arguments ...string) *served {

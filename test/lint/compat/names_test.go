@@ -17,17 +17,16 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
+	"github.com/lso-exporter/lso-exporter/test/program"
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
 func TestFlags(t *testing.T) {
-	program := filepath.Join(t.TempDir(), "lso-exporter")
-	run(t, "go", "build", "-o", program, "./cmd/lso-exporter")
 	var flags []string
 	for _, command := range []string{
 		"serve", "demo", "diagnose", "sim", "scenario run", "scenario fmt", "rules", "dashboard", "config check", "config print", "config schema", "version",
 	} {
-		for flag := range strings.FieldsSeq(run(t, program, strings.Fields("--completion-bash "+command+" --")...)) {
+		for flag := range strings.FieldsSeq(run(t, program.Path(t), strings.Fields("--completion-bash "+command+" --")...)) {
 			flags = append(flags, command+" "+flag)
 		}
 	}

@@ -31,7 +31,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "the collector reads Kafka and returns only samples",
 	},
 	{
-		packages: []string{"collector/security"}, own: []string{"internal/input", "internal/keystore"},
+		packages: []string{"collector/security"}, own: []string{"internal/input", "internal/keystore", "internal/socket"},
 		others: []string{"github.com/twmb/franz-go", "github.com/aws/aws-sdk-go-v2", "github.com/jcmturner/gokrb5/v8"},
 		why:    "it only opens connections, and its callers supply the secrets",
 	},
@@ -40,7 +40,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"web"}, own: []string{"lag", "diagnose", "internal/api", "internal/incident"}, others: []string{"github.com/prometheus/exporter-toolkit"},
+		packages: []string{"web"}, own: []string{"lag", "diagnose", "internal/api", "internal/incident", "internal/socket"}, others: []string{"github.com/prometheus/exporter-toolkit"},
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
