@@ -55,9 +55,9 @@ func createTopics(b *testing.B, c *simbroker.Cluster, partitions, replicas int) 
 	c.Advance(10 * time.Second)
 }
 
-// BenchmarkManyPartitions makes 100,000 partitions: what they take of memory, how
-// much time an idle hour of them, a ListOffsets of a broker's share, and a record
-// that is replicated to all replicas.
+// BenchmarkManyPartitions creates 100,000 partitions. It measures their memory,
+// an idle hour, a ListOffsets for one broker's partitions, and the replication
+// of one record.
 func BenchmarkManyPartitions(b *testing.B) {
 	const partitions = 100_000
 	for _, replicas := range []int{1, 3} {

@@ -54,8 +54,9 @@ func overTCP(t *testing.T, properties map[string]string) *simbroker.Cluster {
 	return c
 }
 
-// giveProducerIDs asks each broker for a producer id: a fresh one refuses the
-// first, until its block has come (rule G0), and clients wait long after that.
+// giveProducerIDs requests a producer ID from each broker. A new broker rejects
+// the first request until its block arrives (rule G0), and clients then back
+// off for a long time.
 func giveProducerIDs(t *testing.T, c *simbroker.Cluster) {
 	t.Helper()
 	for _, id := range c.Brokers() {
@@ -134,8 +135,8 @@ func TestProduceAndConsumeOverTCP(t *testing.T) {
 	}
 }
 
-// A read_committed consumer gets what was committed and nothing else, with
-// clients of either transaction protocol.
+// A read_committed consumer receives exactly the committed records, with either
+// transaction protocol.
 func TestTransactionsOverTCP(t *testing.T) {
 	for _, protocol := range []struct {
 		name string
@@ -288,8 +289,8 @@ func answered(conn net.Conn) error {
 	return err
 }
 
-// A paused broker's sockets accept and stay silent; what was sent is answered
-// when it is resumed. The others go on.
+// A paused broker accepts connections but responds only after it resumes. The
+// other brokers are unaffected.
 func TestPausedBrokerOverTCP(t *testing.T) {
 	c := overTCP(t, small)
 	if err := c.Pause(2); err != nil {
@@ -325,8 +326,8 @@ func isTimeout(err error) bool {
 	return errors.As(err, &timeout) && timeout.Timeout()
 }
 
-// A killed broker resets its connections and refuses new ones; started again it
-// is where it was, with what it had.
+// A killed broker resets its connections and refuses new ones. After a restart
+// it has the same address and data.
 func TestKilledBrokerOverTCP(t *testing.T) {
 	c := overTCP(t, small)
 	ctx := within(t, 20*time.Second)

@@ -17,16 +17,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/workload"
 )
 
-// BenchmarkDemo is the storyline of the demo on a simulated clock, in process, with
-// a request for each record as there. An hour of it goes at the demo's own rhythm;
-// a day goes at that of a day: what takes the demo's spectator a minute takes an
-// hour.
+// BenchmarkDemo runs the demo's storyline in process on a simulated clock, with
+// one request per record as in the demo. The hour runs at the demo's pace. The
+// day runs 60 times slower, so that a minute of the demo takes an hour.
 func BenchmarkDemo(b *testing.B) {
 	b.Run("hour", func(b *testing.B) { tell(b, 1, time.Hour) })
 	b.Run("day", func(b *testing.B) { tell(b, 60, 24*time.Hour) })
 }
 
-// tell plays the storyline, so many times as slowly as the demo, for so long.
+// tell runs the storyline for the given length, slowed down by the factor pace.
 func tell(b *testing.B, pace time.Duration, length time.Duration) {
 	for b.Loop() {
 		d := newDay(b, pace)
@@ -56,7 +55,7 @@ type day struct {
 	requests int
 }
 
-// act is what an application does next.
+// act is an application's next action.
 type act struct {
 	at time.Time
 	do func() (again time.Duration)
@@ -106,11 +105,11 @@ func (d *day) rhythm(topic string) time.Duration {
 	return d.Mailer.Work + d.Mailer.Pause
 }
 
-// add adds what an application does: it says how long until it does the next
-// thing, 0 for never.
+// add schedules an action, which returns the time until it runs again, or 0 to
+// stop.
 func (d *day) add(do func() (again time.Duration)) { d.acts = append(d.acts, &act{d.Now(), do}) }
 
-// slow is a time of the demo in the story that is told.
+// slow scales a demo duration to this run's pace.
 func (d *day) slow(demo time.Duration) time.Duration { return demo * d.pace }
 
 // next lets time pass until an application has something to do, and has it do
@@ -127,7 +126,7 @@ func (d *day) next() {
 	}
 }
 
-// inquire asks a broker.
+// inquire sends a request to a broker.
 func inquire[R kmsg.Response](d *day, at kafka.BrokerID, req kmsg.Request, version int16) R {
 	d.requests++
 	req.SetVersion(version)
@@ -236,8 +235,8 @@ func (m *member) beat() {
 	m.epoch = resp.MemberEpoch
 }
 
-// fetch reads what there is up to the last stable offset, at most limit offsets
-// of each partition (0 for no limit), and says how many it went ahead.
+// fetch reads up to the last stable offset, at most limit offsets per partition
+// (0 for no limit). It returns the number of offsets read.
 func (m *member) fetch(limit int64) (ahead int64) {
 	for n, leader := range m.leaders[m.topic] {
 		req := kmsg.NewPtrFetchRequest()
@@ -273,7 +272,7 @@ func (m *member) commit() {
 	m.none("commit of "+m.group, inquire[*kmsg.OffsetCommitResponse](m.day, m.coordinator, req, 9).Topics[0].Partitions[0].ErrorCode)
 }
 
-// consumes adds a group that reads and commits what there is.
+// consumes adds a group that reads and commits all available records.
 func (d *day) consumes(c workload.Consumer) {
 	m := d.join(c.Group, c.Topic)
 	d.add(func() time.Duration {
@@ -282,7 +281,7 @@ func (d *day) consumes(c workload.Consumer) {
 	})
 }
 
-// read reads and commits what there is, as fetch does.
+// read is like fetch but also commits.
 func (m *member) read(limit int64) {
 	if m.fetch(limit) > 0 {
 		m.commit()
@@ -303,7 +302,7 @@ func (d *day) settlement() {
 	})
 }
 
-// refunds commits a little, and then stands still over one record.
+// refunds commits a few offsets and then stalls on one record.
 func (d *day) refunds() {
 	r := d.Refunds
 	m, begun := d.join(r.Reading.Group, r.Reading.Topic), d.Now()
@@ -316,7 +315,8 @@ func (d *day) refunds() {
 	})
 }
 
-// initialize gets a producer id, which ends what an earlier one left open.
+// initialize gets a producer ID, which aborts the previous producer's open
+// transaction.
 func (d *day) initialize(id string, timeout time.Duration) *transaction {
 	p := &transaction{id: id, coordinator: d.coordinator(1, id)}
 	req := kmsg.NewPtrInitProducerIDRequest()
@@ -392,7 +392,8 @@ func (d *day) mailer() {
 	})
 }
 
-// later adds what begins once ledger and shipments have been read for a while.
+// later schedules an action to start after ledger and shipments have been read
+// for a while.
 func (d *day) later(do func() (again time.Duration)) {
 	begun := d.Now()
 	d.add(func() time.Duration {
@@ -413,8 +414,8 @@ func (d *day) carrierSync() {
 	})
 }
 
-// ledgerImport leaves a transaction that hangs, in the first protocol: what was
-// sent before the abort arrives after it.
+// ledgerImport leaves a hanging transaction with protocol 1: a batch sent
+// before the abort arrives after it.
 func (d *day) ledgerImport() {
 	of := d.LedgerImport
 	d.later(func() time.Duration {
@@ -459,8 +460,8 @@ func (d *day) heldFollower() {
 	})
 }
 
-// check holds that the story was told: ledger hangs, shipments do not for good,
-// and orders all became invoices.
+// check verifies the outcome: ledger hangs, shipments is not blocked
+// permanently, and every order became an invoice.
 func (d *day) check() {
 	d.b.Helper()
 	d.Advance(2 * time.Second)

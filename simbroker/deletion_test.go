@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// deletion asks for a topic to be deleted, by its id.
+// deletion builds a request to delete a topic by ID.
 func deletion(id [16]byte) *kmsg.DeleteTopicsRequest {
 	req := kmsg.NewPtrDeleteTopicsRequest()
 	req.TimeoutMillis = 2000

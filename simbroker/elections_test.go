@@ -19,7 +19,7 @@ var replicated = with(small, map[string]string{
 	"auto.leader.rebalance.enable":             "false",
 })
 
-// list is what a broker's ListTransactions answers.
+// list returns a broker's ListTransactions response.
 func (s *story) list(broker kafka.BrokerID) string {
 	s.t.Helper()
 	got := ask[*kmsg.ListTransactionsResponse](s, broker, kmsg.NewPtrListTransactionsRequest(), 2)
@@ -36,7 +36,7 @@ func (s *story) list(broker kafka.BrokerID) string {
 // stateLog is the partition that keeps a transactional id.
 func stateLog(id string) int32 { return kafka.PartitionFor(id, 5) }
 
-// elect asks for a preferred election of an internal partition.
+// elect requests a preferred leader election for an internal partition.
 func (s *story) elect(topic string, partition int32) string {
 	s.t.Helper()
 	req := kmsg.NewPtrElectLeadersRequest()
@@ -60,9 +60,9 @@ func (s *story) reassign(topic string, partition int32, to kafka.BrokerID) {
 	s.none(got.Topics[0].Partitions[0].ErrorCode)
 }
 
-// While a coordinator fails over there is a time in which every broker answers
-// without an error and nobody knows the id, and then one in which the new
-// coordinator loads: what a real cluster shows over a planned stop.
+// During a coordinator failover, there is first a period in which no broker
+// returns an error or knows the ID. The new coordinator then loads. A real
+// cluster behaves this way during a controlled shutdown.
 func TestFailoverAsClientsSeeIt(t *testing.T) {
 	s := simulated(t, replicated)
 	p := s.begin("x", 10*time.Minute)
@@ -101,7 +101,7 @@ func TestFailoverAsClientsSeeIt(t *testing.T) {
 	}
 }
 
-// coordinatorFrom asks one broker for the coordinator.
+// coordinatorFrom sends FindCoordinator to one broker.
 func (s *story) coordinatorFrom(broker kafka.BrokerID, id string) kafka.BrokerID {
 	s.t.Helper()
 	req := kmsg.NewPtrFindCoordinatorRequest()

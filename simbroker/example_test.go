@@ -72,8 +72,8 @@ func Example() {
 	// read: high watermark 4, last stable offset 4
 }
 
-// On a simulated clock a minute passes at once: long enough for a transaction
-// that nobody ends to time out.
+// On a simulated clock, a minute passes instantly. That is long enough for an
+// abandoned transaction to time out.
 func ExampleSimulated() {
 	cluster, err := simbroker.Start(simbroker.Config{
 		Clock: simbroker.Simulated(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)), Seed: 1,
@@ -95,7 +95,7 @@ func ExampleSimulated() {
 		req.TransactionalIDs = []string{id}
 		return ask(req).(*kmsg.DescribeTransactionsResponse).TransactionStates[0].State
 	}
-	// Time moves only here: until what is wanted has come.
+	// Time advances only here, until the condition holds.
 	until := func(done func() bool) {
 		for !done() {
 			cluster.Advance(10 * time.Millisecond)

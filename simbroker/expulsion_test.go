@@ -11,9 +11,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// A member whose session is over, and whose expulsion could not be written, is not
-// expelled any more once it has joined again: the next attempt is its session timer,
-// which joining sets anew.
+// A member whose removal after session expiry could not be written is not
+// removed once it rejoins. The retry uses its session timer, which joining
+// resets.
 func TestExpulsionOfAMemberThatHasJoinedAgain(t *testing.T) {
 	s := simulated(t, map[string]string{
 		"offsets.topic.num.partitions": "1", "min.insync.replicas": "2", "group.consumer.min.session.timeout.ms": "1000",

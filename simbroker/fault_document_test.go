@@ -78,7 +78,7 @@ func TestFaultDocumentMistakes(t *testing.T) {
 	}
 }
 
-// What can never strike is not installed.
+// A fault that can never apply is rejected.
 func TestFaultsThatNeverStrike(t *testing.T) {
 	s := simulated(t, small)
 	for _, tt := range []struct {
@@ -115,7 +115,7 @@ func TestFaultsThatNeverStrike(t *testing.T) {
 	}
 }
 
-// A snapshot shows what is asked of no broker.
+// A snapshot shows state that no request exposes.
 func TestSnapshot(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("t", 2)

@@ -42,8 +42,8 @@ func TestFaultsPrintThemselves(t *testing.T) {
 	}
 }
 
-// Markers that are held keep the LSO; those of other partitions are not
-// touched, and the coordinator tells which one it waits for.
+// Held markers stall the LSO. Other partitions are unaffected, and the
+// coordinator reports the partition that it is waiting for.
 func TestHeldMarkers(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("held", 1)
@@ -181,15 +181,15 @@ func TestHeldFetches(t *testing.T) {
 	}
 }
 
-// A follower that is told to fetch anew while it stands still begins one session, not
-// two of which each takes the other's answers for its own.
+// A follower whose fetches are restarted while it is paused opens one session,
+// not two that confuse each other's responses.
 func TestFetchAnewOfAPausedFollower(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("idle", 1, 2)
 	s.createTopic("t", 1, 2)
 	s.must(s.Pause(2))
 	s.mustProduce(1, "t", 1, 1, nil)
-	s.Advance(time.Millisecond) // the answer to the fetch that is under way is in the follower's socket
+	s.Advance(time.Millisecond) // the response to the pending fetch is in the follower's socket
 	remove := s.Install(simbroker.HoldFetches{Topic: "other"})
 	s.mustProduce(1, "idle", 1, 3, nil)
 	s.Advance(time.Second)
@@ -203,9 +203,9 @@ func TestFetchAnewOfAPausedFollower(t *testing.T) {
 	}
 }
 
-// A broker that is cut off from the controller is replaced, and does not know: it
-// leads in its old term, and tells what it knew. When it is connected again it learns
-// what has become of it.
+// A broker partitioned from the controller does not know that it was replaced.
+// It keeps leading in its old epoch and returns stale metadata until it
+// reconnects.
 func TestBrokerThatIsCutOff(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("t", 3, 2)

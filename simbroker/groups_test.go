@@ -38,7 +38,7 @@ func nextGen(t *testing.T, c *simbroker.Cluster, group string, opts ...kgo.Opt) 
 	}, opts...)...)
 }
 
-// describeConsumer asks the coordinator for a group of the consumer protocol.
+// describeConsumer describes a consumer protocol group through its coordinator.
 func describeConsumer(ctx context.Context, cl *kgo.Client, group string) (kmsg.ConsumerGroupDescribeResponseGroup, error) {
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
 	req.Groups = []string{group}
@@ -121,7 +121,7 @@ func TestConsumerProtocolOverTCP(t *testing.T) {
 	}
 }
 
-// expectCommitted sums up what a group has committed.
+// expectCommitted checks the sum of a group's committed offsets.
 func expectCommitted(t *testing.T, ctx context.Context, cl *kgo.Client, group string, want int64) {
 	t.Helper()
 	committed, err := kadm.NewClient(cl).FetchOffsets(ctx, group)
@@ -254,7 +254,8 @@ func TestConsumerProtocolNeedsGroupVersion(t *testing.T) {
 	}
 }
 
-// Members of a streams group are told their standbys, and each other's endpoints.
+// Members of a streams group receive their standby tasks and each other's
+// endpoints.
 func TestStreamsStandbys(t *testing.T) {
 	s := simulated(t, map[string]string{
 		"group.streams.num.standby.replicas": "1", "group.streams.initial.rebalance.delay.ms": "0", "group.streams.assignment.interval.ms": "0",

@@ -25,15 +25,15 @@ var (
 	onlySeed = flag.Uint64("seed", 0, "play the history of this seed alone")
 )
 
-// history is a random one: producers, plain and transactional, write to one
+// history is a random history. Plain and transactional producers write to one
 // partition with three replicas while brokers are paused, killed, stopped and
-// started. It keeps what it was promised.
+// started. It records the acknowledged outcomes.
 type history struct {
 	*story
 	random *rand.Rand
-	// gentle histories have one broker away at a time. In the others a partition
-	// may be without a leader when its marker is due, and its transaction then
-	// hangs, as in Kafka (rule G17): its outcome is not promised.
+	// gentle histories have at most one broker offline. In other histories, a
+	// partition may be leaderless when its marker is due. Its transaction then
+	// hangs, as in Kafka (rule G17), and its outcome is not guaranteed.
 	gentle bool
 	// next is the value of the next record: they are numbered.
 	next int
@@ -44,20 +44,19 @@ type history struct {
 	producers           []*player
 }
 
-// player is a transactional producer and what its open transaction has written.
+// player is a transactional producer and the records of its open transaction.
 type player struct {
 	transaction
 	ready bool // it has a producer id
 	wrote []int
-	// unsure says that the outcome of a request is not known: Kafka's clients
-	// begin anew then.
+	// unsure is set if a request's outcome is unknown. Kafka's clients then
+	// reinitialize.
 	unsure bool
 }
 
-// Whatever happens to the brokers: what all replicas have acknowledged is kept,
-// no offset comes out of order, and once all is well again the replicas are the
-// same. While one broker is away at a time, also: transactions are seen whole or
-// not at all, and all of them end.
+// Under any broker failures, records acknowledged by all replicas are kept,
+// offsets stay in order, and the replicas converge after recovery. With at most
+// one broker offline, transactions are also atomic and all of them end.
 func TestRandomHistories(t *testing.T) {
 	first, last := uint64(1), *seeds
 	if *onlySeed != 0 {
@@ -72,8 +71,8 @@ func TestRandomHistories(t *testing.T) {
 	}
 }
 
-// playHistory plays the history of a seed and returns how many records were
-// committed for sure.
+// playHistory runs the history for a seed and returns the number of records
+// known to be committed.
 func playHistory(t *testing.T, seed uint64) int {
 	properties := maps.Clone(small)
 	properties["transaction.state.log.replication.factor"] = "3"
@@ -125,7 +124,7 @@ func (h *history) step() {
 	}
 }
 
-// away takes a broker away, if its state and the kind of history allow it.
+// away takes a broker offline, if its state and the kind of history allow it.
 func (h *history) away(act func(kafka.BrokerID) error, id kafka.BrokerID) {
 	h.t.Helper()
 	away := func(other kafka.BrokerID) bool { return h.State(other) != simbroker.Running }
@@ -137,7 +136,7 @@ func (h *history) away(act func(kafka.BrokerID) error, id kafka.BrokerID) {
 	}
 }
 
-// back brings a broker back, if it is away, and lets it catch up.
+// back brings an offline broker back and lets it catch up.
 func (h *history) back(act func(kafka.BrokerID) error, id kafka.BrokerID) {
 	h.t.Helper()
 	switch err := act(id); {
@@ -148,7 +147,7 @@ func (h *history) back(act func(kafka.BrokerID) error, id kafka.BrokerID) {
 	}
 }
 
-// send asks a broker and waits two simulated seconds.
+// send sends a request and waits two simulated seconds.
 func send[R kmsg.Response](h *history, id kafka.BrokerID, req kmsg.Request, version int16) (R, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
@@ -161,7 +160,7 @@ func send[R kmsg.Response](h *history, id kafka.BrokerID, req kmsg.Request, vers
 	return resp.(R), nil
 }
 
-// where asks every broker until one knows the leader of the partition.
+// where queries each broker until one knows the partition's leader.
 func (h *history) where() kafka.BrokerID {
 	for _, id := range h.Brokers() {
 		if h.State(id) != simbroker.Running {
@@ -215,7 +214,7 @@ func (h *history) plain() {
 	}
 }
 
-// play lets a producer do the next thing.
+// play performs a producer's next action.
 func (h *history) play(p *player) {
 	switch {
 	case !p.ready || p.unsure:
@@ -248,7 +247,7 @@ func (h *history) find(p *player) bool {
 	return false
 }
 
-// initialise begins anew, which aborts what is open.
+// initialise reinitializes the producer, which aborts its open transaction.
 func (h *history) initialise(p *player) {
 	if !h.find(p) {
 		return
@@ -263,7 +262,8 @@ func (h *history) initialise(p *player) {
 	p.sequence, p.wrote, p.ready, p.unsure = 0, nil, true, false
 }
 
-// finish ends a transaction. Only an answer without an error tells how.
+// finish ends a transaction. The outcome is known only after a successful
+// response.
 func (h *history) finish(p *player, commit bool) {
 	if !h.find(p) {
 		return
@@ -300,7 +300,7 @@ func (h *history) heal() {
 	h.Advance(5 * time.Minute)
 }
 
-// check compares the promises with what is there.
+// check compares the acknowledged outcomes with the log.
 func (h *history) check() {
 	h.t.Helper()
 	leader := h.where()
@@ -322,8 +322,8 @@ func (h *history) check() {
 	}
 }
 
-// checkOutcomes compares what a read_committed consumer got with how
-// transactions ended.
+// checkOutcomes compares a read_committed consumer's records with the
+// transaction outcomes.
 func (h *history) checkOutcomes(committed map[int]bool) {
 	h.t.Helper()
 	for _, value := range slices.Sorted(maps.Keys(committed)) {
@@ -360,8 +360,8 @@ func (h *history) read(leader kafka.BrokerID, isolation int8) map[int]bool {
 	}
 }
 
-// collect adds the values of one answer that a consumer surfaces, and returns
-// the next position.
+// collect adds the values that a consumer would return from one response, and
+// returns the next position.
 func (h *history) collect(values map[int]bool, got kmsg.FetchResponseTopicPartition) (next int64) {
 	h.t.Helper()
 	begun := slices.Clone(got.AbortedTransactions)

@@ -18,11 +18,11 @@ import (
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// story is a cluster on a simulated clock, asked in process.
+// story is an in-process cluster on a simulated clock.
 type story struct {
 	*simbroker.Cluster
 	t testing.TB
-	// log notes every answer with its time, for comparing whole histories.
+	// log records every response with its time, for comparing whole histories.
 	log strings.Builder
 }
 
@@ -41,7 +41,7 @@ func simulated(t testing.TB, properties map[string]string) *story {
 	return &story{Cluster: c, t: t}
 }
 
-// tryAsk sends a request in a version, and notes the answer.
+// tryAsk sends a request in the given version and records the response.
 func tryAsk[R kmsg.Response](s *story, broker kafka.BrokerID, req kmsg.Request, version int16) (R, error) {
 	req.SetVersion(version)
 	resp, err := s.Request(context.Background(), broker, req)
@@ -116,7 +116,7 @@ func (s *story) produce(leader kafka.BrokerID, topic string, acks int16, n int, 
 	return got.BaseOffset, kerr.ErrorForCode(got.ErrorCode)
 }
 
-// offset asks ListOffsets for LATEST.
+// offset sends ListOffsets for LATEST.
 func (s *story) offset(broker kafka.BrokerID, topic string, replica int32, isolation int8) string {
 	s.t.Helper()
 	req := kmsg.NewPtrListOffsetsRequest()
@@ -147,8 +147,7 @@ func (s *story) wantOffsets(broker kafka.BrokerID, topic, want string) {
 	}
 }
 
-// await lets time pass until what is asked comes out as wanted, at most a
-// simulated minute.
+// await advances time until what returns want, for at most a simulated minute.
 func (s *story) await(want string, what func() string) {
 	s.t.Helper()
 	got := what()
@@ -286,15 +285,15 @@ func TestPausedFollower(t *testing.T) {
 	}
 }
 
-// What a deposed leader alone had is lost, and it follows from where it departs
-// (rule F5).
+// A former leader loses its unreplicated records and follows from the point of
+// divergence (rule F5).
 func TestFailoverTruncatesTheDeposedLeader(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("t", 1, 2)
 	s.mustProduce(1, "t", -1, 3, nil)
 	s.must(s.Pause(2))
 	s.mustProduce(1, "t", 1, 4, nil)
-	// The answer to the fetch that was under way is in the follower's socket.
+	// The response to the pending fetch is in the follower's socket.
 	s.mustProduce(1, "t", 1, 4, nil)
 	s.wantOffsets(1, "t", "11/3/3")
 	s.must(s.Kill(1))
@@ -370,8 +369,8 @@ func TestMarkerLostInFailoverIsWrittenAgain(t *testing.T) {
 	s.await("5", func() string { return s.offset(leader, "t", -2, 0) })
 }
 
-// A broker that is shut down in the controlled way hands over what it leads
-// before, so that nobody sees a partition without a leader.
+// A controlled shutdown moves leadership first, so clients never see a
+// leaderless partition.
 func TestControlledShutdown(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("t", 1, 2)
@@ -411,8 +410,8 @@ func TestTransactionTimesOut(t *testing.T) {
 	}
 }
 
-// A producer may begin its next transaction as soon as the end of the last one
-// is answered: the broker itself waits for the markers (KIP-890, rule G4).
+// A producer may begin its next transaction as soon as EndTxn responds, because
+// the broker waits for the markers (KIP-890, rule G4).
 func TestNextTransactionFollowsAtOnce(t *testing.T) {
 	s := simulated(t, small)
 	p := s.begin("x", time.Minute)
@@ -425,8 +424,8 @@ func TestNextTransactionFollowsAtOnce(t *testing.T) {
 	s.awaitOffsets(leader, "t", "10/10/10")
 }
 
-// The coordinator of a transaction dies with it; the one that takes over still
-// knows it (rule G18).
+// If a transaction's coordinator dies, the new coordinator still knows the
+// transaction (rule G18).
 func TestCoordinatorFailsOver(t *testing.T) {
 	properties := map[string]string{}
 	for name, value := range small {

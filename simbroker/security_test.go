@@ -68,14 +68,14 @@ func securedOverTCP(t *testing.T) *simbroker.Cluster {
 	return c
 }
 
-// login is a client that comes by the SASL listener.
+// login returns a client of the SASL listener.
 func login(t *testing.T, c *simbroker.Cluster, mechanism sasl.Mechanism, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	return client(t, c, append([]kgo.Opt{kgo.SeedBrokers(c.BootstrapOf("SASL")...), kgo.SASL(mechanism), kgo.RequestRetries(0), kgo.MetadataMinAge(10 * time.Millisecond)}, opts...)...)
 }
 
-// Clients log in by every mechanism, and work on, with every broker: each is
-// told of the SASL listeners.
+// Clients authenticate with every mechanism and can use every broker, because
+// they receive the SASL listeners' addresses.
 func TestLoginOverTCP(t *testing.T) {
 	c := securedOverTCP(t)
 	ctx := within(t, 20*time.Second)
@@ -292,8 +292,8 @@ func TestOnlySASL(t *testing.T) {
 	}
 }
 
-// Clients are told the addresses that are advertised: those of all brokers count
-// up, one broker's own do not, and port 0 is the one on which it listens.
+// Clients receive the advertised addresses. Cluster-wide ports increase per
+// broker, per-broker ports do not, and port 0 means the bound port.
 func TestAdvertisedListeners(t *testing.T) {
 	c, err := simbroker.Start(simbroker.Config{
 		Brokers: 3, ListenAddress: "127.0.0.1:0",

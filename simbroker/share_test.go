@@ -18,7 +18,7 @@ func sharer(t *testing.T, c *simbroker.Cluster, group, topic string) *kgo.Client
 	return client(t, c, kgo.ShareGroup(group), kgo.ConsumeTopics(topic), kgo.MetadataMinAge(50*time.Millisecond), kgo.FetchMaxWait(100*time.Millisecond))
 }
 
-// shareOffsets asks for a group's start offset and lag in a partition.
+// shareOffsets requests a group's start offset and lag in a partition.
 func shareOffsets(t *testing.T, ctx context.Context, cl *kgo.Client, group string) map[int32][2]int64 {
 	t.Helper()
 	req := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
@@ -86,9 +86,9 @@ func shared(t *testing.T, ctx context.Context, cl *kgo.Client, n int) []*kgo.Rec
 	return records
 }
 
-// franz-go's members of a share group work through one partition together: what
-// one has the other does not get, until it is given back; the lag follows what
-// is acknowledged.
+// franz-go share group members consume one partition together. A record
+// acquired by one is unavailable to the other until released. The lag follows
+// the acknowledgements.
 func TestShareGroupOverTCP(t *testing.T) {
 	c := overTCP(t, brisk())
 	ctx := within(t, 60*time.Second)
@@ -116,7 +116,7 @@ func TestShareGroupOverTCP(t *testing.T) {
 	if again := shared(t, ctx, first, 1)[0]; string(again.Value) != "2" || again.DeliveryCount() != 2 {
 		t.Errorf("delivered %s, %d times", again.Value, again.DeliveryCount())
 	}
-	awaitShare(t, ctx, admin, "s", 2, 1) // what was polled before counts as accepted
+	awaitShare(t, ctx, admin, "s", 2, 1) // previously polled records count as accepted
 	second := sharer(t, c, "s", "jobs")
 	first.Close()
 	last := shared(t, ctx, second, 1)[0]

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// checkWallClock finds uses of the wall clock and of goroutines, which belong
-// to rooms clock and wire: anywhere else they would make histories differ.
+// checkWallClock finds uses of the wall clock and goroutines. Outside packages
+// clock and wire, they would make histories nondeterministic.
 func checkWallClock(t *testing.T, file string) {
 	t.Helper()
 	files := token.NewFileSet()

@@ -22,8 +22,8 @@ type Authorizer struct {
 	byType map[ResourceType]*section
 }
 
-// section is the bindings on the resources of one type, by the names of their
-// patterns. Wildcards are literals here.
+// section holds the bindings for one resource type, keyed by pattern name.
+// Wildcards count as literals here.
 type section struct {
 	literal, prefixed map[string][]Binding
 }
@@ -78,7 +78,7 @@ func (a *Authorizer) isSuper(principal string) bool {
 	return false
 }
 
-// about yields the bindings whose patterns name a resource.
+// about yields the bindings whose patterns match a resource.
 func (a *Authorizer) about(kind ResourceType, name string) func(yield func(Binding) bool) {
 	return func(yield func(Binding) bool) {
 		s := a.byType[kind]

@@ -107,7 +107,7 @@ func TestAllows(t *testing.T) {
 
 var alice = Client{Principal: "User:alice", Host: "127.0.0.1"}
 
-// What Kafka asks of producers without a transactional id: WRITE on any topic.
+// Kafka requires WRITE on any topic from producers without a transactional ID.
 func TestAllowsAny(t *testing.T) {
 	for _, test := range []struct {
 		name  string

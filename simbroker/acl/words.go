@@ -23,7 +23,7 @@ const (
 	TwoPhaseCommit  Operation = "TWO_PHASE_COMMIT"
 )
 
-// operations are those that a Binding may be about.
+// operations lists the operations that are valid in a Binding.
 var operations = []Operation{
 	AllOperations, Read, Write, Create, Delete, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs,
 	IdempotentWrite, CreateTokens, DescribeTokens, TwoPhaseCommit,
@@ -72,7 +72,7 @@ const (
 // Wildcard matches every resource of a type, every host or every user.
 const Wildcard = "*"
 
-// everybody is the principal of bindings that are about every user.
+// everybody is the principal that matches every user.
 const everybody = "User:" + Wildcard
 
 // supported lists each resource type's operations, in the order of Kafka's

@@ -10,7 +10,7 @@ import (
 
 var start = time.UnixMilli(1_000_000)
 
-// record notes what happens and when, in milliseconds from the start.
+// record logs events with their time in milliseconds since the start.
 type record struct {
 	loop *Loop
 	got  []string
@@ -116,8 +116,8 @@ func TestWallClockRunsByItself(t *testing.T) {
 	<-posted
 }
 
-// On the wall clock too, what falls due during an Advance happens at its own
-// moment, so that heartbeats come before the sessions that they renew expire.
+// On the wall clock too, Advance runs each event at its scheduled time, so
+// heartbeats arrive before their sessions expire.
 func TestAdvanceOnTheWallClockGoesThroughEveryMoment(t *testing.T) {
 	l := NewWall()
 	defer l.Close()
@@ -263,7 +263,7 @@ func TestResetMovesAnEventOrHasItHappenOnceMore(t *testing.T) {
 		t.Errorf("at %v, want %v", r.at, want)
 	}
 
-	// What a paused host holds back is over with a Reset, too.
+	// Reset also cancels an event that a paused host has deferred.
 	h.Pause()
 	l.Do(func() {
 		h.Run(func() { timer.Reset(time.Millisecond) })

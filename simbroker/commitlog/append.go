@@ -122,7 +122,7 @@ func (l *Log) AppendFollower(batches []Batch, nowMs int64) {
 	l.findUnstable()
 }
 
-// replay takes a batch into the producer state without checks.
+// replay applies a batch to the producer state without checks.
 func (l *Log) replay(b Batch) (producer.CompletedTxn, bool) {
 	if !b.HasProducer() {
 		return producer.CompletedTxn{}, false

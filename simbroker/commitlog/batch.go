@@ -194,8 +194,9 @@ func (b *Batch) stampCreateTime(max int64) {
 	b.sign()
 }
 
-// deleteHorizon is from when the batch's tombstones, or its marker, may go; the
-// cleaner keeps it in place of the base timestamp (KIP-534).
+// deleteHorizon returns the time from which the batch's tombstones or marker
+// may be removed. The cleaner stores it in place of the base timestamp
+// (KIP-534).
 func (b Batch) deleteHorizon() (ms int64, ok bool) {
 	return b.BaseTimestampMs, b.Attributes&deleteHorizonFlag != 0
 }

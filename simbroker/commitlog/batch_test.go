@@ -160,7 +160,7 @@ func TestRecordsThatCannotBeDecoded(t *testing.T) {
 	}
 }
 
-// Whatever bytes come, taking them apart ends with an answer.
+// Decoding arbitrary bytes always returns a result.
 func FuzzBatch(f *testing.F) {
 	f.Add(Build(Plainly(), recordsOfEveryKind).Raw)
 	f.Add(BuildMarker(Marker{}, 0).Raw)

@@ -52,7 +52,7 @@ func estimate(records []Record) int {
 	return n
 }
 
-// seal writes the header before the records and signs.
+// seal writes the header in front of the records and computes the CRC.
 func seal(h Header, raw []byte) Batch {
 	be := binary.BigEndian
 	be.PutUint64(raw, uint64(h.BaseOffset))
@@ -107,8 +107,8 @@ func (b Batch) Compressed(to Codec) (Batch, error) {
 	return seal(h, append(make([]byte, headerBytes, headerBytes+len(body)), body...)), nil
 }
 
-// reduced is the batch with some of its records only, and the delete horizon if
-// it has one. First and last offset stay.
+// reduced returns the batch with only the given records and an optional delete
+// horizon. Its first and last offsets do not change.
 func (b Batch) reduced(records []Record, hasHorizon bool, horizonMs int64) (Batch, error) {
 	h := b.Header
 	h.Count, h.BaseTimestampMs = int32(len(records)), records[0].TimestampMs
@@ -131,8 +131,8 @@ func (b Batch) reduced(records []Record, hasHorizon bool, horizonMs int64) (Batc
 	return seal(h, append(make([]byte, headerBytes, headerBytes+len(body)), body...)), nil
 }
 
-// emptied is the batch without its records, of which the header stays for the
-// sake of its producer or its offsets.
+// emptied returns the batch without its records. The header preserves its
+// producer state and offsets.
 func (b Batch) emptied() Batch {
 	h := b.Header
 	h.Count, h.BaseTimestampMs = 0, -1

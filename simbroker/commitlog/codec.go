@@ -34,8 +34,8 @@ func (c Codec) String() string {
 }
 
 const (
-	// maxDecompressed is how many bytes a batch may decompress to where its
-	// records are wanted whole.
+	// maxDecompressed limits the decompressed size of a batch that is decoded in
+	// full.
 	maxDecompressed = 32 << 20
 	// maxZstdWindow is the default window limit of zstd decoders.
 	maxZstdWindow = 128 << 20
@@ -46,7 +46,7 @@ var (
 	errDecompressedSize  = fmt.Errorf("more than %d bytes of records", maxDecompressed)
 )
 
-// decompress returns all that b holds, as long as it is not too much.
+// decompress decompresses all of b, up to the size limit.
 func decompress(c Codec, b []byte) ([]byte, error) {
 	if c == Uncompressed {
 		return b, nil
@@ -66,7 +66,7 @@ func decompress(c Codec, b []byte) ([]byte, error) {
 // decompressor returns a streaming decoder, whose memory use does not depend on
 // the decompressed size. Its Read returns io.EOF only if the data is complete.
 func decompressor(c Codec, b []byte) (io.ReadCloser, error) {
-	if len(b) == 0 && c != Zstd { // of which nothing is an empty file
+	if len(b) == 0 && c != Zstd { // for zstd, empty input is a valid empty stream
 		return nil, errNothingCompressed
 	}
 	switch c {
@@ -115,11 +115,11 @@ func (g *gzipMembers) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// firstFrame is the LZ4 frame that b begins with, behind which Java does not
-// look; all of b if there is no whole one.
+// firstFrame returns the first LZ4 frame of b, or all of b if there is no
+// complete frame. Java ignores any later data.
 //
 //	magic u32 | flags u8 | u8 | [size u64] | [dictionary u32] | u8 | blocks | 0 u32 | [checksum u32]
-//	block: size u32, of which the highest bit is none | data | [checksum u32]
+//	block: size u32, excluding the highest bit | data | [checksum u32]
 func firstFrame(b []byte) []byte {
 	const flagsAt, least = 4, 7
 	if len(b) < least {
@@ -138,9 +138,9 @@ func firstFrame(b []byte) []byte {
 	return b
 }
 
-// xerialMagic opens snappy data in the framing of the Java library: two
-// versions of four bytes follow, then blocks with their length before them.
-// Other producers send one bare block.
+// xerialMagic starts snappy data in the Java library's framing. Two four-byte
+// versions follow, then length-prefixed blocks. Other producers send one bare
+// block.
 var xerialMagic = []byte{0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0}
 
 const (
@@ -150,10 +150,10 @@ const (
 
 var errSnappy = errors.New("snappy framing is broken")
 
-// snappyBlocks reads block after block, each decompressed when it is due.
+// snappyBlocks decompresses blocks one at a time, on demand.
 type snappyBlocks struct {
 	blocks []byte // with their lengths
-	bare   bool   // one block, without
+	bare   bool   // a single block without a length
 	ready  []byte // of the present block
 }
 
@@ -194,7 +194,7 @@ func (s *snappyBlocks) next() error {
 		}
 		block, s.blocks = block[:n], block[n:]
 	}
-	// Three bytes of a block make 64 at most: a greater length is a lie.
+	// Three bytes expand to at most 64, so a greater length is invalid.
 	if n, err := s2.DecodedLen(block); err != nil || n > 64*len(block) {
 		return errSnappy
 	}

@@ -29,9 +29,10 @@ func (l *Log) Compact(nowMs int64) bool {
 	return true
 }
 
-// cleanable is where the segments begin that the cleaner leaves alone: the last
-// one, that in which the last stable offset lies, and those with a record that
-// is younger than min.compaction.lag.ms, each with all that follow.
+// cleanable returns the offset of the first segment that the cleaner must not
+// touch. That is the earliest of the active segment, the segment with the last
+// stable offset, and any segment with a record younger than
+// min.compaction.lag.ms.
 func (l *Log) cleanable(nowMs int64) kafka.Offset {
 	for i, s := range l.segments {
 		last := i == len(l.segments)-1
@@ -108,7 +109,7 @@ func (l *Log) clean(c *cleaning, to kafka.Offset) {
 	l.findUnstable()
 }
 
-// groupOf is how many segments, at least one, go into one.
+// groupOf returns the number of segments to merge, at least one.
 func (l *Log) groupOf(segments []*segment) int {
 	n, size := 1, segments[0].size
 	for ; n < len(segments); n++ {
@@ -205,16 +206,16 @@ func (c *cleaning) lastOfProducer(b Batch) bool {
 	return b.Attributes.IsControl() && b.Producer.Epoch == last.Epoch
 }
 
-// cleanedTransactions follows the transactions of the batches that the cleaner
-// reads, one after the other.
+// cleanedTransactions tracks the transactions of the batches that the cleaner
+// reads.
 type cleanedTransactions struct {
-	aborted   []AbortedTxn // to come, by first offset
+	aborted   []AbortedTxn // not yet reached, by first offset
 	aborting  map[kafka.ProducerID]*abortedData
 	committed map[kafka.ProducerID]bool // those with data
 	kept      []AbortedTxn              // whose markers stay
 }
 
-// abortedData is an aborted transaction of which the marker is to come.
+// abortedData is an aborted transaction whose marker has not been reached.
 type abortedData struct {
 	txn  AbortedTxn
 	seen bool // some of its data is still there

@@ -60,9 +60,9 @@ func (l *compactedLog) end(commit bool, id kafka.ProducerID) {
 	l.AdvanceHighWatermark(l.LogEndOffset())
 }
 
-// holds compares what the log holds: offset:key=value of each record, offset:C
-// or :A of a marker, first-last of a batch without records, and a * behind
-// those with a delete horizon.
+// holds checks the log's contents. The notation is offset:key=value for a
+// record, offset:C or offset:A for a marker, and first-last for an empty batch.
+// A trailing * marks a delete horizon.
 func (l *compactedLog) holds(want string) {
 	l.t.Helper()
 	var got []string
@@ -146,7 +146,8 @@ func TestB10CompressedBatches(t *testing.T) {
 	}
 }
 
-// B10: a tombstone goes delete.retention.ms after the cleaner has met it.
+// B10: a tombstone is removed delete.retention.ms after the cleaner first sees
+// it.
 func TestB10Tombstones(t *testing.T) {
 	l := newCompactedLog(t)
 	l.plain("a=1", "b=1")
@@ -171,9 +172,9 @@ func TestB10Tombstones(t *testing.T) {
 	}
 }
 
-// B10: aborted data goes at once, its marker in a later run and after
-// delete.retention.ms; the index of aborted transactions goes with the marker's
-// data. A commit marker goes the same way when its data is gone.
+// B10: aborted data is removed immediately, and its marker in a later run after
+// delete.retention.ms. The aborted transaction index follows the marker. A
+// commit marker is removed in the same way once its data is gone.
 func TestB10Transactions(t *testing.T) {
 	l := newCompactedLog(t)
 	l.open(1, 0, "a=1", "b=1")

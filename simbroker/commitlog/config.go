@@ -53,8 +53,8 @@ type Config struct {
 	DeleteRetention        time.Duration // delete.retention.ms
 }
 
-// segmentTime is how old a segment may become: a compacted log rolls it for
-// max.compaction.lag.ms, too, as the last segment is never cleaned.
+// segmentTime returns the maximum age of a segment. A compacted log also rolls
+// after max.compaction.lag.ms, because the active segment is never cleaned.
 func (c Config) segmentTime() time.Duration {
 	if c.Compact && c.MaxCompactionLag > 0 {
 		return min(c.SegmentTime, c.MaxCompactionLag)

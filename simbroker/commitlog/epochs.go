@@ -28,8 +28,8 @@ type epochStart struct {
 // offsets both rise.
 type epochs struct{ entries []epochStart }
 
-// assign records that an epoch starts at the offset. Entries that would break
-// the order are dropped: they are of leaders that never wrote.
+// assign records that an epoch starts at the offset. It drops entries that
+// would break the order, which belong to leaders that never wrote.
 func (c *epochs) assign(epoch kafka.LeaderEpoch, start kafka.Offset) {
 	if n := len(c.entries); n > 0 && c.entries[n-1].epoch == epoch {
 		return

@@ -45,7 +45,7 @@ type Log struct {
 
 	checkpoint kafka.Offset // the high watermark as it was last written to disk
 	savedStart kafka.Offset // the log start offset, likewise
-	cleaned    kafka.Offset // up to where the cleaner has been
+	cleaned    kafka.Offset // offset up to which the log has been cleaned
 }
 
 // New returns an empty log that starts at offset 0. The config may be shared
@@ -174,9 +174,9 @@ func (l *Log) setHighWatermark(to kafka.Offset) {
 	l.findUnstable()
 }
 
-// findUnstable brings the first unstable offset up to date. One before the log
-// start is replaced by that, or rather by the base offset of the batch that
-// contains it (rule B9).
+// findUnstable updates the first unstable offset. An offset before the log
+// start offset is replaced by the base offset of the batch that contains the
+// log start offset (rule B9).
 func (l *Log) findUnstable() {
 	first, ok := l.producers.FirstUnstableOffset()
 	if !ok {

@@ -126,13 +126,13 @@ func TestB6Roll(t *testing.T) {
 			t.Errorf("20 segments have %d moments", len(seen))
 		}
 	})
-	// The first batch has no entry. A time index of three has room for two, beside
-	// the one for the end of the segment.
+	// The first batch has no entry. A time index of size three holds two entries,
+	// plus one for the end of the segment.
 	t.Run("segment.index.bytes", func(t *testing.T) {
 		for _, r := range []struct {
 			name  string
 			bytes int
-			later int64 // what the timestamp of each batch is above that of the one before
+			later int64 // timestamp increase per batch
 			want  string
 		}{
 			{"offsets", 3*12 + 4, 0, "[0 6]"},
@@ -350,8 +350,8 @@ func TestE8TimestampsOfCompressedBatches(t *testing.T) {
 	}
 }
 
-// A truncated marker opens its transaction again and leaves the index (rule
-// C13); a batch that the offset is in goes whole.
+// Truncating a marker reopens its transaction and removes it from the index
+// (rule C13). The batch that contains the offset is removed entirely.
 func TestC13Truncation(t *testing.T) {
 	l := newLog(t)
 	l.txn(1, 0, 0, 3)
@@ -391,7 +391,7 @@ func TestC13TruncationOverSegments(t *testing.T) {
 	l.expect("0..3/3/0")
 }
 
-// Readers keep what they have read when the log is truncated and written anew.
+// Data already read stays valid when the log is truncated and rewritten.
 func TestTruncationLeavesReadersAlone(t *testing.T) {
 	l := newLog(t)
 	l.plain(1)
@@ -409,7 +409,7 @@ func TestTruncationLeavesReadersAlone(t *testing.T) {
 	}
 }
 
-// What a restart forgets and finds (rule C12).
+// The state that a restart loses and keeps (rule C12).
 func TestC12Recovery(t *testing.T) {
 	open := func(l *testLog) { l.txn(1, 0, 0, 2); l.plain(2) }
 	for _, test := range []struct {
@@ -579,7 +579,7 @@ func TestReadBounds(t *testing.T) {
 	}
 }
 
-// A follower that replays what the leader wrote has the same offsets, producers
+// A follower that replays the leader's batches has the same offsets, producers
 // and index.
 func TestFollowerEqualsLeader(t *testing.T) {
 	leader, follower := newLog(t, func(c *Config) { c.SegmentBytes = 300 }), newLog(t, func(c *Config) { c.SegmentBytes = 300 })

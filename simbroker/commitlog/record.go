@@ -50,7 +50,7 @@ func (b Batch) Records() ([]Record, error) {
 	return records, nil
 }
 
-// reader takes a record apart. Once bad, it yields zeros.
+// reader decodes a record. After an error it returns zeros.
 type reader struct {
 	b   []byte
 	bad bool
@@ -92,7 +92,7 @@ func (r *reader) bytes(n int64) []byte {
 	return b
 }
 
-// nullable reads bytes that may be absent: nil then, else not nil.
+// nullable reads a nullable byte array. The result is nil only for null.
 func (r *reader) nullable() []byte {
 	n := r.varint()
 	if n == -1 || r.bad {

@@ -37,8 +37,8 @@ func (r Records) Bytes() []byte {
 	return append(out, r.rest...)
 }
 
-// row is the batches as one slice if each begins where the one before it ends,
-// as small batches do that were appended to one chunk; else nil.
+// row returns the batches as one slice if they are contiguous in memory, as
+// small batches in one chunk are. Otherwise it returns nil.
 func (r Records) row() []byte {
 	row := r.batches[0].Raw
 	for _, b := range r.batches[1:] {
@@ -52,7 +52,7 @@ func (r Records) row() []byte {
 	return row[:len(row):len(row)]
 }
 
-// joined is row with the bytes that follow it if they lie behind it, else nil.
+// joined returns row extended by next if they are contiguous, or else nil.
 func joined(row, next []byte) []byte {
 	n := len(row)
 	if cap(row) < n+len(next) || &row[:n+1][n] != &next[0] {
@@ -65,13 +65,13 @@ func joined(row, next []byte) []byte {
 const (
 	leastChunk  = 4 << 10
 	mostChunk   = 4 << 20
-	ownedLength = 16 << 10 // a batch of this size is kept as it came
+	ownedLength = 16 << 10 // batches of this size are not copied
 )
 
-// arena lays small batches in a row, so that a read of many needs no copy.
+// arena stores small batches contiguously, so that reading many needs no copy.
 type arena struct{ chunk []byte }
 
-// keep returns raw's bytes, to be kept for good.
+// keep returns raw's bytes in permanent storage.
 func (a *arena) keep(raw []byte) []byte {
 	if len(raw) >= ownedLength {
 		return raw

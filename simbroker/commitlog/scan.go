@@ -12,7 +12,7 @@ import (
 // as Kafka: a record's declared size is checked only in uncompressed batches.
 type scan struct {
 	batch   Batch
-	left    int32         // records to come
+	left    int32         // remaining records
 	window  []byte        // bytes that were read and not scanned
 	scanned int64         // bytes, where nothing is compressed
 	source  io.ReadCloser // of compressed bytes; nil at their end
@@ -90,7 +90,7 @@ func (s *scan) end() {
 	s.close()
 }
 
-// close must be called where next is not called to the end.
+// close must be called if the scan is abandoned early.
 func (s *scan) close() {
 	if s.source != nil {
 		s.source.Close()
@@ -121,7 +121,7 @@ func (s *scan) more() bool {
 }
 
 func (s *scan) varint() int64 {
-	// Most lie in the window whole.
+	// Most varints are entirely inside the window.
 	if v, n := binary.Varint(s.window); n > 0 {
 		s.take(n)
 		return v
@@ -148,8 +148,8 @@ func (s *scan) take(n int) {
 	s.scanned += int64(n)
 }
 
-// nullable passes over bytes with their length in front, which it returns: -1
-// for none.
+// nullable skips a length-prefixed byte array and returns its length, or -1 for
+// null.
 func (s *scan) nullable() int64 {
 	n := max(s.varint(), -1)
 	s.skip(n)

@@ -15,7 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// scanAll shows what a scan tells of each record, and how it ends.
+// scanAll formats a scan's result for each record and its final error.
 func scanAll(b Batch) string {
 	var seen []string
 	s := b.scan()
@@ -28,15 +28,16 @@ func scanAll(b Batch) string {
 	return strings.Join(seen, " ")
 }
 
-// packed is a batch whose header declares n records and whose body is what pack
-// makes of the bytes.
+// packed returns a batch with the given codec and body whose header declares n
+// records.
 func packed(codec Codec, n int32, body []byte) Batch {
 	h := Build(Plainly(), []Record{{TimestampMs: now}}).Header
 	h.Count, h.LastOffsetDelta, h.Attributes = n, n-1, Attributes(codec)
 	return seal(h, append(make([]byte, headerBytes), body...))
 }
 
-// A real Kafka answers the same for each, but that it says nothing of offsets.
+// A real Kafka returns the same for each case, except that it reports no
+// offsets.
 func TestA5CompressedBatches(t *testing.T) {
 	row := func(deltas ...int64) []byte {
 		var b []byte
@@ -81,8 +82,7 @@ func TestA5CompressedBatches(t *testing.T) {
 	}
 }
 
-// Of a batch that is not compressed nobody looks at offset deltas, but sizes
-// count.
+// In an uncompressed batch, record sizes are checked but offset deltas are not.
 func TestA5UncompressedBatches(t *testing.T) {
 	good := appendRecord(nil, Record{Value: []byte("v")}, 0, 0)
 	for _, test := range []struct {
@@ -147,14 +147,14 @@ func TestBatchesThatDecompressToALot(t *testing.T) {
 	if _, err := anew.AppendClient(again, Append{NowMs: now}); err != kafka.ErrMessageTooLarge {
 		t.Errorf("to be compressed anew: %v", err)
 	}
-	// Nor does a block of snappy that only says it is large.
+	// Nor does a snappy block that only declares a large size.
 	if _, err := newLog(t).AppendClient(packed(Snappy, 1, []byte{0xff, 0xff, 0xff, 0xff, 0x0f, 0}).Raw, Append{NowMs: now}); err != kafka.ErrUnknownServerError {
 		t.Errorf("snappy: %v", err)
 	}
 }
 
-// compression.type: a batch with the wanted codec stays as it is, another is
-// compressed anew, with its producer and its transaction, and its offsets
+// With compression.type, a batch that has the right codec is unchanged. Any
+// other is recompressed, keeping its producer and transaction, with offsets
 // counted from 0.
 func TestCompressionType(t *testing.T) {
 	for _, to := range []Codec{Uncompressed, Gzip, Snappy, LZ4, Zstd} {
@@ -228,8 +228,8 @@ func TestRecordErrors(t *testing.T) {
 	if !errors.As(err, &refused) || refused.Records[0].Message != fmt.Sprintf("Invalid timestamp type in message DefaultRecord(offset=0, timestamp=%d, key=1 bytes, value=1 bytes). Producer should not set timestamp type to LogAppendTime.", now) {
 		t.Errorf("got %v %+v", err, refused)
 	}
-	// Where producers set timestamps, the bit is cleared, and a wrong maximum
-	// put right.
+	// With CreateTime, the timestamp type bit is cleared and a wrong maximum is
+	// corrected.
 	stamped.Header.MaxTimestampMs += 5_000_000
 	l = newLog(t)
 	if _, err := l.AppendClient(seal(stamped.Header, stamped.Raw).Raw, Append{NowMs: stamped.Header.MaxTimestampMs}); err != nil {

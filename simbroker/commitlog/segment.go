@@ -31,7 +31,8 @@ const (
 	timeIndexEntryBytes   = 12
 )
 
-// segment is a run of the log, with the indexes that Kafka keeps beside it.
+// segment is a contiguous part of the log, with the indexes that Kafka keeps
+// for it.
 type segment struct {
 	base      kafka.Offset
 	batches   []Batch
@@ -106,7 +107,7 @@ func (s *segment) upperBound(position int64) (kafka.Offset, bool) {
 	return s.index[i].offset, true
 }
 
-// shouldRoll is rule B6.
+// shouldRoll implements rule B6.
 func (s *segment) shouldRoll(c Config, size int64, maxTimestampMs int64, last kafka.Offset, nowMs int64) bool {
 	if s.size > c.SegmentBytes-size || last-s.base > math.MaxInt32 {
 		return true
@@ -142,8 +143,8 @@ func (s *segment) jitter(c Config) time.Duration {
 	return time.Duration(mixed>>1%uint64(most)) * time.Millisecond
 }
 
-// largestTimestampMs is that of the records, or of the last change where no
-// record has one.
+// largestTimestampMs returns the largest record timestamp, or the modification
+// time if no record has one.
 func (s *segment) largestTimestampMs() int64 {
 	if s.maxTimestampMs >= 0 {
 		return s.maxTimestampMs

@@ -42,7 +42,7 @@ func (e *RecordErrors) Error() string {
 // Unwrap is the kafka.Error.
 func (e *RecordErrors) Unwrap() error { return e.Err }
 
-// validation is rule A5 as far as it concerns one batch, which a producer sent.
+// validation applies rule A5 to one produced batch.
 type validation struct {
 	log    *Log
 	batch  Batch
@@ -147,7 +147,7 @@ func milliseconds(d time.Duration) int64 {
 	return math.MaxInt64
 }
 
-// describe is a record as Kafka's texts show it.
+// describe formats a record as in Kafka's error messages.
 func (v *validation) describe(g glimpse) string {
 	kind := "DefaultRecord"
 	if v.batch.Attributes.Codec() != Uncompressed {
@@ -175,8 +175,8 @@ func (v *validation) kept() (Batch, error) {
 	return b, nil
 }
 
-// compressedAnew is the batch with another codec; MESSAGE_TOO_LARGE where that
-// makes it larger than may be.
+// compressedAnew recompresses the batch with another codec. It returns
+// MESSAGE_TOO_LARGE if the result exceeds the limit.
 func (v *validation) compressedAnew(to Codec) (Batch, error) {
 	records, err := v.batch.Records()
 	if err != nil {

@@ -79,7 +79,7 @@ func (p *process) Kill(id kafka.BrokerID) error   { return p.move(id, "running",
 func (p *process) Start(id kafka.BrokerID) error  { return p.move(id, "killed", "running") }
 func (p *process) Stop(id kafka.BrokerID) error   { return p.move(id, "running", "stopped") }
 
-// step is a request with its answer.
+// step is a request and its expected response.
 type step struct {
 	method, path, document string
 	status                 int
@@ -185,7 +185,7 @@ func TestListenOnLoopbackOnly(t *testing.T) {
 	}
 }
 
-// leaving is a process whose client goes as soon as the clock has moved.
+// leaving is a process whose client disconnects as soon as the clock has moved.
 type leaving struct {
 	*process
 	leave func()

@@ -69,7 +69,7 @@ func (a *Agent) Start() {
 // Update applies an update that the controller published.
 func (a *Agent) Update(u *Update) {
 	if a.image.offset < 0 && !u.Snapshot {
-		return // the snapshot that is on its way has it
+		return // the pending snapshot includes it
 	}
 	a.image.apply(u)
 	a.config.SetDynamic(a.image.clusterConfig, a.image.brokerConfigs[a.id])
@@ -100,7 +100,8 @@ func (a *Agent) beat() {
 func (a *Agent) beaten(h Heartbeat, r HeartbeatResult, err error) {
 	switch {
 	case errors.Is(err, ErrStaleBrokerEpoch):
-		// A paused broker whose registration was replaced; it cannot be here twice.
+		// A paused broker's registration was replaced, which would require two
+		// processes with one ID.
 		panic("broker registered twice")
 	case r.ShutDown:
 		a.heartbeat.Stop()

@@ -15,13 +15,13 @@ type Registration struct {
 	PreviousEpoch int64
 }
 
-// brokerControl keeps the registrations of brokers, and fences those that are
-// silent.
+// brokerControl manages broker registrations and fences brokers that miss
+// heartbeats.
 type brokerControl struct {
 	*metadata
 	clk        clock.Clock
 	partitions *partitionControl
-	sessions   map[kafka.BrokerID]*clock.Timer // each ends in a fencing
+	sessions   map[kafka.BrokerID]*clock.Timer // each fences its broker on expiry
 }
 
 // Register registers a broker, fenced at first, and returns its epoch. One that
@@ -82,7 +82,7 @@ func (c *brokerControl) renew(id kafka.BrokerID) {
 	c.sessions[id] = c.clk.After(c.config.Duration("broker.session.timeout.ms"), func() { c.fence(id) })
 }
 
-// fence takes a silent broker for dead (rule F4).
+// fence fences a broker whose session has expired (rule F4).
 func (c *brokerControl) fence(id kafka.BrokerID) {
 	b := c.image.brokers[id]
 	if b.Fenced {
@@ -112,7 +112,8 @@ func (c *brokerControl) beginShutdown(b *Broker) {
 	c.commit()
 }
 
-// endShutdown lets a broker go that leads nothing any more.
+// endShutdown completes the shutdown of a broker that no longer leads any
+// partition.
 func (c *brokerControl) endShutdown(b *Broker) {
 	c.sessions[b.ID].Stop()
 	next := *b
@@ -121,9 +122,9 @@ func (c *brokerControl) endShutdown(b *Broker) {
 	c.commit()
 }
 
-// Unregister forgets a broker that is fenced, as an administrator does with one
-// that will not come back (KIP-631). Errors: ErrBrokerIDNotRegistered;
-// ErrInvalidRequest for a live one, which Kafka would have register again.
+// Unregister removes a fenced broker that will not return (KIP-631). It returns
+// ErrBrokerIDNotRegistered for an unknown broker, and ErrInvalidRequest for a
+// live one, which in Kafka would register again.
 func (c *brokerControl) Unregister(id kafka.BrokerID) error {
 	b, ok := c.image.brokers[id]
 	switch {

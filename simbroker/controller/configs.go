@@ -12,8 +12,8 @@ import (
 // configControl changes configurations.
 type configControl struct{ *metadata }
 
-// AlterConfigs alters configurations (IncrementalAlterConfigs), one result each
-// in their order; a resource is changed as a whole or not at all. Errors:
+// AlterConfigs alters configurations (IncrementalAlterConfigs) and returns the
+// results in request order. Each resource changes atomically. Errors:
 // ErrUnknownTopicOrPartition, ErrInvalidConfig, ErrInvalidRequest.
 func (c *configControl) AlterConfigs(alterations []ConfigAlteration, validateOnly bool) []ConfigResult {
 	results := make([]ConfigResult, len(alterations))
@@ -93,8 +93,8 @@ func checkDynamic(a ConfigAlteration) error {
 	return nil
 }
 
-// checkTogether refuses values of a topic or a group that are legal by themselves
-// and not beside each other. Brokers look at their own.
+// checkTogether rejects topic or group values that are individually valid but
+// conflict. Brokers check their own values.
 func (m *metadata) checkTogether(r property.Resource, values property.Values) error {
 	var err error
 	switch r {
@@ -109,8 +109,8 @@ func (m *metadata) checkTogether(r property.Resource, values property.Values) er
 	return nil
 }
 
-// checkMinISR refuses to change the minimum of ISRs for one broker, and to leave
-// the cluster without one, while partitions have eligible leader replicas.
+// checkMinISR rejects a per-broker change of min.insync.replicas, and removal
+// of the cluster-wide value, while ELR is enabled.
 func (c *configControl) checkMinISR(a ConfigAlteration) error {
 	const name = "min.insync.replicas"
 	if a.Resource.Type != property.Broker || !c.image.usesELR() {

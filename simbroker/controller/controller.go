@@ -74,7 +74,7 @@ func New(clk clock.Clock, static property.Values, features map[string]int16, see
 	}
 	c.image.offset = 0
 	if c.image.usesELR() {
-		// Kafka keeps the minimum of ISRs in the metadata once ELR depends on it.
+		// Kafka stores min.insync.replicas in the metadata once ELR depends on it.
 		c.setConfig(ConfigState{ConfigResource{Type: property.Broker}, property.Values{"min.insync.replicas": c.config.String("min.insync.replicas")}})
 		c.commit()
 	}

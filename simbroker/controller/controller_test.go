@@ -21,8 +21,8 @@ type cluster struct {
 	epochs map[kafka.BrokerID]int64
 }
 
-// newCluster has this many brokers, registered and unfenced. Nobody sends
-// heartbeats but through live.
+// newCluster returns a cluster of registered, unfenced brokers. Only live sends
+// heartbeats.
 func newCluster(t *testing.T, brokers int, properties property.Values) *cluster {
 	t.Helper()
 	loop := clock.NewSimulated(time.UnixMilli(0))
@@ -92,8 +92,8 @@ var (
 	replicas = func(ids ...kafka.BrokerID) []kafka.BrokerID { return ids }
 )
 
-// A broker that is silent for its session leaves every ISR at once (rule F4),
-// and what it led moves on with the next leader epoch (rule F5).
+// A broker whose session expires leaves every ISR at once (rule F4). Its
+// partitions get new leaders with the next leader epoch (rule F5).
 func TestSilentBrokerIsFenced(t *testing.T) {
 	c := newCluster(t, 3, nil)
 	c.create("t", nil, replicas(1, 2, 3))
@@ -107,8 +107,8 @@ func TestSilentBrokerIsFenced(t *testing.T) {
 	}
 }
 
-// Litmus test 36: a sole member of an ISR that dies leaves leader -1 and an
-// empty ISR; an unclean election takes whoever lives.
+// Litmus test 36: if the only ISR member dies, the leader is -1 and the ISR is
+// empty. An unclean election then picks any live replica.
 func TestUncleanElection(t *testing.T) {
 	c := newCluster(t, 2, nil)
 	c.create("t", nil, replicas(1, 2))
@@ -154,8 +154,8 @@ func TestOnlyReplicaRestarts(t *testing.T) {
 	c.want(t0, "leader 1 epoch 6 ISR [1] ELR []")
 }
 
-// Below min.insync.replicas, what leaves the ISR stays eligible until it may
-// have lost records (KIP-966).
+// Below min.insync.replicas, a replica that leaves the ISR stays eligible until
+// it may have lost records (KIP-966).
 func TestEligibleLeaderReplicas(t *testing.T) {
 	c := newCluster(t, 3, nil)
 	c.create("t", map[string]string{"min.insync.replicas": "2"}, replicas(1, 2, 3))
@@ -488,7 +488,7 @@ func TestAlterConfigs(t *testing.T) {
 	}
 }
 
-// What an Agent has taken in, from any moment on, is what the controller has.
+// An Agent's image matches the controller's, whenever the Agent starts.
 func TestAgentFollowsTheController(t *testing.T) {
 	loop := clock.NewSimulated(time.UnixMilli(0))
 	agents := map[kafka.BrokerID]*Agent{}

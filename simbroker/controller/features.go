@@ -71,8 +71,8 @@ type featureControl struct {
 // Support overrides SupportedFeatures with the levels that the nodes support.
 func (c *featureControl) Support(ranges map[string]FeatureRange) { c.supported = ranges }
 
-// UpdateFeatures finalises other levels, all or none (KIP-584, KIP-1022). Error:
-// ErrInvalidUpdateVersion, as a *Refusal.
+// UpdateFeatures finalizes new levels atomically (KIP-584, KIP-1022). The error
+// is a *Refusal with ErrInvalidUpdateVersion.
 func (c *featureControl) UpdateFeatures(updates []FeatureUpdate, validateOnly bool) error {
 	levels := maps.Clone(c.image.features.Levels)
 	for _, u := range updates {

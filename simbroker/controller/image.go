@@ -86,7 +86,7 @@ type Image struct {
 	brokers       map[kafka.BrokerID]*Broker
 	topics        map[string]*Topic
 	byID          map[kafka.TopicID]*Topic
-	sorted        []*Topic // by name; nil when topics came or went
+	sorted        []*Topic // by name; nil after topics are added or removed
 	clusterConfig property.Values
 	brokerConfigs map[kafka.BrokerID]property.Values
 	groupConfigs  map[string]property.Values

@@ -12,7 +12,7 @@ import (
 type metadata struct {
 	image    *Image
 	config   *property.Config // of the controller's node
-	pending  *Update          // of the act under way
+	pending  *Update          // changes of the current operation
 	publish  func(to kafka.BrokerID, u *Update)
 	receives []kafka.BrokerID
 }
@@ -32,7 +32,7 @@ func (m *metadata) Subscribe(id kafka.BrokerID) {
 	m.publish(id, m.image.snapshot())
 }
 
-// change is the update that the act under way is collecting.
+// change returns the current operation's pending update.
 func (m *metadata) change() *Update {
 	if m.pending == nil {
 		m.pending = &Update{}

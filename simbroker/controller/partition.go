@@ -21,8 +21,8 @@ type edit struct {
 // partitionControl changes partitions: their ISR, leader and replicas.
 type partitionControl struct{ *metadata }
 
-// update edits a partition and draws the consequences: a reassignment that is
-// complete, the ELR, the leader, the epochs.
+// update edits a partition and then updates its reassignment, ELR, leader and
+// epochs.
 func (c *partitionControl) update(tp kafka.TopicPartition, p *Partition, e edit) *Partition {
 	next := *p
 	if e.isr != nil {
@@ -69,8 +69,7 @@ func (c *partitionControl) updateELR(topic string, p, next *Partition, lost kafk
 	next.ELR = elr
 }
 
-// minISR is the size below which an ISR is too small: min.insync.replicas, but
-// never more than there are replicas.
+// minISR returns min.insync.replicas, capped at the replica count.
 func (c *partitionControl) minISR(topic string, p *Partition) int {
 	minimum := int(c.config.Topic(c.image.topics[topic].Config).Int("min.insync.replicas"))
 	return min(minimum, len(p.Replicas))
@@ -105,8 +104,8 @@ func (c *partitionControl) elect(topic string, p *Partition, kind Election) {
 	p.Leader = kafka.NoBroker
 }
 
-// lead makes a replica the leader. One that was out of the ISR is all of the
-// new one.
+// lead makes a replica the leader. A replica from outside the ISR becomes its
+// only member.
 func (c *partitionControl) lead(topic string, p *Partition, r kafka.BrokerID, unclean bool) {
 	p.Leader = r
 	if !unclean && slices.Contains(p.ISR, r) {
@@ -135,7 +134,8 @@ func completeReassignment(p *Partition) {
 	p.ISR, p.Replicas, p.Adding, p.Removing = isr, left(p.Replicas), nil, nil
 }
 
-// electMissing gives a leader to each partition that has none, where one is fit.
+// electMissing elects a leader for each leaderless partition that has an
+// eligible replica.
 func (c *partitionControl) electMissing() {
 	c.image.eachPartition(func(tp kafka.TopicPartition, p *Partition) {
 		if p.Leader == kafka.NoBroker {
@@ -144,8 +144,8 @@ func (c *partitionControl) electMissing() {
 	})
 }
 
-// removeFromISRs takes a broker out of every ISR and, when it may have lost
-// records, out of every ELR.
+// removeFromISRs removes a broker from every ISR and, if it may have lost
+// records, from every ELR.
 func (c *partitionControl) removeFromISRs(id kafka.BrokerID, lost bool) {
 	c.image.eachPartition(func(tp kafka.TopicPartition, p *Partition) {
 		inISR, inELR := slices.Contains(p.ISR, id), slices.Contains(p.ELR, id)
@@ -170,8 +170,8 @@ func without(ids []kafka.BrokerID, id kafka.BrokerID) []kafka.BrokerID {
 	return left
 }
 
-// AlterPartition changes an ISR as its leader wishes (KIP-497) and returns the
-// partition as it then is. Errors: ErrUnknownTopicOrPartition,
+// AlterPartition applies a leader's ISR change and returns the resulting
+// partition (KIP-497). Errors: ErrUnknownTopicOrPartition,
 // ErrFencedLeaderEpoch, ErrInvalidRequest (not the leader),
 // ErrInvalidUpdateVersion, ErrIneligibleReplica.
 func (c *partitionControl) AlterPartition(leader kafka.BrokerID, change ISRChange) (*Partition, error) {
@@ -196,9 +196,9 @@ func (c *partitionControl) AlterPartition(leader kafka.BrokerID, change ISRChang
 	return p, nil
 }
 
-// ElectLeaders elects leaders of partitions. With nil partitions it looks at
-// all, and reports only those for which there was something to do. Errors of a
-// partition: ErrUnknownTopicOrPartition, ErrElectionNotNeeded,
+// ElectLeaders elects partition leaders. With nil partitions it checks all, and
+// reports only those that needed an election. Partition errors:
+// ErrUnknownTopicOrPartition, ErrElectionNotNeeded,
 // ErrPreferredLeaderNotAvailable, ErrEligibleLeadersNotAvailable.
 func (c *partitionControl) ElectLeaders(kind Election, partitions []kafka.TopicPartition) []PartitionResult {
 	var results []PartitionResult

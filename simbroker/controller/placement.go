@@ -7,13 +7,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// inconsistent is the error for a partition with another number of replicas than
-// those before it have.
+// inconsistent returns the error for a partition whose replica count differs
+// from the previous partitions'.
 func inconsistent(replicas, previous int) error {
 	return refuse(kafka.ErrInvalidReplicaAssignment, "The manual partition assignment includes a partition with %d replica(s), but this is not consistent with previous partitions, which have %d replica(s).", replicas, previous)
 }
 
-// checkReplicas refuses replicas that no partition can have.
+// checkReplicas rejects an invalid replica list.
 func checkReplicas(image *Image, replicas []kafka.BrokerID) error {
 	if len(replicas) == 0 {
 		return refuse(kafka.ErrInvalidReplicaAssignment, "The manual partition assignment includes an empty replica list.")

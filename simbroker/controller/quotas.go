@@ -39,8 +39,7 @@ type Quota struct {
 	Values map[string]float64
 }
 
-// quotaKinds are the numbers that quotas are: by entity type, or "" for users and
-// client ids, and by key.
+// quotaKinds holds the numeric type of each quota, by entity type and key.
 var quotaKinds = map[bool]map[string]string{
 	false: {"producer_byte_rate": "LONG", "consumer_byte_rate": "LONG", "request_percentage": "DOUBLE", "controller_mutation_rate": "DOUBLE"},
 	true:  {"connection_creation_rate": "INT"},
@@ -49,8 +48,8 @@ var quotaKinds = map[bool]map[string]string{
 // quotaControl remembers quotas.
 type quotaControl struct{ quotas map[string]Quota } // by entity
 
-// AlterQuotas changes quotas, which nothing in the simulator keeps to: they are
-// remembered (AlterClientQuotas, KIP-546). One error for each alteration.
+// AlterQuotas changes quotas, which are stored but not enforced
+// (AlterClientQuotas, KIP-546). It returns one result per alteration.
 func (c *quotaControl) AlterQuotas(alterations []QuotaAlteration, validateOnly bool) []error {
 	errs := make([]error, len(alterations))
 	for i, a := range alterations {
@@ -123,7 +122,7 @@ func checkQuotas(a QuotaAlteration) error {
 	return nil
 }
 
-// describeEntity is an entity as Kafka's texts show it.
+// describeEntity formats an entity as in Kafka's error messages.
 func describeEntity(entity []QuotaEntity) string {
 	var parts []string
 	for _, e := range entity {

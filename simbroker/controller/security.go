@@ -9,8 +9,8 @@ import (
 // securityControl manages ACLs and credentials.
 type securityControl struct{ *metadata }
 
-// CreateACLs adds bindings, one error each in their order; nil is for those
-// that were there before, too. Errors: ErrInvalidRequest.
+// CreateACLs adds bindings and returns the results in request order. Adding an
+// existing binding succeeds. Errors: ErrInvalidRequest.
 func (c *securityControl) CreateACLs(bindings []acl.Binding) []error {
 	errs := make([]error, len(bindings))
 	for n, b := range bindings {
@@ -26,8 +26,8 @@ func (c *securityControl) CreateACLs(bindings []acl.Binding) []error {
 	return errs
 }
 
-// DeleteACLs removes the bindings that each filter chooses, and lists them. All
-// filters see the bindings of before.
+// DeleteACLs removes and returns the bindings that each filter matches. All
+// filters see the original bindings.
 func (c *securityControl) DeleteACLs(filters []acl.Filter) [][]acl.Binding {
 	chosen := make([][]acl.Binding, len(filters))
 	bindings := c.image.ACLs()

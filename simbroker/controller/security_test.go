@@ -91,7 +91,7 @@ func TestCredentials(t *testing.T) {
 	}
 }
 
-// A broker that starts learns of rights and credentials from the snapshot.
+// A starting broker receives ACLs and credentials in the snapshot.
 func TestSecurityIsInSnapshots(t *testing.T) {
 	c := newCluster(t, 1, nil)
 	c.CreateACLs([]acl.Binding{reads("alice", "a")})

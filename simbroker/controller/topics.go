@@ -14,11 +14,11 @@ import (
 // topicControl creates topics and deletes them.
 type topicControl struct {
 	*metadata
-	random *rand.Rand // of topic ids, and of where replicas go
+	random *rand.Rand // for topic IDs and replica placement
 }
 
-// CreateTopics creates topics, one result each in their order. With
-// validateOnly nothing is done but checking.
+// CreateTopics creates topics and returns the results in request order. With
+// validateOnly, it only checks them.
 func (c *topicControl) CreateTopics(topics []NewTopic, validateOnly bool) []CreatedTopic {
 	results := make([]CreatedTopic, len(topics))
 	for i, t := range topics {
@@ -37,7 +37,8 @@ func (c *topicControl) CreateTopics(topics []NewTopic, validateOnly bool) []Crea
 // controller.
 const maxNewPartitions = 10_000
 
-// createTopic creates a topic of a request, of which others came before it.
+// createTopic creates one topic. before lists the earlier topics of the same
+// request.
 func (c *topicControl) createTopic(t NewTopic, validateOnly bool, before []NewTopic) CreatedTopic {
 	if err := c.checkName(t.Name, before); err != nil {
 		return CreatedTopic{Err: err}
@@ -149,7 +150,7 @@ func (c *topicControl) manual(t NewTopic) ([][]kafka.BrokerID, error) {
 	return assignments, nil
 }
 
-// newID is a random UUID (version 4), which topics and clusters are named by.
+// newID returns a random version 4 UUID for a topic or cluster.
 func newID(random *rand.Rand) kafka.TopicID {
 	var id kafka.TopicID
 	for i := range id {
@@ -190,7 +191,8 @@ func (c *topicControl) delete(r *TopicResult) {
 	}
 }
 
-// CreatePartitions adds partitions to topics, one result each in their order.
+// CreatePartitions adds partitions to topics and returns the results in request
+// order.
 func (c *topicControl) CreatePartitions(topics []MorePartitions, validateOnly bool) []TopicResult {
 	results := make([]TopicResult, len(topics))
 	for i, t := range topics {
@@ -242,9 +244,9 @@ func (c *topicControl) createPartitions(m MorePartitions, validateOnly bool) err
 	return nil
 }
 
-// CreateAutomatically creates one of Kafka's own topics with the properties that
-// the brokers have for it (rule G0), or an ordinary one with the defaults. One
-// that exists is left alone.
+// CreateAutomatically creates an internal topic with its configured properties
+// (rule G0), or an ordinary topic with the defaults. It does nothing if the
+// topic exists.
 func (c *topicControl) CreateAutomatically(name string) error {
 	t := NewTopic{Name: name, Partitions: -1, ReplicationFactor: -1}
 	set := func(name, value string) {

@@ -115,8 +115,8 @@ type Reader struct {
 	Err      error
 }
 
-// take is the next n bytes, or n zero bytes after an error (n is then at most
-// 8: longer fields are read only if they are there).
+// take returns the next n bytes, or n zero bytes after an error. In that case n
+// is at most 8, because longer fields are read only if present.
 func (r *Reader) take(n int) []byte {
 	if r.Err == nil && (n < 0 || n > len(r.B)) {
 		r.Err = ErrMalformed

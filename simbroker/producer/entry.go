@@ -57,7 +57,7 @@ func (e *entry) lastDataOffset() kafka.Offset {
 	return e.batches[len(e.batches)-1].lastOffset
 }
 
-// setEpoch forgets the batches of another epoch.
+// setEpoch sets the epoch and drops the batches of any other epoch.
 func (e *entry) setEpoch(epoch kafka.ProducerEpoch) {
 	if e.epoch != epoch {
 		e.batches = e.batches[:0]
@@ -78,7 +78,7 @@ func (e *entry) add(b Batch) {
 	e.lastTimestampMs = b.LastTimestampMs
 }
 
-// checkMarker is rule C7.
+// checkMarker implements rule C7.
 func (e *entry) checkMarker(mk Marker) error {
 	if mk.Producer.Epoch < e.epoch {
 		return kafka.ErrInvalidProducerEpoch

@@ -156,7 +156,7 @@ func (m *Manager) check(e *entry, b Batch, origin Origin, guard Guard, verify bo
 	return nil
 }
 
-// checkSequence is rules C3 and C4.
+// checkSequence implements rules C3 and C4.
 func (m *Manager) checkSequence(e *entry, b Batch) error {
 	if v := m.verifications.pending[b.Producer.ID]; v != nil {
 		if v.epochBump && b.FirstSequence != 0 && e == nil {

@@ -94,7 +94,7 @@ func (m *Manager) load(logStart kafka.Offset, nowMs, expirationMs int64) {
 
 // Reset clears the state for an empty log that starts at the offset.
 func (m *Manager) Reset(logStart kafka.Offset) {
-	guards := m.verifications.guards // guards given before must not match those to come
+	guards := m.verifications.guards // earlier guards must not match future ones
 	*m = *NewManager(logStart)
 	m.verifications.guards = guards
 }

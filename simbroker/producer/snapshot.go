@@ -2,9 +2,8 @@ package producer
 
 import "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 
-// snapshot is the state before an offset, as a .snapshot file keeps it: of the
-// cached batches only the last, and nothing of unreplicated transactions
-// (rules B5 and C12).
+// snapshot is the state before an offset, as in a .snapshot file. It has only
+// the last cached batch and no unreplicated transactions (rules B5 and C12).
 type snapshot struct {
 	offset  kafka.Offset
 	entries map[kafka.ProducerID]entry

@@ -12,9 +12,9 @@ type Guard struct{ id uint64 }
 // the transaction is already open in the partition.
 func (g Guard) Needed() bool { return g.id != 0 }
 
-// verification is the state of a producer that is to be verified: the guard,
-// and the lowest sequence seen meanwhile, so that of batches in flight none
-// can be appended before the first (rule C4).
+// verification is the state of a producer under verification: the guard and the
+// lowest sequence number seen. The latter prevents a later in-flight batch from
+// being appended before the first (rule C4).
 type verification struct {
 	guard          Guard
 	timestampMs    int64
@@ -23,7 +23,7 @@ type verification struct {
 	epochBump      bool // the client bumps its epoch with every transaction
 }
 
-// verifications are those that are under way in a partition.
+// verifications holds a partition's pending verifications.
 type verifications struct {
 	pending map[kafka.ProducerID]*verification // nil until there is one
 	guards  uint64                             // given so far

@@ -60,7 +60,7 @@ type Definition struct {
 	// Internal properties take effect but are described only if they are set.
 	Internal bool
 
-	anyCase       bool // Values may be written in capitals or not
+	anyCase       bool // Values are case-insensitive
 	notEmpty      bool // a list must have an element
 	emptyElements bool // a list may have empty ones
 	// check, if not nil, is an additional validation of the trimmed value.

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// dynamicOnly are properties that a running broker takes (KIP-226) and that no
-// server.properties has: QuotaConfig.brokerQuotaConfigs.
+// dynamicOnly lists the properties that can be set only dynamically (KIP-226),
+// not in server.properties: QuotaConfig.brokerQuotaConfigs.
 var dynamicOnly = byName([]Definition{
 	{Name: "follower.replication.throttled.rate", Type: Long, Range: atLeast(0)},
 	{Name: "leader.replication.throttled.rate", Type: Long, Range: atLeast(0)},
@@ -36,7 +36,7 @@ func CheckDynamic(name, value string) error {
 
 var endpoint = regexp.MustCompile(`^.+://\[?[0-9a-zA-Z\-._:%]*\]?:-?[0-9]+$`)
 
-// checkEndpoints looks at the form of each NAME://HOST:PORT.
+// checkEndpoints checks the syntax of each NAME://HOST:PORT.
 func checkEndpoints(value string) error {
 	d := index[Broker]["listeners"]
 	const remedy = "a comma-separated list of NAME://HOST:PORT"

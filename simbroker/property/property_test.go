@@ -87,7 +87,7 @@ func TestCheckValue(t *testing.T) {
 	}
 }
 
-// A duration has a number, in Java's reading, whatever the case of its letters.
+// As in Java, a duration needs a number and is case-insensitive.
 func TestResetByDuration(t *testing.T) {
 	for value, legal := range map[string]bool{"PT1H": true, "pt1h": true, "PT1.S": true, "P": false, "p": false, "P1DT": false, "p1dt": false, "1h": false} {
 		if err := CheckValue(Group, "share.auto.offset.reset", "by_duration:"+value); (err == nil) != legal {
@@ -134,7 +134,7 @@ func TestLevelsOverEachOther(t *testing.T) {
 		t.Errorf("topic described as\n%+v, want\n%+v", got, want)
 	}
 
-	// A default that is the topic's or group's alone is told of a group only.
+	// A default without a broker equivalent is reported only for groups.
 	want = []Entry{{Name: "share.isolation.level", Value: "read_committed", Source: SourceGroup, Type: String, Synonyms: []Synonym{
 		{Name: "share.isolation.level", Value: "read_committed", Source: SourceGroup},
 		{Name: "share.isolation.level", Value: "read_uncommitted", Source: SourceDefault},

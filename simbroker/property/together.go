@@ -137,7 +137,8 @@ func groupBounds(protocol string, names ...string) []order {
 	return orders
 }
 
-// checkOrders is the check of these, with numbers as they are looked up.
+// checkOrders returns a check of the constraints, using number to look up
+// values.
 func checkOrders(orders []order, number func(c *Config, name string) int64) func(c *Config) *ValueError {
 	return func(c *Config) *ValueError {
 		for _, o := range orders {

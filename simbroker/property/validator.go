@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// The functions below check values that type, bounds and words do not describe.
-// They are given the text without spaces around it.
+// The functions below validate values that type, range and valid values cannot
+// describe. They receive the trimmed text.
 
-// gzipLevel is CompressionType.GZIP's validator.
+// gzipLevel implements CompressionType.GZIP's validator.
 func gzipLevel(d *Definition, text string) *ValueError {
 	if n, _ := strconv.Atoi(text); n != -1 && (n < 1 || n > 9) {
 		return d.bad(text, "Value must be between 1 and 9 or equal to -1", "-1, or 1 to 9")
@@ -19,7 +19,7 @@ func gzipLevel(d *Definition, text string) *ValueError {
 	return nil
 }
 
-// compressionCodec is a type of compression by its number.
+// compressionCodec validates a numeric compression type.
 func compressionCodec(d *Definition, text string) *ValueError {
 	if n, _ := strconv.Atoi(text); n < 0 || n > 4 {
 		return d.refuse(text, "Unknown compression type id: "+text, "0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)")
@@ -29,7 +29,7 @@ func compressionCodec(d *Definition, text string) *ValueError {
 
 var throttledReplica = regexp.MustCompile(`^([0-9]+:[0-9]+)?$`)
 
-// throttledReplicas is ThrottledReplicaListValidator.
+// throttledReplicas implements ThrottledReplicaListValidator.
 func throttledReplicas(d *Definition, text string) *ValueError {
 	elements := elementsOf(text)
 	if len(elements) == 1 && elements[0] == "*" || !slices.ContainsFunc(elements, func(e string) bool { return !throttledReplica.MatchString(e) }) {
@@ -44,7 +44,7 @@ func throttledReplicas(d *Definition, text string) *ValueError {
 // without signs.
 var isoDuration = regexp.MustCompile(`^P(\d+D)?(T(\d+H)?(\d+M)?(\d+(\.\d{0,9})?S)?)?$`)
 
-// offsetReset is ShareGroupAutoOffsetResetStrategy's validator.
+// offsetReset implements ShareGroupAutoOffsetResetStrategy's validator.
 func offsetReset(d *Definition, text string) *ValueError {
 	duration, by := strings.CutPrefix(text, "by_duration:")
 	duration = strings.ToUpper(duration)
@@ -55,7 +55,8 @@ func offsetReset(d *Definition, text string) *ValueError {
 		"earliest, latest, or by_duration: followed by a duration such as PT1H")
 }
 
-// assignors are the names of Kafka's own, and their classes.
+// assignors returns a validator for the names and classes of Kafka's built-in
+// assignors.
 func assignors(names ...string) func(d *Definition, text string) *ValueError {
 	return func(d *Definition, text string) *ValueError {
 		for _, e := range elementsOf(text) {
@@ -76,7 +77,7 @@ func classicProtocol(d *Definition, text string) *ValueError {
 	return d.refuse(text, "Disabling the 'classic' protocol is not supported.", "a list that includes classic")
 }
 
-// connectionOverrides are host:number, with commas between.
+// connectionOverrides validates a comma-separated list of host:number.
 func connectionOverrides(d *Definition, text string) *ValueError {
 	const remedy = "a comma-separated list of HOST:CONNECTIONS"
 	for _, e := range elementsOf(text) {
@@ -94,7 +95,7 @@ func connectionOverrides(d *Definition, text string) *ValueError {
 	return nil
 }
 
-// notEmptyText is a NonEmptyString.
+// notEmptyText implements NonEmptyString.
 func notEmptyText(d *Definition, text string) *ValueError {
 	if text == "" {
 		return d.bad(text, "String must be non-empty", "a name")

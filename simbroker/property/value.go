@@ -43,7 +43,7 @@ func (d *Definition) checkType(value string) *ValueError {
 	return nil
 }
 
-// oneOf is Kafka's reason against a word that is none of the legal ones.
+// oneOf returns Kafka's message for a value that is not among the valid ones.
 func (d *Definition) oneOf() string {
 	how := ""
 	if d.anyCase {

@@ -8,16 +8,16 @@ import (
 	"testing"
 )
 
-// kafkasOwn says whether a real broker would load what the property names, which
-// the simulator has not, or whether it depends on the node being a controller.
+// kafkasOwn reports whether a property names something that a real broker loads
+// and the simulator lacks, or depends on the node being a controller.
 func kafkasOwn(r Resource, name string) bool {
 	d, ok := Lookup(r, name)
 	return ok && d.Type == Class || name == "controller.quorum.auto.join.enable"
 }
 
-// What 4.3.1's own classes say to values (LogConfig.validate for topics,
-// GroupConfig.validate for groups, KafkaConfig for a broker that starts) is in
-// testdata/values.txt, which test/conformance/java writes.
+// testdata/values.txt, written by test/conformance/java, holds the validation
+// results of Kafka 4.3.1's classes: LogConfig.validate for topics,
+// GroupConfig.validate for groups and KafkaConfig for broker startup.
 func TestValuesAreThoseOfKafka(t *testing.T) {
 	compared := 0
 	for _, v := range readVerdicts(t) {
@@ -34,7 +34,8 @@ func TestValuesAreThoseOfKafka(t *testing.T) {
 	}
 }
 
-// verdict is what this package says to values of a resource that has no others.
+// verdict returns this package's validation result for a resource with only
+// these values.
 func verdict(r Resource, settings []Setting) string {
 	values := make(Values)
 	for _, s := range settings {
@@ -58,16 +59,16 @@ func verdict(r Resource, settings []Setting) string {
 	return "ok"
 }
 
-// said is what Kafka says to values.
+// said is Kafka's validation result for some values.
 type said struct {
 	resource Resource
 	settings []Setting
 	says     string
 }
 
-// readVerdicts reads testdata/values.txt: first the values that were tried, then
-// for each property what was said to which of them, with {} in the place of a
-// value, and what was said to several properties together.
+// readVerdicts reads testdata/values.txt. It holds the tested values, then each
+// property's results with {} in place of the value, then the results for
+// combinations of properties.
 func readVerdicts(t *testing.T) []said {
 	t.Helper()
 	f, err := os.Open("testdata/values.txt")

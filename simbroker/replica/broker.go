@@ -35,7 +35,7 @@ func New(id kafka.BrokerID, cfg Config, deps Deps) *Broker {
 	return b
 }
 
-// boot gives the broker the memory of a new process.
+// boot initializes the in-memory state of a new process.
 func (b *Broker) boot() {
 	b.process.boot()
 	b.unsaved, b.behind = nil, nil
@@ -57,7 +57,8 @@ func (b *Broker) schedule() {
 		t.Stop()
 	}
 	b.tasks = make([]*clock.Timer, 6)
-	// Kafka looks for laggards twice in replica.lag.time.max.ms (rule F4).
+	// Kafka checks for lagging followers twice per replica.lag.time.max.ms (rule
+	// F4).
 	b.regularly(0, b.cfg.ReplicaLagTimeMax/2, b.shrinkISRs)
 	b.regularly(1, b.cfg.HighWatermarkCheckpoint, b.checkpoint)
 	b.every(2, b.cfg.LogRetentionCheckInterval, func(p *partition) { p.retain() })
@@ -66,8 +67,8 @@ func (b *Broker) schedule() {
 	b.every(5, b.cfg.LogStartCheckpoint, func(p *partition) { p.log.CheckpointStart() })
 }
 
-// every visits all partitions in order, again and again. A visit must not change
-// which there are.
+// every periodically visits all partitions in order. A visit must not add or
+// remove partitions.
 func (b *Broker) every(task int, interval time.Duration, visit func(*partition)) {
 	b.regularly(task, interval, func() {
 		for _, p := range b.order {
@@ -76,7 +77,7 @@ func (b *Broker) every(task int, interval time.Duration, visit func(*partition))
 	})
 }
 
-// regularly runs f again and again. An interval of zero or less never comes.
+// regularly runs f periodically. An interval of zero or less disables it.
 func (b *Broker) regularly(task int, interval time.Duration, f func()) {
 	if interval <= 0 {
 		return

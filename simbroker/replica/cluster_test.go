@@ -18,8 +18,8 @@ var start = time.UnixMilli(1_700_000_000_000)
 // latency is that of a message between brokers, or to the controller.
 const latency = time.Millisecond
 
-// cluster is a few brokers, a controller that obeys, and a coordinator that
-// says what it is told to.
+// cluster is a few brokers, a controller that accepts every request, and a
+// coordinator with scripted responses.
 type cluster struct {
 	t      testing.TB
 	loop   *clock.Loop
@@ -27,7 +27,7 @@ type cluster struct {
 	states map[kafka.TopicPartition]PartitionState
 	fenced map[kafka.BrokerID]bool
 	racks  map[kafka.BrokerID]string
-	// verdict is what the coordinator answers, with the requests it was asked.
+	// verdict gives the coordinator's response; its requests are recorded.
 	verdict func(VerifyRequest) error
 	asked   []VerifyRequest
 }
@@ -117,8 +117,8 @@ func (n *node) Fetch(leader kafka.BrokerID, req FetchRequest, done func(FetchRes
 	})
 }
 
-// unchanged returns what checks that a message is still as it was sent, though its
-// sender may have sent another one since. Benchmarks go without.
+// unchanged returns a check that a message was not modified after sending, even
+// if its sender has sent another. Benchmarks skip it.
 func (c *cluster) unchanged(what string, message any) (check func()) {
 	if _, ok := c.t.(*testing.T); !ok {
 		return func() {}
@@ -187,7 +187,7 @@ func (c *cluster) kill(id kafka.BrokerID) {
 	n.life++
 }
 
-// start brings a killed broker back and tells it the metadata.
+// start restarts a killed broker and applies the metadata.
 func (c *cluster) start(id kafka.BrokerID, clean bool) {
 	n := c.nodes[id]
 	n.down = false
@@ -222,7 +222,7 @@ func (c *cluster) String() string {
 	return strings.Join(s, "\n")
 }
 
-// expect compares a step's outcome with what a real cluster printed.
+// expect compares a step's outcome with a real cluster's output.
 func (c *cluster) expect(step, want, got string) {
 	c.t.Helper()
 	if got != want {
@@ -280,7 +280,7 @@ func request(tp kafka.TopicPartition, b commitlog.Batch) ProduceRequest {
 	return r
 }
 
-// send sends a request to the leader and waits for the answer.
+// send sends a request to the leader and waits for the response.
 func (c *cluster) send(r ProduceRequest) string {
 	c.t.Helper()
 	var got *ProduceResult
@@ -306,8 +306,8 @@ func (c *cluster) send(r ProduceRequest) string {
 	return strings.Join(s, " ")
 }
 
-// produce expects the answer to Produce v12, acks=1; v11 and v10 to older
-// versions.
+// produce checks the response to Produce v12 with acks=1. v11 and v10 do so for
+// older versions.
 func (c *cluster) produce(tp kafka.TopicPartition, b commitlog.Batch, want string) {
 	c.t.Helper()
 	c.expect("produce "+b.String(), want, c.send(request(tp, b)))
@@ -320,7 +320,7 @@ func (c *cluster) produceAs(s TransactionSupport, tp kafka.TopicPartition, b com
 	c.expect("produce "+b.String(), want, c.send(r))
 }
 
-// mark writes a marker and expects what becomes of it.
+// mark writes a marker and checks the result.
 func (c *cluster) mark(tp kafka.TopicPartition, commit bool, p kafka.ProducerID, e kafka.ProducerEpoch, ce kafka.CoordinatorEpoch, version int8, want string) {
 	c.t.Helper()
 	got := "waiting"
@@ -349,7 +349,7 @@ func fetchFrom(tp kafka.TopicPartition, offset kafka.Offset, level IsolationLeve
 	}
 }
 
-// fetched renders an answer as the litmus tests do.
+// fetched formats a response as the litmus tests do.
 func fetched(p FetchedPartition) string {
 	if p.Err != nil {
 		return p.Err.Error()
@@ -381,7 +381,7 @@ func (c *cluster) read(r FetchRequest, want string) {
 	c.expect(fmt.Sprintf("fetch %v@%d", tp, r.Partitions[0].Offset), want, fetched(got.Partitions[0]))
 }
 
-// rc expects the answer to a read_committed fetch.
+// rc checks the response to a read_committed fetch.
 func (c *cluster) rc(tp kafka.TopicPartition, offset kafka.Offset, want string) {
 	c.t.Helper()
 	c.read(fetchFrom(tp, offset, ReadCommitted), want)
@@ -405,7 +405,7 @@ func (c *cluster) producers(id kafka.BrokerID, tp kafka.TopicPartition, want str
 	c.expect("DescribeProducers", want, strings.Join(s, "; "))
 }
 
-// list expects an answer to ListOffsets, offset and timestamp.
+// list checks the offset and timestamp of a ListOffsets response.
 func (c *cluster) list(id kafka.BrokerID, r ListOffsetsRequest, want string) {
 	c.t.Helper()
 	o, err := c.nodes[id].ListOffsets(r)

@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// fetches serves the fetches that are of no session.
+// fetches serves sessionless fetches.
 type fetches struct {
 	*partitions
 	// ofFollowers holds the last fetch of each follower that had to wait: a newer
@@ -150,10 +150,9 @@ func (f *fetch) readPartition(i, left int, atLeastOne bool, got *FetchedPartitio
 	got.LogEndOffset = end
 }
 
-// preferred is the follower to which a leader sends a consumer: one in the ISR
-// and in the consumer's rack that has the offset, of several the one with the
-// longest log, then the one that was caught up last, then the one with the
-// highest id. NoBroker keeps the consumer here.
+// preferred returns the preferred read replica: an ISR member in the consumer's
+// rack that has the offset. Ties go to the longest log, then the most recently
+// caught up, then the highest ID. NoBroker keeps the consumer on the leader.
 func (f *fetch) preferred(p *partition, offset kafka.Offset) kafka.BrokerID {
 	b := f.among
 	if !b.cfg.RackAware || f.req.Rack == "" || p.role != Leader || f.readsToEnd() || b.deps.Metadata.Rack(b.id) == f.req.Rack {
@@ -237,14 +236,14 @@ func diverging(log *commitlog.Log, at *FetchPartition) (*commitlog.EpochEnd, err
 // over implements reader's fetch.
 func (f *fetch) over() bool { return f.done == nil }
 
-// changed implements reader's fetch: enough may have come.
+// changed implements reader's fetch. Enough data may have arrived.
 func (f *fetch) changed(index int) {
 	if f.done != nil && !f.due && f.enough(index) {
 		f.ready()
 	}
 }
 
-// enough looks whether a change of one partition ends the wait.
+// enough reports whether a change to one partition ends the wait.
 func (f *fetch) enough(index int) bool {
 	at := &f.req.Partitions[index]
 	p, err := f.find(index)
@@ -288,7 +287,7 @@ func again[T any](unused []T, n int) []T {
 	return make([]T, n)
 }
 
-// fewPartitions is how many most fetches are about at most.
+// fewPartitions is the partition count that most fetches stay within.
 const fewPartitions = 64
 
 // manyBytes is more than any segment holds.

@@ -8,7 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// waiting starts a fetch that may wait and returns where its answer will be.
+// waiting starts a fetch that may be delayed and returns a pointer to its
+// future response.
 func (c *cluster) waiting(r FetchRequest) *string {
 	got := new(string)
 	c.loop.Do(func() {
@@ -21,8 +22,8 @@ func (c *cluster) waiting(r FetchRequest) *string {
 	return got
 }
 
-// Waiting readers wake when what they may read grows: read_committed ones only
-// when the last stable offset moves (rule D7).
+// Delayed fetches wake when their readable range grows. For read_committed,
+// that is only when the last stable offset moves (rule D7).
 func TestD7WaitersWakeByTheirBound(t *testing.T) {
 	c := newCluster(t, 1)
 	tp := c.topic("T1", one(0))
@@ -133,7 +134,7 @@ func TestD1FutureReplicaReadsToTheLogEnd(t *testing.T) {
 	c.read(r, "N(1)@0 ab=null (HWM 0 LSO 0 start 0)")
 }
 
-// A leader sends a consumer to the best follower in its rack, if it is told to
+// If configured, a leader redirects a consumer to the best follower in its rack
 // (KIP-392).
 func TestRackAwareFetch(t *testing.T) {
 	all := []kafka.BrokerID{0, 1, 2, 3}
@@ -192,7 +193,7 @@ func TestE4LeaderEpochs(t *testing.T) {
 	c.expect("OffsetForLeaderEpoch", "UNKNOWN_LEADER_EPOCH", fmt.Sprint(err))
 }
 
-// S04: what DeleteRecords refuses (rule B8).
+// S04: invalid DeleteRecords requests (rule B8).
 func TestB8DeleteRecordsRefusals(t *testing.T) {
 	c := newCluster(t, 1)
 	compacted := c.topic("T1", one(0), func(cfg *TopicConfig) { cfg.Log.Compact, cfg.Log.Delete = true, false })

@@ -26,7 +26,7 @@ func (fs *fetchers) follow(p *partition) {
 	f.add(p)
 }
 
-// unfollow ends to fetch a partition.
+// unfollow stops fetching a partition.
 func (fs *fetchers) unfollow(p *partition) { fs.ofLeaders[p.follows].remove(p) }
 
 // restart restarts all fetch sessions with leaders.
@@ -78,8 +78,8 @@ func (f *fetcher) place(p *partition) (int, bool) {
 	})
 }
 
-// restart begins another session with the partitions as they will be when the
-// present event, which may bring many changes, is over.
+// restart starts a new session after the current event, which may change many
+// partitions.
 func (f *fetcher) restart() {
 	f.session = 0
 	if f.restarting {
@@ -106,7 +106,7 @@ type exchange struct {
 func (f *fetcher) newExchange() *exchange {
 	e := &exchange{}
 	e.done = func(result FetchResult, err error) {
-		if e == f.exchange { // else it was given up
+		if e == f.exchange { // otherwise it was abandoned
 			f.answered(result, err)
 		}
 	}

@@ -28,13 +28,13 @@ type follower struct {
 	// leaderEndAtFetch is the leader's log end at the last fetch: reaching it
 	// with the next means having been caught up then.
 	leaderEndAtFetch kafka.Offset
-	// session is that of which the follower's fetches are; nil if none.
+	// session is the follower's fetch session, or nil.
 	session *acknowledgement
 }
 
-// acknowledgement is the last fetch of a session, which acknowledges every
-// partition of it, also those that it does not name. It is brought home to a
-// partition when it matters (follower.settle).
+// acknowledgement is a session's last fetch. It acknowledges every partition in
+// the session, including those that it does not name. follower.settle applies
+// it to a partition on demand.
 type acknowledgement struct{ atMs int64 }
 
 // settle counts the session's fetches since the last one that named the
@@ -61,8 +61,8 @@ func (f *follower) caughtUp(leaderEnd kafka.Offset, nowMs, lagMaxMs int64) bool 
 	return f.logEnd == leaderEnd || nowMs-f.lastCaughtUpMs <= lagMaxMs
 }
 
-// newLeadership is that of a broker that becomes the leader. Members of the ISR
-// count as caught up now, the others as never.
+// newLeadership returns the state of a new leader. ISR members count as caught
+// up now, and the others as never caught up.
 func newLeadership(r *replica) *leadership {
 	l := &leadership{replica: r, epochStart: r.log.LogEndOffset()}
 	r.log.AssignEpoch(r.state.LeaderEpoch)
@@ -139,8 +139,9 @@ func (l *leadership) maximalISR() []kafka.BrokerID {
 // mayJoin reports whether the controller would accept the broker into an ISR.
 func (l *leadership) mayJoin(id kafka.BrokerID) bool { return l.replica.deps.Metadata.Unfenced(id) }
 
-// highWatermark is rules F1 and F2: the least log end of leader, ISR and replicas
-// about to join it. It is frozen (false) while the ISR is too small.
+// highWatermark implements rules F1 and F2. It returns the lowest log end
+// offset of the leader, the ISR and the replicas about to join it. It returns
+// false, freezing the high watermark, while the ISR is too small.
 func (l *leadership) highWatermark() (kafka.Offset, bool) {
 	r := l.replica
 	if len(r.state.ISR) < r.minISR() {

@@ -7,9 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// The tests of this file follow the litmus tests of section K: each step and
-// its outcome are what a running Kafka 4.3.1 printed, as far as the log of one
-// replica decides it.
+// These tests follow the litmus tests of section K. Each step's outcome is
+// Kafka 4.3.1's output, as far as one replica's log determines it.
 
 func latest(tp kafka.TopicPartition, timestamp int64, level IsolationLevel) ListOffsetsRequest {
 	return ListOffsetsRequest{ReplicaID: ConsumerReplica, Isolation: level, Partition: tp, CurrentLeaderEpoch: -1, Timestamp: timestamp}

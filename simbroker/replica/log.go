@@ -26,7 +26,7 @@ func (r *replica) checkEpoch(known kafka.LeaderEpoch) error {
 	return nil
 }
 
-// minISR is min.insync.replicas as far as there are replicas (rule F2).
+// minISR returns min.insync.replicas, capped at the replica count (rule F2).
 func (r *replica) minISR() int {
 	return min(r.state.Config.MinInsyncReplicas, len(r.state.Replicas))
 }
@@ -44,7 +44,7 @@ func (r *replica) append(got *FetchedPartition) (fits bool) {
 			if r.log.LogStartOffset() != end {
 				return false
 			}
-			// A log that was to start amid a batch starts with that batch.
+			// A log that would start inside a batch starts at that batch.
 			r.log.Reset(first, r.nowMs())
 		}
 		r.log.AppendFollower(batches, r.nowMs())

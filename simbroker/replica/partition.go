@@ -24,8 +24,8 @@ type host struct {
 // partition is one hosted replica in its role.
 type partition struct {
 	replica
-	// The regular tasks look at the role and the configuration of every partition:
-	// they lie side by side, which counts with hundreds of thousands.
+	// Periodic tasks read every partition's role and configuration. The fields
+	// are adjacent, which matters with hundreds of thousands of partitions.
 	role       Role           // NotHosted after a restart until metadata comes
 	isUnsaved  bool           // listed in the host's unsaved
 	isBehind   bool           // listed in the host's behind
@@ -40,8 +40,8 @@ type partition struct {
 	deletes  waits // for the low watermark
 }
 
-// reader is a fetch that waits for more of a partition, which is the one at an
-// index of it.
+// reader is a fetch that waits for more data in the partition at one of its
+// indexes.
 type reader struct {
 	fetch interface {
 		over() bool // it has completed
@@ -156,15 +156,15 @@ func (p *partition) settle() {
 	}
 }
 
-// appended follows an append by the leader: alone in the ISR, it is the high
-// watermark too.
+// appended runs after an append by the leader. If the leader is alone in the
+// ISR, the high watermark advances too.
 func (p *partition) appended() {
 	p.mayBeBehind()
 	p.advanceHighWatermark()
 	p.wakeReaders()
 }
 
-// retain applies retention on this replica, as each does for itself.
+// retain applies retention. Each replica does this independently.
 func (p *partition) retain() {
 	if p.role != NotHosted && p.log.DeleteOldSegments(p.nowMs()) > 0 {
 		p.wakeDeletes()
@@ -172,7 +172,8 @@ func (p *partition) retain() {
 	}
 }
 
-// compact cleans the log of a compacted topic, as each replica does for itself.
+// compact compacts the log of a compacted topic. Each replica does this
+// independently.
 func (p *partition) compact() {
 	if p.role != NotHosted && p.state.Config.Log.Compact {
 		p.log.Compact(p.nowMs())
@@ -189,7 +190,7 @@ func (p *partition) advanceHighWatermark() {
 	}
 }
 
-// watermarkMoved has the next checkpoint write the high watermark.
+// watermarkMoved marks the high watermark for the next checkpoint.
 func (p *partition) watermarkMoved() {
 	if !p.isUnsaved {
 		p.isUnsaved = true
@@ -207,7 +208,7 @@ func (h *host) checkpoint() {
 	h.unsaved = h.unsaved[:0]
 }
 
-// followerFetched takes a follower's fetch offset and log start as news.
+// followerFetched records a follower's fetch offset and log start offset.
 func (p *partition) followerFetched(id kafka.BrokerID, offset, logStart, leaderEnd kafka.Offset) {
 	f := p.leadership.follower(id)
 	f.settle(leaderEnd)
@@ -227,8 +228,8 @@ func (p *partition) followerFetched(id kafka.BrokerID, offset, logStart, leaderE
 	}
 }
 
-// mayBeBehind has the ISR looked at from time to time, until the followers in it
-// are at the log end: as long as they are, none has to leave.
+// mayBeBehind schedules periodic ISR checks until all its followers are at the
+// log end offset, where none can lag.
 func (p *partition) mayBeBehind() {
 	if !p.isBehind && len(p.leadership.followers) > 0 {
 		p.isBehind = true
@@ -236,7 +237,7 @@ func (p *partition) mayBeBehind() {
 	}
 }
 
-// shrinkISRs looks for laggards in the partitions that may have some, in order.
+// shrinkISRs checks the marked partitions for lagging followers, in order.
 func (h *host) shrinkISRs() {
 	slices.SortFunc(h.behind, func(p, q *partition) int { return p.state.Partition.Compare(q.state.Partition) })
 	h.behind = slices.DeleteFunc(h.behind, func(p *partition) bool {
@@ -342,14 +343,14 @@ func (p *partition) wakeReaders() {
 	}
 }
 
-// wakeWatchers has the followers' sessions look at the partition.
+// wakeWatchers notifies the followers' sessions of a change.
 func (p *partition) wakeWatchers() {
 	for _, w := range p.watchers {
 		w.changed()
 	}
 }
 
-// wakeAll lets everything that waits look again.
+// wakeAll rechecks all pending operations.
 func (p *partition) wakeAll() {
 	p.wakeAcks()
 	p.wakeReaders()

@@ -13,7 +13,7 @@ type partitions struct {
 	*host
 	byName  table[partition]
 	order   []*partition                 // sorted, for iteration
-	configs map[TopicConfig]*TopicConfig // one of a kind, which partitions share
+	configs map[TopicConfig]*TopicConfig // deduplicated, and shared between partitions
 	expires func() time.Duration         // supplies producer.id.expiration.ms to all logs
 }
 
@@ -53,7 +53,7 @@ func (ps *partitions) place(tp kafka.TopicPartition) (int, bool) {
 	})
 }
 
-// shared is the one config of its kind that partitions have.
+// shared returns the canonical copy of a config.
 func (ps *partitions) shared(c *TopicConfig) *TopicConfig {
 	one := ps.configs[*c]
 	if one == nil {

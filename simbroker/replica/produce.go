@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
-// produce is a Produce request on its way: checked, verified, appended,
-// acknowledged.
+// produce is a Produce request in progress. It is checked, verified, appended
+// and acknowledged.
 type produce struct {
 	broker  *Broker
 	req     ProduceRequest

@@ -14,7 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
-// S01: what Produce refuses (rule A5).
+// S01: invalid Produce requests (rule A5).
 func TestA5RefusedRecords(t *testing.T) {
 	c := newCluster(t, 1)
 	tp := c.topic("T1", one(0))
@@ -87,8 +87,8 @@ func TestCompactedTopicsNeedKeys(t *testing.T) {
 	c.produce(tp, commitlog.Build(commitlog.Plainly(), []commitlog.Record{{Key: []byte("k"), TimestampMs: start.UnixMilli()}}), "ok @0")
 }
 
-// What a client of each version is told of the coordinator's refusal (rule
-// G10), and what was asked.
+// The verification request, and the error that each client version receives if
+// the coordinator rejects it (rule G10).
 func TestG10VerificationErrors(t *testing.T) {
 	versions := []TransactionSupport{DefaultError, GenericErrorSupported, AddPartition}
 	for _, test := range []struct {
@@ -133,8 +133,8 @@ func TestG10OpenPartitionsAreNotVerified(t *testing.T) {
 	c.producers(0, tp, "P1 epoch 0 seq 3 ce 0 start -1")
 }
 
-// Produce v12 adds its partition even with verification off; v11 then asks
-// nobody.
+// Produce v12 adds its partition even with verification off. v11 then skips the
+// coordinator.
 func TestG10VerificationOff(t *testing.T) {
 	c := newCluster(t, 1, unverified)
 	tp := c.topic("T1", one(0))
@@ -164,8 +164,8 @@ func TestG10ConcurrentTransactionsAreRetried(t *testing.T) {
 	c.expect("waited", "100ms", c.loop.Now().Sub(before).String())
 }
 
-// The next transaction's first batch may come before the marker of the one
-// before, which takes its first guard away; the retry brings another (rules G10
+// A transaction's first batch may arrive before the previous transaction's
+// marker, which invalidates its guard. The retry gets a new guard (rules G10
 // and G11).
 func TestG11RetriedVerificationHasAGuardOfItsOwn(t *testing.T) {
 	c := newCluster(t, 1)
@@ -204,8 +204,7 @@ type lateVerifier struct{ done []func([]error) }
 
 func (v *lateVerifier) Verify(_ VerifyRequest, done func([]error)) { v.done = append(v.done, done) }
 
-// A marker that lands between verification and append takes the guard away
-// (rule G11).
+// A marker between verification and append invalidates the guard (rule G11).
 func TestG11GuardDiesWithAMarker(t *testing.T) {
 	for _, test := range []struct {
 		name        string

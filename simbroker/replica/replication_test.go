@@ -109,9 +109,9 @@ func TestL30PausedFollower(t *testing.T) {
 	c.debug(1, tp, 10)
 }
 
-// A follower gives a fetch up on which nothing is heard for
-// replica.socket.timeout.ms, or when there is another partition to follow, and takes
-// no answer to it. What the leader finds in its socket are the fetches as they were.
+// A follower abandons a fetch after replica.socket.timeout.ms, or when it has
+// another partition to follow, and ignores its response. The leader still
+// receives the fetches unmodified.
 func TestFollowerGivesAFetchUp(t *testing.T) {
 	c := newCluster(t, 2)
 	tp := c.topic("T1", both())
@@ -326,8 +326,8 @@ func TestS06AcksAllWithAPausedFollower(t *testing.T) {
 	c.offsets(tp, "2/2/2")
 }
 
-// Acknowledgement takes a waiting fetch's answer and the next fetch: two or
-// three messages, not replica.fetch.wait.max.ms (rule F3).
+// An acknowledgement needs a delayed fetch's response and the next fetch. That
+// takes two or three messages, not replica.fetch.wait.max.ms (rule F3).
 func TestF3AcksAllTakesARoundTrip(t *testing.T) {
 	c := newCluster(t, 3)
 	tp := c.topic("T1", []kafka.BrokerID{0, 1, 2})
@@ -369,7 +369,7 @@ func TestFollowersNameTheLeader(t *testing.T) {
 	c.expect("produce", "NOT_LEADER_OR_FOLLOWER leader 0 epoch 0", got)
 }
 
-// A deposed leader answers what waits on it (rule F8).
+// A former leader completes its pending appends (rule F8).
 func TestF8WaitingAppendsLearnOfAnotherLeader(t *testing.T) {
 	c := newCluster(t, 2)
 	tp := c.topic("T1", both())
@@ -384,8 +384,8 @@ func TestF8WaitingAppendsLearnOfAnotherLeader(t *testing.T) {
 	c.expect("acks=-1", "NOT_LEADER_OR_FOLLOWER", got)
 }
 
-// DeleteRecords answers when followers have raised their log start too (rules
-// B8 and F9), and does not wait for a dead one.
+// DeleteRecords responds when the followers have also raised their log start
+// offset (rules B8 and F9). It does not wait for a dead follower.
 func TestB8LowWatermarkOverLiveReplicas(t *testing.T) {
 	c := newCluster(t, 2)
 	tp := c.topic("T1", both())
@@ -401,8 +401,8 @@ func TestB8LowWatermarkOverLiveReplicas(t *testing.T) {
 	c.delete(tp, 2, "low 2")
 }
 
-// A follower whose log ends before the leader's starts begins anew there, even
-// where that is amid a batch (rules F7 and F9).
+// A follower whose log ends before the leader's log start offset restarts
+// there, even inside a batch (rules F7 and F9).
 func TestF9FollowerBehindTheLeadersLogStart(t *testing.T) {
 	c := newCluster(t, 2)
 	tp := c.topic("T1", one(0))
@@ -436,7 +436,7 @@ func TestD1ConsumersReadFromFollowers(t *testing.T) {
 	c.expect("fetch v10", "NOT_LEADER_OR_FOLLOWER", got)
 }
 
-// Role changes are told once each, with the log ready.
+// Each role change is reported once, with the log ready.
 func TestRoleChangesAreTold(t *testing.T) {
 	c := newCluster(t, 2)
 	tp := c.topic("T1", both())

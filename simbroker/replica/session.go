@@ -26,11 +26,11 @@ type followerSession struct {
 	followed table[followed]
 	news     []*followed // partitions that may have changed, in order
 	spare    []*followed // empty
-	outside  []*followed // in whose ISR the follower is not
+	outside  []*followed // whose ISR excludes the follower
 	moved    []*followed // those of the last fetch
 	reading  reading     // the last one
 
-	waiting bool   // a fetch does, for which there may not be enough (rule D7)
+	waiting bool   // a fetch is waiting for more data (rule D7)
 	due     bool   // completes in the next event
 	ready   func() // that event
 	req     FetchRequest
@@ -53,7 +53,7 @@ type followed struct {
 	at      FetchPartition
 	p       *partition // nil while it is not hosted here
 
-	told      bool // anything; then these
+	told      bool // the following values have been sent
 	highest   kafka.Offset
 	logStart  kafka.Offset
 	hasNews   bool // listed in news
@@ -99,8 +99,7 @@ func (ss *sessions) fetch(req FetchRequest, done func(FetchResult)) {
 	}
 }
 
-// meet has the sessions that know a partition look at it, which is hosted from now
-// on.
+// meet notifies the sessions that list a partition that it is now hosted.
 func (ss *sessions) meet(p *partition) {
 	for _, id := range slices.Sorted(maps.Keys(ss.ofFollowers)) {
 		if fp := ss.ofFollowers[id].followed.get(p.state.Partition); fp != nil {
@@ -137,7 +136,7 @@ func (s *followerSession) forget(tp kafka.TopicPartition) {
 	}
 }
 
-// left implements watcher: it takes a partition out of its session's sight.
+// left implements watcher. It detaches a partition from its session.
 func (fp *followed) left() {
 	if fp.p == nil {
 		return
@@ -246,8 +245,8 @@ func (fp *followed) acknowledge() {
 	fp.ledAnew()
 }
 
-// ledAnew implements watcher: it notes whether the follower is out of the ISR, and
-// has to be looked at with each fetch.
+// ledAnew implements watcher. It records whether the follower is outside the
+// ISR and must be checked on each fetch.
 func (fp *followed) ledAnew() {
 	s := fp.session
 	if !fp.isOutside && fp.p.role == Leader && !slices.Contains(fp.p.state.ISR, s.follower) {

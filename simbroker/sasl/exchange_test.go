@@ -59,7 +59,7 @@ func keep(user, password string) func(Mechanism) Users {
 	}
 }
 
-// login plays a client's mechanism against ours.
+// login runs a client mechanism against the broker's.
 func login(t *testing.T, mechanism client.Mechanism, e Exchange) error {
 	t.Helper()
 	session, token, err := mechanism.Authenticate(context.Background(), "")
@@ -87,7 +87,7 @@ func login(t *testing.T, mechanism client.Mechanism, e Exchange) error {
 	return nil
 }
 
-// franz-go's mechanisms log in with the right password, and only with it.
+// franz-go's mechanisms authenticate only with the correct password.
 func TestLogin(t *testing.T) {
 	type credentials struct{ zid, user, password string }
 	mechanisms := map[Mechanism]func(credentials) client.Mechanism{
@@ -137,7 +137,7 @@ func TestLogin(t *testing.T) {
 	}
 }
 
-// Tokens of no form, or out of turn, end the login.
+// Malformed or out-of-order tokens end the authentication.
 func TestMalformedTokens(t *testing.T) {
 	for _, test := range []struct {
 		name   string

@@ -62,7 +62,7 @@ func TestUnsecuredTokens(t *testing.T) {
 		name      string
 		validator Unsecured
 		token     string
-		want      string // what the client is told; empty for success
+		want      string // the error sent to the client; empty for success
 	}{
 		{"good", plain, unsigned(t, good), ""},
 		{"expired", plain, unsigned(t, with("exp", at(0))), `{"status":"invalid_token"}`},
@@ -196,8 +196,8 @@ func segmentless(t *testing.T, document any) []byte {
 	return b
 }
 
-// A first message of no form ends the login; an authorization id must be the
-// token's name.
+// A malformed first message ends the authentication. An authorization ID must
+// match the token's principal.
 func TestClientResponse(t *testing.T) {
 	token := unsigned(t, object{"sub": "al=ice,", "exp": at(60)})
 	validator := Unsecured{PrincipalClaim: "sub"}

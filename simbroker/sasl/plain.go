@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// plain is PLAIN: one token with user and password in clear.
+// plain implements PLAIN: one token with the user and password in plaintext.
 type plain struct {
 	passwords map[string]string
 	user      string

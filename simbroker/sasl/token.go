@@ -130,7 +130,7 @@ func (s Signed) Validate(token string, now time.Time) (Token, *TokenError) {
 		return Token{}, badToken("issued by %v, not %s", claims["iss"], s.Issuer)
 	}
 	audience := claims.texts("aud")
-	if one, ok := claims["aud"].(string); ok { // blanks part scopes, not audiences
+	if one, ok := claims["aud"].(string); ok { // spaces separate scopes, but not audiences
 		audience = []string{one}
 	}
 	if len(s.Audience) > 0 && !slices.ContainsFunc(s.Audience, func(a string) bool { return slices.Contains(audience, a) }) {
@@ -147,7 +147,7 @@ type tokenHeader struct {
 // claims are those of a token, as encoding/json gives them.
 type claims map[string]any
 
-// parseToken takes a JSON Web Token apart (RFC 7519).
+// parseToken parses a JSON Web Token (RFC 7519).
 func parseToken(token string) (header tokenHeader, c claims, signature []byte, bad *TokenError) {
 	parts := strings.Split(token, ".")
 	if len(parts) != 3 {
@@ -190,7 +190,7 @@ func (c claims) judge(principal, beginning string, skew time.Duration, now time.
 	return Token{Principal: name, Expires: end}, nil
 }
 
-// texts are the words of a claim that is a text or a list of such.
+// texts returns the words of a claim that is a string or a list of strings.
 func (c claims) texts(name string) []string {
 	switch v := c[name].(type) {
 	case string:

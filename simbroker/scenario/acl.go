@@ -29,10 +29,10 @@ func aclVerbs() []Verb {
 // aclRef is an ACL in a command.
 type aclRef struct {
 	permission kmsg.ACLPermissionType
-	user       string // U1, or * for everybody
+	user       string // U1, or * for every user
 	operation  kmsg.ACLOperation
 	kind       kmsg.ACLResourceType
-	resource   string // T1, G1, X1, with a star behind it for a prefix; * for all; empty for the cluster
+	resource   string // T1, G1 or X1, with a trailing * for a prefix; * for all; empty for the cluster
 }
 
 var aclKinds = map[string]struct {

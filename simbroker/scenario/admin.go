@@ -40,7 +40,7 @@ func adminVerbs() []Verb {
 	}
 }
 
-// allBrokers is the name under which a text configures every broker.
+// allBrokers is the keyword that configures every broker.
 const allBrokers = "brokers"
 
 func parseConfig(words []string) (Action, error) {

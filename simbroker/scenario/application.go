@@ -16,8 +16,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/application"
 )
 
-// Applications are small programs that use the cluster as real ones do, an
-// instance a command. They know records by their keys, which "insert" numbers.
+// applicationVerbs returns the verbs that run model applications, one instance
+// per command. Applications identify records by their keys, which "insert"
+// numbers.
 func applicationVerbs() []Verb {
 	var verbs []Verb
 	for _, kind := range applicationKinds {
@@ -69,7 +70,7 @@ const (
 // keptWord is the keyword for keeping offsets in a store.
 const keptWord = "kept"
 
-// applicationWords are a command's words, as they are on the cluster.
+// applicationWords holds a command's arguments, resolved for the cluster.
 type applicationWords struct {
 	ids, groups, topics []string
 	partitions          []application.Partition
@@ -297,7 +298,7 @@ func (p *Play) store(symbol string) *application.Store {
 	return s
 }
 
-// stop is where an instance does not go on.
+// stop is the point at which an instance stops.
 type stop struct {
 	moment application.Moment
 	nth    int

@@ -212,7 +212,7 @@ func (r *reader) bytes() []byte { return r.take(r.varint()) }
 func (b batch) control() bool       { return b.attributes&attrControl != 0 }
 func (b batch) transactional() bool { return b.attributes&attrTransactional != 0 }
 
-// render prints a batch as texts write it, with its offsets.
+// render formats a batch in scenario syntax, with its offsets.
 func (b batch) render(s *symbols) string {
 	switch {
 	case b.marker != nil:

@@ -75,8 +75,8 @@ func TestReadBatchesRefusesDamage(t *testing.T) {
 	}
 }
 
-// A read_committed consumer drops what is listed, from the first offset to the
-// abort marker, and nothing else (rule D6).
+// A read_committed consumer drops exactly the listed transactions, from their
+// first offset to the abort marker (rule D6).
 func TestSurfaced(t *testing.T) {
 	b := func(kind rune, producer, offset int64) batch {
 		b := batch{producerID: producer, baseOffset: offset, lastOffset: offset, count: 1}

@@ -54,7 +54,7 @@ func describeVerbs() []Verb {
 // groupQuestion is a verb's request to the coordinator of the named group.
 type groupQuestion func(ctx context.Context, p *Play, broker int32, name string, version int16) (string, error)
 
-// parseGroupVerb is a verb that wants a group and nothing else.
+// parseGroupVerb returns a parser for a verb that takes only a group.
 func parseGroupVerb(do groupQuestion) func([]string) (Action, error) {
 	return func(words []string) (Action, error) {
 		args, err := parseArguments(words, versionOption)

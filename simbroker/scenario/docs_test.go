@@ -38,7 +38,7 @@ func TestPageListsCommands(t *testing.T) {
 	}
 }
 
-// The page tells of every directive, mode and symbol that the language has.
+// The page documents every directive, mode and symbol of the language.
 func TestPageIsComplete(t *testing.T) {
 	content, err := os.ReadFile(page)
 	if err != nil {

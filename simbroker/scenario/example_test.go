@@ -12,14 +12,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
 )
 
-// biller stands for the application that is tested: it bills every committed order,
-// each once.
+// biller is the application under test. It bills every committed order once.
 type biller struct {
 	cluster application.Cluster
 	billed  map[string]bool
 }
 
-// work bills the orders of a partition, and returns how many were billed anew.
+// work bills a partition's orders and returns the number newly billed.
 func (b *biller) work(ctx context.Context, orders application.Partition) (n int, err error) {
 	keys, err := application.Records(ctx, b.cluster, orders)
 	for _, key := range keys {

@@ -67,8 +67,8 @@ func parseWait(words []string) (Action, error) {
 	return func(ctx context.Context, p *Play) (string, error) { return "", p.cluster.Wait(ctx, d) }, nil
 }
 
-// maxPeriod is the longest time that a text can name: longer than Kafka keeps
-// anything by default, and not too long to be simulated.
+// maxPeriod is the longest period in a scenario. It exceeds all of Kafka's
+// default retention times but is short enough to simulate.
 const maxPeriod = 20 * 24 * time.Hour
 
 // parsePeriod reads how long something is to last.

@@ -202,9 +202,9 @@ func (p *Play) consume(ctx context.Context, tp topicPartition, from int64) (stri
 	return fmt.Sprintf("reads %s, position %d", strings.Join(reads, " "), position), nil
 }
 
-// surfaced are the batches whose records a read_committed consumer hands over:
-// not control batches, and not those of transactions listed as aborted, from
-// their first offset to their marker (rule D6).
+// surfaced returns the batches that a read_committed consumer delivers. It
+// excludes control batches and listed aborted transactions, from their first
+// offset to their marker (rule D6).
 func surfaced(batches []batch, aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction) []batch {
 	var out []batch
 	pending := append([]kmsg.FetchResponseTopicPartitionAbortedTransaction(nil), aborted...)

@@ -61,7 +61,7 @@ func formatOutput(s Step) string {
 	case s.Want == "" && s.extent == 1:
 		return " " + arrow // explicitly empty output
 	case strings.TrimSpace(s.Want) != s.Want || s.Want == "":
-		// A line alone that would lose its spaces behind the arrow.
+		// A single line that would lose its spaces after the arrow.
 		return " " + arrow + "\n" + continuation + strings.ReplaceAll(s.Want, "\n", "\n"+continuation)
 	}
 	return renderOutput(s.Want)

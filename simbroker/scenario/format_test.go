@@ -161,7 +161,7 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-// Whatever stands in a text, its canonical form stays as it is and says the same.
+// For any input, formatting is idempotent and preserves the meaning.
 func FuzzFormat(f *testing.F) {
 	for _, text := range []string{"#a\ntopic  T1\nx =>\n  | a\n  | b\n", "a=>  b\n\n\n", "  #x", "#\r\r", "x =>\r\n  |  a\r\r\n", "\ufeff\ttopic T1\n", "\xef\xbb\ufeff\xbf"} {
 		f.Add(text)
@@ -169,7 +169,7 @@ func FuzzFormat(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) { checkFormat(t, text) })
 }
 
-// The same for texts that are put together by chance from what means something.
+// The same holds for scenarios assembled at random from valid parts.
 func TestFormatOfRandomTexts(t *testing.T) {
 	fragments := []string{
 		"#", "# ", "#x", "##", "a", "await", "5s", "hold", "send", "as", "U1", "topic", "T1", "property", "n=v", "brokers", "3",
@@ -195,8 +195,8 @@ func TestFormatOfRandomTexts(t *testing.T) {
 	}
 }
 
-// checkFormat formats a text twice, and parses it in both forms with a command
-// that takes any words. understood says that it is a scenario.
+// checkFormat formats a text twice and parses both forms with a verb that
+// accepts any words. understood reports whether it is a valid scenario.
 func checkFormat(t *testing.T, text string) (understood bool) {
 	t.Helper()
 	once, err := Format("text", text)

@@ -45,7 +45,7 @@ type beat struct {
 	version  int16
 }
 
-// epochWords are epochs that mean something of their own.
+// epochWords maps keywords to special epochs.
 var epochWords = map[string]int32{"join": 0, "leave": -1}
 
 func parseBeat(words []string) (b beat, err error) {

@@ -43,7 +43,7 @@ const faultVerbName = "fault"
 
 // faultOrder is a fault command.
 type faultOrder struct {
-	document map[string]any // but for broker and targets
+	document map[string]any // without the broker and targets
 	targets  []string
 	at       string // a broker, or empty
 }

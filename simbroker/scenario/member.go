@@ -61,7 +61,7 @@ func parseMember(words []string) (memberOf, error) {
 	return memberOf{group, words[1]}, nil
 }
 
-// memberName is the id of a member that makes its own.
+// memberName returns the ID of a member that generates its own.
 func memberName(symbol string) string { return strings.ToLower(symbol) }
 
 // memberSymbolOf returns the symbol for a member ID, or the ID itself if the
@@ -244,7 +244,8 @@ func parseSyncGroup(words []string) (Action, error) {
 	}, nil
 }
 
-// parseMemberVerb is a verb that wants a group and a member and nothing else.
+// parseMemberVerb returns a parser for a verb that takes only a group and a
+// member.
 func parseMemberVerb(do func(ctx context.Context, p *Play, m memberOf, member classicMember) (string, error)) func([]string) (Action, error) {
 	return func(words []string) (Action, error) {
 		m, err := parseMember(words)

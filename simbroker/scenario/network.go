@@ -302,7 +302,8 @@ func (c *conn) decode(body []byte, req kmsg.Request, resp kmsg.Response) error {
 	return nil
 }
 
-// noFaults are the faults of a cluster whose processes belong to others.
+// noFaults implements Faults for a cluster whose processes cannot be
+// controlled.
 type noFaults struct{}
 
 func (noFaults) Pause(context.Context, int32) error  { return ErrNoFaults }

@@ -192,7 +192,7 @@ func (p *Play) runListOffsets(ctx context.Context, refs []partitionRef, q offset
 	return strings.Join(outputs, " "), nil
 }
 
-// renderTime prints timestamps that no text can know as now.
+// renderTime prints timestamps that a scenario cannot predict as "now".
 func renderTime(millis int64, now time.Time) string {
 	if d := now.Sub(time.UnixMilli(millis)).Abs(); millis >= 0 && d < time.Hour {
 		return "now"

@@ -29,28 +29,29 @@ type Play struct {
 	members  map[string]classicMember
 
 	prefix       string            // of the real names of topics, groups, ids and users
-	topics       []Topic           // that the text declares
+	topics       []Topic           // declared by the scenario
 	coordinators map[string]string // X1 or G1 → broker letter, if the scenario specifies it
 
 	stores map[string]*application.Store // S1, …
 	lives  []*application.Life           // L1, …: instances that are paused; nil once they go on
 
-	requests int                     // of the step that is carried out
-	most     int                     // of one step
+	requests int                     // made by the current step
+	most     int                     // request limit per step
 	giveUp   context.CancelCauseFunc // ends that step; nil between steps
 
 	user string // user for requests; "" is the super user
 
 	silent   map[int32]string // brokers that were paused ("paused") or ended ("down")
 	altered  map[string]bool  // dynamic properties of all brokers to reset
-	levels   map[string]int16 // of features that were changed, as they were before
+	levels   map[string]int16 // original levels of the changed features
 	created  []string         // symbols of users to delete
 	granted  []kmsg.CreateACLsRequestCreation
 	injected []func(context.Context) error // removes F1, F2, …; nil once removed
 }
 
-// keeper is the partition of an internal topic that keeps a group or id, with
-// its log end offset when the scenario first named it: outputs count from there.
+// keeper is the internal topic partition of a group or transactional ID. It
+// records the log end offset at first use in the scenario; printed offsets are
+// relative to it.
 type keeper struct {
 	topicPartition
 	base int64
@@ -92,7 +93,7 @@ func (p *Play) learnVersionsAt(ctx context.Context, broker int32) error {
 	return nil
 }
 
-// span is from where to where an API's versions reach.
+// span is an API's version range.
 type span struct{ lowest, highest int16 }
 
 // apiKey is the key of an API by Kafka's name, or -1.
@@ -110,9 +111,9 @@ const clientID = "scenario"
 // adminClientID may write to internal topics, as Kafka allows by this very name.
 const adminClientID = "__admin_client"
 
-// preferred are the versions of requests whose text names none, if the cluster
-// serves them; else its highest. They are the last ones that carry names, not
-// topic ids.
+// preferred holds the default request versions: the last ones that use topic
+// names rather than IDs. If the cluster does not support one, its highest
+// version is used.
 var preferred = map[int16]int16{0: 12, 1: 12, 2: 11, 3: 12, 8: 9, 9: 9}
 
 // version returns the version for a request: the one that the scenario names,
@@ -278,7 +279,7 @@ func (p *Play) count() error {
 	return nil
 }
 
-// errEndless is why a step is given up that makes more and more requests.
+// errEndless is the error for a step that exceeds its request limit.
 var errEndless = errors.New("step does not terminate")
 
 // Timeouts for waiting on the cluster.

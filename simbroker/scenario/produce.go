@@ -153,8 +153,8 @@ func parseBatches(word string) ([]batchRef, error) {
 	return refs, nil
 }
 
-// maxRecords is how many records a batch of a text may have, far more than
-// max.message.bytes lets through by default.
+// maxRecords limits the records in a scenario's batch. It is far above what the
+// default max.message.bytes allows.
 const maxRecords = 1_000_000
 
 func parseBatch(kind byte, inside string) (batchRef, error) {

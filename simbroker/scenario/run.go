@@ -9,10 +9,10 @@ import (
 
 const (
 	holdDefault = time.Second            // how long a held output must stay
-	maxAttempts = 5000                   // of a step; where its time is long they lie further apart
+	maxAttempts = 5000                   // per step; a long timeout spaces them further apart
 	sendWithin  = 500 * time.Millisecond // delivery time allowed for a step that does not wait
-	// afterFailure replaces the deadline once an awaited output failed to come:
-	// the rest is played for the reader of the differences.
+	// afterFailure replaces the timeout once an await has failed. The remaining
+	// steps run only to show their differences.
 	afterFailure = 2 * time.Second
 )
 
@@ -47,7 +47,7 @@ func (s *Scenario) Run(ctx context.Context, cluster Cluster, opts Options) (*Res
 	return result, err
 }
 
-// step carries out one step in its mode.
+// step runs one step in its mode.
 func (p *performance) step(ctx context.Context, s Step) (StepResult, error) {
 	r := StepResult{Step: s, Begin: p.cluster.Now()}
 	ctx, p.giveUp = context.WithCancelCause(ctx)

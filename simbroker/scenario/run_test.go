@@ -14,8 +14,8 @@ func aborted(producer, first int64) []kmsg.FetchResponseTopicPartitionAbortedTra
 	return []kmsg.FetchResponseTopicPartitionAbortedTransaction{{ProducerID: producer, FirstOffset: first}}
 }
 
-// quiet is a cluster of one broker on a clock of its own, which answers what a
-// scenario without topics asks of it.
+// quiet is a one-broker cluster with its own clock. It serves the requests of a
+// scenario without topics.
 type quiet struct {
 	noFaults
 	now time.Time
@@ -88,7 +88,7 @@ func TestModes(t *testing.T) {
 	}
 }
 
-// What is sent is not waited for.
+// A send step does not wait for the response.
 func TestSend(t *testing.T) {
 	silent := Verb{Name: "ask", Usage: "ask", Doc: "asks in vain", Parse: func([]string) (Action, error) {
 		return func(ctx context.Context, _ *Play) (string, error) {
@@ -107,7 +107,7 @@ func TestSend(t *testing.T) {
 	}
 }
 
-// A difference is shown with its line, what was wanted and what came.
+// A difference shows its line, the expected output and the actual output.
 func TestErrShowsTheDifference(t *testing.T) {
 	r, err := runText(t, "brokers 1\n\ncount => II", counter())
 	if err != nil {
@@ -144,7 +144,7 @@ func TestRequirements(t *testing.T) {
 	}
 }
 
-// A step that makes request after request is given up, also if each goes on where
+// A step that sends requests endlessly is aborted, even if each continues where
 // the last one failed.
 func TestRequestsOfAStepAreBounded(t *testing.T) {
 	asks := func(persistent bool) Verb {

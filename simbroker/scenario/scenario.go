@@ -38,7 +38,7 @@ type Scenario struct {
 
 	coordinators map[string]string // X1 or G1 → broker letter
 	declared     map[string]int    // line number by keyword and subject, such as "topic T1"
-	lines        []string          // of the text, without line breaks
+	lines        []string          // the source, without line breaks
 }
 
 // file returns the scenario's name for errors.
@@ -98,8 +98,8 @@ type Step struct {
 	// output has none.
 	Want string
 
-	arrow  bool // the text has "=>"
-	extent int  // lines of the text that the step takes
+	arrow  bool // the source has "=>"
+	extent int  // number of source lines
 	compiled
 }
 
@@ -168,8 +168,7 @@ func Parse(name, text string, extra ...Verb) (*Scenario, error) {
 	return s, nil
 }
 
-// splitLines is a text's lines in UTF-8, whichever system ended them, without marks
-// of that encoding.
+// splitLines splits UTF-8 text at any line ending and removes byte order marks.
 func splitLines(text string) []string {
 	text = strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\ufeff", "")
 	if !strings.Contains(text, "\n") {
@@ -386,7 +385,7 @@ func parseRequirement(args []string) (Requirement, error) {
 	return r, checkFeature(r.Name)
 }
 
-// maxPartitions is how many a topic of a text may have.
+// maxPartitions is the maximum partition count of a scenario's topic.
 const maxPartitions = 100_000
 
 func parseTopic(args []string) (Topic, error) {

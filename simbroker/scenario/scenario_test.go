@@ -148,7 +148,7 @@ func TestUpdate(t *testing.T) {
 	}
 }
 
-// Every command says what it does, so that docs/simulator/scenarios.md can.
+// Every verb has documentation for docs/simulator/scenarios.md.
 func TestVerbsAreDocumented(t *testing.T) {
 	for _, v := range Verbs() {
 		if v.Usage == "" || v.Doc == "" {

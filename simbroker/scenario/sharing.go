@@ -157,7 +157,7 @@ func renderShareFetch(got *kmsg.ShareFetchResponse) string {
 	return strings.Join(runs, " ")
 }
 
-// ackTypes are the types of acknowledgements by their names in texts.
+// ackTypes maps scenario keywords to acknowledgement types.
 var ackTypes = map[string]int8{"gap": 0, "accept": 1, "release": 2, "reject": 3}
 
 func parseShareAcknowledge(words []string) (Action, error) {
@@ -264,7 +264,7 @@ func (p *Play) renderShareOffsets(g kmsg.DescribeShareGroupOffsetsResponseGroup)
 	return rowsOf(rows)
 }
 
-// shareStart is a partition and where to go on in it: T1-0@4.
+// shareStart is a partition and its start offset: T1-0@4.
 type shareStart struct {
 	partition partitionRef
 	offset    int64

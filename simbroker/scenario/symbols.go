@@ -30,8 +30,8 @@ func (s *symbols) clone() symbols {
 	return c
 }
 
-// inventedProducers is where the ids begin that no coordinator gave out: far
-// above those that one could have.
+// inventedProducers is the first invented producer ID, far above any that a
+// coordinator could have allocated.
 const inventedProducers = int64(1) << 40
 
 // producer renders a producer id, naming it if it is new. -1 stays as it is.
@@ -47,8 +47,8 @@ func (s *symbols) producer(id int64) string {
 	return fmt.Sprintf("P%d", i+1)
 }
 
-// producerID is the id that a text names: P1, or a number. The next symbol
-// without an id gets an invented one.
+// producerID returns the ID for a symbol such as P1, or a number. The next
+// unused symbol gets an invented ID.
 func (s *symbols) producerID(symbol string) (int64, error) {
 	number, isSymbol := strings.CutPrefix(symbol, "P")
 	n, err := strconv.ParseInt(number, 10, 64)
@@ -86,7 +86,7 @@ func (s *symbols) coordinatorEpoch(producer int64, epoch int32) string {
 	return fmt.Sprintf("CE%d", i+1)
 }
 
-// epochOf is the coordinator epoch that a text names: CE1, or a number.
+// epochOf returns the coordinator epoch for a symbol such as CE1, or a number.
 func (s *symbols) epochOf(producer int64, symbol string) (int32, error) {
 	number, isSymbol := strings.CutPrefix(symbol, "CE")
 	n, err := strconv.ParseInt(number, 10, 32)

@@ -17,8 +17,8 @@ const (
 	scramIterations = 4096
 )
 
-// createUsers gives the text's users their credentials, and waits until they can
-// log in at every broker.
+// createUsers creates the scenario's credentials and waits until every broker
+// accepts them.
 func (p *performance) createUsers(ctx context.Context) error {
 	symbols := p.scenario.users()
 	if len(symbols) == 0 {

@@ -33,10 +33,10 @@ func verbTable(extra []Verb) map[string]Verb {
 // batchWord is how batches begin.
 var batchWord = regexp.MustCompile(`^([TINCA]\(|empty$|empty/v)`)
 
-// compiled is a command that was understood.
+// compiled is a parsed command.
 type compiled struct {
 	action Action
-	words  []string    // without a user's
+	words  []string    // without the user prefix
 	needs  Requirement // the API in the version that the command names, if it does
 	verb   string      // its name; "" of a verb of another package
 }
@@ -96,8 +96,7 @@ func compile(words []string, verbs map[string]Verb) (compiled, error) {
 	return c, nil
 }
 
-// need notes the API that the command wants in a version, which must be one that
-// there is.
+// need records the API version that the command requires, which must exist.
 func (c *compiled) need(version string) error {
 	api := c.verb
 	if api == batchVerb {
@@ -119,8 +118,8 @@ func (c *compiled) need(version string) error {
 // asUser is the word before a user's command.
 const asUser = "as"
 
-// compileAs understands a command that a user gives: as U1 COMMAND. Looking up
-// leaders and coordinators is not part of it.
+// compileAs parses a command of the form "as U1 COMMAND". Leader and
+// coordinator lookups do not run as that user.
 func compileAs(words []string, verbs map[string]Verb) (compiled, error) {
 	if len(words) < 3 || !userSymbol.MatchString(words[1]) {
 		return compiled{}, fmt.Errorf("as requires a user such as U1 and a command")

@@ -18,7 +18,7 @@ const (
 	Renew   AckType = 4 // the member needs more time
 )
 
-// becomes is the state of a record after an acknowledgement.
+// becomes returns the state of a record after an acknowledgement.
 func (t AckType) becomes() RecordState {
 	switch t {
 	case Accept:
@@ -85,7 +85,7 @@ func (p *partition) acknowledge(member string, batches []AckBatch) error {
 	said := make(map[kafka.Offset]AckType)
 	for _, b := range batches {
 		if b.Last < p.start {
-			continue // done with
+			continue // already complete
 		}
 		if err := p.checkBatch(b); err != nil {
 			return err

@@ -17,11 +17,11 @@ type Run struct {
 type acquisition struct {
 	member string
 	from   kafka.Offset // where reading began
-	max    int          // how many records, and the rest of the batch that holds the last one
+	max    int          // record limit, rounded up to the end of a batch
 	// exact makes max a strict limit.
 	exact bool
-	// batchSize is how many records a run that was never delivered may have before
-	// it is split where the log's batches begin; exact ones are not.
+	// batchSize is the record count at which a range is split at log batch
+	// boundaries on first delivery. It does not apply with an exact limit.
 	batchSize int
 	records   commitlog.Records
 	aborted   []commitlog.AbortedTxn
@@ -121,7 +121,8 @@ func (p *partition) batchAt(o kafka.Offset) *batch {
 	return p.at(o).batch
 }
 
-// untouched is how far records go from one on that are in no batch in flight.
+// untouched returns the end of the records, starting at o, that are in no
+// in-flight batch.
 func (p *partition) untouched(o, end kafka.Offset) kafka.Offset {
 	for o < end && p.batchAt(o+1) == nil {
 		o++
@@ -129,8 +130,8 @@ func (p *partition) untouched(o, end kafka.Offset) kafka.Offset {
 	return o
 }
 
-// throttleFrom is how often a record was delivered that is throttled from now
-// on: half of the limit, rounded up.
+// throttleFrom returns the delivery count at which throttling starts: half the
+// limit, rounded up.
 func throttleFrom(limit int) int { return max(2, (limit+1)/2) }
 
 // throttled reports whether an available record in the range has been delivered
@@ -145,9 +146,9 @@ func (p *partition) throttled(first, last kafka.Offset) bool {
 	return false
 }
 
-// acquireAgain takes available records of a batch in flight. Once there is one
-// that is throttled, at most half of the batch is taken, and a half less for
-// each delivery more; a record that comes for the last time comes alone.
+// acquireAgain acquires available records of an in-flight batch. If one is
+// throttled, it takes at most half of the batch, and halves that for each
+// further delivery. A record's last delivery is made alone.
 func (p *partition) acquireAgain(member string, l *lock, b *batch, first, last kafka.Offset, atMost int) (runs []Run) {
 	limit := p.settings().DeliveryLimit
 	from, taken, halved := throttleFrom(limit), 0, false
@@ -204,7 +205,7 @@ func (p *partition) acquireFresh(a acquisition, l *lock, first, last kafka.Offse
 	return runs, last + 1
 }
 
-// fly brings a run of records into flight as one batch.
+// fly puts a range of records in flight as one batch.
 func (p *partition) fly(first, last kafka.Offset) {
 	b := &batch{first, last}
 	for o := first; o <= last; o++ {
@@ -258,7 +259,7 @@ func isAborted(b commitlog.Batch, aborted []commitlog.AbortedTxn) bool {
 	})
 }
 
-// appendRun adds a record to runs of records with as many deliveries each.
+// appendRun adds a record to a list of ranges with equal delivery counts.
 func appendRun(runs []Run, o kafka.Offset, deliveries int) []Run {
 	if n := len(runs); n > 0 && runs[n-1].Last == o-1 && runs[n-1].Deliveries == deliveries {
 		runs[n-1].Last = o

@@ -11,16 +11,16 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// What is delivered, and how often, is what Kafka 4.3.1's SharePartition answered
-// to the same fetches, acknowledgements and locks that ended. A line of
-// testdata/acquisitions.txt is one of
+// The deliveries and their counts match Kafka 4.3.1's SharePartition for the
+// same fetches, acknowledgements and lock expirations. Each line of
+// testdata/acquisitions.txt is one of:
 //
-//	partition limit=5 locks=2000 log=3,6        share.delivery.count.limit, share.partition.max.record.locks, records of each batch
-//	fetch m1 exact max=6 size=1: 0-2*1 3-5*2    acquired runs with their deliveries, - for none
+//	partition limit=5 locks=2000 log=3,6        share.delivery.count.limit, share.partition.max.record.locks, records per batch
+//	fetch m1 exact max=6 size=1: 0-2*1 3-5*2    acquired ranges with their delivery counts, - for none
 //	acknowledge m1 0-2 release
-//	expire                                      all locks end
+//	expire                                      all locks expire
 //	release m1                                  a session ends
-//	start 7                                     where the group is in the end
+//	start 7                                     the group's final start offset
 func TestAcquisitions(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("testdata", "acquisitions.txt"))
 	if err != nil {
@@ -68,7 +68,7 @@ func TestAcquisitions(t *testing.T) {
 	}
 }
 
-// asking is what a line says of a fetch, which does not wait.
+// asking parses a line's options for a fetch that does not wait.
 func asking(t *testing.T, line string) func(*FetchRequest) {
 	return func(r *FetchRequest) {
 		var member, mode string

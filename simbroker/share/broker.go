@@ -70,7 +70,8 @@ func (b *Broker) session(k memberKey, epoch int32) (*session, error) {
 	return s, nil
 }
 
-// nextEpoch is the epoch after another, which never is the first one again.
+// nextEpoch returns the next session epoch. It never wraps to the initial
+// epoch.
 func nextEpoch(epoch int32) int32 { return max(1, epoch+1) }
 
 // open opens a session, replacing the member's existing one. At the limit it
@@ -159,8 +160,8 @@ func (b *Broker) Disconnected(client any) {
 	}
 }
 
-// find is a partition that this broker leads, by the topic's present name. It is
-// loaded the first time.
+// find returns a partition that this broker leads, by the topic's current name.
+// It loads the partition on first use.
 func (b *Broker) find(k Key, tp kafka.TopicPartition) (*partition, error) {
 	status, ok := b.env.Replicas.Status(tp)
 	switch p := b.partitions[k]; {
@@ -195,7 +196,7 @@ func (b *Broker) load(k Key, tp kafka.TopicPartition, status replica.PartitionSt
 	return p, nil
 }
 
-// reset is where a group begins with a partition.
+// reset returns a group's initial offset in a partition.
 func (b *Broker) reset(group string, tp kafka.TopicPartition) (kafka.Offset, error) {
 	ask := replica.ListOffsetsRequest{ReplicaID: replica.ConsumerReplica, Partition: tp, CurrentLeaderEpoch: -1, Timestamp: replica.Latest}
 	switch r := b.env.Settings(group).Reset; {
@@ -205,15 +206,15 @@ func (b *Broker) reset(group string, tp kafka.TopicPartition) (kafka.Offset, err
 		ask.Timestamp = max(0, b.clk.Now().Add(-r.Since).UnixMilli())
 	}
 	at, err := b.env.Replicas.ListOffsets(ask)
-	if err == nil && at.Offset == kafka.NoOffset { // nothing is that young
+	if err == nil && at.Offset == kafka.NoOffset { // no record is that recent
 		ask.Timestamp = replica.Latest
 		at, err = b.env.Replicas.ListOffsets(ask)
 	}
 	return at.Offset, err
 }
 
-// drop forgets a partition that this broker does not lead any more, or may not
-// write about.
+// drop removes a partition that this broker no longer leads or may no longer
+// write.
 func (b *Broker) drop(p *partition) {
 	delete(b.partitions, p.key)
 	p.inFlight = nil

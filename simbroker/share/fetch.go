@@ -69,7 +69,7 @@ func (b *Broker) Fetch(req FetchRequest, done func(FetchResult, error)) {
 	s, err := b.session(req.key(), req.Epoch)
 	switch {
 	case err == nil && s == nil && acknowledges(req.Acks):
-		err = kafka.ErrInvalidRequest // nothing can be the member's yet
+		err = kafka.ErrInvalidRequest // the member cannot have acquired anything yet
 	case err == nil && s == nil:
 		s, err = b.open(req.key(), req.Client)
 	}
@@ -127,11 +127,11 @@ type fetch struct {
 	acks     []FetchedPartition       // acknowledgement results
 	wanted   []TopicPartition
 	deadline time.Time
-	round    int // of trying
+	round    int // attempt number
 	due      bool
 }
 
-// again has the fetch try again in the next event.
+// again retries the fetch in the next event.
 func (f *fetch) again() {
 	if f.done != nil && !f.due {
 		f.due = true
@@ -218,7 +218,7 @@ func (f *fetch) take(got []FetchedPartition, read []reading, ask replica.FetchRe
 		switch {
 		case err != nil:
 			to.Err, enough = err, true
-		case p != r.partition: // it was lost and won again while this waited
+		case p != r.partition: // leadership was lost and regained during the wait
 		case errors.Is(from.Err, kafka.ErrOffsetOutOfRange):
 			status, _ := f.broker.env.Replicas.Status(r.name) // it was found
 			p.raise(status.LogStartOffset)
@@ -290,7 +290,7 @@ func (b *Broker) resolve(m Member, tp TopicPartition, find func(Key, kafka.Topic
 	return name, p, err
 }
 
-// acknowledge takes a member's acknowledgements, partition by partition.
+// acknowledge applies a member's acknowledgements, partition by partition.
 func (b *Broker) acknowledge(m Member, rules AckRules, acks []Ack) []FetchedPartition {
 	var results []FetchedPartition
 	for _, ack := range acks {

@@ -7,7 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// partition is a partition as one share group works through it, at its leader.
+// partition is one share group's state for a partition, on its leader.
 type partition struct {
 	clk clock.Clock
 	env Environment
@@ -24,9 +24,9 @@ type partition struct {
 
 // waiter waits for records of a partition.
 type waiter interface {
-	// again has it look for them in the next event.
+	// again makes it check for records in the next event.
 	again()
-	// giveUp ends its waiting: there will be none.
+	// giveUp ends its wait without records.
 	giveUp()
 	// waits reports whether it is still waiting.
 	waits() bool
@@ -37,11 +37,11 @@ type delivery struct {
 	Record
 	batch  *batch // nil for one that was not delivered, between others that were
 	member string // owner of an acquired record
-	lock   *lock  // and until when
+	lock   *lock  // expiry of the acquisition
 }
 
-// batch is a run of records that was delivered together the first time, or that
-// the store had alike. Together they are delivered again, until they fail too
+// batch is a range of records that were first delivered together, or that had
+// the same persisted state. They are redelivered together until they fail too
 // often.
 type batch struct{ first, last kafka.Offset }
 
@@ -74,7 +74,7 @@ func (p *partition) full() bool {
 	return p.position() == p.next() && len(p.inFlight) >= p.settings().MaxLocks
 }
 
-// complete counts the records in flight that are done with.
+// complete counts the completed in-flight records.
 func (p *partition) complete() int {
 	n := 0
 	for i := range p.inFlight {
@@ -120,8 +120,8 @@ func (p *partition) advance() {
 	p.inFlight = p.inFlight[n:]
 }
 
-// raise moves the start offset to the log's, below which there is nothing to
-// deliver any more. As in Kafka, it is a fetch out of range that finds that out.
+// raise advances the start offset to the log start offset. As in Kafka, an
+// out-of-range fetch triggers this.
 func (p *partition) raise(logStart kafka.Offset) {
 	if logStart <= p.start {
 		return
@@ -130,17 +130,17 @@ func (p *partition) raise(logStart kafka.Offset) {
 	p.start = logStart
 }
 
-// expire makes the records of an acquisition available whose time is over.
+// expire releases the records of an expired acquisition.
 func (p *partition) expire(l *lock) {
 	p.giveBack(func(d *delivery) bool { return d.lock == l })
 }
 
-// release makes all that a member has available again.
+// release releases all records that a member has acquired.
 func (p *partition) release(member string) {
 	p.giveBack(func(d *delivery) bool { return d.member == member })
 }
 
-// giveBack makes acquired records available that match.
+// giveBack releases the acquired records that match.
 func (p *partition) giveBack(match func(*delivery) bool) {
 	var changed []kafka.Offset
 	for i := range p.inFlight {

@@ -28,8 +28,8 @@ type Reset struct {
 	Since time.Duration
 }
 
-// duration is ISO 8601's, as far as Kafka's settings have it: P1DT2H3M4.5S, in
-// small letters too.
+// duration matches the ISO 8601 durations that Kafka's settings accept, such as
+// P1DT2H3M4.5S, ignoring case.
 var duration = regexp.MustCompile(`(?i)^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d*)?)S)?)?$`)
 
 // ParseReset reads share.auto.offset.reset: latest, earliest or
@@ -84,7 +84,7 @@ type Environment struct {
 	EndOffset func(tp kafka.TopicPartition, done func(kafka.Offset, error))
 }
 
-// refusal is an error with Kafka's words for it.
+// refusal is an error with Kafka's message.
 type refusal struct {
 	err     error
 	message string
@@ -97,5 +97,5 @@ func refuse(err error, format string, args ...any) error {
 // Error implements error.
 func (r *refusal) Error() string { return r.message }
 
-// Unwrap is the error by its name.
+// Unwrap returns the kafka.Error.
 func (r *refusal) Unwrap() error { return r.err }

@@ -12,8 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
-// The lag counts from what was written, which is nothing before the first
-// acknowledgement, and the start offset of before the last one then.
+// The lag uses the persisted state. That is empty before the first
+// acknowledgement, and then has the start offset from before the latest one.
 func TestLag(t *testing.T) {
 	w := newWorld(t)
 	w.produce(5)
@@ -43,8 +43,8 @@ func TestLag(t *testing.T) {
 	})
 }
 
-// A record is with one member at a time; what is released comes again, until it
-// has come too often.
+// One member holds a record at a time. A released record is redelivered until
+// it reaches the delivery limit.
 func TestReleaseAndRedelivery(t *testing.T) {
 	w := newWorld(t)
 	w.settings.DeliveryLimit = 2
@@ -63,8 +63,8 @@ func TestReleaseAndRedelivery(t *testing.T) {
 	again.is("nothing")
 }
 
-// Records that fail again and again come in ever smaller parts of their batch, the
-// last time alone: what is wrong with one of them costs the others nothing.
+// Records that keep failing are delivered in ever smaller parts of their batch,
+// and finally alone, so that one bad record does not affect the others.
 func TestThrottling(t *testing.T) {
 	w := newWorld(t)
 	w.produce(10)
@@ -89,7 +89,8 @@ func TestThrottling(t *testing.T) {
 	again("5-5*5")
 }
 
-// A leader that comes later knows as much: what was written alike is one batch.
+// A later leader throttles in the same way: records with the same persisted
+// state form one batch.
 func TestThrottlingByAnotherLeader(t *testing.T) {
 	w := newWorld(t)
 	w.produce(8, 1)
@@ -151,7 +152,7 @@ func TestLocksEnd(t *testing.T) {
 	w.is(w.ack("n", all(0, 0, Renew)), "Renewing acquisition locks is not enabled for the group.")
 }
 
-// Acknowledgements are taken as a whole, for what the member has.
+// Acknowledgements are atomic and apply only to the member's acquired records.
 func TestAcknowledgementRefused(t *testing.T) {
 	w := newWorld(t)
 	w.fetch("m").is("waits")
@@ -181,7 +182,7 @@ func TestAcknowledgementRefused(t *testing.T) {
 	w.is(w.acknowledge("m", old), "INVALID_REQUEST")
 	w.is(w.ack("m", AckBatch{0, 2, []AckType{Accept, Release, Reject}}), "ok")
 	w.is(w.inFlight(), "1:vx")
-	w.is(w.ack("m", all(0, 0, Accept)), "ok") // done with, whoever did it
+	w.is(w.ack("m", all(0, 0, Accept)), "ok") // already complete, whichever member completed it
 }
 
 // Sessions begin at epoch 0 and count up.
@@ -226,8 +227,7 @@ func TestTooManySessions(t *testing.T) {
 	w.fetch("e").is("waits")
 }
 
-// A session that is closed, or whose client is gone, gives back what its member
-// has.
+// Closing a session or its connection releases the member's records.
 func TestSessionsEnd(t *testing.T) {
 	w := newWorld(t)
 	w.produce(5)
@@ -251,9 +251,9 @@ func TestSessionsEnd(t *testing.T) {
 	w.fetch("p").is("7-7*4")
 }
 
-// When the last connection of a group is gone, its leader keeps nothing in mind: who
-// comes next begins where the group's offsets were set to. A session that is closed
-// changes nothing about that.
+// When a group's last connection closes, the leader drops its in-memory state,
+// so the next member starts at the altered offsets. Closing only a session does
+// not have this effect.
 func TestOffsetsSetBetweenConnections(t *testing.T) {
 	w := newWorld(t)
 	w.produce(5)
@@ -276,8 +276,8 @@ func TestOffsetsSetBetweenConnections(t *testing.T) {
 	w.fetch("o").is("2-4*1")
 }
 
-// As many records as were asked for are acquired, and the rest of their batch
-// unless the number is exact; no more than may be in flight.
+// A fetch acquires the requested number of records, plus the rest of their
+// batch unless the limit is exact. The in-flight limit always applies.
 func TestHowMany(t *testing.T) {
 	w := newWorld(t)
 	w.produce(2, 3, 3)
@@ -298,7 +298,7 @@ func TestHowMany(t *testing.T) {
 	again.is("8-8*1")
 }
 
-// A fetch waits for what is produced, as long as it may.
+// A fetch waits for new records until its deadline.
 func TestWaiting(t *testing.T) {
 	w := newWorld(t)
 	first, second := w.fetch("m"), w.fetch("n")
@@ -319,8 +319,8 @@ func TestWaiting(t *testing.T) {
 	}
 }
 
-// A new leader goes on where the one before left it. What was acquired from that
-// one is available, and what it says does not count any more.
+// A new leader continues from the previous leader's state. Records acquired
+// from the previous leader are available again, and its writes are rejected.
 func TestAnotherLeader(t *testing.T) {
 	w := newWorld(t)
 	w.produce(5)
@@ -361,7 +361,7 @@ func TestLeaderLostWhileWaiting(t *testing.T) {
 	}
 	w.produce(1)
 	waiting.is("0-0*1")
-	w.is(w.ack("m", all(0, 0, Accept)), "NOT_LEADER_OR_FOLLOWER") // of a group that was set up anew
+	w.is(w.ack("m", all(0, 0, Accept)), "NOT_LEADER_OR_FOLLOWER") // the group was reinitialized
 	w.fetch("m").is("0-0*1")
 	w.store.DeleteGroup("G1")
 	w.is(w.ack("m", all(0, 0, Accept)), "Write operation on uninitialized share partition not allowed.")
@@ -401,8 +401,8 @@ func TestBatchSizeOfNothing(t *testing.T) {
 	}
 }
 
-// Groups that read what is committed wait for the last stable offset, and do not
-// see what was aborted.
+// read_committed groups wait for the last stable offset and do not see aborted
+// records.
 func TestReadCommitted(t *testing.T) {
 	w := newWorld(t)
 	w.settings.ReadCommitted = true
@@ -421,7 +421,7 @@ func TestReadCommitted(t *testing.T) {
 	w.is(w.inFlight(), "3:A")
 }
 
-// A group that is new to a partition begins where its setting says.
+// A group starts a new partition according to its reset setting.
 func TestReset(t *testing.T) {
 	w := newWorld(t)
 	w.produce(1)
@@ -449,7 +449,7 @@ func TestReset(t *testing.T) {
 	}
 }
 
-// A client gets what it may read.
+// A client receives only the partitions that it may read.
 func TestCheck(t *testing.T) {
 	w := newWorld(t)
 	w.produce(1)
@@ -459,7 +459,7 @@ func TestCheck(t *testing.T) {
 	w.fetch("n", func(r *FetchRequest) { r.Add = []TopicPartition{{jobsID, 1}, {jobsID, 0}} }).is("UNKNOWN_TOPIC_OR_PARTITION 0-0*1")
 }
 
-// What was never set up, or is forgotten, has no offsets.
+// An uninitialized or deleted partition has no offsets.
 func TestStore(t *testing.T) {
 	s := NewStore()
 	if got := s.Summary(key); got.Start != -1 || got.Complete != -1 {

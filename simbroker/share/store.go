@@ -56,7 +56,7 @@ type State struct {
 	Records map[kafka.Offset]Record
 }
 
-// nothing is the state of a partition for which none is set up.
+// nothing is the state of an uninitialized partition.
 var nothing = State{Start: kafka.NoOffset, Complete: -1}
 
 // Store holds a cluster's share partition states. It survives broker failures.
@@ -84,8 +84,7 @@ func (s *Store) Initialize(k Key, epoch int32, start kafka.Offset) error {
 	return nil
 }
 
-// load is the state for a leader, which from now on keeps earlier ones from
-// writing.
+// load returns the state for a leader and fences earlier leaders.
 func (s *Store) load(k Key, leader kafka.LeaderEpoch) (State, error) {
 	state, ok := s.states[k]
 	switch {

@@ -76,7 +76,7 @@ func (w *world) lead(leader kafka.BrokerID, epoch kafka.LeaderEpoch) {
 	})
 }
 
-// alone is what a broker without others has for surroundings.
+// alone is the environment of a single broker.
 type alone struct{}
 
 func (alone) Fetch(kafka.BrokerID, replica.FetchRequest, func(replica.FetchResult, error)) {}
@@ -113,7 +113,7 @@ func (w *world) append(p commitlog.Producing, n int) {
 	})
 }
 
-// asked is a fetch under way.
+// asked is a pending fetch.
 type asked struct {
 	w      *world
 	done   bool
@@ -141,7 +141,7 @@ func (w *world) fetch(member string, change ...func(*FetchRequest)) *asked {
 	return a
 }
 
-// String is what came: runs of records with their deliveries, as in 0-4*1.
+// String formats the acquired ranges with their delivery counts, as in 0-4*1.
 func (a *asked) String() string {
 	switch {
 	case !a.done:
@@ -209,7 +209,7 @@ func (w *world) acknowledge(member string, change func(*AckRequest)) string {
 
 func all(first, last kafka.Offset, t AckType) AckBatch { return AckBatch{first, last, []AckType{t}} }
 
-// is checks what an acknowledgement came to.
+// is checks the result of an acknowledgement.
 func (w *world) is(got, want string) {
 	w.t.Helper()
 	if got != want {
@@ -217,7 +217,7 @@ func (w *world) is(got, want string) {
 	}
 }
 
-// written checks what the store has: start offset and complete deliveries.
+// written checks the persisted start offset and count of completed records.
 func (w *world) written(start kafka.Offset, complete int) {
 	w.t.Helper()
 	if s := w.store.Summary(key); s.Start != start || s.Complete != complete {
@@ -225,7 +225,7 @@ func (w *world) written(start kafka.Offset, complete int) {
 	}
 }
 
-// lag checks what the group is told of the partition.
+// lag checks the group's reported lag in the partition.
 func (w *world) lag(want int64) {
 	w.t.Helper()
 	w.loop.Do(func() {

@@ -33,8 +33,8 @@ func encodeKey(id string) []byte {
 	return w.B
 }
 
-// decodeKey is the transactional id of a record key; it reports false for a
-// version that is not known, which a loader skips.
+// decodeKey returns the transactional ID of a record key. known is false for an
+// unknown version, which the loader skips.
 func decodeKey(key []byte) (id string, known bool, err error) {
 	r := message.Reader{B: key}
 	if version := r.Int16(); version != 0 {
@@ -93,8 +93,8 @@ func (e entry) tags() []message.Tag {
 	return tags
 }
 
-// decodeValue is the entry of a record value; it reports false for a version
-// that is not known, which a loader skips.
+// decodeValue decodes a record value. known is false for an unknown version,
+// which the loader skips.
 func decodeValue(value []byte) (e entry, known bool, err error) {
 	r := message.Reader{B: value}
 	version := r.Int16()

@@ -117,7 +117,7 @@ func TestG2OtherRecords(t *testing.T) {
 		}
 	}
 	value := encodeValue(e, 1)
-	tagged := append(value[:len(value)-11:len(value)-11], 2, 0, 8, 0, 0, 0, 0, 0, 0, 0, 5, 9, 1, 42) // tag 9 is nobody's
+	tagged := append(value[:len(value)-11:len(value)-11], 2, 0, 8, 0, 0, 0, 0, 0, 0, 0, 5, 9, 1, 42) // tag 9 is unknown
 	if got, _, err := decodeValue(tagged); err != nil || got.previousID != 5 {
 		t.Errorf("with an unknown tag: previous id %d, %v", got.previousID, err)
 	}

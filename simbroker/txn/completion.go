@@ -30,7 +30,7 @@ func (c *Coordinator) begin(s *shard, t *transaction) (start func()) {
 	return func() { c.send(comp, t.partitions) }
 }
 
-// complete takes a transaction that is in a Prepare state to its end.
+// complete completes a transaction that is in a Prepare state.
 func (c *Coordinator) complete(s *shard, t *transaction) { c.begin(s, t)() }
 
 // send sends the marker to the partitions' leaders and skips leaderless

@@ -21,8 +21,8 @@ func prepared(t *testing.T, refusal error) *cluster {
 	return cl
 }
 
-// Rule G17: what may pass is retried for ever, and what was written is not
-// written again (litmus 26).
+// Rule G17: retriable errors are retried indefinitely, and written markers are
+// not repeated (litmus 26).
 func TestG17RetriableRefusals(t *testing.T) {
 	for _, refusal := range []kafka.Error{
 		kafka.ErrUnknownTopicOrPartition, kafka.ErrNotLeaderOrFollower, kafka.ErrRequestTimedOut,
@@ -110,8 +110,8 @@ func TestG17CompleteRecordIsRetried(t *testing.T) {
 	cl.expect("X1", "CompleteCommit (0,1) start set topics []")
 }
 
-// Rule G18 and litmus 25: the next coordinator writes all markers again, under
-// its own epoch; what the one before had in flight has no effect.
+// Rule G18 and litmus 25: the new coordinator rewrites all markers with its own
+// epoch. The previous coordinator's in-flight markers have no effect.
 func TestG18Failover(t *testing.T) {
 	cl := prepared(t, kafka.ErrNotEnoughReplicas)
 	cl.restart(1)
@@ -126,8 +126,8 @@ func TestG18Failover(t *testing.T) {
 	}
 }
 
-// Rule G18: loading takes a moment, in which everybody waits; a transaction
-// goes on after it, and its timeout counts from its own start.
+// Rule G18: requests must wait during loading. A transaction then continues,
+// and its timeout counts from its original start.
 func TestG18Load(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")
@@ -147,8 +147,8 @@ func TestG18Load(t *testing.T) {
 	cl.expectMarkers("A(0,1)@orders-0 ce 1 v2", "A(0,1)@orders-1 ce 1 v2")
 }
 
-// Rule G18: a coordinator that comes back at its old epoch and is then elected
-// anew sends the markers twice.
+// Rule G18: a coordinator that returns with its old epoch and is then reelected
+// sends the markers twice.
 func TestG18LoadedTwice(t *testing.T) {
 	cl := prepared(t, kafka.ErrNotEnoughReplicas)
 	cl.written = nil
@@ -178,7 +178,7 @@ func TestG18OwnerChangesDuringAnAppend(t *testing.T) {
 		var err error
 		answered := false
 		cl.loop.Do(func() {
-			cl.loop.After(latency, func() { test.change(cl, cl.PartitionFor("X1")) }) // just before the log's answer
+			cl.loop.After(latency, func() { test.change(cl, cl.PartitionFor("X1")) }) // just before the log responds
 			cl.EndTxn(EndTxnRequest{TransactionalID: "X1", Producer: p, Commit: true, ClientVersion: TV2},
 				func(_ kafka.Producer, e error) { err, answered = e, true })
 		})
@@ -187,8 +187,8 @@ func TestG18OwnerChangesDuringAnAppend(t *testing.T) {
 	}
 }
 
-// Litmus 29: a tombstone that somebody else wrote is seen by the next load, and
-// the transaction is nobody's from then on.
+// Litmus 29: the next load sees a tombstone from another writer, and the
+// transaction is ownerless from then on.
 func TestG18LoadsATombstone(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")
@@ -208,7 +208,7 @@ func TestG18LoadsATombstone(t *testing.T) {
 	expectErr(t, "AddPartitionsToTxn", cl.add(TV2, "X1", p, orders0), kafka.ErrInvalidProducerIDMapping)
 }
 
-// A record that cannot be read ends the load: what lies before it is served.
+// An unreadable record ends the load. The records before it are served.
 func TestG18LoadsUpToABrokenRecord(t *testing.T) {
 	cl := newCluster(t)
 	cl.mustInit("X1")

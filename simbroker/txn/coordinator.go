@@ -142,7 +142,7 @@ func coordinatorError(err error) error {
 	return err
 }
 
-// now is the present moment as records carry it.
+// now returns the current time as a record timestamp.
 func (c *Coordinator) now() int64 { return c.clk.Now().UnixMilli() }
 
 // String is the coordinator's state on one line, sorted by partition and id:

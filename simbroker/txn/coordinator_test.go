@@ -13,11 +13,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// latency is how long the doubles take to answer.
+// latency is the response time of the test doubles.
 const latency = time.Millisecond
 
-// cluster is what a coordinator sees of the rest, in memory: a log that
-// survives coordinators, brokers that take markers, a controller.
+// cluster is the coordinator's in-memory environment: a log that outlives
+// coordinators, brokers that accept markers, and a controller.
 type cluster struct {
 	t    *testing.T
 	loop *clock.Loop
@@ -130,7 +130,7 @@ func (cl *cluster) Block(done func(kafka.ProducerID, int64, error)) {
 	})
 }
 
-// answered runs events until an answer has come.
+// answered runs events until the response arrives.
 func (cl *cluster) answered(done *bool) {
 	cl.t.Helper()
 	if !cl.loop.RunUntil(func() bool { return *done }, cl.loop.Now().Add(time.Minute)) {
@@ -138,7 +138,7 @@ func (cl *cluster) answered(done *bool) {
 	}
 }
 
-// init asks for a producer, with "" for one without transactions.
+// init requests a producer ID. An empty id means a non-transactional producer.
 func (cl *cluster) init(id string, timeout time.Duration, expected ...kafka.Producer) (p kafka.Producer, err error) {
 	cl.t.Helper()
 	req := InitProducerIDRequest{Timeout: timeout, Expected: noProducer}

@@ -39,7 +39,8 @@ func (c *Coordinator) EndTxn(req EndTxnRequest, done func(kafka.Producer, error)
 	}
 }
 
-// decideTV1 is rule G13. The producer is checked before a pending step is.
+// decideTV1 implements rule G13. It checks the producer before any pending
+// transition.
 func (t *transaction) decideTV1(p kafka.Producer, commit bool) (verdict, error) {
 	switch {
 	case t.producer.ID != p.ID:
@@ -60,9 +61,10 @@ func (t *transaction) decideTV1(p kafka.Producer, commit bool) (verdict, error) 
 	return ended, nil
 }
 
-// decideTV2 is rule G14. A pending step is checked first, as it may replace the
-// producer id. With epoch bumps an equal epoch is no retry: a retry comes with
-// the epoch before, or with the last epoch of the id before.
+// decideTV2 implements rule G14. It checks for a pending transition first,
+// which may replace the producer ID. With epoch bumps, a retry carries the
+// previous epoch, or the last epoch of the previous ID, and never the current
+// epoch.
 func (t *transaction) decideTV2(p kafka.Producer, commit bool) (verdict, error) {
 	rotated := t.previousID == p.ID && p.Epoch == lastUsableEpoch && t.producer.Epoch == 0
 	retry := rotated || t.producer.Epoch == p.Epoch+1
@@ -91,7 +93,7 @@ func (t *transaction) decideTV2(p kafka.Producer, commit bool) (verdict, error) 
 	case commit || retry && t.state != Empty:
 		return refused, kafka.ErrInvalidTxnState
 	}
-	return proceed, nil // an abort of nothing bumps the epoch
+	return proceed, nil // an abort without an open transaction bumps the epoch
 }
 
 // committing reports whether a Prepare or Complete state is a commit.
@@ -129,8 +131,8 @@ func (c *Coordinator) prepare(s *shard, t *transaction, commit bool, v ClientVer
 	})
 }
 
-// fence aborts an Ongoing transaction for another reason than its client's
-// wish, in the protocol that the cluster has finalised (rules G5, G16).
+// fence aborts an Ongoing transaction without a client request, using the
+// cluster's finalized protocol (rules G5, G16).
 func (c *Coordinator) fence(s *shard, t *transaction, done func(error)) {
 	answer := func(_ kafka.Producer, err error) { done(err) }
 	if c.env.Features.TransactionVersion() >= int16(TV2) {
@@ -154,7 +156,7 @@ func (c *Coordinator) abortTimedOut() {
 		}
 		for _, t := range s.transactions.open() {
 			if !t.moving() && t.start+t.timeout.Milliseconds() < now {
-				c.fence(s, t, func(error) {}) // a failure is tried again by the next scan
+				c.fence(s, t, func(error) {}) // the next scan retries after a failure
 			}
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Rule G12: the answer comes when Prepare is replicated, the markers after it,
-// Complete after them.
+// Rule G12: the response follows the replication of Prepare. The markers come
+// next, and then Complete.
 func TestG12AnswerBeforeMarkers(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")
@@ -246,7 +246,8 @@ func TestG4EndTxnWhilePreparing(t *testing.T) {
 	expectErr(t, "AddPartitionsToTxn", cl.add(TV1, "X1", producer(0, 1), orders0), kafka.ErrConcurrentTransactions)
 }
 
-// Rule G14: the request's version decides, not what is finalised.
+// Rule G14: the request's version selects the protocol, not the finalized
+// feature level.
 func TestG14RequestVersionDecides(t *testing.T) {
 	cl := newCluster(t)
 	cl.version = 1
@@ -322,7 +323,7 @@ func TestG15TimeoutOfAnExhaustedEpoch(t *testing.T) {
 	cl.expectMarkers("A(77,32767)@orders-0 ce 0 v2")
 }
 
-// Rule G16 and litmus 20: what a timeout leaves a TV2 client to do.
+// Rule G16 and litmus 20: the options of a TV2 client after a timeout.
 func TestG16Timeout(t *testing.T) {
 	cl := newCluster(t)
 	p, _ := cl.init("X1", 15*time.Second)
@@ -366,8 +367,8 @@ func TestG16InitProducerIDAfterTimeout(t *testing.T) {
 	}
 }
 
-// Rule G16: what cannot be persisted is tried again by the next scan; protocol
-// 1 must not bump its epoch twice for it.
+// Rule G16: the next scan retries an abort that could not be persisted.
+// Protocol 1 must not bump the epoch twice for it.
 func TestG16TimeoutThatCannotBePersisted(t *testing.T) {
 	for _, version := range []int16{1, 2} {
 		cl := newCluster(t)

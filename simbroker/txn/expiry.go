@@ -23,7 +23,7 @@ func (c *Coordinator) removeExpired() {
 	}
 }
 
-// buried forgets the ids whose tombstones are replicated; the others stay, for
+// buried removes the IDs whose tombstones are replicated. The others remain for
 // the next scan.
 func (c *Coordinator) buried(s *shard, expired []*transaction, err error) {
 	if c.owned(s) != nil {

@@ -7,8 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// idRetryBackoff is how long a failed request for a block keeps the next one
-// from being made.
+// idRetryBackoff is the backoff after a failed block request.
 const idRetryBackoff = 50 * time.Millisecond
 
 // producerIDs allocates producer IDs from this broker's blocks. It requests the

@@ -7,7 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Rule G0: ids come in blocks of 1000; a broker without one answers 14.
+// Rule G0: IDs come in blocks of 1000. A broker without a block returns error
+// 14.
 func TestG0ProducerIDBlocks(t *testing.T) {
 	cl := newCluster(t) // it has seen 14 and then a block
 	for want := range kafka.ProducerID(2500) {

@@ -7,7 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Rule G5: a new id starts at epoch 0, an idle one goes up by one, at once.
+// Rule G5: a new ID starts at epoch 0. An idle ID's epoch increases by one,
+// immediately.
 func TestG5EpochOfAnIdleID(t *testing.T) {
 	cl := newCluster(t)
 	if p := cl.mustInit("X1"); p != producer(0, 0) {
@@ -67,7 +68,7 @@ func TestG5Timeout(t *testing.T) {
 	}
 }
 
-// Rule G6: what a producer id and epoch in the request are worth.
+// Rule G6: the effect of a producer ID and epoch in the request.
 func TestG6ExpectedProducer(t *testing.T) {
 	tests := []struct {
 		name     string
@@ -108,7 +109,8 @@ func TestG6AnotherIncarnationForgetsTheLastEpoch(t *testing.T) {
 	expectErr(t, "epoch of the one before", err, kafka.ErrProducerFenced)
 }
 
-// Rule G6: while Ongoing any epoch aborts, as long as the producer id is right.
+// Rule G6: in state Ongoing, any epoch aborts the transaction if the producer
+// ID matches.
 func TestG6WhileOngoing(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")
@@ -152,7 +154,7 @@ func (cl *cluster) forge(id string, e entry) {
 	cl.loop.Do(func() { cl.Load(p, 0) })
 }
 
-// Rules G5 and S03: who answers at all.
+// Rules G5 and S03: only the coordinator serves the request.
 func TestG5NotTheCoordinator(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")

@@ -10,8 +10,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Rule G21: what each filter selects. X1 is Ongoing for two minutes, X2
-// CompleteCommit since its start, X3 and pay-1 are Empty.
+// Rule G21: the result of each filter. X1 has been Ongoing for two minutes, X2
+// has been CompleteCommit since its start, and X3 and pay-1 are Empty.
 func TestG21ListTransactions(t *testing.T) {
 	cl := newCluster(t)
 	p1, _ := cl.init("X1", 10*time.Minute)
@@ -71,7 +71,7 @@ func TestG21ListTransactions(t *testing.T) {
 	expectErr(t, "broken pattern", err, kafka.ErrInvalidRegularExpression)
 }
 
-// Rule G22: what a description says over a life.
+// Rule G22: the description at each stage of a transaction.
 func TestG22DescribeTransactions(t *testing.T) {
 	cl := newCluster(t)
 	cl.expect("X1", "TRANSACTIONAL_ID_NOT_FOUND")

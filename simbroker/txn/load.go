@@ -70,7 +70,7 @@ func (c *Coordinator) load(s *shard) {
 	}
 }
 
-// replay takes one record of the log into memory.
+// replay applies one log record.
 func (s *shard) replay(r Record) error {
 	id, known, err := decodeKey(r.Key)
 	if err != nil || !known {

@@ -11,7 +11,7 @@ func (c *Coordinator) AddPartitions(req AddPartitionsRequest, done func(error)) 
 	switch {
 	case err != nil:
 		done(err)
-	case t.moving(): // before all else: a pending step may rotate the producer id (rule G4)
+	case t.moving(): // first, because a pending transition may rotate the producer ID (rule G4)
 		done(kafka.ErrConcurrentTransactions)
 	case t.producer.ID != req.Producer.ID:
 		done(kafka.ErrInvalidProducerIDMapping)

@@ -7,7 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Rule G8 and litmus S03: who may add, and what adding does.
+// Rule G8 and litmus S03: the validation and effect of adding partitions.
 func TestG8AddPartitions(t *testing.T) {
 	cl := newCluster(t)
 	expectErr(t, "empty id", cl.add(TV1, "", producer(0, 0), orders0), kafka.ErrInvalidRequest)
@@ -71,7 +71,7 @@ func TestG8LogRefuses(t *testing.T) {
 	cl.mustAdd(TV1, "X1", p, orders0)
 }
 
-// Rule G10 and litmus 24, S03: verification answers for each partition and
+// Rule G10 and litmus 24, S03: verification returns a result per partition and
 // changes nothing.
 func TestG10Verification(t *testing.T) {
 	cl := newCluster(t)

@@ -21,7 +21,8 @@ const (
 	PrepareEpochFence State = 7
 )
 
-// notPending is the pending state of a transaction that moves nowhere.
+// notPending is the pending state of a transaction without a transition in
+// progress.
 const notPending State = -1
 
 var stateNames = [...]string{
@@ -35,9 +36,9 @@ var stateNames = [...]string{
 	PrepareEpochFence: "PrepareEpochFence",
 }
 
-// predecessors is the table of legal transitions: from which states each state
-// may be entered. PrepareAbort from Empty and the Complete states is the abort
-// of nothing that transaction protocol 2 allows.
+// predecessors lists, for each state, the states from which it may be entered.
+// PrepareAbort may follow Empty and the Complete states because transaction
+// protocol 2 allows an abort without an open transaction.
 var predecessors = [...][]State{
 	Empty:             {Empty, CompleteCommit, CompleteAbort},
 	Ongoing:           {Ongoing, Empty, CompleteCommit, CompleteAbort},

@@ -46,8 +46,8 @@ PrepareEpochFence .     .       .             .            .              .     
 	}
 }
 
-// Whatever moves a transaction moves it once: a second step over a pending one,
-// or completing another step than the pending one, is a broken invariant.
+// Starting a transition while one is pending, or completing a transition other
+// than the pending one, violates an invariant.
 func TestG3OneStepAtATime(t *testing.T) {
 	tx := newTransaction("X1", 1, time.Minute, 0)
 	next, err := tx.bump(noProducer, time.Minute, 5)

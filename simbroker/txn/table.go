@@ -8,15 +8,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// table is the transactions of a shard. There may be very many, of which few are
-// open or wanted at a time: those are found without going through all.
+// table holds a shard's transactions. There may be very many, so indexes find
+// the few that are open or requested without a full scan.
 //
-// ongoing and producers follow every step of a transaction in it, by settle.
+// settle updates the indexes ongoing and producers on every transition.
 type table struct {
 	all       map[string]*transaction                        // by id
 	ongoing   map[*transaction]struct{}                      // in state Ongoing
 	producers map[kafka.ProducerID]map[*transaction]struct{} // by producer id
-	order     []*transaction                                 // all, by id; nil if an id came or went since it was made
+	order     []*transaction                                 // all, ordered by ID; nil after an ID is added or removed
 }
 
 // newTable returns an empty table.
@@ -49,7 +49,7 @@ func (b *table) remove(id string) {
 	b.leave(t)
 }
 
-// settle takes one more step of a transaction over, which step makes.
+// settle calls step to change a transaction and updates the indexes.
 func (b *table) settle(t *transaction, step func()) {
 	known := b.all[t.id] == t
 	if known {
@@ -61,7 +61,7 @@ func (b *table) settle(t *transaction, step func()) {
 	}
 }
 
-// enter adds a transaction to where its state and producer id have it.
+// enter adds a transaction to the indexes.
 func (b *table) enter(t *transaction) {
 	if t.state == Ongoing {
 		b.ongoing[t] = struct{}{}

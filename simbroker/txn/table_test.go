@@ -11,7 +11,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// check fails the test unless whatever is found by state and producer id is what going through all ids finds.
+// check fails the test unless the state and producer ID indexes match a full
+// scan.
 func (b *table) check(t *testing.T) {
 	t.Helper()
 	ongoing, producers := make(map[*transaction]struct{}), make(map[kafka.ProducerID]int)
@@ -40,8 +41,8 @@ func (b *table) check(t *testing.T) {
 	}
 }
 
-// The ways to a transaction stay right through lives of all kinds: ends, time-outs,
-// fencing, exhausted epochs, expiry, loss, refused appends and reloads.
+// The indexes stay correct through completions, timeouts, fencing, exhausted
+// epochs, expiry, loss, rejected appends and reloads.
 func TestTableFollowsEveryStep(t *testing.T) {
 	seed := rand.Uint64()
 	r := rand.New(rand.NewPCG(seed, 1))

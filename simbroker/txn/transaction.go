@@ -24,7 +24,7 @@ const noTime int64 = -1
 // Kafka keeps only in memory. Times are Unix milliseconds.
 type entry struct {
 	producer      kafka.Producer
-	previousID    kafka.ProducerID // of the step before; equal to the id unless it rotated
+	previousID    kafka.ProducerID // before the last transition; the current ID unless it rotated
 	nextID        kafka.ProducerID // the id that replaces an exhausted one at completion
 	lastEpoch     kafka.ProducerEpoch
 	timeout       time.Duration
@@ -35,9 +35,9 @@ type entry struct {
 	clientVersion ClientVersion
 }
 
-// transaction is the life of one transactional id: the entry that is
-// replicated, and the state it is about to enter. While a step is pending,
-// nothing else may move it (rule G4).
+// transaction is the state of one transactional ID: the replicated entry and
+// the pending state. No other transition may start while one is pending (rule
+// G4).
 type transaction struct {
 	id string
 	entry
@@ -72,8 +72,8 @@ func (t *transaction) moving() bool { return t.pending != notPending }
 // exhausted reports whether the epoch can no longer be bumped for a client.
 func (t *transaction) exhausted() bool { return t.producer.Epoch >= lastUsableEpoch }
 
-// begin makes a step pending and returns the entry to persist. It is the only
-// way into a step, as complete is the only way out of one that succeeds.
+// begin makes a transition pending and returns the entry to persist. Every
+// transition starts here, and every successful one ends in complete.
 func (t *transaction) begin(next entry) entry {
 	if t.moving() || !next.state.mayFollow(t.state) {
 		panic(fmt.Sprintf("txn: %s: step to %s from %s with %d pending", t.id, next.state, t.state, t.pending))
@@ -83,7 +83,7 @@ func (t *transaction) begin(next entry) entry {
 	return next
 }
 
-// complete makes the pending step real, after its record is replicated.
+// complete applies the pending transition after its record is replicated.
 func (t *transaction) complete(next entry) {
 	if t.pending != next.state {
 		panic(fmt.Sprintf("txn: %s: completing the step to %s while %d is pending", t.id, next.state, t.pending))
@@ -92,7 +92,7 @@ func (t *transaction) complete(next entry) {
 	t.pending = notPending
 }
 
-// giveUp forgets the pending step: its record was not written.
+// giveUp cancels the pending transition because its record was not written.
 func (t *transaction) giveUp() { t.pending = notPending }
 
 // bump prepares the epoch that InitProducerId returns (rules G5, G6). expected
@@ -159,7 +159,7 @@ func (t *transaction) add(partitions []kafka.TopicPartition, v ClientVersion, no
 func (t *transaction) end(commit bool, v ClientVersion, nextID kafka.ProducerID, now int64) entry {
 	next := t.entry
 	if t.state != Ongoing {
-		next.start = now // an abort of nothing needs some start
+		next.start = now // an abort without an open transaction needs a start time
 	}
 	next.state = PrepareAbort
 	if commit {
@@ -212,8 +212,8 @@ func (t *transaction) expire() {
 	t.begin(next)
 }
 
-// marked takes a partition off the list of those without an end marker. The
-// list in the log stays whole (rule G18).
+// marked removes a partition from those that await a marker. The list in the
+// log stays complete (rule G18).
 func (t *transaction) marked(tp kafka.TopicPartition) {
 	if !t.state.preparing() {
 		panic(fmt.Sprintf("txn: %s: marker for %s written while the state is %s", t.id, tp, t.state))

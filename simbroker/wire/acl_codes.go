@@ -45,8 +45,8 @@ var permissionCodes = map[acl.Permission]kmsg.ACLPermissionType{
 	acl.AnyPermission: 1, acl.Deny: 2, acl.Allow: 3,
 }
 
-// wordOf is the word that has a code, UNKNOWN for a code without one; ok is
-// false for the code 0, with which Kafka cannot read the request.
+// wordOf returns the name for a code, or UNKNOWN. ok is false for code 0, which
+// makes Kafka reject the request.
 func wordOf[W ~string, C ~int8](codes map[W]C, code C) (word W, ok bool) {
 	for word, c := range codes {
 		if c == code {

@@ -8,11 +8,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
-// addOffsetsToTxn serves AddOffsetsToTxn (rule G9): it adds the group's
-// partition of __consumer_offsets to the transaction, whether or not the topic
-// exists yet. Clients that speak protocol 2 do not send it.
+// addOffsetsToTxn serves AddOffsetsToTxn (rule G9). It adds the group's
+// __consumer_offsets partition to the transaction, even if the topic does not
+// exist yet. Protocol 2 clients do not send it.
 //
-// v2: PRODUCER_FENCED, before that INVALID_PRODUCER_EPOCH (rule G7).
+// v2: PRODUCER_FENCED replaces INVALID_PRODUCER_EPOCH (rule G7).
 func (c *call) addOffsetsToTxn(req *kmsg.AddOffsetsToTxnRequest) {
 	switch {
 	case !c.may(acl.Write, acl.TransactionalID, req.TransactionalID):

@@ -150,7 +150,7 @@ func TestUpdateFeatures(t *testing.T) {
 	}
 }
 
-// AlterConfigs unsets what it does not name.
+// AlterConfigs unsets the properties that it omits.
 func TestAlterConfigsReplaces(t *testing.T) {
 	c := newCluster(t, nil)
 	alter := func(topic string, set map[string]string) int16 {

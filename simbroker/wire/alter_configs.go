@@ -11,7 +11,7 @@ import (
 func (c *call) alterConfigs(req *kmsg.AlterConfigsRequest) {
 	errs := make([]error, len(req.Resources))
 	var alterations []controller.ConfigAlteration
-	var asked []int // their places in the request
+	var asked []int // their indexes in the request
 	for i, r := range req.Resources {
 		set := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: r.ResourceType, ResourceName: r.ResourceName}
 		for _, config := range r.Configs {

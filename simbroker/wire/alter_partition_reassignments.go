@@ -59,7 +59,7 @@ func (c *call) alterPartitionReassignments(req *kmsg.AlterPartitionAssignmentsRe
 func (c *call) checkReplicationFactor(r controller.Reassignment) error {
 	p, ok := c.image().Partition(r.TopicPartition)
 	if !ok || len(r.Replicas) == 0 {
-		return nil // the controller has its own words for these
+		return nil // the controller reports these with its own messages
 	}
 	if now := len(p.Replicas) - len(p.Adding); now != len(r.Replicas) {
 		return &controller.Refusal{

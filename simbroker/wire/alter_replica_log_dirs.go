@@ -9,8 +9,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// alterReplicaLogDirs serves AlterReplicaLogDirs. Log directories are names only:
-// a replica that is here is moved by saying so. It needs ALTER on the cluster.
+// alterReplicaLogDirs serves AlterReplicaLogDirs. Log directories are only
+// names, so moving a local replica succeeds immediately. It requires ALTER on
+// the cluster.
 func (c *call) alterReplicaLogDirs(req *kmsg.AlterReplicaLogDirsRequest) {
 	if !c.mayCluster(acl.Alter) {
 		c.refuse(kafka.ErrClusterAuthorizationFailed)

@@ -8,9 +8,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// alterShareGroupOffsets serves AlterShareGroupOffsets. Topics that the client
-// may not read or that there are not get their errors, before the others, which
-// are altered.
+// alterShareGroupOffsets serves AlterShareGroupOffsets. Unauthorized and
+// unknown topics come first in the response, with their errors. The others are
+// altered.
 func (c *call) alterShareGroupOffsets(req *kmsg.AlterShareGroupOffsetsRequest) {
 	switch {
 	case !c.finalized("share.version", ""):

@@ -24,8 +24,8 @@ func (nothingAllowed) AllowsAny(acl.Client, acl.Operation, acl.ResourceType) boo
 
 func (nothingAllowed) Operations(acl.Client, acl.ResourceType, string) []acl.Operation { return nil }
 
-// readOnlyCluster shows metadata and does nothing: asked for anything else, it
-// panics, but for requests that have nothing left in them.
+// readOnlyCluster serves only metadata. Any other call panics, unless its
+// request is empty.
 type readOnlyCluster struct {
 	Cluster
 	image *controller.Image
@@ -51,14 +51,14 @@ func (c readOnlyCluster) AlterConfigs(alterations []controller.ConfigAlteration,
 	done(make([]controller.ConfigResult, len(alterations)))
 }
 
-// forbidden are the codes for a lack of rights.
+// forbidden lists the authorization errors.
 var forbidden = []kafka.Error{
 	kafka.ErrTopicAuthorizationFailed, kafka.ErrGroupAuthorizationFailed,
 	kafka.ErrClusterAuthorizationFailed, kafka.ErrTransactionalIDAuthorizationFailed,
 }
 
-// Without any right, every API that asks for one refuses, in every version,
-// before it has asked a room: the rooms of this broker are nil.
+// Without ACLs, every version of every API that requires one fails before
+// calling a component. This broker's components are nil.
 func TestNothingIsDoneWithoutRights(t *testing.T) {
 	loop := clock.NewSimulated(time.UnixMilli(0))
 	metadata := controller.New(loop, nil, controller.DefaultFeatures(), 1, func(kafka.BrokerID, *controller.Update) {})
@@ -106,7 +106,7 @@ func TestNothingIsDoneWithoutRights(t *testing.T) {
 	})
 }
 
-// Share coordinators are told to brokers only.
+// Only brokers may look up share coordinators.
 func TestShareCoordinatorsAreForBrokers(t *testing.T) {
 	loop := clock.NewSimulated(time.UnixMilli(0))
 	server := NewServer(&Broker{ID: 1, Loop: loop, Host: clock.NewHost(loop), Authorizer: nothingAllowed{}})
@@ -119,7 +119,7 @@ func TestShareCoordinatorsAreForBrokers(t *testing.T) {
 	}
 }
 
-// adapt makes a filled request one that asks for what there is.
+// adapt makes a filled request refer to existing resources.
 func adapt(req kmsg.Request, id kafka.TopicID) {
 	switch req := req.(type) {
 	case *kmsg.ProduceRequest:
@@ -152,8 +152,7 @@ func adapt(req kmsg.Request, id kafka.TopicID) {
 	}
 }
 
-// refusesRights says whether a response has a code for a lack of rights
-// anywhere.
+// refusesRights reports whether a response contains an authorization error.
 func refusesRights(resp kmsg.Response) bool { return hasForbiddenCode(reflect.ValueOf(resp).Elem()) }
 
 func hasForbiddenCode(v reflect.Value) bool {

@@ -11,8 +11,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
-// clusters are what is measured: the simulator, and kfake beside it, each with
-// one broker and one topic "bench" of four partitions.
+// clusters are the benchmark targets: the simulator and kfake, each with one
+// broker and a topic "bench" with four partitions.
 var clusters = []struct {
 	name  string
 	start func(b *testing.B) (seeds []string)
@@ -86,7 +86,7 @@ func BenchmarkProduce(b *testing.B) {
 	}
 }
 
-// BenchmarkFetch is a consumer that reads what is there, again and again.
+// BenchmarkFetch repeatedly fetches existing records.
 func BenchmarkFetch(b *testing.B) {
 	value := bytes.Repeat([]byte("x"), recordSize)
 	for _, cluster := range clusters {
@@ -112,7 +112,7 @@ func BenchmarkFetch(b *testing.B) {
 	}
 }
 
-// BenchmarkRequest is the smallest request and its answer, one at a time.
+// BenchmarkRequest measures sequential round trips of the smallest request.
 func BenchmarkRequest(b *testing.B) {
 	for _, cluster := range clusters {
 		b.Run(cluster.name, func(b *testing.B) {

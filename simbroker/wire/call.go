@@ -32,9 +32,9 @@ type memory struct {
 	named   int // number of responses that named a controller
 }
 
-// socket is the connection that a request came by.
+// socket is the connection on which a request arrived.
 type socket interface {
-	// reset ends it as the death of a process does.
+	// reset resets the connection, as when a process dies.
 	reset()
 }
 

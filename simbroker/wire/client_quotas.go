@@ -35,7 +35,8 @@ func (c *call) alterClientQuotas(req *kmsg.AlterClientQuotasRequest) {
 	c.cluster().AlterQuotas(alterations, req.ValidateOnly, func(errs []error) { c.send(alteredQuotas(req, errs)) })
 }
 
-// distinctEntities are the parts of an entity: of two of one type the last counts.
+// distinctEntities returns an entity's components. Of two with the same type,
+// the last wins.
 func distinctEntities(entity []kmsg.AlterClientQuotasRequestEntryEntity) []kmsg.AlterClientQuotasRequestEntryEntity {
 	var distinct []kmsg.AlterClientQuotasRequestEntryEntity
 	for _, e := range entity {
@@ -73,9 +74,9 @@ const (
 	matchAny     kmsg.QuotasMatchType = 2
 )
 
-// describeClientQuotas serves DescribeClientQuotas (KIP-546): the quotas of those
-// entities that have a fitting part for each component and, if the filter is
-// strict, no other. It needs DESCRIBE_CONFIGS on the cluster.
+// describeClientQuotas serves DescribeClientQuotas (KIP-546). It returns the
+// quotas of entities that match every filter component and, with a strict
+// filter, have no others. It requires DESCRIBE_CONFIGS on the cluster.
 func (c *call) describeClientQuotas(req *kmsg.DescribeClientQuotasRequest) {
 	err := checkQuotaFilter(req)
 	if !c.mayCluster(acl.DescribeConfigs) {

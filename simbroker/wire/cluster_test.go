@@ -16,7 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// cluster is a simulated cluster that is asked in process.
+// cluster is a simulated cluster that serves in-process requests.
 type cluster struct {
 	*simbroker.Cluster
 	t *testing.T
@@ -214,7 +214,7 @@ func TestMetadataWithoutALeader(t *testing.T) {
 			t.Errorf("v%d: without leader: %+v", version, leaderless)
 		}
 		replicas, code := []int32{1, 2}, int16(0)
-		if version == 0 { // leaves out what is not alive
+		if version == 0 { // omits offline replicas
 			replicas, code = []int32{1}, 9
 		}
 		if led.ErrorCode != code || led.Leader != 1 || !slices.Equal(led.Replicas, replicas) {
@@ -299,8 +299,8 @@ func withCodec(batch []byte, codec byte) []byte {
 	return batch
 }
 
-// Without acks there is no answer; null records are never answered (rule A5),
-// unless the topic is refused before.
+// acks=0 gets no response. Null records never get one either (rule A5), unless
+// the topic is rejected first.
 func TestProduceSilences(t *testing.T) {
 	c := newCluster(t, nil)
 	noAcks := produceRequest(12, "orders", [16]byte{}, 0, records(1))
@@ -658,8 +658,8 @@ func TestConfigs(t *testing.T) {
 	}
 }
 
-// A broker's pools of threads become twice as large at once, or half as large,
-// counted from what the broker that is asked has.
+// One update may at most double or halve a thread pool, relative to the size on
+// the broker that receives it.
 func TestThreadPoolsChangeByHalves(t *testing.T) {
 	c := newCluster(t, map[string]string{"num.io.threads": "8"})
 	alter := func(broker, name, value string) string {

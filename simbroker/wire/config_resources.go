@@ -34,8 +34,8 @@ func (c *call) checkConfigs(op acl.Operation, kind property.Resource, name strin
 	return nil
 }
 
-// checkOwnBroker refuses the configuration of another broker: each is altered
-// by itself.
+// checkOwnBroker rejects changes to another broker's configuration. Each broker
+// alters its own.
 func (c *call) checkOwnBroker(kind property.Resource, name string) error {
 	if kind != property.Broker || name == "" {
 		return nil

@@ -12,9 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// connection is one client's connection. Three parties work on it: a goroutine
-// reads and decodes, events of the loop handle one request at a time, and a
-// goroutine encodes and writes; see writer.
+// connection is one client's connection. One goroutine reads and decodes
+// requests, loop events handle them one at a time, and another goroutine
+// encodes and writes responses; see writer.
 type connection struct {
 	dispatcher *dispatcher
 	listener   Listener
@@ -23,7 +23,7 @@ type connection struct {
 	once       sync.Once
 	writer     // on raw, or on TLS on it
 
-	// The rest belongs to events.
+	// The remaining fields are used only from events.
 	info     ConnInfo
 	waiting  []request
 	busy     bool // a request is being handled
@@ -79,7 +79,7 @@ func (c *connection) close(reset bool) {
 	})
 }
 
-// reset ends the connection as the death of a process does.
+// reset resets the connection, as when a process dies.
 func (c *connection) reset() { c.close(true) }
 
 func (c *connection) isClosed() bool {
@@ -253,7 +253,7 @@ func (c *connection) reply(req request, resp kmsg.Response) {
 // requests are dropped.
 func (c *connection) hangUp() {
 	c.waiting = nil
-	c.busy = true // for good
+	c.busy = true // permanently
 	c.put(answer{last: true})
 }
 

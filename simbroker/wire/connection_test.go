@@ -19,11 +19,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// deadline bounds what a test waits for at a socket.
+// deadline limits a test's wait on a socket.
 const deadline = 10 * time.Second
 
-// doorman is a broker whose requests the test answers itself, at its own time,
-// with errors.
+// doorman is a broker whose requests the test completes with errors, when it
+// chooses.
 type doorman struct {
 	*Server
 	t       *testing.T
@@ -80,7 +80,7 @@ func (d *doorman) quiet(why string) {
 	}
 }
 
-// answer refuses the nth request that began.
+// answer fails the nth started request.
 func (d *doorman) answer(n int, err error) {
 	d.event(func() {
 		d.mu.Lock()
@@ -125,8 +125,8 @@ func heartbeat() kmsg.Request {
 	return req
 }
 
-// read reads one response and compares its correlation id and its error, which
-// stands behind the throttle time.
+// read reads one response and checks its correlation ID and its error code,
+// which follows the throttle time.
 func (c *client) read(correlationID int32, code int16) {
 	c.t.Helper()
 	content, err := readFrame(c.from, 1<<20)
@@ -149,8 +149,8 @@ func (c *client) closed(reset bool) {
 	}
 }
 
-// Requests of one connection are handled one at a time and answered in order;
-// those of another are not held up.
+// A connection's requests are handled one at a time and get responses in order.
+// Other connections are not blocked.
 func TestOneRequestOfAConnectionAtATime(t *testing.T) {
 	d := newDoorman(t)
 	first, second := d.dial(), d.dial()
@@ -175,8 +175,8 @@ func TestOneRequestOfAConnectionAtATime(t *testing.T) {
 	first.read(3, 0)
 }
 
-// A paused broker accepts connections and requests and answers nothing, not
-// even what its rooms decide meanwhile; resumed, it answers all of it.
+// A paused broker accepts connections and requests but sends no responses, even
+// those that its components complete. It sends them all when it resumes.
 func TestPausedBrokerIsSilentUntilResumed(t *testing.T) {
 	d := newDoorman(t)
 	c := d.dial()
@@ -205,8 +205,8 @@ func TestPausedBrokerIsSilentUntilResumed(t *testing.T) {
 	late.read(7, 0)
 }
 
-// A killed broker resets its connections and refuses new ones; what was asked
-// before is neither begun nor answered. Started again, it has the same address.
+// A killed broker resets its connections and refuses new ones. Earlier requests
+// are neither started nor completed. It restarts on the same address.
 func TestKilledBrokerResetsAndRefuses(t *testing.T) {
 	d := newDoorman(t)
 	c := d.dial()
@@ -218,7 +218,7 @@ func TestKilledBrokerResetsAndRefuses(t *testing.T) {
 		d.host.Kill()
 	})
 	c.closed(true)
-	d.answer(0, nil) // by a room that does not know yet
+	d.answer(0, nil) // from a component that has not noticed yet
 	d.quiet("at a killed broker")
 	if _, err := net.Dial("tcp", d.addr); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("dial a killed broker: %v", err)
@@ -242,8 +242,8 @@ func TestStoppedBrokerClosesItsConnections(t *testing.T) {
 	c.closed(false)
 }
 
-// What cannot be served closes the connection, after the requests before it are
-// answered.
+// An unsupported request closes the connection, after the responses to earlier
+// requests.
 func TestUnservableRequestsCloseTheConnection(t *testing.T) {
 	future := kmsg.NewPtrHeartbeatRequest()
 	future.Version = 99
@@ -287,11 +287,11 @@ func TestRequestsBeforeAHalfCloseAreAnswered(t *testing.T) {
 	c.closed(false)
 }
 
-// A client that does not read holds up nobody but itself: others are served
-// while its answers wait, no more of its requests are handled than there is
-// room for, and when it reads it gets all of them, in order.
+// A client that does not read blocks only itself. Other clients are served, and
+// its own requests stop at the buffer limit. When it reads, it receives all
+// responses in order.
 func TestSlowClientHoldsUpOnlyItself(t *testing.T) {
-	const requests = 400 // with 64 kB of answer each, more than sockets hold
+	const requests = 400 // at 64 kB per response, more than the sockets can buffer
 	loop := clock.NewWall()
 	t.Cleanup(loop.Close)
 	var handled atomic.Int32

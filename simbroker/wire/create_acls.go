@@ -7,10 +7,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// createACLs serves CreateAcls, each binding with its own error; any broker
-// forwards it to the controller. It needs ALTER on the cluster, and an
-// authorizer: else SECURITY_DISABLED. Where one binding has a word that only
-// filters may have, all are UNKNOWN_SERVER_ERROR.
+// createACLs serves CreateAcls by forwarding it to the controller. Errors are
+// per binding. It requires ALTER on the cluster, and returns SECURITY_DISABLED
+// without an authorizer. If any binding has a filter-only value, all fail with
+// UNKNOWN_SERVER_ERROR.
 func (c *call) createACLs(req *kmsg.CreateACLsRequest) {
 	if err := c.checkACLs(acl.Alter); err != nil {
 		c.send(unmadeACLs(req, codeOf(err), messageOf(err)))

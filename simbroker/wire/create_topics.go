@@ -119,6 +119,6 @@ func refuseCreateTopics(req *kmsg.CreateTopicsRequest, code int16) kmsg.Response
 	return resp
 }
 
-// clusterMetadataTopic is the controllers' own log, which is no topic to
-// clients.
+// clusterMetadataTopic is the controllers' metadata log, which clients cannot
+// use as a topic.
 const clusterMetadataTopic = "__cluster_metadata"

@@ -6,9 +6,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/acl"
 )
 
-// deleteACLs serves DeleteAcls: for each filter the bindings that it chose, and
-// that are gone. Any broker forwards it to the controller. It needs ALTER on
-// the cluster, and an authorizer: else SECURITY_DISABLED.
+// deleteACLs serves DeleteAcls by forwarding it to the controller. It returns
+// the bindings that each filter deleted. It requires ALTER on the cluster, and
+// returns SECURITY_DISABLED without an authorizer.
 func (c *call) deleteACLs(req *kmsg.DeleteACLsRequest) {
 	if err := c.checkACLs(acl.Alter); err != nil {
 		c.send(undeletedACLs(req, codeOf(err), messageOf(err)))
@@ -17,7 +17,7 @@ func (c *call) deleteACLs(req *kmsg.DeleteACLsRequest) {
 	resp := kmsg.NewPtrDeleteACLsResponse()
 	resp.Results = make([]kmsg.DeleteACLsResponseResult, len(req.Filters))
 	var filters []acl.Filter
-	var asked []int // their places in the request
+	var asked []int // their indexes in the request
 	for i, f := range req.Filters {
 		words, ok := aclWords(f.ResourceType, f.ResourcePatternType, f.Operation, f.PermissionType)
 		if !ok {
@@ -38,7 +38,7 @@ func (c *call) deleteACLs(req *kmsg.DeleteACLsRequest) {
 	})
 }
 
-// checkFilter refuses words that are none.
+// checkFilter rejects unknown enumeration values.
 func checkFilter(words acl.Binding) error {
 	switch {
 	case words.ResourceType == "UNKNOWN" || words.PatternType == "UNKNOWN":

@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// deleteShareGroupOffsets serves DeleteShareGroupOffsets. Topics that the client
-// may not read or that there are not get their errors, after the others.
+// deleteShareGroupOffsets serves DeleteShareGroupOffsets. Unauthorized and
+// unknown topics come last in the response, with their errors.
 func (c *call) deleteShareGroupOffsets(req *kmsg.DeleteShareGroupOffsetsRequest) {
 	switch {
 	case !c.finalized("share.version", ""):

@@ -47,7 +47,8 @@ func (c *call) describeACLs(req *kmsg.DescribeACLsRequest) {
 	c.send(resp)
 }
 
-// filterOf is a filter with these texts and a binding's words.
+// filterOf builds a filter from these strings and a binding's enumerated
+// fields.
 func filterOf(words acl.Binding, name, principal, host *string) acl.Filter {
 	return acl.Filter{
 		ResourceType: words.ResourceType, Name: name, PatternType: words.PatternType,

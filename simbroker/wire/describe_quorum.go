@@ -13,11 +13,12 @@ const metadataTopic = "__cluster_metadata"
 // controllerNode is the only voter; the brokers observe.
 const controllerNode = 0
 
-// describeQuorum serves DescribeQuorum (KIP-595): one controller, which leads for
-// ever and is always caught up with. It needs DESCRIBE on the cluster.
+// describeQuorum serves DescribeQuorum (KIP-595). It reports one controller,
+// which is always the leader, with all replicas caught up. It requires DESCRIBE
+// on the cluster.
 //
-// v1: when replicas fetched. v2: error messages, and the controllers' addresses,
-// of which there are none (KIP-853).
+// v1: replicas' fetch times. v2: error messages, and the controllers'
+// addresses, of which there are none (KIP-853).
 func (c *call) describeQuorum(req *kmsg.DescribeQuorumRequest) {
 	if !c.mayCluster(acl.Describe) {
 		c.refuse(kafka.ErrClusterAuthorizationFailed)

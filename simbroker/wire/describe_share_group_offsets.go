@@ -57,8 +57,8 @@ func (c *call) describeShareOffsets(asked *kmsg.DescribeShareGroupOffsetsRequest
 	c.fillShareOffsets(g, done)
 }
 
-// describableShared is the partitions of a group to describe: those that the
-// client names or, if it names none, all that it may know of.
+// describableShared returns the requested partitions of a group or, if none are
+// named, all that the client may describe.
 func (c *call) describableShared(asked *kmsg.DescribeShareGroupOffsetsRequestGroup) ([]group.AssignedTopic, error) {
 	switch {
 	case !c.finalized("share.version", ""):

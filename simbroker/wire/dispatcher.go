@@ -2,8 +2,8 @@ package wire
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// dispatcher takes the requests of one broker's clients to the APIs that serve
-// them, whichever way they came. It belongs to events.
+// dispatcher routes one broker's TCP and in-process requests to their API
+// handlers. It is used only from events.
 type dispatcher struct {
 	broker   *Broker
 	handlers map[int16]handler
@@ -16,7 +16,7 @@ func (d *dispatcher) handle(c *call, req kmsg.Request) {
 	d.intercept(c, func() { h.serve(c, req) })
 }
 
-// address makes a call one of the API that its request is of.
+// address binds a call to its request's API.
 func (d *dispatcher) address(c *call, req kmsg.Request) handler {
 	h, ok := d.handlers[req.Key()]
 	if !ok {
@@ -27,7 +27,7 @@ func (d *dispatcher) address(c *call, req kmsg.Request) handler {
 	return h
 }
 
-// intercept lets Intercept have a request before it is served.
+// intercept passes a request to Intercept before serving it.
 func (d *dispatcher) intercept(c *call, serve func()) {
 	if d.broker.Intercept == nil {
 		serve()

@@ -61,7 +61,7 @@ func (c *call) electLeaders(req *kmsg.ElectLeadersRequest) {
 	})
 }
 
-// electedTopic is the place of a topic in a response.
+// electedTopic returns a topic's entry in a response.
 func electedTopic(resp *kmsg.ElectLeadersResponse, name string) *kmsg.ElectLeadersResponseTopic {
 	at := slices.IndexFunc(resp.Topics, func(t kmsg.ElectLeadersResponseTopic) bool { return t.Topic == name })
 	if at < 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// endpoint is where the client reaches a broker: by the listener that it came
-// by and, where that listens on all addresses, by the address that it came by.
+// endpoint returns a broker's endpoint on the client's listener. If that
+// listens on all addresses, it uses the address that the client connected to.
 func (c *call) endpoint(b *controller.Broker) controller.Endpoint {
 	at := b.At(c.conn.Listener)
 	if ip := net.ParseIP(at.Host); ip != nil && ip.IsUnspecified() && c.conn.ServerHost != "" {

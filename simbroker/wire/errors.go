@@ -147,8 +147,8 @@ func messageOf(err error) *string {
 	return &text
 }
 
-// spelledOut are Kafka's own words for errors that it does not leave to the
-// client in some APIs.
+// spelledOut holds the messages that Kafka includes for these errors in some
+// APIs.
 var spelledOut = map[kafka.Error]string{
 	kafka.ErrUnknownTopicOrPartition:    "This server does not host this topic-partition.",
 	kafka.ErrElectionNotNeeded:          "Leader election not needed for topic partition.",
@@ -157,7 +157,7 @@ var spelledOut = map[kafka.Error]string{
 	kafka.ErrClusterAuthorizationFailed: "Cluster authorization failed.",
 }
 
-// fullMessageOf is messageOf, with Kafka's own words where the error has none.
+// fullMessageOf is like messageOf but falls back to Kafka's default message.
 func fullMessageOf(err error) *string {
 	if text, ok := spelledOut[domainError(err)]; ok && messageOf(err) == nil {
 		return &text

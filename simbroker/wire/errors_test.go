@@ -27,7 +27,7 @@ func TestCodesAreThoseOfKafka(t *testing.T) {
 	}
 }
 
-// Every error that a room can answer has a code.
+// Every error that a component can return has a code.
 func TestEveryRoomErrorHasACode(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../kafka/errors.go", nil, 0)
 	if err != nil {

@@ -130,7 +130,7 @@ func fetchPosition(tp kafka.TopicPartition, id kafka.TopicID, p *kmsg.FetchReque
 	}
 }
 
-// fetchAnswer is a response to Fetch as it comes together.
+// fetchAnswer is a Fetch response under construction.
 type fetchAnswer struct {
 	version int16
 	resp    *kmsg.FetchResponse

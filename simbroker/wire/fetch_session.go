@@ -96,7 +96,8 @@ func (s *fetchSessions) open(req *kmsg.FetchRequest, now time.Time, slots func()
 	return fetchContext{session, true}, session.topics(), nil
 }
 
-// nextFetchEpoch is the epoch after another, which never is the first one again.
+// nextFetchEpoch returns the next session epoch. It never wraps to the initial
+// epoch.
 func nextFetchEpoch(epoch int32) int32 { return max(1, epoch+1) }
 
 // add opens a session, in place of one that was not used for a while if there are
@@ -115,8 +116,8 @@ func (s *fetchSessions) add(req *kmsg.FetchRequest, now time.Time, slots int64) 
 	return session
 }
 
-// minEviction is min.incremental.fetch.session.eviction.ms, which Kafka does not
-// let anybody set.
+// minEviction is min.incremental.fetch.session.eviction.ms, which is not
+// configurable in Kafka.
 const minEviction = 2 * time.Minute
 
 // evict ends the session that was not used for longest, if that is long enough.

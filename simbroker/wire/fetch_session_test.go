@@ -16,8 +16,8 @@ type sessionClient struct {
 	id, epoch int32
 }
 
-// fetch names partitions with their offsets, as in single-0@3, and forgets
-// others, as in -single-0. It shows the answer's error, or the partitions in it.
+// fetch adds partitions with offsets, as in single-0@3, and forgets others, as
+// in -single-0. It returns the response's error or its partitions.
 func (c *sessionClient) fetch(words ...string) string {
 	c.t.Helper()
 	req := kmsg.NewPtrFetchRequest()
@@ -68,8 +68,7 @@ func (c *sessionClient) expect(want string, words ...string) {
 	}
 }
 
-// KIP-227: a request of a session names what has changed, and an answer tells
-// what is new.
+// KIP-227: in a session, requests and responses contain only changes.
 func TestFetchSessions(t *testing.T) {
 	c := &sessionClient{cluster: newCluster(t, nil), version: 12}
 	produce := func(topic string, partition int32) {

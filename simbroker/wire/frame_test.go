@@ -95,8 +95,7 @@ func TestDecodeRequestRefusals(t *testing.T) {
 	}
 }
 
-// A version of ApiVersions that is yet to be invented is decoded whatever its
-// body is (rule J3).
+// A future version of ApiVersions is decoded regardless of its body (rule J3).
 func TestDecodeFutureAPIVersions(t *testing.T) {
 	decoded, err := decodeRequest([]byte{0, 18, 0, 99, 0, 0, 0, 5, 0xff, 0xff, 0xde, 0xad}, Kafka43())
 	if err != nil {

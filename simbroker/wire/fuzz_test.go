@@ -28,8 +28,8 @@ var themes = [][]kmsg.Key{
 	{kmsg.Produce, kmsg.Fetch, kmsg.CreateTopics, kmsg.CreatePartitions, kmsg.AlterPartitionAssignments, kmsg.ElectLeaders},
 }
 
-// Whatever well-formed requests come, in whatever order and with restarts between them,
-// no room panics and the cluster's invariants hold.
+// No sequence of well-formed requests and restarts makes a component panic or
+// violates the cluster's invariants.
 func FuzzRequests(f *testing.F) {
 	for seed := range uint64(len(themes)) {
 		f.Add(seed)
@@ -61,8 +61,8 @@ func FuzzRequests(f *testing.F) {
 	})
 }
 
-// generator makes requests whose fields mostly name what there is, and are now and
-// then at the limits of their types.
+// generator builds requests whose fields mostly name existing resources and
+// occasionally have extreme values.
 type generator struct {
 	*rand.Rand
 	topics  [][16]byte

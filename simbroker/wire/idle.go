@@ -11,11 +11,11 @@ import (
 // events.
 type idleness struct {
 	active time.Time // time of the last request or response
-	sent   int64     // bytes that the client had taken when that was looked at
+	sent   int64     // bytes that the client had read at the last check
 	timer  *clock.Timer
 }
 
-// watchIdle begins to watch, if the broker does.
+// watchIdle starts the idle timer, if the broker has an idle timeout.
 func (c *connection) watchIdle() {
 	limit := c.broker().MaxIdle
 	if limit <= 0 || c.isClosed() {
@@ -25,7 +25,7 @@ func (c *connection) watchIdle() {
 	c.idle.timer = c.broker().Host.After(limit, c.checkIdle)
 }
 
-// touch notes that something happens.
+// touch records activity.
 func (c *connection) touch() {
 	if c.broker().MaxIdle > 0 {
 		c.idle.active = c.broker().Loop.Now()
@@ -50,7 +50,7 @@ func (c *connection) checkIdle() {
 	c.close(false)
 }
 
-// endIdle ends the watch with the connection.
+// endIdle stops the idle timer when the connection closes.
 func (c *connection) endIdle() {
 	if c.idle.timer != nil {
 		c.idle.timer.Stop()

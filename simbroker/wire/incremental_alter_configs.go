@@ -13,9 +13,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// incrementalAlterConfigs serves IncrementalAlterConfigs (KIP-339), each
-// resource with its own error. The broker looks at the form of the request and
-// at whether a broker's resource is its own; the controller does the rest.
+// incrementalAlterConfigs serves IncrementalAlterConfigs (KIP-339). Errors are
+// per resource. The broker checks that the request is well-formed and that a
+// broker resource is its own. The controller does the rest.
 func (c *call) incrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest) {
 	type identity struct {
 		kind kmsg.ConfigResourceType
@@ -27,7 +27,7 @@ func (c *call) incrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest)
 	}
 	errs := make([]error, len(req.Resources))
 	var alterations []controller.ConfigAlteration
-	var asked []int // their places in the request
+	var asked []int // their indexes in the request
 	for i, r := range req.Resources {
 		if times[identity{r.ResourceType, r.ResourceName}] > 1 {
 			errs[i] = invalidRequest("Each resource must appear at most once.")

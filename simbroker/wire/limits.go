@@ -26,7 +26,7 @@ func PerIP(all int, overrides []string) func(address string) int {
 	for _, o := range overrides {
 		i := strings.LastIndexByte(o, ':')
 		if i < 0 {
-			continue // the property's check allows no such
+			continue // the property's validation rules this out
 		}
 		n, _ := strconv.Atoi(strings.TrimSpace(o[i+1:]))
 		host := strings.Trim(strings.TrimSpace(o[:i]), "[]")

@@ -136,8 +136,8 @@ func TestConnectionsOfABroker(t *testing.T) {
 	<-waits
 }
 
-// A connection ends when nothing happens on it for connections.max.idle.ms of
-// the cluster's time, even if it waits for an answer.
+// A connection closes after being idle for connections.max.idle.ms of cluster
+// time, even with a pending request.
 func TestIdleConnections(t *testing.T) {
 	cluster := limited(t, map[string]string{"connections.max.idle.ms": "60000"})
 	busy, idle := connect(t, cluster), connect(t, cluster)
@@ -154,8 +154,8 @@ func TestIdleConnections(t *testing.T) {
 	cluster.Advance(59 * time.Second)
 	request(t, busy)
 	readFrame(t, busy)
-	// The broker may not have noted yet that the last answer was taken, and then gives
-	// the client more time for it, twice at most.
+	// The broker may not have noticed that the last response was read. It then
+	// extends the timeout, at most twice.
 	cluster.Advance(3 * time.Minute)
 	ends(t, busy)
 }

@@ -198,7 +198,7 @@ func (l *login) authenticate(c *call, req *kmsg.SASLAuthenticateRequest) {
 	l.settled(!done)
 }
 
-// unchanged refuses another user than before.
+// unchanged rejects reauthentication as a different user.
 func (l *login) unchanged() error {
 	user := "User:" + l.exchange.User()
 	if l.before == "" || user == l.before {

@@ -15,8 +15,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 
-// guarded is a broker with a listener on which alice may log in by PLAIN. Its
-// only other APIs are those that need no room.
+// guarded is a broker with a listener on which alice can authenticate with
+// PLAIN. It serves only the APIs that need no component.
 type guarded struct {
 	*Server
 	t    *testing.T
@@ -79,7 +79,7 @@ func authenticateRequest(version int16, password string) *kmsg.SASLAuthenticateR
 	return req
 }
 
-// ask sends a request and reads its answer.
+// ask sends a request and reads its response.
 func ask[R kmsg.Response](c *client, req kmsg.Request) R {
 	c.t.Helper()
 	c.send(1, req)
@@ -190,7 +190,7 @@ func TestLogin(t *testing.T) {
 	})
 }
 
-// What has no place in a login closes the connection.
+// An unexpected request during authentication closes the connection.
 func TestLoginOutOfTurn(t *testing.T) {
 	g := newGuarded(t, nil)
 	metadata := kmsg.NewPtrMetadataRequest()
@@ -223,7 +223,8 @@ func TestLoginOutOfTurn(t *testing.T) {
 	c.closed(false)
 }
 
-// A paused broker leaves a login unanswered, and a fault can refuse it.
+// A paused broker does not respond to authentication, and a fault can reject
+// it.
 func TestLoginMeetsFaults(t *testing.T) {
 	refuseLogin := false
 	g := newGuarded(t, func(_ ConnInfo, req kmsg.Request, handle func(), refuse func(error)) {

@@ -85,8 +85,8 @@ func TestOddOffsetRequests(t *testing.T) {
 	}
 }
 
-// A partition that a request for offsets names more than once is refused, once,
-// wherever it stands; the others are answered.
+// A duplicate partition in ListOffsets gets a single error, wherever it
+// appears. The other partitions succeed.
 func TestOffsetsOfOnePartitionTwice(t *testing.T) {
 	c := newCluster(t, nil)
 	type topic = kmsg.ListOffsetsRequestTopic
@@ -195,7 +195,7 @@ func TestMarkersWithoutAProducer(t *testing.T) {
 	}
 }
 
-// A deletion that times out tells the low watermark of its beginning.
+// A deletion that times out returns the initial low watermark.
 func TestDeleteRecordsTimesOut(t *testing.T) {
 	c := newCluster(t, nil)
 	ask[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(3)))
@@ -226,8 +226,8 @@ func TestOneBrokerIsEnough(t *testing.T) {
 	}
 }
 
-// A client of a broker that listens on all addresses is told the one that it
-// came by.
+// A broker that listens on all addresses advertises the one that the client
+// connected to.
 func TestListeningOnAllAddresses(t *testing.T) {
 	started, err := simbroker.Start(simbroker.Config{ListenAddress: "0.0.0.0:0"})
 	if err != nil {
@@ -249,8 +249,8 @@ func TestListeningOnAllAddresses(t *testing.T) {
 	}
 }
 
-// A client that asks for much and reads nothing holds up to a few answers in
-// memory, and gets all of them when it reads.
+// A client that requests much data without reading keeps only a few responses
+// in memory. It receives all of them when it reads.
 func TestSlowReaders(t *testing.T) {
 	started, _ := listen(t, 1)
 	name := "large"

@@ -6,9 +6,9 @@ import (
 	"syscall"
 )
 
-// port keeps a TCP port for one broker for good. A socket that is bound and
-// does not listen keeps the system from handing the port to anybody else while
-// the broker is down, and connections to it are refused.
+// port reserves a TCP port for one broker. A bound socket that does not listen
+// prevents reuse of the port while the broker is down, and connections to it
+// are refused.
 type port struct {
 	addr   *net.TCPAddr
 	holder int // file descriptor

@@ -4,9 +4,9 @@ package wire
 
 import "net"
 
-// port is the TCP port of one broker. Systems other than Linux do not let a
-// bound socket and a listening one share a port: while the broker is down,
-// nothing but luck keeps it free.
+// port is one broker's TCP port. Systems other than Linux do not let a bound
+// socket and a listening one share a port, so another process may take it while
+// the broker is down.
 type port struct {
 	addr  *net.TCPAddr
 	first *net.TCPListener // chose the port; handed out by the first listen

@@ -47,7 +47,7 @@ func (s substitution) replaceAll(text string) (string, error) {
 	return b.String(), nil
 }
 
-// nextRune is the place behind the rune at another.
+// nextRune returns the index after the rune at the given index.
 func nextRune(text string, at int) int {
 	for i := range text[at:] {
 		if i > 0 {
@@ -100,8 +100,8 @@ func (s substitution) expand(b *strings.Builder, text, replacement string, at []
 	return nil
 }
 
-// group reads which group a replacement names behind a $, and where that ends. Of
-// digits those count that make a group there is.
+// group parses the group reference after a $ and returns its end. It consumes
+// digits only while they name an existing group.
 func (s substitution) group(replacement string, i int) (group, last int, err error) {
 	if name, _, ok := strings.Cut(replacement[i:], "}"); ok && strings.HasPrefix(name, "{") {
 		if group = s.pattern.SubexpIndex(name[1:]); group < 0 {

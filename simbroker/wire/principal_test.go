@@ -54,7 +54,7 @@ func TestDistinguishedName(t *testing.T) {
 	}
 }
 
-// Principals are what Kafka 4.3.1 makes of the name, none where it fails.
+// The principals match Kafka 4.3.1's, including its failures.
 func TestPrincipalRules(t *testing.T) {
 	alice := []pkix.AttributeTypeAndValue{country("DE"), unit("Ops"), commonName("Alice")}
 	for _, test := range []struct{ rules, want string }{

@@ -81,7 +81,7 @@ func distinctPartitions(req *kmsg.ProduceRequest) *kmsg.ProduceRequest {
 	return &distinct
 }
 
-// corruptAnswer refuses a request for the sake of one of its batches.
+// corruptAnswer rejects a whole request because one batch is corrupt.
 func corruptAnswer(req *kmsg.ProduceRequest, err error) *produceAnswer {
 	answer := newProduceAnswer(req)
 	for i := range req.Topics {
@@ -139,7 +139,7 @@ func transactionSupport(version int16) replica.TransactionSupport {
 	return replica.AddPartition
 }
 
-// produceAnswer is a response to Produce as it comes together.
+// produceAnswer is a Produce response under construction.
 type produceAnswer struct {
 	resp   *kmsg.ProduceResponse
 	asked  []place // positions of the partitions passed to the replica manager

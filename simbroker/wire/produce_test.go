@@ -12,8 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 )
 
-// produced shows an answer: topic, partition, error, base offset, log start, and
-// what is wrong with which record.
+// produced formats a response: topic, partition, error, base offset, log start
+// offset and record errors.
 func produced(resp *kmsg.ProduceResponse) string {
 	var s []string
 	for _, t := range resp.Topics {
@@ -31,7 +31,7 @@ func produced(resp *kmsg.ProduceResponse) string {
 	return strings.Join(s, "; ")
 }
 
-// What a real Kafka answers to odd requests.
+// The responses to unusual requests match a real Kafka's.
 func TestProduceOddForms(t *testing.T) {
 	c := newCluster(t, nil)
 	one := func(partition int32, batch []byte) kmsg.ProduceRequestTopicPartition {
@@ -74,8 +74,8 @@ func TestProduceOddForms(t *testing.T) {
 	}
 }
 
-// A refused batch comes with the log start and, from v8 on, with what is wrong
-// with its records (KIP-467).
+// A rejected batch's response has the log start offset and, from v8, its record
+// errors (KIP-467).
 func TestProduceTellsWhatIsWrong(t *testing.T) {
 	c := newCluster(t, map[string]string{"log.cleanup.policy": "compact", "log.message.timestamp.before.max.ms": "9223372036854775807"})
 	now := c.Now().UnixMilli()

@@ -13,8 +13,8 @@ func invalidRequest(message string) error {
 	return &controller.Refusal{Err: kafka.ErrInvalidRequest, Message: message}
 }
 
-// fencedBefore is the error for a client's version: before the one that
-// introduced PRODUCER_FENCED, it was INVALID_PRODUCER_EPOCH (rule G7).
+// fencedBefore maps PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for versions that
+// predate it (rule G7).
 func fencedBefore(introduced, version int16, err error) error {
 	if version < introduced && domainError(err) == kafka.ErrProducerFenced {
 		return kafka.ErrInvalidProducerEpoch

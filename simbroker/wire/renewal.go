@@ -6,14 +6,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// renewal is how a client whose session ends logs in again, on the connection
-// that it has (KIP-368). It belongs to events.
+// renewal is the reauthentication state of a connection with an expiring
+// session (KIP-368). It is used only from events.
 type renewal struct {
 	began time.Time // the last one; zero before the first
-	login *login    // under way
+	login *login    // in progress
 }
 
-// renewPause is how long after a renewal began another may not begin.
+// renewPause is the minimum time between the starts of two reauthentications.
 const renewPause = time.Second
 
 // renews handles a request that starts or continues reauthentication, and

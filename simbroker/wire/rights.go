@@ -65,7 +65,7 @@ func (c *call) checkTopic(op acl.Operation, topic string) error {
 	return nil
 }
 
-// checkPartition is checkTopic, for one partition.
+// checkPartition is like checkTopic for one partition.
 func (c *call) checkPartition(op acl.Operation, tp kafka.TopicPartition) error {
 	if err := c.checkTopic(op, tp.Topic); err != nil {
 		return err

@@ -4,8 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// saslAuthenticate serves SaslAuthenticate where there is nothing to log in to,
-// as saslHandshake does.
+// saslAuthenticate rejects SaslAuthenticate in the same cases as saslHandshake.
 func (c *call) saslAuthenticate(*kmsg.SASLAuthenticateRequest) {
 	resp := refuseSASLAuthenticate(nil, codeOf(errIllegalSASLState)).(*kmsg.SASLAuthenticateResponse)
 	text := "SaslAuthenticate request received after successful authentication"

@@ -71,7 +71,8 @@ func (s *Server) Handle(conn ConnInfo, req kmsg.Request, reply func(kmsg.Respons
 	s.dispatcher.handle(c, req)
 }
 
-// trickle calls arrived when the last of so many bytes would have come over a connection.
+// trickle calls arrived when the last byte would have arrived over a
+// connection.
 func trickle(clk clock.Clock, shape Shape, left int, arrived func()) {
 	if left <= shape.Bytes {
 		arrived()

@@ -37,8 +37,8 @@ const (
 	bob   = "\x00bob\x00other"
 )
 
-// KIP-368: the client is told how long its session lasts, goes on when it logs in
-// again in time, and loses its connection otherwise, at the next request.
+// KIP-368: the client receives its session lifetime and continues if it
+// reauthenticates in time. Otherwise its next request closes the connection.
 func TestSessions(t *testing.T) {
 	served := func(t *testing.T, c *client) {
 		t.Helper()

@@ -33,7 +33,7 @@ func write(t *testing.T, socket net.Conn, req kmsg.Request) {
 	}
 }
 
-// An answer that trickles is whole in the end, and the next one comes after it.
+// A throttled response arrives complete, before the next one.
 func TestTrickledAnswers(t *testing.T) {
 	cluster, _ := listen(t, 1)
 	socket := dialled(t, cluster.Bootstrap()[0])
@@ -54,7 +54,7 @@ func TestTrickledAnswers(t *testing.T) {
 	}
 }
 
-// A cut answer ends with the connection; others are whole.
+// A truncated response closes the connection. Other responses are complete.
 func TestCutAnswers(t *testing.T) {
 	cluster, _ := listen(t, 1)
 	cluster.Install(simbroker.CutAnswers{Bytes: 9, Times: 1})
@@ -88,7 +88,8 @@ func TestLostRequests(t *testing.T) {
 	exchange(t, cluster.Bootstrap()[0], kmsg.NewPtrMetadataRequest())
 }
 
-// A broker whose clock is wrong gives wrong timestamps, until it is right again.
+// A broker with a skewed clock assigns skewed timestamps until the skew is
+// removed.
 func TestSkewedClock(t *testing.T) {
 	c := newCluster(t, map[string]string{"log.message.timestamp.type": "LogAppendTime"})
 	appendTime := func() time.Duration {

@@ -80,7 +80,8 @@ func (c *call) sharingMember(groupID, memberID *string, epoch int32) (share.Memb
 	}, nil
 }
 
-// sharer is the client whose end closes share sessions, nil in process.
+// sharer returns the connection whose closing ends share sessions, or nil in
+// process.
 func (c *call) sharer() any {
 	if c.socket == nil {
 		return nil

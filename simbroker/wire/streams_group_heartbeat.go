@@ -101,8 +101,8 @@ func streamsHeartbeat(r group.StreamsHeartbeatResult) kmsg.Response {
 	return resp
 }
 
-// checkTopology refuses topics that no application may use, and those that the
-// client may not know of.
+// checkTopology rejects topics that applications must not use, and topics that
+// the client may not describe.
 func (c *call) checkTopology(t *group.Topology) error {
 	if t == nil {
 		return nil

@@ -16,10 +16,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
-// deadline bounds what a test waits for at a socket.
+// deadline limits a test's wait on a socket.
 const deadline = 30 * time.Second
 
-// listen starts a cluster on the wall clock, and says for how long to wait.
+// listen starts a cluster on the wall clock and returns a context with the
+// test's deadline.
 func listen(t *testing.T, brokers int) (*simbroker.Cluster, context.Context) {
 	t.Helper()
 	cluster, err := simbroker.Start(simbroker.Config{
@@ -39,8 +40,8 @@ func listen(t *testing.T, brokers int) (*simbroker.Cluster, context.Context) {
 	return cluster, ctx
 }
 
-// exchange sends one request over a connection of its own and returns the
-// content of the response's frame.
+// exchange sends one request on a new connection and returns the content of the
+// response frame.
 func exchange(t *testing.T, address string, req kmsg.Request) []byte {
 	t.Helper()
 	socket, err := net.Dial("tcp", address)
@@ -69,8 +70,8 @@ func readFrame(t *testing.T, socket net.Conn) []byte {
 	return content
 }
 
-// A version of ApiVersions that is not offered gets an answer in v0, with the
-// range that is (rule J3): franz-go asks in v5 first.
+// An unsupported version of ApiVersions gets a v0 response with the supported
+// range (rule J3). franz-go tries v5 first.
 func TestUnsupportedAPIVersionsIsAnsweredInV0(t *testing.T) {
 	cluster, _ := listen(t, 1)
 	for _, version := range []int16{5, 99} {

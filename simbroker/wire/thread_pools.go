@@ -10,8 +10,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// threadPools are the properties whose pool of threads a running broker makes
-// half or twice as large at a time, and no more (KIP-226).
+// threadPools lists the thread pool sizes that one dynamic update may at most
+// halve or double (KIP-226).
 var threadPools = []string{"background.threads", "log.cleaner.threads", "num.io.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers"}
 
 // checkRunning rejects dynamic changes that conflict with this broker's other

@@ -72,7 +72,7 @@ func NewTLS(s Stores) (*tls.Config, error) {
 		return nil, fmt.Errorf("ssl.enabled.protocols=%s; expected TLSv1.2, TLSv1.3 or both", s.Protocols)
 	}
 	if mode == tls.NoClientCert || s.TrustStore == "" && s.Authorities == "" {
-		return config, nil // without a store, the system's authorities count
+		return config, nil // without a trust store, use the system's CA certificates
 	}
 	authorities := []byte(s.Authorities)
 	if s.Authorities == "" {
@@ -87,7 +87,7 @@ func NewTLS(s Stores) (*tls.Config, error) {
 	return config, nil
 }
 
-// only are the blocks of one type.
+// only returns the PEM blocks of one type.
 func only(kind string, content []byte) []byte {
 	var blocks []byte
 	for block, rest := pem.Decode(content); block != nil; block, rest = pem.Decode(rest) {
@@ -98,7 +98,7 @@ func only(kind string, content []byte) []byte {
 	return blocks
 }
 
-// keysTimeout is how long a server of keys may take.
+// keysTimeout is the timeout for fetching a key set.
 const keysTimeout = 10 * time.Second
 
 // ReadKeys reads the key set at a URL, whose scheme is file, http or https

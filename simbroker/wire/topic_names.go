@@ -11,7 +11,7 @@ import (
 // maxTopicName is how long a topic's name may be.
 const maxTopicName = 249
 
-// checkTopicName is Kafka's Topic.validate.
+// checkTopicName implements Kafka's Topic.validate.
 func checkTopicName(name string) error {
 	reason := ""
 	switch {

@@ -130,8 +130,9 @@ func eventHubs() Vendor {
 	})}
 }
 
-// redpanda is Redpanda, as its public sources have it: transactions of the first
-// protocol, with all that describes them; groups are listed without their states.
+// redpanda models Redpanda from its public source. It supports transaction
+// protocol 1 and all APIs that describe transactions. It lists groups without
+// their states.
 func redpanda() Vendor {
 	return Vendor{Versions: tableOf(map[kmsg.Key]int16{
 		kmsg.Produce: 7, kmsg.Fetch: 13, kmsg.ListOffsets: 4, kmsg.Metadata: 8,

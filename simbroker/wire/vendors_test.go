@@ -15,13 +15,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
-// Brokers of a vendor offer what the vendor's do, and a client produces, consumes
-// and lists offsets with it.
+// Brokers support their vendor's APIs, and a client can produce, consume and
+// list offsets with them.
 func TestVendors(t *testing.T) {
 	for _, test := range []struct {
 		vendor  string
 		highest map[kmsg.Key]int16 // -1 for an API that there is not
-		feature string             // of which ApiVersions tells; empty for none
+		feature string             // reported by ApiVersions; empty for none
 	}{
 		{"kafka-2.8", map[kmsg.Key]int16{kmsg.Fetch: 12, kmsg.ListTransactions: -1, kmsg.ListGroups: 4, kmsg.ConsumerGroupDescribe: -1}, ""},
 		{"kafka-3.9", map[kmsg.Key]int16{kmsg.Fetch: 17, kmsg.ListTransactions: 1, kmsg.ConsumerGroupDescribe: 0}, ""},
@@ -69,7 +69,7 @@ func TestFeaturesOfVendors(t *testing.T) {
 	for _, test := range []struct {
 		vendor            string
 		levels, supported map[string]int16 // the lowest of each is 0, but for metadata.version's 7
-		share             int16            // what ShareGroupHeartbeat is told, if there is one
+		share             int16            // error code of ShareGroupHeartbeat, if supported
 	}{
 		{"kafka-3.9", nil, nil, -1},
 		{"kafka-4.0", map[string]int16{"metadata.version": 25, "kraft.version": 1, "transaction.version": 2, "group.version": 1},

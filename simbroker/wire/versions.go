@@ -24,7 +24,7 @@ var kafka43 = Kafka43()
 // simulator implements (rule J1). The caller may modify the result.
 func Kafka43() Versions {
 	return Versions{
-		// Produce shows versions below 3 for librdkafka's sake (KAFKA-18659) and
+		// Produce advertises versions below 3 for librdkafka (KAFKA-18659) but
 		// serves none of them.
 		int16(kmsg.Produce):                      {0, 13},
 		int16(kmsg.Fetch):                        {4, 18},

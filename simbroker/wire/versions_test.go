@@ -59,8 +59,7 @@ func TestVersionsCheck(t *testing.T) {
 	}
 }
 
-// A broker that is made to look older offers what it is told to, and nothing
-// else.
+// A broker restricted to older versions supports exactly those.
 func TestNarrowedVersions(t *testing.T) {
 	server := NewServer(&Broker{Versions: Versions{
 		int16(kmsg.ApiVersions): {0, 3},

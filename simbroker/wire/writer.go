@@ -29,10 +29,10 @@ const (
 // that a client that does not read blocks only itself.
 type writer struct {
 	socket  net.Conn
-	slots   chan struct{} // one for each request that is read and unanswered
+	slots   chan struct{} // one per request that is read and has no response yet
 	answers chan answer   // large enough that events never block
 	unsent  atomic.Int64  // approximate size of the queued responses
-	taken   atomic.Int64  // how many bytes the client's side has taken
+	taken   atomic.Int64  // bytes that the client has read
 	closed  chan struct{} // with the connection
 	loop    *clock.Loop
 	// relieved is called when blocked requests can proceed.
@@ -107,7 +107,7 @@ func (w *writer) collect(buffer []byte, a answer) (encoded []byte, size int64, l
 		}
 		select {
 		case a = <-w.answers:
-			if a.shape != (Shape{}) { // comes by itself
+			if a.shape != (Shape{}) { // written separately
 				if !w.send(buffer) || !w.sendShaped(a) {
 					return nil, size, true
 				}
@@ -163,8 +163,7 @@ func (w *writer) sent(size int64) {
 	}
 }
 
-// roomFor is about how many bytes a response takes, for the ones that can be
-// large.
+// roomFor estimates the size of the responses that can be large.
 func roomFor(resp kmsg.Response) int {
 	size := 512
 	switch resp := resp.(type) {

@@ -94,8 +94,8 @@ func TestAssignors(t *testing.T) {
 	}
 }
 
-// Whatever members there are, everything is assigned once to somebody who
-// subscribes to it, as evenly as subscriptions allow.
+// For any members, each partition is assigned once, to a subscriber, as evenly
+// as the subscriptions allow.
 func TestUniformIsCompleteAndEven(t *testing.T) {
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 1))

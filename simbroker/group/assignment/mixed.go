@@ -14,17 +14,17 @@ import (
 // same members as on a real broker.
 type mixed struct {
 	members     []Assignee
-	topics      []kafka.TopicID         // in the order in which they are dealt with
-	sizes       map[kafka.TopicID]int32 // their partitions
+	topics      []kafka.TopicID         // in processing order
+	sizes       map[kafka.TopicID]int32 // partition counts
 	subscribers map[kafka.TopicID][]int // by number, in order
 	owner       map[Partition]int       // unassigned partitions are absent
 	load        []int                   // how many partitions a member has
 }
 
-// balanceRounds is how often all topics are balanced at most.
+// balanceRounds is the maximum number of balancing passes over all topics.
 const balanceRounds = 16
 
-// uniformMixed is Uniform for such members.
+// uniformMixed implements Uniform for members with different subscriptions.
 func uniformMixed(members []Assignee) map[string]Set {
 	x := &mixed{
 		members: members, sizes: make(map[kafka.TopicID]int32), subscribers: make(map[kafka.TopicID][]int),
@@ -54,8 +54,8 @@ func uniformMixed(members []Assignee) map[string]Set {
 	return targets
 }
 
-// compareTopics puts those first that have more partitions a subscriber, then those
-// with fewer subscribers.
+// compareTopics orders topics by descending partitions per subscriber, then by
+// ascending subscriber count.
 func (x *mixed) compareTopics(a, b kafka.TopicID) int {
 	perSubscriber := func(t kafka.TopicID) float64 { return float64(x.sizes[t]) / float64(len(x.subscribers[t])) }
 	return cmp.Or(
@@ -95,8 +95,8 @@ func (x *mixed) move(p Partition, to int) {
 	x.load[to]++
 }
 
-// balance moves partitions until no topic has another subscriber with two fewer
-// than their owner's, or for so many rounds.
+// balance moves partitions until no subscriber has two fewer than a partition's
+// owner, or the pass limit is reached.
 func (x *mixed) balance() {
 	shared := slices.DeleteFunc(slices.Clone(x.topics), func(t kafka.TopicID) bool { return len(x.subscribers[t]) < 2 })
 	last := -1 // the topic after which nothing has changed
@@ -112,8 +112,8 @@ func (x *mixed) balance() {
 	}
 }
 
-// balanceTopic moves partitions of a topic from those with the most to those with
-// the fewest, the last ones of each owner first.
+// balanceTopic moves a topic's partitions from the most loaded members to the
+// least loaded, starting with each owner's last partitions.
 func (x *mixed) balanceTopic(t kafka.TopicID) (moved bool) {
 	s := x.newScale(t)
 	if s.spread() <= 1 {
@@ -146,17 +146,17 @@ func (x *mixed) balanceTopic(t kafka.TopicID) (moved bool) {
 	return moved
 }
 
-// scale is the subscribers of a topic in order of their loads. Two ranges grow in
-// it, from both ends: those that are to get something, up to one load, and those
-// that are to give something, down to another.
+// scale holds a topic's subscribers ordered by load. Two ranges grow from its
+// ends: the receivers, up to the load low, and the donors, down to the load
+// high.
 type scale struct {
 	load    []int // of all members
 	sorted  []int // subscribers, by load when the scale was made
-	low     int   // load of those that get
-	lowEnd  int   // behind the last of them
+	low     int   // load of the receivers
+	lowEnd  int   // index after the last receiver
 	nextLow int
-	// high is the load of those that give: highStart to highEnd, without those that
-	// have nothing of the topic, which come behind.
+	// high is the load of the donors, highStart to highEnd. Members without
+	// partitions of the topic are excluded and follow that range.
 	high               int
 	highStart, highEnd int
 	nextHigh           int
@@ -172,14 +172,14 @@ func (x *mixed) newScale(t kafka.TopicID) *scale {
 	}
 }
 
-// spread is how far loads are apart when the scale is made.
+// spread returns the initial difference between the highest and lowest load.
 func (s *scale) spread() int { return s.load[s.sorted[len(s.sorted)-1]] - s.load[s.sorted[0]] }
 
 // balanced reports whether the loads of the giving and receiving members differ
 // by at most one.
 func (s *scale) balanced() bool { return s.high-s.low <= 1 }
 
-// lightest is the next one to get something.
+// lightest returns the next receiver.
 func (s *scale) lightest() int {
 	if s.nextLow >= s.lowEnd {
 		s.low++
@@ -192,7 +192,7 @@ func (s *scale) lightest() int {
 	return s.sorted[s.nextLow-1]
 }
 
-// heaviest is the next one to give something, -1 when there is none left.
+// heaviest returns the next donor, or -1 if none is left.
 func (s *scale) heaviest() int {
 	if s.nextHigh < s.highStart {
 		if s.high--; s.highEnd <= s.highStart && s.highStart > 0 {
@@ -210,7 +210,7 @@ func (s *scale) heaviest() int {
 	return s.sorted[s.nextHigh+1]
 }
 
-// exclude leaves the one that heaviest named out from now on.
+// exclude removes the donor that heaviest last returned.
 func (s *scale) exclude() {
 	s.highEnd--
 	i := s.nextHigh + 1

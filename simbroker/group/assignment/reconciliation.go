@@ -95,7 +95,7 @@ func (r Reconciliation[P]) unsubscribe() Holding[P] {
 	return n
 }
 
-// advance takes the member to its target as far as it can go now.
+// advance moves the member as far toward its target as currently possible.
 func (r Reconciliation[P]) advance(epoch int32) Holding[P] {
 	keeps, revoking := make(map[P]int32), make(map[P]int32)
 	for p, since := range r.Has.Assigned {

@@ -25,9 +25,10 @@ func lettersOf[V any](m map[rune]V) string {
 	return string(keys)
 }
 
-// Rule H3: a member's next step, by what it has, its target and what it says.
+// Rule H3: a member's next step, given its assignment, its target and its
+// reported partitions.
 func TestH3NextStep(t *testing.T) {
-	const silent = "-" // it does not say what it has
+	const silent = "-" // the member reports no owned partitions
 	for _, c := range []struct {
 		name                   string
 		state                  State

@@ -56,7 +56,7 @@ func uniformAlike(members []Assignee) map[string]Set {
 		}
 		switch {
 		case odd == 0:
-		case left > 0 && len(members)-i > odd: // others may have the odd one
+		case left > 0 && len(members)-i > odd: // another member can take the extra partition
 			left--
 		default:
 			odd--

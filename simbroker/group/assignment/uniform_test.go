@@ -12,11 +12,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Members get what Kafka 4.3.1's UniformAssignor gave them, to the last partition.
-// The cases of testdata/uniform.txt are a line with the sizes of topics 0, 1, … and
-// then one for each member: the topics to which it subscribes, the partitions that it
-// has, 2-0 for the first one of topic 2, and those that it gets. Some members have
-// come since the case before, and some have gone.
+// The assignments match Kafka 4.3.1's UniformAssignor exactly. Each case in
+// testdata/uniform.txt has a line with the sizes of topics 0, 1, …, and then
+// one line per member: its subscribed topics, its current partitions (2-0 is
+// partition 0 of topic 2) and its new partitions. Members join and leave
+// between cases.
 func TestUniformAsKafka(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("testdata", "uniform.txt"))
 	if err != nil {

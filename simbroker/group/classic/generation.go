@@ -26,7 +26,7 @@ type generation struct {
 	number       int32
 	protocol     *string
 	leader       *string
-	since        int64 // of the state, in milliseconds
+	since        int64 // time of the last state change, in milliseconds
 	members      []generationMember
 }
 
@@ -64,8 +64,8 @@ func encodeGeneration(g generation) []byte {
 	return w.B
 }
 
-// decodeGeneration is the group of a record value; it reports false for a
-// version that is not known.
+// decodeGeneration decodes a group's record value. known is false for an
+// unknown version.
 func decodeGeneration(b []byte) (g generation, known bool, err error) {
 	r := message.Reader{B: b}
 	version := r.Int16()

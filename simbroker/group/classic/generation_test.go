@@ -44,7 +44,7 @@ func TestH1GenerationBytes(t *testing.T) {
 	}
 }
 
-// asOf is what a version can say of a generation.
+// asOf returns the fields of a generation that a version can encode.
 func asOf(g generation, version int16) generation {
 	if version < 2 {
 		g.since = group.NoTime

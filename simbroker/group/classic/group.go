@@ -27,9 +27,9 @@ type Group struct {
 	ID       string
 	state    group.State
 	previous group.State
-	since    int64 // of the state, in milliseconds; group.NoTime in very old records
+	since    int64 // time of the last state change, in milliseconds; group.NoTime in very old records
 
-	protocolType string // "" of a simple group
+	protocolType string // "" for a simple group
 	Protocol     *string
 	Number       int32 // generation ID
 	leader       string
@@ -37,8 +37,8 @@ type Group struct {
 	// subscribed is the topics that members subscribe to; nil if unknown.
 	subscribed map[string]bool
 
-	// pendingJoin has the ids that were given out with MEMBER_ID_REQUIRED and
-	// not used yet, each with its session.
+	// pendingJoin holds the unused IDs issued with MEMBER_ID_REQUIRED, each with
+	// its session timer.
 	pendingJoin map[string]*clock.Timer
 	// pendingSync has the members that have joined the generation and not synced.
 	pendingSync map[string]bool
@@ -75,7 +75,7 @@ func Restored(id string, number int32, members []*Member, now int64) *Group {
 	return c
 }
 
-// move is the only way from state to state.
+// move performs every state transition.
 func (g *Group) move(to group.State, now int64) {
 	if !mayFollow(to, g.state) {
 		panic(fmt.Sprintf("group %s: step to %s from %s", g.ID, to, g.state))
@@ -139,7 +139,7 @@ func (g *Group) waiting() int {
 // allJoined reports whether no member's join is outstanding.
 func (g *Group) allJoined() bool { return g.waiting() == len(g.Members) && len(g.pendingJoin) == 0 }
 
-// rebalanceTimeout is the longest of the members.
+// rebalanceTimeout returns the longest of the members' rebalance timeouts.
 func (g *Group) rebalanceTimeout() time.Duration {
 	var longest time.Duration
 	for _, m := range g.Members {
@@ -151,7 +151,7 @@ func (g *Group) rebalanceTimeout() time.Duration {
 // IsConsumer says whether the members are consumers.
 func (g *Group) IsConsumer() bool { return g.protocolType == group.ConsumerProtocol }
 
-// add takes a member in; the first one is the leader.
+// add adds a member. The first one becomes the leader.
 func (g *Group) add(m *Member) {
 	if len(g.Members) == 0 {
 		g.protocolType = m.ProtocolType
@@ -180,7 +180,7 @@ func (g *Group) remove(id string) {
 	delete(g.pendingSync, id)
 }
 
-// dropPending forgets an id that was given out.
+// dropPending removes a pending member ID.
 func (g *Group) dropPending(id string) {
 	g.pendingJoin[id].Stop()
 	delete(g.pendingJoin, id)

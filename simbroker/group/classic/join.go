@@ -10,7 +10,7 @@ import (
 )
 
 // newMemberJoinTimeout ends the session of a member that waits for its first
-// generation: it has no other way to show that it lives.
+// generation, since it cannot send heartbeats yet.
 const newMemberJoinTimeout = 5 * time.Minute
 
 // Join serves JoinGroup. It responds when the generation's membership is
@@ -39,9 +39,9 @@ func (p Protocol) Join(req group.JoinRequest, done func(group.JoinResult, error)
 	}
 }
 
-// classicFor is the classic group that a member joins, or makes by joining. An
-// empty group of the consumer protocol, or of streams, becomes a classic one
-// (rule H3).
+// classicFor returns the classic group that a member joins, creating it if
+// necessary. An empty consumer or streams group becomes a classic group (rule
+// H3).
 func (p Protocol) classicFor(req group.JoinRequest) (*Group, error) {
 	old := p.Groups[req.GroupID]
 	if g, ok := old.(*Group); ok {
@@ -109,7 +109,7 @@ func (p Protocol) joinNew(g *Group, req group.JoinRequest, done func(group.JoinR
 	p.enter(g, id, req, done)
 }
 
-// joinKnown is a join with a member id.
+// joinKnown handles a join with a member ID.
 func (p Protocol) joinKnown(g *Group, req group.JoinRequest, done func(group.JoinResult, error)) {
 	if g.pendingJoin[req.MemberID] != nil && req.InstanceID == nil {
 		p.enter(g, req.MemberID, req, done)
@@ -134,7 +134,7 @@ func (p Protocol) joinKnown(g *Group, req group.JoinRequest, done func(group.Joi
 	p.rebalance(g)
 }
 
-// enter takes a new member into the group.
+// enter adds a new member to the group.
 func (p Protocol) enter(g *Group, id string, req group.JoinRequest, done func(group.JoinResult, error)) {
 	m := &Member{
 		ID: id, InstanceID: req.InstanceID, ClientID: req.ClientID, ClientHost: req.ClientHost,
@@ -159,7 +159,7 @@ func (p Protocol) rejoinStatic(g *Group, m *Member, id string, req group.JoinReq
 	m.update(req, done)
 	switch {
 	case g.state == group.CompletingRebalance:
-		// The leader may assign to the old id already.
+		// The leader may already be computing an assignment for the old ID.
 		p.prepareRebalance(g)
 		return
 	case g.state != group.Stable:

@@ -46,7 +46,7 @@ func (p Protocol) leaveOne(g *Group, leaving group.LeavingMember) error {
 	return nil
 }
 
-// afterLeaving lets a group go on without those that left.
+// afterLeaving continues a group after members have left.
 func (p Protocol) afterLeaving(g *Group) {
 	switch g.state {
 	case group.Stable, group.CompletingRebalance:

@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// rebalance begins a rebalance, or lets a running one go on.
+// rebalance starts a rebalance or continues the current one.
 func (p Protocol) rebalance(g *Group) {
 	if mayFollow(group.PreparingRebalance, g.state) {
 		p.prepareRebalance(g)
@@ -18,8 +18,8 @@ func (p Protocol) rebalance(g *Group) {
 	p.joinedMaybe(g)
 }
 
-// prepareRebalance begins to wait for members to join. A group that was Empty
-// gets some time for more of them (group.initial.rebalance.delay.ms).
+// prepareRebalance starts waiting for members to join. A group that was Empty
+// waits for additional members (group.initial.rebalance.delay.ms).
 func (p Protocol) prepareRebalance(g *Group) {
 	if g.state == group.CompletingRebalance {
 		p.assign(g, nil, kafka.ErrRebalanceInProgress)
@@ -46,8 +46,8 @@ func (p Protocol) joinWithin(g *Group, d time.Duration) {
 	g.joinTimer = p.Clock.After(d, func() { p.completeJoin(g) })
 }
 
-// delayJoin waits for the first members, and again while more come and the
-// rebalance timeout lasts.
+// delayJoin runs the initial delay. It extends the delay while new members
+// arrive, up to the rebalance timeout.
 func (p Protocol) delayJoin(g *Group, delay, remaining time.Duration) {
 	g.joinTimer.Stop()
 	g.joinTimer = p.Clock.After(delay, func() {
@@ -60,16 +60,17 @@ func (p Protocol) delayJoin(g *Group, delay, remaining time.Duration) {
 	})
 }
 
-// joinedMaybe completes the join if everybody is there, unless the group is
-// still in its initial delay.
+// joinedMaybe completes the join if all members have joined and the initial
+// delay is over.
 func (p Protocol) joinedMaybe(g *Group) {
 	if g.state == group.PreparingRebalance && g.previous != group.Empty && g.allJoined() {
 		p.completeJoin(g)
 	}
 }
 
-// completeJoin begins the next generation with those that have joined. Dynamic
-// members that have not are out; static ones stay until their session ends.
+// completeJoin starts the next generation with the members that have joined. It
+// removes the other dynamic members. Static members stay until their session
+// expires.
 func (p Protocol) completeJoin(g *Group) {
 	g.joinTimer.Stop()
 	for _, m := range slices.Clone(g.Members) {
@@ -85,8 +86,8 @@ func (p Protocol) completeJoin(g *Group) {
 	}
 	g.next(p.Now())
 	if g.state == group.Empty {
-		// Should the record not be written, the last generation comes back at the
-		// next load, and its sessions end.
+		// If the write fails, the next load restores the previous generation, whose
+		// sessions then expire.
 		p.Persist([]group.Record{g.Record(nil)}, func(error) {})
 		return
 	}
@@ -103,7 +104,7 @@ func (p Protocol) completeJoin(g *Group) {
 	}
 }
 
-// expireSync takes those out that have joined and not synced.
+// expireSync removes the members that have joined but not synced.
 func (p Protocol) expireSync(g *Group, number int32) {
 	if g.Number != number || len(g.pendingSync) == 0 || g.state != group.CompletingRebalance && g.state != group.Stable {
 		return
@@ -125,14 +126,14 @@ func (p Protocol) assign(g *Group, assignment map[string][]byte, err error) {
 			result = group.SyncResult{}
 		}
 		if m.sync != nil {
-			// While a member waited, the end of its session was passed over.
+			// Session expiry was ignored while the member waited.
 			p.expectHeartbeat(g, m, m.SessionTimeout)
 			m.answerSync(result, err)
 		}
 	}
 }
 
-// expectHeartbeat lets a member's session end after a time, from now.
+// expectHeartbeat restarts a member's session timer.
 func (p Protocol) expectHeartbeat(g *Group, m *Member, timeout time.Duration) {
 	m.session.Stop()
 	m.session = p.Clock.After(timeout, func() {
@@ -142,7 +143,7 @@ func (p Protocol) expectHeartbeat(g *Group, m *Member, timeout time.Duration) {
 	})
 }
 
-// expel takes a member out whose session has ended.
+// expel removes a member whose session has expired.
 func (p Protocol) expel(g *Group, m *Member) {
 	p.drop(g, m)
 	if g.state == group.Stable || g.state == group.CompletingRebalance {
@@ -152,16 +153,16 @@ func (p Protocol) expel(g *Group, m *Member) {
 	p.missingNobody(g)
 }
 
-// missingNobody completes the join if a session that ended was the last thing
-// to wait for; unlike a member that joins, it cuts the initial delay short.
+// missingNobody completes the join if an expired member was the last one
+// outstanding. Unlike a join, this also ends the initial delay.
 func (p Protocol) missingNobody(g *Group) {
 	if g.state == group.PreparingRebalance && g.allJoined() {
 		p.completeJoin(g)
 	}
 }
 
-// drop takes a member out of the group; one that waits for a generation may
-// join again.
+// drop removes a member from the group. A member with a pending join may
+// rejoin.
 func (p Protocol) drop(g *Group, m *Member) {
 	g.remove(m.ID)
 	m.answerJoin(group.RefusedJoin(""), kafka.ErrUnknownMemberID)

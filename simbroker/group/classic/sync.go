@@ -34,7 +34,7 @@ func (g *Group) synced(m *Member) {
 	}
 }
 
-// takeAssignment persists the leader's assignment and then gives it out.
+// takeAssignment persists the leader's assignment and then distributes it.
 func (p Protocol) takeAssignment(g *Group, req group.SyncRequest) {
 	assignment := make(map[string][]byte)
 	for _, a := range req.Assignments {
@@ -49,7 +49,7 @@ func (p Protocol) takeAssignment(g *Group, req group.SyncRequest) {
 			p.prepareRebalance(g)
 			return
 		}
-		g.move(group.Stable, p.Now()) // before anybody hears of it
+		g.move(group.Stable, p.Now()) // before any response is sent
 		p.assign(g, assignment, nil)
 	})
 }

@@ -22,8 +22,8 @@ func (g *Group) everybodySupports(name string) bool {
 	return !slices.ContainsFunc(g.Members, func(m *Member) bool { return m.Metadata(name) == nil })
 }
 
-// vote is the protocol that most members prefer among those that all support;
-// of several, the one that was voted for first.
+// vote returns the most preferred of the protocols that all members support.
+// The first to receive a vote wins a tie.
 func (g *Group) vote() string {
 	var names []string
 	votes := make(map[string]int)

@@ -25,8 +25,8 @@ func (p Protocol) downgrades(g *Group, leaving []*member) bool {
 	return stay > 0 && stay <= p.Config.MaxSize && p.Config.ConsumerMigrationPolicy.Downgrades()
 }
 
-// downgrade makes a group a classic one of the members that stay. It may have
-// to rebalance once that is in the log.
+// downgrade converts a group to a classic group of the remaining members. It
+// may need a rebalance once that is written.
 func (p Protocol) downgrade(d *draft, leaving []*member, rebalance bool) {
 	old := d.Group
 	var members []*classic.Member

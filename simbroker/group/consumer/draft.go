@@ -9,12 +9,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/shard"
 )
 
-// draft is a group with changes that are not written yet. Each record is taken
-// into it at once, so that the next decision sees it; the group itself changes
-// when the records are in the log.
+// draft is a group with unwritten changes. Each record is applied to it
+// immediately, so that later decisions see it. The group itself changes when
+// the records are in the log.
 type draft struct {
 	*Group
-	copied bool // the group is the draft's own
+	copied bool // the draft has its own copy of the group
 	shard.Changes
 }
 
@@ -27,7 +27,8 @@ func (d *draft) emit(r group.Record) {
 	d.Group.Replay(r, 0)
 }
 
-// replace gives a static member's place and partitions to another id.
+// replace transfers a static member's membership and partitions to a new member
+// ID.
 func (d *draft) replace(old *member, id string) *member {
 	m := *old
 	m.id, m.Epoch, m.Previous = id, group.JoinEpoch, group.JoinEpoch

@@ -18,8 +18,8 @@ func (g *Group) acceptsMember(id string, instanceID *string, limit int) error {
 	return group.Refuse(kafka.ErrGroupMaxSizeReached, "The consumer group has reached its maximum capacity of %d members.", limit)
 }
 
-// enter is the member that a heartbeat of the consumer protocol comes from: an
-// old one, a new one, or one that takes the place of a static member.
+// enter returns the sender of a consumer protocol heartbeat: an existing
+// member, a new one, or the replacement of a static member.
 func (d *draft) enter(id string, instanceID *string, epoch int32, owned []group.AssignedTopic) (*member, error) {
 	if instanceID == nil {
 		m := d.members[id]
@@ -90,7 +90,7 @@ func (m *member) covers(partitions assignment.Set) bool {
 	return true
 }
 
-// memberID is an id for a member that has none, in the form of Kafka's Uuid.
+// memberID generates a member ID in the format of Kafka's Uuid.
 func (p Protocol) memberID() string {
 	raw, err := hex.DecodeString(strings.ReplaceAll(p.Env.UUID(), "-", ""))
 	if err != nil {

@@ -54,7 +54,7 @@ func New(id string) *Group {
 	}
 }
 
-// clone is a copy that can change on its own.
+// clone returns an independent copy.
 func (g *Group) clone() *Group {
 	c := *g
 	c.members, c.target, c.regexes = maps.Clone(g.members), maps.Clone(g.target), maps.Clone(g.regexes)
@@ -103,7 +103,7 @@ func (g *Group) subscribedTo(m *member) []string {
 	return slices.Compact(names)
 }
 
-// allTopics is the topic names that anybody subscribes to, sorted.
+// allTopics returns all subscribed topics, sorted.
 func (g *Group) allTopics() []string {
 	all := make(map[string]bool)
 	for _, m := range g.members {
@@ -197,7 +197,7 @@ func (g *Group) ValidateCommit(a shard.CommitAttempt) (shard.CommitCheck, error)
 	case a.Epoch > m.Epoch:
 		return nil, m.stale("Received %s %d is newer than current member epoch %d.", m.epochName(), a.Epoch, m.Epoch)
 	}
-	// An older epoch is good for partitions that the member has had since then
+	// An older epoch is valid for partitions that the member has owned since then
 	// (KIP-1251).
 	return func(p assignment.Partition) error {
 		since, ok := m.Assigned[p]

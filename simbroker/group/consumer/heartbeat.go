@@ -67,7 +67,7 @@ func Validate(req group.ConsumerHeartbeatRequest, assignors []string) error {
 	return nil
 }
 
-// beat is a heartbeat of a member that stays or comes.
+// beat handles the heartbeat of a joining or existing member.
 func (p Protocol) beat(req group.ConsumerHeartbeatRequest) (group.ConsumerHeartbeatResult, *draft, error) {
 	fail := func(err error) (group.ConsumerHeartbeatResult, *draft, error) {
 		return group.ConsumerHeartbeatResult{}, nil, err

@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// leave is a heartbeat by which a member leaves.
+// leave handles the heartbeat of a leaving member.
 func (p Protocol) leave(req group.ConsumerHeartbeatRequest) (group.ConsumerHeartbeatResult, *draft, error) {
 	fail := func(err error) (group.ConsumerHeartbeatResult, *draft, error) {
 		return group.ConsumerHeartbeatResult{}, nil, err

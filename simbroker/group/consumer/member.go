@@ -9,19 +9,18 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// member is one member of a group of the consumer protocol. It never changes; a
-// change makes a new value.
+// member is one member of a consumer protocol group. It is immutable.
 type member struct {
 	id string
 	assignment.Holding[assignment.Partition]
 	instanceID *string
 	rackID     *string
-	// rebalanceTimeout is how long the member may take to give partitions up.
+	// rebalanceTimeout is the time that the member has to revoke partitions.
 	rebalanceTimeout time.Duration
 	clientID         string
 	clientHost       string
-	topics           []string // names it subscribes to, sorted
-	regex            string   // it subscribes by; "" for none
+	topics           []string // subscribed topic names, sorted
+	regex            string   // subscribed pattern; "" for none
 	assignor         *string
 	// classic is set for a member that speaks the classic protocol.
 	classic *classicMembership
@@ -33,7 +32,7 @@ type classicMembership struct {
 	protocols      []group.Protocol
 }
 
-// newMember is a member of which nothing is known yet.
+// newMember returns a member with default values.
 func newMember(id string) *member {
 	return &member{id: id, Holding: assignment.Holding[assignment.Partition]{Previous: -1}, rebalanceTimeout: -time.Millisecond}
 }
@@ -72,7 +71,7 @@ func (m *member) epochName() string {
 	return "member epoch"
 }
 
-// stale refuses an epoch, by the error that the member's protocol has for it.
+// stale returns the stale epoch error of the member's protocol.
 func (m *member) stale(format string, args ...any) error {
 	if m.classic != nil {
 		return group.Refuse(kafka.ErrIllegalGeneration, format, args...)

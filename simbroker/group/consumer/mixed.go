@@ -143,8 +143,8 @@ func (m *member) updateClassic(req group.JoinRequest, sub embedded.Subscription)
 	return &n
 }
 
-// classicMember is the member of a group of the consumer protocol that a
-// request of the classic one comes from.
+// classicMember returns the consumer protocol group's member that sent a
+// classic request.
 func (g *Group) classicMember(id string, instanceID *string, generation int32) (*member, error) {
 	m := g.members[id]
 	if instanceID != nil {

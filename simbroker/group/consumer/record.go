@@ -194,7 +194,7 @@ func (g *Group) Replay(entry group.Record, _ int64) {
 	}
 }
 
-// replaceMember lays a record over a member, which may be new.
+// replaceMember applies a record to a member, which may be new.
 func (g *Group) replaceMember(id string, value []byte, decode func([]byte, *member) bool) {
 	m := newMember(id)
 	if old := g.members[id]; old != nil {

@@ -18,7 +18,7 @@ var (
 	topicB = kafka.TopicID{0: 2, 15: 9}
 )
 
-// aConsumerMember is the member that the records below tell of.
+// aConsumerMember returns the member that the records below describe.
 func aConsumerMember() *member {
 	return &member{
 		id: "m", rackID: new("r"), rebalanceTimeout: time.Minute,
@@ -73,7 +73,7 @@ func TestConsumerRecordBytes(t *testing.T) {
 	}
 }
 
-// What the records say comes back from them.
+// Replaying the records restores the state.
 func TestConsumerReplay(t *testing.T) {
 	for _, m := range []*member{aConsumerMember(), aClassicMember()} {
 		g := New("G1")
@@ -91,8 +91,8 @@ func TestConsumerReplay(t *testing.T) {
 	}
 }
 
-// A member record of an older broker has no assignment epochs: the member's own
-// stands for them, and none is negative.
+// A member record from an older broker has no assignment epochs. The member
+// epoch replaces them, and none is negative.
 func TestConsumerReplayWithoutAssignmentEpochs(t *testing.T) {
 	value, err := hex.DecodeString("00000000000700000006000201000000000000000000000000000009030000000000000002000100")
 	if err != nil {
@@ -102,7 +102,7 @@ func TestConsumerReplayWithoutAssignmentEpochs(t *testing.T) {
 	if !decodeCurrent(value, m) || !reflect.DeepEqual(m.Assigned, assignment.Ownership{{Topic: topicA, Number: 0}: 7, {Topic: topicA, Number: 2}: 7}) {
 		t.Errorf("%+v", m)
 	}
-	value[2], value[3], value[4], value[5] = 0xff, 0xff, 0xff, 0xfe // a static member that is away
+	value[2], value[3], value[4], value[5] = 0xff, 0xff, 0xff, 0xfe // a static member that has left temporarily
 	if !decodeCurrent(value, m) || m.Epoch != group.StaticLeaveEpoch || m.Assigned[assignment.Partition{Topic: topicA, Number: 0}] != 0 {
 		t.Errorf("away: %+v", m)
 	}

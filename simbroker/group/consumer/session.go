@@ -7,8 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/shard"
 )
 
-// fence takes members out of a group, and the group back to the classic
-// protocol if all that are left speak it.
+// fence removes members from a group. It downgrades the group if all remaining
+// members use the classic protocol.
 func (p Protocol) fence(d *draft, members ...*member) {
 	if len(members) == 0 {
 		return
@@ -25,7 +25,7 @@ func (p Protocol) fence(d *draft, members ...*member) {
 	d.emit(epochRecord(d.id, d.epoch+1, assignment.Hash(d.allTopics(), p.Env.Topics)))
 }
 
-// expel takes a member out whose time is up, if it is still there.
+// expel removes a member that has timed out, if it still exists.
 func (p Protocol) expel(groupID, memberID string) {
 	g, ok := p.Groups[groupID].(*Group)
 	if !ok || g.members[memberID] == nil || !p.Owned() {
@@ -40,12 +40,12 @@ func (p Protocol) expel(groupID, memberID string) {
 	})
 }
 
-// expectMember lets a member's session end after a time, from now.
+// expectMember restarts a member's session timer.
 func (p Protocol) expectMember(groupID, memberID string, timeout time.Duration) {
 	p.Timers.Set(shard.Timer{Group: groupID, Member: memberID, Kind: shard.SessionTimer}, p.Clock.After(timeout, func() { p.expel(groupID, memberID) }))
 }
 
-// expectRevocation takes a member out that does not give its partitions up in
+// expectRevocation removes a member if it does not revoke its partitions in
 // time.
 func (p Protocol) expectRevocation(groupID string, m *member) {
 	p.Timers.Set(shard.Timer{Group: groupID, Member: m.id, Kind: shard.RebalanceTimer}, p.Clock.After(m.rebalanceTimeout, func() {
@@ -56,7 +56,7 @@ func (p Protocol) expectRevocation(groupID string, m *member) {
 	}))
 }
 
-// expectClassic takes a classic member out that does not rejoin, or sync, within
+// expectClassic removes a classic member if it does not rejoin or sync within
 // its rebalance timeout.
 func (p Protocol) expectClassic(groupID string, m *member, kind shard.TimerKind) {
 	p.Timers.Set(shard.Timer{Group: groupID, Member: m.id, Kind: kind}, p.Clock.After(m.rebalanceTimeout, func() { p.expel(groupID, m.id) }))

@@ -56,7 +56,7 @@ func (p Protocol) computeTarget(d *draft) {
 	d.emit(targetEpochRecord(d.id, d.epoch, now))
 }
 
-// reconcile takes a member a step nearer to its target.
+// reconcile moves a member one step toward its target.
 func (p Protocol) reconcile(d *draft, m *member, subscriptionChanged bool, owned assignment.Set) (*member, error) {
 	if !subscriptionChanged && m.ReconciledTo(d.targetEpoch) {
 		return m, nil

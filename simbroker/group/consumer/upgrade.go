@@ -43,14 +43,13 @@ func (p Protocol) upgrade(g *classic.Group) (*draft, error) {
 	return d, nil
 }
 
-// upgradedMember is a classic member as the group of the consumer protocol
-// takes it over.
+// upgradedMember converts a classic member for a consumer protocol group.
 func (p Protocol) upgradedMember(g *classic.Group, m *classic.Member) (*member, error) {
 	malformed := group.Refuse(kafka.ErrGroupIDNotFound, "Cannot upgrade classic group %s to consumer group because the embedded consumer protocol is malformed.", g.ID)
 	metadata := m.Protocols[0].Metadata
 	if g.Protocol != nil {
 		chosen := m.Metadata(*g.Protocol)
-		if chosen == nil { // it joins with other protocols, over which Kafka stumbles
+		if chosen == nil { // it is rejoining with other protocols, on which Kafka fails
 			return nil, kafka.ErrUnknownServerError
 		}
 		metadata = *chosen

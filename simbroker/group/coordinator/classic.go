@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// The classic protocol. Where a group of the consumer protocol has members, it
-// takes those of the classic one in.
+// This file serves the classic protocol. A non-empty consumer protocol group
+// also accepts classic members.
 
 // Join serves JoinGroup. It responds when the generation's membership is
 // complete. Errors, in addition to those of an unavailable coordinator:
@@ -72,7 +72,8 @@ func (c *Coordinator) Heartbeat(req group.HeartbeatRequest) error {
 	return classic.Protocol{Shard: s}.Heartbeat(found.(*classic.Group), req)
 }
 
-// findMembers is a group of classic members, or of some among others.
+// findMembers returns a classic group, or a group that can have classic
+// members.
 func (c *Coordinator) findMembers(groupID string) (*shard.Shard, shard.Group, error) {
 	if groupID == "" {
 		return nil, nil, kafka.ErrInvalidGroupID

@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Rule H4: who may commit, and what a group that does not exist means.
+// Rule H4: commit validation, including commits for an unknown group.
 func TestH4UnknownGroup(t *testing.T) {
 	cl := newCluster(t)
 	commit := func(generation int32, v9 bool) error {
@@ -99,7 +99,7 @@ func TestOffsetMetadataTooLarge(t *testing.T) {
 	expectErr(t, "nothing left to commit", err, kafka.ErrOffsetMetadataTooLarge)
 }
 
-// What the log refuses, or does not replicate, as the client sees it.
+// The errors that a client receives if an append fails or is not replicated.
 func TestCommitLogErrors(t *testing.T) {
 	for log, want := range map[kafka.Error]kafka.Error{
 		kafka.ErrNotEnoughReplicas:         kafka.ErrCoordinatorNotAvailable,
@@ -123,9 +123,8 @@ func TestCommitLogErrors(t *testing.T) {
 	}
 }
 
-// A commit that is not replicated in time is answered with 15 and may come
-// true later; until then readers do not see it (plain reads) or wait (stable
-// ones).
+// A commit that is not replicated in time fails with error 15 but may take
+// effect later. Until then, plain reads do not see it and stable reads wait.
 func TestCommitIsSeenWhenReplicated(t *testing.T) {
 	cl := newCluster(t)
 	cl.simple("G1", 5)
@@ -149,7 +148,7 @@ func TestCommitIsSeenWhenReplicated(t *testing.T) {
 		t.Errorf("a stable read did not wait: %s", got)
 	}
 	cl.resume()
-	cl.simple("G1", 10) // any append that is replicated tells the coordinator
+	cl.simple("G1", 10) // any replicated append notifies the coordinator
 	if got != "9" {
 		t.Errorf("the stable read: %q", got)
 	}

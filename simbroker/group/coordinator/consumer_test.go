@@ -15,8 +15,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// beater is a member of the consumer protocol, as a client: it has what it was
-// assigned last, and gives up at once what it is to give up.
+// beater is a consumer protocol client. It owns its latest assignment and
+// revokes partitions immediately.
 type beater struct {
 	cl       *cluster
 	group    string
@@ -27,7 +27,7 @@ type beater struct {
 	regex    *string
 	assignor *string
 	owned    []group.AssignedTopic
-	slow     bool // it keeps what it is to give up
+	slow     bool // it does not revoke partitions
 }
 
 // beater is a member that has not joined.
@@ -43,8 +43,8 @@ func (cl *cluster) joined(groupID, id string, topics ...string) *beater {
 	return b
 }
 
-// request is the member's next heartbeat: all there is to say when it joins,
-// later only what it has.
+// request returns the member's next heartbeat: a full one when it joins, and
+// later only its owned partitions.
 func (b *beater) request() group.ConsumerHeartbeatRequest {
 	req := group.ConsumerHeartbeatRequest{
 		GroupID: b.group, MemberID: b.id, MemberEpoch: b.epoch, InstanceID: b.instance,
@@ -60,7 +60,7 @@ func (b *beater) request() group.ConsumerHeartbeatRequest {
 	return req
 }
 
-// heartbeat sends one heartbeat and waits for its answer.
+// heartbeat sends one heartbeat and waits for its response.
 func (cl *cluster) heartbeat(req group.ConsumerHeartbeatRequest) (result group.ConsumerHeartbeatResult, err error) {
 	cl.t.Helper()
 	answered := false
@@ -71,7 +71,7 @@ func (cl *cluster) heartbeat(req group.ConsumerHeartbeatRequest) (result group.C
 	return result, err
 }
 
-// beat sends the member's next heartbeat and takes the answer in.
+// beat sends the member's next heartbeat and applies the response.
 func (b *beater) beat() error {
 	b.cl.t.Helper()
 	r, err := b.cl.heartbeat(b.request())
@@ -105,7 +105,7 @@ func (b *beater) leave(epoch int32) error {
 	return err
 }
 
-// has is what the member has, as "orders: 0 1".
+// has formats the member's partitions, as in "orders: 0 1".
 func (b *beater) has() string { return b.cl.showAssigned(b.owned) }
 
 func (cl *cluster) showAssigned(topics []group.AssignedTopic) string {
@@ -195,7 +195,7 @@ func TestH3JoinAndLeave(t *testing.T) {
 	cl.expectGroup("and was assigned after the interval", "G1", "Stable 4/4 uniform a@4[orders: 0 1 2]")
 }
 
-// Rule H3: what no member may say.
+// Rule H3: invalid heartbeats.
 func TestH3HeartbeatRefusals(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
@@ -297,15 +297,15 @@ func TestH3RevocationBeforeAssignment(t *testing.T) {
 	}
 }
 
-// Rule H3: a member that missed an answer may come with its previous epoch, if
-// it has nothing beyond its assignment.
+// Rule H3: a member that missed a response may use its previous epoch, if it
+// owns nothing beyond its assignment.
 func TestH3PreviousEpoch(t *testing.T) {
 	cl := newCluster(t)
 	id := cl.topic("orders", 2)
 	a := cl.joined("G1", "a", "orders")
 	cl.tick()
 	cl.joined("G1", "b", "orders")
-	a.mustBeat() // told to give up
+	a.mustBeat() // instructed to revoke
 	a.mustBeat() // has
 	old := a.request()
 	old.MemberEpoch = 2
@@ -321,8 +321,9 @@ func TestH3PreviousEpoch(t *testing.T) {
 	}
 }
 
-// Rule H3: a static member that left with -2 keeps its place and partitions for
-// the next one with its instance id, and nobody else moves.
+// Rule H3: a static member that left with -2 keeps its membership and
+// partitions for the next client with its instance ID. Other members are
+// unaffected.
 func TestH3StaticMember(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)
@@ -411,8 +412,8 @@ func TestH3Assignors(t *testing.T) {
 	cl.expectGroup("uniform", "G1", "Stable 6/6 uniform c@6[orders: 0 1 2, sales: 0]")
 }
 
-// Rule H3: new partitions, and topics that go, are a new assignment for those
-// who subscribe to them.
+// Rule H3: new partitions and deleted topics trigger a new assignment for their
+// subscribers.
 func TestH3TopicsChange(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
@@ -433,8 +434,8 @@ func TestH3TopicsChange(t *testing.T) {
 	cl.expectGroup("a topic that went", "G1", "Stable 5/5 uniform a@5[later: 0]")
 }
 
-// Rule H3: a member that changes its subscription gives up what it no longer
-// subscribes to without waiting for the next target.
+// Rule H3: a member that changes its subscription revokes the unsubscribed
+// partitions without waiting for the next target.
 func TestH3SubscriptionChange(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
@@ -495,8 +496,8 @@ func TestH3Regex(t *testing.T) {
 	cl.expectGroup("by name instead", "G1", "Stable 4/4 uniform a@4[pre-orders: 0]")
 }
 
-// Two members that share a regular expression have one resolution, which goes
-// with the last of them.
+// Two members with the same regular expression share one resolution, which is
+// removed when the last of them leaves.
 func TestH3SharedRegex(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)
@@ -517,8 +518,8 @@ func TestH3SharedRegex(t *testing.T) {
 	}
 }
 
-// Rule H4: who may commit for a group of the consumer protocol, and by which
-// epochs. An older one is good for what the member has had since then.
+// Rule H4: commit validation in a consumer protocol group. An older epoch is
+// valid for partitions that the member has owned since then.
 func TestH4ConsumerCommit(t *testing.T) {
 	cl := newCluster(t)
 	id := cl.topic("orders", 2)
@@ -694,7 +695,7 @@ func snapshotText(g *consumer.Group) string {
 	return strings.Join(lines, "\n")
 }
 
-// What cannot be written has not happened: the member comes again.
+// A failed write changes nothing, and the member retries.
 func TestH3AppendFails(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
@@ -712,7 +713,7 @@ func TestH3AppendFails(t *testing.T) {
 	cl.expectGroup("now it is", "G1", "Empty 3/2 uniform")
 }
 
-// An answer waits until what it tells of is replicated.
+// A response waits until the state that it reports is replicated.
 func TestH3AnswerWaitsForReplication(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)

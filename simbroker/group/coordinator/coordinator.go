@@ -54,8 +54,8 @@ func (c *Coordinator) sortedShards() []*shard.Shard {
 	return slices.SortedFunc(maps.Values(c.shards), func(a, b *shard.Shard) int { return cmp.Compare(a.Partition, b.Partition) })
 }
 
-// findNamed is find for kinds of groups that cannot have the empty id, as a classic
-// one can.
+// findNamed is like find for group types that, unlike classic groups, forbid an
+// empty ID.
 func (c *Coordinator) findNamed(groupID string) (*shard.Shard, error) {
 	if groupID == "" {
 		return nil, kafka.ErrInvalidGroupID

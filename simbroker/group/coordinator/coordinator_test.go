@@ -16,11 +16,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
-// latency is how long the doubles take to answer.
+// latency is the response time of the test doubles.
 const latency = time.Millisecond
 
-// cluster is what a coordinator sees of the rest, in memory: a log that
-// survives coordinators, and a transaction coordinator.
+// cluster is the coordinator's in-memory environment: a log that outlives
+// coordinators, and a transaction coordinator.
 type cluster struct {
 	t    *testing.T
 	loop *clock.Loop
@@ -28,8 +28,8 @@ type cluster struct {
 
 	entries   map[int32][]group.Entry
 	hwm       map[int32]kafka.Offset
-	stalled   bool // the high watermark stands still
-	instant   bool // appends are replicated, and answered, before they return
+	stalled   bool // the high watermark is stalled
+	instant   bool // appends are replicated and completed before they return
 	waiting   []wait
 	appendErr error // of the next appends, which then leave nothing
 
@@ -39,8 +39,8 @@ type cluster struct {
 	topics    *topics
 	settings  group.Settings
 
-	sharesErr error    // of the next answers of the share coordinator
-	shared    []string // what it was asked, as "G1 3: orders 0 1"
+	sharesErr error    // error for the share coordinator's next responses
+	shared    []string // its requests, as "G1 3: orders 0 1"
 
 	*Coordinator
 }
@@ -161,7 +161,7 @@ func (cl *cluster) AppendMarker(p int32, m group.Marker, done func(kafka.Offset,
 	cl.replicate(p, m.Timeout, func(err error) { done(at, err) })
 }
 
-// replicate answers when the high watermark has passed the log's end.
+// replicate calls done when the high watermark has reached the log end offset.
 func (cl *cluster) replicate(p int32, timeout time.Duration, done func(error)) {
 	if cl.instant {
 		cl.hwm[p] = cl.leo(p)
@@ -229,7 +229,7 @@ func (cl *cluster) Delete(groupID string, done func(error)) {
 	cl.loop.After(latency, func() { done(cl.sharesErr) })
 }
 
-// answered runs events until an answer has come.
+// answered runs events until the response arrives.
 func (cl *cluster) answered(done *bool) {
 	cl.t.Helper()
 	if !cl.loop.RunUntil(func() bool { return *done }, cl.loop.Now().Add(time.Minute)) {
@@ -300,7 +300,7 @@ func (cl *cluster) mark(groupID string, p kafka.Producer, commit bool) (err erro
 	return err
 }
 
-// fetch is what OffsetFetch says, as "orders-0=5 orders-1=-1(88)".
+// fetch formats the OffsetFetch response, as in "orders-0=5 orders-1=-1(88)".
 func (cl *cluster) fetch(groupID string, stable bool, partitions ...int32) string {
 	cl.t.Helper()
 	req := group.FetchRequest{GroupID: groupID, MemberEpoch: -1, RequireStable: stable}
@@ -395,7 +395,7 @@ func producerOf(id, epoch int) kafka.Producer {
 	return kafka.Producer{ID: kafka.ProducerID(id), Epoch: kafka.ProducerEpoch(epoch)}
 }
 
-// What is asked of a broker that does not coordinate the group, or loads it.
+// Requests to a broker that is not the group's coordinator or is still loading.
 func TestNotTheCoordinator(t *testing.T) {
 	for _, loading := range []bool{false, true} {
 		cl := newCluster(t)
@@ -437,8 +437,8 @@ func TestNotTheCoordinator(t *testing.T) {
 	}
 }
 
-// A log that answers before its append returns: the answer goes out only after
-// the records have taken effect.
+// Even if the log completes an append before returning, the response is sent
+// only after the records take effect.
 func TestInstantLog(t *testing.T) {
 	cl := newCluster(t)
 	cl.instant = true

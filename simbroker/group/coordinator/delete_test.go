@@ -67,7 +67,7 @@ func TestH11DeleteGroups(t *testing.T) {
 	cl.expectFetch("log refuses", "G1", true, "orders-0=5")
 }
 
-// Rule H11: what expires, and from when.
+// Rule H11: which offsets and groups expire, and when.
 func TestH11Retention(t *testing.T) {
 	const day = 24 * time.Hour
 	t.Run("a simple group counts from each commit", func(t *testing.T) {

@@ -32,7 +32,7 @@ func (c *Coordinator) LoadWithin(partition int32, epoch kafka.LeaderEpoch, durat
 	})
 }
 
-// resume lets the sessions of loaded groups' members run.
+// resume starts the session timers of loaded groups' members.
 func resume(s *shard.Shard) {
 	for _, g := range s.Sorted() {
 		switch g := g.(type) {

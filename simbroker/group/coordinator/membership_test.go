@@ -49,14 +49,14 @@ func (cl *cluster) stableFor(groupID string, session time.Duration) *consumers {
 	return c
 }
 
-// joining is a JoinGroup that may be answered later.
+// joining is a JoinGroup that may still be pending.
 type joining struct {
 	group.JoinResult
 	err      error
 	answered bool
 }
 
-// request is what a member asks.
+// request returns a member's join request.
 func (c *consumers) request(i int) group.JoinRequest {
 	meta := kmsg.NewConsumerMemberMetadata()
 	meta.Topics = c.topics
@@ -104,7 +104,7 @@ func (c *consumers) joinAll() []*joining {
 	return joins
 }
 
-// syncing is a SyncGroup that may be answered later.
+// syncing is a SyncGroup that may still be pending.
 type syncing struct {
 	group.SyncResult
 	err      error
@@ -161,7 +161,7 @@ func (c *consumers) keepAlive(d time.Duration) {
 	}
 }
 
-// leave sends one LeaveGroup and waits for its answer.
+// leave sends one LeaveGroup and waits for its response.
 func (cl *cluster) leave(req group.LeaveRequest) (left []group.LeftMember, err error) {
 	cl.t.Helper()
 	answered := false
@@ -259,7 +259,7 @@ func TestH2Records(t *testing.T) {
 	}
 }
 
-// Rule H2: what JoinGroup refuses.
+// Rule H2: invalid JoinGroup requests.
 func TestH2RefusedJoins(t *testing.T) {
 	cl := newCluster(t)
 	cfg := group.DefaultConfig()
@@ -311,7 +311,7 @@ func TestH2JoinWithoutProtocol(t *testing.T) {
 	cl.expectState("made", "G1", group.Empty)
 }
 
-// Rule H2: what Heartbeat and SyncGroup say to whom.
+// Rule H2: validation of Heartbeat and SyncGroup.
 func TestH2Validation(t *testing.T) {
 	cl := newCluster(t)
 	expectErr(t, "no group", cl.Heartbeat(group.HeartbeatRequest{}), kafka.ErrInvalidGroupID)
@@ -387,7 +387,8 @@ func TestH2UnusedMemberID(t *testing.T) {
 	}
 }
 
-// Rule H2: who does not join again within the rebalance timeout is out.
+// Rule H2: a member that does not rejoin within the rebalance timeout is
+// removed.
 func TestH2RebalanceTimeout(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 2)
@@ -406,7 +407,7 @@ func TestH2RebalanceTimeout(t *testing.T) {
 	expectErr(t, "the other member", c.heartbeat(1), kafka.ErrUnknownMemberID)
 }
 
-// Rule H2: who does not sync within the rebalance timeout is out.
+// Rule H2: a member that does not sync within the rebalance timeout is removed.
 func TestH2SyncTimeout(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 2)
@@ -583,8 +584,8 @@ func TestH2StaticMemberRebalances(t *testing.T) {
 	cl.expectState("the preference of one of two does not change the protocol", "G1", group.Stable)
 }
 
-// Rule H2: a static member that does not join again stays until its session
-// ends, but does not lead; while nobody joins, the group goes on waiting.
+// Rule H2: a static member that does not rejoin stays until its session
+// expires, but cannot lead. The group keeps waiting while no member joins.
 func TestH2StaticLeaderIsAway(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 2)
@@ -660,7 +661,7 @@ func TestH2Leave(t *testing.T) {
 	cl.expectState("nobody is left", "G1", group.Empty)
 }
 
-// A member that leaves while it waits is told so.
+// A member that leaves with a pending request gets an error for it.
 func TestH2LeaveWhileWaiting(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 2)
@@ -694,7 +695,8 @@ func TestH2NewMemberWaits(t *testing.T) {
 	expectErr(t, "after five", j.err, kafka.ErrUnknownMemberID)
 }
 
-// A failover: the next coordinator knows the members, who know nothing of it.
+// After a failover, the new coordinator knows the members, and they notice
+// nothing.
 func TestH2Failover(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 2)
@@ -719,7 +721,7 @@ func TestH2Failover(t *testing.T) {
 	}
 }
 
-// A coordinator that gives up its partition tells those who wait.
+// A coordinator that unloads its partition fails the pending requests.
 func TestUnloadTellsThoseWhoWait(t *testing.T) {
 	cl := newCluster(t)
 	a, b := cl.consumers("G1", 1), cl.consumers("G2", 2)
@@ -756,7 +758,7 @@ func TestLoadedGroupIsTooLarge(t *testing.T) {
 	expectErr(t, "the second one", second.err, kafka.ErrGroupMaxSizeReached)
 }
 
-// Rule H10: what ListGroups selects.
+// Rule H10: the filters of ListGroups.
 func TestH10ListGroups(t *testing.T) {
 	cl := newCluster(t)
 	cl.stable("G1")

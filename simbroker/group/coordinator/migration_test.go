@@ -63,7 +63,7 @@ func (cl *cluster) classics(groupID string, n int) *consumers {
 	return c
 }
 
-// owning is a member's JoinGroup that says what it has.
+// owning returns a member's JoinGroup with its owned partitions.
 func (c *consumers) owning(i int, partitions ...int32) group.JoinRequest {
 	req := c.request(i)
 	meta := kmsg.NewConsumerMemberMetadata()
@@ -109,9 +109,9 @@ func (c *consumers) synced(i int) string {
 	return text
 }
 
-// A classic group into which a member of the consumer protocol comes becomes
-// one of that protocol, with its classic members and all that they have; it
-// goes back when the last member of the consumer protocol leaves.
+// A classic group is upgraded when a consumer protocol member joins, and keeps
+// its classic members and their partitions. It is downgraded when the last
+// consumer protocol member leaves.
 func TestOnlineMigration(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)
@@ -184,7 +184,7 @@ func TestMixedRevocation(t *testing.T) {
 	expectErr(t, "leave", b.leave(group.LeaveEpoch), nil)
 }
 
-// What classic members may not do in a group of the consumer protocol.
+// Invalid requests from classic members of a consumer protocol group.
 func TestMixedRefusals(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
@@ -264,8 +264,8 @@ func TestUpgradeRefusals(t *testing.T) {
 	}
 }
 
-// A group is not upgraded while a member waits to join that lacks the protocol of its
-// generation, as when the assignor is changed member by member.
+// A group is not upgraded while a rejoining member lacks its generation's
+// protocol, as during a rolling change of the assignor.
 func TestUpgradeDuringAChangeOfProtocol(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
@@ -281,8 +281,8 @@ func TestUpgradeDuringAChangeOfProtocol(t *testing.T) {
 	cl.expectState("after it", "G1", group.PreparingRebalance)
 }
 
-// A classic member that is told to rejoin and does not is out after its
-// rebalance timeout, and so is one that rejoins and does not sync.
+// A classic member is removed after its rebalance timeout if it does not rejoin
+// when required, or rejoins but does not sync.
 func TestMixedTimeouts(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)
@@ -314,7 +314,7 @@ func (cl *cluster) expectMembers(what, groupID string, want int) {
 	})
 }
 
-// What consumers embed in the classic protocol is read and written as kmsg does.
+// The embedded consumer protocol is encoded and decoded as kmsg does.
 func TestEmbeddedProtocol(t *testing.T) {
 	for version := range int16(4) {
 		meta := kmsg.NewConsumerMemberMetadata()

@@ -51,8 +51,8 @@ func replayOffset(s *shard.Shard, e group.Entry) {
 	s.Offsets.ReplayCommit(k.Group, k.Partition, commit, e.Producer.ID)
 }
 
-// replayGroup takes the record of a classic group. Its tombstone ends a group
-// of any kind.
+// replayGroup applies a classic group record. Its tombstone deletes a group of
+// any type.
 func replayGroup(s *shard.Shard, e group.Entry) {
 	k, known, err := record.DecodeKey(e.Key)
 	if err != nil || !known {

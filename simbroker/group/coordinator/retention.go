@@ -12,15 +12,15 @@ func (c *Coordinator) scan() {
 	c.broker.Clock.After(c.broker.Config.OffsetsRetentionCheckInterval, func() {
 		for _, s := range c.sortedShards() {
 			if !s.Loading {
-				s.Bury(c.expired(s), func(error) {}) // a failure is tried again by the next scan
+				s.Bury(c.expired(s), func(error) {}) // the next scan retries after a failure
 			}
 		}
 		c.scan()
 	})
 }
 
-// expired is the tombstones that a partition is due, of offsets and of groups
-// that have nothing left. Share groups do not expire.
+// expired returns the tombstones for a partition's expired offsets and for
+// groups with nothing left. Share groups do not expire.
 func (c *Coordinator) expired(s *shard.Shard) []group.Record {
 	var tombstones []group.Record
 	for _, g := range s.Sorted() {

@@ -94,8 +94,7 @@ func (cl *cluster) expectShare(what, groupID, want string) {
 	}
 }
 
-// Members of a share group are assigned what share state has been set up for,
-// and share it.
+// Members of a share group share the partitions whose state is initialized.
 func TestShareGroup(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)
@@ -145,7 +144,7 @@ func TestShareGroup(t *testing.T) {
 	}
 }
 
-// What no member of a share group may say.
+// Invalid share group heartbeats.
 func TestShareRefusals(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
@@ -192,7 +191,8 @@ func TestShareRefusals(t *testing.T) {
 	expectErr(t, "a classic heartbeat in a share group", cl.Heartbeat(group.HeartbeatRequest{GroupID: "G1", MemberID: "a", GenerationID: 2}), kafka.ErrUnknownMemberID)
 }
 
-// Share groups keep no offsets, and are told apart by those who ask.
+// Share groups have no committed offsets, and requests distinguish them from
+// other groups.
 func TestShareGroupAndOffsets(t *testing.T) {
 	cl := newCluster(t)
 	id := cl.topic("orders", 1)
@@ -232,9 +232,9 @@ func TestShareGroupAndOffsets(t *testing.T) {
 	cl.expectShare("deleted", "G1", "Group G1 not found.")
 }
 
-// A coordinator that loads a partition has the share groups that were there; a
-// member that does not come back is out after its session, and what could not
-// be set up is tried again.
+// A coordinator that loads a partition restores its share groups. A member that
+// does not return is removed after its session, and failed initializations are
+// retried.
 func TestShareFailover(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
@@ -276,13 +276,13 @@ func (cl *cluster) sharesText(groupID string) (text string) {
 	return text
 }
 
-// What is being set up for too long is set up again.
+// An initialization that takes too long is retried.
 func TestShareInitializeRetry(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
 	a := cl.sharer("G1", "a", "orders")
 	cl.loop.Do(func() { cl.ShareHeartbeat(a.request(), func(group.ShareHeartbeatResult, error) {}) })
-	cl.restart(cl.broker.Config) // nobody is there to be told that it is set up
+	cl.restart(cl.broker.Config) // no coordinator receives the result of the initialization
 	cl.settle()
 	a.mustBeat()
 	cl.pass(29 * time.Second)
@@ -297,8 +297,8 @@ func TestShareInitializeRetry(t *testing.T) {
 	}
 }
 
-// A share group is not deleted from under those who come while what it was
-// delivered is being forgotten.
+// A share group is not deleted if a member joins while its delivery state is
+// being deleted.
 func TestShareDeleteRaces(t *testing.T) {
 	for _, c := range []struct {
 		name      string

@@ -99,7 +99,7 @@ func showTasks(active []group.TaskIDs, standby ...group.TaskIDs) string {
 	return strings.Join(parts, " ")
 }
 
-// showEndpoints is what a member was told of endpoints, - if nothing.
+// showEndpoints formats the endpoints that a member received, or - for none.
 func showEndpoints(endpoints []group.EndpointPartitions) string {
 	if endpoints == nil {
 		return "-"
@@ -147,8 +147,8 @@ func (cl *cluster) noStreamsDelay() {
 	cl.settings.StreamsInitialDelay, cl.settings.StreamsAssignmentInterval = 0, 0
 }
 
-// Members of a streams group are assigned tasks, one for each partition of what
-// their topology reads, and give them up before others get them.
+// Members of a streams group get one task per input partition of their
+// topology, and revoke tasks before others receive them.
 func TestStreamsGroup(t *testing.T) {
 	cl := newCluster(t)
 	cl.noStreamsDelay()
@@ -248,8 +248,8 @@ func TestStreamsStandbys(t *testing.T) {
 	cl.expectStreams("more than there are processes for", "G1", "Stable 5/5 b@5[0_0 0_1 1_0]")
 }
 
-// Members are told each other's endpoints, and what is to be had there, until they
-// know the latest ones.
+// Members receive each other's endpoints and partitions until their copy is
+// current.
 func TestStreamsEndpoints(t *testing.T) {
 	cl := newStandbyCluster(t)
 	topology := &group.Topology{Subtopologies: []group.Subtopology{
@@ -305,8 +305,8 @@ func TestStreamsInitialDelay(t *testing.T) {
 	cl.expectStreams("who does gets everything", "G2", "Stable 2/2 a@2[0_0 0_1]")
 }
 
-// A topology whose topics are missing has to wait for them; internal ones are
-// created, with as many partitions as what they stand behind.
+// A topology waits for its missing topics. Internal topics are created with the
+// partition count of their source.
 func TestStreamsTopology(t *testing.T) {
 	cl := newCluster(t)
 	cl.noStreamsDelay()
@@ -347,7 +347,7 @@ func TestStreamsTopology(t *testing.T) {
 	expectErr(t, "another topology", changed.beat(), kafka.ErrInvalidRequest)
 }
 
-// What no member of a streams group may say.
+// Invalid streams group heartbeats.
 func TestStreamsRefusals(t *testing.T) {
 	cl := newCluster(t)
 	cl.noStreamsDelay()
@@ -404,8 +404,8 @@ func TestStreamsRefusals(t *testing.T) {
 	expectErr(t, "group is full", err, kafka.ErrGroupMaxSizeReached)
 }
 
-// Streams groups commit offsets as groups of the consumer protocol do, and are
-// told apart by those who ask.
+// Streams groups commit offsets like consumer protocol groups, and requests
+// distinguish them from other groups.
 func TestStreamsGroupAndOffsets(t *testing.T) {
 	cl := newCluster(t)
 	cl.noStreamsDelay()

@@ -9,7 +9,7 @@ import (
 )
 
 // Rules H5 and H7, litmus 39: pending offsets are invisible until the commit
-// marker, gone after an abort marker, and 88 for those who require stability.
+// marker and removed by an abort marker. Stable reads get error 88.
 func TestH5PendingOffsets(t *testing.T) {
 	for _, commit := range []bool{true, false} {
 		cl := newCluster(t)
@@ -35,8 +35,8 @@ func TestH5PendingOffsets(t *testing.T) {
 	}
 }
 
-// Rule H7, litmus 39: a partition with nothing but a pending commit is left out
-// when all are asked for.
+// Rule H7, litmus 39: a request for all offsets omits a partition with only a
+// pending commit.
 func TestH7OnlyPending(t *testing.T) {
 	cl := newCluster(t)
 	p := producerOf(1, 0)
@@ -49,7 +49,7 @@ func TestH7OnlyPending(t *testing.T) {
 	cl.expectFetch("committed, all", "G1", true, "orders-0=8")
 }
 
-// Rule H7: what is unknown has no offset and no error.
+// Rule H7: unknown groups and partitions have no offset and no error.
 func TestH7Unknown(t *testing.T) {
 	cl := newCluster(t)
 	cl.expectFetch("unknown group", "G1", true, "orders-0=-1", 0)
@@ -153,8 +153,8 @@ func TestH6LaterRecordWins(t *testing.T) {
 	}
 }
 
-// A marker ends what lies before it in the log, also where its answer comes
-// after the next transaction has begun.
+// A marker completes only the commits that precede it in the log, even if its
+// response arrives after the next transaction has begun.
 func TestH6MarkerEndsWhatLiesBefore(t *testing.T) {
 	cl := newCluster(t)
 	cl.simple("G1", 5, 5)
@@ -192,8 +192,8 @@ func TestMarkerThatFails(t *testing.T) {
 	cl.expectFetch("appended", "G1", true, "orders-0=8", 0)
 }
 
-// Rule G10: the transaction coordinator is asked first, and its answer is the
-// client's.
+// Rule G10: the transaction coordinator is contacted first, and the client
+// receives its error.
 func TestG10Verification(t *testing.T) {
 	cl := newCluster(t)
 	req := group.TxnCommitRequest{GroupID: "G1", TransactionalID: "X1", Producer: producerOf(7, 3), Generation: 5, MemberID: "m", Topics: offsetsOf(8), Mode: group.AddPartition}
@@ -220,7 +220,7 @@ func TestG10Verification(t *testing.T) {
 	expectErr(t, "empty group", cl.txnCommit(group.TxnCommitRequest{Generation: -1, Topics: offsetsOf(8)}), kafka.ErrInvalidGroupID)
 }
 
-// The partition may have moved while the transaction coordinator was asked.
+// The partition may move during verification.
 func TestG10VerificationOutlivesTheCoordinator(t *testing.T) {
 	cl := newCluster(t)
 	var err error

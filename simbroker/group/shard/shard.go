@@ -24,7 +24,7 @@ type Shard struct {
 	gone      bool             // given up
 	Groups    map[string]Group // by id
 	Offsets   offsets.Table
-	// replay takes one entry of the log into groups and offsets.
+	// replay applies one log entry to the groups and offsets.
 	replay  func(*Shard, group.Entry)
 	end     kafka.Offset // end of the replayed log
 	waiting []*stableRead
@@ -55,13 +55,13 @@ func (s *Shard) Load() {
 	s.Loading = false
 }
 
-// take takes one entry of the log into memory.
+// take applies one log entry.
 func (s *Shard) take(e group.Entry) {
 	s.end = e.Offset + 1
 	s.replay(s, e)
 }
 
-// takeBatch takes a batch into memory that was appended.
+// takeBatch applies an appended batch.
 func (s *Shard) takeBatch(b group.Batch, base kafka.Offset) {
 	for i, r := range b.Records {
 		s.take(group.Entry{Offset: base + kafka.Offset(i), Producer: b.Producer, Record: r})

@@ -14,7 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// rig is a shard on a log in memory. What happens is noted, in order.
+// rig is a shard on an in-memory log. It records events in order.
 type rig struct {
 	*Shard
 	loop    *clock.Loop
@@ -22,7 +22,7 @@ type rig struct {
 	hwm     kafka.Offset
 	instant bool          // appends are replicated before they return
 	refusal error         // of the next appends, which leave nothing
-	open    []func(error) // of appends that are not answered yet
+	open    []func(error) // callbacks of pending appends
 	notes   []string
 }
 
@@ -72,12 +72,12 @@ func (r *rig) replicate() {
 	}
 }
 
-// note notes an answer.
+// note records a response.
 func (r *rig) note(what string) func(error) {
 	return func(err error) { r.notes = append(r.notes, fmt.Sprintf("%s: %v", what, err)) }
 }
 
-// expect compares what happened since the last time.
+// expect checks the events since the last call.
 func (r *rig) expect(t *testing.T, want ...string) {
 	t.Helper()
 	if !slices.Equal(r.notes, want) {
@@ -94,8 +94,8 @@ func named(keys ...string) []group.Record {
 	return records
 }
 
-// What is written is replayed before anybody is answered, be the log ever so
-// quick; what is refused is not replayed.
+// Written records are replayed before any response, however fast the log is.
+// Rejected records are not replayed.
 func TestWriteIsReplayedFirst(t *testing.T) {
 	r := newRig()
 	r.Write(r.Plain(named("a", "b")...), r.note("slow"))
@@ -115,7 +115,7 @@ func TestWriteIsReplayedFirst(t *testing.T) {
 	r.expect(t, "persisted: <nil>") // it is in memory already
 }
 
-// Without anything to write, an answer waits for what was written before, up to
+// A response without writes waits for earlier writes, up to
 // offsets.commit.timeout.ms.
 func TestAnswersWaitForReplication(t *testing.T) {
 	r := newRig()
@@ -183,7 +183,7 @@ func TestTimers(t *testing.T) {
 	r.expect(t, `timer 0 of "b"`, `timer 4 of ""`)
 }
 
-// The kinds of errors that a log has are told in a coordinator's words.
+// Log errors are translated to coordinator errors.
 func TestCoordinatorError(t *testing.T) {
 	own := errors.New("another")
 	for err, want := range map[error]error{

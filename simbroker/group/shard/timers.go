@@ -49,7 +49,7 @@ func (t Timers) StopMember(groupID, member string) {
 	}
 }
 
-// stopAll ends all waiting.
+// stopAll stops all timers.
 func (t Timers) stopAll() {
 	for _, timer := range t {
 		timer.Stop()

@@ -58,8 +58,8 @@ func (s *Shard) append(b group.Batch, apply func(base kafka.Offset), done func(e
 // pending commits.
 func (s *Shard) Mark(m group.Marker, done func(error)) {
 	s.Env.Log.AppendMarker(s.Partition, m, func(at kafka.Offset, err error) {
-		// A marker that was appended counts, even if its replication was not
-		// waited for; a shard that came later has read it from the log.
+		// An appended marker takes effect even if its replication was not awaited.
+		// A newer shard has already read it from the log.
 		if at != kafka.NoOffset && s.Owned() {
 			s.end = max(s.end, at+1)
 			s.Offsets.ReplayMarker(m.Producer.ID, m.Commit, at)

@@ -6,8 +6,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// draft is a share group with changes that are not written yet. Each record is
-// taken into it at once, so that the next decision sees it.
+// draft is a share group with unwritten changes. Each record is applied to it
+// immediately, so that later decisions see it.
 type draft struct {
 	*Group
 	copied bool
@@ -24,8 +24,8 @@ func (d *draft) emit(r group.Record) {
 	d.Group.Replay(r, d.now)
 }
 
-// draftGroup begins with the group as it is, or with a new one. No group of
-// another kind becomes a share group.
+// draftGroup starts a draft from the existing group or a new one. A group of
+// another type never becomes a share group.
 func (p Protocol) draftGroup(id string, create bool) (*draft, error) {
 	found, exists := p.Groups[id]
 	g, ok := found.(*Group)

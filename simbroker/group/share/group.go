@@ -49,7 +49,7 @@ func New(id string) *Group {
 	}
 }
 
-// clone is a copy that can change on its own.
+// clone returns an independent copy.
 func (g *Group) clone() *Group {
 	c := *g
 	c.members, c.target = maps.Clone(g.members), maps.Clone(g.target)
@@ -57,7 +57,7 @@ func (g *Group) clone() *Group {
 	return &c
 }
 
-// state is Stable while there are members.
+// state returns Stable while the group has members.
 func (g *Group) state() group.State {
 	if len(g.members) == 0 {
 		return group.Empty
@@ -70,7 +70,7 @@ func (g *Group) sorted() []*member {
 	return slices.SortedFunc(maps.Values(g.members), func(a, b *member) int { return cmp.Compare(a.id, b.id) })
 }
 
-// allTopics is the topic names that anybody subscribes to, sorted.
+// allTopics returns all subscribed topics, sorted.
 func (g *Group) allTopics() []string {
 	var all []string
 	for _, m := range g.members {
@@ -79,8 +79,7 @@ func (g *Group) allTopics() []string {
 	return group.SortedNames(all)
 }
 
-// assignable is the partitions that members can get of topics: those whose
-// state is set up.
+// assignable returns the topics' partitions whose share state is initialized.
 func (g *Group) assignable(names []string) map[kafka.TopicID]int32 {
 	sizes := make(map[kafka.TopicID]int32)
 	for id, t := range g.initialized {

@@ -53,7 +53,7 @@ func Validate(req group.ShareHeartbeatRequest) error {
 	return nil
 }
 
-// beat is a heartbeat of a member that stays or comes.
+// beat handles the heartbeat of a joining or existing member.
 func (p Protocol) beat(req group.ShareHeartbeatRequest) (group.ShareHeartbeatResult, *draft, error) {
 	fail := func(err error) (group.ShareHeartbeatResult, *draft, error) {
 		return group.ShareHeartbeatResult{}, nil, err
@@ -96,7 +96,7 @@ func (p Protocol) beat(req group.ShareHeartbeatRequest) (group.ShareHeartbeatRes
 	return result, d, nil
 }
 
-// leave is a heartbeat by which a member leaves.
+// leave handles the heartbeat of a leaving member.
 func (p Protocol) leave(req group.ShareHeartbeatRequest) (group.ShareHeartbeatResult, *draft, error) {
 	g, err := shard.Find[*Group](p.Shard, req.GroupID, "share")
 	if err != nil {

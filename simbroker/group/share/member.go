@@ -6,15 +6,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// sharedTopic is partitions of a topic whose share state is being set up, or is.
+// sharedTopic holds a topic's partitions whose share state is initializing or
+// initialized.
 type sharedTopic struct {
 	name       string
 	partitions []int32 // sorted
 	since      int64   // when it was recorded, in milliseconds; not persisted
 }
 
-// member is one member of a share group. It never changes; a change makes a new
-// value.
+// member is one member of a share group. It is immutable.
 type member struct {
 	id         string
 	epoch      int32

@@ -129,7 +129,7 @@ func (g *Group) Replay(entry group.Record, now int64) {
 	}
 }
 
-// replaceMember lays a record over a member, which may be new.
+// replaceMember applies a record to a member, which may be new.
 func (g *Group) replaceMember(id string, lay func(*member)) {
 	m := &member{id: id, previous: -1}
 	if old := g.members[id]; old != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/shard"
 )
 
-// fence takes a member out of a share group.
+// fence removes a member from a share group.
 func (p Protocol) fence(d *draft, m *member) {
 	for _, kind := range []int16{record.ShareCurrent, record.ShareTarget, record.ShareMember} {
 		d.emit(group.Record{Key: record.MemberKey(kind, d.id, m.id)})
@@ -18,7 +18,7 @@ func (p Protocol) fence(d *draft, m *member) {
 	p.Timers.StopMember(d.id, m.id)
 }
 
-// expel takes a member out whose session is over, if it is still there.
+// expel removes a member that has timed out, if it still exists.
 func (p Protocol) expel(groupID, memberID string) {
 	g, ok := p.Groups[groupID].(*Group)
 	if !ok || g.members[memberID] == nil || !p.Owned() {
@@ -33,7 +33,7 @@ func (p Protocol) expel(groupID, memberID string) {
 	})
 }
 
-// expectMember lets a member's session end after a time, from now.
+// expectMember restarts a member's session timer.
 func (p Protocol) expectMember(groupID, memberID string, timeout time.Duration) {
 	p.Timers.Set(shard.Timer{Group: groupID, Member: memberID, Kind: shard.SessionTimer}, p.Clock.After(timeout, func() { p.expel(groupID, memberID) }))
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// setUpState has share state set up for partitions of subscribed topics that
-// have none. That they are on the way is a record; that they are there another
-// one, which the next heartbeat takes into account.
+// setUpState initializes share state for subscribed partitions that have none.
+// One record marks them as initializing and another as initialized. The next
+// heartbeat then uses them.
 func (p Protocol) setUpState(d *draft) {
 	missing := make(map[kafka.TopicID]sharedTopic)
 	var partitions []group.SharePartition

@@ -46,7 +46,8 @@ func (p Protocol) computeTarget(d *draft) {
 	d.emit(targetEpochRecord(d.id, d.epoch, d.now))
 }
 
-// reconcile brings a member to its target: there is nothing to wait for.
+// reconcile moves a member directly to its target, since nothing needs
+// revoking.
 func (p Protocol) reconcile(d *draft, m *member, subscriptionChanged bool) *member {
 	if m.epoch == d.targetEpoch && !subscriptionChanged {
 		return m

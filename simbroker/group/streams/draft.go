@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// draft is a streams group with changes that are not written yet. Each record is
-// taken into it at once, so that the next decision sees it.
+// draft is a streams group with unwritten changes. Each record is applied to it
+// immediately, so that later decisions see it.
 type draft struct {
 	*Group
 	copied bool
@@ -25,8 +25,8 @@ func (d *draft) emit(r group.Record) {
 	d.Group.Replay(r, 0)
 }
 
-// draftGroup begins with the group as it is, or with a new one, which may take
-// the place of a classic group without members.
+// draftGroup starts a draft from the existing group or a new one, which may
+// replace an empty classic group.
 func (p Protocol) draftGroup(id string, create bool) (*draft, error) {
 	found := p.Groups[id]
 	g, ok := found.(*Group)
@@ -43,8 +43,8 @@ func (p Protocol) draftGroup(id string, create bool) (*draft, error) {
 	return nil, group.NotA("streams", id)
 }
 
-// takeTopology takes a member's topology in if the group has none. It cannot be
-// changed yet, in Kafka either.
+// takeTopology adopts a member's topology if the group has none. Topology
+// updates are not supported, as in Kafka.
 func (d *draft) takeTopology(t *group.Topology) error {
 	switch {
 	case t == nil:

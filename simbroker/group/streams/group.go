@@ -55,7 +55,7 @@ func New(id string) *Group {
 	}
 }
 
-// clone is a copy that can change on its own.
+// clone returns an independent copy.
 func (g *Group) clone() *Group {
 	c := *g
 	c.members, c.target = maps.Clone(g.members), maps.Clone(g.target)
@@ -144,7 +144,7 @@ func (g *Group) ValidateCommit(a shard.CommitAttempt) (shard.CommitCheck, error)
 	case a.Epoch > m.Epoch:
 		return nil, group.Refuse(kafka.ErrStaleMemberEpoch, "Received member epoch %d is newer than current member epoch %d.", a.Epoch, m.Epoch)
 	}
-	// An older epoch is good for partitions of tasks that the member has had
+	// An older epoch is valid for partitions of tasks that the member has owned
 	// since then (KIP-1251).
 	return func(p assignment.Partition) error {
 		for t, since := range only(m.Assigned, false) {

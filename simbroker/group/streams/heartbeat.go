@@ -95,7 +95,7 @@ func Validate(req group.StreamsHeartbeatRequest) error {
 	return nil
 }
 
-// beat is a heartbeat of a member that stays or comes.
+// beat handles the heartbeat of a joining or existing member.
 func (p Protocol) beat(req group.StreamsHeartbeatRequest) (group.StreamsHeartbeatResult, *draft, error) {
 	fail := func(err error) (group.StreamsHeartbeatResult, *draft, error) {
 		return group.StreamsHeartbeatResult{}, nil, err
@@ -166,7 +166,7 @@ func (p Protocol) enter(d *draft, req group.StreamsHeartbeatRequest) (*member, e
 	return m, m.acceptsEpoch(req.MemberEpoch, ownedTasks(req))
 }
 
-// leave is a heartbeat by which a member leaves.
+// leave handles the heartbeat of a leaving member.
 func (p Protocol) leave(req group.StreamsHeartbeatRequest) (group.StreamsHeartbeatResult, *draft, error) {
 	g, err := shard.Find[*Group](p.Shard, req.GroupID, "streams")
 	if err != nil {

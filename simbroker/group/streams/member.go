@@ -10,8 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// member is one member of a streams group. It never changes; a change makes a
-// new value.
+// member is one member of a streams group. It is immutable.
 type member struct {
 	id string
 	assignment.Holding[task]
@@ -25,7 +24,7 @@ type member struct {
 	tags             []group.KeyValue // sorted by key
 }
 
-// newMember is a member of which nothing is known yet.
+// newMember returns a member with default values.
 func newMember(id string) *member {
 	return &member{id: id, Holding: assignment.Holding[task]{Previous: -1}, rebalanceTimeout: -time.Millisecond, topologyEpoch: -1}
 }

@@ -335,7 +335,7 @@ func (g *Group) replayEpoch(r *message.Reader) {
 	})
 }
 
-// replaceMember lays a record over a member, which may be new.
+// replaceMember applies a record to a member, which may be new.
 func (g *Group) replaceMember(id string, lay func(*member)) {
 	m := newMember(id)
 	if old := g.members[id]; old != nil {

@@ -24,7 +24,7 @@ func assignTasks(members []*member, has map[string]map[task]bool, topology confi
 	return s.targets
 }
 
-// sticky is an assignment in the making.
+// sticky is an assignment under construction.
 type sticky struct {
 	standbys  int
 	processes map[string]*process
@@ -32,7 +32,7 @@ type sticky struct {
 	// had and stood hold each task's previous active owner and standby owners.
 	had   map[task]place
 	stood map[task][]place
-	// active and all are shares of active tasks and of all tasks.
+	// active and all are the quotas for active tasks and for all tasks.
 	active, all share
 	targets     map[string]map[task]bool
 }
@@ -43,7 +43,7 @@ type place struct {
 	member  string
 }
 
-// share is how many tasks each member is to have that has not got its share.
+// share is the task quota of the members that have not reached it yet.
 type share struct{ tasks, members, each int }
 
 func newShare(tasks, members int) share {
@@ -58,7 +58,7 @@ func (s *share) compute() {
 	}
 }
 
-// has takes note of how many tasks a member has come to have.
+// has records a member's new task count.
 func (s *share) has(count int) {
 	if count == s.each {
 		s.members--
@@ -115,7 +115,7 @@ func (s *sticky) count(t task, standby bool, to place) {
 	s.all.has(n)
 }
 
-// giveTo gives the member of a process with the fewest tasks another one.
+// giveTo assigns a task to the process's member with the fewest tasks.
 func (s *sticky) giveTo(p *process, t task, standby bool) {
 	if p.byLoad == nil {
 		p.byLoad = &javaQueue[*loaded]{compare: func(a, b *loaded) int { return cmp.Compare(a.count, b.count) }}
@@ -155,7 +155,7 @@ func (s *sticky) assignActive(tasks []task) {
 	}
 }
 
-// assignStandbys gives as many other processes each task as there are to be standbys.
+// assignStandbys assigns each task's standbys to other processes.
 func (s *sticky) assignStandbys(tasks []task) {
 	missing := make(map[task]int)
 	for _, t := range slices.Backward(slices.SortedFunc(slices.Values(tasks), task.byPartition)) {
@@ -181,8 +181,8 @@ func (s *sticky) assignStandbys(tasks []task) {
 	}
 }
 
-// giveAny gives the process with the lowest load that does not have a task a standby
-// of it.
+// giveAny assigns a standby to the least loaded process that does not have the
+// task.
 func (s *sticky) giveAny(queue *javaQueue[*process], t task) bool {
 	p, ok := queue.poll()
 	if !ok {
@@ -198,8 +198,9 @@ func (s *sticky) giveAny(queue *javaQueue[*process], t task) bool {
 	return given
 }
 
-// lightest is the place with the lowest load, without those that have a task, unless
-// that is nil. As in Kafka it is none if the first one has the task.
+// lightest returns the least loaded place, excluding those that have the task
+// not, unless it is nil. As in Kafka, it finds none if the first place has the
+// task.
 func lightest(places []place, not *task) (place, bool) {
 	if len(places) == 0 {
 		return place{}, false
@@ -228,11 +229,11 @@ type process struct {
 	id      string
 	members []string
 	counts  map[string]int // of tasks, by member
-	tasks   map[task]bool  // active ones and standbys, without a difference
+	tasks   map[task]bool  // both active and standby
 	byLoad  *javaQueue[*loaded]
 }
 
-// loaded is a member with as many tasks as it had when it was queued.
+// loaded is a member and its task count at the time it was queued.
 type loaded struct {
 	member string
 	count  int
@@ -247,8 +248,8 @@ func (p *process) load() float64 {
 	return float64(n) / float64(len(p.members))
 }
 
-// javaQueue is a java.util.PriorityQueue: of items that are alike it gives out the
-// same one first.
+// javaQueue imitates java.util.PriorityQueue, including its order for equal
+// items.
 type javaQueue[T any] struct {
 	items   []T
 	compare func(a, b T) int
@@ -267,7 +268,7 @@ func (q *javaQueue[T]) add(item T) {
 	q.items[i] = item
 }
 
-// poll takes the least item out, if there is one.
+// poll removes and returns the least item, if any.
 func (q *javaQueue[T]) poll() (least T, ok bool) {
 	if len(q.items) == 0 {
 		return least, false

@@ -10,12 +10,12 @@ import (
 	"testing"
 )
 
-// Members get what Kafka 4.3.1's StickyTaskAssignor gave them. The cases of
-// testdata/sticky.txt are a line with the number of standbys and the sizes of
-// subtopologies 0, 1, …, with an s for those that have state, and then one for each
-// member: its process, the tasks that it has, and those that it gets, 1_0 for the
-// first one of subtopology 1, with an s as a standby. Some members have come since
-// the case before, and some have gone.
+// The assignments match Kafka 4.3.1's StickyTaskAssignor. Each case in
+// testdata/sticky.txt has a line with the standby count and the sizes of
+// subtopologies 0, 1, …, with an s for stateful ones. One line per member
+// follows: its process, its current tasks and its new tasks. 1_0 is task 0 of
+// subtopology 1, and an s marks a standby. Members join and leave between
+// cases.
 func TestStickyAsKafka(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("testdata", "sticky.txt"))
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/shard"
 )
 
-// raiseEpoch raises the group's epoch if a member changed, its topics did, or
-// they are all there for the first time.
+// raiseEpoch bumps the group epoch if a member or the topics changed, or all
+// topics exist for the first time.
 func (p Protocol) raiseEpoch(d *draft, topology configured, changed bool) {
 	hash := assignment.Hash(d.topology.Required(), p.Env.Topics)
 	validated := int32(-1)
@@ -68,7 +68,7 @@ func (p Protocol) computeTarget(d *draft, topology configured) *group.StreamsSta
 	return nil
 }
 
-// reconcile takes a member a step nearer to its target.
+// reconcile moves a member one step toward its target.
 func (p Protocol) reconcile(d *draft, m *member, req group.StreamsHeartbeatRequest) (*member, error) {
 	if m.ReconciledTo(d.targetEpoch) {
 		return m, nil

@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// configured is a topology on the topics that there are.
+// configured is a topology resolved against the existing topics.
 type configured struct {
 	tasks    map[task]bool         // none unless all topics are there; true for those that have state
 	internal []group.InternalTopic // with their partitions decided
@@ -133,7 +133,7 @@ func (c configured) sortedTasks() (all, stateful []task) {
 	return all, slices.DeleteFunc(slices.Clone(all), func(t task) bool { return !c.tasks[t] })
 }
 
-// owns refuses tasks that there cannot be.
+// owns rejects tasks that cannot exist.
 func (c configured) owns(owned map[task]bool) error {
 	if c.tasks == nil {
 		return nil

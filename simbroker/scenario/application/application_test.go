@@ -114,8 +114,9 @@ func crashing(t *testing.T, cluster application.Cluster, app application.App, at
 	}
 }
 
-// waking pauses an instance at its nth moment, and wakes it when its successor, which
-// is of another process, has crashed at the next one. A third does what is left.
+// waking pauses an instance at its nth moment. It resumes it after its
+// successor, from another process, has crashed at the next moment. A third
+// instance finishes the work.
 func waking(t *testing.T, cluster application.Cluster, app application.App, at application.Moment, n int, next application.Moment) {
 	t.Helper()
 	zombie := application.Start(cluster, app)
@@ -139,8 +140,8 @@ func waking(t *testing.T, cluster application.Cluster, app application.App, at a
 	}
 }
 
-// Whatever its moments of dying or waking, what is exactly once loses nothing and
-// doubles nothing, by either transaction protocol.
+// Exactly-once applications lose and duplicate nothing, wherever they crash or
+// resume, with either transaction protocol.
 func TestExactlyOnceWhereverItCrashes(t *testing.T) {
 	const rows = 10
 	type build func(from, to application.Partition, state *application.Store) application.App
@@ -192,9 +193,9 @@ func TestExactlyOnceWhereverItCrashes(t *testing.T) {
 	}
 }
 
-// A consumer keeps its promise wherever it dies: at most once doubles nothing, at
-// least once loses nothing, and one that knows what it handled does neither; and
-// there are moments at which the first loses and the second doubles.
+// A consumer keeps its guarantee wherever it crashes. At most once never
+// duplicates, at least once never loses, and a deduplicating consumer does
+// neither. At some moments the first does lose and the second does duplicate.
 func TestPromisesWhereverTheConsumerCrashes(t *testing.T) {
 	const rows = 10
 	for _, promise := range []application.Promise{application.AtMostOnce, application.AtLeastOnce, application.Once} {
@@ -214,8 +215,8 @@ func TestPromisesWhereverTheConsumerCrashes(t *testing.T) {
 	}
 }
 
-// An instance that is let go on after its successor has taken over is fenced, and
-// says so.
+// An instance that resumes after its successor has taken over is fenced and
+// reports it.
 func TestZombieIsFenced(t *testing.T) {
 	for protocol, level := range protocols {
 		t.Run(protocol, func(t *testing.T) {

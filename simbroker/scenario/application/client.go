@@ -11,20 +11,20 @@ import (
 )
 
 const (
-	// patience is how long a request is repeated, by the cluster's clock: longer
-	// than an open transaction of another instance may take to time out.
+	// patience is the retry timeout on the cluster's clock. It exceeds the
+	// timeout of another instance's open transaction.
 	patience = 2 * time.Minute
 	again    = 20 * time.Millisecond // between two attempts
 )
 
-// newest are the versions in which requests are sent, if the cluster has them:
-// the last ones that name topics, not their ids, and one group, not many.
+// newest holds the preferred request versions: the last ones that use topic
+// names rather than IDs, and a single group.
 var newest = map[kmsg.Key]int16{
 	kmsg.Produce: 12, kmsg.Fetch: 12, kmsg.Metadata: 12, kmsg.OffsetCommit: 9, kmsg.OffsetFetch: 7,
 	kmsg.TxnOffsetCommit: 5, kmsg.AddPartitionsToTxn: 3,
 }
 
-// newestProtocol1 are those of requests that would mean protocol 2.
+// newestProtocol1 holds the last versions that use transaction protocol 1.
 var newestProtocol1 = map[kmsg.Key]int16{kmsg.Produce: 11, kmsg.EndTxn: 4, kmsg.TxnOffsetCommit: 4}
 
 // transactionVersion is the feature whose level 2 is transaction protocol 2.

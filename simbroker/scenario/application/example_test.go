@@ -12,8 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
 )
 
-// An outbox dies between sending and marking what it has sent. Its topic has rows
-// twice, and a consumer that knows them by their keys handles each once.
+// An outbox crashes between sending rows and marking them. Its topic has
+// duplicates, and a consumer that deduplicates by key handles each row once.
 func Example() {
 	sim, err := simbroker.Start(simbroker.Config{Clock: simbroker.Simulated(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)), Seed: 1})
 	if err != nil {

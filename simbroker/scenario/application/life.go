@@ -17,15 +17,15 @@ type Moment string
 
 // App is an application of this package.
 type App interface {
-	// live does the application's work until its input is used up. It reaches its
-	// moments by l.reach, and ends with the error that this returns.
+	// live runs the application until its input is exhausted. It calls l.reach at
+	// each moment and returns any error from it.
 	live(l *Life) error
 }
 
 // errStopped is returned at a moment to an application that must stop.
 var errStopped = errors.New("stopped")
 
-// errReplaced is a Store's refusal of an instance that has a successor.
+// errReplaced is a Store's error for an instance that has a successor.
 var errReplaced = errors.New("another instance owns the checkpoints")
 
 // Life is one instance of an application. It must be used from one goroutine.

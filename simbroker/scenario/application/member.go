@@ -53,7 +53,7 @@ func (c *client) join(group, topic string, partitions []int32) (member, error) {
 	return m, err
 }
 
-// leave takes a member out of its group, if it is one still.
+// leave removes a member from its group, if it is still a member.
 func (c *client) leave(m member) error {
 	req := kmsg.NewPtrLeaveGroupRequest()
 	req.Version, req.Group, req.MemberID = c.version(req.Key()), m.group, m.id

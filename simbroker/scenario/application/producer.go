@@ -108,7 +108,7 @@ func (a Outbox) live(l *Life) error {
 		if err := l.reach("sent"); err != nil {
 			return err
 		}
-		a.From.relayed = max(a.From.relayed, end) // another instance may be further
+		a.From.relayed = max(a.From.relayed, end) // another instance may be further ahead
 		if err := l.reach("marked"); err != nil {
 			return err
 		}

@@ -14,8 +14,8 @@ type producer struct {
 	producerID      int64
 	epoch           int16
 	sequences       map[Partition]int32
-	added           map[Partition]bool // to the transaction, by protocol 1
-	groups          map[string]bool    // the same of groups
+	added           map[Partition]bool // partitions added to the transaction, with protocol 1
+	groups          map[string]bool    // groups added in the same way
 }
 
 const (

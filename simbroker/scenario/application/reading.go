@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// reader reads a partition as a read_committed consumer, up to where it would
-// have to wait.
+// reader reads a partition like a read_committed consumer, until no more
+// records are available.
 type reader struct {
 	*client
 	from     Partition
@@ -19,9 +19,8 @@ type reader struct {
 
 const fetchBytes = 1 << 20
 
-// poll is the keys of at most so many records, all there are if there is no
-// limit, and the offset to commit behind them. No keys mean that the end is
-// reached.
+// poll returns the keys of up to most records, or all if there is no limit, and
+// the offset to commit after them. No keys means that the end is reached.
 func (r *reader) poll(most int) (keys []string, next int64, err error) {
 	for len(r.buffer) == 0 {
 		end, err := r.fetch()

@@ -16,8 +16,8 @@ type Store struct {
 	// duplicates.
 	Effects []string
 
-	relayed    int                 // rows that are marked as such, from the first
-	positions  map[Partition]int64 // where to go on reading
+	relayed    int                 // number of leading rows marked as sent
+	positions  map[Partition]int64 // read positions
 	checkpoint checkpoint          // of a Sink
 	sink       *Life               // the instance that has started last, whose checkpoints count
 }

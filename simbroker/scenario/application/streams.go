@@ -113,7 +113,7 @@ func (a Streams) round(l *Life, t *thread) (wrote bool, err error) {
 		}
 		l.Counts.Written += len(keys)
 		if err := t.sendOffset(t.member, task.from, next); err != nil {
-			if Fenced(err) && t.end(false) == nil { // the id may be its own still
+			if Fenced(err) && t.end(false) == nil { // it may still own the ID
 				l.Counts.Aborted++
 			}
 			return false, err

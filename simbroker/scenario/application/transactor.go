@@ -50,7 +50,7 @@ func (a Aborter) live(l *Life) error {
 	return nil
 }
 
-// keysFrom are the keys of n records that follow on so many.
+// keysFrom returns the keys of n records that follow the first before records.
 func keysFrom(before, n int) []string {
 	keys := make([]string, n)
 	for i := range keys {

@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
 )
 
-// A text is played in simulated time, and what differs from it is told.
+// This example runs a scenario in simulated time and reports the differences.
 func ExampleNew() {
 	story, err := scenario.Parse("open", `# An open transaction holds readers back until it times out.
 topic T1

@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 )
 
-// faultStory causes every fault and takes it away again.
+// faultStory installs and removes every fault.
 const faultStory = `# Faults come and go.
 id X1 coordinator=A
 id X2 coordinator=A
@@ -162,8 +162,8 @@ func TestFaultsByControl(t *testing.T) {
 	}
 }
 
-// A cluster that cannot be disturbed, or has no users, says so before the story
-// begins.
+// A cluster without fault injection or users is rejected before the scenario
+// starts.
 func TestNotOffered(t *testing.T) {
 	cluster := start(t, simbroker.Config{ListenAddress: "127.0.0.1:0"})
 	network, err := scenario.Dial(context.Background(), cluster.Bootstrap(), nil)

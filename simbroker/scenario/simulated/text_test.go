@@ -12,8 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 )
 
-// What a text says of its cluster, and no cluster can be, is found before one is
-// started.
+// An impossible cluster configuration in a scenario is detected before a
+// cluster starts.
 func TestConfigMistakes(t *testing.T) {
 	for text, want := range map[string]string{
 		"property log.retention.ms=abc":                                    "text:1: log.retention.ms=abc: Not a number",
@@ -82,7 +82,7 @@ EndTxn/v4 X1 COMMIT (P1,0) => ok
 	}
 }
 
-// What needs no newer API is played on the brokers of every vendor.
+// A scenario that needs no recent API runs with every vendor.
 func TestEveryVendor(t *testing.T) {
 	for _, vendor := range simbroker.Vendors() {
 		t.Run(vendor, func(t *testing.T) {

@@ -32,8 +32,8 @@ func TestTopicsOfStory(t *testing.T) {
 	}
 }
 
-// A smaller cluster has as many replicas as there is room for, and a follower of
-// audit as soon as there are two brokers. It must not leave the ISR when it is held.
+// A smaller cluster has as many replicas as fit. With two brokers, audit has a
+// follower, which must stay in the ISR while it is stalled.
 func TestStoryFitsItsCluster(t *testing.T) {
 	for brokers := 1; brokers <= 4; brokers++ {
 		s := Of(brokers, nil)

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 )
 
-// verification is the broker property that, while true, keeps transactions from
-// hanging in the way of Hang (KIP-890).
+// verification is the broker property that prevents the hanging transactions
+// that Hang creates (KIP-890).
 const verification = "transaction.partition.verification.enable"
 
 // Hang creates a hanging transaction in a partition. The producer aborts a
@@ -59,7 +59,7 @@ func Hang(ctx context.Context, seeds []string, topic string, partition int32, tr
 	return nil
 }
 
-// hang is one producer that speaks the protocol by hand.
+// hang is a producer that sends raw protocol requests.
 type hang struct {
 	cl        *kgo.Client
 	topic     string
