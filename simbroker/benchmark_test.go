@@ -98,7 +98,8 @@ func latestOffsets(partitions int) *kmsg.ListOffsetsRequest {
 	return req
 }
 
-// produceRound is how many microseconds a record takes, acknowledged by all.
+// produceRound returns how many microseconds a record takes, acknowledged by
+// all.
 func produceRound(b *testing.B, c *simbroker.Cluster) float64 {
 	const rounds = 100
 	begun := time.Now()

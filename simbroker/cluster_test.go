@@ -37,8 +37,8 @@ var small = map[string]string{
 	"group.initial.rebalance.delay.ms":         "0",
 }
 
-// overTCP is a cluster of three brokers on the wall clock, closed and checked
-// with the test.
+// overTCP returns a cluster of three brokers on the wall clock, closed and
+// checked with the test.
 func overTCP(t *testing.T, properties map[string]string) *simbroker.Cluster {
 	t.Helper()
 	c, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: properties, ListenAddress: "127.0.0.1:0"})
@@ -84,7 +84,7 @@ func client(t *testing.T, c *simbroker.Cluster, opts ...kgo.Opt) *kgo.Client {
 	return cl
 }
 
-// within is a context that ends a test that hangs.
+// within returns a context that ends a test that hangs.
 func within(t *testing.T, d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), d)
 	t.Cleanup(cancel)

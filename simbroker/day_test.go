@@ -95,7 +95,7 @@ func newDay(b *testing.B, pace time.Duration) *day {
 	return d
 }
 
-// rhythm is how often there is something to read in a topic.
+// rhythm returns how often there is something to read in a topic.
 func (d *day) rhythm(topic string) time.Duration {
 	for _, p := range d.Producers {
 		if p.Topic == topic {
@@ -160,7 +160,7 @@ func (d *day) createTopic(name string, partitions, replicas int) {
 	}
 }
 
-// coordinator finds a group's (kind 0) or a transactional id's (kind 1).
+// coordinator finds a group's (kind 0) or a transactional ID's (kind 1).
 func (d *day) coordinator(kind int8, key string) kafka.BrokerID {
 	d.b.Helper()
 	req := kmsg.NewPtrFindCoordinatorRequest()
@@ -477,7 +477,7 @@ func (d *day) check() {
 	}
 }
 
-// end is where readers of a topic's first partition stop.
+// end returns where readers of a topic's first partition stop.
 func (d *day) end(topic string, isolation int8) int64 {
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.ReplicaID, req.IsolationLevel = -1, isolation

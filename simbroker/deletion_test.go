@@ -21,7 +21,8 @@ func deletion(id [16]byte) *kmsg.DeleteTopicsRequest {
 	return req
 }
 
-// topic is a topic's id by a broker's metadata; false if it has none of that name.
+// topic returns a topic's ID by a broker's metadata; false if it has none of
+// that name.
 func (s *story) topic(broker kafka.BrokerID, name string) (id [16]byte, ok bool) {
 	s.t.Helper()
 	req := kmsg.NewPtrMetadataRequest()
@@ -32,8 +33,9 @@ func (s *story) topic(broker kafka.BrokerID, name string) (id [16]byte, ok bool)
 	return got.TopicID, got.ErrorCode == 0
 }
 
-// A broker that stood still with a deletion by topic id forwards it as it is: a topic
-// of that name that was created meanwhile has another id, and stays.
+// A broker that was paused with a pending deletion by topic ID forwards it
+// unchanged. A topic created with that name in the meantime has another ID and
+// survives.
 func TestDeletionOfATopicThatWasMadeAnew(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("t", 1, 2)

@@ -33,7 +33,7 @@ func (s *story) list(broker kafka.BrokerID) string {
 	return text
 }
 
-// stateLog is the partition that keeps a transactional id.
+// stateLog returns the partition that keeps a transactional ID.
 func stateLog(id string) int32 { return kafka.PartitionFor(id, 5) }
 
 // elect requests a preferred leader election for an internal partition.
@@ -112,7 +112,7 @@ func (s *story) coordinatorFrom(broker kafka.BrokerID, id string) kafka.BrokerID
 }
 
 // A preferred election and a reassignment move a coordinator of living brokers.
-// The one that has lost the partition knows nothing of its ids any more.
+// The one that has lost the partition knows nothing of its IDs any more.
 func TestCoordinatorMoves(t *testing.T) {
 	s := simulated(t, replicated)
 	p := s.begin("x", 10*time.Minute)

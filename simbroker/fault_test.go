@@ -132,7 +132,7 @@ func TestFailedRequests(t *testing.T) {
 	s.wantOffsets(1, "t", "1/1/1")
 }
 
-// A forgotten id is unknown to its coordinator, also after a restart, while its
+// A forgotten ID is unknown to its coordinator, also after a restart, while its
 // transaction stays open in the log (litmus test 29).
 func TestForgottenTransactionalID(t *testing.T) {
 	s := simulated(t, small)

@@ -17,7 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// brisk are the properties of a cluster whose groups of the newer protocols
+// brisk returns the properties of a cluster whose groups of the newer protocols
 // come to rest quickly.
 func brisk() map[string]string {
 	properties := maps.Clone(small)
@@ -29,7 +29,7 @@ func brisk() map[string]string {
 	return properties
 }
 
-// nextGen is a consumer of the consumer protocol (KIP-848).
+// nextGen returns a consumer of the consumer protocol (KIP-848).
 func nextGen(t *testing.T, c *simbroker.Cluster, group string, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	return client(t, c, append([]kgo.Opt{
@@ -236,7 +236,7 @@ func TestExactlyOnceConsumerProtocolOverTCP(t *testing.T) {
 	expectCommitted(t, ctx, admin, "g", 1)
 }
 
-// A cluster that has not finalised group.version 1 knows no consumer protocol.
+// A cluster that has not finalized group.version 1 knows no consumer protocol.
 func TestConsumerProtocolNeedsGroupVersion(t *testing.T) {
 	c, err := simbroker.Start(simbroker.Config{Properties: small, Features: map[string]int16{"group.version": 0}, Clock: simbroker.Simulated(time.UnixMilli(0))})
 	if err != nil {

@@ -47,7 +47,7 @@ type history struct {
 // player is a transactional producer and the records of its open transaction.
 type player struct {
 	transaction
-	ready bool // it has a producer id
+	ready bool // it has a producer ID
 	wrote []int
 	// unsure is set if a request's outcome is unknown. Kafka's clients then
 	// reinitialize.

@@ -26,7 +26,8 @@ type story struct {
 	log strings.Builder
 }
 
-// simulated is a cluster of three brokers, closed and checked with the test.
+// simulated returns a cluster of three brokers, closed and checked with the
+// test.
 func simulated(t testing.TB, properties map[string]string) *story {
 	t.Helper()
 	c, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: properties, Clock: simbroker.Simulated(epoch), Seed: 7})
@@ -164,7 +165,7 @@ func (s *story) awaitOffsets(broker kafka.BrokerID, topic, want string) {
 	s.await(want, func() string { return s.offsets(broker, topic) })
 }
 
-// leader is a topic's leader, epoch and ISR as a broker has them.
+// leader returns a topic's leader, epoch and ISR as a broker has them.
 func (s *story) leader(broker kafka.BrokerID, topic string) string {
 	s.t.Helper()
 	req := kmsg.NewPtrMetadataRequest()
@@ -183,7 +184,7 @@ type transaction struct {
 	sequence    int32
 }
 
-// coordinator finds the coordinator of a transactional id.
+// coordinator finds the coordinator of a transactional ID.
 func (s *story) coordinator(id string) kafka.BrokerID {
 	s.t.Helper()
 	for range 100 {
@@ -226,7 +227,7 @@ func (s *story) end(p *transaction, commit bool) error {
 	return kerr.ErrorForCode(resp.ErrorCode)
 }
 
-// describe is a transaction's state and its partitions.
+// describe returns a transaction's state and its partitions.
 func (s *story) describe(p *transaction) string {
 	s.t.Helper()
 	req := kmsg.NewPtrDescribeTransactionsRequest()

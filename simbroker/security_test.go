@@ -48,8 +48,8 @@ func with(properties ...map[string]string) map[string]string {
 	return all
 }
 
-// securedOverTCP is a cluster with users admin (SCRAM-SHA-512), alice and bob
-// (PLAIN).
+// securedOverTCP returns a cluster with users admin (SCRAM-SHA-512), alice and
+// bob (PLAIN).
 func securedOverTCP(t *testing.T) *simbroker.Cluster {
 	t.Helper()
 	c, err := simbroker.Start(simbroker.Config{

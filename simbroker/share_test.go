@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
-// sharer is a member of a share group (KIP-932).
+// sharer returns a member of a share group (KIP-932).
 func sharer(t *testing.T, c *simbroker.Cluster, group, topic string) *kgo.Client {
 	t.Helper()
 	return client(t, c, kgo.ShareGroup(group), kgo.ConsumeTopics(topic), kgo.MetadataMinAge(50*time.Millisecond), kgo.FetchMaxWait(100*time.Millisecond))

@@ -14,7 +14,7 @@ type Filter struct {
 	Permission   Permission
 }
 
-// Everything is the filter that matches every binding.
+// Everything returns the filter that matches every binding.
 func Everything() Filter {
 	return Filter{ResourceType: AnyResource, PatternType: AnyPattern, Operation: AnyOperation, Permission: AnyPermission}
 }

@@ -100,7 +100,7 @@ func (l *Loop) Now() time.Time {
 	return l.begun.Add(l.moved)
 }
 
-// elapsed is the time since the loop began.
+// elapsed returns the time since the loop began.
 func (l *Loop) elapsed() time.Duration {
 	if l.wall {
 		return time.Since(l.begun) + l.moved
@@ -209,7 +209,7 @@ func (l *Loop) advanceTo(limit time.Duration, done func() bool) bool {
 // moveTo advances time to at. It never moves time backward.
 func (l *Loop) moveTo(at time.Duration) { l.moved += max(0, at-l.elapsed()) }
 
-// next is the earliest event, nil if there is none.
+// next returns the earliest event, nil if there is none.
 func (l *Loop) next() *event {
 	if len(l.events) == 0 {
 		return nil

@@ -45,16 +45,16 @@ const (
 	deleteHorizonFlag Attributes = 0x40
 )
 
-// Codec is the compression of the batch's records.
+// Codec returns the compression of the batch's records.
 func (a Attributes) Codec() Codec { return Codec(a & codecMask) }
 
 // TimestampType returns the batch's timestamp type.
 func (a Attributes) TimestampType() TimestampType { return TimestampType(a & logAppendTimeFlag >> 3) }
 
-// IsTransactional says whether the batch belongs to a transaction.
+// IsTransactional reports whether the batch belongs to a transaction.
 func (a Attributes) IsTransactional() bool { return a&transactionalFlag != 0 }
 
-// IsControl says whether the batch is a control batch.
+// IsControl reports whether the batch is a control batch.
 func (a Attributes) IsControl() bool { return a&controlFlag != 0 }
 
 // Header is the fixed part of a record batch (rule A1).
@@ -70,10 +70,10 @@ type Header struct {
 	Count           int32
 }
 
-// LastOffset is the offset of the batch's last record.
+// LastOffset returns the offset of the batch's last record.
 func (h Header) LastOffset() kafka.Offset { return h.BaseOffset + kafka.Offset(h.LastOffsetDelta) }
 
-// HasProducer says whether the batch has a producer id.
+// HasProducer reports whether the batch has a producer ID.
 func (h Header) HasProducer() bool { return h.Producer.ID != kafka.NoProducerID }
 
 // LastSequence returns the sequence number of the batch's last record. Sequence
@@ -102,7 +102,7 @@ type CorruptError struct{ Text string }
 // Error returns the message.
 func (e *CorruptError) Error() string { return e.Text }
 
-// Unwrap is the kafka.Error.
+// Unwrap returns the kafka.Error.
 func (e *CorruptError) Unwrap() error { return kafka.ErrCorruptMessage }
 
 // Split separates the first batch of b, in any format version, from the rest.
@@ -205,8 +205,8 @@ func (b *Batch) sign() {
 	binary.BigEndian.PutUint32(b.Raw[atCRC:], crc32.Checksum(b.Raw[atAttributes:], castagnoli))
 }
 
-// String renders the batch as the litmus tests do, with N for batches without
-// a producer, I for idempotent ones.
+// String formats the batch as the litmus tests do, with N for batches without a
+// producer, I for idempotent ones.
 func (b Batch) String() string {
 	at := fmt.Sprintf("@%d", b.BaseOffset)
 	if b.LastOffsetDelta > 0 {

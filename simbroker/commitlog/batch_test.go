@@ -72,7 +72,7 @@ func TestA3LastSequence(t *testing.T) {
 	}
 }
 
-// compressed is a batch of the records as a client compresses them.
+// compressed returns a batch of the records as a client compresses them.
 func compressed(codec Codec, pack func([]byte) []byte) Batch {
 	b := Build(Plainly(), recordsOfEveryKind)
 	h := b.Header

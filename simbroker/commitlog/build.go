@@ -140,14 +140,14 @@ func (b Batch) emptied() Batch {
 	return seal(h, make([]byte, headerBytes))
 }
 
-// Marker is an end-of-transaction marker (rule A4).
+// Marker is a transaction marker (rule A4).
 type Marker struct {
 	Producer         kafka.Producer
 	Commit           bool
 	CoordinatorEpoch kafka.CoordinatorEpoch
 }
 
-// String renders the marker as the litmus tests do.
+// String formats the marker as the litmus tests do.
 func (m Marker) String() string {
 	if m.Commit {
 		return fmt.Sprintf("C%v ce %d", m.Producer, m.CoordinatorEpoch)
@@ -171,7 +171,7 @@ func BuildMarker(m Marker, timestampMs int64) Batch {
 	return seal(h, raw)
 }
 
-// Marker decodes an end-of-transaction marker; ok is false for other batches.
+// Marker decodes a transaction marker; ok is false for other batches.
 func (b Batch) Marker() (m Marker, ok bool) {
 	if !b.Attributes.IsControl() {
 		return Marker{}, false

@@ -25,7 +25,7 @@ const (
 	Zstd
 )
 
-// String is the codec's name in compression.type.
+// String returns the codec's name in compression.type.
 func (c Codec) String() string {
 	if c < Uncompressed || c > Zstd {
 		return fmt.Sprintf("codec-%d", int8(c))
@@ -154,7 +154,7 @@ var errSnappy = errors.New("snappy framing is broken")
 type snappyBlocks struct {
 	blocks []byte // with their lengths
 	bare   bool   // a single block without a length
-	ready  []byte // of the present block
+	ready  []byte // of the current block
 }
 
 func openSnappy(b []byte) (io.ReadCloser, error) {
@@ -203,7 +203,8 @@ func (s *snappyBlocks) next() error {
 	return err
 }
 
-// compress is the reverse of decompress, in the form that Kafka's brokers write.
+// compress is the reverse of decompress, in the format that Kafka's brokers
+// write.
 func compress(c Codec, b []byte) ([]byte, error) {
 	var out bytes.Buffer
 	var w io.WriteCloser

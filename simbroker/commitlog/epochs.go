@@ -45,7 +45,7 @@ func (c *epochs) latest() (kafka.LeaderEpoch, bool) {
 	return c.entries[len(c.entries)-1].epoch, true
 }
 
-// end is the largest epoch not above the requested one, and its end.
+// end returns the largest epoch not above the requested one, and its end.
 func (c *epochs) end(requested kafka.LeaderEpoch, logEnd kafka.Offset) EpochEnd {
 	latest, ok := c.latest()
 	switch {
@@ -63,7 +63,7 @@ func (c *epochs) end(requested kafka.LeaderEpoch, logEnd kafka.Offset) EpochEnd 
 	return EpochEnd{c.entries[higher-1].epoch, c.entries[higher].start}
 }
 
-// at is the epoch of the record at the offset, -1 if unknown.
+// at returns the epoch of the record at the offset, -1 if unknown.
 func (c *epochs) at(offset kafka.Offset) kafka.LeaderEpoch {
 	epoch := kafka.LeaderEpoch(-1)
 	for _, e := range c.entries {

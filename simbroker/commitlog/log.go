@@ -67,14 +67,14 @@ func (l *Log) Configure(c *Config) { l.config = c }
 // Config returns the topic's current configuration.
 func (l *Log) Config() Config { return *l.config }
 
-// LogStartOffset is the first offset that can be read.
+// LogStartOffset returns the first offset that can be read.
 func (l *Log) LogStartOffset() kafka.Offset { return l.logStart }
 
 // HighWatermark returns the offset below which all records are replicated.
 // Consumers cannot read past it.
 func (l *Log) HighWatermark() kafka.Offset { return l.highWatermark }
 
-// LogEndOffset is the offset of the next record.
+// LogEndOffset returns the offset of the next record.
 func (l *Log) LogEndOffset() kafka.Offset { return l.logEnd }
 
 // LastStableOffset returns the limit for read_committed consumers: the lower of
@@ -86,7 +86,7 @@ func (l *Log) LastStableOffset() kafka.Offset {
 	return l.highWatermark
 }
 
-// Size is the number of bytes in the log.
+// Size returns the number of bytes in the log.
 func (l *Log) Size() int64 {
 	var n int64
 	for _, s := range l.segments {
@@ -127,7 +127,7 @@ func (l *Log) ExpireProducers(nowMs int64) { l.producers.Expire(nowMs, l.expireM
 
 func (l *Log) expireMs() int64 { return l.expiration().Milliseconds() }
 
-// segmentOf is the index of the segment that contains the offset.
+// segmentOf returns the index of the segment that contains the offset.
 func (l *Log) segmentOf(offset kafka.Offset) int {
 	i := sort.Search(len(l.segments), func(i int) bool { return l.segments[i].base > offset })
 	return max(i-1, 0)
@@ -189,7 +189,7 @@ func (l *Log) findUnstable() {
 	l.unstable = first
 }
 
-// batchBase is the base offset of the batch that contains the offset or
+// batchBase returns the base offset of the batch that contains the offset or
 // follows it, the log end if there is none.
 func (l *Log) batchBase(offset kafka.Offset) kafka.Offset {
 	for b := range l.Batches(offset) {
@@ -295,7 +295,7 @@ func (l *Log) Check() error {
 	return nil
 }
 
-// String shows offsets, epochs and producers in one line.
+// String formats offsets, epochs and producers on one line.
 func (l *Log) String() string {
 	return fmt.Sprintf("%d..%d/%d/%d segments %d epochs %v producers %v",
 		l.logStart, l.logEnd, l.highWatermark, l.LastStableOffset(), len(l.segments), &l.epochs, l.producers)

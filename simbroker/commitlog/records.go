@@ -15,7 +15,7 @@ func (r *Records) cut(b Batch, n int) {
 	}
 }
 
-// Size is the number of bytes.
+// Size returns the number of bytes.
 func (r Records) Size() int { return r.size }
 
 // Batches returns the complete batches. The caller must not modify them.

@@ -104,7 +104,7 @@ func (s *scan) fail() {
 	}
 }
 
-// more says whether there are bytes to scan.
+// more reports whether there are bytes to scan.
 func (s *scan) more() bool {
 	for len(s.window) == 0 && s.source != nil {
 		n, err := s.source.Read(s.buffer)

@@ -105,7 +105,7 @@ func TestA5UncompressedBatches(t *testing.T) {
 	}
 }
 
-// bomb is a batch of one record of so many bytes, gzipped.
+// bomb returns a batch of one record of so many bytes, gzipped.
 func bomb(size int) Batch {
 	var out bytes.Buffer
 	w := gzip.NewWriter(&out)
@@ -122,7 +122,7 @@ func bomb(size int) Batch {
 
 // A batch that decompresses to a thousand times its size is taken, as Kafka
 // takes it, and neither that nor a lookup costs memory. Where its records are
-// wanted whole, it is refused.
+// wanted whole, it is rejected.
 func TestBatchesThatDecompressToALot(t *testing.T) {
 	const size = 33 << 20
 	b := bomb(size)

@@ -76,14 +76,14 @@ func (s *segment) append(b Batch, indexInterval int, nowMs int64) {
 	s.modifiedMs = nowMs
 }
 
-// find is the index of the batch that contains the offset, or of the next one;
-// len(batches) if there is none.
+// find returns the index of the batch that contains the offset, or of the next
+// one; len(batches) if there is none.
 func (s *segment) find(offset kafka.Offset) int {
 	return sort.Search(len(s.batches), func(i int) bool { return s.batches[i].LastOffset() >= offset })
 }
 
-// position is where the batch begins, the segment's end for the one after the
-// last.
+// position returns where the batch begins, the segment's end for the one after
+// the last.
 func (s *segment) position(i int) int64 {
 	if i == len(s.batches) {
 		return s.size
@@ -91,11 +91,11 @@ func (s *segment) position(i int) int64 {
 	return s.positions[i]
 }
 
-// positionOf is where the batch that contains the offset begins.
+// positionOf returns where the batch that contains the offset begins.
 func (s *segment) positionOf(offset kafka.Offset) int64 { return s.position(s.find(offset)) }
 
-// upperBound is the offset of the first index entry at or after the position
-// (rule D5).
+// upperBound returns the offset of the first index entry at or after the
+// position (rule D5).
 func (s *segment) upperBound(position int64) (kafka.Offset, bool) {
 	i := sort.Search(len(s.index), func(i int) bool { return s.index[i].position >= position })
 	if i == 0 && len(s.index) > 0 && s.index[0].position == position {

@@ -48,8 +48,8 @@ func (l *Log) MaxTimestampOffset() (TimestampOffset, bool, error) {
 	return b.firstRecord(greatest.maxTimestampMs, b.BaseOffset)
 }
 
-// firstRecord is the first record at or after an offset with the timestamp or a
-// later one.
+// firstRecord returns the first record at or after an offset with the timestamp
+// or a later one.
 func (b Batch) firstRecord(targetMs int64, from kafka.Offset) (TimestampOffset, bool, error) {
 	s := b.scan()
 	defer s.close()

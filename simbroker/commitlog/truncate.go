@@ -10,13 +10,13 @@ import (
 // end.
 func (l *Log) AssignEpoch(epoch kafka.LeaderEpoch) { l.epochs.assign(epoch, l.logEnd) }
 
-// LatestEpoch is the last leader epoch in the log, -1 if there is none.
+// LatestEpoch returns the last leader epoch in the log, -1 if there is none.
 func (l *Log) LatestEpoch() kafka.LeaderEpoch {
 	epoch, _ := l.epochs.latest()
 	return epoch
 }
 
-// EpochAt is the leader epoch of the record at the offset, -1 if unknown.
+// EpochAt returns the leader epoch of the record at the offset, -1 if unknown.
 func (l *Log) EpochAt(offset kafka.Offset) kafka.LeaderEpoch { return l.epochs.at(offset) }
 
 // EndOfEpoch returns the largest epoch in the log that is not above the

@@ -39,7 +39,7 @@ func (e *RecordErrors) Error() string {
 		len(e.Records), strings.Join(shown, ", "))
 }
 
-// Unwrap is the kafka.Error.
+// Unwrap returns the kafka.Error.
 func (e *RecordErrors) Unwrap() error { return e.Err }
 
 // validation applies rule A5 to one produced batch.

@@ -51,7 +51,7 @@ func NewAgent(r Registration, static property.Values, clk clock.Clock, link Link
 // not cache lookups across events.
 func (a *Agent) Image() *Image { return a.image }
 
-// Config is the broker's configuration, dynamic changes included.
+// Config returns the broker's configuration, dynamic changes included.
 func (a *Agent) Config() *property.Config { return a.config }
 
 // Epoch returns the broker epoch, or 0 before registration.

@@ -27,7 +27,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// producerIDBlock is how many producer ids a broker gets at a time (rule G0).
+// producerIDBlock is how many producer IDs a broker gets at a time (rule G0).
 const producerIDBlock = 1000
 
 // Controller owns the cluster metadata. Its methods must be called from events.

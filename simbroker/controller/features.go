@@ -42,7 +42,7 @@ func SupportedFeatures() map[string]FeatureRange {
 
 const metadataVersion = "metadata.version"
 
-// usesELR says whether partitions have eligible leader replicas.
+// usesELR reports whether partitions have eligible leader replicas.
 func (i *Image) usesELR() bool { return i.features.Levels[eligibleLeaderReplicas] > 0 }
 
 // UpgradeType determines whether a feature update may upgrade or downgrade.

@@ -44,7 +44,7 @@ func (b *Broker) At(listener string) Endpoint {
 	return b.Endpoints[0]
 }
 
-// active says whether the broker may lead and be in an ISR.
+// active reports whether the broker may lead and be in an ISR.
 func (b *Broker) active() bool { return !b.Fenced && !b.ShuttingDown }
 
 // Partition is a partition's metadata. It is immutable.
@@ -99,7 +99,7 @@ type Image struct {
 type Features struct {
 	// Epoch is the metadata offset at which they were finalized, at least 0.
 	Epoch int64
-	// Levels leaves out features at level 0.
+	// Levels omits features at level 0.
 	Levels map[string]int16
 }
 
@@ -126,41 +126,41 @@ func newImage() *Image {
 // the first.
 func (i *Image) Offset() int64 { return i.offset }
 
-// ClusterID is the cluster's id, 22 characters of base64.
+// ClusterID returns the cluster's ID, 22 characters of base64.
 func (i *Image) ClusterID() string { return i.clusterID }
 
 // Features returns the finalized features.
 func (i *Image) Features() Features { return i.features }
 
-// Broker is a registered broker, fenced or not.
+// Broker returns a registered broker, fenced or not.
 func (i *Image) Broker(id kafka.BrokerID) (*Broker, bool) {
 	b, ok := i.brokers[id]
 	return b, ok
 }
 
-// Alive lists the brokers that are not fenced, by id.
+// Alive lists the brokers that are not fenced, by ID.
 func (i *Image) Alive() []*Broker {
 	return slices.DeleteFunc(i.Registered(), func(b *Broker) bool { return b.Fenced })
 }
 
-// Registered lists the registered brokers by id, fenced ones included.
+// Registered lists the registered brokers by ID, fenced ones included.
 func (i *Image) Registered() []*Broker {
 	return slices.SortedFunc(maps.Values(i.brokers), func(a, b *Broker) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// active says whether a broker is registered, and may lead and be in an ISR.
+// active reports whether a broker is registered, and may lead and be in an ISR.
 func (i *Image) active(id kafka.BrokerID) bool {
 	b, ok := i.brokers[id]
 	return ok && b.active()
 }
 
-// Topic is a topic by name.
+// Topic returns a topic by name.
 func (i *Image) Topic(name string) (*Topic, bool) {
 	t, ok := i.topics[name]
 	return t, ok
 }
 
-// TopicByID is a topic by id.
+// TopicByID returns a topic by ID.
 func (i *Image) TopicByID(id kafka.TopicID) (*Topic, bool) {
 	t, ok := i.byID[id]
 	return t, ok
@@ -174,7 +174,7 @@ func (i *Image) Topics() []*Topic {
 	return i.sorted
 }
 
-// Partition is the metadata of one partition.
+// Partition returns the metadata of one partition.
 func (i *Image) Partition(tp kafka.TopicPartition) (*Partition, bool) {
 	t, ok := i.topics[tp.Topic]
 	if !ok || tp.Partition < 0 || int(tp.Partition) >= len(t.Partitions) {

@@ -17,7 +17,7 @@ type metadata struct {
 	receives []kafka.BrokerID
 }
 
-// Image is the metadata as the controller knows it.
+// Image returns the metadata as the controller knows it.
 func (m *metadata) Image() *Image { return m.image }
 
 // Subscribe sends a broker a snapshot, and from then on every update.

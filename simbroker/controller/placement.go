@@ -68,8 +68,8 @@ func rank(active bool) int {
 	return 1
 }
 
-// newPartition is a partition that was just created, led by the first replica
-// that is alive.
+// newPartition returns a partition that was just created, led by the first
+// replica that is alive.
 func newPartition(image *Image, replicas []kafka.BrokerID) *Partition {
 	p := &Partition{Leader: kafka.NoBroker, Replicas: slices.Clone(replicas)}
 	for _, r := range replicas {

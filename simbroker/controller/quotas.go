@@ -39,7 +39,8 @@ type Quota struct {
 	Values map[string]float64
 }
 
-// quotaKinds holds the numeric type of each quota, by entity type and key.
+// quotaKinds holds the numeric type of each quota key: under true for IP
+// entities, and under false for users and client IDs.
 var quotaKinds = map[bool]map[string]string{
 	false: {"producer_byte_rate": "LONG", "consumer_byte_rate": "LONG", "request_percentage": "DOUBLE", "controller_mutation_rate": "DOUBLE"},
 	true:  {"connection_creation_rate": "INT"},

@@ -18,7 +18,7 @@ func reads(user, topic string) acl.Binding {
 	}
 }
 
-// names are the resources of bindings.
+// names returns the resources of bindings.
 func names(bindings []acl.Binding) []string {
 	var names []string
 	for _, b := range bindings {

@@ -135,7 +135,7 @@ func (i *Image) setCredential(c CredentialChange) {
 	}
 }
 
-// snapshot is the whole image as an update.
+// snapshot returns the whole image as an update.
 func (i *Image) snapshot() *Update {
 	u := &Update{Offset: i.offset, Snapshot: true, ClusterID: i.clusterID, Features: i.features, Brokers: i.Registered()}
 	for _, t := range i.Topics() {

@@ -88,7 +88,7 @@ type HeartbeatRequest struct {
 	InstanceID   *string
 }
 
-// LeavingMember names a member that leaves, by member id or instance id.
+// LeavingMember names a member that leaves, by member ID or instance ID.
 type LeavingMember struct {
 	MemberID   string
 	InstanceID *string

@@ -68,7 +68,7 @@ func DefaultConfig() Config {
 // non-empty groups may switch protocols.
 type MigrationPolicy string
 
-// The policies, by Kafka's names.
+// The policies, named as in Kafka.
 const (
 	MigrationBidirectional MigrationPolicy = "bidirectional"
 	MigrationUpgrade       MigrationPolicy = "upgrade"
@@ -88,7 +88,7 @@ func (p MigrationPolicy) Downgrades() bool {
 	return p == MigrationBidirectional || p == MigrationDowngrade
 }
 
-// The server-side assignors, by Kafka's names.
+// The server-side assignors, named as in Kafka.
 const (
 	UniformAssignor = "uniform" // of the consumer protocol
 	RangeAssignor   = "range"   // of the consumer protocol

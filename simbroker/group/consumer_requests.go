@@ -50,8 +50,7 @@ type ConsumerHeartbeatResult struct {
 	Assignment []AssignedTopic
 }
 
-// ConsumerMemberDescription describes a member of a group of the consumer
-// protocol.
+// ConsumerMemberDescription describes a member of a consumer protocol group.
 type ConsumerMemberDescription struct {
 	MemberID         string
 	InstanceID       *string
@@ -68,14 +67,14 @@ type ConsumerMemberDescription struct {
 	Target     []AssignedTopic
 }
 
-// ConsumerDescription describes a group of the consumer protocol.
+// ConsumerDescription describes a consumer protocol group.
 type ConsumerDescription struct {
 	GroupID         string
 	State           State
 	Epoch           int32
 	AssignmentEpoch int32
 	Assignor        string
-	Members         []ConsumerMemberDescription // sorted by id
+	Members         []ConsumerMemberDescription // sorted by ID
 	// Err is nil, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, INVALID_GROUP_ID,
 	// or GROUP_ID_NOT_FOUND.
 	Err error

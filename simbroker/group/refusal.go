@@ -12,7 +12,7 @@ type Refusal struct {
 	Message string
 }
 
-// Error is the message.
+// Error returns the message.
 func (r *Refusal) Error() string { return r.Message }
 
 // Unwrap returns the kafka.Error.

@@ -44,7 +44,7 @@ type ShareDescription struct {
 	Epoch           int32
 	AssignmentEpoch int32
 	Assignor        string
-	Members         []ShareMemberDescription // sorted by id
+	Members         []ShareMemberDescription // sorted by ID
 	// Err is as in ConsumerDescription.
 	Err error
 }

@@ -27,7 +27,7 @@ var stateNames = [...]string{
 	NotReady:            "NotReady",
 }
 
-// String is Kafka's name of the state, as ListGroups shows it.
+// String returns Kafka's name of the state, as ListGroups shows it.
 func (s State) String() string { return stateNames[s] }
 
 // Kind is a group's type, which is the protocol that its members use.
@@ -41,7 +41,7 @@ const (
 	Streams              // StreamsGroupHeartbeat (KIP-1071)
 )
 
-// String is Kafka's name of the type, as ListGroups v5 shows it.
+// String returns Kafka's name of the type, as ListGroups v5 shows it.
 func (k Kind) String() string {
 	return [...]string{Classic: "classic", Consumer: "consumer", Share: "share", Streams: "streams"}[k]
 }

@@ -95,7 +95,7 @@ type StreamsDescription struct {
 	Epoch           int32
 	AssignmentEpoch int32
 	Topology        *Topology
-	Members         []StreamsMemberDescription // sorted by id
+	Members         []StreamsMemberDescription // sorted by ID
 	// Err is as in ConsumerDescription.
 	Err error
 }

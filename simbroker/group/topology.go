@@ -45,7 +45,7 @@ type Endpoint struct {
 	Port uint16
 }
 
-// SourceTopics is the topics whose offsets the group commits.
+// SourceTopics returns the topics whose offsets the group commits.
 func (t *Topology) SourceTopics() []string {
 	var names []string
 	for _, s := range t.Subtopologies {
@@ -54,7 +54,7 @@ func (t *Topology) SourceTopics() []string {
 	return SortedNames(names)
 }
 
-// sources is the topics that a subtopology reads.
+// sources returns the topics that a subtopology reads.
 func (s *Subtopology) sources() []string {
 	names := slices.Clone(s.SourceTopics)
 	for _, r := range s.RepartitionSources {

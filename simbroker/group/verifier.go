@@ -10,7 +10,7 @@ import (
 // G10).
 type VerifyMode int8
 
-// The modes, by Kafka's names.
+// The modes, named as in Kafka.
 const (
 	// DefaultError verifies the partition and returns INVALID_TXN_STATE if it is
 	// not in the transaction (TxnOffsetCommit up to v3).

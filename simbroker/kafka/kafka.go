@@ -24,7 +24,7 @@ type LeaderEpoch int32
 // batches of plain producers.
 type ProducerID int64
 
-// ProducerEpoch separates the incarnations of one producer id.
+// ProducerEpoch separates the incarnations of one producer ID.
 type ProducerEpoch int16
 
 // CoordinatorEpoch is the leader epoch of the __transaction_state partition
@@ -49,7 +49,7 @@ type TopicPartition struct {
 	Partition int32
 }
 
-// String renders the partition as Kafka's logs do: orders-3.
+// String formats the partition as Kafka's logs do: orders-3.
 func (tp TopicPartition) String() string {
 	return tp.Topic + "-" + strconv.Itoa(int(tp.Partition))
 }
@@ -104,11 +104,11 @@ func javaHashCode(s string) int32 {
 	return h
 }
 
-// Producer is a producer id with its epoch.
+// Producer is a producer ID with its epoch.
 type Producer struct {
 	ID    ProducerID
 	Epoch ProducerEpoch
 }
 
-// String renders the pair as the litmus tests do: (12,0).
+// String formats the pair as the litmus tests do: (12,0).
 func (p Producer) String() string { return fmt.Sprintf("(%d,%d)", p.ID, p.Epoch) }

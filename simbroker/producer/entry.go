@@ -49,7 +49,7 @@ func (e *entry) lastSequence() int32 {
 	return e.batches[len(e.batches)-1].lastSequence
 }
 
-// lastDataOffset is the last offset of the epoch's last batch.
+// lastDataOffset returns the last offset of the epoch's last batch.
 func (e *entry) lastDataOffset() kafka.Offset {
 	if len(e.batches) == 0 {
 		return kafka.NoOffset

@@ -93,7 +93,7 @@ func (m *Manager) Duplicate(b Batch) (original Batch, found bool) {
 	return Batch{}, false
 }
 
-// Fenced says whether the partition has seen a later epoch of the producer.
+// Fenced reports whether the partition has seen a later epoch of the producer.
 func (m *Manager) Fenced(p kafka.Producer) bool {
 	e := m.entries[p.ID]
 	return e != nil && p.Epoch < e.epoch
@@ -241,8 +241,8 @@ func (m *Manager) HasOngoing(p kafka.Producer) bool {
 	return e != nil && e.epoch == p.Epoch && e.txnStart != kafka.NoOffset
 }
 
-// FirstUnstableOffset is the first offset of the earliest transaction that is
-// open or whose marker is not replicated (rule C9).
+// FirstUnstableOffset returns the first offset of the earliest transaction that
+// is open or whose marker is not replicated (rule C9).
 func (m *Manager) FirstUnstableOffset() (kafka.Offset, bool) {
 	switch {
 	case len(m.ongoing) == 0 && len(m.unreplicated) == 0:
@@ -279,7 +279,7 @@ func (m *Manager) Expire(nowMs, expirationMs int64) {
 	}
 }
 
-// States lists the producers by id.
+// States lists the producers by ID.
 func (m *Manager) States() []State {
 	states := make([]State, 0, len(m.entries))
 	for id, e := range m.entries {
@@ -295,7 +295,7 @@ func (m *Manager) States() []State {
 	return states
 }
 
-// String shows every producer by id, then the transactions, in one line.
+// String formats every producer by ID, then the transactions, on one line.
 func (m *Manager) String() string {
 	var s []string
 	for _, st := range m.States() {

@@ -27,7 +27,7 @@ func (m *Manager) DropSnapshot(offset kafka.Offset) {
 	m.snapshots = slices.DeleteFunc(m.snapshots, func(s snapshot) bool { return s.offset == offset })
 }
 
-// HasSnapshots says whether any snapshot is kept.
+// HasSnapshots reports whether any snapshot is kept.
 func (m *Manager) HasSnapshots() bool { return len(m.snapshots) > 0 }
 
 // LogStartAdvanced removes completed transactions below the log start offset.

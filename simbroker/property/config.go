@@ -41,10 +41,10 @@ func (c *Config) Int(name string) int64 { return parseInt(name, c.String(name)) 
 // negative, and values that overflow return the maximum Duration.
 func (c *Config) Duration(name string) time.Duration { return duration(c.Int(name)) }
 
-// Bool is a boolean property.
+// Bool returns a boolean property.
 func (c *Config) Bool(name string) bool { return parseBool(name, c.String(name)) }
 
-// String is any property as text; empty when it has no value.
+// String returns any property as text; empty when it has no value.
 func (c *Config) String(name string) string {
 	d := c.definition(name)
 	if v, _, ok := c.set(name); ok {
@@ -53,7 +53,7 @@ func (c *Config) String(name string) string {
 	return d.Default
 }
 
-// List is a list property, split at commas.
+// List returns a list property, split at commas.
 func (c *Config) List(name string) []string { return split(c.String(name)) }
 
 func (c *Config) definition(name string) *Definition {

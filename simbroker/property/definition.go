@@ -108,7 +108,7 @@ func (d *Definition) Documentation() string {
 	}[d.Update]
 }
 
-// Sensitive says whether a value must never be shown.
+// Sensitive reports whether a value must never be shown.
 func (d *Definition) Sensitive() bool { return d.Type == Password }
 
 // ValueError describes an invalid property value and how to fix it.
@@ -129,7 +129,7 @@ func (e *ValueError) Error() string {
 	return fmt.Sprintf("Invalid value %s for configuration %s: %s", e.Value, e.Name, e.Reason)
 }
 
-// bad is the error for a value, as Kafka shows it.
+// bad returns the error for a value, as Kafka shows it.
 func (d *Definition) bad(value, reason, remedy string) *ValueError {
 	return &ValueError{Name: d.Name, Value: value, Reason: reason, Remedy: remedy}
 }

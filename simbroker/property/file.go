@@ -115,7 +115,7 @@ func Collect(settings ...Setting) (Values, error) {
 	return values, nil
 }
 
-// continued says whether a line ends in an odd number of backslashes.
+// continued reports whether a line ends in an odd number of backslashes.
 func continued(line string) bool {
 	return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
 }

@@ -52,7 +52,7 @@ func byName(table []Definition) map[string]*Definition {
 	return m
 }
 
-// Lookup is the definition of a resource's property.
+// Lookup returns the definition of a resource's property.
 func Lookup(r Resource, name string) (*Definition, bool) {
 	d, ok := index[r][name]
 	return d, ok

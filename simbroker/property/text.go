@@ -16,10 +16,10 @@ func parseNumber(t Type, value string) (float64, error) {
 	return float64(n), err
 }
 
-// bound is the end of a range, without an exponent.
+// bound returns the end of a range, without an exponent.
 func bound(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
-// javaDouble is a number as Java's Double.toString has it.
+// javaDouble returns a number as Java's Double.toString has it.
 func javaDouble(v float64) string {
 	if a := math.Abs(v); a == 0 || a >= 1e-3 && a < 1e7 {
 		s := bound(v)
@@ -36,7 +36,8 @@ func javaDouble(v float64) string {
 	return mantissa + "E" + strconv.Itoa(n)
 }
 
-// elementsOf is a list as ConfigDef.Type.LIST parses it: empty elements stay.
+// elementsOf returns a list as ConfigDef.Type.LIST parses it: empty elements
+// stay.
 func elementsOf(text string) []string {
 	if text == "" {
 		return nil
@@ -48,7 +49,7 @@ func elementsOf(text string) []string {
 	return elements
 }
 
-// split is a list's elements, without empty ones.
+// split returns a list's elements, without empty ones.
 func split(s string) []string {
 	return slices.DeleteFunc(elementsOf(s), func(e string) bool { return e == "" })
 }

@@ -172,8 +172,8 @@ func (c *Config) require(reason, remedy string, names ...string) *ValueError {
 	return &ValueError{Name: name, Value: c.String(name), Reason: "requirement failed: " + reason, Remedy: remedy, whole: true}
 }
 
-// firstSet is the value of the first of a topic's inherited properties that is
-// set, in milliseconds.
+// firstSet returns the value of the first of a topic's inherited properties
+// that is set, in milliseconds.
 func (c *Config) firstSet(topicProperty string) (name string, ms int64) {
 	d := index[Topic][topicProperty]
 	for _, name := range d.Inherits {

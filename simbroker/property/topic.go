@@ -26,13 +26,13 @@ func (t Inherited) Duration(name string) time.Duration { return duration(t.Int(n
 // Float returns a floating-point property.
 func (t Inherited) Float(name string) float64 { return parseFloat(name, t.String(name)) }
 
-// Bool is a boolean property.
+// Bool returns a boolean property.
 func (t Inherited) Bool(name string) bool { return parseBool(name, t.String(name)) }
 
-// List is a list property, split at commas.
+// List returns a list property, split at commas.
 func (t Inherited) List(name string) []string { return split(t.String(name)) }
 
-// String is any property as text; empty when it has no value.
+// String returns any property as text; empty when it has no value.
 func (t Inherited) String(name string) string {
 	d, ok := index[t.resource][name]
 	if !ok {

@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// alone is a broker without peers that leads one partition.
+// alone returns a broker without peers that leads one partition.
 func alone() (*Broker, kafka.TopicPartition) {
 	loop := clock.NewSimulated(start)
 	tp := kafka.TopicPartition{Topic: "T1"}

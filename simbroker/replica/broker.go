@@ -192,7 +192,7 @@ func (b *Broker) Check() error {
 	return nil
 }
 
-// String shows every hosted partition, sorted, in one line.
+// String formats every hosted partition, sorted, on one line.
 func (b *Broker) String() string {
 	s := make([]string, len(b.order))
 	for i, p := range b.order {

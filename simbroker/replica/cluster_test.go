@@ -268,7 +268,7 @@ func N(n int, timestamps ...int64) commitlog.Batch {
 	return commitlog.Build(commitlog.Plainly(), records(n, timestamps...))
 }
 
-// request is a Produce v12 with acks=1 for one batch.
+// request returns a Produce v12 with acks=1 for one batch.
 func request(tp kafka.TopicPartition, b commitlog.Batch) ProduceRequest {
 	r := ProduceRequest{
 		Support: AddPartition, Acks: 1, Timeout: 30 * time.Second,
@@ -341,7 +341,7 @@ func (c *cluster) mark(tp kafka.TopicPartition, commit bool, p kafka.ProducerID,
 	c.expect("marker", want, got)
 }
 
-// fetchFrom is a consumer's fetch, without waiting, of one partition.
+// fetchFrom returns a consumer's fetch, without waiting, of one partition.
 func fetchFrom(tp kafka.TopicPartition, offset kafka.Offset, level IsolationLevel) FetchRequest {
 	return FetchRequest{
 		ReplicaID: ConsumerReplica, Isolation: level, FromFollowers: true, MinBytes: 1, MaxBytes: 50 << 20,

@@ -27,7 +27,7 @@ type fetch struct {
 	due   bool // completes in the next event
 }
 
-// isFollower says whether the fetch counts as an acknowledgement.
+// isFollower reports whether the fetch counts as an acknowledgement.
 func (f *fetch) isFollower() bool { return f.req.ReplicaID >= 0 }
 
 // fetch responds immediately, or when enough data is available.

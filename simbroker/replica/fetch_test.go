@@ -122,7 +122,7 @@ func TestFetchRefusals(t *testing.T) {
 	c.expect("an unknown topic", "UNKNOWN_TOPIC_OR_PARTITION", fmt.Sprint(got))
 }
 
-// Replica id -3 reads up to the log end (rule D1).
+// Replica ID -3 reads up to the log end (rule D1).
 func TestD1FutureReplicaReadsToTheLogEnd(t *testing.T) {
 	c := newCluster(t, 2)
 	tp := c.topic("T1", both())

@@ -117,7 +117,7 @@ func (l *leadership) keepReplicas() {
 	l.followers = followers
 }
 
-// follower is the one with an id, nil if there is none.
+// follower returns the follower with the given ID, or nil.
 func (l *leadership) follower(id kafka.BrokerID) *follower {
 	for i := range l.followers {
 		if l.followers[i].id == id {
@@ -163,7 +163,7 @@ func (l *leadership) highWatermark() (kafka.Offset, bool) {
 // leader's (rule E9, KIP-207).
 func (l *leadership) uncertain() bool { return l.epochStart > l.replica.log.HighWatermark() }
 
-// lowWatermark is the least log start of the live replicas (rule B8).
+// lowWatermark returns the least log start of the live replicas (rule B8).
 func (l *leadership) lowWatermark() kafka.Offset {
 	low := l.replica.log.LogStartOffset()
 	for _, f := range l.followers {
@@ -174,8 +174,9 @@ func (l *leadership) lowWatermark() kafka.Offset {
 	return low
 }
 
-// with is the ISR to propose with a follower that has reached the high watermark
-// and the epoch's start (rule F4); nil if there is nothing to propose.
+// with returns the ISR to propose with a follower that has reached the high
+// watermark and the epoch's start (rule F4); nil if there is nothing to
+// propose.
 func (l *leadership) with(f *follower) []kafka.BrokerID {
 	isr := l.replica.state.ISR
 	if l.proposed != nil || slices.Contains(isr, f.id) || !l.mayJoin(f.id) {
@@ -205,7 +206,7 @@ func (l *leadership) withoutLaggards() (isr []kafka.BrokerID, behind bool) {
 	return isr, behind
 }
 
-// String shows the followers by id with their log ends.
+// String formats the followers by ID with their log ends.
 func (l *leadership) String() string {
 	followers := slices.SortedFunc(slices.Values(l.followers), func(f, g follower) int { return cmp.Compare(f.id, g.id) })
 	var s []string

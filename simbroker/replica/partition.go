@@ -357,7 +357,7 @@ func (p *partition) wakeAll() {
 	p.wakeDeletes()
 }
 
-// String shows role, epochs, ISR and offsets in one line.
+// String formats role, epochs, ISR and offsets on one line.
 func (p *partition) String() string {
 	s := fmt.Sprintf("%v %v leader %d epoch %d/%d ISR %v", p.state.Partition, p.role, p.state.Leader, p.state.LeaderEpoch, p.state.PartitionEpoch, p.state.ISR)
 	if p.leadership != nil {

@@ -21,7 +21,7 @@ func newPartitions(h *host) *partitions {
 	return &partitions{host: h, byName: table[partition]{}, configs: map[TopicConfig]*TopicConfig{}, expires: h.producerIDExpiration}
 }
 
-// get is a partition with a log here, nil if there is none.
+// get returns a partition with a log here, nil if there is none.
 func (ps *partitions) get(tp kafka.TopicPartition) *partition { return ps.byName.get(tp) }
 
 // add begins to host a partition, with an empty log.

@@ -49,12 +49,12 @@ func (b *Broker) Produce(req ProduceRequest, done func(ProduceResult)) {
 	})
 }
 
-// fail refuses one partition.
+// fail rejects one partition.
 func (r *produce) fail(i int, err error) {
 	r.result.Partitions[i].Err = err
 }
 
-// refuse refuses all partitions that are not refused yet.
+// refuse fails all partitions that have not failed yet.
 func (r *produce) refuse(err error) {
 	for i := range r.result.Partitions {
 		if r.result.Partitions[i].Err == nil {
@@ -64,7 +64,7 @@ func (r *produce) refuse(err error) {
 }
 
 // parse looks at the batches' headers (rule A5). It reports false if the whole
-// request is refused.
+// request is rejected.
 func (r *produce) parse() bool {
 	for i := range r.req.Partitions {
 		batch, err := onlyBatch(r.req.Partitions[i].Records)
@@ -107,7 +107,7 @@ func onlyBatch(records []byte) (commitlog.Batch, error) {
 	return batch, nil
 }
 
-// verifiable says whether a partition's batch may have to be verified.
+// verifiable reports whether a partition's batch may have to be verified.
 func (r *produce) verifiable(i int) bool {
 	b := &r.batches[i]
 	return r.result.Partitions[i].Err == nil && b.Attributes.IsTransactional() && b.HasProducer()

@@ -220,7 +220,7 @@ type ProduceRequest struct {
 	Support         TransactionSupport
 	Acks            int16
 	Timeout         time.Duration // how long acks=-1 waits
-	// InternalTopics allows writes to Kafka's own topics, as for the client id
+	// InternalTopics allows writes to Kafka's own topics, as for the client ID
 	// __admin_client.
 	InternalTopics bool
 	Partitions     []ProducePartition
@@ -422,8 +422,8 @@ type AppendRequest struct {
 	// Sequenced starts the batch at sequence 0. Kafka's group coordinator does
 	// this with or without a producer.
 	Sequenced bool
-	// MinISR refuses the append with NOT_ENOUGH_REPLICAS while the ISR is
-	// smaller than min.insync.replicas, as acks=-1 does.
+	// MinISR rejects the append with NOT_ENOUGH_REPLICAS while the ISR is smaller
+	// than min.insync.replicas, as acks=-1 does.
 	MinISR  bool
 	Timeout time.Duration // for the acknowledgement; 0 waits indefinitely
 }

@@ -25,7 +25,7 @@ func (c *cluster) isr(tp kafka.TopicPartition, want string) {
 	c.expect(tp.String(), want, fmt.Sprintf("leader %d epoch %d ISR %v", s.Leader, s.LeaderEpoch, s.ISR))
 }
 
-// debug expects LATEST of replica id -2 at any broker.
+// debug expects LATEST of replica ID -2 at any broker.
 func (c *cluster) debug(id kafka.BrokerID, tp kafka.TopicPartition, want kafka.Offset) {
 	c.t.Helper()
 	o, err := c.nodes[id].ListOffsets(ListOffsetsRequest{ReplicaID: DebugReplica, Partition: tp, CurrentLeaderEpoch: -1, Timestamp: Latest})
@@ -358,7 +358,7 @@ func TestF1CaughtUpReplicaOutsideTheISRHoldsTheHighWatermark(t *testing.T) {
 	c.offsets(tp, "3/3/3")
 }
 
-// A follower refuses, and names the leader (KIP-951).
+// A follower rejects the request and names the leader (KIP-951).
 func TestFollowersNameTheLeader(t *testing.T) {
 	c := newCluster(t, 2)
 	tp := c.topic("T1", both())

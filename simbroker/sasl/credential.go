@@ -42,12 +42,12 @@ func NewCredential(m Mechanism, saltedPassword, salt []byte, iterations int) Cre
 func SaltPassword(m Mechanism, password string, salt []byte, iterations int) []byte {
 	salted, err := pbkdf2.Key(m.hash(), password, salt, iterations, m.hash()().Size())
 	if err != nil {
-		panic(fmt.Sprintf("sasl: salt a password with %d iterations: %v", iterations, err)) // no key of this length is refused
+		panic(fmt.Sprintf("sasl: salt a password with %d iterations: %v", iterations, err)) // no key of this length is rejected
 	}
 	return salted
 }
 
-// hash is the hash function of a SCRAM mechanism.
+// hash returns the hash function of a SCRAM mechanism.
 func (m Mechanism) hash() func() hash.Hash {
 	switch m {
 	case ScramSHA256:

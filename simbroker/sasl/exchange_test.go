@@ -45,7 +45,7 @@ func TestScramSHA256OfTheRFC(t *testing.T) {
 	}
 }
 
-// keep is a cluster's users with one password, for all mechanisms.
+// keep returns a cluster's users with one password, for all mechanisms.
 func keep(user, password string) func(Mechanism) Users {
 	return func(m Mechanism) Users {
 		salt := []byte("salt of " + user)

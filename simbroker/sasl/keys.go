@@ -83,7 +83,7 @@ func number(text string) *big.Int {
 	return new(big.Int).SetBytes(b)
 }
 
-// coordinate is a number in as many bytes as the curve's take.
+// coordinate returns a number in as many bytes as the curve's take.
 func coordinate(curve elliptic.Curve, text string) []byte {
 	b := number(text).Bytes()
 	return append(make([]byte, max((curve.Params().BitSize+7)/8-len(b), 0)), b...)

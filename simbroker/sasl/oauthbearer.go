@@ -58,7 +58,8 @@ func (o *oauthBearer) User() string { return o.token.Principal }
 // Expires implements Expiring.
 func (o *oauthBearer) Expires() time.Time { return o.token.Expires }
 
-// parseClientResponse is the authorization id, empty for none, and the token.
+// parseClientResponse returns the authorization ID, empty for none, and the
+// token.
 func parseClientResponse(message string) (authorizationID, token string, err error) {
 	refuse := func(reason string) (string, string, error) {
 		return "", "", &AuthenticationError{

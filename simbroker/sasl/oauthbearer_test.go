@@ -21,7 +21,7 @@ import (
 
 var noon = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 
-// segment is a part of a token.
+// segment returns a part of a token.
 func segment(t *testing.T, document any) string {
 	t.Helper()
 	b, err := json.Marshal(document)
@@ -33,7 +33,7 @@ func segment(t *testing.T, document any) string {
 
 type object = map[string]any
 
-// at is a claim's time, seconds from noon.
+// at returns a claim's time, seconds from noon.
 func at(seconds float64) float64 { return float64(noon.Unix()) + seconds }
 
 func unsigned(t *testing.T, c object) string {

@@ -412,8 +412,8 @@ func parseTally(words []string) (Action, error) {
 	}, nil
 }
 
-// keysOf are the keys of the records in a store, a partition, or all partitions of
-// a topic.
+// keysOf returns the keys of the records in a store, a partition, or all
+// partitions of a topic.
 func (p *Play) keysOf(ctx context.Context, word string, of func(*application.Store) []string) ([]string, error) {
 	switch {
 	case storeSymbol.MatchString(word):

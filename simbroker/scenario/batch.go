@@ -32,7 +32,7 @@ type batch struct {
 	tombstone     []byte  // the key of the only record, which has no value
 }
 
-// marker is an end-of-transaction marker (rule A4).
+// marker is a transaction marker (rule A4).
 type marker struct {
 	commit           bool
 	coordinatorEpoch int32

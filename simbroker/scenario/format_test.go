@@ -16,7 +16,7 @@ import (
 // .txt.
 var scenarioFolders = []string{"../../test/litmus", "../../test/rights", "../../test/e2e/testdata"}
 
-// projectTexts are all texts of this project, by file.
+// projectTexts returns all texts of this project, by file.
 func projectTexts(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -221,7 +221,7 @@ func checkFormat(t *testing.T, text string) (understood bool) {
 	return err == nil
 }
 
-// anything is a command that takes any words.
+// anything returns a command that takes any words.
 func anything(name string) Verb {
 	return Verb{Name: name, Usage: name, Doc: "takes any words", Parse: func([]string) (Action, error) {
 		return func(context.Context, *Play) (string, error) { return "", nil }, nil

@@ -105,7 +105,7 @@ func parseCommitter(word string) (c committer, err error) {
 	return committer{member, int32(n)}, nil
 }
 
-// of is the member's id and epoch, as requests have them.
+// of returns the member's ID and epoch, as requests have them.
 func (c committer) of(p *Play) (string, int32) {
 	switch member, classic := p.members[c.member]; {
 	case c.member == "":

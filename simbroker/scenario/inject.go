@@ -80,7 +80,7 @@ func parseFaultOrder(words []string) (o faultOrder, err error) {
 	return o, nil
 }
 
-// sketch is the document without a cluster.
+// sketch returns the document without a cluster.
 func (o faultOrder) sketch() map[string]any {
 	document := maps.Clone(o.document)
 	if o.at != "" {

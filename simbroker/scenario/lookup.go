@@ -74,7 +74,7 @@ func parseMetadata(words []string) (Action, error) {
 	}, nil
 }
 
-// topicSymbol is the symbol of a topic of this scenario.
+// topicSymbol returns the symbol of a topic of this scenario.
 func (p *Play) topicSymbol(name string) (string, bool) {
 	symbol, own := strings.CutPrefix(name, p.prefix)
 	symbol = strings.ToUpper(symbol)
@@ -146,7 +146,7 @@ func parseListGroups(words []string) (Action, error) {
 	}, nil
 }
 
-// listed is the words between commas, nil if there are none.
+// listed returns the words between commas, nil if there are none.
 func listed(words string) []string {
 	if words == "" {
 		return nil
@@ -154,7 +154,8 @@ func listed(words string) []string {
 	return strings.Split(words, ",")
 }
 
-// groupSymbolOf is the symbol of a group, or "" if it is not of this scenario.
+// groupSymbolOf returns the symbol of a group, or "" if it is not of this
+// scenario.
 func (p *Play) groupSymbolOf(name string) string {
 	for _, symbol := range slices.Sorted(maps.Keys(p.names)) {
 		if symbol[0] == 'G' && p.names[symbol] == name {

@@ -149,7 +149,7 @@ func (p *Play) topicNames(symbols []string) []string {
 	return names
 }
 
-// subscription is a consumer's metadata in version 0 of its protocol.
+// subscription returns a consumer's metadata in version 0 of its protocol.
 func (p *Play) subscription(topics []string) []byte {
 	data := binary.BigEndian.AppendUint32([]byte{0, 0}, uint32(len(topics)))
 	for _, name := range p.topicNames(topics) {
@@ -158,7 +158,7 @@ func (p *Play) subscription(topics []string) []byte {
 	return binary.BigEndian.AppendUint32(data, 0xffffffff) // no user data
 }
 
-// assignmentOf is a consumer's assignment in version 0 of its protocol.
+// assignmentOf returns a consumer's assignment in version 0 of its protocol.
 func assignmentOf(partitions []topicPartition) []byte {
 	data := binary.BigEndian.AppendUint32([]byte{0, 0}, uint32(len(partitions)))
 	for _, tp := range partitions {

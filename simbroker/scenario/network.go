@@ -225,7 +225,7 @@ func (c *conn) authenticate(ctx context.Context, mechanism sasl.Mechanism, addre
 // closed by the other side.
 const idle = 100 * time.Millisecond
 
-// stale says whether the other side has closed the connection.
+// stale reports whether the other side has closed the connection.
 func (c *conn) stale() bool {
 	if time.Since(c.used) < idle {
 		return false

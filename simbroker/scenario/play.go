@@ -22,13 +22,13 @@ type Play struct {
 	trace    func(Exchange) // called when each request completes; may be nil
 	brokers  []int32
 	offered  map[int16]span   // versions that the cluster serves, by API key
-	features map[string]int16 // finalised features
+	features map[string]int16 // finalized features
 	symbols  symbols
 	names    map[string]string // X1, G1 → the real name
 	logs     map[string]keeper // G1-log, X1-log
 	members  map[string]classicMember
 
-	prefix       string            // of the real names of topics, groups, ids and users
+	prefix       string            // of the real names of topics, groups, IDs and users
 	topics       []Topic           // declared by the scenario
 	coordinators map[string]string // X1 or G1 → broker letter, if the scenario specifies it
 
@@ -96,7 +96,7 @@ func (p *Play) learnVersionsAt(ctx context.Context, broker int32) error {
 // span is an API's version range.
 type span struct{ lowest, highest int16 }
 
-// apiKey is the key of an API by Kafka's name, or -1.
+// apiKey returns the key of an API by Kafka's name, or -1.
 func apiKey(name string) int16 {
 	for key := int16(0); key <= kmsg.MaxKey; key++ {
 		if strings.EqualFold(kmsg.NameForKey(key), name) {
@@ -185,7 +185,7 @@ func (p *Play) broker(letter string) (int32, error) {
 	return p.brokers[i], nil
 }
 
-// letterOf renders a node id; -1 is "none".
+// letterOf formats a node ID; -1 is "none".
 func (p *Play) letterOf(broker int32) string {
 	if broker < 0 {
 		return "none"
@@ -230,12 +230,12 @@ func renderError(code int16) string {
 
 const ok = "ok"
 
-// topicName is the real name of a topic symbol, declared or not.
+// topicName returns the real name of a topic symbol, declared or not.
 func (p *Play) topicName(symbol string) string {
 	return p.prefix + strings.ToLower(symbol)
 }
 
-// userName is the real name of U1.
+// userName returns the real name of U1.
 func (p *Play) userName(symbol string) string {
 	return p.prefix + strings.ToLower(symbol)
 }
@@ -254,8 +254,8 @@ func (p *Play) symbolOf(topic string, partition int32) string {
 	return fmt.Sprintf("%s-%d", topic, partition)
 }
 
-// idSymbolOf is the symbol of a transactional id, or "" if it is not of this
-// scenario.
+// idSymbolOf returns the symbol of a transactional ID, or "" if it is not of
+// this scenario.
 func (p *Play) idSymbolOf(name string) string {
 	for _, symbol := range slices.Sorted(maps.Keys(p.names)) {
 		if symbol[0] == 'X' && p.names[symbol] == name {

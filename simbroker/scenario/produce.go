@@ -27,7 +27,7 @@ func produceVerbs() []Verb {
 type produceCommand struct {
 	version   int16
 	entries   []produceEntry
-	id        string // transactional id symbol; "" is the producer's own
+	id        string // transactional ID symbol; "" is the producer's own
 	acks      int16
 	timeout   time.Duration
 	timestamp timestampRef
@@ -263,7 +263,7 @@ func (c produceCommand) run(ctx context.Context, p *Play) (string, error) {
 	return p.renderProduce(resp.(*kmsg.ProduceResponse), first.base), nil
 }
 
-// resolve gives the batch's fields their values, and the transactional id
+// resolve gives the batch's fields their values, and the transactional ID
 // symbol of its producer.
 func (r batchRef) resolve(p *Play, timestamp int64) (batch, string, error) {
 	id, err := p.symbols.producerID(r.producer.producer)

@@ -39,7 +39,7 @@ func parseProducer(word string) (producerRef, error) {
 
 // partitionRef is a partition in a command: T1-0, G1-log (the partition of
 // __consumer_offsets that keeps group G1) or X1-log (that of
-// __transaction_state that keeps transactional id X1).
+// __transaction_state that keeps transactional ID X1).
 type partitionRef string
 
 func parsePartition(word string) (partitionRef, error) {
@@ -90,5 +90,5 @@ func parseGroup(word string) (string, error) {
 // nullWord is the keyword for an absent transactional ID.
 const nullWord = "null"
 
-// letter renders the broker at an index of Cluster.Brokers.
+// letter formats the broker at an index of Cluster.Brokers.
 func letter(index int) string { return string(rune('A' + index)) }

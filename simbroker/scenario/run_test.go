@@ -38,7 +38,7 @@ func (q *quiet) Request(_ context.Context, _ int32, _ string, req kmsg.Request) 
 	return resp, nil
 }
 
-// counter is a command that prints how often it was carried out.
+// counter returns a command that prints how often it was carried out.
 func counter() Verb {
 	n := 0
 	return Verb{Name: "count", Usage: "count", Doc: "counts", Parse: func([]string) (Action, error) {

@@ -13,7 +13,7 @@ import (
 // are numbered in order of appearance in commands and outputs.
 type symbols struct {
 	producers []int64           // P1 is at 0
-	owners    map[int64]string  // the transactional id symbol of a producer
+	owners    map[int64]string  // the transactional ID symbol of a producer
 	epochs    map[int64][]int32 // CE1 is at 0
 }
 
@@ -21,7 +21,7 @@ func newSymbols() symbols {
 	return symbols{owners: map[int64]string{}, epochs: map[int64][]int32{}}
 }
 
-// clone is a copy to fall back to when an awaited output is discarded.
+// clone returns a copy to fall back to when an awaited output is discarded.
 func (s *symbols) clone() symbols {
 	c := symbols{producers: slices.Clone(s.producers), owners: maps.Clone(s.owners), epochs: map[int64][]int32{}}
 	for id, epochs := range s.epochs {
@@ -34,7 +34,7 @@ func (s *symbols) clone() symbols {
 // coordinator could have allocated.
 const inventedProducers = int64(1) << 40
 
-// producer renders a producer id, naming it if it is new. -1 stays as it is.
+// producer formats a producer ID, naming it if it is new. -1 stays as it is.
 func (s *symbols) producer(id int64) string {
 	if id < 0 {
 		return strconv.FormatInt(id, 10)
@@ -65,7 +65,7 @@ func (s *symbols) producerID(symbol string) (int64, error) {
 	return s.producers[n-1], nil
 }
 
-// rank orders producers by their symbols, unnamed ones last, by id.
+// rank orders producers by their symbols, unnamed ones last, by ID.
 func (s *symbols) rank(id int64) (int, int64) {
 	if i := slices.Index(s.producers, id); i >= 0 {
 		return i, id
@@ -73,7 +73,7 @@ func (s *symbols) rank(id int64) (int, int64) {
 	return len(s.producers), id
 }
 
-// coordinatorEpoch renders a producer's coordinator epoch. -1 stays as it is.
+// coordinatorEpoch formats a producer's coordinator epoch. -1 stays as it is.
 func (s *symbols) coordinatorEpoch(producer int64, epoch int32) string {
 	if epoch < 0 {
 		return strconv.Itoa(int(epoch))
@@ -101,7 +101,7 @@ func (s *symbols) epochOf(producer int64, symbol string) (int32, error) {
 	return s.epochs[producer][n-1], nil
 }
 
-// own remembers to which transactional id a producer belongs, the first time
+// own remembers to which transactional ID a producer belongs, the first time
 // that they are named together.
 func (s *symbols) own(producer int64, id string) {
 	if _, known := s.owners[producer]; !known && producer >= 0 && id != "" {

@@ -442,7 +442,7 @@ func parseTombstone(words []string) (Action, error) {
 			return "", err
 		}
 		log := p.logs[id]
-		// Key version 0 and the id (rule G2); a null value removes it.
+		// Key version 0 and the ID (rule G2); a null value removes it.
 		key := binary.BigEndian.AppendUint16([]byte{0, 0}, uint16(len(name)))
 		b := batch{magic: 2, producerID: -1, producerEpoch: -1, baseSequence: -1, timestamp: p.cluster.Now().UnixMilli(),
 			records: 1, count: 1, tombstone: append(key, name...)}

@@ -113,7 +113,8 @@ func (p *partition) archiveHole(from, begin kafka.Offset) {
 	}
 }
 
-// batchAt is the batch in flight that a record is in, nil if it is in none.
+// batchAt returns the batch in flight that a record is in, nil if it is in
+// none.
 func (p *partition) batchAt(o kafka.Offset) *batch {
 	if o >= p.next() {
 		return nil
@@ -216,8 +217,8 @@ func (p *partition) fly(first, last kafka.Offset) {
 	}
 }
 
-// endOfBatch is the last record of the log's batch that holds a record, or the
-// record itself where none does.
+// endOfBatch returns the last record of the log's batch that holds a record, or
+// the record itself where none does.
 func endOfBatch(logged []commitlog.Batch, o kafka.Offset) kafka.Offset {
 	for _, b := range logged {
 		if b.BaseOffset <= o && o <= b.LastOffset() {
@@ -268,7 +269,7 @@ func appendRun(runs []Run, o kafka.Offset, deliveries int) []Run {
 	return append(runs, Run{o, o, deliveries})
 }
 
-// total is how many records runs have.
+// total returns how many records runs have.
 func total(runs []Run) int {
 	n := 0
 	for _, r := range runs {

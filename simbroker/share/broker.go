@@ -38,7 +38,7 @@ type session struct {
 	client     any
 }
 
-// TopicPartition names a partition by its topic's id.
+// TopicPartition names a partition by its topic's ID.
 type TopicPartition struct {
 	TopicID   kafka.TopicID
 	Partition int32

@@ -274,7 +274,7 @@ func (f *fetch) answer(got []FetchedPartition) {
 	done(FetchResult{Partitions: got, LockDuration: f.broker.env.Settings(f.req.GroupID).LockDuration}, nil)
 }
 
-// resolve finds a partition by its topic's id, for a member that may have it.
+// resolve finds a partition by its topic's ID, for a member that may have it.
 func (b *Broker) resolve(m Member, tp TopicPartition, find func(Key, kafka.TopicPartition) (*partition, error)) (kafka.TopicPartition, *partition, error) {
 	topic, ok := b.env.Topic(tp.TopicID)
 	if !ok {

@@ -52,13 +52,13 @@ type lock struct{ timer *clock.Timer }
 
 func (p *partition) settings() Settings { return p.env.Settings(p.key.Group) }
 
-// next is the first record that was never delivered.
+// next returns the first record that was never delivered.
 func (p *partition) next() kafka.Offset { return p.start + kafka.Offset(len(p.inFlight)) }
 
-// at is a record in flight.
+// at returns a record in flight.
 func (p *partition) at(offset kafka.Offset) *delivery { return &p.inFlight[offset-p.start] }
 
-// position is where to read next: the first available record.
+// position returns the next offset to read: the first available record.
 func (p *partition) position() kafka.Offset {
 	for i := range p.inFlight {
 		if p.inFlight[i].State == Available {
@@ -183,7 +183,7 @@ func (p *partition) save(changed []kafka.Offset) error {
 	return nil
 }
 
-// fenced is the error for a client whose broker is behind another one.
+// fenced returns the error for a client whose broker is behind another one.
 func fenced(err error) error {
 	if errors.Is(err, kafka.ErrFencedLeaderEpoch) || errors.Is(err, kafka.ErrFencedStateEpoch) {
 		return kafka.ErrNotLeaderOrFollower

@@ -239,8 +239,8 @@ func (w *world) lag(want int64) {
 
 func (w *world) advance(d time.Duration) { w.loop.Advance(d) }
 
-// inFlight is the states of the records in flight, from the start offset on, as
-// in 3: AAv.
+// inFlight returns the states of the records in flight, from the start offset
+// on, as in 3: AAv.
 func (w *world) inFlight() string {
 	p := w.partitions[key]
 	letters := map[RecordState]string{Available: "v", Acquired: "A", Acknowledged: "k", Archived: "x"}

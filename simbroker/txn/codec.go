@@ -25,7 +25,7 @@ const (
 	tagClientVersion = 2
 )
 
-// encodeKey is the record key of a transactional id.
+// encodeKey returns the record key of a transactional ID.
 func encodeKey(id string) []byte {
 	w := message.Writer{}
 	w.Int16(0)
@@ -78,7 +78,7 @@ func writePartitions(w *message.Writer, e entry) {
 	}
 }
 
-// tags is the tagged fields that differ from their defaults.
+// tags returns the tagged fields that differ from their defaults.
 func (e entry) tags() []message.Tag {
 	var tags []message.Tag
 	if e.previousID != kafka.NoProducerID {

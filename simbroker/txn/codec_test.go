@@ -72,7 +72,7 @@ func TestG2ValueBytes(t *testing.T) {
 	}
 }
 
-// reference is the value as kmsg encodes it.
+// reference returns the value as kmsg encodes it.
 func reference(e entry, version int16) []byte {
 	v := kmsg.NewTxnMetadataValue()
 	v.Version = version

@@ -7,8 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// prepared is a cluster in which X1 is in PrepareCommit for as long as orders-0
-// refuses its marker; orders-1 and sales-0 have theirs.
+// prepared returns a cluster in which X1 stays in PrepareCommit while orders-0
+// rejects its marker. orders-1 and sales-0 have their markers.
 func prepared(t *testing.T, refusal error) *cluster {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")
@@ -40,7 +40,7 @@ func TestG17RetriableRefusals(t *testing.T) {
 	}
 }
 
-// Rule G17: a newer epoch in the partition's log cancels the completion; the id
+// Rule G17: a newer epoch in the partition's log cancels the completion; the ID
 // stays in Prepare.
 func TestG17FinalRefusals(t *testing.T) {
 	for _, refusal := range []kafka.Error{kafka.ErrInvalidProducerEpoch, kafka.ErrTransactionCoordinatorFenced} {
@@ -221,7 +221,7 @@ func TestG18LoadsUpToABrokenRecord(t *testing.T) {
 	cl.expect("X1", "Empty (0,0) start -1 topics []")
 }
 
-// Rule G19 and litmus S08: idle ids leave a tombstone; one with a transaction
+// Rule G19 and litmus S08: idle IDs leave a tombstone; one with a transaction
 // stays.
 func TestG19Expiry(t *testing.T) {
 	cl := newCluster(t)

@@ -73,12 +73,13 @@ func (c *Coordinator) PartitionFor(transactionalID string) int32 {
 	return kafka.PartitionFor(transactionalID, c.cfg.Partitions)
 }
 
-// sortedShards is the shards in the order of their partitions.
+// sortedShards returns the shards in the order of their partitions.
 func (c *Coordinator) sortedShards() []*shard {
 	return slices.SortedFunc(maps.Values(c.shards), func(a, b *shard) int { return cmp.Compare(a.partition, b.partition) })
 }
 
-// find is the shard of an id and its transaction, nil if the id is unknown.
+// find returns the shard of an ID and its transaction, nil if the ID is
+// unknown.
 func (c *Coordinator) find(id string) (*shard, *transaction, error) {
 	s, ok := c.shards[c.PartitionFor(id)]
 	switch {
@@ -145,8 +146,8 @@ func coordinatorError(err error) error {
 // now returns the current time as a record timestamp.
 func (c *Coordinator) now() int64 { return c.clk.Now().UnixMilli() }
 
-// String is the coordinator's state on one line, sorted by partition and id:
-// 1: [__transaction_state-3 ce 0: X1 Ongoing (1,0) [orders-0]].
+// String returns the coordinator's state on one line, sorted by partition and
+// ID: 1: [__transaction_state-3 ce 0: X1 Ongoing (1,0) [orders-0]].
 func (c *Coordinator) String() string {
 	var parts []string
 	for _, s := range c.sortedShards() {

@@ -24,7 +24,7 @@ type cluster struct {
 
 	records   map[int32][]Record
 	appendErr error // of the next appends, which then leave no record
-	version   int16 // of transactions, finalised
+	version   int16 // of transactions, finalized
 
 	leaders   map[kafka.TopicPartition]kafka.BrokerID
 	markerErr map[kafka.TopicPartition]error
@@ -207,7 +207,7 @@ func (cl *cluster) mustEnd(v ClientVersion, id string, p kafka.Producer, commit 
 	return q
 }
 
-// describe is a description as the litmus transcripts show it.
+// describe returns a description as the litmus transcripts show it.
 func (cl *cluster) describe(id string) string {
 	d, err := cl.Describe(id)
 	if err != nil {
@@ -230,7 +230,8 @@ func (cl *cluster) expect(id, want string) {
 // settle lets markers and the Complete record be written.
 func (cl *cluster) settle() { cl.pass(10 * latency) }
 
-// entries are the records of an id, decoded: "PrepareCommit (0,1) [orders-0]".
+// entries returns the records of an ID, decoded: "PrepareCommit (0,1)
+// [orders-0]".
 func (cl *cluster) entries(id string) []string {
 	cl.t.Helper()
 	var lines []string

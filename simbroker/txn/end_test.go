@@ -110,7 +110,7 @@ func TestG2Times(t *testing.T) {
 	}
 }
 
-// last is the last entry of an id.
+// last returns the last entry of an ID.
 func (cl *cluster) last(id string) entry {
 	records := cl.records[cl.PartitionFor(id)]
 	e, _, err := decodeValue(records[len(records)-1].Value)
@@ -120,7 +120,7 @@ func (cl *cluster) last(id string) entry {
 	return e
 }
 
-// Rule G2: the finalised version decides the record's.
+// Rule G2: the finalized version decides the record's.
 func TestG2ValueVersion(t *testing.T) {
 	for version, want := range []byte{0, 1, 1} {
 		cl := newCluster(t)
@@ -261,7 +261,7 @@ func TestG14RequestVersionDecides(t *testing.T) {
 }
 
 // Rule G15 and litmus 23: the last epoch's markers carry 32767, the client gets
-// a new producer id.
+// a new producer ID.
 func TestG15Exhaustion(t *testing.T) {
 	cl := newCluster(t)
 	cl.forge("X1", entry{producer: producer(77, 32765), timeout: time.Minute, state: Empty, start: noTime})
@@ -298,7 +298,7 @@ func TestG15Exhaustion(t *testing.T) {
 	}
 }
 
-// Rule G15: a failover in between knows the next producer id from the log.
+// Rule G15: a failover in between knows the next producer ID from the log.
 func TestG15ExhaustionAndFailover(t *testing.T) {
 	cl := newCluster(t)
 	cl.forge("X1", entry{producer: producer(77, 32766), timeout: time.Minute, state: Ongoing, start: cl.loop.Now().UnixMilli(),
@@ -313,7 +313,7 @@ func TestG15ExhaustionAndFailover(t *testing.T) {
 	cl.expectMarkers("A(77,32767)@orders-0 ce 1 v2")
 }
 
-// A timeout or fence at epoch 32766 exchanges the producer id at completion.
+// A timeout or fence at epoch 32766 exchanges the producer ID at completion.
 func TestG15TimeoutOfAnExhaustedEpoch(t *testing.T) {
 	cl := newCluster(t)
 	cl.forge("X1", entry{producer: producer(77, 32766), timeout: time.Minute, state: Ongoing, start: cl.loop.Now().UnixMilli(),

@@ -1,6 +1,6 @@
 package txn
 
-// removeExpired writes tombstones for ids that have been idle for too long and
+// removeExpired writes tombstones for IDs that have been idle for too long and
 // forgets them (rule G19).
 func (c *Coordinator) removeExpired() {
 	oldest := c.now() - c.cfg.IDExpiration.Milliseconds()

@@ -22,8 +22,8 @@ type producerIDs struct {
 	notUntil time.Time
 }
 
-// block is the ids from next up to end, of which those from prefetch on are
-// the last tenth.
+// block is the IDs from next up to end, of which those from prefetch on are the
+// last tenth.
 type block struct {
 	next, end, prefetch kafka.ProducerID
 }

@@ -59,7 +59,8 @@ func (c *Coordinator) InitProducerID(req InitProducerIDRequest, done func(kafka.
 	}
 }
 
-// initial is the transaction of an id, made in memory if the id is unknown.
+// initial returns the transaction of an ID, made in memory if the ID is
+// unknown.
 func (c *Coordinator) initial(id string, timeout time.Duration) (*shard, *transaction, error) {
 	if id == "" {
 		return nil, nil, kafka.ErrInvalidRequest
@@ -90,7 +91,7 @@ func (t *transaction) mayInit(expected kafka.Producer) bool {
 		expected.ID == t.previousID && expected.Epoch >= lastUsableEpoch
 }
 
-// nextIncarnation prepares a higher epoch, or a new producer id if there is
+// nextIncarnation prepares a higher epoch, or a new producer ID if there is
 // none left.
 func (c *Coordinator) nextIncarnation(t *transaction, req InitProducerIDRequest) (entry, error) {
 	expected := req.Expected != noProducer

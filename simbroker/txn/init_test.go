@@ -124,7 +124,7 @@ func TestG6WhileOngoing(t *testing.T) {
 	cl.expect("X1", "CompleteAbort (0,1) start set topics []")
 }
 
-// Rule G6: at epoch 32766 the id is exchanged, and its retry recognised.
+// Rule G6: at epoch 32766 the ID is exchanged, and its retry recognised.
 func TestG6ExhaustedEpoch(t *testing.T) {
 	cl := newCluster(t)
 	cl.forge("X1", entry{producer: producer(0, 32766), timeout: time.Minute, state: Empty, start: noTime})
@@ -175,7 +175,7 @@ func TestG5NotTheCoordinator(t *testing.T) {
 	cl.expect("X1", "NOT_COORDINATOR")
 }
 
-// A record that cannot be written leaves the id as it is in memory: epoch -1,
+// A record that cannot be written leaves the ID as it is in memory: epoch -1,
 // and the next request has another go.
 func TestG5LogRefuses(t *testing.T) {
 	tests := []struct{ log, client kafka.Error }{

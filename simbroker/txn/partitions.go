@@ -53,7 +53,7 @@ func (c *Coordinator) VerifyPartitions(req VerifyPartitionsRequest) []error {
 	return errs
 }
 
-// known is the transaction of an id that must have one.
+// known returns the transaction of an ID that must have one.
 func (c *Coordinator) known(id string) (*shard, *transaction, error) {
 	if id == "" {
 		return nil, nil, kafka.ErrInvalidRequest

@@ -25,7 +25,7 @@ type InitProducerIDRequest struct {
 	TransactionalID *string
 	// Timeout is the transaction timeout.
 	Timeout time.Duration
-	// Expected is the producer id and epoch that the client has (v3+), or
+	// Expected is the producer ID and epoch that the client has (v3+), or
 	// NoProducerID and NoProducerEpoch.
 	Expected kafka.Producer
 }
@@ -77,7 +77,7 @@ type ListRequest struct {
 	// Duration selects transactions that have run longer than this. A negative
 	// value disables the filter.
 	Duration time.Duration
-	// Pattern is a regular expression for the whole id; "" is no filter.
+	// Pattern is a regular expression for the whole ID; "" is no filter.
 	Pattern string
 }
 

@@ -50,10 +50,10 @@ var predecessors = [...][]State{
 	PrepareEpochFence: {},
 }
 
-// String is Kafka's name of the state, as ListTransactions shows it.
+// String returns Kafka's name of the state, as ListTransactions shows it.
 func (s State) String() string { return stateNames[s] }
 
-// ParseState is the state of a name. Names are case-sensitive (rule G21).
+// ParseState returns the state of a name. Names are case-sensitive (rule G21).
 func ParseState(name string) (State, bool) {
 	i := slices.Index(stateNames[:], name)
 	return State(i), i >= 0

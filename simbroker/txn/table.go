@@ -13,9 +13,9 @@ import (
 //
 // settle updates the indexes ongoing and producers on every transition.
 type table struct {
-	all       map[string]*transaction                        // by id
+	all       map[string]*transaction                        // by ID
 	ongoing   map[*transaction]struct{}                      // in state Ongoing
-	producers map[kafka.ProducerID]map[*transaction]struct{} // by producer id
+	producers map[kafka.ProducerID]map[*transaction]struct{} // by producer ID
 	order     []*transaction                                 // all, ordered by ID; nil after an ID is added or removed
 }
 
@@ -27,10 +27,10 @@ func newTable() *table {
 	}
 }
 
-// get is the transaction of an id, nil if the id is unknown.
+// get returns the transaction of an ID, nil if the ID is unknown.
 func (b *table) get(id string) *transaction { return b.all[id] }
 
-// put adds a transaction, in place of the one that its id had.
+// put adds a transaction, in place of the one that its ID had.
 func (b *table) put(t *transaction) {
 	b.remove(t.id)
 	b.all[t.id] = t
@@ -38,7 +38,7 @@ func (b *table) put(t *transaction) {
 	b.enter(t)
 }
 
-// remove forgets an id.
+// remove forgets an ID.
 func (b *table) remove(id string) {
 	t := b.all[id]
 	if t == nil {
@@ -83,7 +83,8 @@ func (b *table) leave(t *transaction) {
 	}
 }
 
-// sorted is all transactions in the order of their ids. It must not be changed.
+// sorted returns all transactions in the order of their IDs. It must not be
+// changed.
 func (b *table) sorted() []*transaction {
 	if b.order == nil {
 		b.order = sortedByID(b.all)
@@ -91,12 +92,13 @@ func (b *table) sorted() []*transaction {
 	return b.order
 }
 
-// open is the transactions in state Ongoing, in the order of their ids.
+// open returns the transactions in state Ongoing, in the order of their IDs.
 func (b *table) open() []*transaction {
 	return slices.SortedFunc(maps.Keys(b.ongoing), byID)
 }
 
-// of is the transactions with one of the producer ids, in the order of their ids.
+// of returns the transactions with one of the producer IDs, in the order of
+// their IDs.
 func (b *table) of(producers []kafka.ProducerID) []*transaction {
 	found := make(map[string]*transaction)
 	for _, id := range producers {

@@ -25,7 +25,7 @@ const noTime int64 = -1
 type entry struct {
 	producer      kafka.Producer
 	previousID    kafka.ProducerID // before the last transition; the current ID unless it rotated
-	nextID        kafka.ProducerID // the id that replaces an exhausted one at completion
+	nextID        kafka.ProducerID // the ID that replaces an exhausted one at completion
 	lastEpoch     kafka.ProducerEpoch
 	timeout       time.Duration
 	state         State
@@ -47,8 +47,9 @@ type transaction struct {
 	failedFence bool
 }
 
-// newTransaction is the entry that an unknown transactional id gets in memory
-// before its first record: epoch -1, bumped to 0 by that record (rule G5).
+// newTransaction returns the entry that an unknown transactional ID gets in
+// memory before its first record: epoch -1, bumped to 0 by that record (rule
+// G5).
 func newTransaction(id string, producerID kafka.ProducerID, timeout time.Duration, now int64) *transaction {
 	return &transaction{
 		id: id,
@@ -128,7 +129,7 @@ func (t *transaction) rotate(id kafka.ProducerID, expected bool, timeout time.Du
 	return t.begin(next)
 }
 
-// idle is the present entry as an Empty one.
+// idle returns the current entry as an Empty one.
 func (t *transaction) idle(timeout time.Duration, now int64) entry {
 	next := t.entry
 	next.state = Empty
@@ -205,7 +206,7 @@ func (t *transaction) finish(now int64) entry {
 	return t.begin(next)
 }
 
-// expire makes the removal of the id pending (rule G19).
+// expire makes the removal of the ID pending (rule G19).
 func (t *transaction) expire() {
 	next := t.entry
 	next.state = Dead
@@ -223,7 +224,7 @@ func (t *transaction) marked(tp kafka.TopicPartition) {
 	}
 }
 
-// has says whether a partition is in the transaction.
+// has reports whether a partition is in the transaction.
 func (t *transaction) has(tp kafka.TopicPartition) bool {
 	_, ok := slices.BinarySearchFunc(t.partitions, tp, kafka.TopicPartition.Compare)
 	return ok
@@ -234,7 +235,7 @@ func (t *transaction) hasAll(tps []kafka.TopicPartition) bool {
 	return !slices.ContainsFunc(tps, func(tp kafka.TopicPartition) bool { return !t.has(tp) })
 }
 
-// String is the transaction in one line: X1 Ongoing (1,0) [orders-0].
+// String returns the transaction on one line: X1 Ongoing (1,0) [orders-0].
 func (t *transaction) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s", t.id, t.state)
@@ -245,7 +246,7 @@ func (t *transaction) String() string {
 	return b.String()
 }
 
-// union is the sorted union of two sets of partitions, in new memory.
+// union returns the sorted union of two sets of partitions, in new memory.
 func union(a, b []kafka.TopicPartition) []kafka.TopicPartition {
 	all := slices.Concat(a, b)
 	slices.SortFunc(all, kafka.TopicPartition.Compare)

@@ -48,7 +48,7 @@ func (c *call) addPartitionsToTxn(req *kmsg.AddPartitionsToTxnRequest) {
 	}
 }
 
-// singleTransaction is a client's request in the form of v4.
+// singleTransaction returns a client's request in the form of v4.
 func singleTransaction(req *kmsg.AddPartitionsToTxnRequest) kmsg.AddPartitionsToTxnRequestTransaction {
 	t := kmsg.NewAddPartitionsToTxnRequestTransaction()
 	t.TransactionalID, t.ProducerID, t.ProducerEpoch = req.TransactionalID, req.ProducerID, req.ProducerEpoch
@@ -130,7 +130,7 @@ func addedTopics(t *kmsg.AddPartitionsToTxnRequestTransaction, errs []error) []k
 	return topics
 }
 
-// clientTopic is a topic in the form of v3 and below.
+// clientTopic returns a topic in the form of v3 and below.
 func clientTopic(t kmsg.AddPartitionsToTxnResponseTransactionTopic) kmsg.AddPartitionsToTxnResponseTopic {
 	topic := kmsg.NewAddPartitionsToTxnResponseTopic()
 	topic.Topic = t.Topic

@@ -54,8 +54,8 @@ func (c *call) alterPartitionReassignments(req *kmsg.AlterPartitionAssignmentsRe
 	})
 }
 
-// checkReplicationFactor is the error for a target with more or fewer replicas
-// than now.
+// checkReplicationFactor returns the error for a target with more or fewer
+// replicas than now.
 func (c *call) checkReplicationFactor(r controller.Reassignment) error {
 	p, ok := c.image().Partition(r.TopicPartition)
 	if !ok || len(r.Replicas) == 0 {

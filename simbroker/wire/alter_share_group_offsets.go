@@ -51,7 +51,7 @@ func (c *call) alterShareGroupOffsets(req *kmsg.AlterShareGroupOffsetsRequest) {
 	})
 }
 
-// topicIDOf is a topic's id, zero if there is none.
+// topicIDOf returns a topic's ID, zero if there is none.
 func (c *call) topicIDOf(topic string) kafka.TopicID {
 	if t, ok := c.image().Topic(topic); ok {
 		return t.ID

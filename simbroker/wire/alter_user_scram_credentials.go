@@ -9,11 +9,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 
-// scramCodes are the SCRAM mechanisms, by Kafka's number.
+// scramCodes maps the SCRAM mechanisms to Kafka's codes.
 var scramCodes = map[sasl.Mechanism]int8{sasl.ScramSHA256: 1, sasl.ScramSHA512: 2}
 
 // alterUserSCRAMCredentials serves AlterUserScramCredentials (KIP-554), with a
-// result for each user; any broker forwards it to the controller. It needs
+// result for each user; any broker forwards it to the controller. It requires
 // ALTER on the cluster.
 func (c *call) alterUserSCRAMCredentials(req *kmsg.AlterUserSCRAMCredentialsRequest) {
 	if !c.mayCluster(acl.Alter) {

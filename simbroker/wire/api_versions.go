@@ -65,7 +65,7 @@ func (c *call) apiVersions(req *kmsg.ApiVersionsRequest) {
 	for _, name := range slices.Sorted(maps.Keys(finalized.Levels)) {
 		level := finalized.Levels[name]
 		if level == 0 {
-			continue // not finalised
+			continue // not finalized
 		}
 		feature := kmsg.NewApiVersionsResponseFinalizedFeature()
 		feature.Name, feature.MinVersionLevel, feature.MaxVersionLevel = name, level, level

@@ -79,7 +79,7 @@ func ask[R kmsg.Response](c *cluster, broker kafka.BrokerID, req kmsg.Request) R
 	return resp.(R)
 }
 
-// topicID is the id of a topic.
+// topicID returns the ID of a topic.
 func (c *cluster) topicID(name string) [16]byte {
 	c.t.Helper()
 	req := kmsg.NewPtrMetadataRequest()
@@ -376,8 +376,8 @@ func TestFetchForms(t *testing.T) {
 	}
 }
 
-// initProducer initialises a transactional id at its coordinator, which has no
-// producer ids to give at first (rule G0).
+// initProducer initialises a transactional ID at its coordinator, which has no
+// producer IDs to give at first (rule G0).
 func initProducer(c *cluster, at kafka.BrokerID, id string) *kmsg.InitProducerIDResponse {
 	c.t.Helper()
 	req := kmsg.NewPtrInitProducerIDRequest()

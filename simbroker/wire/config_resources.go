@@ -12,8 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// resourceTypes are the kinds of configuration that can be altered, by Kafka's
-// number. There are no loggers, and client metrics have their defaults.
+// resourceTypes maps Kafka's codes to the alterable resource types. There are
+// no loggers, and client metrics keep their defaults.
 var resourceTypes = map[kmsg.ConfigResourceType]property.Resource{
 	kmsg.ConfigResourceTypeTopic:       property.Topic,
 	kmsg.ConfigResourceTypeBroker:      property.Broker,

@@ -220,7 +220,7 @@ func (c *connection) handle(req request) {
 
 func (c *connection) broker() *Broker { return c.dispatcher.broker }
 
-// now is the cluster's time.
+// now returns the cluster's time.
 func (c *connection) now() time.Time { return c.broker().Host.Now() }
 
 // reply sends a response, or none if it is nil, and goes on to the next request.

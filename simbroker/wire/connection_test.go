@@ -118,7 +118,7 @@ func (c *client) send(correlationID int32, req kmsg.Request) {
 	}
 }
 
-// heartbeat is a small request with a response that is only an error.
+// heartbeat returns a small request with a response that is only an error.
 func heartbeat() kmsg.Request {
 	req := kmsg.NewPtrHeartbeatRequest()
 	req.Version = 3

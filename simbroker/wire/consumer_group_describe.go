@@ -8,9 +8,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// consumerGroupDescribe serves ConsumerGroupDescribe, of groups of the consumer
-// protocol; others are GROUP_ID_NOT_FOUND (rule H10). A group with a topic that
-// the client may not describe is refused as a whole.
+// consumerGroupDescribe serves ConsumerGroupDescribe, of consumer protocol
+// groups; others are GROUP_ID_NOT_FOUND (rule H10). A group with a topic that
+// the client may not describe is rejected as a whole.
 //
 // v1: the protocol of each member.
 func (c *call) consumerGroupDescribe(req *kmsg.ConsumerGroupDescribeRequest) {

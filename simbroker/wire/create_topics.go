@@ -105,7 +105,7 @@ func createdConfig(e property.Entry) kmsg.CreateTopicsResponseTopicConfig {
 func createdTopicError(name string, err error) kmsg.CreateTopicsResponseTopic {
 	topic := kmsg.NewCreateTopicsResponseTopic()
 	topic.Topic, topic.ErrorCode, topic.ErrorMessage = name, codeOf(err), messageOf(err)
-	topic.Configs = []kmsg.CreateTopicsResponseTopicConfig{} // not null, as Kafka has it
+	topic.Configs = []kmsg.CreateTopicsResponseTopicConfig{} // not null, as in Kafka
 	return topic
 }
 

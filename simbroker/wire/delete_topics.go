@@ -37,7 +37,7 @@ func (c *call) deleteTopics(req *kmsg.DeleteTopicsRequest) {
 	c.cluster().DeleteTopics(topics, func(results []controller.TopicResult) {
 		for _, r := range results {
 			name := &r.Name
-			if r.Name == "" { // no topic has the id
+			if r.Name == "" { // no topic has the ID
 				name = nil
 			}
 			resp.Topics = append(resp.Topics, deletedTopic(name, r.ID, r.Err))
@@ -46,7 +46,7 @@ func (c *call) deleteTopics(req *kmsg.DeleteTopicsRequest) {
 	})
 }
 
-// deletableTopics are the topics of a request in the form of v6.
+// deletableTopics returns the topics of a request in the form of v6.
 func deletableTopics(req *kmsg.DeleteTopicsRequest) []kmsg.DeleteTopicsRequestTopic {
 	if req.Version >= 6 {
 		return req.Topics
@@ -114,7 +114,7 @@ func duplicateDeletion(first, second kmsg.DeleteTopicsRequestTopic) error {
 	return invalidRequest("The provided topic name maps to an ID that was already supplied.")
 }
 
-// deletableTopic is the name of a topic that the client may delete.
+// deletableTopic returns the name of a topic that the client may delete.
 func (c *call) deletableTopic(t kmsg.DeleteTopicsRequestTopic) (string, error) {
 	byID := t.TopicID != [16]byte{}
 	switch {

@@ -7,8 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// describeACLs serves DescribeAcls, from the broker's image. It needs DESCRIBE
-// on the cluster, and an authorizer: else SECURITY_DISABLED.
+// describeACLs serves DescribeAcls, from the broker's image. It requires
+// DESCRIBE on the cluster, and an authorizer: else SECURITY_DISABLED.
 func (c *call) describeACLs(req *kmsg.DescribeACLsRequest) {
 	if err := c.checkACLs(acl.Describe); err != nil {
 		resp := kmsg.NewPtrDescribeACLsResponse()

@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// sourceNumbers are the sources of values, by Kafka's number.
+// sourceNumbers maps the sources of values to Kafka's codes.
 var sourceNumbers = map[property.Source]kmsg.ConfigSource{
 	property.SourceTopic:                kmsg.ConfigSourceDynamicTopicConfig,
 	property.SourceDynamicBroker:        kmsg.ConfigSourceDynamicBrokerConfig,
@@ -22,8 +22,8 @@ var sourceNumbers = map[property.Source]kmsg.ConfigSource{
 	property.SourceGroup:                kmsg.ConfigSourceGroupConfig,
 }
 
-// typeNumbers are the types of values, by Kafka's number. A property that Kafka
-// does not know has none.
+// typeNumbers maps the types of values to Kafka's codes. An unknown property
+// has no type.
 var typeNumbers = map[property.Type]kmsg.ConfigType{
 	property.Boolean:  kmsg.ConfigTypeBoolean,
 	property.String:   kmsg.ConfigTypeString,

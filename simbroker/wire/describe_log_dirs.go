@@ -51,7 +51,7 @@ func (c *call) usableBytes() int64 {
 	return max(usable, 0)
 }
 
-// logDirs are the names of the log directories.
+// logDirs returns the names of the log directories.
 func (c *call) logDirs() []string {
 	if dirs := c.cluster().Config().List("log.dirs"); len(dirs) > 0 {
 		return dirs

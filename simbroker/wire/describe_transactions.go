@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
-// describeTransactions serves DescribeTransactions (rule G22), each id with its
-// own error. Topics that the client may not describe are left out silently.
+// describeTransactions serves DescribeTransactions (rule G22), with an error
+// per ID. Topics that the client may not describe are omitted silently.
 func (c *call) describeTransactions(req *kmsg.DescribeTransactionsRequest) {
 	resp := kmsg.NewPtrDescribeTransactionsResponse()
 	for _, id := range req.TransactionalIDs {

@@ -68,8 +68,8 @@ func describedCredentials(user string, kept []controller.CredentialChange, twice
 	return result
 }
 
-// undescribedCredentials is an error for the request as a whole, which Kafka
-// repeats for each user without a name.
+// undescribedCredentials returns an error for the request as a whole, which
+// Kafka repeats for each user without a name.
 func undescribedCredentials(req *kmsg.DescribeUserSCRAMCredentialsRequest, code int16, message *string) kmsg.Response {
 	resp := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
 	resp.ErrorCode, resp.ErrorMessage = code, message

@@ -20,7 +20,7 @@ func (c *call) endpoint(b *controller.Broker) controller.Endpoint {
 	return at
 }
 
-// endpoints are the addresses of live brokers, each once.
+// endpoints returns the addresses of live brokers, each once.
 func (c *call) endpoints(ids []kafka.BrokerID) []kmsg.FetchResponseBroker {
 	var endpoints []kmsg.FetchResponseBroker
 	seen := make(map[kafka.BrokerID]bool)

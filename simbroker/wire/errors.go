@@ -124,8 +124,8 @@ var codes = map[kafka.Error]int16{
 	kafka.ErrShareSessionLimitReached:           133,
 }
 
-// codeOf is the code of an error: 0 for nil, and that of the kafka.Error it
-// wraps. An error that wraps none is UNKNOWN_SERVER_ERROR, as an unexpected
+// codeOf returns the code of an error: 0 for nil, and that of the kafka.Error
+// it wraps. An error that wraps none is UNKNOWN_SERVER_ERROR, as an unexpected
 // exception is in Kafka.
 func codeOf(err error) int16 {
 	if err == nil {
@@ -165,7 +165,7 @@ func fullMessageOf(err error) *string {
 	return messageOf(err)
 }
 
-// domainError is the kafka.Error in an error.
+// domainError returns the kafka.Error in an error.
 func domainError(err error) kafka.Error {
 	var domain kafka.Error
 	errors.As(err, &domain)

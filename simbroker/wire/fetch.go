@@ -60,7 +60,7 @@ func (c *call) fetch(req *kmsg.FetchRequest) {
 	})
 }
 
-// fetchSessionSlots is how many fetch sessions the broker keeps.
+// fetchSessionSlots returns how many fetch sessions the broker keeps.
 func (c *call) fetchSessionSlots() int64 {
 	return c.cluster().Config().Int("max.incremental.fetch.session.cache.slots")
 }
@@ -70,7 +70,8 @@ func knownIsolation(level int8) bool {
 	return level == int8(replica.ReadUncommitted) || level == int8(replica.ReadCommitted)
 }
 
-// fetchingReplica is the id of the broker that fetches, negative for consumers.
+// fetchingReplica returns the ID of the broker that fetches, negative for
+// consumers.
 func fetchingReplica(req *kmsg.FetchRequest) kafka.BrokerID {
 	if req.Version >= 15 {
 		return kafka.BrokerID(req.ReplicaState.ID)
@@ -94,7 +95,7 @@ func (c *call) fetchTopic(t *kmsg.FetchRequestTopic, room *replica.FetchRequest,
 		}
 		if err != nil {
 			topic.Partitions[i] = unfetchedPartition(p.Partition, codeOf(err))
-			topic.Partitions[i].AbortedTransactions = []kmsg.FetchResponseTopicPartitionAbortedTransaction{} // not null, as Kafka has it
+			topic.Partitions[i].AbortedTransactions = []kmsg.FetchResponseTopicPartitionAbortedTransaction{} // not null, as in Kafka
 			continue
 		}
 		room.Partitions = append(room.Partitions, fetchPosition(tp, t.TopicID, p))
@@ -103,8 +104,8 @@ func (c *call) fetchTopic(t *kmsg.FetchRequestTopic, room *replica.FetchRequest,
 	answer.resp.Topics = append(answer.resp.Topics, topic)
 }
 
-// checkFetch is the error for a partition that cannot be fetched by a consumer
-// or, with a broker's id, by a replica.
+// checkFetch returns the error for a partition that cannot be fetched by a
+// consumer or, with a broker's ID, by a replica.
 func (c *call) checkFetch(replicaID kafka.BrokerID, tp kafka.TopicPartition) error {
 	if replicaID < 0 {
 		return c.checkPartition(acl.Read, tp)

@@ -35,7 +35,7 @@ type fetchSession struct {
 	index      map[fetchKey]*fetchedInSession
 }
 
-// fetchKey names a partition in a request: by its topic's name or by its id.
+// fetchKey names a partition in a request: by its topic's name or by its ID.
 type fetchKey struct {
 	topic     string
 	id        kafka.TopicID
@@ -160,8 +160,8 @@ func (s *fetchSession) update(req *kmsg.FetchRequest) {
 	}
 }
 
-// topics are all partitions of a session as a request would name them, in the
-// session's order.
+// topics returns all partitions of a session as a request would name them, in
+// the session's order.
 func (s *fetchSession) topics() []kmsg.FetchRequestTopic {
 	var topics []kmsg.FetchRequestTopic
 	for _, p := range s.partitions {

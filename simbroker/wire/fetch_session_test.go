@@ -126,7 +126,7 @@ func TestFetchSessions(t *testing.T) {
 	}
 }
 
-// A full fetch with a session's id replaces it; a broker that restarts knows
+// A full fetch with a session's ID replaces it; a broker that restarts knows
 // none; and there are only so many.
 func TestFetchSessionsEnd(t *testing.T) {
 	c := &sessionClient{cluster: newCluster(t, map[string]string{"max.incremental.fetch.session.cache.slots": "2"}), version: 12}

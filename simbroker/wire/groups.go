@@ -34,7 +34,7 @@ func (c *call) describableGroups(ids []string) (allowed, forbidden []string) {
 	return allowed, forbidden
 }
 
-// errHiddenTopic refuses the description of a group that has topics which the
+// errHiddenTopic rejects the description of a group that has topics which the
 // client may not describe.
 var errHiddenTopic = &group.Refusal{
 	Err:     kafka.ErrTopicAuthorizationFailed,

@@ -101,7 +101,7 @@ func (c *call) alteration(r kmsg.IncrementalAlterConfigsRequestResource) (contro
 	return alteration, c.checkRunning(alteration)
 }
 
-// checkLoggerChange refuses to change loggers, of which there are none.
+// checkLoggerChange rejects changes to loggers, of which there are none.
 func (c *call) checkLoggerChange(r kmsg.IncrementalAlterConfigsRequestResource) error {
 	own := strconv.Itoa(int(c.broker.ID))
 	switch {

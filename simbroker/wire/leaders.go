@@ -21,7 +21,7 @@ func (c *call) presentLeader(tp kafka.TopicPartition, id kafka.BrokerID, epoch k
 	return leadership{id, epoch}
 }
 
-// leaderOf is the leader of a partition as the broker's image has it.
+// leaderOf returns the leader of a partition as the broker's image has it.
 func (c *call) leaderOf(tp share.TopicPartition) leadership {
 	if t, ok := c.image().TopicByID(tp.TopicID); ok {
 		return c.presentLeader(kafka.TopicPartition{Topic: t.Name, Partition: tp.Partition}, kafka.NoBroker, -1)

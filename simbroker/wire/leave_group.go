@@ -10,8 +10,8 @@ import (
 
 // leaveGroup serves LeaveGroup (rule H2).
 //
-// v0 to v2: one member, by its member id, whose error is the response's. v3:
-// many members, static ones by their instance id, each with its own error. v5:
+// v0 to v2: one member, by its member ID, whose error is the response's. v3:
+// many members, static ones by their instance ID, each with its own error. v5:
 // reasons.
 func (c *call) leaveGroup(req *kmsg.LeaveGroupRequest) {
 	if !c.may(acl.Read, acl.Group, req.Group) {

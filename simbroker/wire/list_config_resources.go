@@ -46,7 +46,7 @@ func (c *call) listConfigResources(req *kmsg.ListConfigResourcesRequest) {
 	c.send(resp)
 }
 
-// configured are the names of the resources of a type.
+// configured returns the names of the resources of a type.
 func (c *call) configured(t kmsg.ConfigResourceType) []string {
 	var names []string
 	switch t {

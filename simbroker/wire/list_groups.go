@@ -8,7 +8,7 @@ import (
 )
 
 // listGroups serves ListGroups: the groups that this broker coordinates (rule
-// H10). Those that the client may not describe are left out, unless it may
+// H10). Those that the client may not describe are omitted, unless it may
 // describe the cluster.
 //
 // v4: states, and a filter on them. v5: types, and a filter on them.

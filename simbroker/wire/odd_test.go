@@ -124,7 +124,7 @@ func TestOffsetsOfOnePartitionTwice(t *testing.T) {
 	}
 }
 
-// Metadata for neither name nor id fails as a whole.
+// Metadata for neither name nor ID fails as a whole.
 func TestMetadataOfNothing(t *testing.T) {
 	c := newCluster(t, nil)
 	for version, code := range map[int16]int16{12: 0, 13: -1} {

@@ -13,7 +13,7 @@ import (
 //
 // v2 to v4: a retention time, otherwise the broker's. v6: leader epochs. v7:
 // static members. v9: GROUP_ID_NOT_FOUND and the consumer protocol's errors.
-// v10: topic ids in place of names.
+// v10: topic IDs in place of names.
 func (c *call) offsetCommit(req *kmsg.OffsetCommitRequest) {
 	if !c.may(acl.Read, acl.Group, req.Group) {
 		c.refuse(kafka.ErrGroupAuthorizationFailed)

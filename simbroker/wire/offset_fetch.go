@@ -38,7 +38,7 @@ func (c *call) offsetFetch(req *kmsg.OffsetFetchRequest) {
 	}
 }
 
-// singleGroup is a request of one group in the form of v8.
+// singleGroup returns a request of one group in the form of v8.
 func singleGroup(req *kmsg.OffsetFetchRequest) kmsg.OffsetFetchRequestGroup {
 	g := kmsg.NewOffsetFetchRequestGroup()
 	g.Group = req.Group
@@ -150,7 +150,7 @@ func fetchedTopicError(t kmsg.OffsetFetchRequestGroupTopic, code int16) kmsg.Off
 	return topic
 }
 
-// fetchedGroupError is an error for a group as a whole.
+// fetchedGroupError returns an error for a group as a whole.
 func fetchedGroupError(g *kmsg.OffsetFetchRequestGroup, code int16, version int16) kmsg.OffsetFetchResponseGroup {
 	answer := kmsg.NewOffsetFetchResponseGroup()
 	answer.Group, answer.ErrorCode = g.Group, code

@@ -50,7 +50,7 @@ func ParsePrincipalRules(text string) (PrincipalRules, error) {
 
 var errNoPrincipal = errors.New("no rule applies to the name of the certificate")
 
-// of is the principal of a certificate, in Kafka's form.
+// of returns the principal of a certificate, in Kafka's form.
 func (rules PrincipalRules) of(c *x509.Certificate) (string, error) {
 	name, err := distinguishedName(c.RawSubject)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// named is a certificate with attributes in this order, one a part.
+// named returns a certificate with attributes in this order, one a part.
 func named(t *testing.T, attributes ...pkix.AttributeTypeAndValue) *x509.Certificate {
 	t.Helper()
 	var parts pkix.RDNSequence

@@ -71,8 +71,8 @@ func (c *call) produce(req *kmsg.ProduceRequest) {
 	})
 }
 
-// distinctPartitions is the request with each topic and each partition in it
-// once.
+// distinctPartitions returns the request with each topic and each partition in
+// it once.
 func distinctPartitions(req *kmsg.ProduceRequest) *kmsg.ProduceRequest {
 	distinct := *req
 	distinct.Topics = lastOfEach(req.Topics, func(t *kmsg.ProduceRequestTopic) (topicKey, *[]kmsg.ProduceRequestTopicPartition) {
@@ -202,7 +202,7 @@ func (c *call) produced(a *produceAnswer) {
 	}
 }
 
-// firstAttributes are the attributes of the first record batch; ok is false
+// firstAttributes returns the attributes of the first record batch; ok is false
 // where there is no complete batch of format v2 (rule A1).
 func firstAttributes(records []byte) (attributes uint16, ok bool) {
 	const length, magic, attributesAt, header = 8, 16, 21, 61

@@ -8,7 +8,7 @@ import (
 )
 
 // addRaftVoter serves AddRaftVoter (KIP-853): the quorum has one controller and
-// takes no other. It needs ALTER on the cluster.
+// takes no other. It requires ALTER on the cluster.
 func (c *call) addRaftVoter(*kmsg.AddRaftVoterRequest) {
 	resp := kmsg.NewPtrAddRaftVoterResponse()
 	resp.ErrorCode, resp.ErrorMessage = c.refuseVoter("Add")

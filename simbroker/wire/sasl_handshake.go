@@ -10,6 +10,6 @@ func (c *call) saslHandshake(*kmsg.SASLHandshakeRequest) { c.refuse(errIllegalSA
 
 func refuseSASLHandshake(_ *kmsg.SASLHandshakeRequest, code int16) kmsg.Response {
 	resp := kmsg.NewPtrSASLHandshakeResponse()
-	resp.ErrorCode, resp.SupportedMechanisms = code, []string{} // not null, as Kafka has it
+	resp.ErrorCode, resp.SupportedMechanisms = code, []string{} // not null, as in Kafka
 	return resp
 }

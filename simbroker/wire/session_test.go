@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 
-// lasting is a broker at which sessions of alice and bob last a minute.
+// lasting returns a broker at which sessions of alice and bob last a minute.
 func lasting(t *testing.T) *guarded {
 	t.Helper()
 	return newGuardedBy(t, nil, Listener{
@@ -21,7 +21,7 @@ func lasting(t *testing.T) *guarded {
 	})
 }
 
-// again logs in on a connection that is logged in.
+// again reauthenticates an authenticated connection.
 func again(c *client, mechanism, token string) (handshake int16, authenticated *kmsg.SASLAuthenticateResponse) {
 	c.t.Helper()
 	if code := ask[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, mechanism)).ErrorCode; code != 0 {

@@ -14,7 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 )
 
-// dialled is a connection on which requests are written and frames read.
+// dialled returns a connection on which requests are written and frames read.
 func dialled(t *testing.T, address string) net.Conn {
 	t.Helper()
 	socket, err := net.Dial("tcp", address)

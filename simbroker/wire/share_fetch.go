@@ -11,8 +11,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
-// longestMemberID is how long the id of a share group's member may be: that of a
-// UUID's text.
+// longestMemberID is how long the ID of a share group's member may be: that of
+// a UUID's text.
 const longestMemberID = 36
 
 // shareFetch serves ShareFetch (KIP-932), including long polling.

@@ -10,7 +10,7 @@ import (
 
 // shareGroupDescribe serves ShareGroupDescribe, of share groups; others are
 // GROUP_ID_NOT_FOUND. A group with a topic that the client may not describe is
-// refused as a whole.
+// rejected as a whole.
 func (c *call) shareGroupDescribe(req *kmsg.ShareGroupDescribeRequest) {
 	if !c.finalized("share.version", "") {
 		c.refuse(kafka.ErrUnsupportedVersion)

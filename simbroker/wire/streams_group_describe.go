@@ -12,7 +12,7 @@ import (
 
 // streamsGroupDescribe serves StreamsGroupDescribe, of streams groups; others
 // are GROUP_ID_NOT_FOUND. A group with a topic that the client may not describe
-// is refused as a whole.
+// is rejected as a whole.
 func (c *call) streamsGroupDescribe(req *kmsg.StreamsGroupDescribeRequest) {
 	if !c.finalized("streams.version", "streams") {
 		c.refuse(kafka.ErrUnsupportedVersion)

@@ -128,7 +128,7 @@ func filter(names []string, keep func(string) bool) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(s string) bool { return !keep(s) })
 }
 
-// topologyTopics is all topics that a topology names, each once.
+// topologyTopics returns all topics that a topology names, each once.
 func topologyTopics(t *group.Topology) []string {
 	var topics []string
 	add := func(names ...string) {

@@ -79,7 +79,7 @@ func TestUnsupportedAPIVersionsIsAnsweredInV0(t *testing.T) {
 		req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = version, "test", "1"
 		content := exchange(t, cluster.Bootstrap()[0], req)
 		want := []byte{
-			0, 0, 0, 7, // correlation id, no tags
+			0, 0, 0, 7, // correlation ID, no tags
 			0, 35, // UNSUPPORTED_VERSION
 			0, 0, 0, 1, 0, 18, 0, 0, 0, 4, // one API: ApiVersions, v0 to v4
 		}

@@ -40,8 +40,8 @@ func (c *call) checkRunning(a controller.ConfigAlteration) error {
 	return c.checkThreads(a)
 }
 
-// checkThreads refuses to change this broker's pools of threads by more than they
-// can be changed at once.
+// checkThreads rejects a change that resizes one of this broker's thread pools
+// too much at once.
 func (c *call) checkThreads(a controller.ConfigAlteration) error {
 	level := property.SourceDynamicBroker
 	if a.Resource.Name == "" {

@@ -37,7 +37,7 @@ func isNoTopicCharacter(r rune) bool {
 	return true
 }
 
-// topicName is the name of a topic that is given by name or by id.
+// topicName returns the name of a topic that is given by name or by ID.
 func (c *call) topicName(name string, id kafka.TopicID, byID bool) (string, error) {
 	if !byID {
 		return name, nil

@@ -11,9 +11,9 @@ import (
 // txnOffsetCommit serves TxnOffsetCommit (rule H5). Topics and partitions that
 // do not exist get their errors, and the rest is committed.
 //
-// v2: COORDINATOR_LOAD_IN_PROGRESS, before that COORDINATOR_NOT_AVAILABLE, since
+// v2: COORDINATOR_LOAD_IN_PROGRESS replaces COORDINATOR_NOT_AVAILABLE, since
 // clients crashed on it (KAFKA-7296); leader epochs. v3: generation, member and
-// instance id (KIP-447). v4: TRANSACTION_ABORTABLE. v5: adds the group's
+// instance ID (KIP-447). v4: TRANSACTION_ABORTABLE. v5: adds the group's
 // partition of __consumer_offsets to the transaction (rule G10).
 func (c *call) txnOffsetCommit(req *kmsg.TxnOffsetCommitRequest) {
 	switch {

@@ -7,8 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// unregisterBroker serves UnregisterBroker, of a broker that is fenced. It needs
-// ALTER on the cluster.
+// unregisterBroker serves UnregisterBroker, of a broker that is fenced. It
+// requires ALTER on the cluster.
 func (c *call) unregisterBroker(req *kmsg.UnregisterBrokerRequest) {
 	answer := func(err error) {
 		resp := kmsg.NewPtrUnregisterBrokerResponse()

@@ -7,7 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// stringOf is a nullable string, empty for null.
+// stringOf returns a nullable string, empty for null.
 func stringOf(s *string) string {
 	if s == nil {
 		return ""

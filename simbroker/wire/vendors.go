@@ -65,8 +65,9 @@ var vendors = map[string]func() Vendor{
 // eligibleLeaderReplicas is the feature of KIP-966.
 const eligibleLeaderReplicas = "eligible.leader.replicas.version"
 
-// kafka4 is a release of Kafka 4: its metadata.version, and which further features
-// it has at level 1, switched on when a cluster is formatted (on) and not (off).
+// kafka4 returns a release of Kafka 4: its metadata.version, and which further
+// features it has at level 1, switched on when a cluster is formatted (on) and
+// not (off).
 func kafka4(release *kversion.Versions, metadataVersion int16, on, off []string) Vendor {
 	v := olderKafka(release)
 	v.Features = map[string]int16{"metadata.version": metadataVersion, "kraft.version": 1, "transaction.version": 2, "group.version": 1}

@@ -62,8 +62,8 @@ func TestVendors(t *testing.T) {
 	}
 }
 
-// Features of Kafka 4.0 to 4.2 are those of their own classes (Feature.java), and
-// no others can be finalised.
+// Features of Kafka 4.0 to 4.2 are those of their own classes (Feature.java),
+// and no others can be finalized.
 func TestFeaturesOfVendors(t *testing.T) {
 	const elr = "eligible.leader.replicas.version"
 	for _, test := range []struct {

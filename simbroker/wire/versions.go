@@ -10,7 +10,7 @@ import (
 // VersionRange is a range of versions, both ends included.
 type VersionRange struct{ Min, Max int16 }
 
-// Contains says whether a version lies in the range.
+// Contains reports whether a version lies in the range.
 func (r VersionRange) Contains(version int16) bool { return r.Min <= version && version <= r.Max }
 
 // Versions maps API keys to the versions that a broker supports. Clients cannot

@@ -38,7 +38,7 @@ import (
 // accessed only from events. An event may replace them, for example when a
 // restart creates new components.
 type Broker struct {
-	// ID is the broker's node id.
+	// ID is the broker's node ID.
 	ID kafka.BrokerID
 	// Loop runs the cluster's events. Requests from sockets are posted to it.
 	Loop *clock.Loop

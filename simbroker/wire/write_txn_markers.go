@@ -101,7 +101,7 @@ func offsetsMarker(m *kmsg.WriteTxnMarkersRequestMarker, timeout time.Duration) 
 	}
 }
 
-// markerTopics are a marker's topics, with each partition once.
+// markerTopics returns a marker's topics, with each partition once.
 func markerTopics(m *kmsg.WriteTxnMarkersRequestMarker) []kmsg.WriteTxnMarkersRequestMarkerTopic {
 	return lastOfEach(m.Topics, func(t *kmsg.WriteTxnMarkersRequestMarkerTopic) (topicKey, *[]int32) {
 		return topicKey{name: t.Topic}, &t.Partitions

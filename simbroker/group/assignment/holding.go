@@ -23,7 +23,7 @@ type Holding[P comparable] struct {
 	Revoking map[P]int32 // still owned, pending revocation
 }
 
-// ReconciledTo says whether the member has reached a target assignment.
+// ReconciledTo reports whether the member has reached a target assignment.
 func (h Holding[P]) ReconciledTo(targetEpoch int32) bool {
 	return h.State == Stable && h.Epoch == targetEpoch
 }
@@ -35,7 +35,7 @@ func (h Holding[P]) Owns(p P) bool {
 	return assigned || revoking
 }
 
-// at is the holding at another epoch.
+// at returns the holding at another epoch.
 func (h Holding[P]) at(epoch int32) Holding[P] {
 	h.Epoch, h.Previous = epoch, h.Epoch
 	return h

@@ -12,7 +12,8 @@ import (
 // JavaTable is the default bucket count of a java.util.HashMap.
 const JavaTable = 16
 
-// javaCopy is how many buckets a java.util.HashSet is made with for n items.
+// javaCopy returns how many buckets a java.util.HashSet is made with for n
+// items.
 func javaCopy(n int) int { return max(JavaTable, 4*n/3+1) }
 
 // InJavaOrder returns items in the iteration order of a java.util.HashMap with
@@ -39,11 +40,11 @@ func JavaHash(text string) uint32 {
 	return hash
 }
 
-// hashOfTopic is Java's hash of a topic's id.
+// hashOfTopic returns Java's hash of a topic's ID.
 func hashOfTopic(id kafka.TopicID) uint32 {
 	mixed := binary.BigEndian.Uint64(id[:8]) ^ binary.BigEndian.Uint64(id[8:])
 	return uint32(mixed>>32) ^ uint32(mixed)
 }
 
-// hashOfPartition is Java's hash of a partition's number.
+// hashOfPartition returns Java's hash of a partition's number.
 func hashOfPartition(p Partition) uint32 { return uint32(p.Number) }

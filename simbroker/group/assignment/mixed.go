@@ -65,7 +65,7 @@ func (x *mixed) compareTopics(a, b kafka.TopicID) int {
 	)
 }
 
-// compareIDs compares topic ids as two signed numbers, as Java's Uuid does.
+// compareIDs compares topic IDs as two signed numbers, as Java's Uuid does.
 func compareIDs(a, b kafka.TopicID) int {
 	half := func(id kafka.TopicID, at int) int64 { return int64(binary.BigEndian.Uint64(id[at:])) }
 	return cmp.Or(cmp.Compare(half(a, 0), half(b, 0)), cmp.Compare(half(a, 8), half(b, 8)))

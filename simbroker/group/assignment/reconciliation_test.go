@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// letters is the letters of a word, each at epoch 1.
+// letters returns the letters of a word, each at epoch 1.
 func letters(word string) map[rune]int32 {
 	m := make(map[rune]int32)
 	for _, r := range word {

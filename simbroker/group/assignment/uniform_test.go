@@ -47,8 +47,8 @@ func TestUniformAsKafka(t *testing.T) {
 	}
 }
 
-// topicOf is the id of a topic: two numbers of 64 bits, the first one negative for
-// some.
+// topicOf returns the ID of a topic: two numbers of 64 bits, the first one
+// negative for some.
 func topicOf(n int) kafka.TopicID {
 	high := int64(n + 1)
 	if n%3 == 2 {
@@ -59,7 +59,7 @@ func topicOf(n int) kafka.TopicID {
 	return id
 }
 
-// words are those of a list, which is - if it has none.
+// words returns the elements of a list; - is the empty list.
 func words(list string) []string {
 	if list == "-" {
 		return nil

@@ -41,7 +41,7 @@ type generationMember struct {
 	assignment       []byte
 }
 
-// encodeGeneration is the record value of a group.
+// encodeGeneration returns the record value of a group.
 func encodeGeneration(g generation) []byte {
 	w := message.Writer{}
 	w.Int16(groupVersion)

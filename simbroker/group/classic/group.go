@@ -105,7 +105,7 @@ func (g *Group) SendAway(err error) {
 	}
 }
 
-// member is the member of an id, nil if there is none.
+// member returns the member of an ID, nil if there is none.
 func (g *Group) member(id string) *Member {
 	for _, m := range g.Members {
 		if m.ID == id {
@@ -115,7 +115,7 @@ func (g *Group) member(id string) *Member {
 	return nil
 }
 
-// static is the static member of an instance id, nil if there is none.
+// static returns the static member of an instance ID, nil if there is none.
 func (g *Group) static(instanceID string) *Member {
 	for _, m := range g.Members {
 		if m.InstanceID != nil && *m.InstanceID == instanceID {
@@ -125,7 +125,7 @@ func (g *Group) static(instanceID string) *Member {
 	return nil
 }
 
-// waiting is how many members wait for the generation.
+// waiting returns how many members wait for the generation.
 func (g *Group) waiting() int {
 	n := 0
 	for _, m := range g.Members {
@@ -148,7 +148,7 @@ func (g *Group) rebalanceTimeout() time.Duration {
 	return longest
 }
 
-// IsConsumer says whether the members are consumers.
+// IsConsumer reports whether the members are consumers.
 func (g *Group) IsConsumer() bool { return g.protocolType == group.ConsumerProtocol }
 
 // add adds a member. The first one becomes the leader.
@@ -278,7 +278,7 @@ func (g *Group) syncResult(m *Member) group.SyncResult {
 	return group.SyncResult{ProtocolType: &g.protocolType, ProtocolName: g.Protocol, Assignment: m.Assignment}
 }
 
-// String is the group in one line: G1 Stable gen 3 [a b].
+// String returns the group on one line: G1 Stable gen 3 [a b].
 func (g *Group) String() string {
 	var ids []string
 	for _, m := range g.Members {

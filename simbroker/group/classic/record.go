@@ -15,7 +15,8 @@ func Decode(id string, value []byte, now int64) (c *Group, known bool, err error
 	return loaded(id, g, now), true, nil
 }
 
-// loaded is the group of a record: Stable if it has members, otherwise Empty.
+// loaded returns the group of a record: Stable if it has members, otherwise
+// Empty.
 func loaded(id string, g generation, now int64) *Group {
 	c := New(id, now)
 	c.since = g.since
@@ -39,7 +40,7 @@ func loaded(id string, g generation, now int64) *Group {
 	return c
 }
 
-// Record is the group's record with an assignment for each member.
+// Record returns the group's record with an assignment for each member.
 func (g *Group) Record(assignment map[string][]byte) group.Record {
 	r := generation{protocolType: g.protocolType, number: g.Number, protocol: g.Protocol, since: g.since}
 	if g.leader != "" {

@@ -48,7 +48,7 @@ func (g *Group) vote() string {
 	return chosen
 }
 
-// subscriptions is the topics that the members subscribe to, nil if the
+// subscriptions returns the topics that the members subscribe to, nil if the
 // coordinator cannot know.
 func (g *Group) subscriptions() map[string]bool {
 	if !g.IsConsumer() || len(g.Members) > 0 && g.Protocol == nil {

@@ -40,7 +40,7 @@ type Group struct {
 	targetEpoch int32
 	targetAt    int64 // when, in milliseconds; 0 before the first
 	members     map[string]*member
-	target      map[string]assignment.Set // by member id
+	target      map[string]assignment.Set // by member ID
 	regexes     map[string]resolvedRegex
 }
 
@@ -77,12 +77,12 @@ func (g *Group) state() group.State {
 	return group.Stable
 }
 
-// sorted is the members in the order of their ids.
+// sorted returns the members in the order of their IDs.
 func (g *Group) sorted() []*member {
 	return slices.SortedFunc(maps.Values(g.members), func(a, b *member) int { return cmp.Compare(a.id, b.id) })
 }
 
-// static is the static member of an instance id, nil if there is none.
+// static returns the static member of an instance ID, nil if there is none.
 func (g *Group) static(instanceID string) *member {
 	for _, m := range g.members {
 		if m.instanceID != nil && *m.instanceID == instanceID {
@@ -119,7 +119,8 @@ func (g *Group) allTopics() []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// regexSubscribers is how many members subscribe by each regular expression.
+// regexSubscribers returns how many members subscribe by each regular
+// expression.
 func (g *Group) regexSubscribers() map[string]int {
 	counts := make(map[string]int)
 	for _, m := range g.members {
@@ -166,7 +167,7 @@ func (g *Group) Listing() group.Listing {
 	return group.Listing{GroupID: g.id, ProtocolType: group.ConsumerProtocol, State: g.state(), Kind: group.Consumer}
 }
 
-// Subscribes says whether members consume a topic.
+// Subscribes reports whether members consume a topic.
 func (g *Group) Subscribes(topic string) bool { return slices.Contains(g.allTopics(), topic) }
 
 // ExpiresFrom implements rule H11. Retention starts at each commit, unless
@@ -233,7 +234,7 @@ func (g *Group) ValidateFetch(memberID *string, epoch int32) error {
 	return nil
 }
 
-// member is a member by id, or UNKNOWN_MEMBER_ID.
+// member returns a member by ID, or UNKNOWN_MEMBER_ID.
 func (g *Group) member(id string) (*member, error) {
 	if m := g.members[id]; m != nil {
 		return m, nil
@@ -241,7 +242,7 @@ func (g *Group) member(id string) (*member, error) {
 	return nil, group.Refuse(kafka.ErrUnknownMemberID, "Member %s is not a member of group %s.", id, g.id)
 }
 
-// String is the group in one line: G1 Stable epoch 3 [a@3 b@3].
+// String returns the group on one line: G1 Stable epoch 3 [a@3 b@3].
 func (g *Group) String() string {
 	var members []string
 	for _, m := range g.sorted() {

@@ -107,7 +107,7 @@ func (g *Group) supportsClassic(protocolType string, protocols []group.Protocol)
 	})
 }
 
-// enterClassic is the member that a JoinGroup comes from.
+// enterClassic returns the member that a JoinGroup comes from.
 func (d *draft) enterClassic(id string, instanceID *string, fresh bool) (*member, error) {
 	if instanceID == nil {
 		if m := d.members[id]; m != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// topicA and topicB are ids as the records below have them.
+// topicA and topicB are IDs as the records below have them.
 var (
 	topicA = kafka.TopicID{0: 1, 15: 9}
 	topicB = kafka.TopicID{0: 2, 15: 9}
@@ -38,8 +38,8 @@ func aClassicMember() *member {
 	}
 }
 
-// The records of groups of the consumer protocol are those that the classes of
-// Apache Kafka 4.3.1 write (KIP-848), byte for byte.
+// The records of consumer protocol groups are those that the classes of Apache
+// Kafka 4.3.1 write (KIP-848), byte for byte.
 func TestConsumerRecordBytes(t *testing.T) {
 	target := assignment.Set{{Topic: topicA, Number: 0}: true, {Topic: topicA, Number: 2}: true, {Topic: topicB, Number: 1}: true}
 	resolved := resolvedRegex{topics: []string{"orders", "orders2"}, version: 12, at: 1000}

@@ -110,7 +110,7 @@ func (c *Coordinator) Leave(req group.LeaveRequest, done func([]group.LeftMember
 	done(classic.Protocol{Shard: s}.Leave(req), nil)
 }
 
-// Describe describes classic groups, in the order asked.
+// Describe describes classic groups, in request order.
 func (c *Coordinator) Describe(groupIDs []string) []group.Description {
 	descriptions := make([]group.Description, len(groupIDs))
 	for i, id := range groupIDs {

@@ -25,8 +25,7 @@ func (c *Coordinator) ConsumerHeartbeat(req group.ConsumerHeartbeatRequest, done
 	consumer.Protocol{Shard: s}.Heartbeat(req, done)
 }
 
-// DescribeConsumers describes groups of the consumer protocol, in the order
-// asked.
+// DescribeConsumers describes consumer protocol groups, in request order.
 func (c *Coordinator) DescribeConsumers(groupIDs []string) []group.ConsumerDescription {
 	descriptions := make([]group.ConsumerDescription, len(groupIDs))
 	for i, id := range groupIDs {

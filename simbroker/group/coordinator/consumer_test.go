@@ -30,12 +30,12 @@ type beater struct {
 	slow     bool // it does not revoke partitions
 }
 
-// beater is a member that has not joined.
+// beater returns a member that has not joined.
 func (cl *cluster) beater(groupID, id string, topics ...string) *beater {
 	return &beater{cl: cl, group: groupID, id: id, topics: topics}
 }
 
-// joined is a member that has.
+// joined returns a member that has joined.
 func (cl *cluster) joined(groupID, id string, topics ...string) *beater {
 	cl.t.Helper()
 	b := cl.beater(groupID, id, topics...)
@@ -253,7 +253,7 @@ func TestH3HeartbeatRefusals(t *testing.T) {
 	}
 }
 
-// Rule H3: an older client gets its member id from the coordinator.
+// Rule H3: an older client gets its member ID from the coordinator.
 func TestH3MemberIDOfVersion0(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
@@ -590,8 +590,8 @@ func TestH9ConsumerFetch(t *testing.T) {
 	}
 }
 
-// Rules H10, H11: how a group of the consumer protocol is listed, described,
-// deleted from and deleted.
+// Rules H10, H11: how a consumer protocol group is listed, described, deleted
+// from and deleted.
 func TestH11ConsumerGroup(t *testing.T) {
 	cl := newCluster(t)
 	id := cl.topic("orders", 1)
@@ -629,8 +629,8 @@ func TestH11ConsumerGroup(t *testing.T) {
 	cl.expectGroup("deleted for good", "G1", "Group G1 not found.")
 }
 
-// Rule H11: offsets of a group of the consumer protocol expire from each
-// commit, unless members subscribe to the topic; then the group.
+// Rule H11: offsets of a consumer protocol group expire from each commit,
+// unless members subscribe to the topic; then the group.
 func TestH11ConsumerExpiry(t *testing.T) {
 	cl := newCluster(t)
 	id := cl.topic("orders", 1)

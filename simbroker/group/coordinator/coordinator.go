@@ -49,7 +49,7 @@ func (c *Coordinator) PartitionFor(groupID string) int32 {
 // metadata.
 func (c *Coordinator) TopicsCreated() { c.broker.TopicsCreatedAt = c.broker.Env.Topics.Version() }
 
-// sortedShards is the shards in the order of their partitions.
+// sortedShards returns the shards in the order of their partitions.
 func (c *Coordinator) sortedShards() []*shard.Shard {
 	return slices.SortedFunc(maps.Values(c.shards), func(a, b *shard.Shard) int { return cmp.Compare(a.Partition, b.Partition) })
 }
@@ -63,7 +63,7 @@ func (c *Coordinator) findNamed(groupID string) (*shard.Shard, error) {
 	return c.find(groupID)
 }
 
-// find is the shard of a group.
+// find returns the shard of a group.
 func (c *Coordinator) find(groupID string) (*shard.Shard, error) {
 	s := c.shards[c.PartitionFor(groupID)]
 	switch {

@@ -90,7 +90,7 @@ func (cl *cluster) uuid() string {
 	return uuid(cl.uuids)
 }
 
-// uuid is the nth that a cluster draws.
+// uuid returns the nth UUID that a cluster generates.
 func uuid(n int) string { return fmt.Sprintf("00000000-0000-4000-8000-%012x", n) }
 
 // topics is the metadata that the coordinator sees.
@@ -240,7 +240,7 @@ func (cl *cluster) answered(done *bool) {
 // settle lets everything that was appended be replicated.
 func (cl *cluster) settle() { cl.pass(2 * latency) }
 
-// offsetsOf are the offsets of a commit for partitions 0, 1, … of orders.
+// offsetsOf returns the offsets of a commit for partitions 0, 1, … of orders.
 func offsetsOf(offsets ...kafka.Offset) []group.CommitTopic {
 	topic := group.CommitTopic{Topic: "orders"}
 	for i, o := range offsets {
@@ -288,7 +288,7 @@ func (cl *cluster) pending(groupID string, p kafka.Producer, offsets ...kafka.Of
 	}
 }
 
-// mark writes an end marker where a group's offsets are.
+// mark writes a transaction marker where a group's offsets are.
 func (cl *cluster) mark(groupID string, p kafka.Producer, commit bool) (err error) {
 	cl.t.Helper()
 	answered := false
@@ -372,7 +372,7 @@ func firstError(topics []group.TopicResult, err error) error {
 	return err
 }
 
-// stateOf is a group's state as DescribeGroups shows it.
+// stateOf returns a group's state as DescribeGroups shows it.
 func (cl *cluster) stateOf(groupID string) group.State {
 	return cl.Describe([]string{groupID})[0].State
 }

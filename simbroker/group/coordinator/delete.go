@@ -46,7 +46,7 @@ func (c *Coordinator) DeleteOffsets(req group.DeleteOffsetsRequest, done func([]
 	})
 }
 
-// findDeletable is a group of which offsets may be deleted.
+// findDeletable returns a group of which offsets may be deleted.
 func (c *Coordinator) findDeletable(groupID string) (*shard.Shard, shard.Group, error) {
 	if groupID == "" {
 		return nil, nil, kafka.ErrInvalidGroupID

@@ -151,7 +151,7 @@ func TestH11Retention(t *testing.T) {
 	})
 }
 
-// A deleted topic takes its commits along, by id where they know one.
+// A deleted topic takes its commits along, by ID where they know one.
 func TestTopicsDeleted(t *testing.T) {
 	cl := newCluster(t)
 	one, two := kafka.TopicID{1}, kafka.TopicID{2}

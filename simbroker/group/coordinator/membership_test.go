@@ -20,7 +20,7 @@ type consumers struct {
 	protocolType string
 	topics       []string
 	session      time.Duration
-	members      []string // ids, "" before the first join
+	members      []string // IDs, "" before the first join
 	instances    []*string
 	generation   int32
 	leader       string
@@ -32,13 +32,13 @@ func (cl *cluster) consumers(groupID string, n int) *consumers {
 		members: make([]string, n), instances: make([]*string, n)}
 }
 
-// stable is a group of one member that has its assignment.
+// stable returns a group of one member that has its assignment.
 func (cl *cluster) stable(groupID string) *consumers {
 	cl.t.Helper()
 	return cl.stableFor(groupID, 10*time.Second)
 }
 
-// stableFor is the same with a session timeout.
+// stableFor is like stable, with a session timeout.
 func (cl *cluster) stableFor(groupID string, session time.Duration) *consumers {
 	cl.t.Helper()
 	c := cl.consumers(groupID, 1)
@@ -77,7 +77,7 @@ func (c *consumers) send(req group.JoinRequest) *joining {
 	return j
 }
 
-// join joins as a client does, coming back with the id it is given.
+// join joins as a client does, coming back with the ID it is given.
 func (c *consumers) join(i int) *joining {
 	j := c.send(c.request(i))
 	if j.err == kafka.ErrMemberIDRequired {
@@ -112,7 +112,7 @@ type syncing struct {
 }
 
 // sync syncs one member; the leader gives everybody an assignment of the
-// member's own id.
+// member's own ID.
 func (c *consumers) sync(i int) *syncing {
 	req := group.SyncRequest{GroupID: c.group, GenerationID: c.generation, MemberID: c.members[i], InstanceID: c.instances[i]}
 	if c.members[i] == c.leader {
@@ -370,7 +370,7 @@ func TestH2SessionExpires(t *testing.T) {
 	}
 }
 
-// Rule H2: an id that was given out and never used expires too; it does not
+// Rule H2: an ID that was given out and never used expires too; it does not
 // hold up the others for longer.
 func TestH2UnusedMemberID(t *testing.T) {
 	cl := newCluster(t)
@@ -611,7 +611,7 @@ func TestH2StaticLeaderIsAway(t *testing.T) {
 	cl.expectState("and the last session ends", "G1", group.Empty)
 }
 
-// A static member's new id that cannot be written is taken back.
+// A static member's new ID that cannot be written is taken back.
 func TestH2StaticMemberIsNotWritten(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 1)

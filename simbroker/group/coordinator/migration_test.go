@@ -77,8 +77,8 @@ func (c *consumers) owning(i int, partitions ...int32) group.JoinRequest {
 	return req
 }
 
-// rejoins joins a group of the consumer protocol as a classic member that has
-// some partitions, syncs, and gives its assignment.
+// rejoins joins a consumer protocol group as a classic member that has some
+// partitions, syncs, and gives its assignment.
 func (c *consumers) rejoins(i int, partitions ...int32) string {
 	c.cl.t.Helper()
 	j := c.send(c.owning(i, partitions...))
@@ -90,7 +90,7 @@ func (c *consumers) rejoins(i int, partitions ...int32) string {
 	return c.synced(i)
 }
 
-// synced is the assignment that a member is given.
+// synced returns the assignment that a member is given.
 func (c *consumers) synced(i int) string {
 	c.cl.t.Helper()
 	s := c.sendSync(group.SyncRequest{GroupID: c.group, GenerationID: c.generation, MemberID: c.members[i]})
@@ -147,8 +147,8 @@ func TestOnlineMigration(t *testing.T) {
 	cl.expectFetch("its offsets are there", "G1", false, "orders-0=5")
 }
 
-// A classic member in a group of the consumer protocol has to give up before
-// another gets, as any.
+// A classic member in a consumer protocol group has to give up before another
+// gets, as any.
 func TestMixedRevocation(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)

@@ -45,7 +45,7 @@ func (c *Coordinator) expired(s *shard.Shard) []group.Record {
 	return tombstones
 }
 
-// hasExpired says whether a commit's retention is over (rule H11).
+// hasExpired reports whether a commit's retention is over (rule H11).
 func (c *Coordinator) hasExpired(g shard.Group, topic string, stored *offsets.Commit) bool {
 	from, may := g.ExpiresFrom(topic, stored)
 	switch {

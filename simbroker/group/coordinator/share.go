@@ -24,7 +24,7 @@ func (c *Coordinator) ShareHeartbeat(req group.ShareHeartbeatRequest, done func(
 	share.Protocol{Shard: s}.Heartbeat(req, done)
 }
 
-// DescribeShares describes share groups, in the order asked.
+// DescribeShares describes share groups, in request order.
 func (c *Coordinator) DescribeShares(groupIDs []string) []group.ShareDescription {
 	descriptions := make([]group.ShareDescription, len(groupIDs))
 	for i, id := range groupIDs {

@@ -267,7 +267,7 @@ func TestShareFailover(t *testing.T) {
 	cl.expectShare("b did not come back", "G1", "Stable 5/4 simple a@4[orders: 0]")
 }
 
-// sharesText is all that can be seen of a share group.
+// sharesText returns all that can be seen of a share group.
 func (cl *cluster) sharesText(groupID string) (text string) {
 	cl.loop.Do(func() {
 		partitions, err := cl.SharedPartitions(groupID)

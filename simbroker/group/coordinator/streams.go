@@ -24,7 +24,7 @@ func (c *Coordinator) StreamsHeartbeat(req group.StreamsHeartbeatRequest, done f
 	streams.Protocol{Shard: s}.Heartbeat(req, done)
 }
 
-// DescribeStreams describes streams groups, in the order asked.
+// DescribeStreams describes streams groups, in request order.
 func (c *Coordinator) DescribeStreams(groupIDs []string) []group.StreamsDescription {
 	descriptions := make([]group.StreamsDescription, len(groupIDs))
 	for i, id := range groupIDs {

@@ -29,7 +29,7 @@ type streamer struct {
 	slow     bool
 }
 
-// pipeline is a topology that reads one topic.
+// pipeline returns a topology that reads one topic.
 func pipeline(topic string) *group.Topology {
 	return &group.Topology{Subtopologies: []group.Subtopology{{ID: "0", SourceTopics: []string{topic}}}}
 }
@@ -88,7 +88,7 @@ func (s *streamer) leave() error {
 	return err
 }
 
-// showTasks is active tasks and, with an s, standbys.
+// showTasks returns active tasks and, with an s, standbys.
 func showTasks(active []group.TaskIDs, standby ...group.TaskIDs) string {
 	var parts []string
 	for i, t := range slices.Concat(active, standby) {

@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// String is the coordinator's state on one line, sorted by partition and id:
-// 1: [__consumer_offsets-3: G1 Empty gen 0 [] {orders-0: 5 pending 1}].
+// String returns the coordinator's state on one line, sorted by partition and
+// ID: 1: [__consumer_offsets-3: G1 Empty gen 0 [] {orders-0: 5 pending 1}].
 func (c *Coordinator) String() string {
 	var parts []string
 	for _, s := range c.sortedShards() {

@@ -67,7 +67,7 @@ func TestFetchByTopicID(t *testing.T) {
 	if err := cl.commit(group.CommitRequest{GroupID: "G1", Generation: -1, Retention: -1, Topics: topics}); err != nil {
 		t.Fatal(err)
 	}
-	cl.pending("G2", producerOf(1, 0), 8) // knows no id
+	cl.pending("G2", producerOf(1, 0), 8) // knows no ID
 	cl.mark("G2", producerOf(1, 0), true)
 	for _, test := range []struct {
 		group string

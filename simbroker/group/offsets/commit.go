@@ -35,7 +35,7 @@ const (
 	tagTopicID = 0
 )
 
-// Encode is the record value of a commit.
+// Encode returns the record value of a commit.
 func Encode(c Commit) []byte {
 	version := int16(offsetVersion)
 	if c.Expires != group.NoTime {

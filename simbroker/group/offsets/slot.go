@@ -38,7 +38,7 @@ func (s *Slot) Latest() *Commit {
 // Pending returns the number of commits in open transactions.
 func (s *Slot) Pending() int { return len(s.pending) }
 
-// Exists says whether there is anything to delete.
+// Exists reports whether there is anything to delete.
 func (s *Slot) Exists() bool { return s != nil && (s.Latest() != nil || len(s.pending) > 0) }
 
 // Visible returns the committed offset as of the high watermark.

@@ -27,7 +27,7 @@ func New() Table {
 	}
 }
 
-// Get is the slot of a group's partition, nil if there is none.
+// Get returns the slot of a group's partition, nil if there is none.
 func (o *Table) Get(groupID string, tp kafka.TopicPartition) *Slot { return o.groups[groupID][tp] }
 
 func (o *Table) getOrAdd(groupID string, tp kafka.TopicPartition) *Slot {
@@ -121,7 +121,7 @@ func (o *Table) Tidy(groupID string, hwm kafka.Offset) {
 	}
 }
 
-// Partitions is the partitions for which a group has a slot, sorted.
+// Partitions returns the partitions for which a group has a slot, sorted.
 func (o *Table) Partitions(groupID string) []kafka.TopicPartition {
 	return slices.SortedFunc(maps.Keys(o.groups[groupID]), kafka.TopicPartition.Compare)
 }
@@ -132,5 +132,5 @@ func (o *Table) Present(groupID string) []kafka.TopicPartition {
 	return slices.DeleteFunc(o.Partitions(groupID), func(tp kafka.TopicPartition) bool { return !o.Get(groupID, tp).Exists() })
 }
 
-// SortedGroups is the groups with a slot, in the order of their ids.
+// SortedGroups returns the groups with a slot, in the order of their IDs.
 func (o *Table) SortedGroups() []string { return slices.SortedFunc(maps.Keys(o.groups), cmp.Compare) }

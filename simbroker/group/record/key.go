@@ -41,7 +41,7 @@ func OffsetKey(groupID string, tp kafka.TopicPartition) []byte {
 	return w.B
 }
 
-// ClassicKey is the key of a classic group.
+// ClassicKey returns the key of a classic group.
 func ClassicKey(groupID string) []byte {
 	w := message.Writer{}
 	w.Int16(Classic)
@@ -56,7 +56,7 @@ type ModernKey struct {
 	Member string // or the regular expression
 }
 
-// GroupKey is the key of a type that names no member.
+// GroupKey returns the key of a type that names no member.
 func GroupKey(kind int16, groupID string) []byte {
 	w := message.Writer{}
 	w.Int16(kind)
@@ -64,7 +64,7 @@ func GroupKey(kind int16, groupID string) []byte {
 	return w.B
 }
 
-// MemberKey is a key that names a member, or a regular expression.
+// MemberKey returns a key that names a member, or a regular expression.
 func MemberKey(kind int16, groupID, member string) []byte {
 	w := message.Writer{B: GroupKey(kind, groupID)}
 	w.String(member)

@@ -72,7 +72,7 @@ func OwnerOf(kind int16) (group.Kind, bool) {
 // the group.
 var Endings = map[group.Kind]int16{group.Consumer: ConsumerGroup, group.Share: ShareGroup, group.Streams: StreamsGroup}
 
-// NamesMember says whether keys of a kind have a second string.
+// NamesMember reports whether keys of a kind have a second string.
 func NamesMember(kind int16) bool {
 	return slices.Contains([]int16{
 		ConsumerMember, ConsumerTarget, ConsumerCurrent, ConsumerRegex,

@@ -22,7 +22,7 @@ type Group interface {
 	// ValidateOffsetDelete checks that the group's type and state allow deleting
 	// individual offsets.
 	ValidateOffsetDelete() error
-	// Subscribes says whether members consume a topic.
+	// Subscribes reports whether members consume a topic.
 	Subscribes(topic string) bool
 	// ExpiresFrom returns the start of a commit's retention period in
 	// milliseconds, or false while it must not expire.
@@ -58,7 +58,7 @@ type CommitAttempt struct {
 	KnowsEpochs bool
 }
 
-// Anonymous says whether the attempt names no member at all.
+// Anonymous reports whether the attempt names no member at all.
 func (a CommitAttempt) Anonymous() bool {
 	return a.Epoch < 0 && a.MemberID == "" && a.InstanceID == nil
 }

@@ -22,7 +22,7 @@ type Shard struct {
 	epoch     kafka.LeaderEpoch
 	Loading   bool             // its log is being read
 	gone      bool             // given up
-	Groups    map[string]Group // by id
+	Groups    map[string]Group // by ID
 	Offsets   offsets.Table
 	// replay applies one log entry to the groups and offsets.
 	replay  func(*Shard, group.Entry)
@@ -89,7 +89,7 @@ func (s *Shard) GiveUp() {
 // Owned reports whether the broker still owns the shard.
 func (s *Shard) Owned() bool { return !s.gone }
 
-// Sorted is the shard's groups in the order of their ids.
+// Sorted returns the shard's groups in the order of their IDs.
 func (s *Shard) Sorted() []Group {
 	groups := make([]Group, 0, len(s.Groups))
 	for _, id := range slices.Sorted(maps.Keys(s.Groups)) {

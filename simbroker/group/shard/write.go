@@ -18,7 +18,7 @@ func (s *Shard) Persist(records []group.Record, done func(error)) {
 	s.append(s.Plain(records...), func(base kafka.Offset) { s.end = base + kafka.Offset(len(records)) }, done)
 }
 
-// Plain is a batch outside of any transaction.
+// Plain returns a batch outside of any transaction.
 func (s *Shard) Plain(records ...group.Record) group.Batch {
 	return group.Batch{
 		Producer: kafka.Producer{ID: kafka.NoProducerID, Epoch: kafka.NoProducerEpoch},

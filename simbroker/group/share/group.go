@@ -31,7 +31,7 @@ type Group struct {
 	targetEpoch  int32
 	targetAt     int64 // in milliseconds; 0 before the first
 	members      map[string]*member
-	target       map[string]assignment.Set // by member id
+	target       map[string]assignment.Set // by member ID
 	initializing map[kafka.TopicID]sharedTopic
 	initialized  map[kafka.TopicID]sharedTopic
 }
@@ -65,7 +65,7 @@ func (g *Group) state() group.State {
 	return group.Stable
 }
 
-// sorted is the members in the order of their ids.
+// sorted returns the members in the order of their IDs.
 func (g *Group) sorted() []*member {
 	return slices.SortedFunc(maps.Values(g.members), func(a, b *member) int { return cmp.Compare(a.id, b.id) })
 }
@@ -90,7 +90,7 @@ func (g *Group) assignable(names []string) map[kafka.TopicID]int32 {
 	return sizes
 }
 
-// member is a member by id, or UNKNOWN_MEMBER_ID.
+// member returns a member by ID, or UNKNOWN_MEMBER_ID.
 func (g *Group) member(id string) (*member, error) {
 	if m := g.members[id]; m != nil {
 		return m, nil
@@ -106,7 +106,7 @@ func (g *Group) Listing() group.Listing {
 	return group.Listing{GroupID: g.id, ProtocolType: protocolType, State: g.state(), Kind: group.Share}
 }
 
-// Subscribes says whether members consume a topic.
+// Subscribes reports whether members consume a topic.
 func (g *Group) Subscribes(topic string) bool { return slices.Contains(g.allTopics(), topic) }
 
 // A share group has no committed offsets. Offset requests get the error for a
@@ -127,7 +127,7 @@ func (g *Group) ValidateOffsetDelete() error { return group.NotA("consumer", g.i
 // offsets.
 func (g *Group) ExpiresFrom(string, *offsets.Commit) (int64, bool) { return 0, false }
 
-// String is the group in one line: G1 Stable epoch 3 [a@3 b@3].
+// String returns the group on one line: G1 Stable epoch 3 [a@3 b@3].
 func (g *Group) String() string {
 	var members []string
 	for _, m := range g.sorted() {

@@ -168,7 +168,7 @@ func (g *Group) Tombstones() []group.Record {
 	return records
 }
 
-// sortedIDs is topic ids in order.
+// sortedIDs returns topic IDs in order.
 func sortedIDs[V any](m map[kafka.TopicID]V) []kafka.TopicID {
 	ids := make([]kafka.TopicID, 0, len(m))
 	for id := range m {

@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// ordersID and salesID are ids as the records below have them.
+// ordersID and salesID are IDs as the records below have them.
 var (
 	ordersID = kafka.TopicID{0: 1, 15: 9}
 	salesID  = kafka.TopicID{0: 2, 15: 9}

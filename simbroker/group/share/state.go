@@ -46,7 +46,7 @@ func (p Protocol) setUpState(d *draft) {
 	}
 }
 
-// union is the partitions of both, topic by topic.
+// union returns the partitions of both, topic by topic.
 func union(a, b map[kafka.TopicID]sharedTopic) map[kafka.TopicID]sharedTopic {
 	all := maps.Clone(a)
 	for id, t := range b {

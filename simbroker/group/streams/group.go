@@ -36,7 +36,7 @@ type Group struct {
 	targetAt    int64 // in milliseconds; 0 before the first
 	topology    *group.Topology
 	members     map[string]*member
-	target      map[string]map[task]bool // by member id
+	target      map[string]map[task]bool // by member ID
 	// configured is set once the in-memory group has received a heartbeat. It is
 	// not persisted. The first assignment waits for it, because Kafka configures
 	// the topology only then.
@@ -80,12 +80,12 @@ func (g *Group) state() group.State {
 	return group.Stable
 }
 
-// sorted is the members in the order of their ids.
+// sorted returns the members in the order of their IDs.
 func (g *Group) sorted() []*member {
 	return slices.SortedFunc(maps.Values(g.members), func(a, b *member) int { return cmp.Compare(a.id, b.id) })
 }
 
-// member is a member by id, or UNKNOWN_MEMBER_ID.
+// member returns a member by ID, or UNKNOWN_MEMBER_ID.
 func (g *Group) member(id string) (*member, error) {
 	if m := g.members[id]; m != nil {
 		return m, nil
@@ -114,7 +114,7 @@ func (g *Group) Listing() group.Listing {
 	return group.Listing{GroupID: g.id, ProtocolType: protocolType, State: g.state(), Kind: group.Streams}
 }
 
-// Subscribes says whether members consume a topic.
+// Subscribes reports whether members consume a topic.
 func (g *Group) Subscribes(topic string) bool {
 	return len(g.members) > 0 && g.topology != nil && slices.Contains(g.topology.SourceTopics(), topic)
 }
@@ -177,7 +177,7 @@ func (g *Group) ValidateFetch(memberID *string, epoch int32) error {
 	return err
 }
 
-// String is the group in one line: G1 Stable epoch 3 [a@3 b@3].
+// String returns the group on one line: G1 Stable epoch 3 [a@3 b@3].
 func (g *Group) String() string {
 	var members []string
 	for _, m := range g.sorted() {

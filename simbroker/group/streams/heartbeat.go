@@ -151,7 +151,7 @@ func (p Protocol) beat(req group.StreamsHeartbeatRequest) (group.StreamsHeartbea
 	return result, d, nil
 }
 
-// enter is the member that a heartbeat comes from.
+// enter returns the member that a heartbeat comes from.
 func (p Protocol) enter(d *draft, req group.StreamsHeartbeatRequest) (*member, error) {
 	m := d.members[req.MemberID]
 	switch {

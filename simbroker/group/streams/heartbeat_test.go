@@ -6,7 +6,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group"
 )
 
-// A member that joins with tasks gets an error that names them.
+// A member that joins with tasks gets an error that names the field.
 func TestJoiningWithTasks(t *testing.T) {
 	none, some := []group.TaskIDs{}, []group.TaskIDs{{Subtopology: "0", Partitions: []int32{0}}}
 	for _, test := range []struct {

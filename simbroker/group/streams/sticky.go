@@ -224,7 +224,7 @@ func (s *sticky) queue() *javaQueue[*process] {
 	return q
 }
 
-// process is the members with one process id.
+// process is the members with one process ID.
 type process struct {
 	id      string
 	members []string
@@ -239,7 +239,7 @@ type loaded struct {
 	count  int
 }
 
-// load is how many tasks a member has on average.
+// load returns how many tasks a member has on average.
 func (p *process) load() float64 {
 	n := 0
 	for _, c := range p.counts {

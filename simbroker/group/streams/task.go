@@ -25,13 +25,13 @@ func (t task) byPartition(other task) int {
 	return cmp.Or(cmp.Compare(t.partition, other.partition), cmp.Compare(t.subtopology, other.subtopology))
 }
 
-// as is the same task, active or as a standby.
+// as returns the same task, active or as a standby.
 func (t task) as(standby bool) task {
 	t.standby = standby
 	return t
 }
 
-// only is the tasks that are active, or those that are standbys.
+// only returns the tasks that are active, or those that are standbys.
 func only[V any](m map[task]V, standby bool) map[task]V {
 	some := make(map[task]V)
 	for t, v := range m {
@@ -42,10 +42,10 @@ func only[V any](m map[task]V, standby bool) map[task]V {
 	return some
 }
 
-// sortedTasks is tasks in order of subtopology and number.
+// sortedTasks returns tasks in order of subtopology and number.
 func sortedTasks[V any](m map[task]V) []task { return slices.SortedFunc(maps.Keys(m), task.compare) }
 
-// ownedTasks is the tasks that a heartbeat names; nil if it does not.
+// ownedTasks returns the tasks that a heartbeat names; nil if it does not.
 func ownedTasks(req group.StreamsHeartbeatRequest) map[task]bool {
 	if req.Active == nil {
 		return nil
@@ -61,7 +61,7 @@ func ownedTasks(req group.StreamsHeartbeatRequest) map[task]bool {
 	return owned
 }
 
-// taskIDs is active tasks, or standbys, as heartbeats carry them.
+// taskIDs returns active tasks, or standbys, as heartbeats carry them.
 func taskIDs[V any](tasks map[task]V, standby bool) []group.TaskIDs {
 	ids := []group.TaskIDs{}
 	for _, t := range sortedTasks(only(tasks, standby)) {

@@ -104,8 +104,8 @@ func summary(names []string) string {
 	return text
 }
 
-// describedTopology is a topology as descriptions show it: sorted, and with the
-// decided numbers of partitions once all topics are there.
+// describedTopology returns a topology as descriptions show it: sorted, and
+// with the decided numbers of partitions once all topics are there.
 func describedTopology(t *group.Topology, c configured) *group.Topology {
 	d := &group.Topology{Epoch: t.Epoch, Subtopologies: slices.Clone(t.Subtopologies)}
 	slices.SortFunc(d.Subtopologies, func(a, b group.Subtopology) int { return cmp.Compare(a.ID, b.ID) })
@@ -127,7 +127,7 @@ func describedTopology(t *group.Topology, c configured) *group.Topology {
 	return d
 }
 
-// sortedTasks is all tasks, and those of them that have state.
+// sortedTasks returns all tasks, and those of them that have state.
 func (c configured) sortedTasks() (all, stateful []task) {
 	all = sortedTasks(c.tasks)
 	return all, slices.DeleteFunc(slices.Clone(all), func(t task) bool { return !c.tasks[t] })

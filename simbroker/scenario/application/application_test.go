@@ -78,7 +78,7 @@ func start(t *testing.T, level int16, rows int) (cluster application.Cluster, fr
 	return on, from, to, source.Rows
 }
 
-// arrived are the keys in a partition once every transaction has ended.
+// arrived returns the keys in a partition once every transaction has ended.
 func arrived(t *testing.T, cluster application.Cluster, of application.Partition) []string {
 	t.Helper()
 	ctx := context.Background()

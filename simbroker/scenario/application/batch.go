@@ -7,7 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// batch is a record batch in format v2 (KIP-98) with one record for each key.
+// batch returns a record batch in format v2 (KIP-98) with one record for each
+// key.
 func (p *producer) batch(keys []string, sequence int32, now int64) []byte {
 	const transactional = 1 << 4
 	var records []byte

@@ -65,7 +65,7 @@ func (c *client) learn() error {
 
 const clientID = "application"
 
-// version is the one in which a request is sent.
+// version returns the version to use for an API.
 func (c *client) version(key int16) int16 {
 	v := kmsg.RequestForKey(key).MaxVersion()
 	if most, named := newest[kmsg.Key(key)]; named {

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// producer is a producer of one of three kinds: plain (producer id -1),
+// producer is a producer of one of three kinds: plain (producer ID -1),
 // idempotent, transactional.
 type producer struct {
 	*client
@@ -69,7 +69,8 @@ func (p *producer) goOn(producerID int64, epoch int16) {
 	p.added, p.groups = map[Partition]bool{}, map[string]bool{}
 }
 
-// request is the Produce request for records, which take the next sequence.
+// request returns the Produce request for records, which take the next
+// sequence.
 func (p *producer) request(to Partition, keys []string) *kmsg.ProduceRequest {
 	sequence := int32(-1)
 	if p.producerID != noProducer {

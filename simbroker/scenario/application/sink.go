@@ -30,7 +30,8 @@ type Sink struct {
 	Timeout  time.Duration // transaction timeout; 0 means DefaultTimeout
 }
 
-// id is the transactional id of the transaction that ends with a checkpoint.
+// id returns the transactional ID of the transaction that ends with a
+// checkpoint.
 func (a Sink) id(number int) string { return fmt.Sprintf("%s-0-%d", a.Prefix, number) }
 
 func (a Sink) live(l *Life) error {

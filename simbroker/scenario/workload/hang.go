@@ -176,7 +176,7 @@ func retried(ctx context.Context, request func() (int16, error)) error {
 	}
 }
 
-// batch is a transactional batch of n records in format v2 (KIP-98).
+// batch returns a transactional batch of n records in format v2 (KIP-98).
 func (h *hang) batch(sequence int32, n int) []byte {
 	now := time.Now().UnixMilli()
 	var records []byte

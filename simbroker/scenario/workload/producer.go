@@ -43,7 +43,7 @@ func (p Producer) Run(ctx context.Context) error {
 	})
 }
 
-// record is the nth record of an application. Its key spreads records over
+// record returns the nth record of an application. Its key spreads records over
 // partitions evenly.
 func record(n int) *kgo.Record {
 	s := strconv.Itoa(n)
