@@ -8,8 +8,8 @@ import (
 // ofCluster appends the cluster name, if the alert has one.
 const ofCluster = "{{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
 
-// notKnown is the text for a value that a query did not return.
-const notKnown = "not known"
+// unknownValue is the text for a value that a query did not return.
+const unknownValue = "unknown"
 
 // notContacted replaces the list of brokers when there were no credentials, and
 // therefore no requests.
@@ -58,12 +58,12 @@ func (q templateQuery) expand(then, otherwise string) string {
 
 // label returns a template for a label of the first sample.
 func (q templateQuery) label(name string) string {
-	return q.expand("{{ with (first .).Labels."+name+" }}"+escaped(".")+"{{ else }}"+notKnown+"{{ end }}", notKnown)
+	return q.expand("{{ with (first .).Labels."+name+" }}"+escaped(".")+"{{ else }}"+unknownValue+"{{ end }}", unknownValue)
 }
 
 // list returns a template for a label of all samples, sorted.
 func (q templateQuery) list(name, otherwise string) string {
-	return q.expand("{{ range $i, $sample := sortByLabel `"+name+"` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels."+name+" }}"+escaped(".")+"{{ else }}"+notKnown+"{{ end }}{{ end }}", otherwise)
+	return q.expand("{{ range $i, $sample := sortByLabel `"+name+"` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels."+name+" }}"+escaped(".")+"{{ else }}"+unknownValue+"{{ end }}{{ end }}", otherwise)
 }
 
 // info is the metric with the transaction that holds a partition.
@@ -98,7 +98,7 @@ func (s scope) lastStableOffset() string {
 	s.cluster = ""
 	about := []string{"cluster", "topic", "partition"}
 	return newQuery(s.most("topic", "kafka_partition_last_stable_offset", same(about...)...), about...).
-		expand(`{{ first . | value | printf "%.0f" }}`, notKnown)
+		expand(`{{ first . | value | printf "%.0f" }}`, unknownValue)
 }
 
 // deadline is when the transaction on the alert's partition times out.
@@ -106,7 +106,7 @@ func (s scope) deadline() string {
 	s.cluster = ""
 	about := []string{"cluster", "topic", "partition"}
 	return newQuery("floor("+s.most("topic", "kafka_partition_blocking_transaction_deadline_timestamp_seconds", same(about...)...)+")", about...).
-		expand("{{ first . | value | humanizeTimestamp }}", notKnown)
+		expand("{{ first . | value | humanizeTimestamp }}", unknownValue)
 }
 
 // blockedGroups are the groups that are blocked on the alert's topic, ten at
@@ -135,7 +135,7 @@ func (s scope) blockersOfGroup() templateQuery {
 func (s scope) members() string {
 	s.cluster = ""
 	about := []string{"cluster", "group"}
-	return newQuery(s.most("group", "kafka_group_members", same(about...)...), about...).expand("{{ first . | value }}", notKnown)
+	return newQuery(s.most("group", "kafka_group_members", same(about...)...), about...).expand("{{ first . | value }}", unknownValue)
 }
 
 // errors lists the recent error kinds of the alert's exporter.

@@ -70,8 +70,8 @@ func (s scope) groupBlocked() Alert {
 		Description: "The group has read everything up to the last stable offset. Restarting its consumers will not help.",
 		NextStep:    runDiagnose,
 		Extra: map[string]string{
-			"transactional_id": blockers.list("transactional_id", notKnown),
-			"verdict":          blockers.list("verdict", notKnown),
+			"transactional_id": blockers.list("transactional_id", unknownValue),
+			"verdict":          blockers.list("verdict", unknownValue),
 		},
 		Runbook:    "group-blocked",
 		Meaning:    "A group waits at the last stable offset for a transaction that is open for too long.",

@@ -17,10 +17,10 @@ func (r *reporter) conclude() {
 		out.Summary = r.heldSummary()
 	case r.uncertainty() != "":
 		out.Status = Unknown
-		out.Summary = "could not tell whether something is held back: " + r.uncertainty()
+		out.Summary = "status unknown: " + r.uncertainty()
 	default:
 		out.Status = Healthy
-		out.Summary = "nothing is held back"
+		out.Summary = "nothing is blocked"
 		if r.narrowed() {
 			out.Summary += " in the selection"
 		}
@@ -45,7 +45,7 @@ func (r *reporter) inactiveWithLag() int {
 	return len(groups)
 }
 
-// holdsSomething reports whether anything is held back for certain.
+// holdsSomething reports whether any finding is confirmed.
 func (r *reporter) holdsSomething() bool {
 	return slices.ContainsFunc(r.report.Transactions, func(t Transaction) bool { return t.HeldBack }) ||
 		slices.ContainsFunc(r.report.Groups, func(g Group) bool { return g.HeldBack })
@@ -129,9 +129,9 @@ func summaryOf(held []Transaction) string {
 		}
 	}
 	if len(held) == 1 {
-		return fmt.Sprintf("%s transaction holds back %s", verdicts[0], count(partitions, "partition"))
+		return fmt.Sprintf("%s transaction blocks %s", verdicts[0], count(partitions, "partition"))
 	}
-	return fmt.Sprintf("%s (%s) hold back %s", count(len(held), "transaction"), strings.Join(verdicts, ", "), count(partitions, "partition"))
+	return fmt.Sprintf("%s (%s) block %s", count(len(held), "transaction"), strings.Join(verdicts, ", "), count(partitions, "partition"))
 }
 
 // uncertainty returns the reason why the status cannot be Healthy, or "".

@@ -52,7 +52,7 @@ func (r *reporter) explainGroup(f *Group) {
 		f.remedy("If the group should run, increase the topic's retention before more is lost. Then find out why it stopped.")
 		f.Runbook = stoppedRunbook
 	case KindBlocked:
-		f.Headline = fmt.Sprintf("%s on %s is blocked: an open transaction holds back %s", who, where, lagOf(f.HWMLag, "offset"))
+		f.Headline = fmt.Sprintf("%s on %s is blocked: an open transaction makes %s unreadable", who, where, lagOf(f.HWMLag, "offset"))
 		f.meaning("The group continues as soon as the last stable offset moves.")
 		f.remedy("Find the transaction that holds the partition.")
 		f.Runbook = blockedRunbook

@@ -72,9 +72,9 @@ type Status string
 
 // The statuses.
 const (
-	Healthy  Status = "healthy"   // nothing is held back, and everything relevant was read
-	HeldBack Status = "held_back" // something is held back, for certain
-	Unknown  Status = "unknown"   // nothing is known to be held back, but the data is incomplete
+	Healthy  Status = "healthy"   // nothing is blocked, and everything relevant was read
+	HeldBack Status = "held_back" // a partition or group is confirmed to be blocked
+	Unknown  Status = "unknown"   // nothing is known to be blocked, but the data is incomplete
 )
 
 // ExitCode returns the process exit status.

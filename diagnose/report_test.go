@@ -784,7 +784,7 @@ func TestReadACLIsNotMissingOnceRecordsAreFetched(t *testing.T) {
 
 func TestSummaryNamesTheShard(t *testing.T) {
 	got := once(func(*lag.View) {}).about(func(o *Options) { o.Shard = "shard 2 of 3" }).watch().Report().Summary
-	if want := "nothing is held back (only shard 2 of 3 was examined)"; got != want {
+	if want := "nothing is blocked (only shard 2 of 3 was examined)"; got != want {
 		t.Errorf("summary %q, want %q", got, want)
 	}
 }

@@ -47,11 +47,11 @@ func (t *text) status(r *Report) {
 	colour, word := green, "HEALTHY"
 	switch r.Status {
 	case HeldBack:
-		colour, word = red, "HELD BACK"
+		colour, word = red, "BLOCKED"
 	case Unknown:
-		colour, word = yellow, "COULD NOT TELL"
+		colour, word = yellow, "UNKNOWN"
 	}
-	summary := strings.TrimPrefix(r.Summary, "could not tell whether something is held back: ")
+	summary := strings.TrimPrefix(r.Summary, "status unknown: ")
 	fmt.Fprintf(t, "%s: %s\n", t.paint(colour, word), summary)
 	c := r.Cluster
 	if c.Brokers == 0 {
@@ -93,14 +93,14 @@ func (t *text) entries(n int, full, brief func(i int), hasCommands func(i int) b
 	}
 }
 
-// held writes the entries that are held back, transactions first.
+// held writes the confirmed findings, transactions first.
 func (t *text) held(r *Report) {
 	transactions := slices.DeleteFunc(slices.Clone(r.Transactions), func(x Transaction) bool { return !x.HeldBack })
 	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return !g.HeldBack })
 	if len(transactions)+len(groups) == 0 {
 		return
 	}
-	t.section(red, "WHAT IS HELD BACK")
+	t.section(red, "FINDINGS")
 	t.transactions(transactions, r.At)
 	t.groups(groups)
 }
@@ -168,7 +168,7 @@ func (t *text) missingACLs(r *Report) {
 	}
 }
 
-// remarks writes the entries on groups that are not held back.
+// remarks writes the entries on groups that do not affect the status.
 func (t *text) remarks(r *Report) {
 	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return g.HeldBack || g.Kind == KindUndetermined })
 	if len(groups) == 0 {

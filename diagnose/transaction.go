@@ -262,9 +262,9 @@ func (r *reporter) headline(t *Transaction, p *HeldPartition, b *lag.Blocker) st
 	var s strings.Builder
 	switch {
 	case b.Verdict == lag.Unknown && !r.partition(p.Topic, p.Partition).Held(r.HeldAfter):
-		fmt.Fprintf(&s, "%s may be held back: ", p.name())
+		fmt.Fprintf(&s, "%s may be blocked: ", p.name())
 	case len(p.Groups) == 0:
-		fmt.Fprintf(&s, "%s is held back: ", p.name())
+		fmt.Fprintf(&s, "%s is blocked: ", p.name())
 	case len(p.Groups) == 1:
 		fmt.Fprintf(&s, "group %s on %s is blocked: ", name(p.Groups[0]), p.name())
 	default:

@@ -63,12 +63,12 @@ var groupProgressSources = []source{
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_lso_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
-		Meaning: "Age of the oldest unread record below the last stable offset. 0 if the group is at the high watermark. Absent if nothing is readable, or if the age is not known precisely enough.",
+		Meaning: "Age of the oldest unread record below the last stable offset. 0 if the group is at the high watermark. Absent if nothing is readable, or if the age cannot be determined precisely enough.",
 	}, func(p *lag.GroupPartitionView, add emit) { seconds(p.LSOLagFor, add) }),
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_hwm_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
-		Meaning: "Age of the oldest unread record below the high watermark. 0 if the group is at the high watermark. Absent if only markers are left, or if the age is not known precisely enough.",
+		Meaning: "Age of the oldest unread record below the high watermark. 0 if the group is at the high watermark. Absent if only markers are left, or if the age cannot be determined precisely enough.",
 	}, func(p *lag.GroupPartitionView, add emit) { seconds(p.HWMLagFor, add) }),
 
 	ofGroupPartition(Metric{

@@ -126,7 +126,7 @@ func TestDiagnoseHealthy(t *testing.T) {
 		s.create("orders", everywhere(1))
 		s.produce("orders", 0, 10)
 		s.commit("billing", "orders", 0, 10)
-		s.diagnose().mustSay(t, 0, `^HEALTHY: nothing is held back$`, `^cluster \S+: 3 brokers, 2 topics, 4 partitions, 1 group; `)
+		s.diagnose().mustSay(t, 0, `^HEALTHY: nothing is blocked$`, `^cluster \S+: 3 brokers, 2 topics, 4 partitions, 1 group; `)
 	})
 }
 
@@ -145,7 +145,7 @@ func TestDiagnoseOngoing(t *testing.T) {
 		s.begin(cl, "orders", 0, 3)
 		s.produce("orders", 0, 2)
 
-		d := s.awaitDiagnosis("WHAT IS HELD BACK")
+		d := s.awaitDiagnosis("FINDINGS")
 		headline := `^Ongoing transaction billing-7 blocks orders-0
   Partitions:  orders-0 on broker 2: LSO 5, HWM 10, producer epoch \d+
   Groups:      billing is blocked
@@ -153,7 +153,7 @@ func TestDiagnoseOngoing(t *testing.T) {
   Coordinator: broker \d, latest state Ongoing
   Age:         1 m
   Deadline:    .* \(in 13 m\)$`
-		d.mustSay(t, 1, `^HELD BACK: 1 ongoing transaction holds back 1 partition; 1 group is blocked$`, headline,
+		d.mustSay(t, 1, `^BLOCKED: 1 ongoing transaction blocks 1 partition; 1 group is blocked$`, headline,
 			`docs/runbooks/group-blocked\.md$`, `^    kafka-transactions.sh --bootstrap-server \S+ forceTerminateTransaction --transactionalId billing-7$`)
 		if strings.Contains(d.stdout, " abort --topic") {
 			t.Errorf("an abort by hand is offered for a transaction that is well:\n%s", d.stdout)
@@ -165,9 +165,9 @@ func TestDiagnoseOngoing(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, filter := range []string{"--group=other", "--topic=payments", "--transactional-id=billing-8"} {
-			s.diagnose(filter).mustSay(t, 0, `^HEALTHY: nothing is held back in the selection$`)
+			s.diagnose(filter).mustSay(t, 0, `^HEALTHY: nothing is blocked in the selection$`)
 		}
-		s.diagnose("--group=nobody").mustSay(t, 2, `^COULD NOT TELL: `, `^  - group nobody is not listed`)
+		s.diagnose("--group=nobody").mustSay(t, 2, `^UNKNOWN: `, `^  - group nobody is not listed`)
 
 		s.end(cl, kgo.TryCommit)
 		s.awaitDiagnosis("HEALTHY").mustSay(t, 0)
@@ -251,7 +251,7 @@ func TestDiagnoseSlow(t *testing.T) {
 		d := s.awaitDiagnosis(" is slow: ", "--groups.still-after=1s")
 		cancel()
 		<-done
-		d.mustSay(t, 0, `^HEALTHY: nothing is held back$`,
+		d.mustSay(t, 0, `^HEALTHY: nothing is blocked$`,
 			`^group billing on orders-0 is slow: \d+ offsets behind the last stable offset, its next record \d+ s old$`,
 			`^  Details: +The group is consuming, and no transaction blocks it\.$`, ` Assigned to worker-1 at \S+\.$`)
 	})
@@ -285,9 +285,9 @@ func TestDiagnoseStopped(t *testing.T) {
 		if fetched := member.PollFetches(t.Context()); fetched.Err() != nil {
 			t.Fatal(fetched.Err())
 		}
-		s.diagnose("--wait=0s", "--group=billing").mustSay(t, 2, `^COULD NOT TELL: 1 group that may be stopped$`, `^group billing on orders-0 may be stopped: 6 offsets behind`)
+		s.diagnose("--wait=0s", "--group=billing").mustSay(t, 2, `^UNKNOWN: 1 group that may be stopped$`, `^group billing on orders-0 may be stopped: 6 offsets behind`)
 		s.diagnose("--groups.still-after=2s", "--group=billing").mustSay(t, 1,
-			`^HELD BACK: 1 group is stopped$`,
+			`^BLOCKED: 1 group is stopped$`,
 			`^group billing on orders-0 is stopped: 6 offsets to read and no commit for 2 s$`,
 			` Assigned to worker-1 at \S+\.$`, `docs/runbooks/group-stopped\.md$`)
 	})
@@ -315,7 +315,7 @@ func TestDiagnoseACLs(t *testing.T) {
 			s.allow("User:somebody", resource, kmsg.ACLOperationAll)
 		}
 		const acls = `^    kafka-acls.sh --bootstrap-server \S+ --add --allow-principal User:ANONYMOUS --operation `
-		s.awaitDiagnosis("3 brokers, 0 topics").mustSay(t, 2, `^COULD NOT TELL: 2 ACLs missing$`, acls+`Describe --topic '\*'$`, acls+`Describe --group '\*'$`)
+		s.awaitDiagnosis("3 brokers, 0 topics").mustSay(t, 2, `^UNKNOWN: 2 ACLs missing$`, acls+`Describe --topic '\*'$`, acls+`Describe --group '\*'$`)
 
 		s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTopic, kmsg.ACLOperationDescribe)
 		s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeGroup, kmsg.ACLOperationDescribe)
@@ -364,7 +364,7 @@ func TestDiagnoseUnreachable(t *testing.T) {
 			silent.Addr().String(): `not connected after .*kafka.connect_timeout`,
 		} {
 			d := diagnoseAt(brokers)
-			d.mustSay(t, 2, `^COULD NOT TELL: no broker responded: .*(`+reason+`)`)
+			d.mustSay(t, 2, `^UNKNOWN: no broker responded: .*(`+reason+`)`)
 			if d = diagnoseAt(brokers, "--output=json"); d.status != 2 || !strings.Contains(d.stdout, `"status": "unknown"`) {
 				t.Errorf("status %d, JSON %s", d.status, d.stdout)
 			}

@@ -71,9 +71,9 @@ func TestScenarioRun(t *testing.T) {
 		{"what the cluster lacks", "demanding.txt", cli.ExitFailed, "# 0 of 1 scenarios passed\n",
 			"demanding.txt:2: requires Produce v99: not offered by this cluster: Produce 99\n"},
 		{"properties that Kafka has not", "--property=log.retention=1 --server.properties=server.properties misspelt.txt", cli.ExitOK, "# 1 of 1 scenarios passed\n",
-			"command line: property log.retention is not known to Kafka and has no effect\n" +
-				"server.properties: property log.rolls is not known to Kafka and has no effect\n" +
-				"misspelt.txt:1: property num.partition is not known to Kafka and has no effect\n"},
+			"command line: property log.retention is not a Kafka broker property and has no effect\n" +
+				"server.properties: property log.rolls is not a Kafka broker property and has no effect\n" +
+				"misspelt.txt:1: property num.partition is not a Kafka broker property and has no effect\n"},
 		{"no scenario", "none.txt", cli.ExitUsage, "", `none.txt:2: unknown command nonsense; see docs/simulator/scenarios.md` + "\n"},
 		{"no file", "missing.txt", cli.ExitUsage, "", "missing.txt: cannot be read (no such file or directory); check the path\n"},
 		{"nothing", "", cli.ExitUsage, "", `command line: "scenario run" needs arguments; write at least one FILE; see lso-exporter scenario run --help` + "\n"},

@@ -46,7 +46,7 @@ func TestStatusPage(t *testing.T) {
 		s.create("ledger", []int32{2})
 		id, _ := s.hang("ledger")
 		s.awaitText("/api/v1/incidents", `"transactional_id":"`+id+`"`)
-		page = s.awaitText("/?transaction="+id, "1 hanging transaction holds back 1 partition")
+		page = s.awaitText("/?transaction="+id, "1 hanging transaction blocks 1 partition")
 		for _, want := range []string{">ledger</a>-0", "lso-exporter repair"} {
 			if !strings.Contains(page, want) {
 				t.Errorf("the page does not say %q:\n%s", want, page)
@@ -74,7 +74,7 @@ func TestPagesShowNoSecrets(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := newSite(t, newCluster(t), "--config.file="+file)
-		s.awaitText("/", "COULD NOT TELL:</b> <span>no broker") // the cluster knows no logins
+		s.awaitText("/", "UNKNOWN:</b> <span>no broker") // the cluster knows no logins
 		if _, body := get(t, s.base+"/config"); !strings.Contains(body, "username: \"exporter\"\n") {
 			t.Errorf("the configuration is\n%s", body)
 		}

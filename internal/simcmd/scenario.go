@@ -127,7 +127,7 @@ func (f *scenarioFlags) checkFiles(texts []scenarioFile) error {
 func warnUnknownProperties(p *cli.Process, texts []scenarioFile, f *scenarioFlags) {
 	tell := func(at, name string) {
 		if !property.Known(name) {
-			fmt.Fprintf(p.Stderr, "%s: property %s is not known to Kafka and has no effect\n", at, name)
+			fmt.Fprintf(p.Stderr, "%s: property %s is not a Kafka broker property and has no effect\n", at, name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.existing)) {

@@ -157,7 +157,7 @@ func (s *stage) diagnose(words []string) (scenario.Action, error) {
 var (
 	producerText = regexp.MustCompile(`\(?producer (\d+) epoch (\d+)\)?`)
 	brokerText   = regexp.MustCompile(`(broker|coordinator) (\d+)\b`)
-	logOffset    = regexp.MustCompile(`(?m)^(G\d+-log is held back: .* at offset )\d+`)
+	logOffset    = regexp.MustCompile(`(?m)^(G\d+-log is blocked: .* at offset )\d+`)
 	spanText     = regexp.MustCompile(`\d+ (ms|s|m|h|d)( \d+ (s|m|h))?\b`)
 )
 

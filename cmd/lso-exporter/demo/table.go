@@ -231,7 +231,7 @@ func (t *Table) fit(v *lag.View, partitions, groups []row, width, height int) []
 	held := slices.DeleteFunc(slices.Clone(partitions), func(r row) bool { return r.state == "" })
 	some := columns("PARTITION", held, wide)
 	if others := len(partitions) - len(held); others > 0 {
-		some = append(some, fmt.Sprintf("and %d others, where nothing is held back", others))
+		some = append(some, fmt.Sprintf("and %d others, where nothing is blocked", others))
 	}
 	lines := paragraphs(append(slices.Clone(first), sweep), some, group)
 	if len(lines) >= height {
