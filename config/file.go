@@ -11,6 +11,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/lso-exporter/lso-exporter/internal/configtext"
 	"github.com/lso-exporter/lso-exporter/internal/input"
 )
 
@@ -120,7 +121,7 @@ func (f *file) unknownKey(path, key string, line int, value *yaml.Node) {
 		f.complainAt(line, "has an unknown key; remove it, or quote a value that contains a comma or colon")
 		return
 	}
-	f.complain(line, key, "", "is an unknown key; "+cmp.Or(Replacement(key, "kafka.brokers"), "remove it"+meant))
+	f.complain(line, key, "", "is an unknown key; "+cmp.Or(configtext.Replacement(key, "kafka.brokers"), "remove it"+meant))
 }
 
 // suggestKey looks for a similar key, first in the same section and then in all.

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/configtext"
 	"github.com/lso-exporter/lso-exporter/internal/input"
 )
 
@@ -81,7 +82,7 @@ func optionalSecret(text string) Secret {
 }
 
 // shownSecret replaces a secret in output.
-const shownSecret = "<secret>"
+const shownSecret = configtext.Masked
 
 // String is "<secret>", or empty if none was given.
 func (s Secret) String() string {
@@ -178,16 +179,3 @@ func maskSecret(text string) string {
 // Shown masks the value of an unknown variable or flag. Any of them may be a secret, so
 // the name does not matter.
 func Shown(_, value string) string { return maskSecret(value) }
-
-// beforeAt matches the user information in addresses and URLs. It extends to the
-// last @, because a password may contain any character.
-var beforeAt = regexp.MustCompile(`(?s)^(\[?(?:[A-Za-z][A-Za-z0-9+.-]*://)?).*@`)
-
-// MaskAddress hides the user information in addresses and URLs. It hides all of a
-// text with NAME=VALUE parts, such as a connection string.
-func MaskAddress(text string) string {
-	if strings.Contains(text, "=") {
-		return shownSecret
-	}
-	return beforeAt.ReplaceAllString(text, "${1}"+shownSecret+"@")
-}

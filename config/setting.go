@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/configtext"
 )
 
 // environmentPrefix starts the name of every environment variable that holds a
@@ -144,7 +146,7 @@ func (s setting) shown(text string) string {
 	case s.kind.secret || strings.Contains(text, pemMarker):
 		return maskSecret(text)
 	case s.kind.host:
-		return MaskAddress(text)
+		return configtext.MaskAddress(text)
 	}
 	return text
 }

@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 )
@@ -23,27 +22,6 @@ func Suggestion(text string, options []string, prefix string) string {
 		return ""
 	}
 	return fmt.Sprintf("; did you mean %s%s?", prefix, best)
-}
-
-// UseCommandConfig is the fix for a client property in another place.
-const UseCommandConfig = "put client properties in a file, and pass it with --command-config"
-
-// These match names in lower case and without separators.
-var (
-	bootstrapName = regexp.MustCompile(`^(?:kafka)?(?:bootstrap(?:servers?)?|(?:metadata)?brokerlist)$`)
-	propertyName  = regexp.MustCompile(`^(?:kafka)?(?:(?:sasl)?jaas|securityprotocol|ssl(?:truststore|key|ca|certificate|endpoint)|(?:command|consumer|producer)?propert(?:y|ies)$)`)
-)
-
-// Replacement returns the fix for an unknown key, variable or flag that has a name
-// from Kafka's clients, or else "". brokers is kafka.brokers as that source spells it.
-func Replacement(name, brokers string) string {
-	switch name = strings.ToLower(withoutSeparators.Replace(strings.ReplaceAll(name, ".", ""))); {
-	case bootstrapName.MatchString(name):
-		return "use " + brokers
-	case propertyName.MatchString(name):
-		return UseCommandConfig
-	}
-	return ""
 }
 
 // longestWord exceeds the length of every key, variable and flag, in bytes.

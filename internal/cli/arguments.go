@@ -8,6 +8,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/configtext"
 )
 
 // Normalize rewrites the forms that kingpin does not accept: "help COMMAND", a
@@ -74,7 +75,7 @@ var foreignFlags = map[string]string{
 	"kafka.server":                 "use --kafka.brokers",
 	"b":                            "use --bootstrap-server",
 	"F":                            "use --command-config",
-	"X":                            config.UseCommandConfig,
+	"X":                            configtext.UseCommandConfig,
 	"consumer.config":              "use --command-config",
 	"producer.config":              "use --command-config",
 	"config":                       "use --config.file for YAML, or --command-config for client properties",
@@ -116,5 +117,5 @@ func replacement(name string, flags []string) string {
 	case strings.HasPrefix(name, "server.tls."):
 		return "use --web.config.file"
 	}
-	return cmp.Or(foreignFlags[name], config.Replacement(name, "--kafka.brokers"))
+	return cmp.Or(foreignFlags[name], configtext.Replacement(name, "--kafka.brokers"))
 }

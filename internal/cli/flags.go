@@ -9,6 +9,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/configtext"
 )
 
 // A Checked is a flag whose errors have the same form as configuration problems.
@@ -24,7 +25,7 @@ type Checked struct {
 func (c Checked) Set(text string) error {
 	if err := c.Parse(text); err != nil {
 		if c.address {
-			text = config.MaskAddress(text)
+			text = configtext.MaskAddress(text)
 		}
 		return Usage(config.OnCommandLine("--"+c.Flag, text, err.Error()))
 	}

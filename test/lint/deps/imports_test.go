@@ -64,7 +64,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "queries use the catalogue's metrics and label values, and colours use the default alert thresholds",
 	},
 	{
-		packages: []string{"config"}, own: []string{"internal/input", "internal/keystore", "internal/properties", "internal/shard"},
+		packages: []string{"config"}, own: []string{"internal/configtext", "internal/input", "internal/keystore", "internal/properties", "internal/shard"},
 		others: []string{"gopkg.in/yaml.v3", "github.com/prometheus/common/model", "github.com/alecthomas/kingpin/v2", "github.com/prometheus/exporter-toolkit"},
 		why:    "configuration is plain values, so that every package can be used without a file or flags",
 	},

@@ -1,0 +1,47 @@
+// Package configtext holds the parts of error messages that the configuration and
+// the command line share: masked addresses, and fixes for Kafka client property names.
+package configtext
+
+import (
+	"regexp"
+	"strings"
+)
+
+// UseCommandConfig is the fix for a client property in another place.
+const UseCommandConfig = "put client properties in a file, and pass it with --command-config"
+
+var withoutSeparators = strings.NewReplacer("-", "", "_", "", ".", "")
+
+// These match names in lower case and without separators.
+var (
+	bootstrapName = regexp.MustCompile(`^(?:kafka)?(?:bootstrap(?:servers?)?|(?:metadata)?brokerlist)$`)
+	propertyName  = regexp.MustCompile(`^(?:kafka)?(?:(?:sasl)?jaas|securityprotocol|ssl(?:truststore|key|ca|certificate|endpoint)|(?:command|consumer|producer)?propert(?:y|ies)$)`)
+)
+
+// Replacement returns the fix for an unknown key, variable or flag that has a name
+// from Kafka's clients, or else "". brokers is kafka.brokers as that source spells it.
+func Replacement(name, brokers string) string {
+	switch name = strings.ToLower(withoutSeparators.Replace(name)); {
+	case bootstrapName.MatchString(name):
+		return "use " + brokers
+	case propertyName.MatchString(name):
+		return UseCommandConfig
+	}
+	return ""
+}
+
+// Masked replaces a secret in output.
+const Masked = "<secret>"
+
+// beforeAt matches the user information in addresses and URLs. It extends to the
+// last @, because a password may contain any character.
+var beforeAt = regexp.MustCompile(`(?s)^(\[?(?:[A-Za-z][A-Za-z0-9+.-]*://)?).*@`)
+
+// MaskAddress hides the user information in addresses and URLs. It hides all of a
+// text with NAME=VALUE parts, such as a connection string.
+func MaskAddress(text string) string {
+	if strings.Contains(text, "=") {
+		return Masked
+	}
+	return beforeAt.ReplaceAllString(text, "${1}"+Masked+"@")
+}
