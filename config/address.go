@@ -17,9 +17,9 @@ func CheckBroker(address string) error {
 	case err != nil:
 		return err
 	case host == "":
-		return errors.New("has no host; write, for example, kafka-1:9092")
+		return errors.New("must include a host, such as kafka-1:9092")
 	case port == 0:
-		return errors.New("has the port 0; write a number from 1 to 65535")
+		return errors.New("must have a port from 1 to 65535")
 	}
 	return nil
 }
@@ -41,9 +41,9 @@ var numbers = regexp.MustCompile(`^[0-9.]+$`)
 func checkNoCredentials(text string) error {
 	switch {
 	case strings.Contains(text, "@"):
-		return errors.New("contains credentials before an @; write only host:port")
+		return errors.New("must be host:port, without credentials before an @")
 	case strings.Contains(text, "="):
-		return errors.New("is a connection string or a property, not an address; write only host:port, and put credentials in their own settings")
+		return errors.New("must be host:port, not a connection string or a property; put credentials in their own settings")
 	}
 	return nil
 }
@@ -52,22 +52,22 @@ func splitAddress(address, example string, leastPort int) (host string, port uin
 	if err := checkNoCredentials(address); err != nil {
 		return "", 0, err
 	}
-	if scheme, _, ok := strings.Cut(address, "://"); ok {
-		return "", 0, fmt.Errorf("begins with %s://; write only host:port, such as %s", cut(scheme), example)
+	if strings.Contains(address, "://") {
+		return "", 0, fmt.Errorf("must be host:port without a URL scheme, such as %s", example)
 	}
 	if hostName.MatchString(address) && strings.Trim(address, "0123456789") != "" || strings.HasPrefix(address, "[") && strings.HasSuffix(address, "]") {
-		return "", 0, fmt.Errorf("is not host:port (the port is missing); write, for example, %s", example)
+		return "", 0, fmt.Errorf("must include a port, such as %s", example)
 	}
 	host, digits, err := net.SplitHostPort(address)
 	if err != nil {
-		return "", 0, fmt.Errorf("is not host:port; write, for example, %s", example)
+		return "", 0, fmt.Errorf("must be host:port, such as %s", example)
 	}
 	n, err := strconv.ParseUint(digits, 10, 16)
 	if err != nil || strconv.FormatUint(n, 10) != digits {
-		return "", 0, fmt.Errorf("has the port %s; write a number from %d to 65535", quote(digits), leastPort)
+		return "", 0, fmt.Errorf("must have a port from %d to 65535", leastPort)
 	}
 	if _, err := netip.ParseAddr(host); host != "" && err != nil && (!hostName.MatchString(host) || numbers.MatchString(host) || len(host) > 253) {
-		return "", 0, fmt.Errorf("has the host %s; write a name or an IP address", quote(host))
+		return "", 0, errors.New("must have a DNS name or an IP address as its host")
 	}
 	return host, uint16(n), nil
 }

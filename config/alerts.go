@@ -134,7 +134,7 @@ func (c *Config) resolveAlerts(complain func(key, fault string)) {
 // baseURL accepts a URL to which a file name can be appended.
 func baseURL(text string) error {
 	if !strings.HasSuffix(text, "/") {
-		return errors.New("does not end with a slash; write, for example, https://wiki.example/runbooks/")
+		return errors.New("must end with a slash, such as https://wiki.example/runbooks/")
 	}
 	if u, err := url.Parse(text); err == nil && u.User != nil {
 		return errors.New("contains credentials, which every alert would expose; remove them")

@@ -86,11 +86,11 @@ func parseApplications(entries []string) (*Applications, error) {
 		for _, expression := range expressions {
 			re, err := wholeName(expression)
 			if err != nil {
-				return nil, fmt.Errorf("has the entry %q, which %w", text, err)
+				return nil, fmt.Errorf("entry %q %w", text, err)
 			}
 			if re.NumSubexp() != 1 {
 				known := slices.Sorted(maps.Keys(builtinPatterns))
-				return nil, fmt.Errorf("has the entry %q, which must have exactly one capture group; put parentheses around the application name and use (?:…) elsewhere, or write one of %s%s",
+				return nil, fmt.Errorf("entry %q must have exactly one capture group; put parentheses around the application name and use (?:…) elsewhere, or use one of %s%s",
 					text, strings.Join(known, ", "), Suggestion(text, known, ""))
 			}
 			p.all = append(p.all, re)

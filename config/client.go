@@ -143,7 +143,7 @@ func (f *clientFile) take(keys ...string) (first clientValue) {
 	}
 	providers := append(splitList(f.unused["config.providers"].Value), "file", "env", "dir")
 	if match := providerReference.FindStringSubmatch(first.text); match != nil && slices.Contains(providers, match[1]) {
-		f.refuse(first, "uses the config provider "+match[1]+", and config.providers is not supported; write the value, or move it to the exporter's own settings")
+		f.refuse(first, "uses the config provider "+match[1]+", and config.providers is not supported; use the literal value, or move it to the exporter's own settings")
 	}
 	return first
 }

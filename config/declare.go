@@ -112,7 +112,7 @@ func endpoint(key, flag, help string, field func(*Config) *string) setting {
 		u, err := url.Parse(text)
 		switch {
 		case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
-			return errors.New("is not an HTTP URL; start it with https:// or http://")
+			return errors.New("must be a URL that starts with https:// or http://")
 		case u.User != nil:
 			return errors.New("contains credentials; move them to their own settings")
 		}
@@ -128,7 +128,7 @@ func texts(key, flag, help string, field func(*Config) *[]string, check func(str
 			names := make(map[string]bool)
 			for _, entry := range list {
 				if err := check(entry); err != nil {
-					return fmt.Errorf("has the entry %s, which %w", quote(entry), err)
+					return fmt.Errorf("entry %s %w", quote(entry), err)
 				}
 				name, _, _ := strings.Cut(entry, "=")
 				if names[name] {
@@ -175,7 +175,7 @@ func expression(key, flag, help string, field func(*Config) **regexp.Regexp, req
 		set: func(c *Config, texts []string) error {
 			if inline(texts) == "" {
 				if required {
-					return errors.New("is empty and would match nothing; write .* for all, or remove it")
+					return errors.New("must not be empty, which would match nothing; use .* to match all, or remove it")
 				}
 				*field(c) = nil
 				return nil
@@ -213,7 +213,7 @@ func addresses(key, flag, help string, field func(*Config) *[]string, check func
 			}
 			for i, address := range texts {
 				if err := check(address); err != nil {
-					return fmt.Errorf("has the entry %s, which %w", quote(address), err)
+					return fmt.Errorf("entry %s %w", quote(address), err)
 				}
 				for _, before := range texts[:i] {
 					switch {
@@ -251,7 +251,7 @@ func oneLine(text string) error {
 // notEmpty accepts a line that is not empty.
 func notEmpty(text string) error {
 	if strings.TrimSpace(text) == "" {
-		return errors.New("is empty; write a value, or remove it for the default")
+		return errors.New("must not be empty; remove it to use the default")
 	}
 	return oneLine(text)
 }

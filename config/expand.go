@@ -22,9 +22,9 @@ func expand(text string, environment map[string]string) (string, error) {
 		value, set := environment[name]
 		switch {
 		case !closed || !variableName.MatchString(name):
-			fault = fmt.Errorf("has %s, which is not a valid reference; write ${NAME} for an environment variable, or $${ for a literal ${", cut(match))
+			fault = fmt.Errorf("has %s, which is not a valid reference; use ${NAME} for an environment variable, or $${ for a literal ${", cut(match))
 		case !set:
-			fault = fmt.Errorf("refers to the environment variable %s, which is not set; set it, or write the value", cut(name))
+			fault = fmt.Errorf("refers to the environment variable %s, which is not set; set it, or use a literal value", cut(name))
 		}
 		return value
 	})

@@ -104,7 +104,7 @@ func (f *file) section(path string, node *yaml.Node) {
 		case value.Kind == yaml.MappingNode:
 			f.section(key, value)
 		case !isNull(value): // null if all its keys are commented out
-			f.complain(line, key, "", "is a section; write its keys on indented lines below it")
+			f.complain(line, key, "", "must be a section, with its keys on indented lines below it")
 		}
 	}
 }
@@ -188,11 +188,11 @@ func (f *file) expand(s setting, written string) (string, error) {
 	switch {
 	case !s.kind.secret:
 	case err != nil && !secretReference.MatchString(written):
-		err = errors.New("has a ${ that does not refer to a set variable; write ${NAME} for a variable, or $${ for a literal ${")
+		err = errors.New("has a ${ that does not refer to a set variable; use ${NAME} for a variable, or $${ for a literal ${")
 	case err != nil && f.offline:
 		return written, nil
 	case strings.HasPrefix(text, secretFilePrefix) && !strings.HasPrefix(written, secretFilePrefix):
-		err = errors.New("expands to text that starts with file:, which is ambiguous; write file: before the reference, or put the secret in a file")
+		err = errors.New("expands to text that starts with file:, which is ambiguous; put file: before the reference, or put the secret in a file")
 	}
 	return text, err
 }
@@ -204,11 +204,11 @@ var decimal = regexp.MustCompile(`^(?:0|[1-9][0-9]*)$`)
 func wrongType(k kind, node *yaml.Node) string {
 	switch tag := node.ShortTag(); {
 	case node.Kind == yaml.MappingNode:
-		return fmt.Sprintf("is a section, not a %s; write the value on the same line as the key", k.name)
+		return fmt.Sprintf("must be a %s on the same line as the key, not a section", k.name)
 	case node.Kind == yaml.SequenceNode:
-		return fmt.Sprintf("is a list, not a %s; write one value", k.name)
+		return fmt.Sprintf("must be a single %s, not a list", k.name)
 	case isNull(node):
-		return "has no value; write one, or remove the key for the default"
+		return "must have a value; remove the key to use the default"
 	case tag != k.tag && k != boolKind && k != durationKind && !decimal.MatchString(node.Value):
 		return fmt.Sprintf("is read as %s by YAML, not as text; put it in quotes", strings.TrimPrefix(tag, "!!"))
 	}
@@ -221,7 +221,7 @@ func wrongEntry(node *yaml.Node, fault string) string {
 	case node.Kind == yaml.MappingNode:
 		return "has an entry that is a section; put the entry in quotes"
 	case node.Kind == yaml.SequenceNode:
-		return "has an entry that is a list; write one list of all entries"
+		return "must be a flat list, without nested lists"
 	case isNull(node):
 		return "has an empty entry; remove it"
 	}

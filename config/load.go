@@ -233,7 +233,7 @@ func (l *Loaded) assign(a assignment) *Problem {
 func areText(texts []string) error {
 	for _, text := range texts {
 		if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
-			return errors.New("is not UTF-8 text; write it in UTF-8")
+			return errors.New("must be UTF-8 text")
 		}
 	}
 	return nil

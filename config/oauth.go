@@ -122,21 +122,21 @@ var (
 
 func scope(text string) error {
 	if !scopeToken.MatchString(text) {
-		return errors.New("is not a scope; write one without spaces, quotes and backslashes")
+		return errors.New("must be an OAuth scope without spaces, quotes or backslashes")
 	}
 	return nil
 }
 
 func parameter(text string) error {
 	if strings.Index(text, "=") < 1 {
-		return errors.New("is not a parameter; write NAME=VALUE")
+		return errors.New("must be NAME=VALUE")
 	}
 	return nil
 }
 
 func extension(text string) error {
 	if !extensionForm.MatchString(text) || strings.HasPrefix(strings.ToLower(text), "auth=") {
-		return errors.New("is not a SASL extension; write NAME=VALUE, where NAME has only letters and is not auth")
+		return errors.New("must be NAME=VALUE, where NAME has only letters and is not auth")
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ const objectiveForm = `a regular expression for groups, offsets and an age, such
 func parseObjective(text string) (LagObjective, error) {
 	fields := strings.Fields(text)
 	if len(fields) != 3 {
-		return LagObjective{}, errors.New("is not an objective; write " + objectiveForm)
+		return LagObjective{}, errors.New("must be " + objectiveForm)
 	}
 	var o LagObjective
 	var err error
@@ -57,13 +57,13 @@ func parseObjective(text string) (LagObjective, error) {
 	if fields[1] != none {
 		o.Offsets, err = strconv.ParseInt(fields[1], 10, 64)
 		if err != nil || o.Offsets < 1 {
-			return o, fmt.Errorf("has %s for offsets; write a number above 0, or - for no limit", quote(fields[1]))
+			return o, fmt.Errorf("must have a number above 0, or - for no limit, as its offsets (got %s)", quote(fields[1]))
 		}
 	}
 	if fields[2] != none {
 		o.Age, err = ParseDuration(fields[2], time.Second, math.MaxInt64)
 		if err != nil {
-			return o, fmt.Errorf("has %s for an age; write a number with its unit (s, m or h), at least 1s, or - for no limit", quote(fields[2]))
+			return o, fmt.Errorf("must have a duration of at least 1s (in s, m or h), or - for no limit, as its age (got %s)", quote(fields[2]))
 		}
 	}
 	return o, nil
@@ -78,7 +78,7 @@ func objectives(key, flag, help string, field func(*Config) *[]LagObjective) set
 			for _, text := range texts {
 				o, err := parseObjective(text)
 				if err != nil {
-					return fmt.Errorf("has the entry %s, which %w", quote(text), err)
+					return fmt.Errorf("entry %s %w", quote(text), err)
 				}
 				if slices.ContainsFunc(parsed, func(before LagObjective) bool { return before.Pattern() == o.Pattern() }) {
 					return fmt.Errorf("has two entries for %s, and the second would never apply; remove one", cut(o.Pattern()))

@@ -25,7 +25,8 @@ type Problem struct {
 	Key string
 	// Value is the offending value; empty if there is none or it may be a secret.
 	Value string
-	// Fault is the cause and, after a semicolon, the fix.
+	// Fault is the requirement ("must be …"), or the cause and, after a semicolon,
+	// the fix.
 	Fault string
 }
 
@@ -39,7 +40,7 @@ func (p Problem) Error() string {
 	b.WriteString(": ")
 	switch {
 	case p.Key != "" && p.Value != "":
-		fmt.Fprintf(&b, "%s = %s ", cut(p.Key), quote(p.Value))
+		fmt.Fprintf(&b, "invalid %s %s: ", cut(p.Key), quote(p.Value))
 	case p.Key != "":
 		b.WriteString(cut(p.Key) + " ")
 	case p.Value != "":

@@ -68,11 +68,11 @@ var ownPages = []string{"/", "/healthz", "/readyz", "/config", "/api/report"}
 func path(text string) error {
 	switch {
 	case !strings.HasPrefix(text, "/"):
-		return errors.New("does not start with a slash; write, for example, /metrics")
+		return errors.New("must start with a slash, such as /metrics")
 	case slices.Contains(ownPages, text):
 		return errors.New("is already a route of the exporter; choose another path, such as /metrics")
 	case !plainPath.MatchString(text) || slices.ContainsFunc(strings.Split(text, "/"), func(part string) bool { return part == "." || part == ".." }):
-		return errors.New("is not a plain path; write, for example, /metrics")
+		return errors.New("must be a plain URL path, such as /metrics")
 	case len(text) > longestText:
 		return fmt.Errorf("has more than %d characters; shorten it", longestText)
 	}

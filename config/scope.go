@@ -48,10 +48,10 @@ func (c *Config) checkScope(complain func(key, fault string)) {
 	switch c.Scope.Kind {
 	case ScopeAll:
 		if members {
-			complain("scope.kind", fmt.Sprintf("ignores scope.host and scope.client_id; write %s, or remove them", ScopeAssigned))
+			complain("scope.kind", fmt.Sprintf("must be %s when scope.host or scope.client_id is set", ScopeAssigned))
 		}
 		if ids {
-			complain("scope.kind", fmt.Sprintf("ignores scope.transactional_ids; write %s, or remove it", ScopeTransactionalID))
+			complain("scope.kind", fmt.Sprintf("must be %s when scope.transactional_ids is set", ScopeTransactionalID))
 		}
 	case ScopeAssigned:
 		switch {
@@ -60,9 +60,9 @@ func (c *Config) checkScope(complain func(key, fault string)) {
 		case ids:
 			complain("scope.kind", "ignores scope.transactional_ids; remove it")
 		case c.Granularity != GranularityPartition:
-			complain("granularity", fmt.Sprintf("conflicts with scope.kind %s, which exports only partition series; write %s", ScopeAssigned, GranularityPartition))
+			complain("granularity", fmt.Sprintf("must be %s with scope.kind %s, which exports only partition series", GranularityPartition, ScopeAssigned))
 		case !c.Collectors.Groups:
-			complain("collectors.groups", fmt.Sprintf("conflicts with scope.kind %s, which needs group assignments; write true", ScopeAssigned))
+			complain("collectors.groups", fmt.Sprintf("must be true with scope.kind %s, which needs group assignments", ScopeAssigned))
 		}
 	case ScopeTransactionalID:
 		switch {
@@ -71,7 +71,7 @@ func (c *Config) checkScope(complain func(key, fault string)) {
 		case members:
 			complain("scope.kind", "ignores scope.host and scope.client_id; remove them")
 		case !c.Collectors.Transactions:
-			complain("collectors.transactions", fmt.Sprintf("conflicts with scope.kind %s, which needs transaction lookups; write true", ScopeTransactionalID))
+			complain("collectors.transactions", fmt.Sprintf("must be true with scope.kind %s, which needs transaction lookups", ScopeTransactionalID))
 		}
 	}
 }
@@ -79,7 +79,7 @@ func (c *Config) checkScope(complain func(key, fault string)) {
 // address accepts an IP address.
 func address(text string) error {
 	if text != "" && net.ParseIP(text) == nil {
-		return errors.New("is not an IP address; write, for example, 10.1.2.3")
+		return errors.New("must be an IP address, such as 10.1.2.3")
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func (s Secret) Value() (string, error) {
 	}
 	text := strings.TrimRight(string(input.Decode(content)), "\r\n")
 	if text == "" {
-		return "", errors.New("is an empty file; write the value into it")
+		return "", errors.New("is an empty file; store the value in it")
 	}
 	return text, nil
 }
@@ -114,9 +114,9 @@ func secret(key, flag, help string, field func(*Config) *Secret) setting {
 			case texts[0] == "":
 				*field(c) = Secret{}
 			case texts[0] == shownSecret:
-				return errors.New("is the placeholder of a masked secret; write a reference such as ${NAME} or file:/path")
+				return errors.New("is the placeholder of a masked secret; use a reference such as ${NAME} or file:/path")
 			case inFile && name == "":
-				return errors.New("names no file; write, for example, file:/run/secrets/password")
+				return errors.New("must name a file, such as file:/run/secrets/password")
 			case inFile:
 				*field(c) = SecretFile(name)
 			default:

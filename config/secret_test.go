@@ -65,7 +65,7 @@ func TestSecretFile(t *testing.T) {
 	for _, step := range []struct{ content, value, fault string }{
 		{"one\n", "one", ""},
 		{" two \r\n\n", " two ", ""},
-		{"\n", "", "is an empty file; write the value into it"},
+		{"\n", "", "is an empty file; store the value in it"},
 	} {
 		if err := os.WriteFile("password", []byte(step.content), 0o600); err != nil {
 			t.Fatal(err)
@@ -149,9 +149,9 @@ func TestSecretProblems(t *testing.T) {
 		want       string
 	}{
 		{"a number", login + "password: 47.11\n", nil, nil,
-			`exporter.yml:4: store.login.password = "<secret>" is read as float by YAML, not as text; put it in quotes`},
+			`exporter.yml:4: invalid store.login.password "<secret>": is read as float by YAML, not as text; put it in quotes`},
 		{"a list", login + "password: [hunter2]\n", nil, nil,
-			`exporter.yml:4: store.login.password = "<secret>" is a list, not a secret; write one value`},
+			`exporter.yml:4: invalid store.login.password "<secret>": must be a single secret, not a list`},
 		{"twice", login + "password: a\n    password: hunter2\n", nil, nil,
 			`exporter.yml:5: store.login.password is already set in line 4; remove one of the two`},
 		{"an unknown key", login + "pasword: hunter2\n    api_token: hunter2\n", nil, nil,
@@ -162,19 +162,19 @@ exporter.yml:5: store.login.api_token is an unknown key; remove it`},
 		{"no YAML", login + "password: \"hunter2\": 5\n", nil, nil,
 			`exporter.yml:4: is not YAML (mapping values are not allowed in this context); check the indentation and quotes in this line and the one before`},
 		{"a broken reference", login + "password: hunter2${hunter\n", nil, nil,
-			`exporter.yml:4: store.login.password = "<secret>" has a ${ that does not refer to a set variable; write ${NAME} for a variable, or $${ for a literal ${`},
+			`exporter.yml:4: invalid store.login.password "<secret>": has a ${ that does not refer to a set variable; use ${NAME} for a variable, or $${ for a literal ${`},
 		{"a variable that is not set", login + "password: ${PW}\n", nil, nil,
-			`exporter.yml:4: store.login.password = "${PW}" refers to the environment variable PW, which is not set; set it, or write the value`},
+			`exporter.yml:4: invalid store.login.password "${PW}": refers to the environment variable PW, which is not set; set it, or use a literal value`},
 		{"a variable whose value looks like a file", login + "password: ${PW}\n", []string{"PW=file:hunter2"}, nil,
-			`exporter.yml:4: store.login.password = "${PW}" expands to text that starts with file:, which is ambiguous; write file: before the reference, or put the secret in a file`},
+			`exporter.yml:4: invalid store.login.password "${PW}": expands to text that starts with file:, which is ambiguous; put file: before the reference, or put the secret in a file`},
 		{"a missing file", login + "password: file:missing\n", nil, nil,
-			`exporter.yml:4: store.login.password = "file:missing" cannot be read (no such file or directory); check the path and its permissions`},
+			`exporter.yml:4: invalid store.login.password "file:missing": cannot be read (no such file or directory); check the path and its permissions`},
 		{"no file", login + "password: 'file:'\n", nil, nil,
-			`exporter.yml:4: store.login.password = "file:" names no file; write, for example, file:/run/secrets/password`},
+			`exporter.yml:4: invalid store.login.password "file:": must name a file, such as file:/run/secrets/password`},
 		{"what config print shows", login + "password: <secret>\n", nil, nil,
-			`exporter.yml:4: store.login.password = "<secret>" is the placeholder of a masked secret; write a reference such as ${NAME} or file:/path`},
+			`exporter.yml:4: invalid store.login.password "<secret>": is the placeholder of a masked secret; use a reference such as ${NAME} or file:/path`},
 		{"a flag", brokers, nil, []string{"--store.login.password=hunter2"},
-			`command line: --store.login.password = "<secret>" would be visible in the process list; pass a file, such as file:/run/secrets/password, or set LSO_EXPORTER_STORE_LOGIN_PASSWORD`},
+			`command line: invalid --store.login.password "<secret>": would be visible in the process list; pass a file, such as file:/run/secrets/password, or set LSO_EXPORTER_STORE_LOGIN_PASSWORD`},
 		{"an unknown variable", brokers, []string{"LSO_EXPORTER_STORE_PASSWORD=hunter2"}, nil,
 			`environment: LSO_EXPORTER_STORE_PASSWORD is an unknown variable; remove it`},
 	}
@@ -193,9 +193,9 @@ exporter.yml:5: store.login.api_token is an unknown key; remove it`},
 func TestUsersInAddresses(t *testing.T) {
 	const (
 		hushed = "hush"
-		user   = " contains credentials before an @; write only host:port"
+		user   = " must be host:port, without credentials before an @"
 		inURL  = " contains credentials; move them to their own settings"
-		noURL  = " is not an HTTP URL; start it with https:// or http://"
+		noURL  = " must be a URL that starts with https:// or http://"
 	)
 	token := func(url string) string { return "kafka:\n  sasl:\n    oauth:\n      token_url: '" + url + "'\n" }
 	tests := []struct {
@@ -204,27 +204,27 @@ func TestUsersInAddresses(t *testing.T) {
 		want       string
 	}{
 		{"token URL", token("https://u:hush@sso/t"), nil, nil,
-			`exporter.yml:4: kafka.sasl.oauth.token_url = "https://<secret>@sso/t"` + inURL},
+			`exporter.yml:4: invalid kafka.sasl.oauth.token_url "https://<secret>@sso/t":` + inURL},
 		{"a password with host delimiters", token("https://u:hush/@hush@sso/t"), nil, nil,
-			`exporter.yml:4: kafka.sasl.oauth.token_url = "https://<secret>@sso/t"` + noURL},
+			`exporter.yml:4: invalid kafka.sasl.oauth.token_url "https://<secret>@sso/t":` + noURL},
 		{"a password longer than what is shown", token("https://u:" + strings.Repeat("hush", 40) + "@sso/t"), nil, nil,
-			`exporter.yml:4: kafka.sasl.oauth.token_url = "https://<secret>@sso/t"` + inURL},
+			`exporter.yml:4: invalid kafka.sasl.oauth.token_url "https://<secret>@sso/t":` + inURL},
 		{"token URL in a flag", "", nil, []string{"--kafka.sasl.oauth.token-url=ftp://u:hush@sso/t"},
-			`command line: --kafka.sasl.oauth.token-url = "ftp://<secret>@sso/t"` + noURL},
+			`command line: invalid --kafka.sasl.oauth.token-url "ftp://<secret>@sso/t":` + noURL},
 		{"token URL in the environment", "", []string{"LSO_EXPORTER_KAFKA_SASL_OAUTH_TOKEN_URL=u:hush@sso/t"}, nil,
-			`environment: LSO_EXPORTER_KAFKA_SASL_OAUTH_TOKEN_URL = "<secret>@sso/t"` + noURL},
+			`environment: invalid LSO_EXPORTER_KAFKA_SASL_OAUTH_TOKEN_URL "<secret>@sso/t":` + noURL},
 		{"broker in a flag", "", nil, []string{"--kafka.brokers=sasl://u:hush@h:9"},
-			`command line: --kafka.brokers = "sasl://<secret>@h:9"` + user},
+			`command line: invalid --kafka.brokers "sasl://<secret>@h:9":` + user},
 		{"broker without a scheme", "kafka: {brokers: ['a:1', 'u:hush@h:9']}\n", nil, nil,
-			`exporter.yml:1: kafka.brokers = "[<secret>@h:9]"` + user},
+			`exporter.yml:1: invalid kafka.brokers "[<secret>@h:9]":` + user},
 		{"a password with a comma", "", []string{"LSO_EXPORTER_KAFKA_BROKERS=sasl://u:hush,hush@h:9"}, nil,
-			`environment: LSO_EXPORTER_KAFKA_BROKERS = "sasl://<secret>@h:9"` + user},
+			`environment: invalid LSO_EXPORTER_KAFKA_BROKERS "sasl://<secret>@h:9":` + user},
 		{"listen address", "", nil, []string{"--web.health-listen-address=u:hush@h:9"},
-			`command line: --web.health-listen-address = "<secret>@h:9"` + user},
+			`command line: invalid --web.health-listen-address "<secret>@h:9":` + user},
 		{"runbooks", "alerts: {runbooks: 'https://u:hush@wiki'}\n", nil, nil,
-			`exporter.yml:1: alerts.runbooks = "https://<secret>@wiki" does not end with a slash; write, for example, https://wiki.example/runbooks/`},
+			`exporter.yml:1: invalid alerts.runbooks "https://<secret>@wiki": must end with a slash, such as https://wiki.example/runbooks/`},
 		{"a section", "kafka: {brokers: {a: 'u:hush@h:9'}}\n", nil, nil,
-			`exporter.yml:1: kafka.brokers = "{…}" is a section, not a list of addresses; write the value on the same line as the key`},
+			`exporter.yml:1: invalid kafka.brokers "{…}": must be a list of addresses on the same line as the key, not a section`},
 		{"an unknown key", "kafka: {broker: 'u:hush@h:9'}\n", nil, nil,
 			`exporter.yml:1: kafka.broker is an unknown key; remove it; did you mean kafka.brokers?`},
 		{"an unknown section", "kafak: {brokers: ['sasl://u:hush@h:9']}\n", nil, nil,

@@ -72,7 +72,7 @@ type setting struct {
 	example     string        // an example value, for a required setting
 
 	// set stores texts in c: exactly one, unless the setting is repeatable. Its error
-	// states the cause and the fix: "is not a duration; write …".
+	// states the requirement, or the cause and the fix: "must be a duration …".
 	set func(c *Config, texts []string) error
 	// get is the inverse of set, except that it masks a secret.
 	get func(c *Config) []string

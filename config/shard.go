@@ -24,7 +24,7 @@ var shardSettings = []setting{
 		set: func(c *Config, texts []string) error {
 			n, err := strconv.Atoi(texts[0])
 			if err != nil || n < 1 || n > maxShards {
-				return fmt.Errorf("is not a shard count; write an integer from 1 to %d", maxShards)
+				return fmt.Errorf("must be an integer from 1 to %d", maxShards)
 			}
 			c.Shard.Count = n
 			return nil
@@ -37,7 +37,7 @@ var shardSettings = []setting{
 		set: func(c *Config, texts []string) (err error) {
 			match := ordinal.FindStringSubmatch(texts[0])
 			if match == nil {
-				return errors.New("is not a shard index; write an integer from 0, or a pod name such as lso-exporter-2")
+				return errors.New("must be a non-negative integer or a pod name such as lso-exporter-2")
 			}
 			c.Shard.Index, err = strconv.Atoi(match[1])
 			return err

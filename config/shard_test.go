@@ -12,9 +12,9 @@ func TestShard(t *testing.T) {
 		"{count: 12, index: kafka-2-lso-11}":   "{11 12}",
 		"{count: 3, index: 3}":                 "is not below shard.count (3)",
 		"{index: 1}":                           "is not below shard.count (1)",
-		"{count: 3, index: '-1'}":              "is not a shard index",
-		"{count: 3, index: lso-7d9c5b6-x2k4p}": "is not a shard index",
-		"{count: 0}":                           "is not a shard count",
+		"{count: 3, index: '-1'}":              "must be a non-negative integer",
+		"{count: 3, index: lso-7d9c5b6-x2k4p}": "must be a non-negative integer",
+		"{count: 0}":                           "must be an integer from 1",
 
 		"{count: 2}\nscope: {kind: assigned, client_id: a}": "conflicts with scope.kind",
 	} {

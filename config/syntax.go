@@ -44,7 +44,7 @@ func notText(content []byte) (line int, fault string) {
 		case r == utf8.RuneError && size == 1:
 			return line, fmt.Sprintf("has the byte 0x%02x, which is not UTF-8; save the file as UTF-8", rest[0])
 		case unicode.IsControl(r) && r != '\t' && r != '\r' && r != '\u0085':
-			return line, fmt.Sprintf("has the control character %U; remove it, or write it as an escape in double quotes", r)
+			return line, fmt.Sprintf("has the control character %U; remove it, or escape it in a double-quoted string", r)
 		}
 		rest = rest[size:]
 	}
@@ -75,8 +75,8 @@ var (
 )
 
 const (
-	aliasFault   = "has a YAML alias; write out its value, or quote a value that starts with * (a regular expression needs .*)"
-	notKeysFault = "is not YAML with keys; write lines such as cluster: blue, or pass a properties file with --command-config"
+	aliasFault   = "has a YAML alias; replace it with its value, or quote a value that starts with * (a regular expression needs .*)"
+	notKeysFault = "must be a YAML mapping, with lines such as cluster: blue; pass a properties file with --command-config"
 )
 
 func splitYAMLError(err error) (line int, message string) {
@@ -124,7 +124,7 @@ func checkPlain(node *yaml.Node, isKey bool, report func(line int, fault string)
 	case node.Kind == yaml.AliasNode:
 		report(node.Line, aliasFault)
 	case isKey && node.ShortTag() == "!!merge":
-		report(node.Line, "has a YAML merge key; write out the keys")
+		report(node.Line, "has a YAML merge key; list the keys explicitly")
 	case isKey && node.Kind != yaml.ScalarNode:
 		report(node.Line, "has a key that is not a name; quote a value that starts with a brace or bracket")
 	case node.Style&yaml.TaggedStyle != 0 && !slices.Contains(plainTags, node.ShortTag()):

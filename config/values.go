@@ -13,7 +13,7 @@ import (
 )
 
 // The parsers in this file accept every spelling that has one meaning. Their
-// errors state the cause and, after a semicolon, the fix.
+// errors state the requirement that the text does not meet.
 
 // ParseBool accepts true, yes, on and 1, and their opposites, in any case.
 func ParseBool(text string) (bool, error) {
@@ -23,7 +23,7 @@ func ParseBool(text string) (bool, error) {
 	case "false", "no", "off", "0":
 		return false, nil
 	}
-	return false, errors.New("is not a boolean; write true or false")
+	return false, errors.New("must be true or false")
 }
 
 // synonyms maps other tools' names to the options of a choice.
@@ -61,7 +61,7 @@ func CheckChoice(text string, options ...string) error {
 	if slices.Contains(options, text) {
 		return nil
 	}
-	return fmt.Errorf("is not one of %s; choose one of them%s", strings.Join(options, ", "), Suggestion(text, options, ""))
+	return fmt.Errorf("must be one of %s%s", strings.Join(options, ", "), Suggestion(text, options, ""))
 }
 
 // durationSyntax matches Go's and Prometheus' durations, including those that
@@ -82,11 +82,11 @@ func ParseDuration(text string, least, most time.Duration) (time.Duration, error
 	}
 	switch {
 	case err != nil && !durationForm.MatchString(text):
-		return 0, errors.New("is not a duration; write a number with its unit (ms, s, m, h, d or w), such as 10s or 1m30s")
+		return 0, errors.New("must be a duration with a unit (ms, s, m, h, d or w), such as 10s or 1m30s")
 	case err != nil || d > most:
-		return 0, fmt.Errorf("is too long; write at most %s", brief(most))
+		return 0, fmt.Errorf("must be at most %s", brief(most))
 	case d < least:
-		return 0, fmt.Errorf("is too short; write at least %s", brief(least))
+		return 0, fmt.Errorf("must be at least %s", brief(least))
 	}
 	return d, nil
 }
@@ -113,7 +113,7 @@ func wholeName(text string) (*regexp.Regexp, error) {
 	if _, err := regexp.Compile(text); err != nil {
 		meant := globStar.ReplaceAllString(text, ".*")
 		if _, err := regexp.Compile(meant); err == nil {
-			return nil, fmt.Errorf("is a glob, not a regular expression; write `%s`", cut(meant))
+			return nil, fmt.Errorf("must be a regular expression, not a glob; use `%s`", cut(meant))
 		}
 		fault := cut(strings.TrimPrefix(err.Error(), "error parsing regexp: "))
 		return nil, fmt.Errorf("is not a regular expression (%s); use RE2 syntax, https://github.com/google/re2/wiki/Syntax", fault)

@@ -123,7 +123,7 @@ func TestChanges(t *testing.T) {
 	if got, want := c.Changes(before), []string{"cluster", "web.listen_address"}; !reflect.DeepEqual(got, want) {
 		t.Errorf("changes %q, want %q", got, want)
 	}
-	const want = `exporter.yml:5: web.listen_address = ":1" requires a restart to change (currently ":10308"); revert it, or restart the exporter`
+	const want = `exporter.yml:5: invalid web.listen_address ":1": requires a restart to change (currently ":10308"); revert it, or restart the exporter`
 	if err := loaded.Follows(before); err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
@@ -134,7 +134,7 @@ func TestChanges(t *testing.T) {
 	if loaded, err = Load(Sources{File: inFile(t, brokers)}); err != nil {
 		t.Fatal(err)
 	}
-	if err := loaded.Follows(c); err == nil || !strings.HasPrefix(err.Error(), `exporter.yml: web.listen_address = ":10308" requires a restart`) {
+	if err := loaded.Follows(c); err == nil || !strings.HasPrefix(err.Error(), `exporter.yml: invalid web.listen_address ":10308": requires a restart`) {
 		t.Errorf("got %v", err)
 	}
 }

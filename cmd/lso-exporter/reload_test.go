@@ -224,10 +224,10 @@ func TestReloadRefuses(t *testing.T) {
 		before, _ := r.scrape().named(t, fingerprint)
 		for _, step := range []struct{ content, reason string }{
 			{reloadBase + "cluster: blue\nlog:\n  level: loud\n  colour: red\n",
-				`exporter.yml:6: log.level = "loud" is not one of trace, debug, info, warn, error; choose one of them; exporter.yml:7: log.colour is an unknown key; remove it`},
+				`exporter.yml:6: invalid log.level "loud": must be one of trace, debug, info, warn, error; exporter.yml:7: log.colour is an unknown key; remove it`},
 			{reloadBase + "cluster: blue\nsweep: {interval: 1s}\n", `exporter.yml:5: sweep is already set in line 3; remove one of the two`},
 			{reloadBase + "cluster: blue\nweb: {config_file: /dev/null}\n",
-				`exporter.yml:5: web.config_file = "/dev/null" requires a restart to change (currently ""); revert it, or restart the exporter`},
+				`exporter.yml:5: invalid web.config_file "/dev/null": requires a restart to change (currently ""); revert it, or restart the exporter`},
 			{"cluster: blue\n", `exporter.yml: kafka.brokers is required; set it, --bootstrap-server, --kafka.brokers or LSO_EXPORTER_KAFKA_BROKERS to host:port`},
 		} {
 			if reason := r.reload(step.content, notReloaded)["reason"]; reason != step.reason {

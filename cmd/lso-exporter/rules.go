@@ -87,7 +87,7 @@ func sameThresholds(loaded *config.Loaded, c config.Config) error {
 func (f *rulesFlags) label(text string) error {
 	name, value, ok := strings.Cut(text, "=")
 	if !ok || name == "" {
-		return errors.New("is not a label; write NAME=VALUE")
+		return errors.New("must be NAME=VALUE")
 	}
 	f.labels[name] = value
 	return nil
@@ -102,10 +102,10 @@ func (f *rulesFlags) rules(groups []alerting.Group) ([]byte, error) {
 		return alerting.PrometheusRules(groups), nil
 	}
 	if !resourceName.MatchString(f.name) {
-		return nil, cli.Usage(config.OnCommandLine("--name", f.name, "is not a valid resource name; write letters a to z, digits, dots and dashes"))
+		return nil, cli.Usage(config.OnCommandLine("--name", f.name, "must be a Kubernetes resource name: lowercase letters, digits, dots and dashes"))
 	}
 	if f.namespace != "" && !namespaceName.MatchString(f.namespace) {
-		return nil, cli.Usage(config.OnCommandLine("--namespace", f.namespace, "is not a valid namespace; write letters a to z, digits and dashes"))
+		return nil, cli.Usage(config.OnCommandLine("--namespace", f.namespace, "must be a Kubernetes namespace: lowercase letters, digits and dashes"))
 	}
 	return alerting.PrometheusRule(groups, f.name, f.namespace, f.labels), nil
 }

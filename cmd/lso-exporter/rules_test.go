@@ -54,13 +54,13 @@ func TestRulesDoNotIgnoreThresholdsOfACluster(t *testing.T) {
 
 func TestRulesErrors(t *testing.T) {
 	for arguments, want := range map[string]string{
-		"rules --format=json":                               "command line: --format = \"json\" is not one of prometheus, prometheusrule; choose one of them\n",
+		"rules --format=json":                               "command line: invalid --format \"json\": must be one of prometheus, prometheusrule\n",
 		"rules --namespace=x":                               "command line: --name, --namespace and --label are for a resource; add --format=prometheusrule\n",
 		"rules --label=a=b":                                 "command line: --name, --namespace and --label are for a resource; add --format=prometheusrule\n",
-		"rules --format=prometheusrule --name=My_Rules":     "command line: --name = \"My_Rules\" is not a valid resource name; write letters a to z, digits, dots and dashes\n",
-		"rules --format=prometheusrule --namespace=My.Home": "command line: --namespace = \"My.Home\" is not a valid namespace; write letters a to z, digits and dashes\n",
-		"rules --format=prometheusrule --label=team":        "command line: --label = \"team\" is not a label; write NAME=VALUE\n",
-		"rules --alerts.stalled=0s":                         "command line: --alerts.stalled = \"0s\" is too short; write at least 1s\n",
+		"rules --format=prometheusrule --name=My_Rules":     "command line: invalid --name \"My_Rules\": must be a Kubernetes resource name: lowercase letters, digits, dots and dashes\n",
+		"rules --format=prometheusrule --namespace=My.Home": "command line: invalid --namespace \"My.Home\": must be a Kubernetes namespace: lowercase letters, digits and dashes\n",
+		"rules --format=prometheusrule --label=team":        "command line: invalid --label \"team\": must be NAME=VALUE\n",
+		"rules --alerts.stalled=0s":                         "command line: invalid --alerts.stalled \"0s\": must be at least 1s\n",
 	} {
 		if status, stdout, stderr := execute(t, strings.Fields(arguments)...); status != cli.ExitUsage || stdout != "" || stderr != want {
 			t.Errorf("%s: status %d, %q, %q; want %q", arguments, status, stdout, stderr, want)

@@ -76,7 +76,7 @@ func TestScenarioRun(t *testing.T) {
 				"misspelt.txt:1: property num.partition is not a Kafka broker property and has no effect\n"},
 		{"no scenario", "none.txt", cli.ExitUsage, "", `none.txt:2: unknown command nonsense; see docs/simulator/scenarios.md` + "\n"},
 		{"no file", "missing.txt", cli.ExitUsage, "", "missing.txt: cannot be read (no such file or directory); check the path\n"},
-		{"nothing", "", cli.ExitUsage, "", `command line: "scenario run" needs arguments; write at least one FILE; see lso-exporter scenario run --help` + "\n"},
+		{"nothing", "", cli.ExitUsage, "", `command line: "scenario run" requires at least one FILE; see lso-exporter scenario run --help` + "\n"},
 		{"two clusters", "--tcp " + running + " good.txt", cli.ExitUsage, "",
 			"command line: --tcp is for a simulated cluster; remove it or --kafka.brokers\n"},
 	} {
@@ -103,10 +103,10 @@ func TestScenarioRunErrors(t *testing.T) {
 		{"a version", "EndTxn/v9 X1 COMMIT (P1,0) => ok\n", "", "text.txt:1: EndTxn has no version 9"},
 		{"a vendor", "vendor kafka-1.0\n", "", `text.txt:1: unknown vendor "kafka-1.0"; expected one of event-hubs`},
 		{"a feature", "feature group.version=7\n", "", "text.txt:1: feature group.version: invalid level 7; expected 0 (disabled) or 1 to 1"},
-		{"a feature on the command line", "topic T1\n", "--feature=transaction.version=9", `command line: --feature = "transaction.version=9" cannot be: feature transaction.version: invalid level 9`},
-		{"a feature of nothing", "topic T1\n", "--feature=transaction.version", `command line: --feature = "transaction.version" cannot be: a feature must be NAME=LEVEL`},
-		{"a feature of a cluster that runs", "topic T1\n", "--feature=group.version=0 --kafka.brokers=127.0.0.1:1", `command line: --feature = "group.version=0" is for a simulated cluster`},
-		{"a vendor of a cluster that runs", "topic T1\n", "--vendor=kafka-3.9 --kafka.brokers=127.0.0.1:1", `command line: --vendor = "kafka-3.9" is for a simulated cluster`},
+		{"a feature on the command line", "topic T1\n", "--feature=transaction.version=9", `command line: invalid --feature "transaction.version=9": feature transaction.version: invalid level 9`},
+		{"a feature of nothing", "topic T1\n", "--feature=transaction.version", `command line: invalid --feature "transaction.version": a feature must be NAME=LEVEL`},
+		{"a feature of a cluster that runs", "topic T1\n", "--feature=group.version=0 --kafka.brokers=127.0.0.1:1", `command line: invalid --feature "group.version=0": is for a simulated cluster`},
+		{"a vendor of a cluster that runs", "topic T1\n", "--vendor=kafka-3.9 --kafka.brokers=127.0.0.1:1", `command line: invalid --vendor "kafka-3.9": is for a simulated cluster`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			writeTexts(t, map[string]string{"good.txt": goodText, "text.txt": tt.text})

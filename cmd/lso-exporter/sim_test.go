@@ -137,7 +137,7 @@ func TestSimErrors(t *testing.T) {
 	for argument, want := range map[string]string{
 		"--add-scram=SCRAM-SHA-256=[name=alice]":                  "--add-scram: SCRAM user: SCRAM-SHA-256 lacks name or password",
 		"--property=authorizer.class.name=com.example.Authorizer": "unsupported authorizer",
-		"--control.listen-address=0.0.0.0:0":                      "not a loopback address",
+		"--control.listen-address=0.0.0.0:0":                      "must be a loopback address",
 	} {
 		status, _, stderr := execute(t, "sim", argument)
 		if status == cli.ExitOK || !strings.Contains(stderr, want) {

@@ -38,7 +38,7 @@ func CommandLineProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel
 		return flagProblem(acceptedNames(slices.Concat(command.Flags, app.Flags)), typed, m[1], see)
 	}
 	if m := flagAlone.FindStringSubmatch(text); m != nil {
-		return config.OnCommandLine(m[1], "", fmt.Sprintf("has no value; write %s=VALUE", m[1]))
+		return config.OnCommandLine(m[1], "", fmt.Sprintf("requires a value; use %s=VALUE", m[1]))
 	}
 	if m := flagTwice.FindStringSubmatch(text); m != nil {
 		return config.OnCommandLine("--"+m[1], "", "is given twice; remove one of the two")
@@ -47,10 +47,10 @@ func CommandLineProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel
 		return config.OnCommandLine("", "@"+m[1], fmt.Sprintf("names a file of arguments that cannot be read (%s); check the path, or remove the @", m[2]))
 	}
 	if m := argumentNeeded.FindStringSubmatch(text); m != nil {
-		return config.OnCommandLine("", command.FullCommand, "needs arguments; write at least one "+strings.ToUpper(m[1])+see)
+		return config.OnCommandLine("", command.FullCommand, "requires at least one "+strings.ToUpper(m[1])+see)
 	}
 	if m := commandNeeded.FindStringSubmatch(text); m != nil {
-		return config.OnCommandLine("", m[1], "needs a subcommand; write one of "+strings.Join(names(command.CmdGroupModel), ", "))
+		return config.OnCommandLine("", m[1], "requires a subcommand: one of "+strings.Join(names(command.CmdGroupModel), ", "))
 	}
 	if m := unknownWord.FindStringSubmatch(text); m != nil {
 		word, _ := strconv.Unquote(m[1])
@@ -72,7 +72,7 @@ func flagProblem(names, arguments []string, reported, see string) error {
 	fix, similar := replacement(name, names), config.Suggestion(name, names, "--")
 	switch {
 	case strings.HasPrefix(flag, "--") && slices.Contains(names, flag[2:]):
-		return config.OnCommandLine(flag, "", fmt.Sprintf("is not separated from its value; write %s=VALUE", flag))
+		return config.OnCommandLine(flag, "", fmt.Sprintf("is not separated from its value; use %s=VALUE", flag))
 	case fix+similar == "" && !strings.HasPrefix(flag, "--"): // the rest may be a value, as in -pPASSWORD
 		flag, fix = reported, replacement(reported[1:], names)
 	}
@@ -93,7 +93,7 @@ func wordProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, typed
 	}
 	for _, f := range command.Flags {
 		if _, value := written(arguments, "--"+f.Name); f.IsBoolFlag() && value == word && slices.Contains(arguments, "--"+f.Name+"="+value) {
-			return config.OnCommandLine("--"+f.Name, value, "is not a boolean; write true or false")
+			return config.OnCommandLine("--"+f.Name, value, "must be true or false")
 		}
 	}
 	if word == "" {
@@ -105,15 +105,15 @@ func wordProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, typed
 	}
 	switch {
 	case config.CheckChoice(word, commands...) == nil:
-		return config.OnCommandLine("", word, "comes after a flag or another command; write the command first")
+		return config.OnCommandLine("", word, "comes after a flag or another command; put the command first")
 	case slices.Index(arguments, word) == at:
 		fix := config.Suggestion(word, commands, "")
 		if fix == "" {
-			fix = "; write one of " + strings.Join(commands, ", ")
+			fix = "; use one of " + strings.Join(commands, ", ")
 		}
 		return problem("is not a command" + fix)
 	}
-	return problem("is an unexpected argument; remove it, or write it as --FLAG=VALUE" + see)
+	return problem("is an unexpected argument; remove it, or pass it as --FLAG=VALUE" + see)
 }
 
 // helpCommand is kingpin's own.

@@ -23,13 +23,13 @@ func ParseJAAS(text string) (LoginModule, error) {
 		return LoginModule{}, err
 	}
 	if len(tokens) < 2 || !isValue(tokens[0]) || !slices.Contains(controlFlags, strings.ToLower(tokens[1])) {
-		return LoginModule{}, errors.New(`does not start with a login module and a control flag; write CLASS required name="value";`)
+		return LoginModule{}, errors.New(`must start with a login module and a control flag, as in CLASS required name="value";`)
 	}
 	module := LoginModule{Class: unquote(tokens[0]), Options: map[string]string{}}
 	rest := tokens[2:]
 	for ; len(rest) > 0 && rest[0] != ";"; rest = rest[3:] {
 		if len(rest) < 3 || !isValue(rest[0]) || rest[1] != "=" || !isValue(rest[2]) {
-			return LoginModule{}, errors.New(`has a malformed option; write each as name="value"`)
+			return LoginModule{}, errors.New(`has a malformed option; each must be name="value"`)
 		}
 		module.Options[unquote(rest[0])] = unquote(rest[2])
 	}

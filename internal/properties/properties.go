@@ -69,10 +69,10 @@ func Parse(content []byte) (map[string]Property, error) {
 				return nil, &SyntaxError{i + 1, "has a space after the backslash that continues the line; remove the space"}
 			}
 			if key, value, ok = splitJava(line); !ok {
-				return nil, &SyntaxError{number, `has a malformed \uXXXX escape; write a literal backslash as \\`}
+				return nil, &SyntaxError{number, `has a malformed \uXXXX escape; escape a literal backslash as \\`}
 			}
 		} else if !ok && line[0] != '[' { // Confluent's Python examples have INI sections
-			return nil, &SyntaxError{number, "has no equals sign; write key=value"}
+			return nil, &SyntaxError{number, "has no equals sign; expected key=value"}
 		}
 		all[trim(key)] = Property{trim(value), number}
 	}

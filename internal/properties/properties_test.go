@@ -63,8 +63,8 @@ func TestParseJAAS(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		``:                            "does not start",
-		`a.B p="hunter2";`:            "does not start",
+		``:                            "must start with a login module",
+		`a.B p="hunter2";`:            "must start with a login module",
 		`a.B required p="hunter2"`:    "does not end",
 		`a.B required p="hunter2;`:    "has an unclosed quote",
 		`a.B required p=a hunter2;`:   "has a malformed option",

@@ -68,7 +68,7 @@ func (f *clusterFlags) ownFeatures() (map[string]int16, error) {
 			err = (simbroker.Config{Features: map[string]int16{feature.Name: feature.Level}}).Check()
 		}
 		if err != nil {
-			return nil, config.OnCommandLine("--feature", text, "cannot be: "+err.Error())
+			return nil, config.OnCommandLine("--feature", text, ""+err.Error())
 		}
 	}
 	return levels, nil
@@ -106,7 +106,7 @@ func (f *clusterFlags) settings(defaults map[string]string) (clusterSettings, er
 	if _, port, _ := net.SplitHostPort(f.listen); port != "0" {
 		if n, _ := strconv.Atoi(port); n+f.brokers-1 > 65535 {
 			return s, cli.Usage(config.OnCommandLine("--kafka.listen-address", f.listen,
-				fmt.Sprintf("leaves too few ports for %d brokers; write a lower one", f.brokers)))
+				fmt.Sprintf("leaves too few ports for %d brokers; use a lower port", f.brokers)))
 		}
 	}
 	own, err := f.ownProperties()
@@ -140,7 +140,7 @@ func (f *clusterFlags) ownProperties() (property.Values, error) {
 	for _, text := range f.properties {
 		setting, err := property.ParseAssignment(text)
 		if err != nil {
-			return nil, config.OnCommandLine("--property", "", "has no name or no value; write NAME=VALUE") // the text may be a secret
+			return nil, config.OnCommandLine("--property", "", "must be NAME=VALUE") // the text may be a secret
 		}
 		settings = append(settings, setting)
 	}

@@ -55,7 +55,7 @@ func runSim(p *cli.Process, s clusterSettings, controlAddress string) error {
 		var err error
 		switch surface, err = control.Listen(controlAddress); {
 		case errors.Is(err, control.ErrNotLoopback):
-			return cli.Usage(config.OnCommandLine("--control.listen-address", controlAddress, "is not a loopback address, and the control API has no authentication; write 127.0.0.1, [::1] or localhost"))
+			return cli.Usage(config.OnCommandLine("--control.listen-address", controlAddress, "must be a loopback address (127.0.0.1, [::1] or localhost), because the control API has no authentication"))
 		case err != nil:
 			return err
 		}

@@ -42,7 +42,7 @@ at, the prefix of messages. No message quotes a value.
   {{- $value := get $ $key }}
   {{- if eq $setting.kind "secret" }}
     {{- if not (or (regexMatch `^(file:.+|\$\{\w+\})?$` $value) (regexMatch `(ca|cert)_pem$` $key)) }}
-      {{ $key }} would be stored in a ConfigMap: put it into a Secret, list that under secrets, and write file:/etc/lso-exporter/secrets/NAME/KEY
+      {{ $key }} would be stored in a ConfigMap: put it into a Secret, list that under secrets, and refer to it as file:/etc/lso-exporter/secrets/NAME/KEY
     {{- end }}
   {{- else if or (not $value) (contains "${" (toString $value)) }}
     {{- if and (not $value) (regexMatch `\.include$|^kafka.client_id$` $key) }}
@@ -61,7 +61,7 @@ at, the prefix of messages. No message quotes a value.
     {{- range $value }}
       {{- include "lso-exporter.regexpFault" (list $key (regexFind `\S+` .)) }}
       {{- if not (regexMatch `^\S+\s+(-|[1-9]\d*)\s+(-|([\d.]+(ms|[smhdwy]))+)$` (trim .)) }}
-        {{ $key }} has an invalid entry: write GROUPS OFFSETS AGE, such as "billing-.* 10000 5m"
+        {{ $key }} has an invalid entry: must be GROUPS OFFSETS AGE, such as "billing-.* 10000 5m"
       {{- end }}
     {{- end }}
   {{- else if eq $key "kafka.brokers" }}
@@ -88,7 +88,7 @@ at, the prefix of messages. No message quotes a value.
 {{- define "lso-exporter.brokerFaults" -}}
 {{- range . }}
   {{- if or (not (regexMatch `^((sasl_)?(ssl|plaintext)://)?(\w[\w.-]*|\[[\w:.%]+\]):[1-9]\d{0,4}$` .)) (gt (regexFind `\d+$` . | atoi) 65535) }}
-    kafka.brokers has an entry that is not host:port: write, for example, kafka-1:9092
+    kafka.brokers has an invalid entry: must be host:port, such as kafka-1:9092
   {{- end }}
 {{- end }}
 {{- if ne (len .) (len (uniq .)) }}
