@@ -12,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/lso-exporter/lso-exporter/internal/configtext"
 	"github.com/lso-exporter/lso-exporter/internal/input"
 )
 
@@ -213,7 +214,7 @@ func addresses(key, flag, help string, field func(*Config) *[]string, check func
 			}
 			for i, address := range texts {
 				if err := check(address); err != nil {
-					return fmt.Errorf("entry %s %w", quote(address), err)
+					return fmt.Errorf("entry %s %w", quote(configtext.MaskAddress(address)), err)
 				}
 				for _, before := range texts[:i] {
 					switch {

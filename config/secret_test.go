@@ -188,8 +188,8 @@ exporter.yml:5: store.login.api_token is an unknown key; remove it`},
 	}
 }
 
-// No error reveals the part of an address or URL before the @, which may be a
-// password.
+// No error reveals the part of an address or URL before the @, or a non-numeric
+// port. Either may be a password.
 func TestUsersInAddresses(t *testing.T) {
 	const (
 		hushed = "hush"
@@ -219,6 +219,16 @@ func TestUsersInAddresses(t *testing.T) {
 			`exporter.yml:1: invalid kafka.brokers "[<secret>@h:9]":` + user},
 		{"a password with a comma", "", []string{"LSO_EXPORTER_KAFKA_BROKERS=sasl://u:hush,hush@h:9"}, nil,
 			`environment: invalid LSO_EXPORTER_KAFKA_BROKERS "sasl://<secret>@h:9":` + user},
+		{"user and password without a host", "", nil, []string{"--kafka.brokers=u:hush"},
+			`command line: invalid --kafka.brokers "u:<secret>": entry "u:<secret>" must have a port from 1 to 65535`},
+		{"a password with a comma, after valid brokers", "kafka: {brokers: ['[fe80::a]:1', 'b:2', 'u:1hush', hush]}\n", nil, nil,
+			`exporter.yml:1: invalid kafka.brokers "[[fe80::a]:1, b:2, u:<secret>": entry "u:<secret>" must have a port`},
+		{"a password with a colon", "", []string{"LSO_EXPORTER_KAFKA_BROKERS=u:hush:9"}, nil, ""},
+		{"a password in brackets", "", []string{"LSO_EXPORTER_KAFKA_BROKERS=[u:hush]"}, nil, ""},
+		{"a password that looks like a scheme", "", nil, []string{"--kafka.brokers=u:hush://hush"}, ""},
+		{"a password after a protocol", "", nil, []string{"--kafka.brokers=SASL_SSL://u:hush"}, ""},
+		{"a password as listen address", "", nil, []string{"--web.health-listen-address=u:hush"}, ""},
+		{"a password as token URL", token("https://u:hush"), nil, nil, ""},
 		{"listen address", "", nil, []string{"--web.health-listen-address=u:hush@h:9"},
 			`command line: invalid --web.health-listen-address "<secret>@h:9":` + user},
 		{"runbooks", "alerts: {runbooks: 'https://u:hush@wiki'}\n", nil, nil,

@@ -41,7 +41,7 @@ type kind struct {
 	list bool   // a list of such values
 
 	secret bool // must not be shown
-	host   bool // an address or URL: the part before an @ must not be shown
+	host   bool // an address or URL: what may be credentials must not be shown
 }
 
 var (

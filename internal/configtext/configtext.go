@@ -3,6 +3,7 @@
 package configtext
 
 import (
+	"net/netip"
 	"regexp"
 	"strings"
 )
@@ -37,11 +38,35 @@ const Masked = "<secret>"
 // last @, because a password may contain any character.
 var beforeAt = regexp.MustCompile(`(?s)^(\[?(?:[A-Za-z][A-Za-z0-9+.-]*://)?).*@`)
 
-// MaskAddress hides the user information in addresses and URLs. It hides all of a
-// text with NAME=VALUE parts, such as a connection string.
+// MaskAddress hides the user information in addresses and URLs, and everything from
+// a non-numeric port on, because user:password looks like host:port. It hides all of
+// a text with NAME=VALUE parts, such as a connection string.
 func MaskAddress(text string) string {
 	if strings.Contains(text, "=") {
 		return Masked
 	}
-	return beforeAt.ReplaceAllString(text, "${1}"+Masked+"@")
+	text = beforeAt.ReplaceAllString(text, "${1}"+Masked+"@")
+	for rest := text; ; {
+		colon := strings.IndexByte(rest, ':')
+		if colon < 0 {
+			return text
+		}
+		if ip := bracketed.FindStringSubmatchIndex(rest); ip != nil && ip[0] < colon {
+			if _, err := netip.ParseAddr(rest[ip[2]:ip[3]]); err == nil {
+				rest = rest[ip[1]:]
+				continue
+			}
+		}
+		if rest = rest[colon+1:]; !afterColon.MatchString(rest) {
+			return text[:len(text)-len(rest)] + Masked
+		}
+	}
 }
+
+var (
+	// bracketed matches what may be an IPv6 address.
+	bracketed = regexp.MustCompile(`\[([^\[\]]*)\]`)
+	// afterColon matches the texts that are safe to show after a colon: the slashes of
+	// a URL scheme, or a port that is a number or a ${NAME} reference.
+	afterColon = regexp.MustCompile(`^(?://|(?:[\d:]*\d|\$\{\w+\})(?:$|[\s,;/\]"'])|$)`)
+)
