@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -49,7 +50,7 @@ func AddFlagsOf(command *kingpin.CmdClause, help map[string]string) *Flags {
 }
 
 func (f *Flags) add(command *kingpin.CmdClause, s setting, help string) {
-	command.Flag(s.flag, help).PlaceHolder(placeholder(s.kind)).SetValue(&flagValue{f, s, s.flag})
+	command.Flag(s.flag, help).PlaceHolder(cmp.Or(s.placeholder, placeholder(s.kind))).SetValue(&flagValue{f, s, s.flag})
 	for _, alias := range s.aliases {
 		name := strings.ReplaceAll(alias, "_", "-")
 		command.Flag(name, "").Hidden().SetValue(&flagValue{f, s, name})

@@ -69,6 +69,7 @@ type setting struct {
 	least, most time.Duration // the bounds of a duration
 	options     []string      // the allowed values; nil for any
 	fixed       bool          // cannot change while the exporter runs
+	placeholder string        // stands for the value in --help; empty for that of the kind
 	example     string        // an example value, for a required setting
 
 	// set stores texts in c: exactly one, unless the setting is repeatable. Its error

@@ -19,7 +19,7 @@ var ordinal = regexp.MustCompile(`^(?:[a-z0-9][-.a-z0-9]*-)?(\d{1,4})$`)
 
 var shardSettings = []setting{
 	fixed(setting{
-		key: "shard.count", flag: "shard.count", kind: textKind,
+		key: "shard.count", flag: "shard.count", kind: textKind, placeholder: "NUMBER",
 		help: "Number of exporters that share the cluster by hash of topic and group name, from 1 to 1024.",
 		set: func(c *Config, texts []string) error {
 			n, err := strconv.Atoi(texts[0])
@@ -32,7 +32,7 @@ var shardSettings = []setting{
 		get: func(c *Config) []string { return []string{strconv.Itoa(c.Shard.Count)} },
 	}),
 	fixed(setting{
-		key: "shard.index", flag: "shard.index", kind: textKind,
+		key: "shard.index", flag: "shard.index", kind: textKind, placeholder: "NUMBER|POD",
 		help: "Index of this exporter, starting at 0, or a StatefulSet pod name that ends in it. Shard 0 also exports the cluster-wide series.",
 		set: func(c *Config, texts []string) (err error) {
 			match := ordinal.FindStringSubmatch(texts[0])

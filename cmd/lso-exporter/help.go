@@ -6,7 +6,8 @@ const exampleCluster = " --bootstrap-server kafka-1:9092"
 
 var (
 	connectionFlags = []string{"kafka.brokers", "command-config"}
-	servingFlags    = append([]string{"cluster", "topics.include", "groups.include", "web.listen-address"}, connectionFlags...)
+	clusterFlags    = append([]string{"cluster"}, connectionFlags...)
+	servingFlags    = append([]string{"topics.include", "groups.include", "web.listen-address"}, clusterFlags...)
 )
 
 // guides holds the examples and common settings that --help opens with.
@@ -20,12 +21,12 @@ var guides = map[string]cli.Guide{
 		"serve" + exampleCluster + " --command-config client.properties",
 		"serve --config.file lso-exporter.yml",
 	}},
-	"diagnose": {Settings: connectionFlags, Examples: []string{
+	"diagnose": {Settings: clusterFlags, Examples: []string{
 		"diagnose" + exampleCluster + " --command-config client.properties",
 		"diagnose" + exampleCluster + " --group billing --output json",
 	}},
-	"inspect": {Settings: connectionFlags, Examples: []string{"inspect" + exampleCluster + " --topic ledger --partition 0"}},
-	"repair":  {Settings: connectionFlags, Examples: []string{"repair" + exampleCluster + " --topic ledger --partition 0"}},
+	"inspect": {Settings: clusterFlags, Examples: []string{"inspect" + exampleCluster + " --topic ledger --partition 0"}},
+	"repair":  {Settings: clusterFlags, Examples: []string{"repair" + exampleCluster + " --topic ledger --partition 0"}},
 	"rules": {Settings: []string{"cluster", "alerts.stalled", "alerts.group-lag"}, Examples: []string{
 		"rules --alerts.stalled 5m",
 		"rules --format prometheusrule --namespace monitoring",
