@@ -41,8 +41,8 @@ func applicationVerbs() []Verb {
 			Name:  "tally",
 			Usage: "tally STORE|PARTITION|TOPIC of STORE|PARTITION|TOPIC",
 			Doc: "Compares a destination with its source by record key. Prints how many source records arrived once, never or repeatedly, and " +
-				"how many keys are foreign. A key that repeats in the source must arrive equally often. Topics and partitions are read with " +
-				"read_committed. A store provides its effects as a destination, and its rows as a source.",
+				"how many keys are not in the source. A key that repeats in the source must arrive equally often. Topics and partitions are read with " +
+				"read_committed. For a store, the source is its rows and the destination is its consumers' results.",
 			Parse: parseTally,
 		})
 }
@@ -84,12 +84,12 @@ var applicationKinds = []applicationKind{
 	producerKind("send-at-most-once", application.AtMostOnce, "never retries"),
 	producerKind("send-at-least-once", application.AtLeastOnce, "retries unacknowledged batches"),
 	producerKind("send-once", application.Once, "is idempotent, and retries unacknowledged batches"),
-	consumerKind("at-most-once", application.AtMostOnce, "and commits before processing. Moments: committed, handled."),
-	consumerKind("at-least-once", application.AtLeastOnce, "and commits after processing. Moments: handled, committed."),
-	consumerKind("handle-once", application.Once, "skips duplicates, and commits after processing. Moments: handled, committed."),
+	consumerKind("at-most-once", application.AtMostOnce, "and commits before processing. Values of MOMENT: committed, handled."),
+	consumerKind("at-least-once", application.AtLeastOnce, "and commits after processing. Values of MOMENT: handled, committed."),
+	consumerKind("handle-once", application.Once, "skips duplicates, and commits after processing. Values of MOMENT: handled, committed."),
 	{
 		name: "outbox", words: []string{wordStore, wordPartition},
-		doc: "Relays rows of the store to the partition, and marks those that it has sent. Moments: sent, marked.",
+		doc: "Relays rows of the store to the partition, and marks each row as sent. Values of MOMENT: sent, marked.",
 		app: func(a applicationWords) application.App {
 			return application.Outbox{From: a.stores[0], To: a.partitions[0], Batch: a.numbers["batch"]}
 		},
@@ -97,7 +97,7 @@ var applicationKinds = []applicationKind{
 	{
 		name: "transform", words: []string{wordID, wordGroup, wordPartition, wordPartition}, options: []string{"timeout"},
 		doc: "Consumes the first partition and produces to the second, exactly once: the group's offset is part of the transaction. " +
-			"Moments: started, written, offsets, committed.",
+			"Values of MOMENT: started, written, offsets, committed.",
 		app: func(a applicationWords) application.App {
 			return application.Transform{TransactionalID: a.ids[0], Group: a.groups[0], From: a.partitions[0], To: a.partitions[1],
 				Batch: a.numbers["batch"], Timeout: a.timeout}
@@ -106,7 +106,7 @@ var applicationKinds = []applicationKind{
 	{
 		name: "sink", words: []string{wordID, wordPartition, wordStore, wordPartition}, options: []string{"timeout"},
 		doc: "Copies the first partition to the second with two-phase commit, as Flink does, with checkpoints in the store. ID is the " +
-			"prefix of each checkpoint's transactional ID. Moments: written, checkpointed, committed.",
+			"prefix of each checkpoint's transactional ID. Values of MOMENT: written, checkpointed, committed.",
 		app: func(a applicationWords) application.App {
 			return application.Sink{Prefix: a.ids[0], From: a.partitions[0], State: a.stores[0], To: a.partitions[1],
 				Batch: a.numbers["batch"], Timeout: a.timeout}
@@ -115,7 +115,7 @@ var applicationKinds = []applicationKind{
 	{
 		name: "streams", words: []string{wordID, wordGroup, wordTopic, wordTopic}, options: []string{"threads", "process", "timeout"},
 		doc: "Copies the first topic to the second by partition, as Kafka Streams does with exactly_once_v2. Each thread's transactional ID " +
-			"consists of ID, the process name and a number. Moments: started, written, committed.",
+			"consists of ID, the process name and a number. Values of MOMENT: started, written, committed.",
 		app: func(a applicationWords) application.App {
 			return application.Streams{ID: a.ids[0], Process: a.process, Group: a.groups[0], From: a.topics[0], To: a.topics[1],
 				Threads: a.numbers["threads"], Batch: a.numbers["batch"], Timeout: a.timeout}
@@ -123,7 +123,7 @@ var applicationKinds = []applicationKind{
 	},
 	{
 		name: "aborter", words: []string{wordID, wordPartition}, options: []string{"transactions", "every", "timeout"},
-		doc: "Writes transactions to the partition and aborts every nth. Moments: written, committed, aborted.",
+		doc: "Writes transactions to the partition and aborts every nth. Values of MOMENT: written, committed, aborted.",
 		app: func(a applicationWords) application.App {
 			return application.Aborter{TransactionalID: a.ids[0], To: a.partitions[0], Transactions: a.numbers["transactions"],
 				Every: a.numbers["every"], Batch: a.numbers["batch"], Timeout: a.timeout}
@@ -131,7 +131,7 @@ var applicationKinds = []applicationKind{
 	},
 	{
 		name: "storm", words: []string{wordID, wordPartition}, options: []string{"instances", "turns", "timeout"},
-		doc: "Runs instances (two by default) that share a transactional ID, fence each other and restart. Moments: turn.",
+		doc: "Runs instances (two by default) that share a transactional ID, fence each other and restart. Values of MOMENT: turn.",
 		app: func(a applicationWords) application.App {
 			return application.Storm{TransactionalID: a.ids[0], To: a.partitions[0], Instances: a.numbers["instances"],
 				Turns: a.numbers["turns"], Timeout: a.timeout}
@@ -142,7 +142,7 @@ var applicationKinds = []applicationKind{
 func producerKind(name string, promise application.Promise, what string) applicationKind {
 	return applicationKind{
 		name: name, words: []string{wordStore, wordPartition}, options: []string{"lose-request", "lose-answer"},
-		doc: "Sends every row of the store to the partition; the producer " + what + ". The options can drop the nth request or response. Moments: sent.",
+		doc: "Sends every row of the store to the partition; the producer " + what + ". lose-request and lose-answer drop the nth request or response. Values of MOMENT: sent.",
 		app: func(a applicationWords) application.App {
 			return application.Producer{From: a.stores[0], To: a.partitions[0], Batch: a.numbers["batch"], Promise: promise,
 				LoseRequest: a.numbers["lose-request"], LoseAnswer: a.numbers["lose-answer"]}
@@ -153,7 +153,7 @@ func producerKind(name string, promise application.Promise, what string) applica
 func consumerKind(name string, promise application.Promise, what string) applicationKind {
 	return applicationKind{
 		name: name, words: []string{wordKept, wordPartition, wordStore},
-		doc: "Consumes the partition with effects in the store, " + what + " Offsets are the group's, or kept in the store together with the effects.",
+		doc: "Consumes the partition, writes the results to the store, " + what + " With GROUP, offsets are committed to Kafka. With kept, they are saved in the store together with the results.",
 		app: func(a applicationWords) application.App {
 			return application.Consumer{Group: a.groups[0], From: a.partitions[0], Into: a.stores[0], Batch: a.numbers["batch"], Promise: promise}
 		},

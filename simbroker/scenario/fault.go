@@ -18,7 +18,7 @@ func faultVerbs() []Verb {
 		{
 			Name:  "wait",
 			Usage: "wait DURATION",
-			Doc:   "Lets time pass.",
+			Doc:   "Waits for the duration. On a simulated clock, it advances the clock.",
 			Parse: parseWait,
 		},
 	}

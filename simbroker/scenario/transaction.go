@@ -44,8 +44,8 @@ func transactionVerbs() []Verb {
 		{
 			Name:  "DescribeTransactions",
 			Usage: "DescribeTransactions ID [at BROKER]",
-			Doc: "Prints state, producer, epoch, start (set or -1) and the partitions of the transaction, as its coordinator knows them (rule G22). " +
-				"A time is printed as set.",
+			Doc: "Prints the transaction's state, producer, epoch, start time and partitions, as the coordinator returns them (rule G22). " +
+				"The start time is printed as 'set', or as -1 if there is none.",
 			Parse: parseDescribeTransactions,
 		},
 		{
