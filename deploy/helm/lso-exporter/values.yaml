@@ -63,7 +63,7 @@ replicas: 1
 # secrets:
 #   kafka: {existingSecret: lso-exporter}         # …/secrets/kafka/user.crt
 #   cluster-ca: {existingSecret: my-cluster-ca}   # …/secrets/cluster-ca/ca.crt
-#   login: {data: {password: not-in-version-control}}
+#   sasl: {data: {password: not-in-version-control}}
 secrets: {}
 
 # Replace the pods when the configuration changes. By default the exporter reloads it
