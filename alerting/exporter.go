@@ -72,7 +72,7 @@ func (s scope) exporterStale() Alert {
 		Name: "LSOExporterStale", Severity: Critical, Subject: subject(byTarget), For: time.Minute,
 		Expr: anyOf(
 			s.series(staleExporter),
-			comment("No sweep has ended since it started.",
+			comment("No sweep has ended since the exporter started.",
 				fmt.Sprintf("max by (%s) (%s)\nunless on (%s)\n%s", byTarget, s.series(alive), byTarget, s.series(lastSweep)))),
 		Summary:     "Exporter " + ofExporter + " has stale data",
 		Description: "No sweep has ended in the last " + duration(s.ExporterStale) + ". Other alerts ignore this exporter.",
@@ -154,7 +154,7 @@ func (s scope) exporterUnauthorized() Alert {
 		Name: "LSOExporterUnauthorized", Severity: Warning, Subject: subject(byTarget), For: s.ExporterDown,
 		Expr: anyOf(
 			fmt.Sprintf("max by (%s) (increase(%s[5m])) > 0", byTarget, s.series("lso_exporter_errors_total", `kind="unauthorized"`)),
-			comment("A blocking transaction that it may not look up.",
+			comment("The exporter is not authorized to look up a blocking transaction.",
 				fmt.Sprintf("max by (%s) (%s)", byTarget, s.series(info, `reason=~"no_read_on_topic|no_describe_on_.*"`)))),
 		Summary:     "Exporter " + ofExporter + " is missing a Kafka ACL",
 		Description: "Kafka denies requests of the exporter's principal. The affected topics, groups and transactions cannot alert.",

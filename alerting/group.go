@@ -98,7 +98,7 @@ func (s scope) groupStoppedRecords() []Record {
 		Expr: anyOf(
 			comment("Topics that the group no longer subscribes to do not count.",
 				fmt.Sprintf("%s\nunless on (%s)\n%s", greatest(byGroupPartition, s.states("stopped")), byGroupTopic, block(s.left()))),
-			comment("It has no members, and only Prometheus remembers that it ran.",
+			comment("The group has no members. Only Prometheus' history shows that it was active.",
 				fmt.Sprintf("%s\nand on (%[2]s) %s == 0\nand on (%[2]s) %[4]s\nand on (%s)\n%s", greatest(byGroupPartition, s.states("inactive|undetermined")),
 					byGroup, s.series("kafka_group_members"), s.expected(), byGroupTopic, block(s.unreadOffsets())))),
 	}, {

@@ -10,8 +10,8 @@ import (
 )
 
 // fileHeader starts every rule file.
-const fileHeader = `# Alert rules of lso-exporter, printed by "lso-exporter rules". The thresholds are
-# those of the section "alerts" of its configuration; docs/reference/alerts.md explains them.
+const fileHeader = `# Alert rules of lso-exporter, printed by "lso-exporter rules". The thresholds come
+# from the "alerts" section of the configuration. See docs/reference/alerts.md.
 `
 
 // PrometheusRules returns a rule file for Prometheus, Thanos or Mimir.

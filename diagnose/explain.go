@@ -128,7 +128,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 	t.remedy("If a partition was offline when the stall began, save its records with the inspect command first. They can include a committed transaction that lost its marker.")
 	t.remedy("Check %s. If it is meant to take this long, do nothing. If it is stuck or dead, restart it with the same transactional ID, which aborts the transaction.", t.owner())
 	if t.TransactionalID != "" {
-		t.remedy("Only if the application and its checkpoint are given up, abort the transaction. This discards its records in every partition and fences the producer. It needs the tools of Kafka 4.1 or later:")
+		t.remedy("Abort the transaction only if the application will not be restored from its checkpoint. This discards its records in every partition and fences the producer. It needs the tools of Kafka 4.1 or later:")
 		t.Commands = append(t.Commands, fmt.Sprintf("%s forceTerminateTransaction %s", r.tool("kafka-transactions.sh"), option("--transactionalId", t.TransactionalID)))
 	}
 }

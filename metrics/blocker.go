@@ -18,7 +18,7 @@ const blockingTransactionInfo = "kafka_partition_blocking_transaction_info"
 // ofBlocked declares a metric of each partition that a transaction holds.
 func ofBlocked(m Metric, samples func(*lag.PartitionView, emit), extra ...string) source {
 	m.Collector, m.Section = "transactions", 4
-	m.Sparse = "while a transaction is found to hold the partition's last stable offset"
+	m.Sparse = "while the partition has a blocking transaction"
 	return declare(m, partitionLabels, extra, func(o *objects) []labelled[*lag.PartitionView] { return o.blocked }, samples)
 }
 
@@ -27,7 +27,7 @@ var blockerSources = []source{
 	declare(Metric{
 		Name: blockingTransactionInfo, Type: Gauge, Section: 4, Collector: "transactions",
 		Meaning: "Always 1. The transaction that holds the partition's last stable offset, with its verdict. Unknown labels are empty. Only the 1,000 oldest are exported.",
-		Sparse:  "while a transaction is found to hold the partition's last stable offset",
+		Sparse:  "while the partition has a blocking transaction",
 	}, partitionLabels,
 		[]string{"transactional_id", "producer_id", "producer_epoch", "coordinator", "verdict", "reason", "age_source"},
 		func(o *objects) []labelled[*lag.PartitionView] { return o.named },

@@ -96,7 +96,7 @@ var kafkaExporterSources = []source{
 	}, func(p *lag.PartitionView, add emit) { known(p.LogStart, add) })),
 
 	compatible(ofPartition(Metric{
-		Name: "kafka_topic_partition_leader", Type: Gauge, Section: 7, Unit: "broker id", Collector: "replicas",
+		Name: "kafka_topic_partition_leader", Type: Gauge, Section: 7, Unit: "broker ID", Collector: "replicas",
 		Meaning: "Broker that leads the partition. No sample while it has no leader." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) {
 		if p.Leader != lag.NoBroker {

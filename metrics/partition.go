@@ -107,7 +107,7 @@ var partitionSources = []source{
 	}, "offset"),
 
 	ofPartition(Metric{
-		Name: "kafka_partition_leader", Type: Gauge, Unit: "broker id", Section: 7, Collector: "replicas",
+		Name: "kafka_partition_leader", Type: Gauge, Unit: "broker ID", Section: 7, Collector: "replicas",
 		Meaning: "Broker that leads the partition. No sample while it has no leader.",
 	}, func(p *lag.PartitionView, add emit) {
 		if p.Leader != lag.NoBroker {

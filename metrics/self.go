@@ -53,7 +53,7 @@ var (
 	collectorDuration = own("lso_exporter_collector_duration_seconds", Gauge, "seconds",
 		"How long the collector took in the last sweep.", "collector")
 	requests = own("lso_exporter_requests_total", Counter, "requests",
-		"Requests to Kafka, by API, broker id (seed for a bootstrap address) and error (none, or a kind as in lso_exporter_errors_total).", "api", "broker", "error")
+		"Requests to Kafka, by API, broker ID (seed for a bootstrap address) and error (none, or a kind as in lso_exporter_errors_total).", "api", "broker", "error")
 	auditRequests = own("lso_exporter_audit_requests_total", Counter, "requests",
 		"Total requests sent by audits. lso_exporter_requests_total includes them.")
 	requestDuration = own("lso_exporter_request_duration_seconds", Histogram, "seconds",
@@ -69,7 +69,7 @@ var (
 		Meaning: "Total series omitted because a metric reached its limit, counted in every sweep.",
 		Labels:  []string{"metric"},
 	}
-	clockSkew = own("lso_exporter_clock_skew_total", Counter, "answers",
+	clockSkew = own("lso_exporter_clock_skew_total", Counter, "timestamps",
 		"Total record timestamps that were more than a second ahead of the exporter's clock.")
 	alteredLabelValues = own("lso_exporter_altered_label_values", Gauge, "values",
 		"Names that were altered because they exceed 1,024 characters or are not valid UTF-8, by label.", "label")

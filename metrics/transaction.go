@@ -9,7 +9,7 @@ import (
 // transactionSources are the metrics from the coordinators' transaction listings.
 var transactionSources = []source{
 	declare(Metric{
-		Name: "kafka_transactional_ids", Type: Gauge, Unit: "transactional ids", Section: 6, Collector: "transactions",
+		Name: "kafka_transactional_ids", Type: Gauge, Unit: "transactional IDs", Section: 6, Collector: "transactions",
 		Meaning: "Transactional IDs by state and application, counted every transactions.census_interval. Absent if a coordinator is unavailable or ACLs hide some IDs.",
 	}, nil, []string{"state", "application"}, func(o *objects) []labelled[*lag.IDCount] { return o.idCounts },
 		func(c *lag.IDCount, add emit) { add(float64(c.Count), string(c.State), c.Application) }),

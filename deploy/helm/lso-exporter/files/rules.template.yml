@@ -606,7 +606,7 @@ groups:
             == count by (cluster, group, topic) (max by (cluster, group, topic, partition) (kafka_group_partition_committed_offset))
           )
           or
-          # It has no members, and only Prometheus remembers that it ran.
+          # The group has no members. Only Prometheus' history shows that it was active.
           max by (cluster, group, topic, partition) (
             (kafka_group_topic_state{state=~"inactive|undetermined"} or kafka_group_partition_state{state=~"inactive|undetermined"})
             unless on (cluster, job, instance) lso_exporter:stale_seconds
@@ -928,7 +928,7 @@ groups:
         expr: |
           lso_exporter:stale_seconds
           or
-          # No sweep has ended since it started.
+          # No sweep has ended since the exporter started.
           max by (cluster, job, instance) (lso_exporter_last_sweep_success)
           unless on (cluster, job, instance)
           lso_exporter_last_sweep_timestamp_seconds
@@ -980,7 +980,7 @@ groups:
         expr: |
           max by (cluster, job, instance) (increase(lso_exporter_errors_total{kind="unauthorized"}[5m])) > 0
           or
-          # A blocking transaction that it may not look up.
+          # The exporter is not authorized to look up a blocking transaction.
           max by (cluster, job, instance) (kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"})
           or
           # A failed scrape neither resets nor resolves the alert.
