@@ -73,7 +73,7 @@ type Status string
 // The statuses.
 const (
 	Healthy  Status = "healthy"   // nothing is blocked, and everything relevant was read
-	HeldBack Status = "held_back" // a partition or group is confirmed to be blocked
+	HeldBack Status = "held_back" // a partition or group has a confirmed finding
 	Unknown  Status = "unknown"   // nothing is known to be blocked, but the data is incomplete
 )
 

@@ -47,7 +47,7 @@ func (t *text) status(r *Report) {
 	colour, word := green, "HEALTHY"
 	switch r.Status {
 	case HeldBack:
-		colour, word = red, "BLOCKED"
+		colour, word = red, "HELD BACK"
 	case Unknown:
 		colour, word = yellow, "UNKNOWN"
 	}

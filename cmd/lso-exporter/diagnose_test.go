@@ -153,7 +153,7 @@ func TestDiagnoseOngoing(t *testing.T) {
   Coordinator: broker \d, latest state Ongoing
   Age:         1 m
   Deadline:    .* \(in 13 m\)$`
-		d.mustSay(t, 1, `^BLOCKED: 1 ongoing transaction blocks 1 partition; 1 group is blocked$`, headline,
+		d.mustSay(t, 1, `^HELD BACK: 1 ongoing transaction blocks 1 partition; 1 group is blocked$`, headline,
 			`docs/runbooks/group-blocked\.md$`, `^    kafka-transactions.sh --bootstrap-server \S+ forceTerminateTransaction --transactionalId billing-7$`)
 		if strings.Contains(d.stdout, " abort --topic") {
 			t.Errorf("an abort by hand is offered for a transaction that is well:\n%s", d.stdout)
@@ -287,7 +287,7 @@ func TestDiagnoseStopped(t *testing.T) {
 		}
 		s.diagnose("--wait=0s", "--group=billing").mustSay(t, 2, `^UNKNOWN: 1 group that may be stopped$`, `^group billing on orders-0 may be stopped: 6 offsets behind`)
 		s.diagnose("--groups.still-after=2s", "--group=billing").mustSay(t, 1,
-			`^BLOCKED: 1 group is stopped$`,
+			`^HELD BACK: 1 group is stopped$`,
 			`^group billing on orders-0 is stopped: 6 offsets to read and no commit for 2 s$`,
 			` Assigned to worker-1 at \S+\.$`, `docs/runbooks/group-stopped\.md$`)
 	})

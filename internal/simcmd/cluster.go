@@ -68,7 +68,7 @@ func (f *clusterFlags) ownFeatures() (map[string]int16, error) {
 			err = (simbroker.Config{Features: map[string]int16{feature.Name: feature.Level}}).Check()
 		}
 		if err != nil {
-			return nil, config.OnCommandLine("--feature", text, ""+err.Error())
+			return nil, config.OnCommandLine("--feature", text, err.Error())
 		}
 	}
 	return levels, nil
