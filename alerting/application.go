@@ -16,7 +16,7 @@ func applicationAlerts(s scope) []Alert {
 		Expr:    increase("10m", completed, `result="timed_out"`) + " > 0",
 		Summary: ofApplication + " had a transaction time out",
 		Description: "The coordinator aborted the transaction after transaction.timeout.ms. " +
-			"A two-phase sink such as Flink has lost its records if it was part of a completed checkpoint. Other applications write them again when they restart.",
+			"A two-phase sink such as Flink has lost its records if it was part of a completed checkpoint. An application that commits its input offsets in the transaction writes them again.",
 		NextStep: "Check that the application is running. For a two-phase sink, check its output for missing records.",
 		Runbook:  "transaction-timed-out",
 		Meaning:  "A coordinator aborted a transaction by timeout in the last 10 minutes.",
@@ -25,7 +25,7 @@ func applicationAlerts(s scope) []Alert {
 		Expr: fmt.Sprintf("%s > 0\nunless\n%s > 0",
 			increase("4m", completed, `result=~"aborted|timed_out"`), increase("150s", completed, `result="committed"`)),
 		Summary:     ofApplication + " keeps aborting transactions and commits none",
-		Description: "read_committed consumers get no output from it, and they show no lag. The usual causes are a record that always fails and a restart loop.",
+		Description: "read_committed consumers get no records from this application, and their lag looks normal. The usual causes are a record that always fails and a restart loop.",
 		NextStep:    "Look for a repeating exception in the application's log.",
 		Runbook:     "transactions-aborting",
 		Meaning:     "An application keeps aborting transactions and commits none.",

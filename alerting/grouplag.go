@@ -87,7 +87,7 @@ func (s scope) groupLag() []Alert {
 			a := objective
 			a.Name = "KafkaGroupLSOLagSeconds"
 			a.Expr = s.exceeds(s.unreadAge(matchers...), seconds(o.Age))
-			a.Summary = fmt.Sprintf("Group %s is {{ $value | humanizeDuration }} behind the last stable offset; its objective is %s", onTopic, duration(o.Age))
+			a.Summary = fmt.Sprintf("Group %s has a readable record that is {{ $value | humanizeDuration }} old; its objective is %s", onTopic, duration(o.Age))
 			a.Meaning = "A group's oldest unread record is older than its objective."
 			known := anyOf(s.series(topicAge), s.series(topicState, inStates("caught_up|blocked|inactive")),
 				s.sidecarsComplete()+fmt.Sprintf("\nunless on (%s) (%s unless on (%s) %s)",

@@ -77,7 +77,7 @@ const (
 	// runDiagnose needs no quoting: topic names have no shell metacharacters.
 	runDiagnose = "Run: lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{ $labels.topic }}"
 
-	restoreFirst = "If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline: an abort or a timeout loses its records. "
+	restoreFirst = "If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline, when the transaction times out. An abort or a timeout loses its records. "
 	keepRecords  = "Do not abort it yet: its records may have been acknowledged as committed. "
 )
 
@@ -105,7 +105,7 @@ func partitionAlerts(s scope) []Alert {
 		Name: "KafkaTransactionHanging", Severity: Critical,
 		Expr:        s.verdict("hanging"),
 		Summary:     onPartition + ": a hanging transaction holds the last stable offset",
-		Description: "A transaction is open on the partition, but its coordinator no longer tracks it there. It will never time out.",
+		Description: "A transaction is open on the partition, but its coordinator no longer tracks it there. It will never time out. The producer's next transaction on this partition would end it with its own outcome.",
 		NextStep:    keepRecords + runDiagnose,
 		Runbook:     "hanging-transaction",
 		Meaning:     "A transaction is open on a partition, but its coordinator no longer tracks it there.",
@@ -121,7 +121,7 @@ func partitionAlerts(s scope) []Alert {
 		Name: "KafkaTransactionOverdue", Severity: Critical, For: s.Overdue,
 		Summary:     onPartition + ": a transaction past its deadline holds the last stable offset",
 		Description: "The transaction has timed out, but its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state.",
-		NextStep:    "A two-phase sink such as Flink loses these records in the abort, which follows as soon as the coordinator recovers. Save them first with lso-exporter inspect --records. Then check the coordinator and the in-sync replicas of __transaction_state.",
+		NextStep:    "A two-phase sink such as Flink loses these records in the abort, which follows as soon as the coordinator recovers. Save them first with lso-exporter inspect --topic {{ $labels.topic }} --partition {{ $labels.partition }} --records, and continue with --from until the listing is complete. Then check the coordinator and the in-sync replicas of __transaction_state.",
 		Runbook:     "overdue-transaction",
 		Meaning:     "A coordinator has not aborted a transaction that is past its deadline.",
 		Thresholds:  []Threshold{{"alerts.overdue", duration(s.Overdue)}},
