@@ -95,7 +95,7 @@ func (f *clientFile) requireProtocol() {
 	if at := slices.IndexFunc(keys, prefixedProtocol.MatchString); at >= 0 {
 		f.refuse(clientValue{key: keys[at], line: f.unused[keys[at]].Line}, "has a framework's prefix; remove "+quote(strings.TrimSuffix(keys[at], "security.protocol"))+" from all keys")
 	} else if at := slices.IndexFunc(keys, func(key string) bool { return needsProtocol.MatchString(key) && f.unused[key].Value != "" }); at >= 0 {
-		f.refuse(clientValue{key: keys[at], line: f.unused[keys[at]].Line}, "has no effect without security.protocol; set that to SSL, SASL_SSL or SASL_PLAINTEXT, or to PLAINTEXT to ignore this key")
+		f.refuse(clientValue{key: keys[at], line: f.unused[keys[at]].Line}, "has no effect without security.protocol; set that to SSL for TLS alone, to SASL_SSL or SASL_PLAINTEXT for SASL, or to PLAINTEXT to ignore this key")
 	}
 }
 

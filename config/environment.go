@@ -68,7 +68,7 @@ func unknownVariables(environment map[string]string) (problems Problems) {
 			fix = "use the flag --sidecar"
 		default:
 			similar := cmp.Or(Suggestion(suffix, known, environmentPrefix), Suggestion("KAFKA_"+suffix, known, environmentPrefix))
-			fix = cmp.Or(configtext.Replacement(suffix, variableOf("kafka.brokers")), "remove it"+similar)
+			fix = cmp.Or(configtext.Replacement(suffix, variableOf("kafka.brokers")), strings.TrimPrefix(similar, "; "), "remove it")
 		}
 		problems = append(problems, Problem{Source: fromEnvironment, Key: name, Fault: "is an unknown variable; " + fix})
 	}

@@ -121,7 +121,7 @@ func (f *file) unknownKey(path, key string, line int, value *yaml.Node) {
 		f.complainAt(line, "has an unknown key; remove it, or quote a value that contains a comma or colon")
 		return
 	}
-	f.complain(line, key, "", "is an unknown key; "+cmp.Or(configtext.Replacement(key, "kafka.brokers"), "remove it"+meant))
+	f.complain(line, key, "", "is an unknown key; "+cmp.Or(configtext.Replacement(key, "kafka.brokers"), strings.TrimPrefix(meant, "; "), "remove it"))
 }
 
 // suggestKey looks for a similar key, first in the same section and then in all.
@@ -129,6 +129,9 @@ func suggestKey(path, key string) string {
 	var all, neighbours []string
 	for _, s := range sections {
 		all = append(all, s.key)
+		if strings.HasSuffix(s.key, "."+key) { // a section that lacks its indentation
+			return fmt.Sprintf("; did you mean %s?", s.key)
+		}
 		if parent, name := split(s.key); parent == path {
 			neighbours = append(neighbours, name)
 		}

@@ -90,7 +90,7 @@ func (k *Kafka) resolveBrokers() (fault string) {
 // resolveConnection validates the connection settings and the files they name.
 func (c *Config) resolveConnection(complain func(key, fault string), environment map[string]string) {
 	if len(c.Kafka.Brokers) == 0 {
-		complain("kafka.brokers", "is required; set it, --bootstrap-server, --kafka.brokers or LSO_EXPORTER_KAFKA_BROKERS to host:port")
+		complain("kafka.brokers", "is required; pass --bootstrap-server HOST:PORT, or set it in the file or in LSO_EXPORTER_KAFKA_BROKERS")
 	}
 	if fault := c.Kafka.resolveBrokers(); fault != "" {
 		complain("kafka.brokers", fault)

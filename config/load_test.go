@@ -292,17 +292,22 @@ func TestProblems(t *testing.T) {
 		{
 			name: "unknown key, near to a known one",
 			file: brokers + "sweep:\n  intervall: 10s\n",
-			want: []string{`exporter.yml:3: sweep.intervall is an unknown key; remove it; did you mean sweep.interval?`},
+			want: []string{`exporter.yml:3: sweep.intervall is an unknown key; did you mean sweep.interval?`},
 		},
 		{
 			name: "known key in the wrong section",
 			file: brokers + "sweep:\n  level: debug\n",
-			want: []string{`exporter.yml:3: sweep.level is an unknown key; remove it; did you mean log.level?`},
+			want: []string{`exporter.yml:3: sweep.level is an unknown key; did you mean log.level?`},
 		},
 		{
 			name: "unknown section",
 			file: brokers + "kafak: {brokers: [a:1]}\n",
-			want: []string{`exporter.yml:2: kafak is an unknown key; remove it; did you mean kafka?`},
+			want: []string{`exporter.yml:2: kafak is an unknown key; did you mean kafka?`},
+		},
+		{
+			name: "a section without its parent",
+			file: "sasl:\n  mechanism: PLAIN\n",
+			want: []string{`exporter.yml:1: sasl is an unknown key; did you mean kafka.sasl?`},
 		},
 		{
 			name: "unknown key, near to nothing",
@@ -464,7 +469,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "sweep that may take longer than the interval",
 			file: brokers + "sweep:\n  interval: 2s\n  timeout: 3s\n",
-			want: []string{`exporter.yml:4: invalid sweep.timeout "3s": is longer than sweep.interval (2s), when the next sweep is due; shorten it or lengthen the interval`},
+			want: []string{`exporter.yml:4: invalid sweep.timeout "3s": must not exceed sweep.interval (2s); shorten it or lengthen the interval`},
 		},
 		{
 			name: "request that may take longer than the sweep",
@@ -499,7 +504,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "no broker list",
 			file: "cluster: a\n",
-			want: []string{`exporter.yml: kafka.brokers is required; set it, --bootstrap-server, --kafka.brokers or LSO_EXPORTER_KAFKA_BROKERS to host:port`},
+			want: []string{`exporter.yml: kafka.brokers is required; pass --bootstrap-server HOST:PORT, or set it in the file or in LSO_EXPORTER_KAFKA_BROKERS`},
 		},
 		{
 			name: "broker without a port",
@@ -560,12 +565,12 @@ func TestProblems(t *testing.T) {
 		{
 			name: "not YAML",
 			file: brokers + "cluster: a\n  level: b\n",
-			want: []string{`exporter.yml:3: is not YAML (mapping values are not allowed in this context); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:3: invalid YAML (mapping values are not allowed in this context); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "tab",
 			file: "kafka:\n\tbrokers: [a:1]\n",
-			want: []string{`exporter.yml:2: is indented with a tab; use spaces`},
+			want: []string{`exporter.yml:2: the line is indented with a tab; use spaces`},
 		},
 		{
 			name: "the entry of a list, from a reference",
@@ -581,12 +586,12 @@ func TestProblems(t *testing.T) {
 		{
 			name: "alias of itself",
 			file: "a: &a [*a]\n",
-			want: []string{`exporter.yml:1: has a YAML alias; replace it with its value, or quote a value that starts with * (a regular expression needs .*)`},
+			want: []string{`exporter.yml:1: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`},
 		},
 		{
 			name: "alias",
 			file: brokers + "cluster: &a x\nlog: {level: *a}\n",
-			want: []string{`exporter.yml:3: has a YAML alias; replace it with its value, or quote a value that starts with * (a regular expression needs .*)`},
+			want: []string{`exporter.yml:3: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`},
 		},
 		{
 			name: "larger than any configuration",
@@ -637,32 +642,32 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a tab in a deeper line",
 			file: brokers + "sweep:\n  interval: 10s\n\ttimeout: 5s\n",
-			want: []string{`exporter.yml:4: is indented with a tab; use spaces`},
+			want: []string{`exporter.yml:4: the line is indented with a tab; use spaces`},
 		},
 		{
 			name: "a quote that is not closed",
 			file: brokers + "cluster: \"blue\nlog:\n  level: warn\n",
-			want: []string{`exporter.yml:2: is not YAML (found unexpected end of stream); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:2: invalid YAML (found unexpected end of stream); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "a bracket that is not closed",
 			file: "kafka:\n  brokers: [a:1\ncluster: blue\n",
-			want: []string{`exporter.yml:2: is not YAML (did not find expected ',' or ']'); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:2: invalid YAML (did not find expected ',' or ']'); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "an indentation that nothing has, far below where the section begins",
 			file: brokers + "sweep:\n  interval: 10s\n\n\n # a comment\n timeout: 5s\n",
-			want: []string{`exporter.yml:7: is not YAML (did not find expected key); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:7: invalid YAML (did not find expected key); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "a key without a colon",
 			file: brokers + "cluster\nlog: {level: warn}\n",
-			want: []string{`exporter.yml:2: is not YAML (could not find expected ':'); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:2: invalid YAML (could not find expected ':'); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "no space after the colon",
 			file: brokers + "cluster:blue\n",
-			want: []string{`exporter.yml:2: is not YAML (could not find expected ':'); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:2: invalid YAML (could not find expected ':'); check the indentation and quotes in this line and the one before`},
 		},
 		{
 			name: "an unexpanded template",
@@ -694,14 +699,14 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a key in capitals",
 			file: brokers + "Cluster: blue\n",
-			want: []string{`exporter.yml:2: Cluster is an unknown key; remove it; did you mean cluster?`},
+			want: []string{`exporter.yml:2: Cluster is an unknown key; did you mean cluster?`},
 		},
 		{
 			name: "a flag's name as a key",
 			file: brokers + "collector: {groups: false}\nsweep: {look-up-after: 1m}\n",
 			want: []string{
-				`exporter.yml:2: collector is an unknown key; remove it; did you mean collectors?`,
-				`exporter.yml:3: sweep.look-up-after is an unknown key; remove it; did you mean transactions.look_up_after?`,
+				`exporter.yml:2: collector is an unknown key; did you mean collectors?`,
+				`exporter.yml:3: sweep.look-up-after is an unknown key; did you mean transactions.look_up_after?`,
 			},
 		},
 		{
@@ -717,26 +722,26 @@ func TestProblems(t *testing.T) {
 		{
 			name: "an alias of nothing",
 			file: brokers + "topics:\n  include: *all\n",
-			want: []string{`exporter.yml:3: has a YAML alias; replace it with its value, or quote a value that starts with * (a regular expression needs .*)`},
+			want: []string{`exporter.yml:3: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`},
 		},
 		{
 			name: "a glob",
 			file: brokers + "topics:\n  include: *\n",
-			want: []string{`exporter.yml:3: has a YAML alias; replace it with its value, or quote a value that starts with * (a regular expression needs .*)`},
+			want: []string{`exporter.yml:3: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`},
 		},
 		{
 			name: "an alias as a key",
 			file: "cluster: &a log\n*a : {level: warn}\n",
-			want: []string{`exporter.yml:2: has a YAML alias; replace it with its value, or quote a value that starts with * (a regular expression needs .*)`},
+			want: []string{`exporter.yml:2: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`},
 		},
 		{
 			name: "a bomb of aliases",
 			file: "a: &a [x, x]\nb: &b [*a, *a]\nc: &c [*b, *b]\n",
 			want: []string{
-				`exporter.yml:2: has a YAML alias; replace it with its value, or quote a value that starts with * (a regular expression needs .*)`,
-				`exporter.yml:2: has a YAML alias; replace it with its value, or quote a value that starts with * (a regular expression needs .*)`,
-				`exporter.yml:3: has a YAML alias; replace it with its value, or quote a value that starts with * (a regular expression needs .*)`,
-				`exporter.yml:3: has a YAML alias; replace it with its value, or quote a value that starts with * (a regular expression needs .*)`,
+				`exporter.yml:2: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`,
+				`exporter.yml:2: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`,
+				`exporter.yml:3: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`,
+				`exporter.yml:3: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`,
 			},
 		},
 		{
@@ -775,7 +780,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "an unknown YAML version",
 			file: "%YAML 9.9\n---\n" + brokers,
-			want: []string{`exporter.yml:1: is not YAML (found incompatible YAML document); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:1: invalid YAML (found incompatible YAML document); check the indentation and quotes in this line and the one before`},
 		},
 		// Values of the wrong type.
 		{
@@ -923,7 +928,7 @@ func TestProblems(t *testing.T) {
 			name: "environment: unknown variable",
 			file: brokers,
 			env:  []string{"LSO_EXPORTER_LOGLEVEL=debug", "LSO_EXPORTER_PORT_10308_TCP=tcp://10.0.0.1:10308", "LSO_EXPORTER_BLUE_SERVICE_HOST=10.0.0.1"},
-			want: []string{`environment: LSO_EXPORTER_LOGLEVEL is an unknown variable; remove it; did you mean LSO_EXPORTER_LOG_LEVEL?`},
+			want: []string{`environment: LSO_EXPORTER_LOGLEVEL is an unknown variable; did you mean LSO_EXPORTER_LOG_LEVEL?`},
 		},
 		{
 			name: "environment: nothing between two commas",
@@ -943,7 +948,7 @@ func TestProblems(t *testing.T) {
 		},
 		{
 			name: "nothing at all",
-			want: []string{`configuration: kafka.brokers is required; set it, --bootstrap-server, --kafka.brokers or LSO_EXPORTER_KAFKA_BROKERS to host:port`},
+			want: []string{`configuration: kafka.brokers is required; pass --bootstrap-server HOST:PORT, or set it in the file or in LSO_EXPORTER_KAFKA_BROKERS`},
 		},
 		{
 			name: "a value with line breaks stays on one line and is cut",

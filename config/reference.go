@@ -25,7 +25,7 @@ func Reference() string {
 		}
 		value := inline(s.get(&c))
 		if value != "" {
-			value = "`" + value + "`"
+			value = "`" + strings.ReplaceAll(value, "|", `\|`) + "`"
 		}
 		fmt.Fprintf(&b, "| `%s` | `--%s`<br>`%s` | %s | %s | %s |\n",
 			s.key, s.flag, s.environment(), s.kind.name, value, s.help)

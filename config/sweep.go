@@ -41,7 +41,7 @@ func (c *Config) resolveTimeouts(complain func(key, fault string)) {
 		c.Sweep.Timeout = c.Sweep.Interval * 3 / 4
 	}
 	if c.Sweep.Timeout > c.Sweep.Interval {
-		complain("sweep.timeout", fmt.Sprintf("is longer than sweep.interval (%s), when the next sweep is due; shorten it or lengthen the interval", brief(c.Sweep.Interval)))
+		complain("sweep.timeout", fmt.Sprintf("must not exceed sweep.interval (%s); shorten it or lengthen the interval", brief(c.Sweep.Interval)))
 	}
 	if c.Kafka.RequestTimeout == 0 {
 		tenth := min(max(c.Sweep.Interval/10, 250*time.Millisecond), 2*time.Second)

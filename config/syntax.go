@@ -75,7 +75,7 @@ var (
 )
 
 const (
-	aliasFault   = "has a YAML alias; replace it with its value, or quote a value that starts with * (a regular expression needs .*)"
+	aliasFault   = "YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)"
 	notKeysFault = "must be a YAML mapping, with lines such as cluster: blue; pass a properties file with --command-config"
 )
 
@@ -107,11 +107,11 @@ func syntaxFault(err error, content []byte) (line int, fault string) {
 	case propertyLine.Match(content):
 		return line, notKeysFault
 	case line <= len(lines) && tabIndent.Match(lines[line-1]):
-		return line, "is indented with a tab; use spaces"
+		return line, "the line is indented with a tab; use spaces"
 	case strings.Contains(message, "anchor") || strings.Contains(message, "alphabetic or numeric"):
 		return line, aliasFault
 	}
-	return line, fmt.Sprintf("is not YAML (%s); check the indentation and quotes in this line and the one before", message)
+	return line, fmt.Sprintf("invalid YAML (%s); check the indentation and quotes in this line and the one before", message)
 }
 
 // plainTags are the tags that YAML would infer anyway.

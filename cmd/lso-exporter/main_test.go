@@ -45,7 +45,7 @@ func TestExitStatus(t *testing.T) {
 	}
 	defer taken.Close()
 	address := taken.Addr().String()
-	bad := `bad.yml:2: sweep.intervall is an unknown key; remove it; did you mean sweep.interval?
+	bad := `bad.yml:2: sweep.intervall is an unknown key; did you mean sweep.interval?
 bad.yml:4: invalid log.level "loud": must be one of trace, debug, info, warn, error
 `
 	tests := []struct {
@@ -59,7 +59,7 @@ bad.yml:4: invalid log.level "loud": must be one of trace, debug, info, warn, er
 		{"serve --config.file=bad.yml", cli.ExitUsage, bad},
 		{"--config.file=bad.yml", cli.ExitUsage, bad},
 		{"--config.file=missing.yml", cli.ExitUsage, "missing.yml: cannot be read (no such file or directory); check the path\n"},
-		{"config check", cli.ExitUsage, `configuration: kafka.brokers is required; set it, --bootstrap-server, --kafka.brokers or LSO_EXPORTER_KAFKA_BROKERS to host:port` + "\n"},
+		{"config check", cli.ExitUsage, `configuration: kafka.brokers is required; pass --bootstrap-server HOST:PORT, or set it in the file or in LSO_EXPORTER_KAFKA_BROKERS` + "\n"},
 		{"config print", cli.ExitOK, ""},
 		{"config schema", cli.ExitOK, ""},
 		{"version", cli.ExitOK, ""},
@@ -68,7 +68,7 @@ bad.yml:4: invalid log.level "loud": must be one of trace, debug, info, warn, er
 		{"serve --help", cli.ExitOK, ""},
 		{"help", cli.ExitOK, ""},
 		{"help config print", cli.ExitOK, ""},
-		{"--sweep.intervall=3s", cli.ExitUsage, `command line: --sweep.intervall is an unknown flag; remove it; did you mean --sweep.interval?` + "\n"},
+		{"--sweep.intervall=3s", cli.ExitUsage, `command line: --sweep.intervall is an unknown flag; did you mean --sweep.interval?` + "\n"},
 		{"--kafka.brokers=127.0.0.1:1 --web.listen-address=" + address, cli.ExitFailed,
 			"lso-exporter: listen on " + address + ": listen tcp " + address + ": bind: address already in use\n"},
 	}
@@ -97,11 +97,11 @@ func TestCommandLineErrors(t *testing.T) {
 		"config chekc":                      `"chekc" is not a command; did you mean check?`,
 		"serve now":                         `"now" is an unexpected argument; remove it, or pass it as --FLAG=VALUE; see lso-exporter serve --help`,
 		"--log.level=debug config check":    `"config" comes after a flag or another command; put the command first`,
-		"--kafka.broker=a:1":                `--kafka.broker is an unknown flag; remove it; did you mean --kafka.brokers?`,
-		"-kafka.brokers=a:1":                `-kafka.brokers is an unknown flag; remove it; did you mean --kafka.brokers?`,
+		"--kafka.broker=a:1":                `--kafka.broker is an unknown flag; did you mean --kafka.brokers?`,
+		"-kafka.brokers=a:1":                `-kafka.brokers is an unknown flag; did you mean --kafka.brokers?`,
 		"--colour=red":                      `--colour is an unknown flag; remove it; see lso-exporter serve --help`,
-		"--kafka.sasl.passwrd=hunter2":      `--kafka.sasl.passwrd is an unknown flag; remove it`,
-		"--no-collector.group":              `--no-collector.group is an unknown flag; remove it; did you mean --no-collector.groups?`,
+		"--kafka.sasl.passwrd=hunter2":      `--kafka.sasl.passwrd is an unknown flag; did you mean --kafka.sasl.password?`,
+		"--no-collector.group":              `--no-collector.group is an unknown flag; did you mean --no-collector.groups?`,
 		"--collector.groups=maybe":          `invalid --collector.groups "maybe": must be true or false`,
 		"--sweep.interval":                  `--sweep.interval requires a value; use --sweep.interval=VALUE`,
 		"--sweep.interval --log.level=x":    `--sweep.interval requires a value; use --sweep.interval=VALUE`,

@@ -228,7 +228,7 @@ func TestReloadRefuses(t *testing.T) {
 			{reloadBase + "cluster: blue\nsweep: {interval: 1s}\n", `exporter.yml:5: sweep is already set in line 3; remove one of the two`},
 			{reloadBase + "cluster: blue\nweb: {config_file: /dev/null}\n",
 				`exporter.yml:5: invalid web.config_file "/dev/null": requires a restart to change (currently ""); revert it, or restart the exporter`},
-			{"cluster: blue\n", `exporter.yml: kafka.brokers is required; set it, --bootstrap-server, --kafka.brokers or LSO_EXPORTER_KAFKA_BROKERS to host:port`},
+			{"cluster: blue\n", `exporter.yml: kafka.brokers is required; pass --bootstrap-server HOST:PORT, or set it in the file or in LSO_EXPORTER_KAFKA_BROKERS`},
 		} {
 			if reason := r.reload(step.content, notReloaded)["reason"]; reason != step.reason {
 				t.Errorf("refused because %s\nwant %s", reason, step.reason)

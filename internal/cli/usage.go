@@ -76,7 +76,7 @@ func flagProblem(names, arguments []string, reported, see string) error {
 	case fix+similar == "" && !strings.HasPrefix(flag, "--"): // the rest may be a value, as in -pPASSWORD
 		flag, fix = reported, replacement(reported[1:], names)
 	}
-	return config.OnCommandLine(flag, "", "is an unknown flag; "+cmp.Or(fix, "remove it"+cmp.Or(similar, see)))
+	return config.OnCommandLine(flag, "", "is an unknown flag; "+cmp.Or(fix, strings.TrimPrefix(similar, "; "), "remove it"+see))
 }
 
 // wordProblem explains an argument that is neither a flag nor a value.
