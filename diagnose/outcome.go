@@ -54,7 +54,7 @@ func (r *reporter) explainOutcome(t *Transaction) {
 	} else {
 		t.remedy("Stop %s, if it is still running.", t.owner())
 	}
-	const dryRun = "This command changes nothing. It prints the plan and the flags that apply it:"
+	const dryRun = "This dry run prints the plan and the flags that apply it:"
 	command, flags := "repair", "--start-offset"
 	switch {
 	case t.Merged:
