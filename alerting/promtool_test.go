@@ -145,6 +145,9 @@ func (s *story) writeFiles(t *testing.T, folder string, groups []Group, alerts [
 // promtool returns the path of the promtool binary.
 func promtool(t *testing.T) string {
 	t.Helper()
+	if os.Getenv("LSO_PROMETHEUS") == "" && !*update {
+		t.Skip("not run: use make alerts")
+	}
 	path, err := exec.LookPath("promtool")
 	if err != nil {
 		t.Skip("promtool is not here; on Debian it is in the package prometheus")
@@ -154,9 +157,6 @@ func promtool(t *testing.T) string {
 
 // promtool evaluates every scenario and compares the firing alerts.
 func TestAlertScenarios(t *testing.T) {
-	if os.Getenv("LSO_PROMETHEUS") == "" {
-		t.Skip("not run: use make alerts")
-	}
 	tool := promtool(t)
 	folder := t.TempDir()
 	var files []string

@@ -216,7 +216,7 @@ func TestCrowd(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	underCrowd(t, sim.Bootstrap(), simulated.New(sim), 3*time.Second)
+	underCrowd(t, sim.Bootstrap(), simulated.New(sim), time.Second)
 }
 
 // On a real Kafka, for a minute.

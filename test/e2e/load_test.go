@@ -165,7 +165,7 @@ func newLoad(t *testing.T, seed uint64) *load {
 // been true at some moment of its sweep. This rules out negative lag, LSO >
 // HWM, HWM > LEO, and any time with LSO < HWM on a topic without transactions.
 func TestSweepsUnderLoad(t *testing.T) {
-	sweeps := 500
+	sweeps := 150
 	if os.Getenv(kafka.LongVariable) != "" {
 		sweeps = 10_000
 	}

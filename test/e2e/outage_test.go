@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"os"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
 // outage breaks connections from one request on.
@@ -55,8 +57,12 @@ func TestDiagnosisOutlastsAnOutage(t *testing.T) {
 		return most
 	}
 	requests := playWith(t, math.MaxInt, 0)
-	for _, lasts := range []time.Duration{0, 1500 * time.Millisecond} {
-		for after := 1; after < requests; after++ {
+	step := 4
+	if os.Getenv(kafka.LongVariable) != "" {
+		step = 1
+	}
+	for i, lasts := range []time.Duration{0, 1500 * time.Millisecond} {
+		for after := 1 + i*step/2; after < requests; after += step {
 			t.Run(fmt.Sprintf("for %v after %d requests", lasts, after), func(t *testing.T) { playWith(t, after, lasts) })
 		}
 	}

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"fmt"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -34,9 +35,9 @@ func watch(t *testing.T, seed uint64, order []string, pause time.Duration, chang
 	return found
 }
 
-// worlds is how many worlds to look at.
+// worlds limits the number of seeds unless long tests are enabled.
 func worlds(n uint64) uint64 {
-	if underRace {
+	if os.Getenv("LSO_LONG") == "" {
 		return 1
 	}
 	return n

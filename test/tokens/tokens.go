@@ -29,7 +29,7 @@ type Issuer struct {
 	// Unsecured leaves tokens unsigned, as Kafka accepts them by default.
 	Unsecured bool
 
-	key *rsa.PrivateKey
+	key func() *rsa.PrivateKey
 
 	mu       sync.Mutex
 	requests int
@@ -42,10 +42,14 @@ type Issuer struct {
 // NewIssuer returns an issuer with a key of its own.
 func NewIssuer(t testing.TB) *Issuer {
 	t.Helper()
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
-	if err != nil {
-		t.Fatal(err)
-	}
+	// Generating a key is slow, and many issuers never sign.
+	key := sync.OnceValue(func() *rsa.PrivateKey {
+		key, err := rsa.GenerateKey(rand.Reader, 2048)
+		if err != nil {
+			t.Error(err)
+		}
+		return key
+	})
 	return &Issuer{Clients: map[string]string{}, Lifetime: time.Hour, key: key}
 }
 
@@ -133,7 +137,7 @@ func answer(w http.ResponseWriter, status int, document any) {
 func (i *Issuer) Token(claims map[string]any) string {
 	signed := encode(map[string]any{"alg": "RS256", "kid": "k1", "typ": "JWT"}) + "." + encode(i.fill(claims))
 	sum := sha256.Sum256([]byte(signed))
-	signature, err := rsa.SignPKCS1v15(rand.Reader, i.key, crypto.SHA256, sum[:])
+	signature, err := rsa.SignPKCS1v15(rand.Reader, i.key(), crypto.SHA256, sum[:])
 	if err != nil {
 		panic("tokens: " + err.Error()) // the key is long enough
 	}
@@ -167,7 +171,7 @@ func encode(document any) string {
 
 // keys is the set with which tokens are checked.
 func (i *Issuer) keys() any {
-	public := i.key.PublicKey
+	public := i.key().PublicKey
 	return map[string]any{"keys": []any{map[string]any{
 		"kty": "RSA", "kid": "k1", "alg": "RS256", "use": "sig",
 		"n": base64.RawURLEncoding.EncodeToString(public.N.Bytes()),

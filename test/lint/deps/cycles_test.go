@@ -21,13 +21,14 @@ import (
 // dependency cycle can only be understood together.
 func TestFileCyclesAreSmall(t *testing.T) {
 	packages, exports := listed(t, "./simbroker/...", "./cmd/...")
+	imports := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })
 	for _, p := range packages {
 		pkg := strings.TrimPrefix(p.ImportPath, module+"/")
 		tolerated := 3 // files in a cycle
 		if within(pkg, "simbroker") || within(pkg, "collector") {
 			tolerated = 1
 		}
-		cycle := largestCycle(p.GoFiles, p.uses(t, exports))
+		cycle := largestCycle(p.GoFiles, p.uses(t, imports))
 		if len(cycle) > max(tolerated, entangled[pkg]) && 4*len(cycle) > len(p.GoFiles) {
 			t.Errorf("%s: %d of %d files form a dependency cycle, more than a quarter: %v", pkg, len(cycle), len(p.GoFiles), cycle)
 		}
@@ -71,7 +72,7 @@ func listed(t *testing.T, patterns ...string) (packages []goPackage, exports map
 }
 
 // uses returns the files that each file of the package depends on.
-func (p goPackage) uses(t *testing.T, exports map[string]string) map[string][]string {
+func (p goPackage) uses(t *testing.T, imports types.Importer) map[string][]string {
 	t.Helper()
 	set := token.NewFileSet()
 	var files []*ast.File
@@ -82,7 +83,7 @@ func (p goPackage) uses(t *testing.T, exports map[string]string) map[string][]st
 		}
 		files = append(files, f)
 	}
-	config := types.Config{Importer: importer.ForCompiler(set, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
+	config := types.Config{Importer: imports}
 	info := types.Info{Uses: map[*ast.Ident]types.Object{}}
 	checked, err := config.Check(p.ImportPath, set, files, &info)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -39,9 +40,17 @@ func (s source) at(pos token.Pos) string {
 	return s.path + ":" + strconv.Itoa(s.set.Position(pos).Line)
 }
 
-// tree reads every Go file of the module.
+// tree returns every Go file of the module.
 func tree(t *testing.T) []source {
 	t.Helper()
+	all, err := readTree()
+	if err != nil || len(all) == 0 {
+		t.Fatalf("read %d Go files: %v", len(all), err)
+	}
+	return all
+}
+
+var readTree = sync.OnceValues(func() ([]source, error) {
 	const root = "../../.."
 	var all []source
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
@@ -74,14 +83,8 @@ func tree(t *testing.T) []source {
 		all = append(all, s)
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(all) == 0 {
-		t.Fatal("no Go files found")
-	}
-	return all
-}
+	return all, err
+})
 
 // within reports whether a directory or import path is root or below it.
 func within(path, root string) bool { return path == root || strings.HasPrefix(path, root+"/") }
