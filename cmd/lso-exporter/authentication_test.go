@@ -53,12 +53,17 @@ func TestFailedAuthenticationBacksOff(t *testing.T) {
 		// Without reloads, only the connector can notice the new password.
 		s := newSite(t, cluster, "--reload.interval=0s", "--kafka.sasl.mechanism=PLAIN", "--kafka.sasl.username=alice", "--kafka.sasl.password="+writeSecret(t, dir, "wrong"))
 		time.Sleep(295 * time.Second)
+		// There are four rounds of attempts. The audit can connect beside the sweep.
+		n := attempts.Load()
+		if n < 4 || n > 8 {
+			t.Errorf("%d connections in 30 sweeps, want 4 to 8", n)
+		}
 		if lacks := has(page{
 			`lso_exporter_sweeps_total{result="failed"}`:                                       30,
 			`lso_exporter_errors_total{kind="authentication"}`:                                 30,
-			`lso_exporter_requests_total{api="Metadata",broker="seed",error="authentication"}`: 5,
-		})(s.scrape()); lacks != "" || attempts.Load() != 5 {
-			t.Errorf("%d connections in 30 sweeps, want 5; want %s", attempts.Load(), lacks)
+			`lso_exporter_requests_total{api="Metadata",broker="seed",error="authentication"}`: float64(n),
+		})(s.scrape()); lacks != "" {
+			t.Errorf("want %s", lacks)
 		}
 		if n := s.logged("SASL authentication failed"); n != 1 {
 			t.Errorf("the failure was logged %d times", n)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/metrics"
+	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
@@ -33,6 +34,7 @@ func isLatest(req kmsg.Request, isolation int8) bool {
 // The oracle detects an exporter that reads wrong values. Each fault exists or
 // existed in another exporter.
 func TestOracleFindsFaultyExporters(t *testing.T) {
+	kafka.Long(t)
 	tests := []struct {
 		name  string
 		rules []string // some of which must be found broken

@@ -8,6 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
+	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 )
 
@@ -19,6 +20,7 @@ var unjudged = map[string]string{
 // The exporter sweeps after each step of every litmus test, and the oracle
 // verifies every scrape.
 func TestLitmusUnderTheOracle(t *testing.T) {
+	kafka.Long(t)
 	stories, err := litmus.Scenarios()
 	if err != nil {
 		t.Fatal(err)

@@ -85,6 +85,7 @@ func TestOnSimulator(t *testing.T) {
 // Scenarios that need neither transaction protocol 2 nor the new group types
 // also pass on a cluster without them.
 func TestOnOlderSimulator(t *testing.T) {
+	kafka.Long(t)
 	playOnSimulator(t, map[string]int16{
 		"transaction.version": 0, "group.version": 0, "share.version": 0, "streams.version": 0, "eligible.leader.replicas.version": 0,
 	}, "both", "long")

@@ -10,6 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
+	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
@@ -49,6 +50,7 @@ func TestInProcess(t *testing.T) {
 
 // The same through the listeners and the wire protocol, with concurrent connections.
 func TestOverConnections(t *testing.T) {
+	kafka.Long(t)
 	for _, s := range scenarios(t) {
 		t.Run(s.Name, func(t *testing.T) {
 			memnet.Test(t, func(t *testing.T) {

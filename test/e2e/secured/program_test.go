@@ -22,7 +22,7 @@ func command(t *testing.T, ctx context.Context, environment []string, arguments 
 	t.Helper()
 	cmd := exec.CommandContext(ctx, program.Path(t), arguments...)
 	// A proxy would receive the requests for the token endpoint.
-	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "NO_PROXY=*"}, environment...)
+	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "NO_PROXY=*", "GOGC=400"}, environment...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 10 * time.Second
 	return cmd

@@ -252,7 +252,7 @@ func sit(t *testing.T) desk {
 		t.Fatalf("the README does not say %s", said)
 	}
 	build := exec.Command("go", strings.Fields(said)[1:]...)
-	build.Dir, build.Env = root, append(os.Environ(), "GOBIN="+d.things)
+	build.Dir, build.Env = root, append(os.Environ(), "GOBIN="+d.things, "GOFLAGS=-ldflags=-s") // without symbols, linking takes half the time
 	if output, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
