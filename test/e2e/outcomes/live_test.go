@@ -30,6 +30,7 @@ type live struct {
 var liveProperties = map[string]string{"offsets.topic.num.partitions": "1", "transaction.state.log.num.partitions": "1", "broker.heartbeat.interval.ms": "100"}
 
 func onSimulator(t *testing.T) (*live, *simbroker.Cluster) {
+	kafka.Long(t) // the commands pause between sweeps on the wall clock
 	sim, err := simbroker.Start(simbroker.Config{Brokers: 3, ListenAddress: "127.0.0.1:0", Properties: liveProperties})
 	if err != nil {
 		t.Fatal(err)

@@ -21,6 +21,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	binary "github.com/lso-exporter/lso-exporter/test/program"
 )
 
 // patience is the timeout for a command.
@@ -251,10 +253,8 @@ func sit(t *testing.T) desk {
 	if !slices.ContainsFunc(commands(t), func(c command) bool { return c.page == "README.md" && c.text == said }) {
 		t.Fatalf("the README does not say %s", said)
 	}
-	build := exec.Command("go", strings.Fields(said)[1:]...)
-	build.Dir, build.Env = root, append(os.Environ(), "GOBIN="+d.things, "GOFLAGS=-ldflags=-s") // without symbols, linking takes half the time
-	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, output)
+	if err := os.Symlink(binary.Path(t), filepath.Join(d.things, "lso-exporter")); err != nil {
+		t.Fatal(err)
 	}
 	file := filepath.Join(d.things, "lso-exporter.yml")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {

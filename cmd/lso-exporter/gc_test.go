@@ -1,0 +1,12 @@
+package main
+
+import (
+	"runtime/debug"
+	"testing"
+)
+
+// These tests allocate much and keep little, so the default setting collects too often.
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800)
+	m.Run()
+}
