@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
@@ -56,24 +57,26 @@ func TestCatalogueIsProven(t *testing.T) {
 
 func TestBlockersBeyondTheLimit(t *testing.T) {
 	t.Parallel()
-	const partitions = metrics.MaxBlockingTransactions + 3
-	w := newWorld(t, 1, nil)
-	w.createTopic("wide", slices.Repeat([][]int32{{1}}, partitions)...)
-	var p *producer
-	for n := range int32(partitions) {
-		if n%50 == 0 {
-			p = w.newProducer(fmt.Sprint("writer-", n), 15*time.Minute)
+	synctest.Test(t, func(t *testing.T) {
+		const partitions = metrics.MaxBlockingTransactions + 3
+		w := newWorld(t, 1, nil)
+		w.createTopic("wide", slices.Repeat([][]int32{{1}}, partitions)...)
+		var p *producer
+		for n := range int32(partitions) {
+			if n%50 == 0 {
+				p = w.newProducer(fmt.Sprint("writer-", n), 15*time.Minute)
+			}
+			if code := w.produce(1, "wide", n, 1, -1, p); code != 0 {
+				t.Fatalf("produce: error %d", code)
+			}
 		}
-		if code := w.produce(1, "wide", n, 1, -1, p); code != 0 {
-			t.Fatalf("produce: error %d", code)
+		w.wait(time.Second)
+		e, _ := w.exporter(collector.Options{}, metrics.Options{})
+		e.judged = false // the oracle expects every blocker
+		before := parsePage(e.sweep()).total("lso_exporter_series_cut_total", selection{})
+		w.wait(period)
+		if cut := parsePage(e.sweep()).total("lso_exporter_series_cut_total", selection{}) - before; cut != 3 {
+			t.Errorf("%v series were cut, want 3", cut)
 		}
-	}
-	w.wait(time.Second)
-	e, _ := w.exporter(collector.Options{}, metrics.Options{})
-	e.judged = false // the oracle expects every blocker
-	before := parsePage(e.sweep()).total("lso_exporter_series_cut_total", selection{})
-	w.wait(period)
-	if cut := parsePage(e.sweep()).total("lso_exporter_series_cut_total", selection{}) - before; cut != 3 {
-		t.Errorf("%v series were cut, want 3", cut)
-	}
+	})
 }

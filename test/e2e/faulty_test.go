@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -112,37 +113,39 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			l := newLoad(t, 3)
-			client := &inProcess{cluster: l.sim, before: l.between}
-			e := newExporter(t, t.Name(), tt.twist(client), l.sim.Now,
-				collector.Options{Period: time.Minute, Deadline: time.Minute, BrokerTimeout: time.Minute, Serial: true}, metrics.Options{})
-			for range 150 {
-				e.sweep()
-				l.between()
-				l.wait(time.Duration(l.rnd.IntN(2000)) * time.Millisecond)
-			}
-			truth, err := oracle.Learn(l.witness.Acts())
-			if err != nil {
-				t.Fatal(err)
-			}
-			judge := oracle.NewJudge(truth)
-			found := map[string]int{}
-			for _, sc := range e.scrapes {
-				for _, v := range judge.Judge(sc) {
-					found[v.Rule]++
+			synctest.Test(t, func(t *testing.T) {
+				l := newLoad(t, 3)
+				client := &inProcess{cluster: l.sim, before: l.between}
+				e := newExporter(t, t.Name(), tt.twist(client), l.sim.Now,
+					collector.Options{Period: time.Minute, Deadline: time.Minute, BrokerTimeout: time.Minute, Serial: true}, metrics.Options{})
+				for range 150 {
+					e.sweep()
+					l.between()
+					l.wait(time.Duration(l.rnd.IntN(2000)) * time.Millisecond)
 				}
-			}
-			if len(tt.rules) == 0 && len(found) > 0 {
-				t.Errorf("found %v", found)
-			}
-			for _, rule := range tt.rules {
-				if found[rule] > 0 {
-					return
+				truth, err := oracle.Learn(l.witness.Acts())
+				if err != nil {
+					t.Fatal(err)
 				}
-			}
-			if len(tt.rules) > 0 {
-				t.Errorf("found %v, want %s", found, strings.Join(tt.rules, " or "))
-			}
+				judge := oracle.NewJudge(truth)
+				found := map[string]int{}
+				for _, sc := range e.scrapes {
+					for _, v := range judge.Judge(sc) {
+						found[v.Rule]++
+					}
+				}
+				if len(tt.rules) == 0 && len(found) > 0 {
+					t.Errorf("found %v", found)
+				}
+				for _, rule := range tt.rules {
+					if found[rule] > 0 {
+						return
+					}
+				}
+				if len(tt.rules) > 0 {
+					t.Errorf("found %v, want %s", found, strings.Join(tt.rules, " or "))
+				}
+			})
 		})
 	}
 }
@@ -150,42 +153,44 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 // Reporting the HWM as the LEO is correct in most sweeps, because replication
 // is faster than a sweep. A paused follower exposes it.
 func TestOracleFindsHighWatermarkAsLogEnd(t *testing.T) {
-	w := newWorld(t, 2, nil)
-	w.createTopic("t", []int32{1, 2})
-	w.mustProduce(1, "t", 0, 5)
-	if err := w.Pause(context.Background(), 2); err != nil {
-		t.Fatal(err)
-	}
-	w.wait(time.Millisecond)
-	if code := w.produce(1, "t", 0, 7, 1, nil); code != 0 {
-		t.Fatalf("produce: error %d", code)
-	}
-	w.wait(time.Millisecond)
-	client := &inProcess{cluster: w.sim}
-	asConsumer := &twisted{client, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-		if r, is := req.(*kmsg.ListOffsetsRequest); is && r.ReplicaID == -2 {
-			asked := *r
-			asked.ReplicaID, asked.IsolationLevel = -1, 0
-			req = &asked
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 2, nil)
+		w.createTopic("t", []int32{1, 2})
+		w.mustProduce(1, "t", 0, 5)
+		if err := w.Pause(context.Background(), 2); err != nil {
+			t.Fatal(err)
 		}
-		return client.Request(ctx, broker, req)
-	}}
-	truth, err := oracle.Learn(w.witness.Acts())
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, tt := range []struct {
-		client collector.Client
-		want   bool
-	}{{client, false}, {asConsumer, true}} {
-		e := newExporter(t, t.Name(), tt.client, w.sim.Now, collector.Options{Serial: true}, metrics.Options{})
-		e.sweep()
-		found := false
-		for _, v := range oracle.NewJudge(truth).Judge(e.scrapes[0]) {
-			found = found || v.Rule == "the log end offset is not true"
+		w.wait(time.Millisecond)
+		if code := w.produce(1, "t", 0, 7, 1, nil); code != 0 {
+			t.Fatalf("produce: error %d", code)
 		}
-		if found != tt.want {
-			t.Errorf("found out: %v, want %v", found, tt.want)
+		w.wait(time.Millisecond)
+		client := &inProcess{cluster: w.sim}
+		asConsumer := &twisted{client, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+			if r, is := req.(*kmsg.ListOffsetsRequest); is && r.ReplicaID == -2 {
+				asked := *r
+				asked.ReplicaID, asked.IsolationLevel = -1, 0
+				req = &asked
+			}
+			return client.Request(ctx, broker, req)
+		}}
+		truth, err := oracle.Learn(w.witness.Acts())
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
+		for _, tt := range []struct {
+			client collector.Client
+			want   bool
+		}{{client, false}, {asConsumer, true}} {
+			e := newExporter(t, t.Name(), tt.client, w.sim.Now, collector.Options{Serial: true}, metrics.Options{})
+			e.sweep()
+			found := false
+			for _, v := range oracle.NewJudge(truth).Judge(e.scrapes[0]) {
+				found = found || v.Rule == "the log end offset is not true"
+			}
+			if found != tt.want {
+				t.Errorf("found out: %v, want %v", found, tt.want)
+			}
+		}
+	})
 }

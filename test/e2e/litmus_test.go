@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
@@ -28,24 +29,26 @@ func TestLitmusUnderTheOracle(t *testing.T) {
 	for _, s := range stories {
 		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
-			properties := map[string]string{}
-			for _, p := range s.Properties {
-				properties[p.Name] = p.Value
-			}
-			w := newWorld(t, max(3, s.Brokers), properties)
-			e, client := w.exporter(collector.Options{}, metrics.Options{})
-			client.impatient = true
-			e.judged = unjudged[s.Name] == ""
-			result, err := s.Run(context.Background(), w, scenario.Options{Given: w.properties, Observe: func(scenario.StepResult) {
-				e.sweep()
-				w.wait(time.Millisecond)
-			}})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := result.Err(); err != nil {
-				t.Error(err)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				properties := map[string]string{}
+				for _, p := range s.Properties {
+					properties[p.Name] = p.Value
+				}
+				w := newWorld(t, max(3, s.Brokers), properties)
+				e, client := w.exporter(collector.Options{}, metrics.Options{})
+				client.impatient = true
+				e.judged = unjudged[s.Name] == ""
+				result, err := s.Run(context.Background(), w, scenario.Options{Given: w.properties, Observe: func(scenario.StepResult) {
+					e.sweep()
+					w.wait(time.Millisecond)
+				}})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if err := result.Err(); err != nil {
+					t.Error(err)
+				}
+			})
 		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -170,34 +171,35 @@ func TestSweepsUnderLoad(t *testing.T) {
 		sweeps = 10_000
 	}
 	t.Parallel()
-	l := newLoad(t, 1)
-	// Timeouts use the wall clock, which is meaningless here.
-	e, client := l.exporter(collector.Options{Period: time.Minute, Deadline: time.Minute, BrokerTimeout: time.Minute}, metrics.Options{})
-	client.before = l.between
-	for range sweeps {
-		e.sweep()
-		l.wait(time.Duration(l.rnd.IntN(2000)) * time.Millisecond)
-	}
-	page := parsePage(e.scrape())
-	for partition := range 2 {
-		labels := []string{"topic", "plain", "partition", fmt.Sprint(partition)}
-		if below := value(t, page, "kafka_partition_lso_below_hwm_seconds_total", labels...); below != 0 {
-			t.Errorf("plain-%d: below for %v s", partition, below)
+	synctest.Test(t, func(t *testing.T) {
+		l := newLoad(t, 1)
+		e, client := l.exporter(collector.Options{Period: time.Minute, Deadline: time.Minute, BrokerTimeout: time.Minute}, metrics.Options{})
+		client.before = l.between
+		for range sweeps {
+			e.sweep()
+			l.wait(time.Duration(l.rnd.IntN(2000)) * time.Millisecond)
 		}
-		if seen := value(t, page, "kafka_partition_observed_seconds_total", labels...); seen < 0.9*float64(sweeps) {
-			t.Errorf("plain-%d: observed for %v s", partition, seen)
+		page := parsePage(e.scrape())
+		for partition := range 2 {
+			labels := []string{"topic", "plain", "partition", fmt.Sprint(partition)}
+			if below := value(t, page, "kafka_partition_lso_below_hwm_seconds_total", labels...); below != 0 {
+				t.Errorf("plain-%d: below for %v s", partition, below)
+			}
+			if seen := value(t, page, "kafka_partition_observed_seconds_total", labels...); seen < 0.9*float64(sweeps) {
+				t.Errorf("plain-%d: observed for %v s", partition, seen)
+			}
 		}
-	}
-	below := value(t, page, "kafka_partition_lso_below_hwm_seconds_total", "topic", "transactions", "partition", "0")
-	if below < 0.1*float64(sweeps) {
-		t.Errorf("transactions were open for %v s: there was no load", below)
-	}
-	if gaps := value(t, page, "lso_exporter_read_gap_seconds"); gaps != float64(2*sweeps) {
-		t.Errorf("%v read gaps, want one a broker and sweep", gaps)
-	}
-	for _, result := range []string{"partial", "failed"} {
-		if n := value(t, page, "lso_exporter_sweeps_total", "result", result); n != 0 {
-			t.Errorf("%v sweeps were %s", n, result)
+		below := value(t, page, "kafka_partition_lso_below_hwm_seconds_total", "topic", "transactions", "partition", "0")
+		if below < 0.1*float64(sweeps) {
+			t.Errorf("transactions were open for %v s: there was no load", below)
 		}
-	}
+		if gaps := value(t, page, "lso_exporter_read_gap_seconds"); gaps != float64(2*sweeps) {
+			t.Errorf("%v read gaps, want one a broker and sweep", gaps)
+		}
+		for _, result := range []string{"partial", "failed"} {
+			if n := value(t, page, "lso_exporter_sweeps_total", "result", result); n != 0 {
+				t.Errorf("%v sweeps were %s", n, result)
+			}
+		}
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -44,16 +45,18 @@ func TestDiagnosisOutlastsAnOutage(t *testing.T) {
 	text := texts(t, "both")[name]
 	// playWith returns the highest number of requests made by one report.
 	playWith := func(t *testing.T, after int, lasts time.Duration) (most int) {
-		s, opts := simulatedStage(t, name, text, nil)
-		var all []*outage
-		s.hamper = func(c collector.Client) collector.Client {
-			all = append(all, &outage{Client: c, now: s.sim.Now, after: after, lasts: lasts})
-			return all[len(all)-1]
-		}
-		play(t, "both", name, text, s, opts, false)
-		for _, o := range all {
-			most = max(most, o.asked)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			s, opts := simulatedStage(t, name, text, nil)
+			var all []*outage
+			s.hamper = func(c collector.Client) collector.Client {
+				all = append(all, &outage{Client: c, now: s.sim.Now, after: after, lasts: lasts})
+				return all[len(all)-1]
+			}
+			play(t, "both", name, text, s, opts, false)
+			for _, o := range all {
+				most = max(most, o.asked)
+			}
+		})
 		return most
 	}
 	requests := playWith(t, math.MaxInt, 0)

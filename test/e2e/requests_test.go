@@ -8,6 +8,7 @@ import (
 	"net"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -71,71 +72,75 @@ func steady(t *testing.T, brokers int, s size) map[string]int {
 // request about other brokers' groups. BenchmarkManyGroups in test/bench measures time
 // and memory.
 func TestRequestsOfASweep(t *testing.T) {
-	each := func(brokers, coordinators int) map[string]int {
-		return map[string]int{"Metadata": 1, "ListGroups": brokers, "ListOffsets": 4 * brokers,
-			"DescribeGroups": coordinators, "OffsetFetch": coordinators}
-	}
-	for _, tt := range []struct {
-		brokers int
-		size    size
-		want    map[string]int
-	}{
-		{1, size{20, 1}, each(1, 1)},
-		{1, size{20, 100}, each(1, 1)},
-		{3, size{20, 1}, each(3, 1)},
-		{3, size{2000, 1}, each(3, 1)},
-		{3, size{20, 100}, each(3, 3)},
-		{3, size{2000, 100}, each(3, 3)},
-	} {
-		if got := steady(t, tt.brokers, tt.size); !maps.Equal(got, tt.want) {
-			t.Errorf("%d brokers, %+v: requests %v, want %v", tt.brokers, tt.size, got, tt.want)
+	synctest.Test(t, func(t *testing.T) {
+		each := func(brokers, coordinators int) map[string]int {
+			return map[string]int{"Metadata": 1, "ListGroups": brokers, "ListOffsets": 4 * brokers,
+				"DescribeGroups": coordinators, "OffsetFetch": coordinators}
 		}
-	}
+		for _, tt := range []struct {
+			brokers int
+			size    size
+			want    map[string]int
+		}{
+			{1, size{20, 1}, each(1, 1)},
+			{1, size{20, 100}, each(1, 1)},
+			{3, size{20, 1}, each(3, 1)},
+			{3, size{2000, 1}, each(3, 1)},
+			{3, size{20, 100}, each(3, 3)},
+			{3, size{2000, 100}, each(3, 3)},
+		} {
+			if got := steady(t, tt.brokers, tt.size); !maps.Equal(got, tt.want) {
+				t.Errorf("%d brokers, %+v: requests %v, want %v", tt.brokers, tt.size, got, tt.want)
+			}
+		}
+	})
 }
 
 // The budget holds when a broker dies or hangs, leaders and coordinators
 // change, and groups and topics are deleted.
 func TestRequestsWhenThingsGoWrong(t *testing.T) {
-	w := newWorld(t, 3, map[string]string{"offsets.topic.replication.factor": "3"})
-	w.createTopic("t", []int32{1, 2}, []int32{2, 3}, []int32{3, 1})
-	w.createTopic("u", []int32{1}, []int32{2})
-	for g := range 20 {
-		w.mustCommit(fmt.Sprint("g", g), "t", 0, 0)
-	}
-	e, client := w.exporter(collector.Options{}, metrics.Options{})
-	ctx := context.Background()
-	acts := []struct {
-		name string
-		do   func() error
-	}{
-		{"nothing", func() error { return nil }},
-		{"broker 2 is killed", func() error { return w.Kill(ctx, 2) }},
-		{"its partitions are led by others", func() error { w.wait(5 * time.Second); return nil }},
-		{"broker 2 is started", func() error { return w.Start(ctx, 2) }},
-		{"broker 1 hangs", func() error { return w.Pause(ctx, 1) }},
-		{"it still hangs", func() error { return nil }},
-		{"its partitions are led by others", func() error { w.wait(5 * time.Second); return nil }},
-		{"it goes on", func() error { return w.Resume(ctx, 1) }},
-		{"broker 3 is shut down", func() error { return w.Stop(ctx, 3) }},
-		{"broker 3 is started", func() error { return w.Start(ctx, 3) }},
-	}
-	for _, a := range acts {
-		if err := a.do(); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 3, map[string]string{"offsets.topic.replication.factor": "3"})
+		w.createTopic("t", []int32{1, 2}, []int32{2, 3}, []int32{3, 1})
+		w.createTopic("u", []int32{1}, []int32{2})
+		for g := range 20 {
+			w.mustCommit(fmt.Sprint("g", g), "t", 0, 0)
 		}
-		for range 3 {
-			clear(client.counts)
-			e.sweep()
-			total := 0
-			for _, n := range client.counts {
-				total += n
-			}
-			if total > budget(3) {
-				t.Errorf("%s: %d requests: %v", a.name, total, client.counts)
-			}
-			w.wait(100 * time.Millisecond)
+		e, client := w.exporter(collector.Options{}, metrics.Options{})
+		ctx := context.Background()
+		acts := []struct {
+			name string
+			do   func() error
+		}{
+			{"nothing", func() error { return nil }},
+			{"broker 2 is killed", func() error { return w.Kill(ctx, 2) }},
+			{"its partitions are led by others", func() error { w.wait(5 * time.Second); return nil }},
+			{"broker 2 is started", func() error { return w.Start(ctx, 2) }},
+			{"broker 1 hangs", func() error { return w.Pause(ctx, 1) }},
+			{"it still hangs", func() error { return nil }},
+			{"its partitions are led by others", func() error { w.wait(5 * time.Second); return nil }},
+			{"it goes on", func() error { return w.Resume(ctx, 1) }},
+			{"broker 3 is shut down", func() error { return w.Stop(ctx, 3) }},
+			{"broker 3 is started", func() error { return w.Start(ctx, 3) }},
 		}
-	}
+		for _, a := range acts {
+			if err := a.do(); err != nil {
+				t.Fatal(err)
+			}
+			for range 3 {
+				clear(client.counts)
+				e.sweep()
+				total := 0
+				for _, n := range client.counts {
+					total += n
+				}
+				if total > budget(3) {
+					t.Errorf("%s: %d requests: %v", a.name, total, client.counts)
+				}
+				w.wait(100 * time.Millisecond)
+			}
+		}
+	})
 }
 
 // counter counts the requests that go over the connections it dials.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -98,8 +99,10 @@ func playOnSimulator(t *testing.T, features map[string]int16, folders ...string)
 			text := all[name]
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				s, opts := simulatedStage(t, name, text, features)
-				play(t, folder, name, text, s, opts, *update && folder == "simulated")
+				synctest.Test(t, func(t *testing.T) {
+					s, opts := simulatedStage(t, name, text, features)
+					play(t, folder, name, text, s, opts, *update && folder == "simulated")
+				})
 			})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
@@ -71,20 +72,22 @@ func TestShardsEqualOneExporter(t *testing.T) {
 		for _, name := range names {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				s, opts := simulatedStage(t, name, all[name], nil)
-				alone := s.restart
-				s.restart = func() *exporter {
-					whole := alone()
-					whole.judged = false // TestOnSimulator does that
-					shards := s.cluster.(*world).shards(whole, s.options, s.pages)
-					whole.runner.Subscribe(func(*lag.View) {
-						_, text := whole.get("/metrics")
-						compareShards(t, text, shards)
-					})
-					return whole
-				}
-				s.exporter = s.restart()
-				play(t, folder, name, all[name], s, opts, false)
+				synctest.Test(t, func(t *testing.T) {
+					s, opts := simulatedStage(t, name, all[name], nil)
+					alone := s.restart
+					s.restart = func() *exporter {
+						whole := alone()
+						whole.judged = false // TestOnSimulator does that
+						shards := s.cluster.(*world).shards(whole, s.options, s.pages)
+						whole.runner.Subscribe(func(*lag.View) {
+							_, text := whole.get("/metrics")
+							compareShards(t, text, shards)
+						})
+						return whole
+					}
+					s.exporter = s.restart()
+					play(t, folder, name, all[name], s, opts, false)
+				})
 			})
 		}
 	}
@@ -92,31 +95,33 @@ func TestShardsEqualOneExporter(t *testing.T) {
 
 func TestShardsReadOnlyWhatTheyNeed(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1, nil)
-	for n := range 12 {
-		topic := fmt.Sprint("topic-", n)
-		w.createTopic(topic, []int32{1})
-		w.mustProduce(1, topic, 0, 5+n)
-		w.mustCommit("reads-"+topic, topic, 0, 2)
-	}
-	// Filters that leave some shards nothing must not count as selecting nothing.
-	for _, filter := range []func(string) bool{func(string) bool { return true }, func(name string) bool { return strings.HasSuffix(name, "-3") }} {
-		options := collector.Options{Topics: filter, Groups: filter}
-		whole, _ := w.exporter(options, metrics.Options{})
-		whole.judged = false
-		shards := w.shards(whole, options, metrics.Options{})
-		for _, e := range append(shards, whole) {
-			e.runner.Audit(context.Background())
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1, nil)
+		for n := range 12 {
+			topic := fmt.Sprint("topic-", n)
+			w.createTopic(topic, []int32{1})
+			w.mustProduce(1, topic, 0, 5+n)
+			w.mustCommit("reads-"+topic, topic, 0, 2)
 		}
-		compareShards(t, whole.sweep(), shards)
-		for i, e := range shards {
-			s := shard.Shard{Index: i, Count: len(shards)}
-			for _, topic := range whole.runner.View().Topics {
-				read := slices.ContainsFunc(e.runner.View().Topics, func(v lag.TopicView) bool { return v.Name == topic.Name })
-				if needed := topic.Internal || s.Owns(topic.Name) || s.Owns("reads-"+topic.Name); read != needed {
-					t.Errorf("shard %d, %s: read %t, needed %t", i, topic.Name, read, needed)
+		// Filters that leave some shards nothing must not count as selecting nothing.
+		for _, filter := range []func(string) bool{func(string) bool { return true }, func(name string) bool { return strings.HasSuffix(name, "-3") }} {
+			options := collector.Options{Topics: filter, Groups: filter}
+			whole, _ := w.exporter(options, metrics.Options{})
+			whole.judged = false
+			shards := w.shards(whole, options, metrics.Options{})
+			for _, e := range append(shards, whole) {
+				e.runner.Audit(context.Background())
+			}
+			compareShards(t, whole.sweep(), shards)
+			for i, e := range shards {
+				s := shard.Shard{Index: i, Count: len(shards)}
+				for _, topic := range whole.runner.View().Topics {
+					read := slices.ContainsFunc(e.runner.View().Topics, func(v lag.TopicView) bool { return v.Name == topic.Name })
+					if needed := topic.Internal || s.Owns(topic.Name) || s.Owns("reads-"+topic.Name); read != needed {
+						t.Errorf("shard %d, %s: read %t, needed %t", i, topic.Name, read, needed)
+					}
 				}
 			}
 		}
-	}
+	})
 }

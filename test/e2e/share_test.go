@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -94,41 +95,43 @@ func TestShareOfTimeBelow(t *testing.T) {
 		for _, latency := range []time.Duration{0, time.Millisecond} {
 			t.Run(fmt.Sprintf("%v of the time, %v a request", share, latency), func(t *testing.T) {
 				t.Parallel()
-				w := newWorld(t, 1, map[string]string{"transaction.state.log.num.partitions": "1"})
-				w.createTopic("t", []int32{1})
-				tt := &timetable{world: w}
-				tt.openFor(share)
-				e, client := w.exporter(collector.Options{Period: 3 * time.Second}, metrics.Options{})
-				client.before = tt.due
-				if latency > 0 {
-					w.sim.Install(simbroker.DelayRequests{APIs: []kmsg.Key{kmsg.Metadata, kmsg.ListGroups, kmsg.ListOffsets}, Delay: latency})
-				}
-				tt.until(w.Now().Add(2 * cycle))
-				rnd := rand.New(rand.NewPCG(1, uint64(latency)))
-				from := w.Now()
-				for range sweeps {
-					tt.until(w.Now().Add(2*time.Second + time.Duration(rnd.Int64N(int64(2*cycle)))))
-					e.runner.Sweep(t.Context())
-				}
-				page := parsePage(e.scrape())
-				below := value(t, page, "kafka_partition_lso_below_hwm_seconds_total", "topic", "t")
-				seen := value(t, page, "kafka_partition_observed_seconds_total", "topic", "t")
-				truth, err := oracle.Learn(w.witness.Acts())
-				if err != nil {
-					t.Fatal(err)
-				}
-				least, most := truth.Below("t", 0, from, w.Now())
-				all := w.Now().Sub(from)
-				t.Logf("below for %.4f of the time, in truth for %.4f to %.4f", below/seen, least.Seconds()/all.Seconds(), most.Seconds()/all.Seconds())
-				if got := below / seen; got < least.Seconds()/all.Seconds()-0.05 || got > most.Seconds()/all.Seconds()+0.05 {
-					t.Errorf("below for %v of the time observed, in truth for %v to %v of %v", got, least, most, all)
-				}
-				if share == 0 && below != 0 {
-					t.Errorf("below for %v s on a topic without transactions", below)
-				}
-				if truthShare := most.Seconds() / all.Seconds(); truthShare < share-0.01 || truthShare > share+0.01 {
-					t.Errorf("transactions were open for %v of the time, want %v", truthShare, share)
-				}
+				synctest.Test(t, func(t *testing.T) {
+					w := newWorld(t, 1, map[string]string{"transaction.state.log.num.partitions": "1"})
+					w.createTopic("t", []int32{1})
+					tt := &timetable{world: w}
+					tt.openFor(share)
+					e, client := w.exporter(collector.Options{Period: 3 * time.Second}, metrics.Options{})
+					client.before = tt.due
+					if latency > 0 {
+						w.sim.Install(simbroker.DelayRequests{APIs: []kmsg.Key{kmsg.Metadata, kmsg.ListGroups, kmsg.ListOffsets}, Delay: latency})
+					}
+					tt.until(w.Now().Add(2 * cycle))
+					rnd := rand.New(rand.NewPCG(1, uint64(latency)))
+					from := w.Now()
+					for range sweeps {
+						tt.until(w.Now().Add(2*time.Second + time.Duration(rnd.Int64N(int64(2*cycle)))))
+						e.runner.Sweep(t.Context())
+					}
+					page := parsePage(e.scrape())
+					below := value(t, page, "kafka_partition_lso_below_hwm_seconds_total", "topic", "t")
+					seen := value(t, page, "kafka_partition_observed_seconds_total", "topic", "t")
+					truth, err := oracle.Learn(w.witness.Acts())
+					if err != nil {
+						t.Fatal(err)
+					}
+					least, most := truth.Below("t", 0, from, w.Now())
+					all := w.Now().Sub(from)
+					t.Logf("below for %.4f of the time, in truth for %.4f to %.4f", below/seen, least.Seconds()/all.Seconds(), most.Seconds()/all.Seconds())
+					if got := below / seen; got < least.Seconds()/all.Seconds()-0.05 || got > most.Seconds()/all.Seconds()+0.05 {
+						t.Errorf("below for %v of the time observed, in truth for %v to %v of %v", got, least, most, all)
+					}
+					if share == 0 && below != 0 {
+						t.Errorf("below for %v s on a topic without transactions", below)
+					}
+					if truthShare := most.Seconds() / all.Seconds(); truthShare < share-0.01 || truthShare > share+0.01 {
+						t.Errorf("transactions were open for %v of the time, want %v", truthShare, share)
+					}
+				})
 			})
 		}
 	}

@@ -68,7 +68,8 @@ func newWorldOf(t testing.TB, brokers int, properties map[string]string, feature
 	return w
 }
 
-// exporter starts an in-process exporter that sends requests serially.
+// exporter starts an in-process exporter that sends requests serially. Its timeouts
+// use package time, so tests call it under synctest, where computing takes no time.
 func (w *world) exporter(options collector.Options, page metrics.Options, seeds ...int32) (*exporter, *inProcess) {
 	w.t.Helper()
 	w.exporters++

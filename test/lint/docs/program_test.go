@@ -244,7 +244,7 @@ func (d desk) serve(t *testing.T, text string, expression *regexp.Regexp) []stri
 	return found
 }
 
-// sit builds the program as the README describes, and starts an exporter and a
+// sit puts the binary on the PATH, as the README does, and starts an exporter and a
 // cluster in which a transaction blocks a partition and a group.
 func sit(t *testing.T) desk {
 	t.Helper()
