@@ -3,6 +3,7 @@ package collector
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
@@ -17,28 +18,30 @@ import (
 // consulted before a hanging verdict. The next sweep starts with one of the
 // others.
 func TestBrokersPartitionedTogether(t *testing.T) {
-	f := newFake(5)
-	stale(f, 2)
-	s := NewSweeper(f, Options{Serial: true, LookUpAfter: time.Nanosecond})
-	tracker := lag.NewTracker(10 * time.Second)
-	s.advisor = tracker
-	for n := range 6 {
-		sample := s.Sweep(t.Context())
-		want := map[int]string{0: "unknown not_yet_confirmed z", 1: "unknown leader_changed z"}[n]
-		if want == "" {
-			want = "-"
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(5)
+		stale(f, 2)
+		s := NewSweeper(f, Options{Serial: true, LookUpAfter: time.Nanosecond})
+		tracker := lag.NewTracker(10 * time.Second)
+		s.advisor = tracker
+		for n := range 6 {
+			sample := s.Sweep(t.Context())
+			want := map[int]string{0: "unknown not_yet_confirmed z", 1: "unknown leader_changed z"}[n]
+			if want == "" {
+				want = "-"
+			}
+			if got := blocker(tracker.Observe(sample), "orders", 0); got != want {
+				t.Errorf("sweep %d: %s, want %s", n, got, want)
+			}
+			calls := f.take()
+			if asked, want := count(calls)["Metadata"], map[int]int{0: 1, 1: 1 + 5}[n]; n < 2 && asked != want {
+				t.Errorf("sweep %d: Metadata was asked %d times, want %d", n, asked, want)
+			}
+			if p := partition(t, sample, "orders", 0); n > 1 && p.Leader != 3 {
+				t.Errorf("sweep %d: led by %d", n, p.Leader)
+			}
 		}
-		if got := blocker(tracker.Observe(sample), "orders", 0); got != want {
-			t.Errorf("sweep %d: %s, want %s", n, got, want)
-		}
-		calls := f.take()
-		if asked, want := count(calls)["Metadata"], map[int]int{0: 1, 1: 1 + 5}[n]; n < 2 && asked != want {
-			t.Errorf("sweep %d: Metadata was asked %d times, want %d", n, asked, want)
-		}
-		if p := partition(t, sample, "orders", 0); n > 1 && p.Leader != 3 {
-			t.Errorf("sweep %d: led by %d", n, p.Leader)
-		}
-	}
+	})
 }
 
 // A verdict needs a majority of brokers to confirm the leader and coordinator.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -62,82 +63,90 @@ func TestLookupsSpareRemoteStorage(t *testing.T) {
 }
 
 func TestRefusedLookupsAreCountedAndBackOff(t *testing.T) {
-	f := lagging("true")
-	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
-		if callName(req) != string(lag.APITimestamps) {
-			return nil, nil
+	synctest.Test(t, func(t *testing.T) {
+		f := lagging("true")
+		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+			if callName(req) != string(lag.APITimestamps) {
+				return nil, nil
+			}
+			resp := f.answer(broker, req).(*kmsg.ListOffsetsResponse)
+			resp.Version, resp.Topics[0].Partitions[0].ErrorCode = req.GetVersion(), kerr.UnknownServerError.Code
+			return resp, nil
 		}
-		resp := f.answer(broker, req).(*kmsg.ListOffsetsResponse)
-		resp.Version, resp.Topics[0].Partitions[0].ErrorCode = req.GetVersion(), kerr.UnknownServerError.Code
-		return resp, nil
-	}
-	r := NewRunner(f, Options{Serial: true})
-	for sweep, want := range []int{1, 0, 1, 0, 0, 0, 1} {
-		r.Sweep(t.Context())
-		errors := missed(lag.Sample{Missed: r.View().Missed})
-		if got := count(f.take())[string(lag.APITimestamps)]; got != want || strings.Count(errors, "topic orders: other 1") != want {
-			t.Errorf("sweep %d: %d requests, want %d; missed %s", sweep, got, want, errors)
+		r := NewRunner(f, Options{Serial: true})
+		for sweep, want := range []int{1, 0, 1, 0, 0, 0, 1} {
+			r.Sweep(t.Context())
+			errors := missed(lag.Sample{Missed: r.View().Missed})
+			if got := count(f.take())[string(lag.APITimestamps)]; got != want || strings.Count(errors, "topic orders: other 1") != want {
+				t.Errorf("sweep %d: %d requests, want %d; missed %s", sweep, got, want, errors)
+			}
 		}
-	}
+	})
 }
 
 // Brokers log every denied group and transactional ID.
 func TestDeniedResourcesAreRarelyRequested(t *testing.T) {
-	f := newFake(1)
-	f.stateTopic()
-	f.hidesIDs = true
-	for i := range 100 {
-		g := f.group(fmt.Sprint("g", i), 1)
-		g.describeError, g.errorCode = 30, 30
-	}
-	s := NewSweeper(f, Options{Serial: true, CensusPeriod: time.Nanosecond})
-	s.Sweep(t.Context())
-	described := 0
-	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-		if r, ok := req.(*kmsg.DescribeGroupsRequest); ok {
-			described += len(r.Groups)
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		f.stateTopic()
+		f.hidesIDs = true
+		for i := range 100 {
+			g := f.group(fmt.Sprint("g", i), 1)
+			g.describeError, g.errorCode = 30, 30
 		}
-		return nil, nil
-	}
-	if n, lists := len(s.Sweep(t.Context()).Missed), count(f.take())["ListTransactions"]; n != 100 || described != 5 || lists != 0 {
-		t.Errorf("%d errors, %d groups described, %d ListTransactions; want 100, 5, 0", n, described, lists)
-	}
-	for _, g := range f.groups {
-		g.describeError, g.errorCode = 0, 0
-	}
-	s.Sweep(t.Context())
-	if got := missed(s.Sweep(t.Context())); got != "[]" {
-		t.Errorf("two sweeps after the grant: missed %s", got)
-	}
+		s := NewSweeper(f, Options{Serial: true, CensusPeriod: time.Nanosecond})
+		s.Sweep(t.Context())
+		described := 0
+		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+			if r, ok := req.(*kmsg.DescribeGroupsRequest); ok {
+				described += len(r.Groups)
+			}
+			return nil, nil
+		}
+		if n, lists := len(s.Sweep(t.Context()).Missed), count(f.take())["ListTransactions"]; n != 100 || described != 5 || lists != 0 {
+			t.Errorf("%d errors, %d groups described, %d ListTransactions; want 100, 5, 0", n, described, lists)
+		}
+		for _, g := range f.groups {
+			g.describeError, g.errorCode = 0, 0
+		}
+		s.Sweep(t.Context())
+		if got := missed(s.Sweep(t.Context())); got != "[]" {
+			t.Errorf("two sweeps after the grant: missed %s", got)
+		}
+	})
 }
 
 func TestUnbatchedGroupsWithMembersComeFirst(t *testing.T) {
-	f := newFake(1)
-	f.highest = before30
-	f.calm("orders", 1)
-	for i := range groups.MaxUnbatched + 10 {
-		f.group(fmt.Sprint("console-consumer-", i), 1).members = 0
-	}
-	f.group("g", 1).commit("orders", 0, 3)
-	s := NewSweeper(f, Options{Serial: true})
-	for sweep := range 2 {
-		if !groupNamed(s.Sweep(t.Context()), "g").CommitsRead {
-			t.Errorf("sweep %d: the only active group was not read", sweep)
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		f.highest = before30
+		f.calm("orders", 1)
+		for i := range groups.MaxUnbatched + 10 {
+			f.group(fmt.Sprint("console-consumer-", i), 1).members = 0
 		}
-	}
+		f.group("g", 1).commit("orders", 0, 3)
+		s := NewSweeper(f, Options{Serial: true})
+		for sweep := range 2 {
+			if !groupNamed(s.Sweep(t.Context()), "g").CommitsRead {
+				t.Errorf("sweep %d: the only active group was not read", sweep)
+			}
+		}
+	})
 }
 
 // Event Hubs does not list groups without members.
 func TestNamedGroupNeedNotBeListed(t *testing.T) {
-	f := newFake(2)
-	f.calm("orders", 1)
-	f.group("g", 2).commit("orders", 0, 3).hidden = true
-	s := NewSweeper(f, Options{Serial: true, GroupNames: []string{"absent", "g"}})
-	for range 2 {
-		if sample := s.Sweep(t.Context()); len(sample.Groups) != 1 || !strings.HasSuffix(showGroup(&sample.Groups[0]), "orders-0@3") || len(sample.Missed) > 0 {
-			t.Errorf("groups %v, missed %s", sample.Groups, missed(sample))
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(2)
+		f.calm("orders", 1)
+		f.group("g", 2).commit("orders", 0, 3).hidden = true
+		s := NewSweeper(f, Options{Serial: true, GroupNames: []string{"absent", "g"}})
+		for range 2 {
+			if sample := s.Sweep(t.Context()); len(sample.Groups) != 1 || !strings.HasSuffix(showGroup(&sample.Groups[0]), "orders-0@3") || len(sample.Missed) > 0 {
+				t.Errorf("groups %v, missed %s", sample.Groups, missed(sample))
+			}
 		}
-	}
+	})
 }
 
 // metered counts the bytes that a serial sweeper exchanges with a fake.
@@ -168,85 +177,93 @@ func sidecarOf(applications int) (*fake, Options) {
 }
 
 func TestSidecarCostIsIndependentOfTheCluster(t *testing.T) {
-	cost := func(applications int) int {
-		f, options := sidecarOf(applications)
-		options.Groups, options.GroupNames = func(name string) bool { return name == "g" }, []string{"g"}
-		client := &metered{fake: f}
-		s := NewSweeper(client, options)
-		for sweep := range 10 {
-			if sweep == 2 {
-				client.bytes = 0
+	synctest.Test(t, func(t *testing.T) {
+		cost := func(applications int) int {
+			f, options := sidecarOf(applications)
+			options.Groups, options.GroupNames = func(name string) bool { return name == "g" }, []string{"g"}
+			client := &metered{fake: f}
+			s := NewSweeper(client, options)
+			for sweep := range 10 {
+				if sweep == 2 {
+					client.bytes = 0
+				}
+				if sample := s.Sweep(t.Context()); showOffsets(partition(t, sample, "orders", 0)) != "0 7 7 9" || len(sample.Groups) != 1 {
+					t.Fatalf("sweep %d: %+v", sweep, sample)
+				}
 			}
-			if sample := s.Sweep(t.Context()); showOffsets(partition(t, sample, "orders", 0)) != "0 7 7 9" || len(sample.Groups) != 1 {
-				t.Fatalf("sweep %d: %+v", sweep, sample)
-			}
+			return client.bytes
 		}
-		return client.bytes
-	}
-	if small, large := cost(100), cost(1000); small != large {
-		t.Errorf("%d bytes beside 100 applications, %d beside 1000", small, large)
-	}
+		if small, large := cost(100), cost(1000); small != large {
+			t.Errorf("%d bytes beside 100 applications, %d beside 1000", small, large)
+		}
+	})
 }
 
 func TestSidecarListsGroupsLessAndLessOften(t *testing.T) {
-	f, options := sidecarOf(100)
-	s := NewSweeper(f, options)
-	var listings []int
-	for sweep := 1; sweep <= 24; sweep++ {
-		switch sweep {
-		case 12:
-			f.group("second", 1).assigned = []string{"t0"}
-		case 21:
-			f.groups[0].coordinator = 3
+	synctest.Test(t, func(t *testing.T) {
+		f, options := sidecarOf(100)
+		s := NewSweeper(f, options)
+		var listings []int
+		for sweep := 1; sweep <= 24; sweep++ {
+			switch sweep {
+			case 12:
+				f.group("second", 1).assigned = []string{"t0"}
+			case 21:
+				f.groups[0].coordinator = 3
+			}
+			sample := s.Sweep(t.Context())
+			if count(f.take())["ListGroups"] > 0 {
+				listings = append(listings, sweep)
+			}
+			if g := groupNamed(sample, "g"); g == nil || !g.CommitsRead || len(sample.Topics) != 1+sweep/16 {
+				t.Errorf("sweep %d: %s, %d topics", sweep, showGroup(g), len(sample.Topics))
+			}
 		}
-		sample := s.Sweep(t.Context())
-		if count(f.take())["ListGroups"] > 0 {
-			listings = append(listings, sweep)
+		if want := []int{1, 2, 4, 8, 16, 17, 19, 22, 24}; !slices.Equal(listings, want) {
+			t.Errorf("listed in sweeps %v, want %v", listings, want)
 		}
-		if g := groupNamed(sample, "g"); g == nil || !g.CommitsRead || len(sample.Topics) != 1+sweep/16 {
-			t.Errorf("sweep %d: %s, %d topics", sweep, showGroup(g), len(sample.Topics))
-		}
-	}
-	if want := []int{1, 2, 4, 8, 16, 17, 19, 22, 24}; !slices.Equal(listings, want) {
-		t.Errorf("listed in sweeps %v, want %v", listings, want)
-	}
+	})
 }
 
 func TestSidecarKeepsPartitionsUntilAnotherMemberOwnsThem(t *testing.T) {
-	f, options := sidecarOf(0)
-	ours := true
-	options.Assigned = func(lag.Member) bool { return ours }
-	s := NewSweeper(f, options)
-	for sweep, c := range []struct{ members, topics int }{{1, 1}, {0, 1}, {0, 1}, {1, 0}, {0, 0}} {
-		f.groups[0].members, ours = c.members, sweep == 0
-		if sample := s.Sweep(t.Context()); len(sample.Topics) != c.topics || len(sample.Groups) != c.topics {
-			t.Errorf("sweep %d: %d topics and %d groups, want %d", sweep, len(sample.Topics), len(sample.Groups), c.topics)
+	synctest.Test(t, func(t *testing.T) {
+		f, options := sidecarOf(0)
+		ours := true
+		options.Assigned = func(lag.Member) bool { return ours }
+		s := NewSweeper(f, options)
+		for sweep, c := range []struct{ members, topics int }{{1, 1}, {0, 1}, {0, 1}, {1, 0}, {0, 0}} {
+			f.groups[0].members, ours = c.members, sweep == 0
+			if sample := s.Sweep(t.Context()); len(sample.Topics) != c.topics || len(sample.Groups) != c.topics {
+				t.Errorf("sweep %d: %d topics and %d groups, want %d", sweep, len(sample.Topics), len(sample.Groups), c.topics)
+			}
 		}
-	}
+	})
 }
 
 func TestUnmatchedSelections(t *testing.T) {
-	matches := func(pattern string) func(string) bool { return regexp.MustCompile(pattern).MatchString }
-	for i, c := range []struct {
-		options Options
-		want    string
-	}{
-		{Options{}, ""},
-		{Options{Topics: matches("^order$")}, "topics [orders]"},
-		{Options{Topics: matches("^order$"), TopicNames: []string{"order"}}, "topics [orders]"},
-		{Options{Topics: matches("^[^o]")}, "topics [orders]"},
-		{Options{Topics: matches("^__"), SightTopic: "__x"}, ""},
-		{Options{Topics: matches("^order$|^__")}, "topics [orders]"},
-		{Options{Groups: matches("h")}, "groups [g]"},
-		{Options{Assigned: func(lag.Member) bool { return false }}, "scope [client@127.0.0.1]"},
-		{Options{TransactionalIDs: regexp.MustCompile("^y$")}, "scope []"},
-	} {
-		got := ""
-		for _, u := range NewSweeper(troubled(), c.options).Sweep(t.Context()).Unmatched {
-			got += fmt.Sprint(u.Selection, " ", u.Examples)
+	synctest.Test(t, func(t *testing.T) {
+		matches := func(pattern string) func(string) bool { return regexp.MustCompile(pattern).MatchString }
+		for i, c := range []struct {
+			options Options
+			want    string
+		}{
+			{Options{}, ""},
+			{Options{Topics: matches("^order$")}, "topics [orders]"},
+			{Options{Topics: matches("^order$"), TopicNames: []string{"order"}}, "topics [orders]"},
+			{Options{Topics: matches("^[^o]")}, "topics [orders]"},
+			{Options{Topics: matches("^__"), SightTopic: "__x"}, ""},
+			{Options{Topics: matches("^order$|^__")}, "topics [orders]"},
+			{Options{Groups: matches("h")}, "groups [g]"},
+			{Options{Assigned: func(lag.Member) bool { return false }}, "scope [client@127.0.0.1]"},
+			{Options{TransactionalIDs: regexp.MustCompile("^y$")}, "scope []"},
+		} {
+			got := ""
+			for _, u := range NewSweeper(troubled(), c.options).Sweep(t.Context()).Unmatched {
+				got += fmt.Sprint(u.Selection, " ", u.Examples)
+			}
+			if got != c.want {
+				t.Errorf("case %d: %q, want %q", i, got, c.want)
+			}
 		}
-		if got != c.want {
-			t.Errorf("case %d: %q, want %q", i, got, c.want)
-		}
-	}
+	})
 }

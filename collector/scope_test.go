@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 
@@ -56,122 +57,128 @@ func inScope(f *fake, member string) *Sweeper {
 // unchanged during a rebalance. A partition being reassigned belongs to its
 // target member.
 func TestScope(t *testing.T) {
-	f := newFake(2)
-	f.topic("orders", 2)
-	f.topic("payments", 1)
-	g := f.group("billing", 1).commit("orders", 0, 3).commit("orders", 1, 4).commit("payments", 0, 6)
-	g.assigned = []string{"orders"} // partition 0, each member; the first is shown to have it
-	f.group("other", 2).commit("orders", 1, 5).members = 0
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(2)
+		f.topic("orders", 2)
+		f.topic("payments", 1)
+		g := f.group("billing", 1).commit("orders", 0, 3).commit("orders", 1, 4).commit("payments", 0, 6)
+		g.assigned = []string{"orders"} // partition 0, each member; the first is shown to have it
+		f.group("other", 2).commit("orders", 1, 5).members = 0
 
-	s := inScope(f, fakeMember(0))
-	want := "orders-0 0 5 7 9, billing orders-0@3; "
-	for _, step := range []struct {
-		reason string
-		change func()
-		want   string
-	}{
-		{"assigned", func() {}, want},
-		{"a rebalance", func() { g.state = "PreparingRebalance" }, want},
-		{"another assignment", func() { g.state, g.assigned = "Stable", []string{"payments"} }, "payments-0 0 5 7 9, billing payments-0@6; "},
-		{"none", func() { g.assigned = nil }, ""},
-		{"a rebalance after none", func() { g.state = "PreparingRebalance" }, ""},
-		{"the consumer protocol, on its way", func() {
-			g.state, g.groupType, g.target = "Reconciling", "consumer", []string{"orders"}
-		}, want},
-	} {
-		step.change()
-		f.take()
-		asked := make(map[string]bool)
-		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-			switch r := req.(type) {
-			case *kmsg.ListOffsetsRequest:
-				noteOffsets(asked, r)
-			case *kmsg.OffsetFetchRequest:
-				for _, group := range r.Groups {
-					asked[group.Group] = true
+		s := inScope(f, fakeMember(0))
+		want := "orders-0 0 5 7 9, billing orders-0@3; "
+		for _, step := range []struct {
+			reason string
+			change func()
+			want   string
+		}{
+			{"assigned", func() {}, want},
+			{"a rebalance", func() { g.state = "PreparingRebalance" }, want},
+			{"another assignment", func() { g.state, g.assigned = "Stable", []string{"payments"} }, "payments-0 0 5 7 9, billing payments-0@6; "},
+			{"none", func() { g.assigned = nil }, ""},
+			{"a rebalance after none", func() { g.state = "PreparingRebalance" }, ""},
+			{"the consumer protocol, on its way", func() {
+				g.state, g.groupType, g.target = "Reconciling", "consumer", []string{"orders"}
+			}, want},
+		} {
+			step.change()
+			f.take()
+			asked := make(map[string]bool)
+			f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+				switch r := req.(type) {
+				case *kmsg.ListOffsetsRequest:
+					noteOffsets(asked, r)
+				case *kmsg.OffsetFetchRequest:
+					for _, group := range r.Groups {
+						asked[group.Group] = true
+					}
 				}
+				return nil, nil
 			}
-			return nil, nil
+			sample := s.Sweep(t.Context())
+			if got := shownBy(sample); got != step.want || len(sample.Missed) > 0 {
+				t.Errorf("%s: got %s, want %s; missed %s", step.reason, got, step.want, missed(sample))
+			}
+			may := map[string]bool{}
+			if step.want != "" {
+				may["billing"] = true
+				may[sample.Topics[0].Name+"-0"] = true
+			}
+			if !maps.Equal(asked, may) {
+				t.Errorf("%s: asked for %v, want %v", step.reason, asked, may)
+			}
+			if n := len(f.take()); n > 2+8*2 {
+				t.Errorf("%s: %d requests", step.reason, n)
+			}
 		}
-		sample := s.Sweep(t.Context())
-		if got := shownBy(sample); got != step.want || len(sample.Missed) > 0 {
-			t.Errorf("%s: got %s, want %s; missed %s", step.reason, got, step.want, missed(sample))
+		if got := shownBy(inScope(f, fakeMember(1)).Sweep(t.Context())); got != "" {
+			t.Errorf("another member shows %s", got)
 		}
-		may := map[string]bool{}
-		if step.want != "" {
-			may["billing"] = true
-			may[sample.Topics[0].Name+"-0"] = true
-		}
-		if !maps.Equal(asked, may) {
-			t.Errorf("%s: asked for %v, want %v", step.reason, asked, may)
-		}
-		if n := len(f.take()); n > 2+8*2 {
-			t.Errorf("%s: %d requests", step.reason, n)
-		}
-	}
-	if got := shownBy(inScope(f, fakeMember(1)).Sweep(t.Context())); got != "" {
-		t.Errorf("another member shows %s", got)
-	}
+	})
 }
 
 // With the partition collectors disabled, offsets are read only for partitions
 // with a committed offset.
 func TestOnlyNeededOffsetsAreRead(t *testing.T) {
-	f := newFake(1)
-	f.topic("orders", 2)
-	f.group("g", 1).commit("orders", 1, 3)
-	asked := 0
-	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-		if r, ok := req.(*kmsg.ListOffsetsRequest); ok {
-			asked += len(r.Topics[0].Partitions)
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		f.topic("orders", 2)
+		f.group("g", 1).commit("orders", 1, 3)
+		asked := 0
+		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+			if r, ok := req.(*kmsg.ListOffsetsRequest); ok {
+				asked += len(r.Topics[0].Partitions)
+			}
+			return nil, nil
 		}
-		return nil, nil
-	}
-	sample := NewSweeper(f, Options{Serial: true, Disabled: []Collector{Offsets, Transactions}}).Sweep(t.Context())
-	if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 -" || asked != 3 {
-		t.Errorf("offsets %s, asked for %d of partitions", got, asked)
-	}
-	if got := showOffsets(partition(t, sample, "orders", 0)); got != "- - - -" || len(sample.Missed) > 0 {
-		t.Errorf("offsets %s, missed %s", got, missed(sample))
-	}
+		sample := NewSweeper(f, Options{Serial: true, Disabled: []Collector{Offsets, Transactions}}).Sweep(t.Context())
+		if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 -" || asked != 3 {
+			t.Errorf("offsets %s, asked for %d of partitions", got, asked)
+		}
+		if got := showOffsets(partition(t, sample, "orders", 0)); got != "- - - -" || len(sample.Missed) > 0 {
+			t.Errorf("offsets %s, missed %s", got, missed(sample))
+		}
+	})
 }
 
 // Blockers are looked up for partitions in scope, and not for partitions that
 // are not exported.
 func TestScopeLooksUpItsOwnBlockers(t *testing.T) {
-	f := newFake(2)
-	topic := f.topic("orders", 2)
-	f.topic(kafka.ConsumerOffsetsTopic, 2)
-	for i, p := range topic.partitions {
-		p.producers = []fakeProducer{{id: int64(100 + i), start: 5, timestamp: 1}}
-	}
-	f.group("billing", 1).commit("orders", 0, 3).assigned = []string{"orders"}
-	var asked []string
-	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-		if r, ok := req.(*kmsg.DescribeProducersRequest); ok {
-			for _, topic := range r.Topics {
-				asked = append(asked, fmt.Sprint(topic.Topic, topic.Partitions))
-			}
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(2)
+		topic := f.topic("orders", 2)
+		f.topic(kafka.ConsumerOffsetsTopic, 2)
+		for i, p := range topic.partitions {
+			p.producers = []fakeProducer{{id: int64(100 + i), start: 5, timestamp: 1}}
 		}
-		return nil, nil
-	}
-	runner := NewRunner(f, Options{Serial: true, Assigned: func(m lag.Member) bool { return m.ID == fakeMember(0) }})
-	runner.Sweep(t.Context())
-	view := runner.View()
-	if len(view.Topics) != 1 || len(view.Topics[0].Partitions) != 1 {
-		t.Fatalf("topics %+v", view.Topics)
-	}
-	b := view.Topics[0].Partitions[0].Blocker
-	if b == nil {
-		t.Fatal("no blocker")
-	}
-	if p, _ := b.Producer.Get(); p.ID != 100 {
-		t.Errorf("blocker %+v, want producer 100", b)
-	}
-	if slices.Contains(asked, "orders[1]") || !slices.Contains(asked, "orders[0]") {
-		t.Errorf("asked who writes to %v", asked)
-	}
-	if rows := view.Groups[0].Topics[0].Partitions; len(rows) != 1 || rows[0].LSOLag != lag.Known(lag.Count(2)) {
-		t.Errorf("rows %+v", rows)
-	}
+		f.group("billing", 1).commit("orders", 0, 3).assigned = []string{"orders"}
+		var asked []string
+		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+			if r, ok := req.(*kmsg.DescribeProducersRequest); ok {
+				for _, topic := range r.Topics {
+					asked = append(asked, fmt.Sprint(topic.Topic, topic.Partitions))
+				}
+			}
+			return nil, nil
+		}
+		runner := NewRunner(f, Options{Serial: true, Assigned: func(m lag.Member) bool { return m.ID == fakeMember(0) }})
+		runner.Sweep(t.Context())
+		view := runner.View()
+		if len(view.Topics) != 1 || len(view.Topics[0].Partitions) != 1 {
+			t.Fatalf("topics %+v", view.Topics)
+		}
+		b := view.Topics[0].Partitions[0].Blocker
+		if b == nil {
+			t.Fatal("no blocker")
+		}
+		if p, _ := b.Producer.Get(); p.ID != 100 {
+			t.Errorf("blocker %+v, want producer 100", b)
+		}
+		if slices.Contains(asked, "orders[1]") || !slices.Contains(asked, "orders[0]") {
+			t.Errorf("asked who writes to %v", asked)
+		}
+		if rows := view.Groups[0].Topics[0].Partitions; len(rows) != 1 || rows[0].LSOLag != lag.Known(lag.Count(2)) {
+			t.Errorf("rows %+v", rows)
+		}
+	})
 }

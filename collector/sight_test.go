@@ -3,6 +3,7 @@ package collector
 import (
 	"maps"
 	"testing"
+	"testing/synctest"
 )
 
 // A cluster hidden by ACLs is distinguished from an empty one.
@@ -57,28 +58,30 @@ func TestACLProbe(t *testing.T) {
 		}, Options{}, "[broker 2: unreachable 1]", map[string]int{"Metadata": 1}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			f := newFake(2)
-			c.build(f)
-			c.options.Serial = true
-			c.options.Disabled = append(c.options.Disabled, noLookUps...)
-			sample := NewSweeper(f, c.options).Sweep(t.Context())
-			if got := missed(sample); got != c.missed {
-				t.Errorf("missed %s, want %s", got, c.missed)
-			}
-			got := count(f.take())
-			for _, name := range []string{"log start offset", "high watermark", "last stable offset", "log end offset"} {
-				delete(got, name)
-			}
-			want := map[string]int{"Metadata": 1, "ListGroups": 2}
-			if !c.options.enabled(Groups) {
-				delete(want, "ListGroups")
-			}
-			for name, n := range c.asked {
-				want[name] += n
-			}
-			if !maps.Equal(got, want) {
-				t.Errorf("asked %v, want %v", got, want)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				f := newFake(2)
+				c.build(f)
+				c.options.Serial = true
+				c.options.Disabled = append(c.options.Disabled, noLookUps...)
+				sample := NewSweeper(f, c.options).Sweep(t.Context())
+				if got := missed(sample); got != c.missed {
+					t.Errorf("missed %s, want %s", got, c.missed)
+				}
+				got := count(f.take())
+				for _, name := range []string{"log start offset", "high watermark", "last stable offset", "log end offset"} {
+					delete(got, name)
+				}
+				want := map[string]int{"Metadata": 1, "ListGroups": 2}
+				if !c.options.enabled(Groups) {
+					delete(want, "ListGroups")
+				}
+				for name, n := range c.asked {
+					want[name] += n
+				}
+				if !maps.Equal(got, want) {
+					t.Errorf("asked %v, want %v", got, want)
+				}
+			})
 		})
 	}
 }

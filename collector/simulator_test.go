@@ -14,9 +14,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/socket"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
 // properties let a simulated three-broker cluster start quickly.
@@ -35,7 +37,7 @@ func simulated(t testing.TB, tcp bool) *simbroker.Cluster {
 	t.Helper()
 	cfg := simbroker.Config{Brokers: 3, Properties: properties, Seed: 1}
 	if tcp {
-		cfg.ListenAddress = "127.0.0.1:0"
+		cfg.ListenAddress, cfg.Listen = "127.0.0.1:0", socket.Listen
 	} else {
 		cfg.Clock = simbroker.Simulated(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	}
@@ -153,7 +155,7 @@ func (w *wire) take() map[string]int {
 // dial returns a client of the cluster over TCP.
 func dial(t testing.TB, c *simbroker.Cluster, options ...kgo.Opt) *collector.Kafka {
 	t.Helper()
-	k, err := collector.NewKafka(append(options, kgo.SeedBrokers(c.Bootstrap()...))...)
+	k, err := collector.NewKafka(append(options, kgo.Dialer(socket.Dial), kgo.SeedBrokers(c.Bootstrap()...))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,55 +163,57 @@ func dial(t testing.TB, c *simbroker.Cluster, options ...kgo.Opt) *collector.Kaf
 	return k
 }
 
-// TestRequestsOverTCP counts what a sweep writes to its connections: the same
+// TestRequestsOnTheWire counts what a sweep writes to its connections: the same
 // for 20 and 2,000 partitions and for 1 and 100 groups, and at most 2 + 8 B.
-func TestRequestsOverTCP(t *testing.T) {
-	c := simulated(t, true)
-	var wire wire
-	s := collector.NewSweeper(dial(t, c, kgo.WithHooks(&wire)), collector.Options{})
-	createTopic(t, c, "small", 20)
-	commit(t, c, "g", "small", 0)
-	s.Sweep(t.Context()) // opens the connections
+func TestRequestsOnTheWire(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		c := simulated(t, true)
+		var wire wire
+		s := collector.NewSweeper(dial(t, c, kgo.WithHooks(&wire)), collector.Options{})
+		createTopic(t, c, "small", 20)
+		commit(t, c, "g", "small", 0)
+		s.Sweep(t.Context()) // opens the connections
 
-	want := map[string]int{"Metadata": 1, "ListGroups": 3, "DescribeGroups": 3, "OffsetFetch": 3, "ListOffsets": 12}
-	for _, step := range []struct {
-		reason string
-		grow   func()
-	}{
-		{"20 partitions, 1 group", func() {}},
-		{"20 partitions, 100 groups", func() {
-			for i := range 99 {
-				commit(t, c, fmt.Sprint("g", i), "small", 0)
+		want := map[string]int{"Metadata": 1, "ListGroups": 3, "DescribeGroups": 3, "OffsetFetch": 3, "ListOffsets": 12}
+		for _, step := range []struct {
+			reason string
+			grow   func()
+		}{
+			{"20 partitions, 1 group", func() {}},
+			{"20 partitions, 100 groups", func() {
+				for i := range 99 {
+					commit(t, c, fmt.Sprint("g", i), "small", 0)
+				}
+			}},
+			{"2,000 partitions, 100 groups", func() { createTopic(t, c, "large", 1980) }},
+		} {
+			step.grow()
+			s.Sweep(t.Context()) // hears of it
+			wire.take()
+			sample := s.Sweep(t.Context())
+			got := wire.take()
+			total := 0
+			for _, n := range got {
+				total += n
 			}
-		}},
-		{"2,000 partitions, 100 groups", func() { createTopic(t, c, "large", 1980) }},
-	} {
-		step.grow()
-		s.Sweep(t.Context()) // hears of it
-		wire.take()
-		sample := s.Sweep(t.Context())
-		got := wire.take()
-		total := 0
-		for _, n := range got {
-			total += n
-		}
-		if total > 2+8*3 {
-			t.Errorf("%s: %d requests, above %d", step.reason, total, 2+8*3)
-		}
-		if len(sample.Missed) > 0 {
-			t.Errorf("%s: missed %v", step.reason, sample.Missed)
-		}
-		if step.reason == "20 partitions, 1 group" {
-			// Brokers without groups get no describe request.
-			if got["DescribeGroups"] != 1 || got["OffsetFetch"] != 1 {
-				t.Errorf("%s: requests %v", step.reason, got)
+			if total > 2+8*3 {
+				t.Errorf("%s: %d requests, above %d", step.reason, total, 2+8*3)
 			}
-			continue
+			if len(sample.Missed) > 0 {
+				t.Errorf("%s: missed %v", step.reason, sample.Missed)
+			}
+			if step.reason == "20 partitions, 1 group" {
+				// Brokers without groups get no describe request.
+				if got["DescribeGroups"] != 1 || got["OffsetFetch"] != 1 {
+					t.Errorf("%s: requests %v", step.reason, got)
+				}
+				continue
+			}
+			if !maps.Equal(got, want) {
+				t.Errorf("%s: requests %v, want %v", step.reason, got, want)
+			}
 		}
-		if !maps.Equal(got, want) {
-			t.Errorf("%s: requests %v, want %v", step.reason, got, want)
-		}
-	}
+	})
 }
 
 // TestSweepInProcess reads a cluster twice through synchronous calls. The same
@@ -254,10 +258,10 @@ func led(s lag.Sample, broker lag.BrokerID) (partitions, read int) {
 	return partitions, read
 }
 
-// TestFaultsOverTCP pauses and kills a broker during sweeps. Only its own
+// TestFaultsOnTheWire pauses and kills a broker during sweeps. Only its own
 // samples are lost, and only the sweep that detects the failure is delayed. The
 // broker is back within two sweeps.
-func TestFaultsOverTCP(t *testing.T) {
+func TestFaultsOnTheWire(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		fault, mend func(*simbroker.Cluster) error
@@ -266,35 +270,37 @@ func TestFaultsOverTCP(t *testing.T) {
 		{"killed", func(c *simbroker.Cluster) error { return c.Kill(2) }, func(c *simbroker.Cluster) error { return c.Start(2) }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			sim := simulated(t, true)
-			createTopic(t, sim, "orders", 6)
-			commit(t, sim, "g", "orders", 0)
-			const timeout = 500 * time.Millisecond
-			s := collector.NewSweeper(dial(t, sim), collector.Options{BrokerTimeout: timeout})
-			if sample := s.Sweep(t.Context()); len(sample.Missed) > 0 {
-				t.Fatalf("missed %v before the fault", sample.Missed)
-			}
-			if err := c.fault(sim); err != nil {
-				t.Fatal(err)
-			}
-			for i := range 3 {
-				sample := s.Sweep(t.Context())
-				if took := sample.Ended.Sub(sample.Started); i > 0 && took > timeout {
-					t.Errorf("sweep %d took %v", i, took)
+			memnet.Test(t, func(t *testing.T) {
+				sim := simulated(t, true)
+				createTopic(t, sim, "orders", 6)
+				commit(t, sim, "g", "orders", 0)
+				const timeout = 500 * time.Millisecond
+				s := collector.NewSweeper(dial(t, sim), collector.Options{BrokerTimeout: timeout})
+				if sample := s.Sweep(t.Context()); len(sample.Missed) > 0 {
+					t.Fatalf("missed %v before the fault", sample.Missed)
 				}
-				for _, id := range []lag.BrokerID{1, 3} {
-					if partitions, read := led(sample, id); partitions == 0 || read < partitions {
-						t.Errorf("sweep %d: %d of %d partitions of broker %d were read; missed %v", i, read, partitions, id, sample.Missed)
+				if err := c.fault(sim); err != nil {
+					t.Fatal(err)
+				}
+				for i := range 3 {
+					sample := s.Sweep(t.Context())
+					if took := sample.Ended.Sub(sample.Started); i > 0 && took > timeout {
+						t.Errorf("sweep %d took %v", i, took)
+					}
+					for _, id := range []lag.BrokerID{1, 3} {
+						if partitions, read := led(sample, id); partitions == 0 || read < partitions {
+							t.Errorf("sweep %d: %d of %d partitions of broker %d were read; missed %v", i, read, partitions, id, sample.Missed)
+						}
+					}
+					if _, read := led(sample, 2); read > 0 {
+						t.Errorf("sweep %d: %d partitions of the broker were read", i, read)
 					}
 				}
-				if _, read := led(sample, 2); read > 0 {
-					t.Errorf("sweep %d: %d partitions of the broker were read", i, read)
+				if err := c.mend(sim); err != nil {
+					t.Fatal(err)
 				}
-			}
-			if err := c.mend(sim); err != nil {
-				t.Fatal(err)
-			}
-			recovers(t, s)
+				recovers(t, s)
+			})
 		})
 	}
 }
@@ -303,7 +309,7 @@ func TestFaultsOverTCP(t *testing.T) {
 // broker must first be elected leader again.
 func recovers(t *testing.T, s *collector.Sweeper) {
 	var sample lag.Sample
-	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(time.Second) {
 		sample = s.Sweep(t.Context())
 		if _, read := led(sample, 2); len(sample.Missed) == 0 && read > 0 {
 			return

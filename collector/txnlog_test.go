@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -44,49 +45,53 @@ func (c *narrow) Request(ctx context.Context, broker int32, req kmsg.Request) (k
 // A log created while the exporter runs is read from the start. A log that
 // grows faster than one sweep can read is still read.
 func TestTransactionLogIsReadWhole(t *testing.T) {
-	c := simulated(t, false)
-	client := &narrow{inProcess: inProcess{c}}
-	s := collector.NewSweeper(client, collector.Options{TransactionLog: true, Serial: true, Now: c.Now})
-	sweep := func() []lag.TransactionRecord {
-		client.fetches = 0
-		sample := s.Sweep(t.Context())
-		c.Advance(10 * time.Second)
-		if len(sample.Missed) > 0 {
-			t.Errorf("missed %v", sample.Missed)
+	synctest.Test(t, func(t *testing.T) {
+		c := simulated(t, false)
+		client := &narrow{inProcess: inProcess{c}}
+		s := collector.NewSweeper(client, collector.Options{TransactionLog: true, Serial: true, Now: c.Now})
+		sweep := func() []lag.TransactionRecord {
+			client.fetches = 0
+			sample := s.Sweep(t.Context())
+			c.Advance(10 * time.Second)
+			if len(sample.Missed) > 0 {
+				t.Errorf("missed %v", sample.Missed)
+			}
+			return sample.TransactionRecords
 		}
-		return sample.TransactionRecords
-	}
-	if records := sweep(); len(records) > 0 || client.fetches > 0 {
-		t.Errorf("%d records of a log that does not exist, %d fetches", len(records), client.fetches)
-	}
-	initialize(t, c, "x", 20)
-	var counts []int
-	for range 4 {
-		records := sweep()
-		counts = append(counts, len(records))
-		for _, r := range records {
-			if r.ID != "x" || r.State != lag.Empty || r.Timeout != time.Minute || r.Appended.IsZero() {
-				t.Errorf("record %+v", r)
+		if records := sweep(); len(records) > 0 || client.fetches > 0 {
+			t.Errorf("%d records of a log that does not exist, %d fetches", len(records), client.fetches)
+		}
+		initialize(t, c, "x", 20)
+		var counts []int
+		for range 4 {
+			records := sweep()
+			counts = append(counts, len(records))
+			for _, r := range records {
+				if r.ID != "x" || r.State != lag.Empty || r.Timeout != time.Minute || r.Appended.IsZero() {
+					t.Errorf("record %+v", r)
+				}
 			}
 		}
-	}
-	if got, want := fmt.Sprint(counts), "[8 8 4 0]"; got != want {
-		t.Errorf("records in each sweep: %s, want %s", got, want)
-	}
+		if got, want := fmt.Sprint(counts), "[8 8 4 0]"; got != want {
+			t.Errorf("records in each sweep: %s, want %s", got, want)
+		}
+	})
 }
 
 // Records from before the exporter started are not counted.
 func TestTransactionLogBeginsAtItsEnd(t *testing.T) {
-	c := simulated(t, false)
-	initialize(t, c, "x", 3)
-	s := collector.NewSweeper(inProcess{c}, collector.Options{TransactionLog: true, Serial: true, Now: c.Now})
-	if records := s.Sweep(t.Context()).TransactionRecords; len(records) > 0 {
-		t.Errorf("records %+v", records)
-	}
-	initialize(t, c, "x", 2)
-	if records := s.Sweep(t.Context()).TransactionRecords; len(records) != 2 {
-		t.Errorf("records %+v, want 2", records)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		c := simulated(t, false)
+		initialize(t, c, "x", 3)
+		s := collector.NewSweeper(inProcess{c}, collector.Options{TransactionLog: true, Serial: true, Now: c.Now})
+		if records := s.Sweep(t.Context()).TransactionRecords; len(records) > 0 {
+			t.Errorf("records %+v", records)
+		}
+		initialize(t, c, "x", 2)
+		if records := s.Sweep(t.Context()).TransactionRecords; len(records) != 2 {
+			t.Errorf("records %+v, want 2", records)
+		}
+	})
 }
 
 // omitting is a cluster whose Metadata responses can lack all topics.
@@ -105,20 +110,22 @@ func (c *omitting) Request(ctx context.Context, broker int32, req kmsg.Request) 
 }
 
 func TestOldRecordsAreNotCountedAfterMetadataOmitsTheLog(t *testing.T) {
-	for omitted := range 2 {
-		c := simulated(t, false)
-		initialize(t, c, "x", 30)
-		c.Advance(2 * time.Minute)
-		client := &omitting{inProcess: inProcess{c}}
-		s := collector.NewSweeper(client, collector.Options{TransactionLog: true, Serial: true, Now: c.Now})
-		total := 0
-		for sweep := range 4 {
-			client.omit = sweep == omitted
-			total += len(s.Sweep(t.Context()).TransactionRecords)
-			initialize(t, c, "x", 1)
+	synctest.Test(t, func(t *testing.T) {
+		for omitted := range 2 {
+			c := simulated(t, false)
+			initialize(t, c, "x", 30)
+			c.Advance(2 * time.Minute)
+			client := &omitting{inProcess: inProcess{c}}
+			s := collector.NewSweeper(client, collector.Options{TransactionLog: true, Serial: true, Now: c.Now})
+			total := 0
+			for sweep := range 4 {
+				client.omit = sweep == omitted
+				total += len(s.Sweep(t.Context()).TransactionRecords)
+				initialize(t, c, "x", 1)
+			}
+			if total != 3 {
+				t.Errorf("omitted in sweep %d: %d records, want 3", omitted, total)
+			}
 		}
-		if total != 3 {
-			t.Errorf("omitted in sweep %d: %d records, want 3", omitted, total)
-		}
-	}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"testing"
+	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -102,22 +103,24 @@ var security = map[string]string{
 func TestRightsOnSimulator(t *testing.T) {
 	for name, text := range texts(t, "rights") {
 		t.Run(name, func(t *testing.T) {
-			properties := litmus.Properties()
-			maps.Copy(properties, security)
-			_, own := given(t, name, text)
-			maps.Copy(properties, own)
-			cluster, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: properties, Clock: simbroker.Simulated(epoch), Seed: 1})
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(func() {
-				if err := cluster.Close(); err != nil {
-					t.Errorf("close the cluster: %v", err)
+			synctest.Test(t, func(t *testing.T) {
+				properties := litmus.Properties()
+				maps.Copy(properties, security)
+				_, own := given(t, name, text)
+				maps.Copy(properties, own)
+				cluster, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: properties, Clock: simbroker.Simulated(epoch), Seed: 1})
+				if err != nil {
+					t.Fatal(err)
 				}
+				t.Cleanup(func() {
+					if err := cluster.Close(); err != nil {
+						t.Errorf("close the cluster: %v", err)
+					}
+				})
+				s := newStage()
+				s.t, s.cluster, s.sim = t, simulated.New(cluster), cluster
+				play(t, "rights", name, text, s, scenario.Options{Given: properties}, false)
 			})
-			s := newStage()
-			s.t, s.cluster, s.sim = t, simulated.New(cluster), cluster
-			play(t, "rights", name, text, s, scenario.Options{Given: properties}, false)
 		})
 	}
 }
