@@ -174,16 +174,23 @@ func underCrowd(t *testing.T, bootstrap []string, faults scenario.Faults, while 
 		c.reader(ctx, fmt.Sprint("committed-", i), p, true)
 		c.reader(ctx, fmt.Sprint("uncommitted-", i), p, false)
 	}
-	verdicts := map[string]int{}
-	for began := time.Now(); time.Since(began) < while || len(verdicts) == 0 && c.sweeps.Load() < 1000; c.sweeps.Add(1) {
-		for _, m := range parsePage(e.sweep())["kafka_partition_blocking_transaction_info"] {
+	verdicts, below := map[string]int{}, 0.0
+	// On a busy machine the run lasts until it has seen everything that it checks.
+	unfinished := func() bool { return c.sweeps.Load() < 20 || len(verdicts) == 0 || below == 0 }
+	for began := time.Now(); time.Since(began) < while || unfinished() && c.sweeps.Load() < 1000; c.sweeps.Add(1) {
+		page := parsePage(e.sweep())
+		for _, m := range page["kafka_partition_blocking_transaction_info"] {
 			verdicts[labelsOf(m)["verdict"]]++
+		}
+		for _, m := range page["kafka_partition_lso_below_hwm_seconds_total"] {
+			if labels := labelsOf(m); labels["topic"] == "transactions" && labels["partition"] == "0" {
+				below = valueOf(m)
+			}
 		}
 	}
 	cancel()
 	c.wg.Wait()
 	page := parsePage(e.scrape())
-	below := value(t, page, "kafka_partition_lso_below_hwm_seconds_total", "topic", "transactions", "partition", "0")
 	t.Logf("%d sweeps, %d acts; below on transactions-0 for %v of %v s", c.sweeps.Load(), len(w.witness.Acts()), below,
 		value(t, page, "kafka_partition_observed_seconds_total", "topic", "transactions", "partition", "0"))
 	t.Logf("transactions that held partitions: %v", verdicts)
