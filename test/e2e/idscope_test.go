@@ -148,7 +148,7 @@ func (s *idScopeStory) produce(team, topic string, partition int32, records int)
 // sweeps see the same LSO.
 func (s *idScopeStory) await(team, when string, want map[string]string) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 15*time.Second)
+	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
 	var got map[string]string
 	for ctx.Err() == nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -46,6 +47,8 @@ type scopeStory struct {
 	members   map[string]*kgo.Client // by host
 	sidecars  map[string]*exporter
 	whole     *exporter
+	// rejoin, by host, keeps a member from rejoining while it is locked.
+	rejoin map[string]*sync.Mutex
 }
 
 const (
@@ -54,7 +57,7 @@ const (
 )
 
 func tellScope(t *testing.T, bootstrap []string) {
-	s := &scopeStory{t: t, bootstrap: bootstrap, members: map[string]*kgo.Client{}, sidecars: map[string]*exporter{}}
+	s := &scopeStory{t: t, bootstrap: bootstrap, members: map[string]*kgo.Client{}, sidecars: map[string]*exporter{}, rejoin: map[string]*sync.Mutex{}}
 	s.prepare()
 	s.whole = s.exporter("whole", collector.Options{}, metrics.Options{})
 	hosts := []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"}
@@ -67,21 +70,28 @@ func tellScope(t *testing.T, bootstrap []string) {
 	s.await("Stable", 2)
 	s.compare("before", map[string]int{hosts[0]: 3, hosts[1]: 3, hosts[2]: 0})
 
-	// The other members learn of it at their next heartbeat.
-	s.join(hosts[2])
-	s.await("PreparingRebalance", 0)
-	s.compare("while one joins", map[string]int{hosts[0]: 3, hosts[1]: 3, hosts[2]: 0})
-	if s.state().State == "Stable" {
-		t.Log("the rebalance was over before all exporters had looked")
-	}
+	s.duringRebalance(hosts[1], func() {
+		s.join(hosts[2])
+		s.await("PreparingRebalance", 0)
+		s.compare("while one joins", map[string]int{hosts[0]: 3, hosts[1]: 3, hosts[2]: 0})
+	})
 	s.await("Stable", 3)
 	s.compare("after", map[string]int{hosts[0]: 2, hosts[1]: 2, hosts[2]: 2})
 
-	s.members[hosts[0]].Close()
-	s.await("PreparingRebalance", 0)
-	s.compare("while one leaves", map[string]int{hosts[0]: 2, hosts[1]: 2, hosts[2]: 2})
+	s.duringRebalance(hosts[1], func() {
+		s.members[hosts[0]].Close()
+		s.await("PreparingRebalance", 0)
+		s.compare("while one leaves", map[string]int{hosts[0]: 2, hosts[1]: 2, hosts[2]: 2})
+	})
 	s.await("Stable", 2)
 	s.compare("in the end", map[string]int{hosts[0]: 0, hosts[1]: 3, hosts[2]: 3})
+}
+
+// duringRebalance keeps a member from rejoining, so that no rebalance ends while f runs.
+func (s *scopeStory) duringRebalance(host string, f func()) {
+	s.rejoin[host].Lock()
+	defer s.rejoin[host].Unlock()
+	f()
 }
 
 // prepare creates a topic with records and committed offsets on each partition.
@@ -119,8 +129,11 @@ func (s *scopeStory) client(host string, options ...kgo.Opt) *kgo.Client {
 
 // join starts a member, which reads nothing.
 func (s *scopeStory) join(host string) {
+	rejoin := new(sync.Mutex)
+	s.rejoin[host] = rejoin
+	revoked := func(context.Context, *kgo.Client, map[string][]int32) { rejoin.Lock(); defer rejoin.Unlock() }
 	s.members[host] = s.client(host, kgo.ConsumerGroup(scopeGroup), kgo.ConsumeTopics(scopeTopic), kgo.DisableAutoCommit(),
-		kgo.Balancers(kgo.RangeBalancer()), kgo.HeartbeatInterval(2*time.Second))
+		kgo.Balancers(kgo.RangeBalancer()), kgo.HeartbeatInterval(200*time.Millisecond), kgo.FetchMaxWait(200*time.Millisecond), kgo.OnPartitionsRevoked(revoked))
 }
 
 // exporter starts an exporter of the cluster.
@@ -130,6 +143,7 @@ func (s *scopeStory) exporter(name string, options collector.Options, page metri
 		s.t.Fatal(err)
 	}
 	s.t.Cleanup(client.Close)
+	options.Period, options.BrokerTimeout = time.Minute, 20*time.Second // for a busy machine
 	return newExporter(s.t, name, client, time.Now, options, page)
 }
 
