@@ -48,7 +48,7 @@ func main() {
 	// there is no cgroup, and so no limit.
 	_, _ = memlimit.Set(memlimit.WithRatio(0.85))
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(40) // containers are sized for the peak; the default of 100 doubles the heap
+		debug.SetGCPercent(60) // containers are sized for the peak; the default of 100 doubles the heap
 	}
 	stop, release := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// A second signal ends the process immediately.
