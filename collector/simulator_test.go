@@ -264,7 +264,7 @@ func led(s lag.Sample, broker lag.BrokerID) (partitions, read int) {
 func TestFaultsOnTheWire(t *testing.T) {
 	for _, c := range []struct {
 		name        string
-		fault, mend func(*simbroker.Cluster) error
+		fault, undo func(*simbroker.Cluster) error
 	}{
 		{"paused", func(c *simbroker.Cluster) error { return c.Pause(2) }, func(c *simbroker.Cluster) error { return c.Resume(2) }},
 		{"killed", func(c *simbroker.Cluster) error { return c.Kill(2) }, func(c *simbroker.Cluster) error { return c.Start(2) }},
@@ -296,7 +296,7 @@ func TestFaultsOnTheWire(t *testing.T) {
 						t.Errorf("sweep %d: %d partitions of the broker were read", i, read)
 					}
 				}
-				if err := c.mend(sim); err != nil {
+				if err := c.undo(sim); err != nil {
 					t.Fatal(err)
 				}
 				recovers(t, s)

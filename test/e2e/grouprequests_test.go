@@ -44,7 +44,7 @@ func TestRequestsAboutGroups(t *testing.T) {
 			w.wait(3 * time.Second)
 		}
 		if fetched == 0 {
-			t.Error("nothing was fetched for groups that stand still")
+			t.Error("nothing was fetched for groups that make no progress")
 		}
 		if quiet < 6 {
 			t.Errorf("%d of 12 sweeps of a cluster at rest made no optional request", quiet)

@@ -194,7 +194,7 @@ func TestSweepsUnderLoad(t *testing.T) {
 			t.Errorf("transactions were open for %v s: there was no load", below)
 		}
 		if gaps := value(t, page, "lso_exporter_read_gap_seconds"); gaps != float64(2*sweeps) {
-			t.Errorf("%v read gaps, want one a broker and sweep", gaps)
+			t.Errorf("%v read gaps, want one per broker per sweep", gaps)
 		}
 		for _, result := range []string{"partial", "failed"} {
 			if n := value(t, page, "lso_exporter_sweeps_total", "result", result); n != 0 {
