@@ -3,6 +3,8 @@ package lag
 import (
 	"cmp"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/cadence"
 )
 
 // applicationRetention is how long a transaction duration is kept after the
@@ -15,7 +17,7 @@ const applicationRetention = time.Hour
 // of an otherwise fast application would therefore be its only sample. A duration
 // counts only if the next long transaction follows soon, as with checkpoints.
 type applicationTracker struct {
-	duration cadence
+	duration cadence.Cycles
 	seen     time.Time // when it last held a partition
 
 	// candidate is the duration of the transaction that was last seen open at
@@ -57,7 +59,7 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 		return
 	}
 	p.Application = m.holder.application
-	p.UsualTransaction = positive(cmp.Or(t.settings.Policy.TransactionDuration(p.Application), a.duration.usual()))
+	p.UsualTransaction = positive(cmp.Or(t.settings.Policy.TransactionDuration(p.Application), a.duration.Usual()))
 }
 
 // hold records the transaction that holds a partition in this sweep.
@@ -65,7 +67,7 @@ func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
 	name := t.settings.Application(b.TransactionalID)
 	a := t.applications[name]
 	if a == nil {
-		a = &applicationTracker{duration: cadence{shortStart: true}} // Flink delays its first checkpoint at random
+		a = &applicationTracker{duration: cadence.Cycles{ShortStart: true}} // Flink delays its first checkpoint at random
 		t.applications[name] = a
 	}
 	a.seen = m.readAt
@@ -95,7 +97,7 @@ func (a *applicationTracker) begin(started time.Time) {
 		return // a parallel transaction of the same cycle
 	}
 	if pause <= max(time.Minute, a.candidate/4) {
-		a.duration.learn(a.candidate)
+		a.duration.Learn(a.candidate)
 	}
 	a.candidate = 0
 }
@@ -134,7 +136,7 @@ func (p *PartitionView) Held(threshold time.Duration) bool {
 			lasted = max(lasted, b.Age)
 		}
 	}
-	return lasted >= lateAfter(threshold, p.UsualTransaction.value)
+	return lasted >= cadence.LateAfter(threshold, p.UsualTransaction.value)
 }
 
 // A transaction is near its timeout once it has used NearTimeoutShare of it and has

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/cadence"
 )
 
 // classifier determines the state of one group on each of its partitions. Metrics,
@@ -39,7 +41,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	if c.configured = usual > 0; !c.configured {
 		usual = c.tracked.commitInterval()
 	}
-	c.lateAfter = lateAfter(t.settings.StillAfter, usual)
+	c.lateAfter = cadence.LateAfter(t.settings.StillAfter, usual)
 	c.idle = g.Members == Known(0) && c.tracked.quiet >= c.lateAfter
 	c.expected = !c.ephemeral && s.Ended.Sub(c.tracked.active) < policy.ActiveFor
 	v.CommitInterval, v.QuietFor = positive(usual), c.tracked.quiet

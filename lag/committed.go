@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/cadence"
 )
 
 // readUncommittedRetention is how long a group counts as read_uncommitted after it last committed
@@ -58,7 +60,7 @@ type commitTracker struct {
 	// readableFrom is emptyUntil as of the last sweep with a readable lag of 0.
 	readableFrom Offset
 	partition    int32
-	interval     cadence
+	interval     cadence.Cycles
 	unread       bool // the previous sweep saw something to read
 	cycled       bool // the start of the current cycle was seen
 	works        bool // it was seen to move, or with nothing to read
@@ -73,13 +75,13 @@ func (m *commitTracker) observe(committed Offset, at time.Time, s *Settings) (mo
 	case committed != m.committed:
 		// After a long idle time, a short wait says little: the record may have come just
 		// before a rare commit. It must not become the only sample.
-		if m.cycled && (m.interval.count > 1 || m.watched < longestCycle || m.waited >= 5*s.StillAfter) {
+		if m.cycled && (m.interval.Count() > 1 || m.watched < cadence.LongestCycle || m.waited >= 5*s.StillAfter) {
 			cycle := m.cycle(s.StillAfter)
-			if m.interval.count == 0 {
+			if m.interval.Count() == 0 {
 				// It kept a record waiting, after an idle time that may be part of the cycle.
-				m.interval.shortStart = cycle > 0 && m.watched-cycle >= s.StillAfter
+				m.interval.ShortStart = cycle > 0 && m.watched-cycle >= s.StillAfter
 			}
-			m.interval.learn(cycle + elapsed)
+			m.interval.Learn(cycle + elapsed)
 		}
 		moved, m.works, m.cycled = true, true, true
 		m.watched, m.waited, m.emptyUntil, m.readableFrom = 0, 0, 0, 0
@@ -96,7 +98,7 @@ func (m *commitTracker) observe(committed Offset, at time.Time, s *Settings) (mo
 // cycle returns the length of the commit cycle that ends now. A consumer that
 // commits promptly after a rare record is not slow, so its idle time does not count.
 func (m *commitTracker) cycle(prompt time.Duration) time.Duration {
-	if m.waited >= prompt && m.watched < longestCycle {
+	if m.waited >= prompt && m.watched < cadence.LongestCycle {
 		return m.watched
 	}
 	return m.waited
@@ -116,10 +118,10 @@ func (m *groupTracker) commitInterval() time.Duration {
 	var confirmed, first time.Duration
 	for i := range m.topics {
 		for j := range m.topics[i].partitions {
-			if c := &m.topics[i].partitions[j].interval; c.count > 1 {
-				confirmed = max(confirmed, c.usual())
+			if c := &m.topics[i].partitions[j].interval; c.Count() > 1 {
+				confirmed = max(confirmed, c.Usual())
 			} else {
-				first = max(first, c.usual())
+				first = max(first, c.Usual())
 			}
 		}
 	}

@@ -3,7 +3,13 @@ package lag
 import (
 	"cmp"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/cadence"
 )
+
+// CadenceTolerance is the multiple of its usual duration that a commit cycle or a
+// transaction may take before it counts as late.
+const CadenceTolerance = cadence.Tolerance
 
 // Policy holds what the operator knows about applications. The zero value of each
 // field selects its default.
@@ -44,4 +50,9 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 	p.ActiveFor = cmp.Or(p.ActiveFor, 24*time.Hour)
 	p.HeldAfter = cmp.Or(p.HeldAfter, stalledAfter)
 	return p
+}
+
+// positive returns d, or unknown if d is 0.
+func positive(d time.Duration) Optional[time.Duration] {
+	return Optional[time.Duration]{value: d, known: d > 0}
 }

@@ -3,6 +3,8 @@ package lag
 import (
 	"maps"
 	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/cadence"
 )
 
 // classifyUncommitted classifies the partitions that are assigned to a member, hold
@@ -35,7 +37,7 @@ func (c *classifier) classifyUncommitted(v *GroupView) {
 	}
 	// A member that is stuck on its first record is expelled and joins again.
 	maps.DeleteFunc(c.tracked.uncommitted, func(_ topicPartition, m *commitTracker) bool {
-		return c.sample.Ended.Sub(m.read) > longestCycle
+		return c.sample.Ended.Sub(m.read) > cadence.LongestCycle
 	})
 }
 

@@ -23,7 +23,7 @@ type boundary struct {
 // simulator's own packages.
 var boundaries = append(layerBoundaries(), []boundary{
 	{
-		packages: []string{"lag"}, testsToo: true,
+		packages: []string{"lag", "internal/cadence"}, own: []string{"internal/cadence"}, testsToo: true,
 		why: "lag is pure arithmetic: it must not depend on Prometheus or on the Kafka client, whose types carry sentinels such as -1",
 	},
 	{
