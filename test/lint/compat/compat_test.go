@@ -1,11 +1,14 @@
-// Package compat checks that every public name of the first release still exists.
+// Package compat checks that every public name of every release still exists.
 //
-// The listings in testdata were written by running this package with -update in a
-// checkout of that release. Never update them to make a test pass.
+// Each directory in testdata lists the names that one release added: release-1 is
+// commit 12c39a2 and release-2 is commit afaebad. To add a release, run this package
+// in its checkout with -release NAME. Never edit a listing to make a test pass.
 package compat
 
 import (
+	"errors"
 	"flag"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,22 +19,43 @@ import (
 
 const root = "../../.."
 
-var update = flag.Bool("update", false, "write the listings; only in a checkout of a release")
+var release = flag.String("release", "", "list the names that no earlier release has in this new directory of testdata")
 
-// keeps fails for each line of a listing that is not among the current names.
+// keeps fails for each name in a listing of any release that is not among the current
+// names.
 func keeps(t *testing.T, listing string, current []string) {
 	t.Helper()
-	path := filepath.Join("testdata", listing+".txt")
-	slices.Sort(current)
-	if *update {
-		if err := os.WriteFile(path, []byte(strings.Join(slices.Compact(current), "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
+	paths, _ := filepath.Glob(filepath.Join("testdata", "*", listing+".txt")) // the pattern is valid
+	if len(paths) == 0 && *release == "" {
+		t.Fatalf("no release has the listing %s", listing)
+	}
+	released := make(map[string]bool, len(current))
+	for _, name := range current {
+		released[name] = false
+	}
+	for _, path := range paths {
+		for line := range strings.Lines(string(read(t, path))) {
+			name := strings.TrimSuffix(line, "\n")
+			if _, exists := released[name]; !exists {
+				t.Errorf("removed or changed since %s: %s", filepath.Base(filepath.Dir(path)), name)
+			}
+			released[name] = true
 		}
 	}
-	for line := range strings.Lines(string(read(t, path))) {
-		if _, found := slices.BinarySearch(current, strings.TrimSuffix(line, "\n")); !found {
-			t.Errorf("removed or changed: %s", line)
-		}
+	maps.DeleteFunc(released, func(_ string, listed bool) bool { return listed })
+	if *release != "" && len(released) > 0 {
+		create(t, filepath.Join("testdata", *release, listing+".txt"), strings.Join(slices.Sorted(maps.Keys(released)), "\n")+"\n")
+	}
+}
+
+// create writes a new listing. It never replaces one.
+func create(t *testing.T, path, content string) {
+	t.Helper()
+	if _, err := os.Stat(path); err == nil {
+		t.Fatalf("%s exists; name a new release", path)
+	}
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(content), 0o644)); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -9,28 +9,50 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/api"
+	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/incident"
+	"github.com/lso-exporter/lso-exporter/internal/inspect"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/test/program"
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
-func TestFlags(t *testing.T) {
-	var flags []string
-	for _, command := range []string{
-		"serve", "demo", "diagnose", "sim", "scenario run", "scenario fmt", "rules", "dashboard", "config check", "config print", "config schema", "version",
-	} {
-		for flag := range strings.FieldsSeq(run(t, program.Path(t), strings.Fields("--completion-bash "+command+" --")...)) {
-			flags = append(flags, command+" "+flag)
+// flagsOf returns the flags of a command and of all commands below it.
+func flagsOf(t *testing.T, command ...string) (flags []string) {
+	complete := func(last ...string) []string {
+		return strings.Fields(run(t, program.Path(t), slices.Concat([]string{"--completion-bash"}, command, last)...))
+	}
+	children := complete()
+	for _, child := range children {
+		if child != "help" {
+			flags = append(flags, flagsOf(t, append(slices.Clip(command), child)...)...)
 		}
 	}
-	keeps(t, "flags", flags)
+	if len(children) == 0 {
+		for _, flag := range complete("--") {
+			flags = append(flags, strings.Join(command, " ")+" "+flag)
+		}
+	}
+	return flags
+}
+
+func TestFlags(t *testing.T) { keeps(t, "flags", flagsOf(t)) }
+
+func TestExitCodes(t *testing.T) {
+	lines := []string{fmt.Sprint("ok ", cli.ExitOK), fmt.Sprint("failed ", cli.ExitFailed), fmt.Sprint("usage ", cli.ExitUsage)}
+	for _, status := range []diagnose.Status{diagnose.Healthy, diagnose.HeldBack, diagnose.Unknown} {
+		lines = append(lines, fmt.Sprint("diagnose ", status, " ", status.ExitCode()))
+	}
+	keeps(t, "exit-codes", lines)
 }
 
 // schema is the part of a JSON schema that names keys.
@@ -93,15 +115,29 @@ func TestAlerts(t *testing.T) {
 }
 
 func TestRoutesBeforeTheFirstSweep(t *testing.T) {
-	noView := func() *lag.View { return nil }
-	h := web.NewHandler(web.Options{Metrics: metrics.NewExposition(metrics.Options{}), TelemetryPath: "/metrics", View: noView, Status: web.NewStatus(web.Status{
-		View: noView, Report: func() *diagnose.Report { return nil }, Activity: web.NewActivity(), Configuration: func(io.Writer) error { return nil },
-	})})
+	exposition := metrics.NewExposition(metrics.Options{})
+	cluster := func(name string) web.Cluster {
+		return web.Cluster{Metrics: exposition, Status: web.Status{
+			Cluster: name, TelemetryPath: "/metrics", Activity: web.NewActivity(), View: func() *lag.View { return nil },
+			Report: func() *diagnose.Report { return nil }, Configuration: func(io.Writer) error { return nil },
+		}}
+	}
+	one := web.NewClustersHandler([]web.Cluster{cluster("blue")}, exposition)
+	two := web.NewClustersHandler([]web.Cluster{cluster("blue"), cluster("green")}, exposition)
 	var lines []string
-	for _, route := range []string{"/", "/?refresh=10", "/metrics", "/healthz", "/readyz", "/config", "/api/report"} {
+	get := func(h http.Handler, route string) {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, route, nil))
 		lines = append(lines, fmt.Sprint(route, " ", w.Code))
+	}
+	const paged = "?q=a&topic=a&page=1&limit=5"
+	for _, route := range []string{
+		"/", "/?refresh=10", "/metrics", "/healthz", "/readyz", "/config", "/api/report", "/api/v1/status",
+		"/api/v1/topics" + paged, "/api/v1/groups" + paged + "&group=a", "/api/v1/transactions" + paged + "&group=a&transaction=a",
+		"/api/v1/partitions" + paged + "&group=a&transaction=a", "/api/v1/incidents" + paged + "&group=a&transaction=a",
+	} {
+		get(one, route)
+		get(two, "/clusters/green"+route)
 	}
 	keeps(t, "routes", lines)
 }
@@ -114,8 +150,10 @@ func jsonFields(path string, t reflect.Type) (fields []string) {
 		return jsonFields(path+"[]", t.Elem())
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" {
+			if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" && name != "-" {
 				fields = append(fields, jsonFields(path+"."+name, f.Type)...)
+			} else if f.Anonymous {
+				fields = append(fields, jsonFields(path, f.Type)...)
 			}
 		}
 	}
@@ -124,4 +162,16 @@ func jsonFields(path string, t reflect.Type) (fields []string) {
 
 func TestReportFields(t *testing.T) {
 	keeps(t, "report-fields", jsonFields("report", reflect.TypeFor[diagnose.Report]()))
+}
+
+func TestAPIAndListingFields(t *testing.T) {
+	keeps(t, "json-fields", slices.Concat(
+		jsonFields("api/v1/status", reflect.TypeFor[api.Status]()),
+		jsonFields("api/v1/transactions", reflect.TypeFor[api.Page[api.Transaction]]()),
+		jsonFields("api/v1/groups", reflect.TypeFor[api.Page[api.Group]]()),
+		jsonFields("api/v1/topics", reflect.TypeFor[api.Page[api.Topic]]()),
+		jsonFields("api/v1/partitions", reflect.TypeFor[api.Page[api.Partition]]()),
+		jsonFields("api/v1/incidents", reflect.TypeFor[api.Page[incident.Incident]]()),
+		jsonFields("inspect", reflect.TypeFor[inspect.Listing]()),
+	))
 }
