@@ -106,6 +106,10 @@ type Options struct {
 	// that they write to. No groups are read. It excludes Assigned.
 	TransactionalIDs *regexp.Regexp
 
+	// Auto limits sweeps to what concerns one instance of an application. It excludes
+	// Assigned and TransactionalIDs.
+	Auto *AutoScope
+
 	// Shard limits sweeps to the topics and groups of shard Index of Count. Samples also
 	// hold the other topics that these groups consume. Only shard 0 audits, counts
 	// transactional IDs, and reads the transaction log and the log directories.
@@ -161,6 +165,8 @@ func (o Options) Validate() error {
 		return errors.New("shards cannot be combined with a scope")
 	case o.Assigned != nil && o.TransactionalIDs != nil:
 		return errors.New("a member scope cannot be combined with a transactional ID scope")
+	case o.Auto != nil && (o.Assigned != nil || o.TransactionalIDs != nil):
+		return errors.New("an automatic scope cannot be combined with another scope")
 	}
 	return nil
 }
@@ -244,7 +250,9 @@ func (o *Options) readsOffsets() bool {
 }
 
 // scoped reports whether samples show only some partitions.
-func (o *Options) scoped() bool { return o.Assigned != nil || o.TransactionalIDs != nil }
+func (o *Options) scoped() bool {
+	return o.Auto != nil || o.Assigned != nil || o.TransactionalIDs != nil
+}
 
 // narrow reports whether groups or IDs determine which partitions are read.
 func (o *Options) narrow() bool {

@@ -34,10 +34,17 @@ func newReaders(o *Options, clusterID string) *readers {
 		reserved++ // the log start offset follows the groups too
 	}
 	ids := txn.NewScope(o.TransactionalIDs)
+	var members *groups.Scope
+	switch {
+	case o.Auto != nil:
+		members, ids = o.Auto.members(), txn.NewScope(o.Auto.TransactionalIDs)
+	case o.Assigned != nil:
+		members = &groups.Scope{Rules: []groups.Rule{{By: "its address or client ID", Accepts: func(_ string, m lag.Member) bool { return o.Assigned(m) }}}}
+	}
 	return &readers{
 		clusterID: clusterID,
 		offsets:   offsets.NewReader(offsets.Options{LogEnd: o.enabled(Offsets), OnReadGap: o.Observer.ReadGap}),
-		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, Names: o.GroupNames, Assigned: o.Assigned, Probe: o.SightGroup, ReservedRequests: reserved}),
+		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, Names: o.GroupNames, Scope: members, Probe: o.SightGroup, ReservedRequests: reserved}),
 		blockers:  txn.NewReader(txn.Options{LookUpAfter: o.LookUpAfter, ExternalAuthorization: o.ExternalAuthorization}),
 		ids:       ids,
 		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.SightID},

@@ -61,7 +61,7 @@ func (r *Runner) trackerSettings() lag.Settings {
 	return lag.Settings{
 		Period: r.sweeper.brokers.Interval(), StillAfter: o.StillAfter, StalledAfter: o.LookUpAfter,
 		ReadUncommitted: o.ReadUncommitted, TellsTransaction: txn.NewScope(o.TransactionalIDs).Contains,
-		Policy: o.Policy, Application: o.Application, Assigned: o.Assigned,
+		Policy: o.Policy, Application: o.Application, Assigned: func(m lag.Member) bool { return !m.OutOfScope },
 	}
 }
 

@@ -23,6 +23,6 @@ func (s *shardTopics) contains(topic string) bool {
 // follow applies the groups of a sweep and reports whether the selection has changed.
 func (s *shardTopics) follow(committed *groups.Result) bool {
 	before := s.consumed
-	s.consumed = slices.DeleteFunc(topicsOf(committed, nil), s.shard.Owns)
+	s.consumed = slices.DeleteFunc(topicsOf(nil, committed.Topics()), s.shard.Owns)
 	return !slices.Equal(before, s.consumed)
 }

@@ -31,18 +31,16 @@ type Sweeper struct {
 	brokers  *broker.Pool
 	metadata *metadata.Reader
 	readers  *readers
-	advisor  advisor  // nil disables the lookups that it selects
-	topics   []string // to request in Metadata; nil for all
+	advisor  advisor // nil disables the lookups that it selects
+	scope    scopeReader
 	shard    shardTopics
 }
 
 // NewSweeper returns a sweeper. It panics if the options are invalid.
 func NewSweeper(client Client, options Options) *Sweeper {
 	o, policy := options.resolve()
-	s := &Sweeper{options: o, brokers: broker.NewPool(client, policy), metadata: metadata.NewReader(o.Topics), topics: o.TopicNames}
-	if o.scoped() && s.topics == nil {
-		s.topics = []string{}
-	}
+	s := &Sweeper{options: o, brokers: broker.NewPool(client, policy), metadata: metadata.NewReader(o.Topics)}
+	s.scope = newScopeReader(&s.options, s.metadata)
 	if o.Shard.Partial() {
 		s.shard.shard, s.metadata.Needed = o.Shard, s.shard.contains
 	}
@@ -80,10 +78,10 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 		watch.lap(Offsets)
 	}
 
-	committed, scope := s.readClients(ctx, round, topo, sample)
+	committed := s.readClients(ctx, round, topo, sample)
 	first := topo
 	topo = s.metadata.Last() // it now includes the topics of the scope, or of a shard's groups
-	shown, needed := o.selectPartitions(topo, committed, scope)
+	shown, needed := o.selectPartitions(topo, committed, sample)
 	sample.Cluster, sample.Groups = lag.Known(topo.Cluster), committed.Groups
 	watch.lap(Groups)
 
@@ -117,11 +115,11 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 
 // readTopology reads the metadata, and resets the readers if the cluster has changed.
 func (s *Sweeper) readTopology(ctx context.Context, round *broker.Round) (*topology.Topology, error) {
-	topo, err := s.metadata.Read(ctx, round, s.topics)
+	topo, err := s.metadata.Read(ctx, round, s.scope.request(round.Number))
 	if err != nil {
 		return nil, err
 	}
-	if s.options.TopicNames != nil && topo.Empty() {
+	if s.options.TopicNames != nil && s.options.Auto == nil && topo.Empty() {
 		topo = s.metadata.Extend(ctx, round, nil) // to report which topics exist instead
 	}
 	if s.readers == nil || s.readers.clusterID != topo.Cluster.ID {
@@ -130,28 +128,25 @@ func (s *Sweeper) readTopology(ctx context.Context, round *broker.Round) (*topol
 	return topo, nil
 }
 
-// readClients reads the groups, or the transactional IDs of a scope, and the metadata
-// of their topics. It also returns the partitions of the scope.
-func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *topology.Topology, sample *lag.Sample) (committed *groups.Result, scope []topology.Key) {
+// readClients reads the groups and the scope, and the metadata of their topics.
+func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *topology.Topology, sample *lag.Sample) *groups.Result {
 	o, committed := &s.options, &groups.Result{}
-	switch {
-	case o.TransactionalIDs != nil:
-		scope, sample.Unmatched = s.readers.ids.Read(ctx, round, topo)
-	case o.enabled(Groups):
+	if o.enabled(Groups) {
 		committed = s.readers.groups.Read(ctx, round, topo, s.metadata.Source())
-		scope, sample.Unmatched = committed.Owned(), committed.Unmatched
+		sample.Unmatched = committed.Unmatched
 	}
-	if o.scoped() && o.TopicNames == nil {
-		s.topics = topicsOf(committed, scope)
-		s.metadata.Extend(ctx, round, s.topics)
+	if o.scoped() {
+		s.scope.read(ctx, round, committed, s.readers.ids, sample)
 	}
 	if o.Shard.Partial() {
 		s.metadata.Reindex(s.shard.follow(committed))
 	}
-	sample.Unmatched = append(topo.Unmatched(s.options.SightTopic), sample.Unmatched...)
+	if o.Auto == nil {
+		sample.Unmatched = append(topo.Unmatched(o.SightTopic), sample.Unmatched...)
+	}
 	s.readers.groups.CheckTopics(ctx, round, s.metadata, committed)
 	s.metadata.ReportErrors(ctx, round, o.SightTopic)
-	return committed, scope
+	return committed
 }
 
 // readGroupDetails makes the lookups that no offset or offset lag depends on.

@@ -57,6 +57,10 @@ func readClientFile(ctx context.Context, name string) ([]assignment, Problems) {
 		return nil, Problems{{Source: name, Fault: "contains no Kafka client property; specify a file with lines such as security.protocol=SSL (YAML belongs in --config.file)"}}
 	}
 	f := &clientFile{name: name, unused: all}
+	for _, n := range applicationNames(all) {
+		s, _ := lookUp(n.key)
+		f.assignments = append(f.assignments, assignment{setting: s, texts: []string{n.pattern}, fallback: true, origin: Origin{Source: name, Line: n.line, Key: n.property}})
+	}
 	f.translate()
 	return f.assignments, f.problems
 }

@@ -70,7 +70,7 @@ func (l *Loaded) loadClusters(ctx context.Context, shared []assignment, entries 
 			continue
 		}
 		member := newLoaded(l.file, l.environment)
-		member.digests, member.entry = l.digests, entry
+		member.digests, member.entry, member.sidecar = l.digests, entry, l.sidecar
 		problems = append(problems, member.apply(ctx, slices.Concat(shared, entry), offline)...)
 		l.clusters = append(l.clusters, member)
 	}

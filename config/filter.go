@@ -14,6 +14,9 @@ type Filter struct {
 // All reports whether the filter selects every name, which is the default.
 func (f Filter) All() bool { return f.Exclude == nil && f.Include.String() == matchAll }
 
+// Named reports whether Include names topics or groups, instead of matching all.
+func (f Filter) Named() bool { return f.Include.String() != matchAll }
+
 // matchAll is the expression that selects every name, including names with line breaks.
 const matchAll = "^(?s:.*)$"
 

@@ -13,6 +13,8 @@ import (
 type Flags struct {
 	// File is the value of --config.file, or empty.
 	File string
+	// Sidecar is the value of --sidecar. In a pod, it makes ScopeAuto the default.
+	Sidecar bool
 
 	assignments []assignment
 }

@@ -56,6 +56,8 @@ type assignment struct {
 	// literal marks a value from a client properties file, in which file: has no
 	// special meaning.
 	literal bool
+	// fallback marks a name from a client properties file; see applyScopeDefaults.
+	fallback bool
 }
 
 // Loaded holds values that are each valid on their own. [Loaded.Validated] checks
@@ -63,6 +65,7 @@ type assignment struct {
 type Loaded struct {
 	config      Config
 	file        string
+	sidecar     bool
 	environment map[string]string
 	digests     digests // of all files, as they were read
 	origins     map[string]Origin
@@ -125,7 +128,7 @@ func load(ctx context.Context, sources Sources) (*Loaded, Problems) {
 	}
 	assignments := append(f.assignments, readEnvironment(environment)...)
 	if sources.Flags != nil {
-		assignments = append(assignments, sources.Flags.assignments...)
+		assignments, loaded.sidecar = append(assignments, sources.Flags.assignments...), sources.Flags.Sidecar
 	}
 	problems := slices.Concat(f.problems, unknownVariables(environment), loaded.apply(ctx, assignments, sources.Offline))
 	if len(problems) == 0 && f.clusters != nil {
@@ -154,12 +157,15 @@ func (l *Loaded) apply(ctx context.Context, assignments []assignment, offline bo
 	if !offline {
 		assignments, problems = l.withClientFile(ctx, assignments)
 	}
+	var fallbacks []assignment
 	for _, a := range assignments {
-		if problem := l.assign(a); problem != nil {
+		if a.fallback {
+			fallbacks = append(fallbacks, a)
+		} else if problem := l.assign(a); problem != nil {
 			problems = append(problems, *problem)
 		}
 	}
-	return problems
+	return append(problems, l.applyScopeDefaults(fallbacks)...)
 }
 
 // withClientFile prepends the assignments of kafka.command_config.

@@ -200,6 +200,7 @@ func TestEverySettingFromEverySource(t *testing.T) {
 		"shard.index":                          {text: "2"},
 		"scope.host":                           {text: "10.1.2.3"},
 		"scope.client_id":                      {text: "app-.*"},
+		"scope.pod":                            {text: "app-0"},
 		"scope.transactional_ids":              {text: "app-.*"},
 		"web.listen_address":                   {text: "127.0.0.1:0,[::1]:0", yaml: `["127.0.0.1:0", "[::1]:0"]`},
 		"web.config_file":                      {text: "web.yml"},

@@ -10,11 +10,13 @@ import (
 // Scope selects the part of the cluster that the exporter reports.
 type Scope struct {
 	Kind ScopeKind
-	// Host and ClientID select the members for ScopeAssigned, by IP address (without
-	// Kafka's leading slash) and by client ID. At least one is set.
+	// Host and ClientID select members by IP address (without Kafka's leading slash) and
+	// by client ID. ScopeAssigned has at least one of them.
 	Host     string
 	ClientID *regexp.Regexp
-	// TransactionalIDs matches whole IDs for ScopeTransactionalID; nil for none.
+	// Pod is the pod's name, by which ScopeAuto also recognizes members.
+	Pod string
+	// TransactionalIDs matches whole IDs; nil for none.
 	TransactionalIDs *regexp.Regexp
 }
 
@@ -24,6 +26,9 @@ type ScopeKind string
 const (
 	// ScopeAll selects everything that passes the filters.
 	ScopeAll ScopeKind = "all"
+	// ScopeAuto selects what concerns one pod: the partitions of its members, and the
+	// groups, topics and transactional IDs that the configuration names.
+	ScopeAuto ScopeKind = "auto"
 	// ScopeAssigned selects the partitions assigned to matching group members.
 	ScopeAssigned ScopeKind = "assigned"
 	// ScopeTransactionalID selects the partitions that matching transactional IDs write
@@ -32,20 +37,84 @@ const (
 )
 
 var scopeSettings = []setting{
-	choice("scope.kind", "scope.kind", "Partitions to report: all, those assigned to the group members that match scope.host and scope.client_id (a sidecar), or those that scope.transactional_ids write to.",
-		func(c *Config) *string { return (*string)(&c.Scope.Kind) }, string(ScopeAll), string(ScopeAssigned), string(ScopeTransactionalID)),
-	namesHost(text("scope.host", "scope.host", "IP address of the group members as brokers see it; in Kubernetes, the pod IP.",
+	choice("scope.kind", "scope.kind", "Partitions to report. auto reports those of a pod's own group members and of the named groups, topics and transactional IDs; it is the default with --sidecar in a pod. assigned reports those of the members that match scope.host and scope.client_id. transactional-id reports those that scope.transactional_ids write to.",
+		func(c *Config) *string { return (*string)(&c.Scope.Kind) }, string(ScopeAll), string(ScopeAuto), string(ScopeAssigned), string(ScopeTransactionalID)),
+	namesHost(text("scope.host", "scope.host", "IP address of the group members as brokers see it. In a pod, the variable POD_IP supplies it.",
 		func(c *Config) *string { return &c.Scope.Host }, address)),
-	expression("scope.client_id", "scope.client-id", "Client IDs of the group members. If scope.host is also set, both must match.",
+	expression("scope.client_id", "scope.client-id", "Client IDs of the group members. With scope.kind assigned and scope.host, both must match.",
 		func(c *Config) **regexp.Regexp { return &c.Scope.ClientID }, false),
+	text("scope.pod", "scope.pod", "Pod name that scope.kind auto looks for in client IDs and instance IDs. In a pod, the variable POD_NAME supplies it.",
+		func(c *Config) *string { return &c.Scope.Pod }, oneLine),
 	expression("scope.transactional_ids", "scope.transactional-ids", "Transactional IDs of the producers. The expression matches whole IDs.",
 		func(c *Config) **regexp.Regexp { return &c.Scope.TransactionalIDs }, false),
+}
+
+// The variables in which a sidecar's manifest passes the identity of its pod.
+const (
+	podIPVariable   = "POD_IP"
+	podNameVariable = "POD_NAME"
+)
+
+// applyScopeDefaults completes the scope from the pod and from the names in the client
+// properties file. It runs after all other sources, and fills in only what they left
+// unset, so that each of them can override it.
+func (l *Loaded) applyScopeDefaults(names []assignment) (problems Problems) {
+	s := &l.config.Scope
+	ip, pod := l.environment[podIPVariable], l.environment[podNameVariable]
+	fill := func(key, text string, origin Origin) {
+		if _, set := l.origins[key]; set || text == "" {
+			return
+		}
+		setting, _ := lookUp(key)
+		if p := l.assign(assignment{setting: setting, texts: []string{text}, shown: setting.shown(text), origin: origin}); p != nil {
+			problems = append(problems, *p)
+		}
+	}
+	// Other commands get these defaults too where the scope would be invalid without
+	// them, so that they can run with the sidecar's settings.
+	_, explicit := l.origins["scope.kind"]
+	selectsMembers := s.Host != "" || s.ClientID != nil
+	if ip != "" || pod != "" {
+		origin := Origin{Source: "sidecar default", Key: "scope.kind"}
+		switch named := s.TransactionalIDs != nil || s.Pod != ""; {
+		case selectsMembers && !named:
+			fill("scope.kind", string(ScopeAssigned), origin)
+		case l.sidecar || named:
+			fill("scope.kind", string(ScopeAuto), origin)
+		}
+	}
+	// The kind assigned with a client ID is complete without an address. It gets one only
+	// in the project's manifests, which are recognized by POD_NAME.
+	complete := explicit && selectsMembers && !(l.sidecar && pod != "")
+	if s.Kind == ScopeAuto || s.Kind == ScopeAssigned && !complete {
+		fill("scope.host", ip, Origin{Source: fromEnvironment, Key: podIPVariable})
+	}
+	if s.Kind != ScopeAuto {
+		return problems
+	}
+	fill("scope.pod", pod, Origin{Source: fromEnvironment, Key: podNameVariable})
+	if !l.config.Groups.Named() && !l.config.Topics.Named() && s.TransactionalIDs == nil {
+		for _, a := range names {
+			fill(a.setting.key, a.texts[0], a.origin)
+		}
+	}
+	return problems
 }
 
 // checkScope reports a scope that is incomplete or conflicts with other settings.
 func (c *Config) checkScope(complain func(key, fault string)) {
 	members, ids := c.Scope.Host != "" || c.Scope.ClientID != nil, c.Scope.TransactionalIDs != nil
+	if c.Scope.Pod != "" && c.Scope.Kind != ScopeAuto {
+		complain("scope.kind", fmt.Sprintf("must be %s when scope.pod is set", ScopeAuto))
+	}
 	switch c.Scope.Kind {
+	case ScopeAuto:
+		switch {
+		case c.Granularity != GranularityPartition:
+			complain("granularity", fmt.Sprintf("must be %s with scope.kind %s, which exports only partition series", GranularityPartition, ScopeAuto))
+		case ids && !c.Collectors.Transactions:
+			complain("collectors.transactions", "must be true with scope.transactional_ids, which needs transaction lookups")
+		}
 	case ScopeAll:
 		if members {
 			complain("scope.kind", fmt.Sprintf("must be %s when scope.host or scope.client_id is set", ScopeAssigned))

@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -23,11 +24,13 @@ type Unmatched struct {
 	// Examples are a few of the rejected values, sorted: topic names, group names,
 	// transactional IDs, or members as "client-id@host".
 	Examples []string
+	// Advice, unless empty, replaces the default advice for a scope.
+	Advice string
 }
 
 // String describes the problem in one line and names the settings to check.
 func (u Unmatched) String() string {
-	text := "the scope selects no partition: check scope.host, scope.client_id or scope.transactional_ids"
+	text := "the scope selects no partition: " + cmp.Or(u.Advice, "check scope.host, scope.client_id or scope.transactional_ids")
 	if u.Selection != SelectScope {
 		text = fmt.Sprintf("%[1]s.include and %[1]s.exclude select none of the %[1]s: "+
 			"each is one regular expression that must match the whole name", u.Selection)

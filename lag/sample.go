@@ -48,6 +48,9 @@ type Sample struct {
 
 	// Unmatched lists the filters and scopes that selected nothing.
 	Unmatched []Unmatched
+
+	// Scope lists what a scoped exporter watches, and why. It is unknown without a scope.
+	Scope Optional[[]Watch]
 }
 
 // Cluster is the cluster as Metadata describes it.
@@ -149,6 +152,9 @@ type Member struct {
 	InstanceID string // of a static member (KIP-345); empty otherwise
 	ClientID   string
 	Host       string // in Kafka's format: "/10.1.2.3"
+
+	// OutOfScope means that the committed offsets of its partitions were not requested.
+	OutOfScope bool
 }
 
 // TopicAssignment holds a group's assigned partitions of one topic.

@@ -46,6 +46,9 @@ type View struct {
 	// Unmatched lists the filters and scopes that selected nothing.
 	Unmatched []Unmatched
 
+	// Scope lists what a scoped exporter watches, and why. It is unknown without a scope.
+	Scope Optional[[]Watch]
+
 	// Skewed counts the timestamp lookups whose record timestamp was later than the
 	// record's observation. The writer's clock is then ahead of the exporter's.
 	Skewed int

@@ -50,6 +50,7 @@ func viewWithRareValues() *lag.View {
 		LogDirs:  []lag.LogDir{{Path: "/data", TopicBytes: map[string]int64{"orders": 1}, VolumeBytes: lag.Known[int64](3), UsableBytes: lag.Known[int64](2)}},
 	}
 	v.Unmatched = []lag.Unmatched{{Selection: lag.SelectGroups}}
+	v.Scope = lag.Known([]lag.Watch{{Reason: lag.WatchTopic, Topic: "orders", Partitions: []int32{0}}})
 	v.TransactionLog.TakenOver = []string{"billing"}
 	p := &v.Topics[0].Partitions[0]
 	p.UsualTransaction, p.Blocker = lag.Known(time.Minute), &lag.Blocker{Timeout: lag.Known(time.Hour)}

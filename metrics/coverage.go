@@ -26,4 +26,16 @@ var coverageSources = []source{
 			add(1, string(u.Selection))
 		}
 	}, "selection"),
+
+	ofView(Metric{
+		Name: "lso_exporter_scope_partitions", Type: Gauge, Unit: "partitions", Section: 2,
+		Meaning: "Partitions that the scope selects, by reason: member (assigned to the pod's own member), group (of a named group without a recognized member), topic (of a named topic) or transactional_id (written by a named ID). A partition counts under the first reason that applies.",
+		Sparse:  "with a scope",
+	}, func(v *lag.View, add emit) {
+		if watches, scoped := v.Scope.Get(); scoped {
+			for reason, n := range lag.CountByReason(watches) {
+				add(float64(n), string(reason))
+			}
+		}
+	}, "reason"),
 }

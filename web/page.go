@@ -38,6 +38,7 @@ type page struct {
 	Kind, Subject string
 	Blockers      []blocker
 	Findings      []diagnose.Group
+	Scope         *scopeSection
 
 	Transactions *table[api.Transaction]
 	Groups       *table[api.Group]
@@ -75,6 +76,7 @@ func (p *page) load(data api.Snapshot) error {
 	if err != nil || data.View == nil {
 		return err
 	}
+	p.Scope = newScopeSection(data.View)
 	for _, g := range data.Report.Groups {
 		concerned := p.Kind == "topic" && g.Topic == p.Subject || p.Kind == "" && g.Kind == diagnose.KindPending
 		if p.Kind == "group" && g.Group == p.Subject || concerned && len(p.Findings) < previewRows {

@@ -18,7 +18,7 @@ import (
 func serveCommand(root *kingpin.Application, p *cli.Process) {
 	command := root.Command("serve", "Monitor a cluster and serve metrics (the default command).").Default()
 	flags := config.AddFlags(command)
-	sidecar := command.Flag("sidecar", "Never exit on an invalid configuration or a port in use, which would make the pod unready. Report the error in the log and the metrics, and retry.").Bool()
+	command.Flag("sidecar", "Never exit on an invalid configuration or a port in use, which would make the pod unready. Report the error in the log and the metrics, and retry. In a pod that sets POD_IP or POD_NAME, scope.kind defaults to auto.").BoolVar(&flags.Sidecar)
 	command.Action(func(*kingpin.ParseContext) error {
 		hangUps := make(chan os.Signal, 1)
 		if p.NotifyHangUp != nil {
@@ -32,7 +32,7 @@ func serveCommand(root *kingpin.Application, p *cli.Process) {
 			clusters, err := app.Validate(loaded)
 			return func() error { return app.Serve(p, loaded, clusters, flags, hangUps) }, err
 		}
-		if *sidecar {
+		if flags.Sidecar {
 			app.Sidecar{Process: p, Flags: flags, HangUps: hangUps, Prepare: prepare}.Run()
 			return nil
 		}

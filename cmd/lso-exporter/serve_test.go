@@ -71,10 +71,16 @@ func connect(t *testing.T, cluster *simbroker.Cluster, options ...kgo.Opt) *kgo.
 // newSite starts the exporter with default settings. Everything stops with the test.
 func newSite(t *testing.T, cluster *simbroker.Cluster, arguments ...string) *site {
 	t.Helper()
+	return newSiteWith(t, cluster, nil, arguments...)
+}
+
+// newSiteWith is newSite with environment variables.
+func newSiteWith(t *testing.T, cluster *simbroker.Cluster, environment []string, arguments ...string) *site {
+	t.Helper()
 	client := connect(t, cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	stop, cancel := context.WithCancel(context.Background())
 	reader, writer := io.Pipe()
-	p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer}
+	p := &cli.Process{Stop: stop, Environment: environment, Stdout: io.Discard, Stderr: writer}
 	done := make(chan int, 1)
 	arguments = append([]string{
 		"serve", "--kafka.brokers=" + strings.Join(cluster.Bootstrap(), ","), "--web.listen-address=127.0.0.1:0",

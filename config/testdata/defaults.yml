@@ -555,19 +555,28 @@ compatibility:
 # The part of the filtered topics and groups that this exporter reports, when several
 # exporters share a cluster.
 scope:
-  # Partitions to report: all, those assigned to the group members that match scope.host
-  # and scope.client_id (a sidecar), or those that scope.transactional_ids write to. One
-  # of all, assigned, transactional-id.
+  # Partitions to report. auto reports those of a pod's own group members and of the named
+  # groups, topics and transactional IDs; it is the default with --sidecar in a pod.
+  # assigned reports those of the members that match scope.host and scope.client_id.
+  # transactional-id reports those that scope.transactional_ids write to. One of all,
+  # auto, assigned, transactional-id.
   # --scope.kind, LSO_EXPORTER_SCOPE_KIND; source: default
   kind: "all"
 
-  # IP address of the group members as brokers see it; in Kubernetes, the pod IP.
+  # IP address of the group members as brokers see it. In a pod, the variable POD_IP
+  # supplies it.
   # --scope.host, LSO_EXPORTER_SCOPE_HOST; source: default
   host: ""
 
-  # Client IDs of the group members. If scope.host is also set, both must match.
+  # Client IDs of the group members. With scope.kind assigned and scope.host, both must
+  # match.
   # --scope.client-id, LSO_EXPORTER_SCOPE_CLIENT_ID; source: default
   client_id: ""
+
+  # Pod name that scope.kind auto looks for in client IDs and instance IDs. In a pod, the
+  # variable POD_NAME supplies it.
+  # --scope.pod, LSO_EXPORTER_SCOPE_POD; source: default
+  pod: ""
 
   # Transactional IDs of the producers. The expression matches whole IDs.
   # --scope.transactional-ids, LSO_EXPORTER_SCOPE_TRANSACTIONAL_IDS; source: default

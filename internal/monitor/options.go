@@ -73,6 +73,12 @@ func collectorOptions(c config.Config) collector.Options {
 	switch c.Scope.Kind {
 	case config.ScopeAll:
 		return options
+	case config.ScopeAuto:
+		options.Auto = &collector.AutoScope{
+			AtAddress: atAddress(c.Scope.Host), Pod: c.Scope.Pod, ClientID: c.Scope.ClientID,
+			NamedGroups: c.Groups.Named(), NamedTopics: c.Topics.Named(), TransactionalIDs: c.Scope.TransactionalIDs,
+		}
+		options.CensusPeriod = 0
 	case config.ScopeAssigned:
 		options.Assigned = assigned(c.Scope)
 		options.CensusPeriod = 0
@@ -90,13 +96,21 @@ func collectorOptions(c config.Config) collector.Options {
 	return options
 }
 
-// assigned returns the member filter of a scope. Brokers report a member's host with a
-// leading slash, and IPv6 addresses in their long form.
+// assigned returns the member filter of a scope.
 func assigned(s config.Scope) func(lag.Member) bool {
-	host := net.ParseIP(s.Host)
+	local := atAddress(s.Host)
+	return func(m lag.Member) bool {
+		return (s.Host == "" || local(m)) && (s.ClientID == nil || s.ClientID.MatchString(m.ClientID))
+	}
+}
+
+// atAddress accepts the members that connect from an IP address, or none if it is empty.
+// Brokers report a member's host with a leading slash, and IPv6 addresses in their long form.
+func atAddress(address string) func(lag.Member) bool {
+	host := net.ParseIP(address)
 	return func(m lag.Member) bool {
 		from, _, _ := strings.Cut(m.Host[strings.LastIndexByte(m.Host, '/')+1:], "%")
-		return (host == nil || host.Equal(net.ParseIP(from))) && (s.ClientID == nil || s.ClientID.MatchString(m.ClientID))
+		return host != nil && host.Equal(net.ParseIP(from))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 type sweepLog struct {
 	logger    zerolog.Logger
 	last      string // see sweepState
+	scope     scopeLog
 	unmatched []lag.Unmatched
 }
 
@@ -23,7 +24,11 @@ const maxLoggedErrors = 5
 
 // observe logs the next view, if its result has changed.
 func (l *sweepLog) observe(view *lag.View) {
-	l.warnUnmatched(view)
+	if view.Scope.IsKnown() {
+		l.scope.observe(l.logger, view)
+	} else {
+		l.warnUnmatched(view)
+	}
 	state := sweepState(view)
 	if state == l.last {
 		return
@@ -52,7 +57,7 @@ func (l *sweepLog) observe(view *lag.View) {
 	}
 }
 
-// warnUnmatched logs each filter or scope when it starts to select nothing.
+// warnUnmatched logs each filter when it starts to select nothing.
 func (l *sweepLog) warnUnmatched(view *lag.View) {
 	for _, u := range view.Unmatched {
 		if !slices.ContainsFunc(l.unmatched, func(known lag.Unmatched) bool { return known.Selection == u.Selection }) {

@@ -40,7 +40,7 @@ func (s *session) byUrgency(a, b string) int {
 func (s *session) offsetFetch(names ...string) kmsg.Request {
 	requested := make([]kmsg.OffsetFetchRequestGroup, len(names))
 	for i, name := range names {
-		requested[i] = requestedGroup(name, s.entries[name].owned)
+		requested[i] = requestedGroup(name, s.entries[name].claim.owned)
 	}
 	return kafka.OffsetFetch(requested, false)
 }

@@ -29,7 +29,7 @@ func (v *survey) resolve(ctx context.Context, source int32) {
 	}
 	ids := broker.IDs(retries)
 	for _, s := range broker.Each(v.caller.Round, ids[:min(len(ids), v.spareBudget())], func(id int32) *session {
-		retries[id].applyScope(v.options.Assigned)
+		retries[id].applyScope(v.options.Scope)
 		retries[id].fetchCommitted(ctx)
 		return retries[id]
 	}) {

@@ -8,7 +8,6 @@ package groups
 import (
 	"context"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 
@@ -22,7 +21,7 @@ import (
 type Reader struct {
 	options   Options
 	known     map[string]knownGroup
-	discovery discovery
+	discovery metadata.Discovery
 	orphans   map[topology.Key]bool // see dropNewPartitions
 }
 
@@ -40,7 +39,7 @@ func (r *Reader) Read(ctx context.Context, round *broker.Round, topo *topology.T
 		sessions: make(map[int32]*session), groups: make(map[string]*entry), disputed: make(map[string]bool),
 	}
 	before := len(r.known)
-	v.readBrokers(ctx, r.discovery.due(round.Number))
+	v.readBrokers(ctx, r.discovery.Due(round.Number))
 	v.resolve(ctx, source)
 	r.remember(v)
 	r.schedule(v, before)
@@ -59,13 +58,13 @@ func (r *Reader) Read(ctx context.Context, round *broker.Round, topo *topology.T
 func (r *Reader) remember(v *survey) {
 	granted := false
 	for name, e := range v.groups {
-		if e.outside && e.denied == 0 && r.options.Names == nil && !slices.ContainsFunc(e.MemberList, r.options.Assigned) {
+		if e.outside && e.denied == 0 && r.options.Names == nil && !e.claim.member {
 			delete(r.known, name)
 			continue
 		}
 		k := r.known[name]
 		granted = granted || k.denied > 0 && e.Members.IsKnown()
-		k.groupType, k.protocolType, k.coordinator, k.owned, k.denied = e.Type, e.ProtocolType, int32(e.Coordinator), e.owned, e.denied
+		k.groupType, k.protocolType, k.coordinator, k.claim, k.denied = e.Type, e.ProtocolType, int32(e.Coordinator), e.claim, e.denied
 		if n, ok := e.Members.Get(); ok {
 			k.members = n
 		}
@@ -88,10 +87,11 @@ func (r *Reader) remember(v *survey) {
 // schedule decides when groups are listed again. Any change or failure causes a
 // listing in the next sweep.
 func (r *Reader) schedule(v *survey, knownBefore int) {
-	if r.options.Assigned == nil && r.options.Names == nil {
+	scope := r.options.Scope
+	if scope == nil && r.options.Names == nil {
 		return
 	}
-	settled := len(r.known) > 0 && len(r.known) == knownBefore && !v.caller.Errors.Failed(broker.Groups)
+	settled := (len(r.known) > 0 || scope != nil && scope.Patient) && len(r.known) == knownBefore && !v.caller.Errors.Failed(broker.Groups)
 	for name := range r.known {
 		settled = settled && v.groups[name] != nil && v.groups[name].Members.IsKnown()
 	}
@@ -101,12 +101,12 @@ func (r *Reader) schedule(v *survey, knownBefore int) {
 	}
 	switch {
 	case !settled:
-		r.discovery = discovery{}
-	case foreign <= cheapListing: // or nothing was listed in this sweep
-	case len(r.known) == len(r.options.Names):
-		r.discovery.next = math.MaxInt // there is nothing left to discover
+		r.discovery = metadata.Discovery{}
+	case foreign <= metadata.CheapListing: // or nothing was listed in this sweep
+	case r.options.Names != nil && len(r.known) == len(r.options.Names):
+		r.discovery.Finish()
 	default:
-		r.discovery.postpone(v.caller.Number)
+		r.discovery.Postpone(v.caller.Number)
 	}
 }
 
@@ -119,22 +119,24 @@ func (v *survey) result() *Result {
 	}
 	for _, name := range slices.Sorted(maps.Keys(v.groups)) {
 		e := v.groups[name]
+		result.Watches, result.Divided = append(result.Watches, e.claim.watches(&e.Group)...), append(result.Divided, e.claim.topics...)
 		if e.outside {
+			result.outside = append(result.outside, name)
 			for _, m := range e.MemberList {
 				members.Add(m.ClientID + "@" + strings.TrimPrefix(m.Host, "/"))
 			}
 			continue
 		}
 		result.Groups = append(result.Groups, e.Group)
-		if e.owned != nil {
-			result.owned[name] = e.owned
+		if e.claim.owned != nil {
+			result.owned[name] = e.claim.owned
 		}
 	}
 	switch {
 	case len(result.Groups) > 0 || v.sawOtherShards() || v.caller.Errors.Failed(broker.Groups):
 	case len(v.groups) == 0 && len(rejected) > 0:
 		result.Unmatched = []lag.Unmatched{{Selection: lag.SelectGroups, Examples: rejected}}
-	case v.options.Assigned != nil:
+	case v.options.Scope != nil:
 		result.Unmatched = []lag.Unmatched{{Selection: lag.SelectScope, Examples: members}}
 	}
 	return result

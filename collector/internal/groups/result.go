@@ -15,21 +15,19 @@ type Result struct {
 	Groups []lag.Group
 	// Unmatched reports a filter or scope that selected nothing.
 	Unmatched []lag.Unmatched
+	// Watches holds the scope's part of each group.
+	Watches []lag.Watch
+	// Divided holds the topics that are assigned in the groups with a recognized member.
+	Divided []string
 
-	owned    map[string][]lag.TopicPartitions // by group; empty without a scope
+	outside  []string                         // the groups without a partition in the scope
+	owned    map[string][]lag.TopicPartitions // by group, unless it is read in full
 	versions map[int32]int16                  // of each broker's OffsetFetch responses
 }
 
-// Owned returns the partitions that the scope's members own.
-func (r *Result) Owned() (keys []topology.Key) {
-	for _, topics := range r.owned {
-		for _, t := range topics {
-			for _, n := range t.Partitions {
-				keys = append(keys, topology.Key{Topic: t.Topic, Partition: n})
-			}
-		}
-	}
-	return keys
+// Saw reports whether a group exists, in the scope or outside it.
+func (r *Result) Saw(name string) bool {
+	return slices.Contains(r.outside, name) || slices.ContainsFunc(r.Groups, func(g lag.Group) bool { return g.Name == name })
 }
 
 // Committed iterates over the partitions with a committed offset, once per group.

@@ -1,51 +1,108 @@
 package groups
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// applyScope determines the partitions that the scope's members own in each group.
-func (s *session) applyScope(assigned func(lag.Member) bool) {
-	if assigned == nil {
+// A Scope limits a reader to the partitions of some members.
+type Scope struct {
+	// Rules recognize the scope's members. In each group, only the first rule that
+	// accepts any member applies, so that a vague rule does not widen an exact one.
+	Rules []Rule
+	// Named means that the filter names the application's groups. A group without a
+	// recognized member is then read in full.
+	Named bool
+	// Patient means that finding no group is normal, so listings may be postponed.
+	Patient bool
+}
+
+// A Rule is one way to recognize members.
+type Rule struct {
+	// By completes "recognized by".
+	By      string
+	Accepts func(group string, m lag.Member) bool
+}
+
+// A claim is the scope's part of one group. The zero value claims nothing.
+type claim struct {
+	whole  bool                  // every partition of the group
+	by     string                // the rule that last recognized a member
+	member bool                  // it recognizes one now
+	owned  []lag.TopicPartitions // unless whole
+	topics []string              // assigned to any member, unless whole
+}
+
+func (c claim) empty() bool { return !c.whole && len(c.owned) == 0 }
+
+// applyScope determines the scope's part of each group.
+func (s *session) applyScope(scope *Scope) {
+	if scope == nil {
 		return
 	}
 	for name, e := range s.entries {
-		e.owned = ownedPartitions(&e.Group, assigned, s.known[name].owned)
-		e.outside = len(e.owned) == 0
+		e.claim = scope.claim(&e.Group, s.known[name].claim)
+		e.outside = e.claim.empty()
+		if e.claim.whole {
+			for i := range e.MemberList {
+				e.MemberList[i].OutOfScope = false
+			}
+		}
 	}
 }
 
-// ownedPartitions gives every partition one owner at any time. A partition in transit
-// belongs to its next owner. The previous result stays while the assignment is
-// unknown. After the scope's members have left, it stays until others take over, so
-// that a consumer that was expelled can still be reported as stopped.
-func ownedPartitions(g *lag.Group, assigned func(lag.Member) bool, previous []lag.TopicPartitions) []lag.TopicPartitions {
+// claim gives every partition of a recognized member one owner at any time. The
+// previous claim stays while the assignment is unknown. After the members of a group
+// that is not named have left, it stays until others take over, so that a consumer that
+// was expelled can still be reported as stopped.
+func (s *Scope) claim(g *lag.Group, previous claim) claim {
+	by := s.recognize(g)
 	assignment, known := g.Assignment.Get()
-	if !known {
+	unrecognized := by == "" && g.Members.IsKnown()
+	switch {
+	case s.Named && (unrecognized || !known && previous.by == ""):
+		return claim{whole: true, member: by != ""}
+	case !known:
+		previous.member = by != "" || previous.member && !unrecognized
 		return previous
+	case by == "":
+		return claim{by: previous.by, owned: unassigned(previous.owned, assignment)}
 	}
-	ours := make([]bool, len(g.MemberList))
-	for i, m := range g.MemberList {
-		ours[i] = assigned(m)
-	}
-	if !slices.Contains(ours, true) {
-		return unassigned(previous, assignment)
-	}
-	var owned []lag.TopicPartitions
+	c := claim{by: by, member: true}
 	for _, t := range assignment {
 		var partitions []int32
 		for _, p := range t.Partitions {
-			if ours[max(p.Member, inTransit(p.Member))] {
+			// A partition in transit belongs to its next owner.
+			if !g.MemberList[max(p.Member, inTransit(p.Member))].OutOfScope {
 				partitions = append(partitions, p.Partition)
 			}
 		}
-		if len(partitions) > 0 {
-			owned = append(owned, lag.TopicPartitions{Topic: t.Topic, Partitions: partitions})
+		if c.topics = append(c.topics, t.Topic); len(partitions) > 0 {
+			c.owned = append(c.owned, lag.TopicPartitions{Topic: t.Topic, Partitions: partitions})
 		}
 	}
-	return owned
+	return c
+}
+
+// recognize marks the members that are not the scope's. It returns the rule that
+// recognized the others, or "" if there are none.
+func (s *Scope) recognize(g *lag.Group) (by string) {
+	for i := range g.MemberList {
+		g.MemberList[i].OutOfScope = true
+	}
+	for _, rule := range s.Rules {
+		for i, m := range g.MemberList {
+			if rule.Accepts(g.Name, m) {
+				g.MemberList[i].OutOfScope, by = false, rule.By
+			}
+		}
+		if by != "" {
+			break
+		}
+	}
+	return by
 }
 
 // unassigned returns those of the partitions that no member is assigned.
@@ -61,4 +118,62 @@ func unassigned(partitions []lag.TopicPartitions, assignment []lag.TopicAssignme
 		}
 	}
 	return left
+}
+
+// watches describes the claim on a group.
+func (c claim) watches(g *lag.Group) (list []lag.Watch) {
+	w, topics := lag.Watch{Reason: lag.WatchMember}, c.owned
+	switch {
+	case c.whole:
+		w.Reason, w.Why, topics = lag.WatchGroup, fmt.Sprintf("group %q is named and %s", g.Name, c.whyWhole(g)), partitionsOf(g)
+	case c.member && c.by != "":
+		w.Why = fmt.Sprintf("assigned to a member of group %q, recognized by %s", g.Name, c.by)
+	case c.member:
+		w.Why = fmt.Sprintf("group %q is rebalancing", g.Name)
+	case len(topics) > 0:
+		w.Why = fmt.Sprintf("last assigned to a member that has left group %q", g.Name)
+	default:
+		return nil
+	}
+	for _, t := range topics {
+		w.Topic, w.Partitions = t.Topic, t.Partitions
+		list = append(list, w)
+	}
+	if list == nil {
+		return []lag.Watch{w}
+	}
+	return list
+}
+
+func (c claim) whyWhole(g *lag.Group) string {
+	switch {
+	case !g.Members.IsKnown():
+		return "its members are unknown"
+	case len(g.MemberList) == 0:
+		return "has no members"
+	case c.member:
+		return "is rebalancing"
+	}
+	return "none of its members is recognized"
+}
+
+// partitionsOf returns the partitions on which a group has an offset or an assignment.
+func partitionsOf(g *lag.Group) (topics []lag.TopicPartitions) {
+	numbers := make(map[string][]int32)
+	for _, t := range g.Commits {
+		for _, c := range t.Partitions {
+			numbers[t.Topic] = append(numbers[t.Topic], c.Partition)
+		}
+	}
+	assignment, _ := g.Assignment.Get()
+	for _, t := range assignment {
+		for _, p := range t.Partitions {
+			numbers[t.Topic] = append(numbers[t.Topic], p.Partition)
+		}
+	}
+	for _, name := range topicsOf(g) {
+		slices.Sort(numbers[name])
+		topics = append(topics, lag.TopicPartitions{Topic: name, Partitions: slices.Compact(numbers[name])})
+	}
+	return topics
 }

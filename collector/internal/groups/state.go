@@ -22,8 +22,8 @@ type Options struct {
 	Names []string
 	// Shard selects among the groups that Filter accepts.
 	Shard shard.Shard
-	// Assigned, unless nil, limits the reader to the partitions of these members.
-	Assigned func(lag.Member) bool
+	// Scope, unless nil, limits the reader to the partitions of some members.
+	Scope *Scope
 	// Probe is a group name for the ACL probe.
 	Probe string
 	// ReservedRequests is how many budgeted requests per broker later phases need.
@@ -38,7 +38,7 @@ type knownGroup struct {
 	members, commits int // to estimate response sizes
 	fetched          int // the last round that read its committed offsets
 	denied           int // the round of an authorization failure that still applies; 0 for none
-	owned            []lag.TopicPartitions
+	claim            claim
 }
 
 func (k knownGroup) group(name string) lag.Group {
@@ -48,7 +48,7 @@ func (k knownGroup) group(name string) lag.Group {
 // An entry is a group as one broker describes it in one sweep.
 type entry struct {
 	lag.Group
-	owned []lag.TopicPartitions // the partitions in the scope
+	claim claim // empty without a scope
 
 	assumed bool // requested by name; the broker did not list it
 	outside bool // it has no partition in the scope

@@ -39,7 +39,7 @@ func (v *survey) readBrokers(ctx context.Context, list bool) {
 		}
 		s.skipDenied()
 		s.describe(ctx)
-		s.applyScope(v.options.Assigned)
+		s.applyScope(v.options.Scope)
 		s.fetchCommitted(ctx)
 		return s
 	}) {
@@ -79,14 +79,14 @@ func (v *survey) disputeMissing() {
 	for name, k := range v.known {
 		switch s := v.sessions[k.coordinator]; {
 		case v.groups[name] != nil, s != nil && (s.failed || !v.caller.Usable(s.broker)):
-		case k.groupType == lag.ShareGroup, v.options.Assigned != nil && k.owned == nil:
+		case k.groupType == lag.ShareGroup, v.options.Scope != nil && k.claim.empty():
 			delete(v.known, name) // no offsets could show that it exists
 		default:
 			v.disputed[name] = true
 		}
 	}
 	for _, name := range v.options.Names {
-		if _, known := v.known[name]; !known && v.groups[name] == nil && v.options.Assigned == nil {
+		if _, known := v.known[name]; !known && v.groups[name] == nil && (v.options.Scope == nil || v.options.Scope.Named) {
 			v.disputed[name] = false
 		}
 	}

@@ -34,6 +34,9 @@ type Topology struct {
 	// DescribesCluster reports that the principal has the Describe ACL on the cluster.
 	DescribesCluster bool
 
+	// Rejected counts the topics of the response that the filter rejected.
+	Rejected int
+
 	replicas [][]int32 // by partition index
 	byName   map[string]int
 	rejected Examples
@@ -93,7 +96,7 @@ func NewPartial(resp *kmsg.MetadataResponse, filter, needed func(topic string) b
 		switch {
 		case name == "":
 		case !filter(name):
-			if !isInternal(name) {
+			if t.Rejected++; !isInternal(name) {
 				t.rejected.Add(name)
 			}
 		case needed != nil && !needed(name):

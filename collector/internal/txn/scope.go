@@ -63,12 +63,13 @@ func (s *Scope) listRequest() *kmsg.ListTransactionsRequest {
 }
 
 // Read returns the scope's partitions, and reports a pattern that matches no ID.
-func (s *Scope) Read(ctx context.Context, round *broker.Round, topo *topology.Topology) (keys []topology.Key, unmatched []lag.Unmatched) {
-	c := round.Caller(broker.Required, broker.Transactions).Budgeted(true).Half()
+// budgeted says whether its requests count against the round's budget.
+func (s *Scope) Read(ctx context.Context, round *broker.Round, topo *topology.Topology, budgeted bool) ([]lag.Watch, []lag.Unmatched) {
+	c := round.Caller(broker.Required, broker.Transactions).Budgeted(budgeted).Half()
 	maps.DeleteFunc(s.writers, func(key topology.Key, _ *writer) bool { return topo.Topic(key.Topic) == nil })
 	listed, responded := make(map[string]bool), make(map[int32]bool)
 	var rejected topology.Examples
-	for i, l := range broker.Each(round, round.Brokers(), func(id int32) listing { return s.readBroker(ctx, c, topo, id) }) {
+	for i, l := range broker.Each(round, round.Brokers(), func(id int32) listing { return s.readBroker(ctx, c, topo, id, budgeted) }) {
 		responded[round.Brokers()[i]] = l.ok
 		maps.Copy(s.writers, l.writes)
 		rejected.Add(l.rejected...)
@@ -85,13 +86,31 @@ func (s *Scope) Read(ctx context.Context, round *broker.Round, topo *topology.To
 		}
 		return w.missing >= ForgetAfter
 	})
-	if len(listed)+len(s.writers) == 0 && !round.Errors.Failed(broker.Transactions) {
-		unmatched = []lag.Unmatched{{Selection: lag.SelectScope, Examples: rejected}}
+	switch {
+	case len(s.writers) > 0:
+		return s.watches(), nil
+	case len(listed) > 0:
+		return []lag.Watch{{Reason: lag.WatchTransactionalID, Why: "named transactional IDs exist, but no open transaction has been seen"}}, nil
+	case round.Errors.Failed(broker.Transactions):
+		return nil, nil
 	}
-	return slices.Collect(maps.Keys(s.writers)), unmatched
+	return nil, []lag.Unmatched{{Selection: lag.SelectScope, Examples: rejected}}
 }
 
-func (s *Scope) readBroker(ctx context.Context, c broker.Caller, topo *topology.Topology, id int32) (l listing) {
+// watches returns the scope's partitions by topic.
+func (s *Scope) watches() (list []lag.Watch) {
+	numbers := make(map[string][]int32)
+	for key := range s.writers {
+		numbers[key.Topic] = append(numbers[key.Topic], key.Partition)
+	}
+	for _, topic := range slices.Sorted(maps.Keys(numbers)) {
+		slices.Sort(numbers[topic])
+		list = append(list, lag.Watch{Reason: lag.WatchTransactionalID, Why: "a named transactional ID has written there", Topic: topic, Partitions: numbers[topic]})
+	}
+	return list
+}
+
+func (s *Scope) readBroker(ctx context.Context, c broker.Caller, topo *topology.Topology, id int32, budgeted bool) (l listing) {
 	req := s.listRequest()
 	resp, failure := broker.Get[*kmsg.ListTransactionsResponse](ctx, c, id, req)
 	switch {
@@ -99,7 +118,7 @@ func (s *Scope) readBroker(ctx context.Context, c broker.Caller, topo *topology.
 		return l
 	case resp.ErrorCode == kerr.InvalidRegularExpression.Code && req.TransactionalIDPattern != nil:
 		s.patternRejected.Store(true)
-		return s.readBroker(ctx, c, topo, id)
+		return s.readBroker(ctx, c, topo, id, budgeted)
 	case resp.ErrorCode != 0:
 		c.ReportCode(lag.BrokerResource(id), lag.APIListTransactions, resp.ErrorCode)
 		return l
@@ -117,7 +136,7 @@ func (s *Scope) readBroker(ctx context.Context, c broker.Caller, topo *topology.
 	}
 	l.ok, l.writes = true, make(map[topology.Key]*writer)
 	for i, req := range describeRequests(open) {
-		broker.Send(ctx, c.Budgeted(i == 0), id, req, func(resp *kmsg.DescribeTransactionsResponse, _ broker.Origin) {
+		broker.Send(ctx, c.Budgeted(budgeted && i == 0), id, req, func(resp *kmsg.DescribeTransactionsResponse, _ broker.Origin) {
 			for _, t := range resp.TransactionStates {
 				if t.ErrorCode != 0 && t.ErrorCode != kerr.TransactionalIDNotFound.Code {
 					c.ReportCode(lag.BrokerResource(id), lag.APIDescribeTransactions, t.ErrorCode)

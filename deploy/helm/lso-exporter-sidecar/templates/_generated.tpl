@@ -105,6 +105,7 @@ reload.interval: {kind: duration, default: "5s", min: 0, max: 3600000}
 scope.client_id: {kind: regular expression, default: ""}
 scope.host: {kind: text, default: ""}
 scope.kind: {kind: text, default: "all"}
+scope.pod: {kind: text, default: ""}
 scope.transactional_ids: {kind: regular expression, default: ""}
 shard.count: {kind: text, default: "1"}
 shard.index: {kind: text, default: "0"}

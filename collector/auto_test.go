@@ -1,0 +1,157 @@
+package collector
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+func at(host string) func(lag.Member) bool {
+	return func(m lag.Member) bool { return m.Host == "/"+host }
+}
+
+func TestAutoRecognizesMembers(t *testing.T) {
+	rules := (&AutoScope{AtAddress: at("10.0.0.1"), Pod: "app-1", ClientID: regexp.MustCompile("^shared$")}).members().Rules
+	for m, want := range map[lag.Member]string{
+		{Host: "/10.0.0.1", ClientID: "app-1"}:             "its address",
+		{ClientID: "app-1"}:                                "the pod's name",
+		{ClientID: "app-10.app-1-StreamThread-2-consumer"}: "the pod's name",
+		{InstanceID: "app-1_0"}:                            "the pod's name",
+		{ClientID: "shared"}:                               "its client ID",
+		{ClientID: "app-10"}:                               "",
+		{ClientID: "myapp-1"}:                              "",
+		{ClientID: "consumer-app-1"}:                       "", // Java's default in the group app
+	} {
+		got := ""
+		for _, rule := range slices.Backward(rules) {
+			if rule.Accepts("app", m) {
+				got = rule.By
+			}
+		}
+		if got != want {
+			t.Errorf("%+v is recognized by %q, want %q", m, got, want)
+		}
+	}
+}
+
+// autoOptions returns the options of a pod at an address, with literal names.
+func autoOptions(host string, groups, topics []string) Options {
+	o := Options{Serial: true, Disabled: noLookUps, NoPendingCommits: true, GroupNames: groups, TopicNames: topics,
+		Auto: &AutoScope{AtAddress: at(host), NamedGroups: groups != nil, NamedTopics: topics != nil}}
+	if groups != nil {
+		o.Groups = func(name string) bool { return slices.Contains(groups, name) }
+	}
+	if topics != nil {
+		o.Topics = func(name string) bool { return slices.Contains(topics, name) }
+	}
+	return o
+}
+
+func watched(s lag.Sample) string {
+	watches, _ := s.Scope.Get()
+	var lines []string
+	for _, w := range watches {
+		lines = append(lines, w.String())
+	}
+	return strings.Join(lines, "; ")
+}
+
+func TestAutoFollowsANamedGroup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(2)
+		f.topic("orders", 2)
+		f.topic("out", 1)
+		g := f.group("billing", 1).commit("orders", 0, 3).commit("orders", 1, 4)
+		g.assigned = []string{"orders"} // partition 0
+		const (
+			own, ownShown = `orders 0: assigned to a member of group "billing", recognized by its address; out 0: the topic is named`, "orders-0 0 5 7 9, out-0 0 5 7 9, billing orders-0@3; "
+			topics, all   = `; orders 0-1: the topic is named; out 0: the topic is named`, "orders-0 0 5 7 9, orders-1 0 5 7 9, out-0 0 5 7 9, billing orders-0@3 orders-1@4; "
+		)
+		start := func(host string) *Sweeper {
+			return NewSweeper(f, autoOptions(host, []string{"billing"}, []string{"orders", "out"}))
+		}
+		s := start("127.0.0.1")
+		for _, step := range []struct {
+			change      func()
+			want, shown string
+		}{
+			{func() {}, own, ownShown},
+			{func() { g.state = "PreparingRebalance" }, own, ownShown},
+			{func() { s = start("127.0.0.1") }, `orders 0-1: group "billing" is named and is rebalancing` + topics, all},
+			{func() { g.state = "Stable" }, own, ownShown},
+			{func() { g.state, g.members = "Empty", 0 }, `orders 0-1: group "billing" is named and has no members` + topics, all},
+			{func() { s = start("10.0.0.1") }, `orders 0-1: group "billing" is named and has no members` + topics, all},
+			{func() { g.state, g.members = "Stable", 1 }, `orders 0-1: group "billing" is named and none of its members is recognized` + topics, all},
+		} {
+			step.change()
+			sample := s.Sweep(t.Context())
+			if got, shown := watched(sample), shownBy(sample); got != step.want || shown != step.shown || len(sample.Missed)+len(sample.Unmatched) > 0 {
+				t.Errorf("got  %s\nwant %s\nshown %s\nmissed %s, unmatched %v", got, step.want, shown, missed(sample), sample.Unmatched)
+			}
+		}
+	})
+}
+
+func TestAutoReportsWrongNames(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		f.topic("orders", 1)
+		f.group("billing", 1).commit("orders", 0, 3)
+		sample := NewSweeper(f, autoOptions("10.0.0.1", []string{"biling"}, []string{"order"})).Sweep(t.Context())
+		want := `no partition: group "biling" is named, but does not exist or is hidden by ACLs; no partition: topic "order" is named, but does not exist or is hidden by ACLs`
+		if got := watched(sample); got != want || len(sample.Unmatched) != 1 || sample.Unmatched[0].Selection != lag.SelectScope {
+			t.Errorf("%s\nunmatched %v", got, sample.Unmatched)
+		}
+	})
+}
+
+// A pattern or a missing group needs listings. In a large cluster they become rare.
+func TestAutoRarelyListsALargeCluster(t *testing.T) {
+	pattern := autoOptions("10.0.0.1", []string{"billing"}, nil)
+	pattern.Auto.NamedTopics, pattern.Topics = true, regexp.MustCompile("^ord").MatchString
+	for name, c := range map[string]struct {
+		options        Options
+		groups, topics int // listings in 300 sweeps
+	}{
+		"literal names":   {autoOptions("10.0.0.1", []string{"billing"}, []string{"orders"}), 2, 0},
+		"a missing topic": {autoOptions("10.0.0.1", []string{"billing"}, []string{"none"}), 2, 0},
+		"a missing group": {autoOptions("10.0.0.1", []string{"none"}, []string{"orders"}), 8, 0},
+		"only a topic":    {autoOptions("10.0.0.1", nil, []string{"orders"}), 8, 0},
+		"a topic pattern": {pattern, 2, 9},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			f := newFake(1)
+			f.topic("orders", 1)
+			f.group("billing", 1).commit("orders", 0, 3)
+			for i := range 60 {
+				f.topic(fmt.Sprint("t", i), 1)
+				f.group(fmt.Sprint("g", i), 1)
+			}
+			groups, topics := 0, 0
+			f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+				if _, ok := req.(*kmsg.ListGroupsRequest); ok {
+					groups++
+				} else if r, ok := req.(*kmsg.MetadataRequest); ok && r.Topics == nil {
+					topics++
+				}
+				return nil, nil
+			}
+			s := NewSweeper(f, c.options)
+			for i := range 300 {
+				if sample := s.Sweep(t.Context()); len(sample.Missed) > 0 || c.options.Topics("orders") && len(sample.Topics) != 1 {
+					t.Fatalf("sweep %d: %s, missed %s", i, watched(sample), missed(sample))
+				}
+			}
+			if groups != c.groups || topics != c.topics {
+				t.Errorf("%d listings of groups and %d of topics, want %d and %d", groups, topics, c.groups, c.topics)
+			}
+		})
+	}
+}
