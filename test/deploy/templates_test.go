@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -67,6 +69,7 @@ func TestPlainContainer(t *testing.T) {
 	}
 	var containers []struct {
 		Image string
+		Args  []string
 		Env   []struct{ Name, Value string }
 	}
 	if err := yaml.Unmarshal(plain, &containers); err != nil {
@@ -81,13 +84,68 @@ func TestPlainContainer(t *testing.T) {
 	}
 	environment := []string{"LSO_EXPORTER_KAFKA_BROKERS=kafka-1:9092"}
 	for _, variable := range containers[0].Env {
+		if strings.HasPrefix(variable.Name, "LSO_EXPORTER_") {
+			t.Errorf("env sets %s, which envFrom cannot override", variable.Name)
+		}
 		environment = append(environment, variable.Name+"="+cmp.Or(variable.Value, "10.0.0.1"))
 	}
-	loaded, err := config.Load(config.Sources{Environment: environment})
+	loaded, err := config.Load(config.Sources{Environment: environment, Flags: &config.Flags{Sidecar: slices.Contains(containers[0].Args, "--sidecar")}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c, err := loaded.Validated(); err != nil || c.Scope != (config.Scope{Kind: config.ScopeAssigned, Host: "10.0.0.1"}) {
+	if c, err := loaded.Validated(); err != nil || c.Scope != (config.Scope{Kind: config.ScopeAuto, Host: "10.0.0.1", Pod: "10.0.0.1"}) {
 		t.Errorf("scope %+v, %v", c.Scope, err)
+	}
+}
+
+// A relabeling is a rule of Prometheus or its operator that sets a label.
+type relabeling struct {
+	SourceLabels       []string `yaml:"sourceLabels"`
+	TargetLabel        string   `yaml:"targetLabel"`
+	Regex, Replacement string
+}
+
+// jobRelabelings returns the rules that set the job, from the lines after a marker.
+func jobRelabelings(t *testing.T, file, marker string) (rules []relabeling) {
+	t.Helper()
+	_, text, _ := strings.Cut(string(read(t, file)), marker+"\n")
+	text, _, _ = strings.Cut(text, "{{- end")
+	text = strings.NewReplacer("source_labels", "sourceLabels", "target_label", "targetLabel").Replace(text)
+	if err := yaml.Unmarshal([]byte(text), &rules); err != nil {
+		t.Fatalf("%s: %v", file, err)
+	}
+	return slices.DeleteFunc(rules, func(r relabeling) bool { return r.TargetLabel != "job" })
+}
+
+// Every way to scrape sidecars gives each workload one job, which a rollout keeps.
+func TestJobPerWorkload(t *testing.T) {
+	rules := jobRelabelings(t, filepath.Join(helm, "lso-exporter/templates/_shared.tpl"), `"lso-exporter.jobPerWorkload" -}}`)
+	for file, marker := range map[string]string{"sidecar/example/podmonitor.yaml": "relabelings:", "prometheus/kubernetes.yml": "relabel_configs:"} {
+		if other := jobRelabelings(t, "../../deploy/"+file, marker); !reflect.DeepEqual(other, rules) {
+			t.Errorf("%s has %v, the charts %v", file, other, rules)
+		}
+	}
+	for owner, want := range map[[2]string]string{
+		{"ReplicaSet", "billing-eu-5d9c7b6f8"}: "billing-eu",
+		{"StatefulSet", "billing-eu"}:          "billing-eu",
+		{"DaemonSet", "agent-2"}:               "agent-2",
+		{"Job", "nightly-29971440"}:            "nightly",
+		{"Job", "migrate-2"}:                   "migrate-2",
+		{"", ""}:                               "bare",
+	} {
+		const meta = "__meta_kubernetes_"
+		labels := map[string]string{meta + "namespace": "shop", meta + "pod_name": "bare", meta + "pod_controller_kind": owner[0], meta + "pod_controller_name": owner[1]}
+		for _, r := range rules {
+			var values []string
+			for _, name := range r.SourceLabels {
+				values = append(values, labels[name])
+			}
+			if re, source := regexp.MustCompile("^(?:"+r.Regex+")$"), strings.Join(values, ";"); re.MatchString(source) {
+				labels["job"] = re.ReplaceAllString(source, r.Replacement)
+			}
+		}
+		if labels["job"] != "shop/"+want+"-lso-exporter" {
+			t.Errorf("%v: job %q", owner, labels["job"])
+		}
 	}
 }

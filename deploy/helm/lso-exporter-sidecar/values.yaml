@@ -33,11 +33,13 @@ config:
   kafka:
     # Required, unless bootstrapServer or commandConfig supplies them.
     brokers: []
-  # Report only the partitions assigned to this pod, so that no two pods export the same
-  # series. Behind a proxy, set client_id and host: "" instead.
+  # Name the application in groups.include, topics.include or scope.transactional_ids
+  # (docs/guides/kubernetes.md).
   scope:
-    kind: assigned
-    host: ${POD_IP}
+    # ${DEFAULT} leaves a setting to the sidecar. The kind is then auto, or assigned if
+    # you set host or client_id. The host is the pod's address, for the kinds that use one.
+    kind: ${DEFAULT}
+    host: ${DEFAULT}
 
 # Secrets to mount at /etc/lso-exporter/secrets/NAME. Each is an existing Secret, or
 # one that the chart creates from data.

@@ -90,6 +90,9 @@ service:
 # How the Prometheus operator finds the exporter: PodMonitor, ServiceMonitor, or none.
 monitor:
   kind: none
+  # Also a PodMonitor for the sidecars of all namespaces. Enable it in one release per
+  # Prometheus, instead of the sidecars' own PodMonitors.
+  sidecars: false
   # Labels that match your Prometheus' monitor selector.
   labels: {}
   # Default: Prometheus' global settings.

@@ -19,9 +19,10 @@ spec:
           envFrom:
             - configMapRef: {name: lso-exporter-sidecar, optional: true}
             - secretRef: {name: lso-exporter-sidecar, optional: true}
+          # No setting is fixed here, because env would override envFrom.
           env:
-            - {name: LSO_EXPORTER_SCOPE_KIND, value: assigned}
-            - {name: LSO_EXPORTER_SCOPE_HOST, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           ports:
             - {name: lso-exporter, containerPort: 10308}
           resources:
@@ -32,6 +33,7 @@ spec:
             readOnlyRootFilesystem: true
             runAsNonRoot: true
             runAsUser: 65532
+            runAsGroup: 65532
             capabilities: {drop: [ALL]}
             seccompProfile: {type: RuntimeDefault}
           restartPolicy: Always

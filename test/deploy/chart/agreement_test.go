@@ -61,6 +61,8 @@ func TestHelmRefusesWhatTheExporterRefuses(t *testing.T) {
 		broker + `}, sweep: {interval: 1ms}`:                                                        "sweep.interval",
 		broker + `}, sweep: {timeout: 1m}`:                                                          "sweep.timeout",
 		broker + `}, alerts: {group_lag: [a 1]}`:                                                    "alerts.group_lag",
+		broker + `}, scope: {kind: auto}, granularity: topic`:                                       "granularity",
+		broker + `}, scope: {pod: a}`:                                                               "scope.pod",
 		broker + `}, scope: {kind: assigned}`:                                                       "scope.kind",
 		broker + `}, web: {telemetry_path: m}`:                                                      "web.telemetry_path",
 		`kafka: {bootstrap_servers: "SSL://a:1, [::1]:2", tls: {enabled: "Yes"}}, topics: {include: [a, b]}, log: {level: WARNING}, audit: {interval: 1d}`: "",

@@ -38,6 +38,8 @@ var toggles = []struct{ name, values string }{
 	{"no Service", `{service: {enabled: false}}`},
 	{"a Service with annotations", `{service: {annotations: {a: b}}}`},
 	{"PodMonitor", `{monitor: {kind: PodMonitor, labels: {release: prometheus}, interval: 15s, scrapeTimeout: 10s, relabelings: [{targetLabel: team, replacement: a}], metricRelabelings: [{sourceLabels: [topic], regex: x, action: drop}]}}`},
+	{"PodMonitor of sidecars", `{monitor: {sidecars: true}}`},
+	{"no secrets", `secrets: null`},
 	{"ServiceMonitor", `{service: {enabled: false}, monitor: {kind: ServiceMonitor}}`},
 	{"rules", `{rules: {enabled: true, labels: {release: prometheus}, alertLabels: {team: a}}}`},
 	{"rules of one's own", `{config: {alerts: {stalled: 1h}}, rules: {enabled: true, file: "groups: []\n"}}`},

@@ -79,7 +79,7 @@ func TestUmbrella(t *testing.T) {
 }
 
 func TestKustomizeComponent(t *testing.T) {
-	build := exec.Command("kustomize", "build", "../../../deploy/sidecar/example")
+	build := exec.Command("kubectl", "kustomize", "../../../deploy/sidecar/example")
 	if build.Err != nil {
 		t.Skip("not run: ", build.Err)
 	}
@@ -98,7 +98,7 @@ func TestKustomizeComponent(t *testing.T) {
 // The guide names the kinds that the component patches, and the sidecar's position.
 func TestKustomizeKindsAndOrder(t *testing.T) {
 	dir := t.TempDir()
-	build := exec.Command("kustomize", "build", dir)
+	build := exec.Command("kubectl", "kustomize", dir)
 	if build.Err != nil {
 		t.Skip("not run: ", build.Err)
 	}

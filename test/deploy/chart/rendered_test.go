@@ -138,20 +138,6 @@ func TestProbesWithoutPassword(t *testing.T) {
 	}
 }
 
-// The sidecar shows what its own pod is assigned, unless it is told otherwise.
-func TestSidecarScope(t *testing.T) {
-	for _, c := range []struct{ values, want string }{
-		{`{}`, "scope:\n  host: ${POD_IP}\n  kind: assigned\n"},
-		{`lso-exporter-sidecar: {config: {scope: {host: "", client_id: "mine-.*"}}}`, "scope:\n  client_id: mine-.*\n  host: \"\"\n  kind: assigned\n"},
-		{`lso-exporter-sidecar: {config: {scope: {kind: all, host: ""}}}`, "scope:\n  host: \"\"\n  kind: all\n"},
-	} {
-		text := only(t, mustRender(t, application, "1.37.2", minimalSidecar, c.values), "ConfigMap").text("data", "lso-exporter.yml")
-		if !strings.Contains(text, c.want) {
-			t.Errorf("%s: the sidecar is told\n%swant\n%s", c.values, text, c.want)
-		}
-	}
-}
-
 // No pod of the charts has a token of Kubernetes' API.
 func TestNoToken(t *testing.T) {
 	files := mustRender(t, standalone, "1.37.2", minimal)

@@ -14,7 +14,8 @@ lso-exporter-sidecar:
         ca_file: /etc/lso-exporter/secrets/cluster-ca
         cert_file: /etc/lso-exporter/secrets/user/user.crt
         key_file: /etc/lso-exporter/secrets/user/user.key
-    # Limit each pod's requests to what the application consumes.
+    # The application's names. With them, the sidecar also works behind NAT and while
+    # the consumer is down.
     topics:
       include: orders|__consumer_offsets
     groups:

@@ -213,6 +213,30 @@ aliases of kafka.brokers. Takes config and values.
 {{- toYaml $endpoint -}}
 {{- end -}}
 
+{{/*
+One job per workload, NAMESPACE/WORKLOAD-lso-exporter. In a shared job, a healthy
+application would hide one whose sidecars watch nothing. A Deployment's ReplicaSet and
+a CronJob's Job end in a suffix that changes, which is removed.
+*/}}
+{{- define "lso-exporter-sidecar.jobPerWorkload" -}}
+- sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_pod_name]
+  regex: (.+);(.+)
+  targetLabel: job
+  replacement: ${1}/${2}-lso-exporter
+- sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_pod_controller_kind, __meta_kubernetes_pod_controller_name]
+  regex: (.+);(?:ReplicaSet;(.+)-[^-]+|Job;(.+)-\d{8,}|[^;]+;(.+))
+  targetLabel: job
+  replacement: ${1}/${2}${3}${4}-lso-exporter
+{{- end -}}
+
+{{/* The endpoint of a PodMonitor of sidecars. Takes monitor and config. */}}
+{{- define "lso-exporter-sidecar.sidecarEndpoint" -}}
+{{- $monitor := pick .monitor "interval" "scrapeTimeout" "metricRelabelings" -}}
+{{- $_ := set $monitor "relabelings" (concat (include "lso-exporter-sidecar.jobPerWorkload" . | fromYamlArray) (.monitor.relabelings | default list)) -}}
+port: lso-exporter
+{{ include "lso-exporter-sidecar.endpoint" (dict "monitor" $monitor "config" .config) }}
+{{- end -}}
+
 {{/* The milliseconds of a duration such as 1m30s. */}}
 {{- define "lso-exporter-sidecar.millis" -}}
 {{- $units := dict "ms" 1 "s" 1e3 "m" 6e4 "h" 36e5 "d" 864e5 "w" 6048e5 "y" 31536e6 "us" 1e-3 "µs" 1e-3 "ns" 1e-6 -}}
@@ -286,7 +310,7 @@ at, the prefix of messages. No message quotes a value.
 {{- $faults := list (include "lso-exporter-sidecar.valueFaults" $c) (include "lso-exporter-sidecar.referenceFaults" .) -}}
 {{- /* Variables and a properties file supply settings that are not visible here. */ -}}
 {{- if not (contains "LSO_EXPORTER_" (toJson .values.env)) -}}
-  {{- $faults = append $faults (include "lso-exporter-sidecar.scopeFaults" $c) -}}
+  {{- $faults = append $faults (include "lso-exporter-sidecar.scopeFaults" (dict "c" $c "given" (.config.scope | default dict) "sidecar" (hasKey .values "native"))) -}}
   {{- $faults = append $faults (include "lso-exporter-sidecar.timeoutFaults" $c) -}}
   {{- if not (get $c "kafka.command_config") -}}
     {{- $faults = append $faults (include "lso-exporter-sidecar.connectionFaults" $c) -}}
@@ -359,7 +383,7 @@ at, the prefix of messages. No message quotes a value.
 {{- define "lso-exporter-sidecar.referenceFaults" -}}
 {{- $text := toYaml .config }}
 {{- range regexFindAll `/etc/lso-exporter/secrets/[^/\s"']+` $text -1 }}
-  {{- if not (hasKey $.values.secrets (base .)) }}
+  {{- if not (hasKey ($.values.secrets | default dict) (base .)) }}
     a setting names {{ . }}, and secrets.{{ base . }} is not set: set it to an existing Secret or to data
   {{- end }}
 {{- end }}
@@ -403,19 +427,33 @@ at, the prefix of messages. No message quotes a value.
 {{- end }}
 {{- end -}}
 
+{{/* Takes the effective settings as c, the scope section as given, and sidecar. */}}
 {{- define "lso-exporter-sidecar.scopeFaults" -}}
-{{- $kind := get . "scope.kind" | lower | trim }}
+{{- $members := or (get .c "scope.host") (get .c "scope.client_id") }}
+{{- $ids := get .c "scope.transactional_ids" }}
+{{- $pod := get .c "scope.pod" }}
+{{- $kind := get .c "scope.kind" | lower | trim }}
+{{- if and .sidecar (not .given.kind) }}
+  {{- $kind = ternary "auto" "assigned" (or (not $members) (not (empty (or $ids $pod)))) }}
+{{- end }}
+{{- $auto := eq $kind "auto" }}
 {{- $assigned := eq $kind "assigned" }}
 {{- $byID := hasPrefix "transactional" $kind }}
 {{- if contains "${" $kind }}
-{{- else if eq $assigned (not (or (get . "scope.host") (get . "scope.client_id"))) }}
-  scope.kind assigned needs scope.host or scope.client_id, and other kinds need both to be ""
-{{- else if eq $byID (not (get . "scope.transactional_ids")) }}
-  scope.kind transactional-id and scope.transactional_ids must be set together
-{{- else if and $assigned (or (has (lower .granularity) (list "compact" "topic" "group")) (not (get . "collectors.groups"))) }}
-  scope.kind assigned needs granularity partition and collectors.groups
-{{- else if and $byID (not (get . "collectors.transactions")) }}
-  scope.kind transactional-id needs collectors.transactions
+{{- else if and $assigned (not $members) (or (not .sidecar) (hasKey .given "host")) }}
+  scope.kind assigned needs scope.host or scope.client_id
+{{- else if and $members (not $assigned) (not $auto) }}
+  scope.kind must be auto or assigned when scope.host or scope.client_id is set
+{{- else if and $pod (not $auto) }}
+  scope.kind must be auto when scope.pod is set
+{{- else if and (not $auto) (eq $byID (not $ids)) }}
+  scope.kind transactional-id needs scope.transactional_ids, which only it and auto accept
+{{- else if and (or $auto $assigned) (has (lower .c.granularity) (list "compact" "topic" "group")) }}
+  scope.kind {{ $kind }} needs granularity partition
+{{- else if and $assigned (not (get .c "collectors.groups")) }}
+  scope.kind assigned needs collectors.groups
+{{- else if and $ids (not (get .c "collectors.transactions")) }}
+  scope.transactional_ids needs collectors.transactions
 {{- end }}
 {{- end -}}
 

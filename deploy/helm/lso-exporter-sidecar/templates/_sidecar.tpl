@@ -1,6 +1,6 @@
 {{/*
-Templates for your chart. Each takes its root context and renders nothing if the
-sidecar is disabled:
+The parts that _inject.tpl puts together. A chart can also include them itself. Each
+takes its root context and renders nothing if the sidecar is disabled:
 
   lso-exporter-sidecar.initContainers   entries of spec.initContainers
   lso-exporter-sidecar.containers       entries of spec.containers
@@ -34,7 +34,7 @@ Only one of the first two renders, depending on native and the Kubernetes versio
 The files are world-readable because fsGroup belongs to the application; only the
 exporter mounts them. A missing volume must not keep the pod from starting.
 */}}
-{{- range $name := keys $values.secrets | sortAlpha }}
+{{- range $name := keys ($values.secrets | default dict) | sortAlpha }}
 - name: lso-exporter-{{ $name }}
   secret:
     secretName: {{ include "lso-exporter-sidecar.secretName" (dict "root" $ "name" $name) }}
@@ -73,7 +73,7 @@ metadata:
 data:
   lso-exporter.yml: |
     {{- $text | nindent 4 }}
-{{- range $name := keys $values.secrets | sortAlpha }}
+{{- range $name := keys ($values.secrets | default dict) | sortAlpha }}
 {{- $entry := index $values.secrets $name }}
 {{- if $entry.data }}
 ---
@@ -90,21 +90,20 @@ data:
   {{- end }}
 {{- end }}
 {{- end }}
-{{- if $values.podMonitor.enabled }}
+{{- if ($values.podMonitor).enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ include "lso-exporter-sidecar.fullname" . }}
   labels:
-    {{- mergeOverwrite (deepCopy $values.podMonitor.labels) (include "lso-exporter-sidecar.labels" . | fromYaml) | toYaml | nindent 4 }}
+    {{- mergeOverwrite (deepCopy ($values.podMonitor.labels | default dict)) (include "lso-exporter-sidecar.labels" . | fromYaml) | toYaml | nindent 4 }}
 spec:
   selector:
     matchLabels:
       {{- include "lso-exporter-sidecar.podLabels" . | nindent 6 }}
   podMetricsEndpoints:
-    - port: lso-exporter
-      {{- include "lso-exporter-sidecar.endpoint" (dict "monitor" $values.podMonitor "config" $values.config) | nindent 6 }}
+    - {{ include "lso-exporter-sidecar.sidecarEndpoint" (dict "monitor" $values.podMonitor "config" ($values.config | default dict)) | indent 6 | trim }}
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -143,10 +142,12 @@ readiness or liveness probe would make its pod unready.
         fieldRef:
           fieldPath: status.podIP
     {{- $env := deepCopy ($values.env | default list) }}
+    {{- $podName := list (dict "name" "POD_NAME" "valueFrom" (dict "fieldRef" (dict "fieldPath" "metadata.name"))) }}
     {{- range $env }}
       {{- with or (.valueFrom).secretKeyRef (.valueFrom).configMapKeyRef }}{{ $_ := set . "optional" true }}{{ end }}
+      {{- if eq .name "POD_NAME" }}{{ $podName = list }}{{ end }}
     {{- end }}
-    {{- with include "lso-exporter-sidecar.env" (dict "env" $env "resources" $values.resources) }}
+    {{- with include "lso-exporter-sidecar.env" (dict "env" (concat $env $podName) "resources" $values.resources) }}
     {{- . | nindent 4 }}
     {{- end }}
   ports:
@@ -172,7 +173,7 @@ readiness or liveness probe would make its pod unready.
     - name: lso-exporter
       mountPath: /etc/lso-exporter/config
       readOnly: true
-    {{- range $name := keys $values.secrets | sortAlpha }}
+    {{- range $name := keys ($values.secrets | default dict) | sortAlpha }}
     - name: lso-exporter-{{ $name }}
       mountPath: /etc/lso-exporter/secrets/{{ $name }}
       readOnly: true
@@ -190,7 +191,18 @@ readiness or liveness probe would make its pod unready.
 {{/* The exporter's configuration file. */}}
 {{- define "lso-exporter-sidecar.config" -}}
 {{- $values := index .Values "lso-exporter-sidecar" -}}
-{{- $config := deepCopy $values.config -}}
+{{- $config := deepCopy ($values.config | default dict) -}}
+{{- /* A key that was set to null gets the default of an exporter that is no sidecar. */ -}}
+{{- $scope := deepCopy ($config.scope | default dict) -}}
+{{- range $key, $plain := dict "kind" "all" "host" "" -}}
+  {{- if kindIs "invalid" (index $scope $key) -}}
+    {{- $_ := set $scope $key $plain -}}
+  {{- else if eq (toString (get $scope $key)) "${DEFAULT}" -}}
+    {{- $_ := unset $scope $key -}}
+  {{- end -}}
+{{- end -}}
+{{- $config = omit $config "scope" -}}
+{{- with $scope }}{{ $_ := set $config "scope" . }}{{ end -}}
 {{- $web := $config.web | default dict -}}
 {{- if hasKey $web "listen_address" -}}
   {{- fail "lso-exporter-sidecar: config.web.listen_address is set by the chart: remove it and use the value port" -}}

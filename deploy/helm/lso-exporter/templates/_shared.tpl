@@ -89,6 +89,30 @@ aliases of kafka.brokers. Takes config and values.
 {{- toYaml $endpoint -}}
 {{- end -}}
 
+{{/*
+One job per workload, NAMESPACE/WORKLOAD-lso-exporter. In a shared job, a healthy
+application would hide one whose sidecars watch nothing. A Deployment's ReplicaSet and
+a CronJob's Job end in a suffix that changes, which is removed.
+*/}}
+{{- define "lso-exporter.jobPerWorkload" -}}
+- sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_pod_name]
+  regex: (.+);(.+)
+  targetLabel: job
+  replacement: ${1}/${2}-lso-exporter
+- sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_pod_controller_kind, __meta_kubernetes_pod_controller_name]
+  regex: (.+);(?:ReplicaSet;(.+)-[^-]+|Job;(.+)-\d{8,}|[^;]+;(.+))
+  targetLabel: job
+  replacement: ${1}/${2}${3}${4}-lso-exporter
+{{- end -}}
+
+{{/* The endpoint of a PodMonitor of sidecars. Takes monitor and config. */}}
+{{- define "lso-exporter.sidecarEndpoint" -}}
+{{- $monitor := pick .monitor "interval" "scrapeTimeout" "metricRelabelings" -}}
+{{- $_ := set $monitor "relabelings" (concat (include "lso-exporter.jobPerWorkload" . | fromYamlArray) (.monitor.relabelings | default list)) -}}
+port: lso-exporter
+{{ include "lso-exporter.endpoint" (dict "monitor" $monitor "config" .config) }}
+{{- end -}}
+
 {{/* The milliseconds of a duration such as 1m30s. */}}
 {{- define "lso-exporter.millis" -}}
 {{- $units := dict "ms" 1 "s" 1e3 "m" 6e4 "h" 36e5 "d" 864e5 "w" 6048e5 "y" 31536e6 "us" 1e-3 "µs" 1e-3 "ns" 1e-6 -}}

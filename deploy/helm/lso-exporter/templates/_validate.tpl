@@ -26,7 +26,7 @@ at, the prefix of messages. No message quotes a value.
 {{- $faults := list (include "lso-exporter.valueFaults" $c) (include "lso-exporter.referenceFaults" .) -}}
 {{- /* Variables and a properties file supply settings that are not visible here. */ -}}
 {{- if not (contains "LSO_EXPORTER_" (toJson .values.env)) -}}
-  {{- $faults = append $faults (include "lso-exporter.scopeFaults" $c) -}}
+  {{- $faults = append $faults (include "lso-exporter.scopeFaults" (dict "c" $c "given" (.config.scope | default dict) "sidecar" (hasKey .values "native"))) -}}
   {{- $faults = append $faults (include "lso-exporter.timeoutFaults" $c) -}}
   {{- if not (get $c "kafka.command_config") -}}
     {{- $faults = append $faults (include "lso-exporter.connectionFaults" $c) -}}
@@ -99,7 +99,7 @@ at, the prefix of messages. No message quotes a value.
 {{- define "lso-exporter.referenceFaults" -}}
 {{- $text := toYaml .config }}
 {{- range regexFindAll `/etc/lso-exporter/secrets/[^/\s"']+` $text -1 }}
-  {{- if not (hasKey $.values.secrets (base .)) }}
+  {{- if not (hasKey ($.values.secrets | default dict) (base .)) }}
     a setting names {{ . }}, and secrets.{{ base . }} is not set: set it to an existing Secret or to data
   {{- end }}
 {{- end }}
@@ -143,19 +143,33 @@ at, the prefix of messages. No message quotes a value.
 {{- end }}
 {{- end -}}
 
+{{/* Takes the effective settings as c, the scope section as given, and sidecar. */}}
 {{- define "lso-exporter.scopeFaults" -}}
-{{- $kind := get . "scope.kind" | lower | trim }}
+{{- $members := or (get .c "scope.host") (get .c "scope.client_id") }}
+{{- $ids := get .c "scope.transactional_ids" }}
+{{- $pod := get .c "scope.pod" }}
+{{- $kind := get .c "scope.kind" | lower | trim }}
+{{- if and .sidecar (not .given.kind) }}
+  {{- $kind = ternary "auto" "assigned" (or (not $members) (not (empty (or $ids $pod)))) }}
+{{- end }}
+{{- $auto := eq $kind "auto" }}
 {{- $assigned := eq $kind "assigned" }}
 {{- $byID := hasPrefix "transactional" $kind }}
 {{- if contains "${" $kind }}
-{{- else if eq $assigned (not (or (get . "scope.host") (get . "scope.client_id"))) }}
-  scope.kind assigned needs scope.host or scope.client_id, and other kinds need both to be ""
-{{- else if eq $byID (not (get . "scope.transactional_ids")) }}
-  scope.kind transactional-id and scope.transactional_ids must be set together
-{{- else if and $assigned (or (has (lower .granularity) (list "compact" "topic" "group")) (not (get . "collectors.groups"))) }}
-  scope.kind assigned needs granularity partition and collectors.groups
-{{- else if and $byID (not (get . "collectors.transactions")) }}
-  scope.kind transactional-id needs collectors.transactions
+{{- else if and $assigned (not $members) (or (not .sidecar) (hasKey .given "host")) }}
+  scope.kind assigned needs scope.host or scope.client_id
+{{- else if and $members (not $assigned) (not $auto) }}
+  scope.kind must be auto or assigned when scope.host or scope.client_id is set
+{{- else if and $pod (not $auto) }}
+  scope.kind must be auto when scope.pod is set
+{{- else if and (not $auto) (eq $byID (not $ids)) }}
+  scope.kind transactional-id needs scope.transactional_ids, which only it and auto accept
+{{- else if and (or $auto $assigned) (has (lower .c.granularity) (list "compact" "topic" "group")) }}
+  scope.kind {{ $kind }} needs granularity partition
+{{- else if and $assigned (not (get .c "collectors.groups")) }}
+  scope.kind assigned needs collectors.groups
+{{- else if and $ids (not (get .c "collectors.transactions")) }}
+  scope.transactional_ids needs collectors.transactions
 {{- end }}
 {{- end -}}
 

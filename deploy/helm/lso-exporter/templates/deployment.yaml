@@ -141,7 +141,7 @@ spec:
               mountPath: /etc/lso-exporter/web
               readOnly: true
             {{- end }}
-            {{- range $name := keys $.Values.secrets | sortAlpha }}
+            {{- range $name := keys ($.Values.secrets | default dict) | sortAlpha }}
             - name: secret-{{ $name }}
               mountPath: /etc/lso-exporter/secrets/{{ $name }}
               readOnly: true
@@ -164,7 +164,7 @@ spec:
             secretName: {{ . }}
             defaultMode: 0440
         {{- end }}
-        {{- range $name := keys $.Values.secrets | sortAlpha }}
+        {{- range $name := keys ($.Values.secrets | default dict) | sortAlpha }}
         - name: secret-{{ $name }}
           secret:
             secretName: {{ include "lso-exporter.secretName" (dict "root" $ "name" $name) }}

@@ -18,3 +18,19 @@ spec:
       scheme: https
       {{- end }}
 {{- end }}
+{{- if and (include "lso-exporter.enabled" .) $monitor.sidecars }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ include "lso-exporter.fullname" . }}-sidecars
+  labels:
+    {{- mergeOverwrite (deepCopy .Values.commonLabels) $monitor.labels (include "lso-exporter.ownLabels" . | fromYaml) | toYaml | nindent 4 }}
+spec:
+  # Sidecars are recognized by the name of their port, so their pods need no label.
+  namespaceSelector:
+    any: true
+  selector: {}
+  podMetricsEndpoints:
+    - {{ include "lso-exporter.sidecarEndpoint" (dict "monitor" $monitor "config" dict) | indent 6 | trim }}
+{{- end }}

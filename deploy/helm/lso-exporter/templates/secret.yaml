@@ -1,4 +1,4 @@
-{{- range $name := keys .Values.secrets | sortAlpha }}
+{{- range $name := keys (.Values.secrets | default dict) | sortAlpha }}
 {{- $entry := index $.Values.secrets $name }}
 {{- if and (include "lso-exporter.runs" $) $entry.data }}
 ---

@@ -1,3 +1,4 @@
+{{- define "consumer.deployment" }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -16,15 +17,12 @@ spec:
       labels:
         app.kubernetes.io/name: consumer
         app.kubernetes.io/instance: {{ .Release.Name }}
-        {{- include "lso-exporter-sidecar.podLabels" . | nindent 8 }}
     spec:
       automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
         seccompProfile:
           type: RuntimeDefault
-      initContainers:
-        {{- include "lso-exporter-sidecar.initContainers" . | nindent 8 }}
       containers:
         - name: consumer
           image: {{ .Values.image }}
@@ -32,6 +30,5 @@ spec:
             allowPrivilegeEscalation: false
             capabilities:
               drop: [ALL]
-        {{- include "lso-exporter-sidecar.containers" . | nindent 8 }}
-      volumes:
-        {{- include "lso-exporter-sidecar.volumes" . | nindent 8 }}
+{{- end }}
+{{- include "lso-exporter-sidecar.inject" (list . "consumer.deployment") }}

@@ -1,1 +1,0 @@
-{{ include "lso-exporter-sidecar.objects" . }}
