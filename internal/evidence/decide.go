@@ -80,14 +80,10 @@ func (o *observations) decideEpoch(epoch int16) lag.Evidence {
 	return o.decideShared(m, txns)
 }
 
-// ownsEpoch reports whether t was the only transaction of its epoch. An abort
-// that bumps the epoch is not proof by itself: a timeout also does that to a
-// version 1 producer, which may have committed earlier in the same epoch.
+// ownsEpoch reports whether t was the only transaction of its epoch. An epoch bump
+// is not proof by itself: a producer can move to version 2 within an epoch.
 func (o *observations) ownsEpoch(t transaction) bool {
-	if t.epoch == t.dataEpoch || !t.includes && !t.complete() { // Complete records list no partitions
-		return false
-	}
-	return t.outcome == lag.OutcomeCommitted || o.history.covers(t.dataEpoch) || o.version2(t.dataEpoch)
+	return t.epoch != t.dataEpoch && t.includes && o.history.covers(t.dataEpoch)
 }
 
 // decideShared handles transaction version 1, where transactions share an epoch.

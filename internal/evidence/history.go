@@ -53,24 +53,29 @@ func outcomeOf(state kmsg.TransactionState) lag.Outcome {
 func (h history) covers(epoch int16) bool { return len(h) > 0 && h[0].precedes(epoch) }
 
 // transactions returns the transactions that wrote with an epoch, oldest first.
+// A Prepare record whose append timed out stays in the log without taking effect.
+// The decision is therefore the last Prepare before the Complete record.
 func (h history) transactions(epoch int16) []transaction {
 	var all []transaction
-	for i, r := range h {
-		t := transaction{stateRecord: r, dataEpoch: r.epoch, outcome: outcomeOf(r.state)}
+	var open *transaction
+	for _, r := range h {
 		switch {
-		case r.state == kmsg.TransactionStateOngoing && i == len(h)-1:
-		case t.outcome == lag.OutcomeUnknown:
-			continue
-		case i == 0:
-			if r.version2 {
-				t.dataEpoch--
+		case r.state == kmsg.TransactionStateOngoing:
+			open = &transaction{stateRecord: r, dataEpoch: r.epoch, outcome: lag.OutcomeUnknown}
+		case open == nil:
+		case r.complete():
+			if outcomeOf(open.state) == outcomeOf(r.state) {
+				open.outcome = outcomeOf(r.state)
 			}
-		case h[i-1].state == kmsg.TransactionStateOngoing:
-			t.dataEpoch = h[i-1].epoch
-		default: // the completion of a decision already seen, or an empty abort
-			continue
+			all, open = append(all, *open), nil
+		case r.state == kmsg.TransactionStateEmpty:
+			open = nil
+		default:
+			open.stateRecord = r
 		}
-		all = append(all, t)
+	}
+	if open != nil {
+		all = append(all, *open)
 	}
 	return slices.DeleteFunc(all, func(t transaction) bool { return t.dataEpoch != epoch })
 }

@@ -63,14 +63,14 @@ func (w *world) diagnose() diagnose.Transaction {
 
 func (w *world) transactions() []diagnose.Transaction {
 	runner := collector.NewRunner(w, w.sweepOptions())
-	watch := diagnose.NewWatch(diagnose.Options{Topics: []string{target}})
+	watch := diagnose.NewWatch(diagnose.Options{})
 	for range 3 {
 		runner.Sweep(w.t.Context())
 		watch.See(runner.View())
 		w.settle()
 	}
 	watch.Investigate(func(v *lag.View) map[*lag.Blocker]lag.Evidence { return evidence.ForView(w.t.Context(), w, v) })
-	return watch.Report().Transactions
+	return slices.DeleteFunc(watch.Report().Transactions, func(t diagnose.Transaction) bool { return t.Partitions[0].Topic == elsewhere })
 }
 
 func TestOngoingTransactionOverACommittedOne(t *testing.T) {
