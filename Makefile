@@ -6,7 +6,7 @@ KAFKA ?= 4.3.1
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint generate kafka suites frameworks alerts oracle browser chart image bench bench-process vuln ci judge
+.PHONY: help build test race lint generate kafka suites frameworks alerts oracle browser chart image kubernetes bench bench-process vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -54,6 +54,9 @@ chart: ## Validate the charts with Helm and Kubernetes (the first build takes 15
 
 image: ## Build the image twice, compare, and run it; needs Linux, root and buildah.
 	LSO_IMAGE=1 go test -count=1 -timeout 15m -v ./test/deploy/image
+
+kubernetes: ## Run sidecars in real pods, with Kafka and Prometheus (15 minutes; Debian, root, cgroup v1, micromamba).
+	tools=$$(test/kubernetes/tools) && LSO_KUBERNETES=$$tools LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 40m -v ./test/kubernetes
 
 bench: ## Run the benchmarks.
 	go test -run '^$$' -bench . -benchmem ./...

@@ -229,16 +229,14 @@ func commandsOfThePages(t *testing.T, d *desk) {
 	d.write(t, "lso-exporter.yml", "kafka: {brokers: [kafka-1.example:9092, kafka-2.example:9092]}\ncluster: main\nalerts: {stalled: 15m}\n")
 	d.must(t, ".", "lso-exporter rules --config.file=lso-exporter.yml > rules.yml")
 	d.write(t, "values.yaml", block(t, page, "# values.yaml\nimage:"))
-	// The application is that of the example, with what the page says of the library.
-	for from, to := range map[string]string{"examples/consumer": "my-application", library: library} {
-		if err := os.CopyFS(filepath.Join(d.clone, to), os.DirFS(filepath.Join(charts, from))); err != nil {
-			t.Fatal(err)
-		}
+	// The application is that of the examples, as a chart and as a kustomization.
+	if err := os.CopyFS(filepath.Join(d.clone, "my-application"), os.DirFS(filepath.Join(charts, consumer))); err != nil {
+		t.Fatal(err)
 	}
 	chart, _, _ := strings.Cut(read(t, filepath.Join(charts, "examples/consumer/Chart.yaml")), "dependencies:")
-	d.write(t, "my-application/Chart.yaml", chart+block(t, page, "# Chart.yaml"))
-	d.write(t, "my-application/templates/lso-exporter.yaml", block(t, page, "# templates/lso-exporter.yaml"))
-	d.write(t, "my-application/values.yaml", "image: i\nreplicas: 3\n"+block(t, page, "# values.yaml\nlso-exporter-sidecar:"))
+	d.write(t, "my-application/Chart.yaml", chart+block(t, page, "# my-application/Chart.yaml"))
+	d.write(t, "my-application/deployment.yaml", read(t, "../../../deploy/sidecar/example/deployment.yaml"))
+	d.write(t, "my-application/kustomization.yaml", block(t, strings.ReplaceAll(page, "\n   ", "\n"), "# my-application/kustomization.yaml"))
 	d.namespace(t, "kafka")
 
 	for line := range strings.Lines(read(t, "apiserver/commands.txt")) {

@@ -1,0 +1,2 @@
+// Package kubernetes runs the sidecar in real pods; see README.md.
+package kubernetes

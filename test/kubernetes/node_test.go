@@ -1,0 +1,126 @@
+package kubernetes
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/lso-exporter/lso-exporter/test/kafka"
+)
+
+const (
+	// toolsVariable enables the test. It names the folder that the script "tools" prints.
+	toolsVariable = "LSO_KUBERNETES"
+	// insideVariable marks the test process that runs in the node's network.
+	insideVariable = "LSO_KUBERNETES_INSIDE"
+
+	nodeAddress   = "10.88.0.1"
+	directBrokers = nodeAddress + ":9092"
+	natBrokers    = nodeAddress + ":9093"
+	natAddress    = "192.0.2.1"
+
+	exporterImage = "registry.example/lso-exporter:0.2.0"
+	appImage      = "registry.example/app:1"
+	repository    = "../.."
+)
+
+// shell runs a script in a directory, with the installed tools first on its path.
+func shell(t *testing.T, dir, script string) string {
+	t.Helper()
+	command := exec.Command("bash", "-euo", "pipefail", "-c", script)
+	command.Dir = dir
+	command.Env = append(command.Environ(), "PATH="+os.Getenv(toolsVariable)+":"+os.Getenv("PATH"))
+	output, err := command.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", script, err, output)
+	}
+	return string(output)
+}
+
+func writeFile(t *testing.T, path, content string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
+}
+
+// runOnNode downloads and builds everything, starts the node, and runs the calling test
+// again in the node's network namespace, which has no route out.
+func runOnNode(t *testing.T) {
+	if _, err := kafka.Jars(t.Context(), kafka.Version(t)); err != nil {
+		t.Fatal(err)
+	}
+	dir, err := os.MkdirTemp("", "lso-exporter-node-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	t.Setenv("NODE_DIR", dir)
+	shell(t, repository, `
+		chmod 755 "$NODE_DIR"
+		deploy/image/build
+		cp dist/image/lso-exporter "$NODE_DIR"
+		CGO_ENABLED=0 go build -o "$NODE_DIR/app" ./test/kubernetes/app
+		buildah() { command buildah --root "$NODE_DIR/images" --runroot "$NODE_DIR/run" --storage-driver vfs "$@"; }
+		container=$(buildah from scratch)
+		buildah copy --quiet "$container" "$NODE_DIR/app" /app
+		buildah config --user 65534:65534 --cmd '' --entrypoint '["/app"]' "$container"
+		buildah commit --quiet "$container" "oci-archive:$NODE_DIR/app.tar:`+appImage+`"`)
+	t.Cleanup(func() { shell(t, ".", "./node.sh down") })
+	t.Log(shell(t, ".", `./node.sh up
+		./node.sh load "$NODE_DIR/app.tar"
+		./node.sh load ../../dist/lso-exporter.oci.tar `+exporterImage))
+
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	inside := exec.CommandContext(t.Context(), "./node.sh", "net", self, "-test.v", "-test.timeout=25m", "-test.run=^"+t.Name()+"$")
+	inside.Env, inside.Stdout, inside.Stderr = append(os.Environ(), insideVariable+"=1"), os.Stdout, os.Stderr
+	if err := inside.Run(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// startKafka starts a broker that pods reach at two addresses. At natBrokers it sees all
+// of them come from natAddress.
+func startKafka(t *testing.T) *kafka.Cluster {
+	cluster := kafka.StartFor(t, kafka.Config{
+		Version: kafka.Version(t), Brokers: 1, Parent: kafka.InMemory(),
+		Listeners:  map[string]string{"DIRECT": "PLAINTEXT", "NAT": "PLAINTEXT"},
+		Advertised: map[string]map[int32]string{"DIRECT": {1: directBrokers}, "NAT": {1: natBrokers}},
+		Properties: map[string]string{
+			"transaction.max.timeout.ms": "3600000", "group.initial.rebalance.delay.ms": "0",
+			"offsets.topic.num.partitions": "5", "offsets.topic.replication.factor": "1",
+			"transaction.state.log.num.partitions": "5", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
+		},
+	})
+	direct, nat := cluster.Listener("DIRECT")[1], cluster.Listener("NAT")[1]
+	_, natPort, err := net.SplitHostPort(nat)
+	if err != nil {
+		t.Fatal(err)
+	}
+	forward := func(from, to string) string {
+		return fmt.Sprintf("iptables -t nat -A PREROUTING -p tcp -d %s -j DNAT --to-destination %s\n", strings.Replace(from, ":", " --dport ", 1), to)
+	}
+	// The broker listens on the loopback interface of the node's own network namespace.
+	shell(t, ".", "sysctl -qw net.ipv4.conf.pods.route_localnet=1\n"+forward(directBrokers, direct)+forward(natBrokers, nat)+
+		"iptables -t nat -A INPUT -p tcp --dport "+natPort+" -j SNAT --to-source "+natAddress)
+	return cluster
+}

@@ -1,0 +1,113 @@
+package kubernetes
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+)
+
+const rulesAddress = "127.0.0.1:9090"
+
+// startPrometheus starts two servers, because neither packaged one does both jobs.
+// conda-forge's has kubernetes_sd, and forwards its samples to Debian's, which has
+// keep_firing_for and evaluates the rules.
+func startPrometheus(t *testing.T, dir string) {
+	const global = "global: {scrape_interval: 5s, evaluation_interval: 5s}\n"
+	shell(t, dir, fmt.Sprintf(`"$NODE_DIR/lso-exporter" rules --alerts.stalled=1m --alerts.group-blocked=30s --alerts.group-stopped=30s --alerts.pending-commit=1m \
+		--alerts.exporter-down=1m --alerts.exporter-incomplete=1m --alerts.keep-firing=%s > lso-exporter.rules.yml`, keepFiring))
+	shipped := strings.NewReplacer("rule_files:", "# rule_files:", "- role: pod", "- {role: pod, kubeconfig_file: "+os.Getenv("KUBECONFIG")+"}").
+		Replace(readFile(t, repository+"/deploy/prometheus/kubernetes.yml"))
+	start := func(binary, name, config string, arguments ...string) {
+		writeFile(t, filepath.Join(dir, name+".yml"), global+config)
+		command := exec.CommandContext(t.Context(), binary, append(arguments, "--config.file="+name+".yml", "--storage.tsdb.path="+name, "--log.level=error")...)
+		command.Dir, command.Stderr = dir, os.Stderr
+		if err := command.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { command.Wait() })
+	}
+	start("prometheus", "rules", "rule_files: [lso-exporter.rules.yml]\n", "--web.listen-address="+rulesAddress, "--web.enable-remote-write-receiver")
+	start(filepath.Join(os.Getenv(toolsVariable), "prometheus"), "scrape",
+		shipped+"remote_write: [{url: 'http://"+rulesAddress+"/api/v1/write', queue_config: {batch_send_deadline: 500ms, max_shards: 1}}]\n", "--web.listen-address=127.0.0.1:9091")
+}
+
+// getData returns the data of a response of Prometheus' API.
+func getData[T any](t *testing.T, path string) T {
+	t.Helper()
+	response, err := http.Get("http://" + rulesAddress + "/api/v1/" + path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	var body struct {
+		Data  T
+		Error string
+	}
+	if err := json.NewDecoder(response.Body).Decode(&body); err != nil || body.Error != "" {
+		t.Fatalf("%s: %v %s", path, err, body.Error)
+	}
+	return body.Data
+}
+
+// query returns the values of an instant query, by their labels.
+func query(t *testing.T, format string, arguments ...any) map[string]float64 {
+	t.Helper()
+	values := make(map[string]float64)
+	for _, sample := range getData[struct{ Result model.Vector }](t, "query?query="+url.QueryEscape(fmt.Sprintf(format, arguments...))).Result {
+		values[sample.Metric.String()] = float64(sample.Value)
+	}
+	return values
+}
+
+type alert struct {
+	Labels, Annotations map[string]string
+	State               string
+	ActiveAt            time.Time
+}
+
+// firing returns the alert of a name and topic, or the zero alert if it does not fire.
+func firing(t *testing.T, name, topic string) alert {
+	t.Helper()
+	for _, a := range getData[struct{ Alerts []alert }](t, "alerts").Alerts {
+		if a.State == "firing" && a.Labels["alertname"] == name && a.Labels["topic"] == topic {
+			return a
+		}
+	}
+	return alert{}
+}
+
+// scrapeTotals returns one metric of an exporter, by group and topic.
+func scrapeTotals(t *testing.T, address, metric string) map[string]float64 {
+	t.Helper()
+	response, err := http.Get("http://" + address + "/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(response.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	values := make(map[string]float64)
+	for _, m := range families[metric].GetMetric() {
+		labels := make(model.Metric)
+		for _, l := range m.GetLabel() {
+			if l.GetName() == "group" || l.GetName() == "topic" {
+				labels[model.LabelName(l.GetName())] = model.LabelValue(l.GetValue())
+			}
+		}
+		values[labels.String()] = m.GetGauge().GetValue()
+	}
+	return values
+}

@@ -1,0 +1,256 @@
+package kubernetes
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	partitions = 6
+	// keepFiring is shorter than the wait after each disruption, so that it cannot hide a
+	// sidecar that has lost its partitions.
+	keepFiring = 40 * time.Second
+	settle     = keepFiring + 15*time.Second
+	patience   = 4 * time.Minute
+)
+
+var workloads = []workload{
+	{name: "consumer", form: byHelm, replicas: 3, brokers: directBrokers, input: "orders", groups: "consumer", topics: "orders"},
+	{name: "producer", form: byKustomize, replicas: 1, brokers: directBrokers, output: "payments", topics: "payments"},
+	{name: "pipeline", form: byHelm, replicas: 2, brokers: directBrokers, input: "clicks", output: "sessions", groups: "pipeline", topics: "clicks|sessions"},
+	{name: "memberless", form: byKustomize, replicas: 1, brokers: directBrokers, input: "events", manual: true, groups: "memberless", topics: "events"},
+	{name: "nat", form: byKustomize, replicas: 2, brokers: natBrokers, input: "refunds", groups: "nat"},
+}
+
+// misnamed shares the namespace with the others. Its sidecar has a wrong group name.
+var misnamed = workload{name: "misnamed", form: byContainer, replicas: 1, brokers: directBrokers, groups: "typo", output: "unwatched"}
+
+// A story is the state of the test.
+type story struct {
+	t          *testing.T
+	bootstrap  []string
+	control    *control
+	feeding    atomic.Bool
+	standalone string           // address of an exporter that Prometheus does not scrape
+	stalled    map[string]alert // by workload, once KafkaLSOStalled fires
+}
+
+func TestSidecarsInPods(t *testing.T) {
+	switch {
+	case os.Getenv(toolsVariable) == "":
+		t.Skip("not run: use make kubernetes")
+	case os.Getenv(insideVariable) == "":
+		runOnNode(t)
+		return
+	}
+	s := &story{t: t, bootstrap: startKafka(t).Bootstrap(), control: startControl(t), stalled: make(map[string]alert)}
+	s.feed()
+	s.install()
+	s.checkHealthy()
+	s.stick()
+	s.compareTotals()
+
+	s.disrupt("a rolling restart", `kubectl rollout restart deployment --selector lso-exporter/inject
+		kubectl rollout status deployment --selector lso-exporter/inject`)
+	s.disrupt("scaling up", "kubectl scale deployment consumer --replicas 5; kubectl scale deployment producer pipeline nat --replicas 3")
+	s.compareTotals()
+	s.disrupt("scaling down", "kubectl scale deployment consumer producer pipeline nat --replicas 1")
+	s.control.crash.Store(true)
+	s.disrupt("a crash loop", "kubectl wait pod --selector app --for condition=Ready=false --timeout 2m")
+	s.disrupt("the replacement of every crashing pod", "kubectl delete pod --selector app")
+	s.awaitReasons(map[string]string{"consumer": "group", "pipeline": "group"}, 6)
+	s.compareTotals()
+	s.checkCost()
+}
+
+func (s *story) client(options ...kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.bootstrap...), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.t.Cleanup(client.Close)
+	return client
+}
+
+// feed creates the topics, and writes to each input partition once a second.
+func (s *story) feed() {
+	client, ctx := s.client(), s.t.Context()
+	admin := kadm.NewClient(client)
+	var inputs []string
+	for _, w := range append(workloads, misnamed) {
+		for _, topic := range strings.Fields(w.input + " " + w.output) {
+			if _, err := admin.CreateTopic(ctx, partitions, 1, nil, topic); err != nil {
+				s.t.Fatal(err)
+			}
+		}
+		inputs = append(inputs, strings.Fields(w.input)...)
+	}
+	s.feeding.Store(true)
+	go func() {
+		for ; ctx.Err() == nil; time.Sleep(time.Second) {
+			for n := 0; s.feeding.Load() && n < partitions*len(inputs); n++ {
+				client.Produce(context.Background(), &kgo.Record{Topic: inputs[n/partitions], Partition: int32(n % partitions)}, nil)
+			}
+		}
+	}()
+}
+
+func (s *story) install() {
+	t, dir := s.t, s.t.TempDir()
+	shell(t, repository, "cp -R deploy "+dir+"; kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
+	startPrometheus(t, dir)
+	for _, w := range append(workloads, misnamed) {
+		w.install(t, dir)
+	}
+	standalone := workload{brokers: directBrokers}.fromGuide(t, "helm install lso-exporter deploy/helm/lso-exporter --namespace monitoring --create-namespace")
+	shell(t, dir, strings.Replace(standalone, ",kafka-2.example:9092", "", 1)+`
+		kubectl rollout status deployment --timeout 3m
+		kubectl rollout status deployment --timeout 3m --namespace monitoring`)
+	s.standalone = shell(t, dir, "kubectl get pod --namespace monitoring --output 'jsonpath={.items[0].status.podIP}'") + ":10308"
+}
+
+// await waits until lacks returns "". Meanwhile the alerts that have fired must continue.
+func (s *story) await(lacks func() string) {
+	s.t.Helper()
+	for deadline := time.Now().Add(patience); ; time.Sleep(2 * time.Second) {
+		for _, w := range workloads {
+			if first, fired := s.stalled[w.name]; fired && !firing(s.t, "KafkaLSOStalled", w.stuckTopic()).ActiveAt.Equal(first.ActiveAt) {
+				s.t.Errorf("%s: KafkaLSOStalled has resolved", w.name)
+				delete(s.stalled, w.name)
+			}
+		}
+		lacking := lacks()
+		if lacking == "" {
+			return
+		}
+		if time.Now().After(deadline) {
+			s.t.Fatalf("%s\n%s", lacking, shell(s.t, ".", "kubectl get pod; kubectl logs --selector app --all-containers --prefix --tail 8"))
+		}
+	}
+}
+
+// wait lets time pass like await.
+func (s *story) wait(d time.Duration) {
+	end := time.Now().Add(d)
+	s.await(func() string {
+		if time.Now().Before(end) {
+			return "still waiting"
+		}
+		return ""
+	})
+}
+
+// awaitReasons waits until the sidecars of each workload together count n partitions under a reason.
+func (s *story) awaitReasons(reasons map[string]string, n float64) {
+	for name, reason := range reasons {
+		s.await(func() string {
+			if got := query(s.t, `sum(lso_exporter_scope_partitions{job=%q, reason=%q})`, workload{name: name}.job(), reason); got["{}"] != n {
+				return fmt.Sprintf("%s watches %v partitions by %s, want %v", name, got, reason, n)
+			}
+			return ""
+		})
+	}
+}
+
+// checkHealthy runs the workloads for longer than every shortened threshold.
+func (s *story) checkHealthy() {
+	t := s.t
+	s.awaitReasons(map[string]string{"consumer": "member", "pipeline": "member", "producer": "topic", "memberless": "group"}, partitions)
+	s.awaitReasons(map[string]string{"nat": "group"}, 2*partitions)
+	s.wait(100 * time.Second)
+	want := map[string]float64{fmt.Sprintf(`{alertname="LSOExporterSelectsNothing", job=%q}`, misnamed.job()): 1}
+	if got := query(t, `max by (alertname, job, group, topic) (max_over_time(ALERTS{alertstate="firing"}[1h]))`); !maps.Equal(got, want) {
+		t.Errorf("alerts of the healthy run: %v, want %v", got, want)
+	}
+	logs := shell(t, ".", "kubectl logs --selector 'app,app!=misnamed' --container lso-exporter --prefix --tail=-1")
+	t.Logf("logs of the healthy run:\n%s", logs)
+	if strings.Contains(logs, " WRN ") || strings.Contains(logs, " ERR ") || !strings.Contains(logs, " INF scope changed") {
+		t.Error("a normal start must log its scope and no warning")
+	}
+}
+
+// stick leaves one transaction open per workload, and waits for the alerts.
+func (s *story) stick() {
+	t, begun := s.t, time.Now()
+	s.control.hang.Store(true)
+	for _, w := range workloads {
+		if w.output != "" {
+			continue
+		}
+		id := "upstream-of-" + w.name
+		s.control.stuck.Store(w.name, id)
+		producer := s.client(kgo.TransactionalID(id), kgo.TransactionTimeout(time.Hour))
+		if err := producer.BeginTransaction(); err != nil {
+			t.Fatal(err)
+		}
+		if err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: w.input, Partition: partitions - 1}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.awaitAlerts()
+	t.Logf("all alerts fired within %v", time.Since(begun).Round(time.Second))
+}
+
+// awaitAlerts waits until each workload's alerts fire with the right ID, and one of its
+// current sidecars reports that ID.
+func (s *story) awaitAlerts() {
+	for _, w := range workloads {
+		s.await(func() string {
+			stuck, _ := s.control.stuck.Load(w.name)
+			a := firing(s.t, "KafkaLSOStalled", w.stuckTopic())
+			switch id, _ := stuck.(string); {
+			case id == "" || a.Annotations["transactional_id"] != id:
+				return fmt.Sprintf("%s: want KafkaLSOStalled for the ID %q, have %+v", w.name, id, a)
+			case len(query(s.t, `kafka_partition_blocking_transaction_info{job=%q, transactional_id=%q}`, w.job(), id)) == 0:
+				return w.name + ": no sidecar reports the blocker"
+			case w.output == "" && firing(s.t, "KafkaGroupBlockedByTransaction", w.input).Labels["group"] != w.name && !s.control.crash.Load():
+				return w.name + ": KafkaGroupBlockedByTransaction does not fire"
+			}
+			if _, fired := s.stalled[w.name]; !fired {
+				s.stalled[w.name] = a
+			}
+			return ""
+		})
+	}
+}
+
+func (s *story) disrupt(what, script string) {
+	shell(s.t, ".", script)
+	s.wait(settle)
+	s.awaitAlerts()
+	s.t.Logf("firing after %s: %v", what, query(s.t, `count by (alertname) (ALERTS{alertstate="firing"})`))
+}
+
+// compareTotals stops the writes, and compares the documented query with a standalone exporter.
+func (s *story) compareTotals() {
+	s.feeding.Store(false)
+	defer s.feeding.Store(true)
+	for _, lag := range []string{"hwm_lag", "lso_lag"} {
+		s.await(func() string {
+			got := query(s.t, `sum by (group, topic) (max by (cluster, group, topic, partition) (kafka_group_partition_%s))`, lag)
+			want := scrapeTotals(s.t, s.standalone, "kafka_group_topic_"+lag)
+			if len(want) != 4 || !maps.Equal(got, want) {
+				return fmt.Sprintf("%s from sidecars: %v\nfrom the standalone exporter: %v", lag, got, want)
+			}
+			s.t.Logf("both report %s %v", lag, got)
+			return ""
+		})
+	}
+}
+
+func (s *story) checkCost() {
+	peak := query(s.t, `max(max_over_time(process_resident_memory_bytes[1h])) / 2^20`)["{}"]
+	s.t.Logf("highest resident memory of a sidecar: %.1f MiB", peak)
+	if peak == 0 || peak > 40 {
+		s.t.Error("a sidecar must need at most 40 MiB")
+	}
+}
