@@ -12,6 +12,7 @@ package generate
 import (
 	"bytes"
 	"encoding/json"
+	"strings"
 
 	"github.com/grafana/grafana-foundation-sdk/go/cog"
 	"github.com/grafana/grafana-foundation-sdk/go/common"
@@ -156,9 +157,13 @@ var source = common.DataSourceRef{Type: cog.ToPtr("prometheus"), Uid: cog.ToPtr(
 // ones. All is ".*", which also matches series without the label and stays short.
 func variables() []cog.Builder[dashboard.VariableModel] {
 	query := func(name, label, description, values string) cog.Builder[dashboard.VariableModel] {
-		return dashboard.NewQueryVariableBuilder(name).Label(label).Description(description).
+		pattern := ""
+		if strings.HasPrefix(values, "query_result(") {
+			pattern = `/="(.*)"/` // of a line such as {topic="orders"} 1 1700000000000
+		}
+		return dashboard.NewQueryVariableBuilder(name).Regex(pattern).Label(label).Description(description).
 			Datasource(source).
-			Query(dashboard.StringOrMap{String: cog.ToPtr("label_values(" + values + ", " + name + ")")}).
+			Query(dashboard.StringOrMap{String: cog.ToPtr(values)}).
 			Refresh(dashboard.VariableRefreshOnTimeRangeChanged).
 			Sort(dashboard.VariableSortNaturalAsc).
 			Multi(true).IncludeAll(true).AllValue(".*").
@@ -171,9 +176,9 @@ func variables() []cog.Builder[dashboard.VariableModel] {
 	return []cog.Builder[dashboard.VariableModel]{
 		dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus").
 			Description("The Prometheus-compatible data source with lso-exporter's metrics."),
-		query("cluster", "Cluster", "The exporters' cluster setting. Exporters without one appear under All.", named("lso_exporter_last_sweep_success")),
-		query("topic", "Topic", "", anyMetric("kafka_partition_high_watermark", "kafka_topic_high_watermark_offsets")),
-		query("partition", "Partition", "", of("kafka_partition_high_watermark", without("partition"))),
-		query("group", "Group", "", anyMetric(groupInfo, partitionState)),
+		query("cluster", "Cluster", "The exporters' cluster setting. Exporters without one appear under All.", labelValues("cluster", named("lso_exporter_last_sweep_success"))),
+		query("topic", "Topic", "", valuesInEither("topic", "kafka_partition_high_watermark", "kafka_topic_high_watermark_offsets")),
+		query("partition", "Partition", "", labelValues("partition", of("kafka_partition_high_watermark", without("partition")))),
+		query("group", "Group", "", valuesInEither("group", groupInfo, partitionState)),
 	}
 }

@@ -315,3 +315,39 @@ func TestQueriesParse(t *testing.T) {
 		t.Errorf("%v\n%s", err, output)
 	}
 }
+
+// Google's managed Prometheus supports only exact metric names.
+func TestNoPatternSelectsMetrics(t *testing.T) {
+	forEachDashboard(t, func(t *testing.T, l layout) {
+		if strings.Contains(string(encoded(t, l)), "__name__") {
+			t.Error("a query selects by __name__")
+		}
+	})
+}
+
+func TestRowLinksKeepTheClusterOfTheRow(t *testing.T) {
+	links := 0
+	for _, p := range panels(t, layouts()...) {
+		text, err := json.Marshal(p)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, link := range regexp.MustCompile(`"/d/[^"]*`).FindAllString(string(text), -1) {
+			if links++; !strings.Contains(link, "var-cluster=${__data.fields.cluster:") || !strings.Contains(string(text), `"cluster":"cluster"`) {
+				t.Errorf("%s: the link %s needs the cluster, and the table that column", *p.Title, link)
+			}
+		}
+	}
+	if links == 0 {
+		t.Error("no row links")
+	}
+}
+
+// The unit "short" shows 1,234,567,890 and 1,234,568,890 as the same number.
+func TestPositionsAreNotRounded(t *testing.T) {
+	all := panels(t, layouts()...)
+	p := all[slices.IndexFunc(all, func(p *dashboard.Panel) bool { return *p.Title == "Partition offsets" })]
+	if unit := *p.FieldConfig.Defaults.Unit; unit != "locale" {
+		t.Errorf("the unit is %s", unit)
+	}
+}

@@ -18,8 +18,8 @@ import (
 // Grafana's units.
 const (
 	unitSeconds = "s"
-	unitOffsets = "short"  // on an axis
-	unitExact   = "locale" // in a table
+	unitOffsets = "short"  // rounded to three digits
+	unitExact   = "locale" // every digit
 	unitPerSec  = "suffix: /s"
 	unitShare   = "percentunit"
 	unitFromNow = "dateTimeFromNow"
@@ -236,9 +236,10 @@ func leadsTo(title, url string, elsewhere bool) []dashboard.DynamicConfigValue {
 	}}}
 }
 
-// dashboardURL opens a dashboard with the current time range and cluster.
+// dashboardURL opens a dashboard with the current time range, for the cluster of a table
+// row. The Cluster variable may be All, and clusters can have the same names.
 func dashboardURL(uid, variables string) string {
-	return "/d/" + uid + "?${datasource:queryparam}&${cluster:queryparam}&${__url_time_range}&" + variables
+	return "/d/" + uid + "?${datasource:queryparam}&var-cluster=${__data.fields.cluster:percentencode}&${__url_time_range}&" + variables
 }
 
 // Links from a table row to the dashboards with more detail.

@@ -14,7 +14,7 @@ func partitionRow() row {
 
 	offsets := lines("Partition offsets", "concepts/offsets-and-lag.md",
 		"A flat last stable offset under a rising high watermark is an open transaction. A flat committed offset under a rising last stable offset is a stopped consumer."+which,
-		halfWidth, unitOffsets,
+		halfWidth, unitExact, // the legend compares offsets that differ in their last digits
 		over(offset("kafka_partition_log_end_offset"), "log end {{topic}}-{{partition}} {{cluster}}"),
 		over(offset("kafka_partition_high_watermark"), "high watermark {{topic}}-{{partition}} {{cluster}}"),
 		over(offset("kafka_partition_last_stable_offset"), "last stable offset {{topic}}-{{partition}} {{cluster}}"),

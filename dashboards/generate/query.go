@@ -148,9 +148,17 @@ func quantile(q string, by, name string) string {
 	return fmt.Sprintf("histogram_quantile(%s, sum by (%s, le) (%s)) >= 0", q, by, rate(buckets(name)))
 }
 
-// anyMetric selects several metrics of the chosen clusters, for a variable.
-func anyMetric(first, second string) string {
-	return fmt.Sprintf(`{__name__=~"%s|%s", cluster=~"$cluster"}`, named(first), named(second))
+// labelValues lists the values of a label, for a variable.
+func labelValues(label, selector string) string {
+	return "label_values(" + selector + ", " + label + ")"
+}
+
+// valuesInEither lists the values that a label has in two metrics during the time range.
+// label_values would need a pattern for __name__, which Google's managed Prometheus
+// rejects. The step equals Prometheus' lookback, so that no series is skipped.
+func valuesInEither(label, first, second string) string {
+	now := fmt.Sprintf(`group by (%[1]s) (%[2]s{cluster=~"$cluster"}) or group by (%[1]s) (%[3]s{cluster=~"$cluster"})`, label, named(first), named(second))
+	return fmt.Sprintf("query_result(%[1]s or max_over_time((%[1]s)[$__range:5m]))", now)
 }
 
 // textsOf converts named strings to strings.

@@ -253,6 +253,14 @@ func (s *site) checkVariables(t *testing.T, b board, cluster string) {
 		if v.Type != "query" {
 			continue
 		}
+		if expr, ok := strings.CutPrefix(v.Query, "query_result("); ok {
+			expr = picks{"cluster": cluster}.filled(strings.ReplaceAll(strings.TrimSuffix(expr, ")"), "$__range", "1h"))
+			want := `{"` + v.Name + `":"` + map[string]string{"topic": "shipments", "group": "dispatch"}[v.Name] + `"}`
+			if got := string(get(t, "http://"+s.crowd+"/api/v1/query?query="+url.QueryEscape(expr))); !strings.Contains(got, want) {
+				t.Errorf("variable %s lacks %s: %s", v.Name, want, got)
+			}
+			continue
+		}
 		selector, label, found := strings.Cut(strings.TrimSuffix(strings.TrimPrefix(v.Query, "label_values("), ")"), "}, ")
 		if found {
 			selector += "}"
