@@ -5,6 +5,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -79,6 +80,7 @@ func TestScopeOfIDs(t *testing.T) {
 		if got := shownBy(sample); got != step.want {
 			t.Errorf("%s: got %q, want %q", step.reason, got, step.want)
 		}
+		maps.DeleteFunc(asked, func(partition string, _ bool) bool { return strings.HasPrefix(partition, "__") }) // identity checks
 		if got := slices.Sorted(maps.Keys(asked)); !slices.Equal(got, step.asked) {
 			t.Errorf("%s: asked for %v, want %v", step.reason, got, step.asked)
 		}

@@ -403,8 +403,8 @@ func TestBudgetHoldsWhenEveryLeaderChanges(t *testing.T) {
 		modern         bool // there are KIP-848 groups, whose description costs 4 requests
 		requests, read int
 	}{
-		{"with all kinds of groups nothing is left", true, 33, 0},
-		{"with only classic groups, one new leader can be queried", false, 33, 10},
+		{"with all kinds of groups only an identity check is left", true, 34, 0},
+		{"with only classic groups, one new leader can be queried", false, 34, 10},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			f := newFake(4)

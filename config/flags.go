@@ -74,6 +74,8 @@ func placeholder(k kind) string {
 		return "REGEXP"
 	case addressList:
 		return "HOST:PORT,..."
+	case mappingList:
+		return "ADVERTISED=LOCAL,..."
 	case objectiveList:
 		return "'GROUPS OFFSETS AGE',..."
 	case patternList:

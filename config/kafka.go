@@ -19,8 +19,9 @@ type Kafka struct {
 	// ConnectTimeout limits the opening of one connection. 0 selects the default.
 	ConnectTimeout time.Duration
 
-	TLS  TLS
-	SASL SASL
+	TLS    TLS
+	SASL   SASL
+	Tunnel Tunnel
 
 	// CommandConfig is the client properties file that was merged in; empty for none.
 	CommandConfig string
@@ -28,7 +29,7 @@ type Kafka struct {
 	Authorization string
 }
 
-var kafkaSettings = []setting{
+var kafkaSettings = append([]setting{
 	brokersSetting(),
 	filePath(commandConfigKey, "command-config", "Java or librdkafka client properties file, as Kafka's tools and kcat read it. It supplies bootstrap servers, TLS and SASL; every other source overrides it.",
 		func(c *Config) *string { return &c.Kafka.CommandConfig }),
@@ -36,7 +37,7 @@ var kafkaSettings = []setting{
 		func(c *Config) *string { return &c.Kafka.ClientID }, notEmpty),
 	optionalChoice("kafka.authorization", "kafka.authorization", "What authorizes requests. With external (IAM, RBAC, OPA, Ranger), ACLs cannot prove that all transactional IDs are visible, so no transaction is reported as ownerless. Default: external for cloud identities and known hosted services.",
 		func(c *Config) *string { return &c.Kafka.Authorization }, "acls", "external"),
-}
+}, tunnelSettings...)
 
 const commandConfigKey = "kafka.command_config"
 
@@ -95,6 +96,7 @@ func (c *Config) resolveConnection(complain func(key, fault string), environment
 	if fault := c.Kafka.resolveBrokers(); fault != "" {
 		complain("kafka.brokers", fault)
 	}
+	c.Kafka.Tunnel.check(complain)
 	c.checkTLS(complain)
 	c.resolveSASL(complain, environment)
 }

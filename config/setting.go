@@ -40,8 +40,9 @@ type kind struct {
 	tag  string // YAML tag that a scalar of this kind has
 	list bool   // a list of such values
 
-	secret bool // must not be shown
-	host   bool // an address or URL: what may be credentials must not be shown
+	secret  bool // must not be shown
+	mapping bool // pairs of addresses: an entry with an @ must not be shown
+	host    bool // an address or URL: what may be credentials must not be shown
 }
 
 var (
@@ -53,6 +54,7 @@ var (
 	addressList  = kind{name: "list of addresses", tag: "!!str", list: true, host: true}
 
 	pathKind      = kind{name: "path", tag: "!!str"}
+	mappingList   = kind{name: "list of address pairs", tag: "!!str", list: true, mapping: true}
 	textList      = kind{name: "list of texts", tag: "!!str", list: true}
 	objectiveList = kind{name: "list of objectives", tag: "!!str", list: true}
 	patternList   = kind{name: "list of patterns", tag: "!!str", list: true}
@@ -144,7 +146,7 @@ func (s setting) name() string {
 // shown returns a value with its secrets masked.
 func (s setting) shown(text string) string {
 	switch {
-	case s.kind.secret || strings.Contains(text, pemMarker):
+	case s.kind.secret || s.kind.mapping && strings.Contains(text, "@") || strings.Contains(text, pemMarker):
 		return maskSecret(text)
 	case s.kind.host:
 		return configtext.MaskAddress(text)

@@ -15,6 +15,7 @@ var errorSentences = map[lag.MissKind]string{
 	lag.MissSuspended:          "%s is in backoff after an earlier failure",
 	lag.MissThrottled:          "%s throttles this client",
 	lag.MissWrongCluster:       "the address of %s leads to another cluster",
+	lag.MissWrongBroker:        "the address of %s leads to another broker, so its partitions, groups and transactions were not read",
 	lag.MissNoLeader:           "%s has partitions without a leader",
 	lag.MissLeaderChanged:      "%s has partitions whose leader changed or failed during the sweep",
 	lag.MissOffsetNotAvailable: "%s has partitions whose new leader has no high watermark yet",
@@ -130,9 +131,10 @@ func notListed(kind, object string, filtered bool) Untold {
 }
 
 // hasGroupError reports whether a collection error already explains a group's absence.
+// Any group may belong to a coordinator whose address leads to another broker.
 func (r *reporter) hasGroupError(group string) bool {
 	for _, m := range r.view.Missed {
-		if m.Resource == lag.GroupResource(group) {
+		if m.Resource == lag.GroupResource(group) || m.Kind == lag.MissWrongBroker {
 			return true
 		}
 	}

@@ -430,7 +430,7 @@ func TestCollectionErrors(t *testing.T) {
 				subject = "partitions"
 			case lag.MissNoCoordinator:
 				subject = "group billing"
-			case lag.MissThrottled, lag.MissWrongCluster, lag.MissTLS, lag.MissAuthentication, lag.MissUnreachable, lag.MissTimeout, lag.MissSuspended, lag.MissDeadline, lag.MissAPIMissing, lag.MissOther:
+			case lag.MissThrottled, lag.MissWrongCluster, lag.MissWrongBroker, lag.MissTLS, lag.MissAuthentication, lag.MissUnreachable, lag.MissTimeout, lag.MissSuspended, lag.MissDeadline, lag.MissAPIMissing, lag.MissOther:
 				subject = "broker 2"
 			}
 			v.Missed = append(v.Missed, lag.Miss{Kind: kind, Subject: subject, Count: i%2 + 1, Detail: "detail"})

@@ -124,6 +124,8 @@ const (
 	MissThrottled MissKind = "throttled"
 	// MissWrongCluster: the address leads to a broker of another cluster.
 	MissWrongCluster MissKind = "wrong_cluster"
+	// MissWrongBroker: the address leads to another broker of the same cluster.
+	MissWrongBroker MissKind = "wrong_broker"
 	// MissNoLeader: the partition has no leader.
 	MissNoLeader MissKind = "no_leader"
 	// MissLeaderChanged: the leader changed and the sweep could not reach the new one.

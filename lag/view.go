@@ -85,7 +85,7 @@ func (m *Miss) Silent() bool { return m.Kind.silent() && m.Kind != MissDeadline 
 // silent reports whether the kind means that a request got no response.
 func (k MissKind) silent() bool {
 	switch k {
-	case MissUnreachable, MissTimeout, MissSuspended, MissTLS, MissAuthentication, MissWrongCluster, MissDeadline:
+	case MissUnreachable, MissTimeout, MissSuspended, MissTLS, MissAuthentication, MissWrongCluster, MissWrongBroker, MissDeadline:
 		return true
 	}
 	return false

@@ -100,7 +100,7 @@ var shardInfo = Metric{
 var errorKinds = []lag.MissKind{
 	lag.MissUnreachable, lag.MissTLS, lag.MissAuthentication, lag.MissTimeout, lag.MissSuspended, lag.MissNoLeader, lag.MissLeaderChanged,
 	lag.MissOffsetNotAvailable, lag.MissTopicGone, lag.MissInconsistent, lag.MissNoCoordinator, lag.MissUnauthorized,
-	lag.MissAPIMissing, lag.MissThrottled, lag.MissWrongCluster, lag.MissDeadline, lag.MissOther,
+	lag.MissAPIMissing, lag.MissThrottled, lag.MissWrongCluster, lag.MissWrongBroker, lag.MissDeadline, lag.MissOther,
 }
 
 // SweepResults lists the sweep results, so that each has a sample from startup.

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/lso-exporter/lso-exporter/internal/socket"
+	"github.com/lso-exporter/lso-exporter/internal/tunnel"
 )
 
 // Connector opens connections to brokers. The clients of one cluster should share
@@ -135,11 +135,23 @@ func (c *Connector) dial(ctx context.Context, network, address string) (net.Conn
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.settings.ConnectTimeout)
 	defer cancel()
-	conn, err := socket.Dial(ctx, network, address)
+	var secrets secretReader
+	t := c.settings.Tunnel
+	route := tunnel.Route{Addresses: t.Addresses, Proxy: t.Proxy, User: t.User, Password: secrets.read("kafka.socks5_password", t.Password)}
+	if secrets.err != nil {
+		return nil, held(secrets.err)
+	}
+	return c.open(ctx, route, network, address)
+}
+
+// open connects along a route, and performs the TLS handshake.
+func (c *Connector) open(ctx context.Context, route tunnel.Route, network, address string) (net.Conn, error) {
+	conn, err := route.Dial(ctx, network, address)
 	if err != nil || c.tls == nil {
 		return conn, err
 	}
-	secured, err := c.tls.handshake(ctx, conn, address)
+	host, _, _ := net.SplitHostPort(route.Advertised(address))
+	secured, err := c.tls.handshake(ctx, conn, address, host)
 	if err != nil {
 		conn.Close()
 	}

@@ -15,6 +15,9 @@ type Settings struct {
 	TLS *TLS
 	// Login is nil for connections without SASL.
 	Login *Login
+	// Tunnel reaches brokers that have no direct route. Token endpoints and KDCs do
+	// not use it.
+	Tunnel Tunnel
 
 	// Warn receives each distinct warning once. It may be nil, and must be safe
 	// for concurrent use.
@@ -24,6 +27,18 @@ type Settings struct {
 	// ConnectTimeout limits a dial with its TLS handshake, and each request for
 	// credentials. Default: 5s.
 	ConnectTimeout time.Duration
+}
+
+// Tunnel redirects connections. TLS and Kerberos still use the advertised names. The
+// zero value connects directly.
+type Tunnel struct {
+	// Addresses maps an advertised host:port to the one that is dialed instead.
+	Addresses map[string]string
+	// Proxy is the host:port of a SOCKS5 proxy; empty for none.
+	Proxy string
+	// User and Password authenticate to the proxy if User is not empty.
+	User     string
+	Password Secret
 }
 
 // TLS holds the trusted CAs and the client certificate. Files may be PEM, DER,

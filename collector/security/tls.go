@@ -25,7 +25,7 @@ type tlsClient struct {
 	requested sync.Map
 }
 
-func (c *tlsClient) handshake(ctx context.Context, conn net.Conn, address string) (net.Conn, error) {
+func (c *tlsClient) handshake(ctx context.Context, conn net.Conn, address, host string) (net.Conn, error) {
 	k, err := c.read()
 	if err != nil {
 		return nil, tlsError(err, "%v", err)
@@ -34,7 +34,6 @@ func (c *tlsClient) handshake(ctx context.Context, conn net.Conn, address string
 	if own, now := k.certificate, c.now(); own != nil && (now.After(own.Leaf.NotAfter) || now.Before(own.Leaf.NotBefore)) {
 		return nil, expiredError(nil, "the client certificate "+c.settings.certificateName(), own.Leaf)
 	}
-	host, _, _ := net.SplitHostPort(address)
 	config, requested := c.config(host, k.roots), false
 	// The callback presents the certificate even if the broker does not list its
 	// CA, so that the broker logs a rejected certificate and not a missing one.

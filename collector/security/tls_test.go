@@ -30,7 +30,7 @@ func handshakeWith(t *testing.T, server *tls.Config, client TLS, host string) er
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	_, err = newConnector(t, Settings{TLS: &client}).tls.handshake(t.Context(), conn, host+":9093")
+	_, err = newConnector(t, Settings{TLS: &client}).tls.handshake(t.Context(), conn, host+":9093", host)
 	return err
 }
 

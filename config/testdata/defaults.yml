@@ -35,6 +35,24 @@ kafka:
   # --kafka.authorization, LSO_EXPORTER_KAFKA_AUTHORIZATION; source: default
   authorization: ""
 
+  # Addresses to dial instead of advertised ones, as ADVERTISED=LOCAL, such as
+  # `kafka-0.kafka:9093=127.0.0.1:19093`. TLS still verifies the advertised name.
+  # --kafka.address-map, LSO_EXPORTER_KAFKA_ADDRESS_MAP; source: default
+  address_map: []
+
+  # SOCKS5 proxy for connections to brokers, as host:port, such as that of `ssh -D`. The
+  # proxy resolves the brokers' names.
+  # --kafka.socks5-proxy, LSO_EXPORTER_KAFKA_SOCKS5_PROXY; source: default
+  socks5_proxy: ""
+
+  # User name for the SOCKS5 proxy, or `file:/path`.
+  # --kafka.socks5-username, LSO_EXPORTER_KAFKA_SOCKS5_USERNAME; source: default
+  socks5_username: ""
+
+  # Password for the SOCKS5 proxy, preferably as `file:/path` or `${NAME}`.
+  # --kafka.socks5-password, LSO_EXPORTER_KAFKA_SOCKS5_PASSWORD; source: default
+  socks5_password: ""
+
   # Time limit for one response, at most sweep.timeout. With `0s` it starts at a tenth of
   # sweep.interval (250 ms to 2 s, at most a quarter of sweep.timeout) and grows with
   # broker latency, up to 30 s.

@@ -22,7 +22,11 @@ func NewConnector(c config.Config, warn func(message string)) (*security.Connect
 
 // SecuritySettings maps the configuration to the connector's settings.
 func SecuritySettings(c config.Config, warn func(message string)) security.Settings {
-	return security.Settings{ConnectTimeout: connectTimeout(c), TLS: tlsSettings(c.Kafka.TLS), Login: saslSettings(c.Kafka.SASL), Warn: warn}
+	t := c.Kafka.Tunnel
+	return security.Settings{
+		ConnectTimeout: connectTimeout(c), TLS: tlsSettings(c.Kafka.TLS), Login: saslSettings(c.Kafka.SASL), Warn: warn,
+		Tunnel: security.Tunnel{Addresses: byName(t.AddressMap), Proxy: t.Proxy, User: t.Username, Password: t.Password},
+	}
 }
 
 func tlsSettings(t config.TLS) *security.TLS {

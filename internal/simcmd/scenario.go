@@ -80,6 +80,8 @@ func addScenarioFlags(command *kingpin.CmdClause) *scenarioFlags {
 	f.connection = config.AddFlagsOf(command, map[string]string{
 		"kafka.brokers":        "Bootstrap servers of a running cluster to use instead of the simulator. It must have the given broker properties. Alias: --bootstrap-server.",
 		"kafka.command_config": "Client properties file for that cluster.",
+		"kafka.address_map":    "Addresses to dial instead of those that the cluster advertises, as ADVERTISED=LOCAL.",
+		"kafka.socks5_proxy":   "SOCKS5 proxy for that cluster, as host:port.",
 	})
 	command.Flag("control.url", "Control API of a running \"lso-exporter sim\", for scenarios with faults.").PlaceHolder("URL").StringVar(&f.control)
 	command.Flag("update", "Replace the expected outputs in the files with the actual ones.").BoolVar(&f.update)

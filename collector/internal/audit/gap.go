@@ -11,7 +11,7 @@ func gapOf(kind lag.MissKind, denied lag.Gap) lag.Gap {
 		return denied
 	case lag.MissAPIMissing:
 		return lag.GapAPIMissing
-	case lag.MissUnreachable, lag.MissTLS, lag.MissAuthentication, lag.MissTimeout, lag.MissSuspended, lag.MissWrongCluster:
+	case lag.MissUnreachable, lag.MissTLS, lag.MissAuthentication, lag.MissTimeout, lag.MissSuspended, lag.MissWrongCluster, lag.MissWrongBroker:
 		return lag.GapUnreachable
 	case lag.MissDeadline, lag.MissThrottled:
 		return lag.GapBudget

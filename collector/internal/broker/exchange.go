@@ -155,12 +155,12 @@ func (x *exchange) expired(cutShort bool) error {
 	switch _, connecting := x.trace.Setup(); {
 	case x.throttle > 0 && cutShort:
 		return kafka.Errorf(lag.MissThrottled, "%sthrottled for %v; raise the client quota or sweep.timeout", address, x.throttle.Round(time.Millisecond))
-	case cutShort && (x.caller.hasResponded(x.broker) || waited < min(x.timeout/2, p.options.RoundTimeout.Base/4)):
+	case cutShort && (x.caller.Responded(x.broker) || waited < min(x.timeout/2, p.options.RoundTimeout.Base/4)):
 		return errOutOfTime
 	case connecting && waited >= p.connectTimeout():
-		return kafka.Errorf(lag.MissTimeout, "%snot connected within %v (kafka.connect_timeout)", address, p.connectTimeout())
+		return kafka.Errorf(lag.MissTimeout, "%snot connected within %v (kafka.connect_timeout)%s", address, p.connectTimeout(), x.trace.Advice())
 	case connecting:
-		return kafka.Errorf(lag.MissTimeout, "%snot connected after %v; still trying for up to %v (kafka.connect_timeout)", address, waited.Round(10*time.Millisecond), p.connectTimeout())
+		return kafka.Errorf(lag.MissTimeout, "%snot connected after %v; still trying for up to %v (kafka.connect_timeout)%s", address, waited.Round(10*time.Millisecond), p.connectTimeout(), x.trace.Advice())
 	case cutShort, x.patient && p.options.RequestTimeout.Adaptive:
 		return kafka.Errorf(lag.MissTimeout, "%sno response within %v (sweep.timeout)", address, waited.Round(10*time.Millisecond))
 	}

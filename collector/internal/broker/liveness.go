@@ -68,7 +68,7 @@ func (x *exchange) brokerFailed(ctx context.Context, err error) bool {
 		return true
 	case lag.MissTimeout, lag.MissUnreachable:
 		// In a serial round the check would take a second full timeout.
-		if x.caller.Pool.options.Serial && !x.caller.hasResponded(x.broker) {
+		if x.caller.Pool.options.Serial && !x.caller.Responded(x.broker) {
 			return true
 		}
 		_, connecting := x.trace.Setup()

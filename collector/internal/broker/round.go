@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -119,7 +120,8 @@ func (r *Round) NewlyDown(id int32) bool {
 	return r.contact(id).newlyDown
 }
 
-func (r *Round) hasResponded(id int32) bool {
+// Responded reports whether a broker has answered anything but Metadata in this round.
+func (r *Round) Responded(id int32) bool {
 	r.Pool.mu.Lock()
 	defer r.Pool.mu.Unlock()
 	return r.contact(id).responded
@@ -137,6 +139,14 @@ func (r *Round) markDown(id int32, err error) {
 		}
 		r.Errors.Add(lag.Miss{Kind: c.down, Resource: lag.BrokerResource(id), Detail: err.Error()})
 	}
+}
+
+// Reject sends a broker nothing more in this round, because its address leads to
+// another broker. What it has listed so far is incomplete.
+func (r *Round) Reject(id, reached int32) {
+	r.markDown(id, kafka.Errorf(lag.MissWrongBroker,
+		"%s reaches broker %d; give each broker its own route in advertised.listeners, the proxy or kafka.address_map", cmp.Or(r.Pool.Address(id), "its address"), reached))
+	r.Errors.Fail(Offsets, Groups, Transactions)
 }
 
 // contact returns a broker's state in this round. The caller holds Pool.mu.

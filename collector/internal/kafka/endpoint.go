@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -22,6 +23,8 @@ type endpoint struct {
 	address string
 	options []kgo.Opt
 	listed  time.Time // when Metadata last listed it; guarded by the Network
+	// unreached marks an advertised address that is no seed and has never responded.
+	unreached atomic.Bool
 
 	mu     sync.Mutex
 	closed bool

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/collector/security"
+	"github.com/lso-exporter/lso-exporter/internal/tunnel"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -143,17 +144,20 @@ func sentinel(err error) error {
 
 // explain adds the address to an error and shortens its text. Errors of package
 // security already have that form.
-func explain(err error, address string) error {
+func explain(err error, address, advice string) error {
 	if _, ok := errors.AsType[*security.Error](err); ok {
 		return err
 	}
 	cause := errors.Join(sentinel(err), err)
-	return &Error{Kind: KindOfError(cause), Text: address + ": " + causeText(err), Cause: cause}
+	return &Error{Kind: KindOfError(cause), Text: address + ": " + causeText(err) + advice, Cause: cause}
 }
 
 func causeText(err error) string {
 	var name *net.DNSError
+	var route *tunnel.Error
 	switch {
+	case errors.As(err, &route):
+		return route.Error()
 	case errors.As(err, &name) && name.IsNotFound:
 		return "the name " + name.Name + " does not resolve"
 	case name != nil:

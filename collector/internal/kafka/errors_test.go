@@ -27,7 +27,7 @@ func TestCauseText(t *testing.T) {
 		}
 	}
 	secured := &security.Error{Kind: security.KindTLS, Text: "said already"}
-	if got := explain(fmt.Errorf("dial: %w", secured), "a:1"); KindOfError(got) != lag.MissTLS {
+	if got := explain(fmt.Errorf("dial: %w", secured), "a:1", ""); KindOfError(got) != lag.MissTLS {
 		t.Errorf("%v is %s", got, KindOfError(got))
 	}
 }

@@ -98,6 +98,7 @@ func (n *Network) Request(ctx context.Context, broker int32, req kmsg.Request) (
 		defer cancel()
 	}
 	trace := traceOf(ctx)
+	trace.unreached.Store(e.unreached.Load())
 	resp, err := e.request(ctx, trace, req)
 	if err != nil {
 		// On an established connection, these two say nothing about TLS or SASL.
@@ -105,8 +106,9 @@ func (n *Network) Request(ctx context.Context, broker int32, req kmsg.Request) (
 		if cause := sentinel(err); connecting || req.Key() == kmsg.Metadata.Int16() || cause != ErrClosed && cause != ErrTooLarge {
 			err = n.connector.Explain(err, e.address)
 		}
-		return nil, explain(err, e.address)
+		return nil, explain(err, e.address, trace.Advice())
 	}
+	e.unreached.Store(false)
 	if m, ok := req.(*kmsg.MetadataRequest); ok && (m.Topics == nil || trace.Discover) {
 		n.setBrokers(resp.(*kmsg.MetadataResponse).Brokers)
 	}
@@ -127,6 +129,7 @@ func (n *Network) setBrokers(brokers []kmsg.MetadataResponseBroker) {
 				known.close()
 			}
 			n.endpoints[b.NodeID] = &endpoint{address: address, options: n.options}
+			n.endpoints[b.NodeID].unreached.Store(!slices.ContainsFunc(n.seeds, func(seed int32) bool { return n.endpoints[seed].address == address }))
 		}
 		n.endpoints[b.NodeID].listed = time.Now()
 	}

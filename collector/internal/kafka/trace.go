@@ -23,7 +23,17 @@ type Routing struct {
 // a Client that wraps a Network.
 type Trace struct {
 	Routing
-	setup atomic.Pointer[setup]
+	setup     atomic.Pointer[setup]
+	unreached atomic.Bool // the address comes from Metadata and has never responded
+}
+
+// Advice returns a suffix for the error of a connection that could not be opened. The
+// user never typed an advertised address, so the suffix says where it comes from.
+func (t *Trace) Advice() string {
+	if _, connecting := t.Setup(); !connecting || !t.unreached.Load() {
+		return ""
+	}
+	return "; a bootstrap server answered, but this address, which the cluster advertises, has never been reached: check the broker and advertised.listeners, or for a tunnel set kafka.address_map or kafka.socks5_proxy"
 }
 
 // setup times the dial, TLS handshake, authentication and cluster check of one

@@ -27,6 +27,7 @@ func (p *Pass) ReadEnds(ctx context.Context, refresh func() *topology.Topology) 
 	}
 	p.read(ctx, p.caller, p.plan, p.ends)
 	p.retryMoved(ctx, refresh)
+	p.rejectImpostors(ctx)
 	p.dropFalseLogEnds()
 	p.dropFailed()
 	return p.whyNothing()

@@ -29,11 +29,13 @@ type Reader struct {
 	plan    plan
 	// noLogEnd holds the brokers that ignore the debugging replica ID.
 	noLogEnd map[int32]bool
+	// identified holds the round in which a broker is due for an identity check.
+	identified map[int32]int
 }
 
 // NewReader returns a reader.
 func NewReader(options Options) *Reader {
-	return &Reader{options: options, noLogEnd: make(map[int32]bool)}
+	return &Reader{options: options, noLogEnd: make(map[int32]bool), identified: make(map[int32]int)}
 }
 
 // A Pass reads the offsets of one sweep into the partitions of its topology.

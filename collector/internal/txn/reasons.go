@@ -43,7 +43,7 @@ func codeReason(code int16) lag.Reason {
 
 func commonReason(kind lag.MissKind, unreachable lag.Reason) lag.Reason {
 	switch kind {
-	case lag.MissUnreachable, lag.MissTLS, lag.MissAuthentication, lag.MissTimeout, lag.MissSuspended, lag.MissWrongCluster:
+	case lag.MissUnreachable, lag.MissTLS, lag.MissAuthentication, lag.MissTimeout, lag.MissSuspended, lag.MissWrongCluster, lag.MissWrongBroker:
 		return unreachable
 	case lag.MissAPIMissing:
 		return lag.ReasonAPIMissing

@@ -31,7 +31,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "the collector reads Kafka and returns only samples",
 	},
 	{
-		packages: []string{"collector/security"}, own: []string{"internal/input", "internal/keystore", "internal/socket"},
+		packages: []string{"collector/security"}, own: []string{"internal/input", "internal/keystore", "internal/tunnel"},
 		others: []string{"github.com/twmb/franz-go", "github.com/aws/aws-sdk-go-v2", "github.com/jcmturner/gokrb5/v8"},
 		why:    "it only opens connections, and its callers supply the secrets",
 	},
@@ -52,6 +52,10 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "rules need only thresholds and metric names, which a test checks against the catalogue",
 	},
 	{
+		packages: []string{"internal/tunnel"}, own: []string{"internal/socket"}, others: []string{"golang.org/x/net/proxy"},
+		why: "a route only opens sockets; TLS and authentication come after it",
+	},
+	{
 		packages: []string{"internal/shard"},
 		why:      "ownership is a pure function of a name",
 	},
@@ -64,7 +68,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "queries use the catalogue's metrics and label values, and colours use the default alert thresholds",
 	},
 	{
-		packages: []string{"config"}, own: []string{"internal/configtext", "internal/input", "internal/keystore", "internal/properties", "internal/shard"},
+		packages: []string{"config"}, own: []string{"internal/configtext", "internal/input", "internal/keystore", "internal/properties", "internal/shard", "internal/tunnel"},
 		others: []string{"gopkg.in/yaml.v3", "github.com/prometheus/common/model", "github.com/alecthomas/kingpin/v2", "github.com/prometheus/exporter-toolkit"},
 		why:    "configuration is plain values, so that every package can be used without a file or flags",
 	},
@@ -110,7 +114,7 @@ var collectorLayers = [][]string{
 func layerBoundaries() (rules []boundary) {
 	for i, layer := range collectorLayers {
 		rules = append(rules, boundary{
-			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "collector/security", "internal/shard"), others: []string{"github.com/twmb/franz-go"},
+			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "collector/security", "internal/shard", "internal/tunnel"), others: []string{"github.com/twmb/franz-go"},
 			why: "a package of the collector imports only lower layers, so no reader depends on another",
 		})
 	}
