@@ -26,7 +26,7 @@ var groupStateSources = []source{
 	atLevel(perPartition, declare(Metric{
 		Name: "kafka_group_partition_state", Type: Gauge, Section: 5, Collector: "groups",
 		Meaning: "Always 1. State of the group on the partition, with the values of kafka_group_topic_state.",
-		Sparse:  "for the state stopped, for an inactive backlog on a blocked topic, or with scope.kind assigned",
+		Sparse:  "for the state stopped, for an inactive backlog on a blocked topic, or with scope.kind auto or assigned",
 	}, groupPartitionLabels, []string{"state"},
 		func(o *objects) []labelled[lag.GroupState] { return o.partitionStates },
 		func(state lag.GroupState, add emit) { add(1, string(state)) })),
