@@ -21,7 +21,7 @@ const (
 	nodeAddress   = "10.88.0.1"
 	directBrokers = nodeAddress + ":9092"
 	natBrokers    = nodeAddress + ":9093"
-	natAddress    = "192.0.2.1"
+	natAddress    = "10.88.0.254" // no pod has it, but it has a route
 
 	exporterImage = "registry.example/lso-exporter:0.2.0"
 	appImage      = "registry.example/app:1"

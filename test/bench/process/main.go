@@ -50,7 +50,11 @@ func peerKminion(name string, every time.Duration) *exporter {
 func lineUp() (a, b, c []*exporter) {
 	const scope, client = "--scope.kind=assigned", "--scope.client-id=" + sidecar
 	common := func() []*exporter {
-		return []*exporter{ours("default", scrapeInterval), ours("sidecar-named", 0, scope, client, "--groups.include="+sidecar)}
+		auto, topic := "--scope.kind=auto", "--topics.include="+topicName(0)
+		return []*exporter{
+			ours("default", scrapeInterval), ours("sidecar-named", 0, scope, client, "--groups.include="+sidecar),
+			ours("auto-named", 0, auto, topic, "--groups.include="+sidecar, "--scope.transactional-ids="+sidecar+"-.*"), ours("auto-topic", 0, auto, topic),
+		}
 	}
 	plain := ours("uncompressed", time.Minute)
 	plain.plain = true
@@ -166,7 +170,7 @@ func printRatios(results map[string]*exporter) {
 	for _, pair := range [][2]string{
 		{"B default", "B kminion"}, {"B default-60s", "B kminion-60s"}, {"B compact", "B kminion"},
 		{"C shard-0", "C default"}, {"C shard-1", "C default"}, {"C shard-2", "C default"}, {"C shard-3", "C default"},
-		{"C sidecar-named", "A sidecar-named"}, {"B sidecar", "B sidecar-named"},
+		{"C sidecar-named", "A sidecar-named"}, {"C auto-named", "A auto-named"}, {"C auto-topic", "A auto-topic"}, {"B sidecar", "B sidecar-named"},
 	} {
 		if x, y := results[pair[0]], results[pair[1]]; x != nil && y != nil {
 			row := fmt.Sprintf("| %s / %s | %.2f | %.2f | %.2f | %.3f | %.2f |", pair[0], pair[1],
