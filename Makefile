@@ -6,7 +6,7 @@ KAFKA ?= 4.3.1
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint generate kafka suites frameworks alerts oracle browser chart image kubernetes bench bench-process vuln ci judge
+.PHONY: help build test race lint generate kafka parity suites frameworks alerts oracle browser chart image kubernetes bench bench-process vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -31,6 +31,9 @@ generate: ## Regenerate golden files and the generated parts of docs/.
 
 kafka: ## Run the tests that need a real Kafka.
 	LSO_KAFKA=$(KAFKA) go test -p 1 -timeout 40m ./test/...
+
+parity: ## Compare client files with Kafka's own client, and try tunnels, on a real Kafka (needs openssl).
+	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 20m -run 'ParityOnKafka|TunnelsOnKafka' ./test/e2e/secured
 
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour).
 	cd test/conformance/suites && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .

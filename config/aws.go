@@ -2,9 +2,11 @@ package config
 
 import (
 	"cmp"
+	"context"
 	"path/filepath"
 	"regexp"
-	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/sts"
 )
 
 // AWS configures AWS_MSK_IAM. The fields mirror the settings in kafka.sasl.aws;
@@ -108,9 +110,10 @@ func (a *AWS) setCommonDefaults(environment map[string]string, brokers []string)
 	}
 	setDefault(&a.Region, environment["AWS_REGION"], environment["AWS_DEFAULT_REGION"])
 	setDefault(&a.STSRegion, a.Region)
-	regional := "https://sts." + a.STSRegion + ".amazonaws.com"
-	if strings.HasPrefix(a.STSRegion, "cn-") {
-		regional += ".cn"
+	regional := ""
+	// The SDK knows the domain of each AWS partition. It uses no network for this.
+	if found, err := sts.NewDefaultEndpointResolverV2().ResolveEndpoint(context.Background(), sts.EndpointParameters{Region: &a.STSRegion}); err == nil {
+		regional = found.URI.String()
 	}
 	setDefault(&a.STSURL, environment["AWS_ENDPOINT_URL_STS"], environment["AWS_ENDPOINT_URL"], regional)
 	setDefault(&a.SessionName, environment["AWS_ROLE_SESSION_NAME"], "lso-exporter")

@@ -2,14 +2,13 @@ package config
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/internal/input"
+	"github.com/lso-exporter/lso-exporter/internal/ciphers"
 	"github.com/lso-exporter/lso-exporter/internal/properties"
 )
 
@@ -18,6 +17,10 @@ import (
 // that remain are unsupported. No problem quotes a value.
 type clientFile struct {
 	name        string
+	environment map[string]string
+	overrides   []assignment // of the exporter's own sources
+	read        func(name string) ([]byte, error)
+	providers   map[string]provider
 	unused      map[string]properties.Property
 	supported   []string // the keys that were looked up
 	assignments []assignment
@@ -43,9 +46,10 @@ func (v clientValue) with(text string) clientValue {
 	return v
 }
 
-// readClientFile returns the assignments of the file in kafka.command_config.
-func readClientFile(ctx context.Context, name string) ([]assignment, Problems) {
-	content, err := input.ReadContext(ctx, name)
+// load returns the assignments of the file.
+func (f *clientFile) load() ([]assignment, Problems) {
+	name := f.name
+	content, err := f.read(name)
 	if err != nil {
 		return nil, Problems{{Source: name, Fault: Unreadable(err)}}
 	}
@@ -56,7 +60,7 @@ func readClientFile(ctx context.Context, name string) ([]assignment, Problems) {
 	if len(all) > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(all)), clientProperty.MatchString) {
 		return nil, Problems{{Source: name, Fault: "contains no Kafka client property; specify a file with lines such as security.protocol=SSL (YAML belongs in --config.file)"}}
 	}
-	f := &clientFile{name: name, unused: all}
+	f.unused, f.providers = all, providersOf(all)
 	for _, n := range applicationNames(all) {
 		s, _ := lookUp(n.key)
 		f.assignments = append(f.assignments, assignment{setting: s, texts: []string{n.pattern}, fallback: true, origin: Origin{Source: name, Line: n.line, Key: n.property}})
@@ -113,16 +117,14 @@ var withPasswordProperties = strings.NewReplacer(
 )
 
 var (
-	unusedSASL       = regexp.MustCompile(`^(?:sasl|enable\.sasl|https)\.`)
+	unusedSASL       = regexp.MustCompile(`^(?:(?:sasl|enable\.sasl|https)\.|` + jaas + `)`)
 	unusedTLS        = regexp.MustCompile(`^ssl\.`)
 	unusedSecurity   = regexp.MustCompile(`^security\.`)
 	prefixedProtocol = regexp.MustCompile(`^(?:[a-z.]*kafka\.)?(?:(?:consumer|producer|admin)\.(?:override\.)?)?(?:properties\.)?security\.protocol$`)
 	needsProtocol    = regexp.MustCompile(`^(?:sasl\.(?:mechanisms?|jaas\.config|username|password)|ssl\..*\.(?:location|pem|certificates|key))$`)
 	inQuotes         = regexp.MustCompile(`^["'“‘].*["'”’]$`)
 	// tuning matches security properties that affect neither identity nor trust.
-	tuning = regexp.MustCompile(`^(?:sasl\.login\.(?:refresh|retry|connect|read)\.|sasl\.kerberos\.(?:kinit\.cmd|ticket\.renew\.|min\.time\.)|sasl\.oauthbearer\.(?:jwks|expected|clock|(?:scope|sub)\.claim)\.|sasl\.enabled\.mechanisms|sasl\.mechanism\.|security\.inter\.broker\.|ssl\.(?:client\.auth|protocol$|(?:key|trust)manager\.algorithm|secure\.random\.))`)
-	// providerReference matches ${provider:[path:]key}.
-	providerReference = regexp.MustCompile(`\$\{(\w+):[^}]*\}`)
+	tuning = regexp.MustCompile(`^(?:sasl\.login\.(?:refresh|retry|connect|read)\.|sasl\.kerberos\.(?:kinit\.cmd|ticket\.renew\.|min\.time\.)|sasl\.oauthbearer\.(?:jwks|expected|clock|(?:scope|sub)\.claim)\.|sasl\.enabled\.mechanisms|sasl\.mechanism\.|security\.inter\.broker\.|ssl\.(?:client\.auth|protocol$|(?:key|trust)manager\.algorithm|secure\.random\.|ca\.certificate\.stores))`)
 )
 
 // withDefaultPort completes bare hosts, as librdkafka does.
@@ -145,10 +147,7 @@ func (f *clientFile) take(keys ...string) (first clientValue) {
 			delete(f.unused, key)
 		}
 	}
-	providers := append(splitList(f.unused["config.providers"].Value), "file", "env", "dir")
-	if match := providerReference.FindStringSubmatch(first.text); match != nil && slices.Contains(providers, match[1]) {
-		f.refuse(first, "uses the config provider "+match[1]+", and config.providers is not supported; use the literal value, or move it to the exporter's own settings")
-	}
+	first = f.resolve(first)
 	return first
 }
 
@@ -158,13 +157,16 @@ func (f *clientFile) set(key string, v clientValue) {
 		return
 	}
 	s, _ := lookUp(key)
-	texts := []string{v.text}
-	if s.kind.list { // Kafka's clients tolerate empty and repeated entries
-		texts = nil
-		for _, entry := range s.entries(v.text) {
-			if entry != "" && len(texts) <= maxEntries && !slices.Contains(texts, entry) {
-				texts = append(texts, entry)
-			}
+	f.setEntries(key, v, s.entries(v.text))
+}
+
+// setEntries assigns a list. Kafka's clients tolerate empty and repeated entries.
+func (f *clientFile) setEntries(key string, v clientValue, entries []string) {
+	s, _ := lookUp(key)
+	var texts []string
+	for _, entry := range entries {
+		if entry != "" && len(texts) <= maxEntries && !slices.Contains(texts, entry) {
+			texts = append(texts, entry)
 		}
 	}
 	f.assignments = append(f.assignments, assignment{setting: s, texts: texts, literal: true, origin: Origin{Source: f.name, Line: v.line, Key: v.key}})
@@ -182,10 +184,7 @@ func (f *clientFile) refuseUnused(pattern *regexp.Regexp) {
 	}
 	for key, p := range f.unused {
 		if pattern.MatchString(key) && !tuning.MatchString(key) && p.Value != "" {
-			fix := Suggestion(key, f.supported, "")
-			if fix == "" || key == "ssl.crl.location" { // a real property, not a misspelled ssl.ca.location
-				fix = "; remove it from a copy of the file if the connection works without it"
-			}
+			fix := cmp.Or(alternativeTo(key), Suggestion(key, f.supported, ""), "; remove it from a copy of the file if the connection works without it")
 			f.refuse(clientValue{key: key, line: p.Line}, "is not supported"+fix)
 		}
 	}
@@ -194,6 +193,10 @@ func (f *clientFile) refuseUnused(pattern *regexp.Regexp) {
 func (f *clientFile) translateTLS(protocol clientValue) {
 	f.set("kafka.tls.enabled", protocol.with("true"))
 	caFile, caPEM := f.take("ssl.truststore.location", "ssl.ca.location"), f.take("ssl.truststore.certificates", "ssl.ca.pem")
+	if store := f.javaOption("javax.net.ssl.trustStore"); caFile.text+caPEM.text == "" && store.present() && !f.overridden("kafka.tls.ca_", "kafka.tls.insecure") {
+		caFile = store
+		f.set("kafka.tls.ca_password", f.javaOption("javax.net.ssl.trustStorePassword"))
+	}
 	if verify := f.take("enable.ssl.certificate.verification"); verify.is("false", "f", "0") {
 		f.set("kafka.tls.insecure_skip_verify", verify.with("true"))
 	} else if !caFile.is("probe") { // librdkafka's name for the system trust store
@@ -201,6 +204,7 @@ func (f *clientFile) translateTLS(protocol clientValue) {
 		f.set("kafka.tls.ca_pem", caPEM)
 	}
 	f.set("kafka.tls.ca_password", f.take("ssl.truststore.password"))
+	f.translateCiphers()
 	f.set("kafka.tls.keystore_file", f.take("ssl.keystore.location"))
 	f.set("kafka.tls.keystore_password", f.take("ssl.keystore.password"))
 	f.set("kafka.tls.cert_file", f.take("ssl.certificate.location"))
@@ -222,11 +226,31 @@ func (f *clientFile) translateTLS(protocol clientValue) {
 	}
 }
 
+func (f *clientFile) translateCiphers() {
+	list := f.take("ssl.cipher.suites")
+	if list.text != "" && !strings.Contains(list.text, "_") { // every name of Java's has one
+		names, ok := ciphers.FromOpenSSL(list.text)
+		if !ok {
+			f.refuse(list, "is not a list of suite names; replace OpenSSL's rules with the output of openssl ciphers")
+		}
+		list.text = inline(names)
+	}
+	f.set("kafka.tls.cipher_suites", list)
+}
+
+// overridden reports whether the exporter's own sources have a setting whose key starts
+// with one of the prefixes.
+func (f *clientFile) overridden(prefixes ...string) bool {
+	return slices.ContainsFunc(f.overrides, func(a assignment) bool {
+		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(a.setting.key, prefix) })
+	})
+}
+
 // expect takes a property that must be empty or one of the supported values.
 func (f *clientFile) expect(key string, supported ...string) clientValue {
 	v := f.take(key)
 	if v.text != "" && !v.is(supported...) {
-		f.refuse(v, "has an unsupported value; use "+strings.Join(supported, " or "))
+		f.refuse(v, "has an unsupported value"+cmp.Or(alternativeTo(key), "; use "+strings.Join(supported, " or ")))
 	}
 	return v
 }

@@ -4,15 +4,12 @@ import (
 	"cmp"
 	"maps"
 	"net/url"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/lso-exporter/lso-exporter/internal/properties"
 )
-
-// jaas prefixes the options of sasl.jaas.config, which are handled as properties.
-const jaas = "sasl.jaas.config option "
 
 // The Java classes whose behavior the exporter reproduces.
 const (
@@ -31,6 +28,8 @@ var knownClasses = []string{
 	kafkaSecurity + "oauthbearer.DefaultJwtRetriever",
 	kafkaSecurity + "oauthbearer.ClientCredentialsJwtRetriever",
 	kafkaSecurity + "oauthbearer.FileJwtRetriever",
+	kafkaSecurity + "oauthbearer.DefaultJwtValidator",
+	kafkaSecurity + "oauthbearer.ClientJwtValidator",
 	"com.sun.security.auth.module.Krb5LoginModule",
 	"software.amazon.msk.auth.iam.IAMLoginModule",
 	"software.amazon.msk.auth.iam.IAMClientCallbackHandler",
@@ -52,6 +51,7 @@ func (f *clientFile) translateSASL(protocol clientValue) {
 	f.checkClass(handler)
 	f.checkClass(f.take("sasl.client.callback.handler.class"))
 	f.checkClass(f.take("sasl.oauthbearer.jwt.retriever.class"))
+	f.checkClass(f.take("sasl.oauthbearer.jwt.validator.class"))
 	mechanism := cmp.Or(f.take("sasl.mechanism", "sasl.mechanisms"), protocol.with(kerberosMechanism))
 	if handler.is(awsOAuthClass) { // MSK's IAM listener accepts both mechanisms
 		mechanism = handler.with(awsMechanism)
@@ -70,9 +70,9 @@ func (f *clientFile) translateSASL(protocol clientValue) {
 	case mechanism.is(awsMechanism):
 		f.translateAWS()
 	case mechanism.is(oauthMechanism) && handler.is(googleClass):
-		f.set("kafka.sasl.oauth.source", handler.with(sourceGoogle))
+		f.translateGoogle(handler)
 	case mechanism.is(oauthMechanism):
-		f.translateOAuth()
+		f.translateOAuth(handler.is(strimziClass))
 	default:
 		f.set("kafka.sasl.username", user)
 		f.set("kafka.sasl.password", password)
@@ -80,32 +80,21 @@ func (f *clientFile) translateSASL(protocol clientValue) {
 	}
 }
 
-func (f *clientFile) expandJAAS() {
-	v := f.take("sasl.jaas.config")
-	if v.text == "" || len(f.problems) > 0 {
-		return
+// translateGoogle uses the metadata server. Google's handler prefers a credentials file,
+// so with one the exporter would be another principal than Kafka's tools.
+func (f *clientFile) translateGoogle(handler clientValue) {
+	_, err := os.Stat(filepath.Join(cmp.Or(f.environment["CLOUDSDK_CONFIG"], filepath.Join(f.environment["HOME"], ".config", "gcloud")), "application_default_credentials.json"))
+	if (err == nil || f.environment["GOOGLE_APPLICATION_CREDENTIALS"] != "") && !f.overridden("kafka.sasl.oauth.source") {
+		f.refuse(handler, "would use the credentials file of GOOGLE_APPLICATION_CREDENTIALS or gcloud, which the exporter cannot; use PLAIN with the service account's key, or set kafka.sasl.oauth.source to google for the metadata server's identity")
 	}
-	if inQuotes.MatchString(v.text) {
-		f.refuse(v, quotesFault)
-		return
-	}
-	module, err := properties.ParseJAAS(v.text)
-	if err != nil {
-		f.refuse(v, err.Error())
-		return
-	}
-	f.checkClass(v.with(module.Class))
-	for name, value := range module.Options {
-		if !strings.HasPrefix(name, "user_") { // a broker's list of PLAIN users
-			f.unused[jaas+name] = properties.Property{Value: value, Line: v.line}
-		}
-	}
+	f.set("kafka.sasl.oauth.source", handler.with(sourceGoogle))
 }
 
 func (f *clientFile) translateKerberos() {
 	keytab := f.take(jaas+"keyTab", "sasl.kerberos.keytab")
 	f.set("kafka.sasl.kerberos.keytab_file", keytab.with(pathOfURL(keytab.text)))
 	f.set("kafka.sasl.kerberos.principal", f.take(jaas+"principal", "sasl.kerberos.principal"))
+	f.set("kafka.sasl.kerberos.config_file", f.javaOption("java.security.krb5.conf"))
 	if cache := f.take(jaas + "useTicketCache"); cache.is("true") && !keytab.present() {
 		f.refuse(cache, "is not supported; use a keytab")
 	}
@@ -130,11 +119,11 @@ func (f *clientFile) translateAWS() {
 }
 
 // translateOAuth reads the options of Kafka's, librdkafka's and Strimzi's clients.
-func (f *clientFile) translateOAuth() {
+func (f *clientFile) translateOAuth(strimzi bool) {
 	const bearer, to = "sasl.oauthbearer.", "kafka.sasl.oauth."
 	f.expect(bearer+"method", "oidc")
 	f.expect(bearer+"grant.type", "client_credentials")
-	f.set(to+"extensions", f.takeExtensions())
+	f.translateExtensions()
 	f.set(to+"token_file", f.take(jaas+"oauth.access.token.location"))
 	if location := f.take(bearer+"token.endpoint.url", jaas+"oauth.token.endpoint.uri"); strings.HasPrefix(location.text, "file:") {
 		f.set(to+"token_file", location.with(pathOfURL(location.text)))
@@ -143,31 +132,51 @@ func (f *clientFile) translateOAuth() {
 	}
 	f.set(to+"client_id", f.take(bearer+"client.credentials.client.id", bearer+"client.id", jaas+"clientId", jaas+"oauth.client.id"))
 	secret := f.take(bearer+"client.credentials.client.secret", bearer+"client.secret", jaas+"clientSecret", jaas+"oauth.client.secret")
+	assertion := f.take(bearer+"assertion.file", jaas+"oauth.client.assertion.location")
+	if assertion.text != "" { // Kafka prefers it too
+		secret = clientValue{}
+	}
 	f.set(to+"client_secret", secret)
-	if !f.expect(bearer+"header.urlencode", "true", "false").is("true") {
+	if !f.expect(bearer+"header.urlencode", "true", "false").is("true") && !strimzi {
 		f.set(to+"client_auth", secret.with("basic_raw"))
 	}
-	f.set(to+"assertion_file", f.take(jaas+"oauth.client.assertion.location"))
+	f.set(to+"assertion_file", assertion)
 	scopes, audience := f.take(bearer+"scope", jaas+"scope", jaas+"oauth.scope"), f.take(jaas+"oauth.audience")
 	f.set(to+"scopes", scopes.with(inline(strings.Fields(scopes.text))))
-	f.set(to+"parameters", audience.with("audience="+audience.text))
+	if audience.present() {
+		f.setEntries(to+"parameters", audience, []string{"audience=" + audience.text})
+	}
 	if ca := f.take(jaas+"ssl.truststore.location", jaas+"oauth.ssl.truststore.location", "https.ca.location"); !ca.is("probe") {
 		f.set(to+"ca_file", ca)
 	}
 	f.set(to+"ca_password", f.take(jaas+"ssl.truststore.password", jaas+"oauth.ssl.truststore.password"))
-	f.take(jaas+"ssl.truststore.type", jaas+"oauth.ssl.truststore.type", jaas+"ssl.protocol", jaas+"oauth.username.claim")
+	f.take(jaas+"ssl.truststore.type", jaas+"ssl.protocol")
+	for _, option := range strimziTuning {
+		f.take(jaas + "oauth." + option)
+	}
 }
 
-func (f *clientFile) takeExtensions() clientValue {
-	all := f.take("sasl.oauthbearer.extensions")
+// translateExtensions keeps each JAAS option whole, because its value may have commas.
+func (f *clientFile) translateExtensions() {
+	origin := f.take("sasl.oauthbearer.extensions")
+	entries := splitList(origin.text)
 	for _, key := range slices.Sorted(maps.Keys(f.unused)) {
-		if name, ok := strings.CutPrefix(key, jaas+"extension_"); ok {
-			v := f.take(key)
-			all = v.with(all.text + "," + name + "=" + v.text)
+		for _, prefix := range []string{"extension_", "oauth.sasl.extension."} {
+			if name, ok := strings.CutPrefix(key, jaas+prefix); ok {
+				origin = f.take(key)
+				entries = append(entries, name+"="+origin.text)
+			}
 		}
 	}
-	return all
+	if len(entries) > 0 {
+		f.setEntries("kafka.sasl.oauth.extensions", origin, entries)
+	}
 }
+
+// strimziTuning lists Strimzi's options that affect neither identity nor trust.
+var strimziTuning = strings.Fields(`connect.timeout.seconds read.timeout.seconds http.retries http.retry.pause.millis
+	max.token.expiry.seconds access.token.is.jwt include.accept.header enable.metrics config.id ssl.secure.random.implementation
+	ssl.truststore.type username.claim username.prefix fallback.username.claim fallback.username.prefix`)
 
 // pathOfURL returns the path of a file: URL, and any other text unchanged.
 func pathOfURL(text string) string {

@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/internal/properties"
 )
 
 const (
@@ -33,6 +35,9 @@ func TestClientProperties(t *testing.T) {
 		oauthClient + ";\nsasl.oauthbearer.token.endpoint.url=file:///run/token":                                                                                                                                                                             "tls.enabled=true sasl.mechanism=OAUTHBEARER sasl.oauth.token_file=/run/token",
 		oauthClient + ";\nsasl.login.callback.handler.class=" + googleClass:                                                                                                                                                                                  "tls.enabled=true sasl.mechanism=OAUTHBEARER sasl.oauth.source=google",
 		oauthClient + ";\nsasl.login.callback.handler.class=" + awsOAuthClass:                                                                                                                                                                                "tls.enabled=true sasl.mechanism=AWS_MSK_IAM",
+		oauthClient + "clientSecret=s extension_pools='a,b';\nsasl.oauthbearer.assertion.file=j":                                                                                                                                                             "tls.enabled=true sasl.mechanism=OAUTHBEARER sasl.oauth.assertion_file=j sasl.oauth.extensions=pools=a,b",
+		oauthClient + "oauth.client.secret=s oauth.audience='a,b' oauth.http.retries='1' oauth.connect.timeout.seconds='1' oauth.sasl.extension.x=y;\nsasl.login.callback.handler.class=" + strimziClass:                                                     "tls.enabled=true sasl.mechanism=OAUTHBEARER sasl.oauth.client_secret=s sasl.oauth.parameters=audience=a,b sasl.oauth.extensions=x=y",
+		"security.protocol=ssl\nssl.cipher.suites=ECDHE-RSA-AES128-GCM-SHA256:AES128-SHA":                                                                                                                                                                    "tls.enabled=true tls.cipher_suites=TLS_AES_128_GCM_SHA256 + TLS_AES_256_GCM_SHA384 + TLS_CHACHA20_POLY1305_SHA256 + TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
 		iamClient + "awsProfileName=p awsRoleArn=r;": "tls.enabled=true sasl.mechanism=AWS_MSK_IAM sasl.aws.credentials=profile sasl.aws.profile=p sasl.aws.role_arn=r",
 	} {
 		loaded, err := Load(clientSources(t, content))
@@ -55,30 +60,32 @@ func TestClientProperties(t *testing.T) {
 func TestUnsupportedPropertiesAreRefusedByName(t *testing.T) {
 	const valid = scramClient + "username=u password=hunter2;\n"
 	for content, want := range map[string]string{
-		valid + "ssl.crl.location=hunter2":                               ":4: ssl.crl.location is not supported",
-		valid + "ssl.cipher.suites=x":                                    "ssl.cipher.suites is not supported",
-		valid + "security.providers=x":                                   "security.providers is not supported",
-		valid + "sasl.login.class=x":                                     "sasl.login.class is not supported",
-		valid + "ssl.keystore.type=PKCS11":                               "ssl.keystore.type has an unsupported value",
-		valid + "ssl.enabled.protocols=TLSv1":                            "ssl.enabled.protocols allows no supported version",
-		valid + "sasl.login.callback.handler.class=com.acme.H":           "sasl.login.callback.handler.class names an unsupported class com.acme.H",
-		valid + "ssl.key.password=${file:/hunter2:k}":                    "ssl.key.password uses the config provider file",
-		scramClient + "password=hunter2 tokenauth=true;":                 "option tokenauth has an unsupported value",
-		scramClient + "pasword=hunter2;":                                 "option pasword is not supported",
-		scramClient + "\npassword=hunter2;":                              "does not end with a semicolon",
-		saslSSL + "sasl.username=u":                                      "set sasl.mechanism",
-		iamClient + ";":                                                  "kafka.sasl.aws.credentials is required",
-		saslSSL + "sasl.mechanism=":                                      "sasl.mechanism names no mechanism",
-		"security.protocal=SSL\nssl.ca.location=c":                       "did you mean security.protocol?",
-		valid + "ssl.trustore.location=t":                                "did you mean ssl.truststore.location?",
-		valid + "ssl.crl.location=c":                                     "remove it",
-		valid + `ssl.truststore.location="t"`:                            "remove the quotes",
-		saslSSL + `sasl.jaas.config="a.B required;"`:                     "remove the quotes",
-		scramClient + "\\ \n password=\"hunter2\";":                      ":3: has a space after the backslash",
-		"sasl.mechanism=PLAIN\nssl.ca.location=c":                        ":1: sasl.mechanism has no effect without security.protocol",
-		"consumer.security.protocol=SSL\nproducer.security.protocol=SSL": `remove "consumer." from all keys`,
-		"security.protocol=TLS":                                          "security.protocol is not one of",
-		"spring.kafka.security.protocol=SSL":                             "has a framework's prefix",
+		valid + "ssl.crl.location=hunter2":                                                          ":4: ssl.crl.location is not supported",
+		valid + "ssl.cipher.suites=x":                                                               "ssl.cipher.suites is not a list of suite names",
+		valid + "ssl.cipher.suites=TLS_RSA_WITH_RC4_128_SHA":                                        "ssl.cipher.suites names no supported cipher suite",
+		saslSSL + "config.providers=v\nconfig.providers.v.class=a.Vault\nsasl.jaas.config=${v:a:b}": "class is missing or unsupported",
+		valid + "security.providers=x":                                                              "security.providers is not supported",
+		valid + "sasl.login.class=x":                                                                "sasl.login.class is not supported",
+		valid + "ssl.keystore.type=PKCS11":                                                          "ssl.keystore.type has an unsupported value",
+		valid + "ssl.enabled.protocols=TLSv1":                                                       "ssl.enabled.protocols allows no supported version",
+		valid + "sasl.login.callback.handler.class=com.acme.H":                                      "sasl.login.callback.handler.class names an unsupported class com.acme.H",
+		valid + "ssl.key.password=${file:/hunter2:k}":                                               "ssl.key.password uses the config provider file",
+		scramClient + "password=hunter2 tokenauth=true;":                                            "option tokenauth has an unsupported value",
+		scramClient + "pasword=hunter2;":                                                            "option pasword is not supported",
+		scramClient + "\npassword=hunter2;":                                                         "does not end with a semicolon",
+		saslSSL + "sasl.username=u":                                                                 "set sasl.mechanism",
+		iamClient + ";":                                                                             "kafka.sasl.aws.credentials is required",
+		saslSSL + "sasl.mechanism=":                                                                 "sasl.mechanism names no mechanism",
+		"security.protocal=SSL\nssl.ca.location=c":                                                  "did you mean security.protocol?",
+		valid + "ssl.trustore.location=t":                                                           "did you mean ssl.truststore.location?",
+		valid + "ssl.crl.location=c":                                                                "remove it",
+		valid + `ssl.truststore.location="t"`:                                                       "remove the quotes",
+		saslSSL + `sasl.jaas.config="a.B required;"`:                                                "remove the quotes",
+		scramClient + "\\ \n password=\"hunter2\";":                                                 ":3: has a space after the backslash",
+		"sasl.mechanism=PLAIN\nssl.ca.location=c":                                                   ":1: sasl.mechanism has no effect without security.protocol",
+		"consumer.security.protocol=SSL\nproducer.security.protocol=SSL":                            `remove "consumer." from all keys`,
+		"security.protocol=TLS":                                                                     "security.protocol is not one of",
+		"spring.kafka.security.protocol=SSL":                                                        "has a framework's prefix",
 	} {
 		_, err := loadAndValidate(clientSources(t, content, "--bootstrap-server=a:1"))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), "\n") {
@@ -126,6 +133,7 @@ func TestCloudDefaults(t *testing.T) {
 	}{
 		{iam + "--kafka.brokers=b-1.c.kafka.us-gov-west-1.amazonaws.com:9098", "kafka.sasl.aws.region", "us-gov-west-1", true},
 		{iam + "--kafka.brokers=a:1", "kafka.sasl.aws.sts_url", "https://sts.cn-north-1.amazonaws.com.cn", true},
+		{iam + "--kafka.brokers=a:1 --kafka.sasl.aws.region=eusc-de-east-1", "kafka.sasl.aws.sts_url", "https://sts.eusc-de-east-1.amazonaws.eu", true},
 		{iam + "--kafka.brokers=a:1 --kafka.authorization=acls", "kafka.sasl.aws.session_name", "lso-exporter", false},
 		{"--kafka.brokers=pkc-1.confluent.cloud:9092", "kafka.sasl.aws.region", "", true},
 		{"--kafka.brokers=a:1", "kafka.sasl.aws.region", "", false},
@@ -135,4 +143,52 @@ func TestCloudDefaults(t *testing.T) {
 			t.Errorf("%s: %+v, %v", test.args, c.Kafka, err)
 		}
 	}
+}
+
+func TestPrintShowsDerivedValues(t *testing.T) {
+	loaded, err := Load(clientSources(t, iamClient+"awsProfileName=p;", "--bootstrap-server=b.kafka.eu-west-1.amazonaws.com:9098"))
+	var printed strings.Builder
+	if err != nil || loaded.Print(&printed) != nil || !strings.Contains(printed.String(), `# in effect: "https://sts.eu-west-1.amazonaws.com"`) {
+		t.Errorf("%v\n%s", err, &printed)
+	}
+}
+
+func TestEnvironmentOfKafkaTools(t *testing.T) {
+	const google = oauthClient + ";\nsasl.login.callback.handler.class=" + googleClass
+	const plain, brokerJAAS = saslSSL + "sasl.mechanism=PLAIN\n", "KAFKA_OPTS=-Xmx1g -Djava.security.auth.login.config=missing.conf"
+	for _, test := range []struct{ content, variable, flags, want string }{
+		{google, "GOOGLE_APPLICATION_CREDENTIALS=key.json", "", "would use the credentials file"},
+		{google, "GOOGLE_APPLICATION_CREDENTIALS=key.json", "--kafka.sasl.oauth.source=google", ""},
+		{plain, "KAFKA_OPTS=", "", "or pass a JAAS file as kafka.jaas_file"},
+		{plain, brokerJAAS, "", "missing.conf: the JAAS file cannot be read"},
+		{plain, brokerJAAS, "--kafka.jaas-file=other.conf", "other.conf: the JAAS file cannot be read"},
+		{plain + "sasl.username=u\nsasl.password=p", brokerJAAS, "", ""},
+		{plain + "sasl.password=p", brokerJAAS, "--kafka.sasl.username=u", ""},
+	} {
+		sources := clientSources(t, test.content, strings.Fields("--bootstrap-server=a:1 "+test.flags)...)
+		sources.Environment = []string{test.variable, "HOME=" + t.TempDir()}
+		if _, err := loadAndValidate(sources); (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%+v: %v", test, err)
+		}
+	}
+}
+
+// A provided value never appears in a problem, and the result has a bounded size.
+func FuzzProviderReferences(f *testing.F) {
+	for _, seed := range []string{"${e:A}${f:p:k}", "${d:p:k}${d:p:../k}", "${e:A}${e:B}", "${f::}", strings.Repeat("${e:A}", maxReferences+1)} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		file := &clientFile{
+			unused: map[string]properties.Property{"key": {Value: text}}, environment: map[string]string{"A": "hunter2"},
+			read: func(string) ([]byte, error) { return []byte("k=hunter2"), nil },
+			providers: map[string]provider{
+				"e": {class: kafkaProviders + "EnvVarConfigProvider"}, "f": {class: kafkaProviders + "FileConfigProvider"}, "d": {class: kafkaProviders + "DirectoryConfigProvider"},
+			},
+		}
+		got := file.take("key").text
+		if !strings.Contains(text, "hunter2") && (strings.Contains(file.problems.Error(), "hunter2") || len(got) > len(text)+maxReferences*len("k=hunter2")) {
+			t.Errorf("%q became %q, %v", text, got, file.problems)
+		}
+	})
 }

@@ -25,6 +25,8 @@ type Kafka struct {
 
 	// CommandConfig is the client properties file that was merged in; empty for none.
 	CommandConfig string
+	// JAASFile supplies the login module if CommandConfig has none; empty for that in KAFKA_OPTS.
+	JAASFile string
 	// Authorization is acls, external or empty; see ExternalAuthorization.
 	Authorization string
 }
@@ -33,13 +35,18 @@ var kafkaSettings = append([]setting{
 	brokersSetting(),
 	filePath(commandConfigKey, "command-config", "Java or librdkafka client properties file, as Kafka's tools and kcat read it. It supplies bootstrap servers, TLS and SASL; every other source overrides it.",
 		func(c *Config) *string { return &c.Kafka.CommandConfig }),
+	filePath(jaasFileKey, "kafka.jaas-file", "JAAS file whose KafkaClient section applies if kafka.command_config has no `sasl.jaas.config`. Default: `-Djava.security.auth.login.config` in `KAFKA_OPTS`.",
+		func(c *Config) *string { return &c.Kafka.JAASFile }),
 	text("kafka.client_id", "kafka.client-id", "Client ID, as it appears in the brokers' logs and quotas.",
 		func(c *Config) *string { return &c.Kafka.ClientID }, notEmpty),
 	optionalChoice("kafka.authorization", "kafka.authorization", "What authorizes requests. With external (IAM, RBAC, OPA, Ranger), ACLs cannot prove that all transactional IDs are visible, so no transaction is reported as ownerless. Default: external for cloud identities and known hosted services.",
 		func(c *Config) *string { return &c.Kafka.Authorization }, "acls", "external"),
 }, tunnelSettings...)
 
-const commandConfigKey = "kafka.command_config"
+const (
+	commandConfigKey = "kafka.command_config"
+	jaasFileKey      = "kafka.jaas_file"
+)
 
 // hostedService matches services that have their own authorization.
 var hostedService = regexp.MustCompile(`(?i)\.(?:confluent\.cloud|servicebus\.windows\.net|cloud\.goog)\.?:`)
@@ -95,6 +102,9 @@ func (c *Config) resolveConnection(complain func(key, fault string), environment
 	}
 	if fault := c.Kafka.resolveBrokers(); fault != "" {
 		complain("kafka.brokers", fault)
+	}
+	if c.Kafka.JAASFile != "" && c.Kafka.CommandConfig == "" {
+		complain(jaasFileKey, "needs --command-config, with security.protocol and sasl.mechanism; pass that too, or use the kafka.sasl settings")
 	}
 	c.Kafka.Tunnel.check(complain)
 	c.checkTLS(complain)

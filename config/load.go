@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/lso-exporter/lso-exporter/internal/input"
 )
 
 // Sources are the places that settings come from.
@@ -67,7 +69,8 @@ type Loaded struct {
 	file        string
 	sidecar     bool
 	environment map[string]string
-	digests     digests // of all files, as they were read
+	digests     digests  // of all files, as they were read
+	referenced  []string // the files that kafka.command_config led to
 	origins     map[string]Origin
 	// written holds the unexpanded texts of settings with a ${NAME} reference. They
 	// are printed instead of the values.
@@ -182,8 +185,14 @@ func (l *Loaded) withClientFile(ctx context.Context, assignments []assignment) (
 	if strings.Contains(client, "\n") || propertyLine.MatchString(client) {
 		return assignments, Problems{{Source: "configuration", Key: commandConfigKey, Fault: "holds properties, not a path; save them in a file"}}
 	}
-	l.digests.add(client)
-	base, invalid := readClientFile(ctx, client)
+	f := &clientFile{name: client, environment: l.environment, overrides: assignments, read: func(name string) ([]byte, error) {
+		if name != client {
+			l.referenced = append(l.referenced, name)
+		}
+		l.digests.add(name) // before the read, so that a concurrent write triggers a reload
+		return input.ReadContext(ctx, name)
+	}}
+	base, invalid := f.load()
 	base = slices.DeleteFunc(base, func(b assignment) bool { // an overridden placeholder need not be valid
 		return slices.ContainsFunc(assignments, func(a assignment) bool { return a.setting.key == b.setting.key })
 	})

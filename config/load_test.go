@@ -99,6 +99,8 @@ func TestEverySettingFromEverySource(t *testing.T) {
 		"kafka.socks5_proxy":                   {text: "localhost:1080"},
 		"kafka.socks5_username":                {text: "alice"},
 		"kafka.socks5_password":                {text: "file:password"},
+		"kafka.jaas_file":                      {text: "jaas.conf"},
+		"kafka.tls.cipher_suites":              {text: "TLS_AES_256_GCM_SHA384,X", yaml: "[TLS_AES_256_GCM_SHA384, X]"},
 		"kafka.command_config":                 {text: "/dev/null"},
 		"kafka.authorization":                  {text: "external"},
 		"kafka.tls.ca_password":                {text: "file:secret"},
@@ -601,7 +603,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "larger than any configuration",
 			file: strings.Repeat("#\n", 1<<19) + "#",
-			want: []string{`exporter.yml: cannot be read (larger than the limit of 1 MiB); check the path`},
+			want: []string{`exporter.yml: is larger than the limit of 1 MiB; remove what is not needed, or specify another file`},
 		},
 		{
 			name: "second document",

@@ -15,7 +15,8 @@ func (l *Loaded) Print(w io.Writer) error {
 	var b strings.Builder
 	b.WriteString("# Configuration of lso-exporter, with all defaults.\n")
 	b.WriteString("# Flags override environment variables, which override this file.\n")
-	last := ""
+	last, derived := "", l.config
+	derived.resolveSASL(func(string, string) {}, l.environment)
 	for _, s := range settings {
 		b.WriteString("\n")
 		if s.section() != last {
@@ -31,6 +32,9 @@ func (l *Loaded) Print(w io.Writer) error {
 		indent := strings.Repeat("  ", strings.Count(s.key, "."))
 		comment(&b, indent, s.help)
 		comment(&b, indent, fmt.Sprintf("--%s, %s; source: %s", s.flag, s.environment(), l.origins[s.key]))
+		if value := inline(s.get(&derived)); value != inline(s.get(&l.config)) {
+			comment(&b, indent, "in effect: "+quote(s.shown(value)))
+		}
 		_, isReference := l.written[s.key]
 		texts := l.texts(s)
 		if s.example != "" && len(texts) == 0 {

@@ -108,6 +108,8 @@ func Unreadable(err error) string {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		fix = "give this user read permission"
+	case errors.Is(err, input.ErrTooLarge):
+		return input.Fault(err)
 	case errors.Is(err, syscall.EISDIR):
 		fix = "specify a file in it"
 	case errors.Is(err, context.Canceled):

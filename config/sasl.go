@@ -86,7 +86,7 @@ func (c *Config) resolveSASL(complain func(key, fault string), environment map[s
 	set := c.nonDefault(saslSettings[1:])
 	for _, name := range mode.required {
 		if key := mode.section + "." + name; !slices.Contains(set, key) {
-			complain(key, "is required with "+mode.name+"; set it")
+			complain(key, "is required with "+mode.name+"; set it"+c.Kafka.jaasHint())
 		}
 	}
 	for _, key := range set {
@@ -94,6 +94,14 @@ func (c *Config) resolveSASL(complain func(key, fault string), environment map[s
 			complain(key, "has no effect with "+mode.name+"; change that setting, or remove this one")
 		}
 	}
+}
+
+// jaasHint names the other source of credentials, for a user of Kafka's tools.
+func (k Kafka) jaasHint() string {
+	if k.CommandConfig == "" || k.JAASFile != "" {
+		return ""
+	}
+	return ", or pass a JAAS file as " + jaasFileKey
 }
 
 // setDefault gives an empty field the first value that is not empty.

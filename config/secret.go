@@ -53,7 +53,7 @@ func (s Secret) Value() (string, error) {
 	}
 	content, err := input.Read(s.at.file)
 	if err != nil {
-		return "", fmt.Errorf("cannot be read (%w); check the path and its permissions", err)
+		return "", input.Explained(err)
 	}
 	text := strings.TrimRight(string(input.Decode(content)), "\r\n")
 	if text == "" {

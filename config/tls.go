@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/ciphers"
 	"github.com/lso-exporter/lso-exporter/internal/keystore"
 )
 
@@ -27,6 +28,8 @@ type TLS struct {
 	SkipHostnameVerification bool
 	// RequireTLS13 raises the minimum version from TLS 1.2.
 	RequireTLS13 bool
+	// CipherSuites lists the allowed suites, separated by commas; empty for the defaults.
+	CipherSuites string
 	// KeystoreFile replaces CertFile and KeyFile.
 	KeystoreFile string
 	// CAPEM, CertPEM and KeyPEM are inline alternatives to the files.
@@ -64,8 +67,23 @@ var tlsSettings = []setting{
 		func(c *Config) *bool { return &c.Kafka.TLS.SkipHostnameVerification }),
 	boolean("kafka.tls.require_tls13", "kafka.tls.require-tls13", "Accept only TLS 1.3, not TLS 1.2.",
 		func(c *Config) *bool { return &c.Kafka.TLS.RequireTLS13 }),
+	cipherSuitesSetting(),
 	boolean("kafka.tls.insecure_skip_verify", "kafka.tls.insecure-skip-verify", "INSECURE: accept any certificate. An attacker on the network can then read and change all traffic, including credentials.",
 		func(c *Config) *bool { return &c.Kafka.TLS.InsecureSkipVerify }),
+}
+
+func cipherSuitesSetting() setting {
+	return setting{
+		key: "kafka.tls.cipher_suites", flag: "kafka.tls.cipher-suites", kind: textList,
+		help: "Allowed cipher suites, by IANA name. Unsupported names are skipped. Default: TLS 1.3, and TLS 1.2 with ECDHE.",
+		set: func(c *Config, names []string) (err error) {
+			if c.Kafka.TLS.CipherSuites = inline(names); len(names) > 0 {
+				_, err = ciphers.Select(names)
+			}
+			return err
+		},
+		get: func(c *Config) []string { return splitList(c.Kafka.TLS.CipherSuites) },
+	}
 }
 
 // exclusiveTLS lists groups of settings of which at most one may be set.
@@ -98,6 +116,9 @@ func (c *Config) checkTLS(complain func(key, fault string)) {
 			complain(given[1], "conflicts with "+given[0]+"; remove one of the two")
 			return
 		}
+	}
+	if suites, err := ciphers.Select(splitList(c.Kafka.TLS.CipherSuites)); err == nil && suites.TLS13 == nil && c.Kafka.TLS.RequireTLS13 {
+		complain("kafka.tls.cipher_suites", "has no suite for TLS 1.3, the only allowed version; add TLS_AES_256_GCM_SHA384")
 	}
 	t, cert, key := c.Kafka.TLS, among(certificateKeys), among(privateKeyKeys)
 	switch {

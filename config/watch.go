@@ -11,7 +11,7 @@ import (
 
 // Files returns the configuration file and the files that settings refer to.
 func (l *Loaded) Files() []string {
-	var files []string
+	files := slices.Clone(l.referenced)
 	if l.file != "" {
 		files = append(files, l.file)
 	}

@@ -9,6 +9,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 
+	"github.com/lso-exporter/lso-exporter/internal/ciphers"
 	"github.com/lso-exporter/lso-exporter/internal/tunnel"
 )
 
@@ -41,6 +43,13 @@ func New(settings Settings) (*Connector, error) {
 		c.tls = &tlsClient{material: material{settings: *settings.TLS, warn: c.warn}, now: settings.Now}
 		if _, err := c.tls.read(); err != nil {
 			return nil, err
+		}
+		if names := settings.TLS.CipherSuites; names != "" {
+			suites, err := ciphers.Select(strings.Split(names, ","))
+			if err != nil {
+				return nil, fmt.Errorf("kafka.tls.cipher_suites %w", err)
+			}
+			c.tls.suites = &suites
 		}
 	}
 	if settings.Login != nil && settings.Login.Mechanism != "" {
@@ -141,7 +150,11 @@ func (c *Connector) dial(ctx context.Context, network, address string) (net.Conn
 	if secrets.err != nil {
 		return nil, held(secrets.err)
 	}
-	return c.open(ctx, route, network, address)
+	conn, err := c.open(ctx, route, network, address)
+	if errors.Is(err, errTryTLS12) {
+		return c.open(ctx, route, network, address)
+	}
+	return conn, err
 }
 
 // open connects along a route, and performs the TLS handshake.

@@ -125,6 +125,44 @@ func (k *kerberosClient) close() {
 // Red Hat default ("fallback") it cannot parse.
 var canonicalization = regexp.MustCompile(`(?m)^\s*dns_canonicalize_hostname\b.*$`)
 
+var kdcLookup = regexp.MustCompile(`(?m)^\s*dns_lookup_kdc\s*=`)
+
+// parseKrb5 reads krb5.conf as Java does, which looks KDCs up in DNS by default.
+func parseKrb5(text string) (*krbconfig.Config, error) {
+	config, err := krbconfig.NewFromString(withoutSubsections(canonicalization.ReplaceAllString(text, "")))
+	if _, skipped := errors.AsType[krbconfig.UnsupportedDirective](err); err != nil && !skipped {
+		return nil, err
+	}
+	if !kdcLookup.MatchString(text) {
+		config.LibDefaults.DNSLookupKDC = true
+	}
+	return config, nil
+}
+
+var (
+	blockStart = regexp.MustCompile(`^\s*[^#;\s][^=]*=\s*\{\s*(?:[#;].*)?$`)
+	blockEnd   = regexp.MustCompile(`^\s*\}`)
+)
+
+// withoutSubsections removes the blocks within a realm, such as auth_to_local_names. No
+// client needs them, and gokrb5 cannot parse them.
+func withoutSubsections(text string) string {
+	var kept strings.Builder
+	depth := 0
+	for line := range strings.Lines(text) {
+		if blockStart.MatchString(line) {
+			depth++
+		}
+		if depth < 2 {
+			kept.WriteString(line)
+		}
+		if blockEnd.MatchString(line) {
+			depth--
+		}
+	}
+	return kept.String()
+}
+
 func (s Kerberos) newClient() (*client.Client, error) {
 	table := keytab.New()
 	if err := parseKerberosFile("keytab", s.KeytabFile, table.Unmarshal); err != nil {
@@ -132,10 +170,7 @@ func (s Kerberos) newClient() (*client.Client, error) {
 	}
 	var config *krbconfig.Config
 	err := parseKerberosFile("krb5.conf", s.ConfigFile, func(content []byte) (err error) {
-		config, err = krbconfig.NewFromString(canonicalization.ReplaceAllString(string(input.Text(content)), ""))
-		if _, skipped := errors.AsType[krbconfig.UnsupportedDirective](err); skipped {
-			return nil
-		}
+		config, err = parseKrb5(string(input.Text(content)))
 		return err
 	})
 	if err != nil {

@@ -60,6 +60,9 @@ type TLS struct {
 	SkipHostname bool
 	// MinVersion is as in tls.Config.
 	MinVersion uint16
+	// CipherSuites lists the allowed suites by IANA name, separated by commas.
+	// Default: those of crypto/tls.
+	CipherSuites string
 	// CAPEM, CertPEM and KeyPEM are inline alternatives to the files.
 	CAPEM, CertPEM, KeyPEM Secret
 	// CAPassword opens CAFile, KeystorePassword opens CertFile and KeyFile, and

@@ -14,6 +14,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/ciphers"
 )
 
 // A tlsClient performs TLS handshakes with brokers.
@@ -23,6 +25,9 @@ type tlsClient struct {
 	// requested holds the addresses that requested a client certificate in their
 	// last handshake. TLS 1.3 reports a rejection only with the first response.
 	requested sync.Map
+
+	suites    *ciphers.List // nil for the defaults
+	tls12Only sync.Map      // addresses; see unlistedSuite
 }
 
 func (c *tlsClient) handshake(ctx context.Context, conn net.Conn, address, host string) (net.Conn, error) {
@@ -34,7 +39,7 @@ func (c *tlsClient) handshake(ctx context.Context, conn net.Conn, address, host 
 	if own, now := k.certificate, c.now(); own != nil && (now.After(own.Leaf.NotAfter) || now.Before(own.Leaf.NotBefore)) {
 		return nil, expiredError(nil, "the client certificate "+c.settings.certificateName(), own.Leaf)
 	}
-	config, requested := c.config(host, k.roots), false
+	config, requested := c.config(address, host, k.roots), false
 	// The callback presents the certificate even if the broker does not list its
 	// CA, so that the broker logs a rejected certificate and not a missing one.
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
@@ -47,9 +52,10 @@ func (c *tlsClient) handshake(ctx context.Context, conn net.Conn, address, host 
 	switch {
 	case err == nil:
 		return secured, nil
-	case ctx.Err() != nil:
+	case ctx.Err() != nil, errors.Is(err, errTryTLS12):
 		return nil, err
 	}
+	c.tls12Only.Delete(address) // the broker may have been reconfigured
 	if explained := c.clientCertificateError(err, address); explained != nil {
 		return nil, explained
 	}
@@ -59,28 +65,46 @@ func (c *tlsClient) handshake(ctx context.Context, conn net.Conn, address, host 
 // config separates SNI from the name that is verified, which crypto/tls couples.
 // Ingresses select the broker by SNI, so it stays the dialed host unless that is
 // an IP address or a local tunnel.
-func (c *tlsClient) config(host string, roots *x509.CertPool) *tls.Config {
+func (c *tlsClient) config(address, host string, roots *x509.CertPool) *tls.Config {
 	name := cmp.Or(c.settings.ServerName, host)
-	config := &tls.Config{RootCAs: roots, ServerName: host, MinVersion: c.settings.MinVersion, Time: c.now, InsecureSkipVerify: c.settings.Insecure}
+	config := &tls.Config{ServerName: host, MinVersion: c.settings.MinVersion, Time: c.now, InsecureSkipVerify: true} // see VerifyConnection
 	if host == "localhost" || net.ParseIP(host) != nil {
 		config.ServerName = name
 	}
 	if c.settings.SkipHostname {
 		name = ""
 	}
-	if c.settings.Insecure || name == config.ServerName {
-		return config
-	}
-	config.InsecureSkipVerify = true // replaced by the verification below
-	config.VerifyConnection = func(state tls.ConnectionState) error {
-		options := x509.VerifyOptions{DNSName: name, Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: c.now()}
-		for _, certificate := range state.PeerCertificates[1:] {
-			options.Intermediates.AddCert(certificate)
+	if c.suites != nil {
+		config.CipherSuites = c.suites.TLS12
+		if _, fallback := c.tls12Only.Load(address); fallback || c.suites.TLS13 == nil {
+			config.MaxVersion = tls.VersionTLS12
+		} else if c.suites.TLS12 == nil {
+			config.MinVersion = tls.VersionTLS13
 		}
-		_, err := state.PeerCertificates[0].Verify(options)
-		return err
+	}
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		if c.suites != nil && state.Version == tls.VersionTLS13 && !slices.Contains(c.suites.TLS13, state.CipherSuite) {
+			return c.unlistedSuite(address, state.CipherSuite)
+		}
+		if c.settings.Insecure {
+			return nil
+		}
+		return verifyBroker(state, roots, name, c.now())
 	}
 	return config
+}
+
+// errTryTLS12 asks for one more connection, which will use TLS 1.2.
+var errTryTLS12 = errors.New("the broker chose a TLS 1.3 cipher suite that is not listed")
+
+// unlistedSuite ends a handshake before any credential is sent. crypto/tls always offers
+// every TLS 1.3 suite, so only TLS 1.2 can make the broker choose a listed one.
+func (c *tlsClient) unlistedSuite(address string, suite uint16) error {
+	if c.suites.TLS12 == nil || c.settings.MinVersion == tls.VersionTLS13 {
+		return tlsError(nil, "%s chose the cipher suite %s; add it to kafka.tls.cipher_suites or ssl.cipher.suites", address, tls.CipherSuiteName(suite))
+	}
+	c.tls12Only.Store(address, true)
+	return errTryTLS12
 }
 
 // clientCertificate returns nil without TLS or without a client certificate.
@@ -125,12 +149,14 @@ func handshakeError(err error, address, caSetting string, broker bool) error {
 		return expiredError(err, "the certificate of "+address, invalid.Cert)
 	case errors.As(err, &invalid):
 		return tlsError(err, "the certificate of %s is not valid: %v", address, invalid)
+	case errors.Is(err, errKeyUsage):
+		return tlsError(err, "the certificate of %s is not valid: %v; reissue it with digitalSignature", address, err)
 	case errors.As(err, &record):
 		return tlsError(err, "the listener at %s does not use TLS; connect to a TLS listener, or disable TLS", address)
 	case broker && closedByPeer(err):
 		return transient(tlsError(err, "%s closed the connection during the TLS handshake and may not use TLS; connect to a TLS listener, or disable TLS", address))
 	case alert(err) != "":
-		return tlsError(err, "%s rejected the TLS handshake (%s); enable TLS 1.3 there, or TLS 1.2 with an ECDHE cipher suite", address, alert(err))
+		return tlsError(err, "%s rejected the TLS handshake (%s); enable TLS 1.3 there, or TLS 1.2 with an ECDHE cipher suite, and check kafka.tls.cipher_suites if it is set", address, alert(err))
 	}
 	return err
 }

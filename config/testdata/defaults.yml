@@ -24,6 +24,11 @@ kafka:
   # --command-config, LSO_EXPORTER_KAFKA_COMMAND_CONFIG; source: default
   command_config: ""
 
+  # JAAS file whose KafkaClient section applies if kafka.command_config has no
+  # `sasl.jaas.config`. Default: `-Djava.security.auth.login.config` in `KAFKA_OPTS`.
+  # --kafka.jaas-file, LSO_EXPORTER_KAFKA_JAAS_FILE; source: default
+  jaas_file: ""
+
   # Client ID, as it appears in the brokers' logs and quotas.
   # --kafka.client-id, LSO_EXPORTER_KAFKA_CLIENT_ID; source: default
   client_id: "lso-exporter"
@@ -127,6 +132,11 @@ kafka:
     # Accept only TLS 1.3, not TLS 1.2.
     # --kafka.tls.require-tls13, LSO_EXPORTER_KAFKA_TLS_REQUIRE_TLS13; source: default
     require_tls13: false
+
+    # Allowed cipher suites, by IANA name. Unsupported names are skipped. Default: TLS
+    # 1.3, and TLS 1.2 with ECDHE.
+    # --kafka.tls.cipher-suites, LSO_EXPORTER_KAFKA_TLS_CIPHER_SUITES; source: default
+    cipher_suites: []
 
     # INSECURE: accept any certificate. An attacker on the network can then read and
     # change all traffic, including credentials.

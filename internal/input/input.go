@@ -59,6 +59,22 @@ func ReadContext(ctx context.Context, name string) ([]byte, error) {
 	}
 }
 
+// Fault returns the cause and the fix for an error of Read.
+func Fault(err error) string {
+	if errors.Is(err, ErrTooLarge) {
+		return fmt.Sprintf("is %v; remove what is not needed, or specify another file", ErrTooLarge)
+	}
+	return fmt.Sprintf("cannot be read (%v); check the path and its permissions", err)
+}
+
+// Explained returns an error of Read with the text of Fault.
+func Explained(err error) error { return explained{err} }
+
+type explained struct{ cause error }
+
+func (e explained) Error() string { return Fault(e.cause) }
+func (e explained) Unwrap() error { return e.cause }
+
 // WithoutPath strips the operation and path from a file system error.
 func WithoutPath(err error) error {
 	if path, ok := errors.AsType[*fs.PathError](err); ok {

@@ -13,7 +13,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/input"
@@ -47,7 +46,7 @@ func CAs(s Source) (*x509.CertPool, error) {
 	}
 	files, err := input.Files(s.Path)
 	if err != nil {
-		return nil, unreadable(err)
+		return nil, input.Explained(err)
 	}
 	pool, found := x509.NewCertPool(), false
 	for _, file := range files {
@@ -125,12 +124,8 @@ func (s Source) read() (contents, error) {
 	if s.Path != "" {
 		var err error
 		if content, err = input.Read(s.Path); err != nil {
-			return contents{}, unreadable(err)
+			return contents{}, input.Explained(err)
 		}
 	}
 	return decode(content, s.Password, cmp.Or(s.KeyPassword, s.Password))
-}
-
-func unreadable(err error) error {
-	return fmt.Errorf("cannot be read (%w); check the path and its permissions", err)
 }

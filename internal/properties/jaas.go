@@ -2,13 +2,14 @@ package properties
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// A LoginModule is the single entry of sasl.jaas.config.
+// A LoginModule is the single entry of sasl.jaas.config or of a section in a JAAS file.
 type LoginModule struct {
 	// Class is the fully qualified Java class name.
 	Class   string
@@ -18,10 +19,37 @@ type LoginModule struct {
 // ParseJAAS parses `Class flag name=value ...;`, with the quotes, comments and
 // escapes of Java's StreamTokenizer. Its error states the cause and the fix.
 func ParseJAAS(text string) (LoginModule, error) {
-	tokens, err := tokenize(text)
+	tokens, err := tokenize(text, jaasToken)
 	if err != nil {
 		return LoginModule{}, err
 	}
+	return parseModule(tokens)
+}
+
+// ParseJAASFile returns the login module in the KafkaClient section of a JAAS file.
+func ParseJAASFile(content []byte) (LoginModule, error) {
+	tokens, err := tokenize(decode(content), jaasFileToken)
+	if err != nil {
+		return LoginModule{}, err
+	}
+	var clients [][]string
+	for len(tokens) > 0 {
+		end := slices.Index(tokens, "}")
+		if end < 2 || tokens[1] != "{" || end+1 == len(tokens) || tokens[end+1] != ";" {
+			return LoginModule{}, errors.New(`has a malformed section; each must be NAME { CLASS required name="value"; };`)
+		}
+		if unquote(tokens[0]) == "KafkaClient" {
+			clients = append(clients, tokens[2:end])
+		}
+		tokens = tokens[end+2:]
+	}
+	if len(clients) != 1 {
+		return LoginModule{}, fmt.Errorf("has %d KafkaClient sections; it needs exactly one", len(clients))
+	}
+	return parseModule(clients[0])
+}
+
+func parseModule(tokens []string) (LoginModule, error) {
 	if len(tokens) < 2 || !isValue(tokens[0]) || !slices.Contains(controlFlags, strings.ToLower(tokens[1])) {
 		return LoginModule{}, errors.New(`must start with a login module and a control flag, as in CLASS required name="value";`)
 	}
@@ -47,17 +75,20 @@ var controlFlags = []string{"required", "requisite", "sufficient", "optional"}
 // jaasToken matches space or a comment, or else captures one token.
 var jaasToken = regexp.MustCompile(`^(?:\s+|//.*|(?s:/\*.*?\*/)|([=;]|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|[^\s=;"'/]+))`)
 
+// jaasFileToken also knows the braces of sections.
+var jaasFileToken = regexp.MustCompile(strings.ReplaceAll(jaasToken.String(), "=;", "=;{}"))
+
 // maxJAASSize leaves room for a large token as an option.
 const maxJAASSize = 64 << 10
 
 // tokenize returns the tokens as written, with their quotes.
-func tokenize(text string) ([]string, error) {
+func tokenize(text string, token *regexp.Regexp) ([]string, error) {
 	if len(text) > maxJAASSize {
 		return nil, errors.New("is larger than the limit of 64 KiB; keep exactly one login module")
 	}
 	var tokens []string
 	for text != "" {
-		match := jaasToken.FindStringSubmatch(text)
+		match := token.FindStringSubmatch(text)
 		if match == nil {
 			return nil, errors.New("has an unclosed quote or an unquoted slash; put each value in double quotes")
 		}

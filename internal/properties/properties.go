@@ -1,6 +1,6 @@
 // Package properties parses Kafka client configuration: Java properties files,
-// librdkafka configuration files and the value of sasl.jaas.config. Errors never
-// quote the input, which holds passwords.
+// librdkafka configuration files, JAAS files and the value of sasl.jaas.config.
+// Errors never quote the input, which holds passwords.
 package properties
 
 import (
@@ -51,10 +51,16 @@ const blanks = " \t\f"
 // Java keys is read without escapes; any other as java.util.Properties reads it.
 func Parse(content []byte) (map[string]Property, error) {
 	text := decode(content)
+	return parse(text, javaKey.MatchString(text) || !librdkafkaKey.MatchString(text))
+}
+
+// ParseJava is Parse for a file that only Java reads, whatever its keys.
+func ParseJava(content []byte) (map[string]Property, error) { return parse(decode(content), true) }
+
+func parse(text string, java bool) (map[string]Property, error) {
 	if strings.ContainsRune(text, 0) {
 		return nil, &SyntaxError{1, "is binary data; specify a text file with key=value lines"}
 	}
-	java := javaKey.MatchString(text) || !librdkafkaKey.MatchString(text)
 	all := map[string]Property{}
 	lines := strings.Split(text, "\n")
 	for i := 0; i < len(lines); i++ {

@@ -3,6 +3,7 @@
 package certificates
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -51,6 +52,8 @@ type Request struct {
 	Names []string
 	// NotBefore and NotAfter default to a day before and after.
 	NotBefore, NotAfter time.Time
+	// KeyUsage defaults to digital signatures.
+	KeyUsage x509.KeyUsage
 }
 
 // Pair is a certificate and its key, as PEM.
@@ -67,7 +70,7 @@ func (a *Authority) Issue(t testing.TB, r Request) Pair {
 	template := &x509.Certificate{
 		SerialNumber: serial(t), Subject: r.Subject, RawSubject: r.Raw,
 		NotBefore: r.NotBefore, NotAfter: r.NotAfter,
-		KeyUsage:    x509.KeyUsageDigitalSignature,
+		KeyUsage:    cmp.Or(r.KeyUsage, x509.KeyUsageDigitalSignature),
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	if template.NotBefore.IsZero() {

@@ -31,7 +31,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "the collector reads Kafka and returns only samples",
 	},
 	{
-		packages: []string{"collector/security"}, own: []string{"internal/input", "internal/keystore", "internal/tunnel"},
+		packages: []string{"collector/security"}, own: []string{"internal/input", "internal/keystore", "internal/tunnel", "internal/ciphers"},
 		others: []string{"github.com/twmb/franz-go", "github.com/aws/aws-sdk-go-v2", "github.com/jcmturner/gokrb5/v8"},
 		why:    "it only opens connections, and its callers supply the secrets",
 	},
@@ -68,8 +68,8 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "queries use the catalogue's metrics and label values, and colours use the default alert thresholds",
 	},
 	{
-		packages: []string{"config"}, own: []string{"internal/configtext", "internal/input", "internal/keystore", "internal/properties", "internal/shard", "internal/tunnel"},
-		others: []string{"gopkg.in/yaml.v3", "github.com/prometheus/common/model", "github.com/alecthomas/kingpin/v2", "github.com/prometheus/exporter-toolkit"},
+		packages: []string{"config"}, own: []string{"internal/configtext", "internal/input", "internal/keystore", "internal/properties", "internal/shard", "internal/tunnel", "internal/ciphers"},
+		others: []string{"gopkg.in/yaml.v3", "github.com/prometheus/common/model", "github.com/alecthomas/kingpin/v2", "github.com/prometheus/exporter-toolkit", "github.com/aws/aws-sdk-go-v2/service/sts"},
 		why:    "configuration is plain values, so that every package can be used without a file or flags",
 	},
 	{

@@ -1,0 +1,104 @@
+package config
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/internal/properties"
+)
+
+// jaas prefixes the options of the login module, which are handled as properties.
+const jaas = "JAAS option "
+
+// expandJAAS adds the options of the login module. As in Java, sasl.jaas.config takes
+// precedence over a JAAS file.
+func (f *clientFile) expandJAAS() {
+	v := f.take("sasl.jaas.config")
+	switch {
+	case len(f.problems) > 0:
+	case v.text == "":
+		f.expandJAASFile()
+	case inQuotes.MatchString(v.text):
+		f.refuse(v, quotesFault)
+	default:
+		module, err := properties.ParseJAAS(v.text)
+		if err != nil {
+			f.refuse(v, err.Error())
+			return
+		}
+		f.addModule(v, module)
+	}
+}
+
+func (f *clientFile) addModule(origin clientValue, module properties.LoginModule) {
+	f.checkClass(origin.with(module.Class))
+	for name, value := range module.Options {
+		if !strings.HasPrefix(name, "user_") { // a broker's list of PLAIN users
+			f.unused[jaas+name] = properties.Property{Value: value, Line: origin.line}
+		}
+	}
+}
+
+// jaasFile returns the name of the JAAS file, or "". KAFKA_OPTS may be meant for a
+// broker in the same shell, so it applies only if nothing else gives credentials.
+func (f *clientFile) jaasFile() string {
+	for _, a := range slices.Backward(f.overrides) {
+		if a.setting.key == jaasFileKey {
+			return a.texts[0]
+		}
+	}
+	librdkafka := slices.ContainsFunc([]string{"sasl.username", "sasl.kerberos.keytab", "sasl.oauthbearer.method"}, func(key string) bool { return f.unused[key].Value != "" })
+	if librdkafka || f.overridden("kafka.sasl.username", "kafka.sasl.password", "kafka.sasl.oauth.", "kafka.sasl.aws.", "kafka.sasl.kerberos.keytab_file") {
+		return ""
+	}
+	return pathOfURL(strings.TrimPrefix(f.javaOption("java.security.auth.login.config").text, "="))
+}
+
+// systemProperty matches a reference that Java expands in a JAAS file.
+var systemProperty = regexp.MustCompile(`\$\{[^{}]+\}`)
+
+func (f *clientFile) expandJAASFile() {
+	name := f.jaasFile()
+	if name == "" {
+		return
+	}
+	refuse := func(fault string) {
+		f.problems = append(f.problems, Problem{Source: name, Key: "the JAAS file", Fault: fault})
+	}
+	content, err := f.read(name)
+	if err != nil {
+		refuse(Unreadable(err))
+		return
+	}
+	module, err := properties.ParseJAASFile(content)
+	if err != nil {
+		refuse(err.Error())
+		return
+	}
+	builtIn, unknown := map[string]string{"user.home": f.environment["HOME"], "/": "/"}, false
+	for option, value := range module.Options {
+		module.Options[option] = systemProperty.ReplaceAllStringFunc(value, func(reference string) string {
+			property := reference[2 : len(reference)-1]
+			text := cmp.Or(f.javaOption(property).text, builtIn[property])
+			unknown = unknown || text == ""
+			return text
+		})
+	}
+	if unknown {
+		refuse("refers to a system property that is not set; add -DNAME=VALUE to KAFKA_OPTS")
+		return
+	}
+	f.addModule(clientValue{key: "the JAAS file"}, module)
+}
+
+// javaOption returns a system property that KAFKA_OPTS passes to Kafka's tools.
+func (f *clientFile) javaOption(name string) (v clientValue) {
+	for option := range strings.FieldsSeq(f.environment["KAFKA_OPTS"]) {
+		if value, ok := strings.CutPrefix(option, "-D"+name+"="); ok {
+			v = clientValue{key: name + " in KAFKA_OPTS", text: value}
+		}
+	}
+	return v
+}
