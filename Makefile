@@ -4,9 +4,10 @@
 # KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
 KAFKA ?= 4.3.1
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
+ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint generate kafka parity suites frameworks alerts oracle browser chart image kubernetes bench bench-process vuln ci judge
+.PHONY: help build test race lint workflows generate kafka parity suites frameworks alerts oracle browser chart image kubernetes bench bench-process vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -24,6 +25,9 @@ lint: ## Check formatting, go vet and staticcheck.
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "run gofmt -w on these"; exit 1; }
 	go vet ./...
 	go run $(STATICCHECK) ./...
+
+workflows: ## Check the GitHub workflows with actionlint.
+	go run $(ACTIONLINT)
 
 generate: ## Regenerate golden files and the generated parts of docs/.
 	go test ./config ./metrics ./alerting ./dashboards/generate ./web -update

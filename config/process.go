@@ -23,6 +23,8 @@ type Web struct {
 	// TelemetryPath is the path under which metrics are served; it starts with
 	// a slash.
 	TelemetryPath string
+	// Pprof serves Go's profiles under /debug/pprof/.
+	Pprof bool
 }
 
 // Reload configures the detection of configuration changes.
@@ -48,6 +50,8 @@ var processSettings = []setting{
 		func(c *Config) *string { return &c.Web.ConfigFile })),
 	text("web.telemetry_path", "web.telemetry-path", "Path under which metrics are served.",
 		func(c *Config) *string { return &c.Web.TelemetryPath }, path),
+	boolean("web.pprof", "web.pprof", "Serve Go's CPU and memory profiles under `/debug/pprof/`, with the same authentication as metrics. Profiling costs CPU, so enable it only while you need it.",
+		func(c *Config) *bool { return &c.Web.Pprof }),
 
 	duration("reload.interval", "reload.interval", "How often to check the configuration and referenced files for changes. A change applies after two checks. With `0s`, reload only on SIGHUP.",
 		func(c *Config) *time.Duration { return &c.Reload.Interval }, 0, time.Hour),

@@ -15,14 +15,14 @@ jobs:
       contents: write
       packages: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with: {fetch-depth: 0, persist-credentials: false}
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with: {go-version: stable, cache: false}
-      - uses: goreleaser/goreleaser-action@v6
+      - uses: goreleaser/goreleaser-action@v7
         with: {install-only: true, version: "~> v2"}
       - uses: anchore/sbom-action/download-syft@v0
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
       - run: make test
       - run: deploy/release/build
       - name: Publish

@@ -35,6 +35,7 @@ var subcommands = []subcommand{
 	rulesCommand,
 	dashboardCommand,
 	configCommand,
+	completionCommand,
 	versionCommand,
 }
 

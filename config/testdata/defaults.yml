@@ -643,6 +643,11 @@ web:
   # --web.telemetry-path, LSO_EXPORTER_WEB_TELEMETRY_PATH; source: default
   telemetry_path: "/metrics"
 
+  # Serve Go's CPU and memory profiles under `/debug/pprof/`, with the same authentication
+  # as metrics. Profiling costs CPU, so enable it only while you need it.
+  # --web.pprof, LSO_EXPORTER_WEB_PPROF; source: default
+  pprof: false
+
 # Configuration reloads.
 reload:
   # How often to check the configuration and referenced files for changes. A change

@@ -95,5 +95,9 @@ func (e *Exporter) use(monitors []*monitor.Monitor, clusters []Cluster) {
 		expositions = append(expositions, m.Exposition())
 	}
 	e.monitors = monitors
-	e.routes.Store(new(web.NewClustersHandler(routes, metrics.Combine(expositions...))))
+	handler := web.NewClustersHandler(routes, metrics.Combine(expositions...))
+	if e.config().Web.Pprof {
+		handler = withProfiles(handler)
+	}
+	e.routes.Store(&handler)
 }
