@@ -178,4 +178,6 @@ func maskSecret(text string) string {
 
 // Shown masks the value of an unknown variable or flag. Any of them may be a secret, so
 // the name does not matter.
+//
+// Deprecated: the exporter no longer prints such values. Use a [Secret] to mask one.
 func Shown(_, value string) string { return maskSecret(value) }

@@ -17,6 +17,8 @@ type WantedDate struct {
 
 // WantDates returns the timestamp lookups that time lags need, at most one per partition.
 // It takes the sample's Datings into account and changes nothing.
+//
+// Deprecated: use [Tracker.SearchDates], which can refine its lookups within a sweep.
 func (t *Tracker) WantDates(s *Sample) []WantedDate { return t.SearchDates(s)(s) }
 
 // SearchDates is WantDates for several passes over one sweep. It visits the committed

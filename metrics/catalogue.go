@@ -43,6 +43,8 @@ type Metric struct {
 	Unit string
 	// Section is the subject: 1 offsets, 2 sweeps, 3 lag, 4 stalls, 5 groups,
 	// 6 transactions, 7 the cluster; 0 for none.
+	//
+	// Deprecated: nothing depends on it. Group metrics by the prefix of their Name.
 	Section int
 	// Labels are the label names in order, without "cluster".
 	Labels []string

@@ -145,9 +145,9 @@ const longestScrapeInterval = 5 * time.Minute
 func (e *Exposition) Publish(view *lag.View) {
 	cut := e.show(view)
 	if !slices.Contains(e.options.Without, "transactions") {
-		e.Self.seriesCut.WithLabelValues(blockingTransactionInfo).Add(float64(cut))
+		e.Self.counter(seriesCut, blockingTransactionInfo).Add(float64(cut))
 	}
-	e.Self.sweepInterval.WithLabelValues().Set(view.Period.Seconds())
+	e.Self.gauge(sweepInterval).Set(view.Period.Seconds())
 	e.Self.log.announce(view)
 	e.Self.log.add(view.TransactionLog)
 }

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -83,13 +84,17 @@ var (
 		"Always 1. Fingerprint of the configuration in effect, and the granularity of group metrics.", "fingerprint", "granularity"))
 )
 
-// selfMetrics are the exporter's own metrics.
-var selfMetrics = []Metric{
-	sweepDuration, sweepInterval, throttled, sweeps, lastSweepTimestamp, lastSweepSuccess, readGap,
-	collectorSuccess, collectorDuration, requests, auditRequests, requestDuration,
-	partitions, groups, errorsTotal, clockSkew, seriesCut, alteredLabelValues, buildInfo, configInfo,
-	reloadSuccessful, reloadTimestamp, shardInfo,
+// recorded are the own metrics that Self registers and updates.
+var recorded = []Metric{
+	sweepDuration, sweepInterval, throttled, sweeps, readGap, collectorSuccess, collectorDuration,
+	requests, auditRequests, requestDuration, errorsTotal, clockSkew, seriesCut, reloadSuccessful, reloadTimestamp,
 }
+
+// selfMetrics are all own metrics. Those that are not recorded come from the last view
+// or the options.
+var selfMetrics = slices.Concat(recorded, []Metric{
+	lastSweepTimestamp, lastSweepSuccess, partitions, groups, alteredLabelValues, buildInfo, configInfo, shardInfo,
+})
 
 var shardInfo = Metric{
 	Name: "lso_exporter_shard_info", Type: Gauge, Section: 2, Labels: []string{"shard", "shards"}, Cluster: true,
@@ -125,59 +130,50 @@ type Self struct {
 	registry *prometheus.Registry
 	log      *logSums
 
-	sweepDuration     *prometheus.HistogramVec
-	sweepInterval     *prometheus.GaugeVec
-	throttled         *prometheus.CounterVec
-	sweeps            *prometheus.CounterVec
-	readGap           *prometheus.HistogramVec
-	collectorSuccess  *prometheus.GaugeVec
-	collectorDuration *prometheus.GaugeVec
-	requests          *prometheus.CounterVec
-	auditRequests     *prometheus.CounterVec
-	requestDuration   *prometheus.HistogramVec
-	errors            *prometheus.CounterVec
-	clockSkew         *prometheus.CounterVec
-	seriesCut         *prometheus.CounterVec
-	reloadSuccessful  *prometheus.GaugeVec
-	reloadTimestamp   *prometheus.GaugeVec
+	vectors map[string]prometheus.Collector // by metric name; constant after newSelf
 }
 
-// newSelf registers the exporter's own metrics, except those of pageCollector.
+// newSelf registers the recorded metrics. A counter or histogram without labels starts
+// at zero, unless it is sparse. A gauge has no sample until it is set.
 func newSelf(o Options) *Self {
-	s := &Self{
-		registry:          prometheus.NewRegistry(),
-		log:               newLogSums(o),
-		sweepDuration:     histogramVec(o, sweepDuration),
-		sweepInterval:     gaugeVec(o, sweepInterval),
-		throttled:         counterVec(o, throttled),
-		sweeps:            counterVec(o, sweeps),
-		readGap:           histogramVec(o, readGap),
-		collectorSuccess:  gaugeVec(o, collectorSuccess),
-		collectorDuration: gaugeVec(o, collectorDuration),
-		requests:          counterVec(o, requests),
-		auditRequests:     counterVec(o, auditRequests),
-		requestDuration:   histogramVec(o, requestDuration),
-		errors:            counterVec(o, errorsTotal),
-		clockSkew:         counterVec(o, clockSkew),
-		seriesCut:         counterVec(o, seriesCut),
-		reloadSuccessful:  gaugeVec(o, reloadSuccessful),
-		reloadTimestamp:   gaugeVec(o, reloadTimestamp),
+	s := &Self{registry: prometheus.NewRegistry(), log: newLogSums(o), vectors: make(map[string]prometheus.Collector)}
+	for _, m := range recorded {
+		fromStartup := len(m.Labels) == 0 && m.Sparse == ""
+		switch m.Type {
+		case Counter:
+			if s.vectors[m.Name] = counterVec(o, m); fromStartup {
+				s.counter(m)
+			}
+		case Histogram:
+			if s.vectors[m.Name] = histogramVec(o, m); fromStartup {
+				s.histogram(m)
+			}
+		default:
+			s.vectors[m.Name] = gaugeVec(o, m)
+		}
+		s.registry.MustRegister(s.vectors[m.Name])
 	}
-	s.sweepDuration.WithLabelValues()
-	s.readGap.WithLabelValues()
-	s.clockSkew.WithLabelValues()
-	s.auditRequests.WithLabelValues()
 	for _, result := range SweepResults {
-		s.sweeps.WithLabelValues(result)
+		s.counter(sweeps, result)
 	}
-	s.seriesCut.WithLabelValues(blockingTransactionInfo)
+	s.counter(seriesCut, blockingTransactionInfo)
 	for _, kind := range errorKinds {
-		s.errors.WithLabelValues(string(kind))
+		s.counter(errorsTotal, string(kind))
 	}
-	s.registry.MustRegister(s.sweepDuration, s.sweepInterval, s.throttled, s.sweeps, s.readGap, s.collectorSuccess, s.collectorDuration,
-		s.requests, s.auditRequests, s.requestDuration, s.errors, s.clockSkew, s.seriesCut, s.reloadSuccessful, s.reloadTimestamp)
 	s.Reloaded(o.Now(), true)
 	return s
+}
+
+func (s *Self) counter(m Metric, labels ...string) prometheus.Counter {
+	return s.vectors[m.Name].(*prometheus.CounterVec).WithLabelValues(labels...)
+}
+
+func (s *Self) gauge(m Metric, labels ...string) prometheus.Gauge {
+	return s.vectors[m.Name].(*prometheus.GaugeVec).WithLabelValues(labels...)
+}
+
+func (s *Self) histogram(m Metric, labels ...string) prometheus.Observer {
+	return s.vectors[m.Name].(*prometheus.HistogramVec).WithLabelValues(labels...)
 }
 
 // infos returns the build and configuration info metrics.
@@ -226,9 +222,9 @@ func (s *Self) Request(api string, broker int32, took time.Duration, failure lag
 	if failure != "" {
 		outcome = string(failure)
 	} else {
-		s.requestDuration.WithLabelValues(api).Observe(took.Seconds())
+		s.histogram(requestDuration, api).Observe(took.Seconds())
 	}
-	s.requests.WithLabelValues(api, brokerLabel(broker), outcome).Inc()
+	s.counter(requests, api, brokerLabel(broker), outcome).Inc()
 }
 
 func brokerLabel(id int32) string {
@@ -240,14 +236,14 @@ func brokerLabel(id int32) string {
 
 // Throttle adds the throttle time of one response.
 func (s *Self) Throttle(broker int32, throttle time.Duration) {
-	s.throttled.WithLabelValues(brokerLabel(broker)).Add(throttle.Seconds())
+	s.counter(throttled, brokerLabel(broker)).Add(throttle.Seconds())
 }
 
 // AuditRequest counts one request of an audit.
-func (s *Self) AuditRequest() { s.auditRequests.WithLabelValues().Inc() }
+func (s *Self) AuditRequest() { s.counter(auditRequests).Inc() }
 
 // ReadGap records the time between a broker's HWM and LSO responses.
-func (s *Self) ReadGap(took time.Duration) { s.readGap.WithLabelValues().Observe(took.Seconds()) }
+func (s *Self) ReadGap(took time.Duration) { s.histogram(readGap).Observe(took.Seconds()) }
 
 // Collector records a collector's result in the last sweep.
 func (s *Self) Collector(name string, success bool, took time.Duration) {
@@ -258,40 +254,41 @@ func (s *Self) Collector(name string, success bool, took time.Duration) {
 	if name == txnlog {
 		s.log.readable.Store(success)
 	}
-	s.collectorSuccess.WithLabelValues(name).Set(value)
-	s.collectorDuration.WithLabelValues(name).Set(took.Seconds())
+	s.gauge(collectorSuccess, name).Set(value)
+	s.gauge(collectorDuration, name).Set(took.Seconds())
 }
 
 // Sweep counts a sweep with one of SweepResults. A skipped sweep has no duration.
 func (s *Self) Sweep(result string, took time.Duration) {
-	s.sweeps.WithLabelValues(result).Inc()
+	s.counter(sweeps, result).Inc()
 	if took > 0 {
-		s.sweepDuration.WithLabelValues().Observe(took.Seconds())
+		s.histogram(sweepDuration).Observe(took.Seconds())
 	}
 }
 
 // Errors counts n errors of one kind.
 func (s *Self) Errors(kind lag.MissKind, n int) {
-	s.errors.WithLabelValues(string(kind)).Add(float64(n))
+	s.counter(errorsTotal, string(kind)).Add(float64(n))
 }
 
 // forget removes the series of disabled collectors.
 func (s *Self) forget(collectors []string) {
 	for _, name := range collectors {
-		s.collectorSuccess.DeleteLabelValues(name)
-		s.collectorDuration.DeleteLabelValues(name)
+		for _, m := range []Metric{collectorSuccess, collectorDuration} {
+			s.vectors[m.Name].(*prometheus.GaugeVec).DeleteLabelValues(name)
+		}
 	}
 }
 
 // Reloaded records the time and result of a configuration load.
 func (s *Self) Reloaded(at time.Time, success bool) {
 	if !success {
-		s.reloadSuccessful.WithLabelValues().Set(0)
+		s.gauge(reloadSuccessful).Set(0)
 		return
 	}
-	s.reloadSuccessful.WithLabelValues().Set(1)
-	s.reloadTimestamp.WithLabelValues().Set(float64(at.UnixMilli()) / 1000)
+	s.gauge(reloadSuccessful).Set(1)
+	s.gauge(reloadTimestamp).Set(float64(at.UnixMilli()) / 1000)
 }
 
 // Skew counts n record timestamps that are ahead of the exporter's clock.
-func (s *Self) Skew(n int) { s.clockSkew.WithLabelValues().Add(float64(n)) }
+func (s *Self) Skew(n int) { s.counter(clockSkew).Add(float64(n)) }
