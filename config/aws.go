@@ -20,14 +20,6 @@ type AWS struct {
 	STSURL, STSRegion                             string
 }
 
-const (
-	awsStatic       = "static"
-	awsProfile      = "profile"
-	awsWebIdentity  = "web_identity"
-	awsPodIdentity  = "pod_identity"
-	awsInstanceRole = "instance_role"
-)
-
 var awsSources = []string{awsStatic, awsProfile, awsWebIdentity, awsPodIdentity, awsInstanceRole}
 
 var awsSettings = []setting{

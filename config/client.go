@@ -13,18 +13,26 @@ import (
 )
 
 // A clientFile translates a Java or librdkafka client configuration into
-// assignments. Properties are removed as they are used; the security properties
+// settings. Properties are removed as they are used; the security properties
 // that remain are unsupported. No problem quotes a value.
 type clientFile struct {
 	name        string
 	environment map[string]string
-	overrides   []assignment // of the exporter's own sources
+	overrides   map[string]string // the settings of the exporter's own sources
 	read        func(name string) ([]byte, error)
 	providers   map[string]provider
 	unused      map[string]properties.Property
 	supported   []string // the keys that were looked up
-	assignments []assignment
+	settings    []clientSetting
 	problems    Problems
+}
+
+// A clientSetting is the value that a client file gives one of the exporter's settings.
+type clientSetting struct {
+	key      string
+	from     clientValue
+	entries  []string // nil if from.text is yet to be split
+	fallback bool     // as in assignment
 }
 
 // A clientValue is a property or a JAAS option. The zero value is an absent one.
@@ -46,8 +54,8 @@ func (v clientValue) with(text string) clientValue {
 	return v
 }
 
-// load returns the assignments of the file.
-func (f *clientFile) load() ([]assignment, Problems) {
+// load returns the settings of the file.
+func (f *clientFile) load() ([]clientSetting, Problems) {
 	name := f.name
 	content, err := f.read(name)
 	if err != nil {
@@ -62,11 +70,10 @@ func (f *clientFile) load() ([]assignment, Problems) {
 	}
 	f.unused, f.providers = all, providersOf(all)
 	for _, n := range applicationNames(all) {
-		s, _ := lookUp(n.key)
-		f.assignments = append(f.assignments, assignment{setting: s, texts: []string{n.pattern}, fallback: true, origin: Origin{Source: name, Line: n.line, Key: n.property}})
+		f.settings = append(f.settings, clientSetting{key: n.key, from: clientValue{key: n.property, line: n.line}, entries: []string{n.pattern}, fallback: true})
 	}
 	f.translate()
-	return f.assignments, f.problems
+	return f.settings, f.problems
 }
 
 var clientProperty = regexp.MustCompile(`^(?:[a-z][a-z0-9_-]*(?:\.[a-z0-9_-]+)+|acks|retries|debug)$`)
@@ -153,23 +160,14 @@ func (f *clientFile) take(keys ...string) (first clientValue) {
 
 // set assigns a value unless it is absent or empty.
 func (f *clientFile) set(key string, v clientValue) {
-	if !v.present() || v.text == "" {
-		return
+	if v.present() && v.text != "" {
+		f.setEntries(key, v, nil)
 	}
-	s, _ := lookUp(key)
-	f.setEntries(key, v, s.entries(v.text))
 }
 
-// setEntries assigns a list. Kafka's clients tolerate empty and repeated entries.
+// setEntries assigns a list whose entries may have commas.
 func (f *clientFile) setEntries(key string, v clientValue, entries []string) {
-	s, _ := lookUp(key)
-	var texts []string
-	for _, entry := range entries {
-		if entry != "" && len(texts) <= maxEntries && !slices.Contains(texts, entry) {
-			texts = append(texts, entry)
-		}
-	}
-	f.assignments = append(f.assignments, assignment{setting: s, texts: texts, literal: true, origin: Origin{Source: f.name, Line: v.line, Key: v.key}})
+	f.settings = append(f.settings, clientSetting{key: key, from: v, entries: entries})
 }
 
 func (f *clientFile) refuse(v clientValue, fault string) {
@@ -241,9 +239,12 @@ func (f *clientFile) translateCiphers() {
 // overridden reports whether the exporter's own sources have a setting whose key starts
 // with one of the prefixes.
 func (f *clientFile) overridden(prefixes ...string) bool {
-	return slices.ContainsFunc(f.overrides, func(a assignment) bool {
-		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(a.setting.key, prefix) })
-	})
+	for key := range f.overrides {
+		if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // expect takes a property that must be empty or one of the supported values.

@@ -44,10 +44,8 @@ func (f *clientFile) addModule(origin clientValue, module properties.LoginModule
 // jaasFile returns the name of the JAAS file, or "". KAFKA_OPTS may be meant for a
 // broker in the same shell, so it applies only if nothing else gives credentials.
 func (f *clientFile) jaasFile() string {
-	for _, a := range slices.Backward(f.overrides) {
-		if a.setting.key == jaasFileKey {
-			return a.texts[0]
-		}
+	if name, given := f.overrides[jaasFileKey]; given {
+		return name
 	}
 	librdkafka := slices.ContainsFunc([]string{"sasl.username", "sasl.kerberos.keytab", "sasl.oauthbearer.method"}, func(key string) bool { return f.unused[key].Value != "" })
 	if librdkafka || f.overridden("kafka.sasl.username", "kafka.sasl.password", "kafka.sasl.oauth.", "kafka.sasl.aws.", "kafka.sasl.kerberos.keytab_file") {

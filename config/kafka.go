@@ -43,11 +43,6 @@ var kafkaSettings = append([]setting{
 		func(c *Config) *string { return &c.Kafka.Authorization }, "acls", "external"),
 }, tunnelSettings...)
 
-const (
-	commandConfigKey = "kafka.command_config"
-	jaasFileKey      = "kafka.jaas_file"
-)
-
 // hostedService matches services that have their own authorization.
 var hostedService = regexp.MustCompile(`(?i)\.(?:confluent\.cloud|servicebus\.windows\.net|cloud\.goog)\.?:`)
 

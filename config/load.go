@@ -173,30 +173,47 @@ func (l *Loaded) apply(ctx context.Context, assignments []assignment, offline bo
 
 // withClientFile prepends the assignments of kafka.command_config.
 func (l *Loaded) withClientFile(ctx context.Context, assignments []assignment) ([]assignment, Problems) {
-	client := ""
+	own := make(map[string]string)
 	for _, a := range assignments {
-		if a.setting.key == commandConfigKey {
-			client = a.texts[0]
-		}
+		own[a.setting.key] = inline(a.texts)
 	}
+	client := own[commandConfigKey]
 	if client == "" {
 		return assignments, nil
 	}
 	if strings.Contains(client, "\n") || propertyLine.MatchString(client) {
 		return assignments, Problems{{Source: "configuration", Key: commandConfigKey, Fault: "holds properties, not a path; save them in a file"}}
 	}
-	f := &clientFile{name: client, environment: l.environment, overrides: assignments, read: func(name string) ([]byte, error) {
+	f := &clientFile{name: client, environment: l.environment, overrides: own, read: func(name string) ([]byte, error) {
 		if name != client {
 			l.referenced = append(l.referenced, name)
 		}
 		l.digests.add(name) // before the read, so that a concurrent write triggers a reload
 		return input.ReadContext(ctx, name)
 	}}
-	base, invalid := f.load()
-	base = slices.DeleteFunc(base, func(b assignment) bool { // an overridden placeholder need not be valid
-		return slices.ContainsFunc(assignments, func(a assignment) bool { return a.setting.key == b.setting.key })
-	})
+	translated, invalid := f.load()
+	var base []assignment
+	for _, t := range translated {
+		if _, overridden := own[t.key]; !overridden { // an overridden placeholder need not be valid
+			base = append(base, clientAssignment(client, t))
+		}
+	}
 	return append(base, assignments...), invalid
+}
+
+// clientAssignment drops empty and repeated entries, which Kafka's clients tolerate.
+func clientAssignment(file string, t clientSetting) assignment {
+	s, _ := lookUp(t.key)
+	if t.entries == nil {
+		t.entries = s.entries(t.from.text)
+	}
+	var texts []string
+	for _, entry := range t.entries {
+		if entry != "" && len(texts) <= maxEntries && !slices.Contains(texts, entry) {
+			texts = append(texts, entry)
+		}
+	}
+	return assignment{setting: s, texts: texts, literal: !t.fallback, fallback: t.fallback, origin: Origin{Source: file, Line: t.from.line, Key: t.from.key}}
 }
 
 // quoted matches the parts of a fault that quote the value. They are removed where

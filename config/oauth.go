@@ -30,12 +30,6 @@ type OAuth struct {
 	MetadataURL, Principal string
 }
 
-const (
-	sourceFile   = "file"
-	sourceAzure  = "azure"
-	sourceGoogle = "google"
-)
-
 var oauthSettings = []setting{
 	optionalChoice("kafka.sasl.oauth.source", "kafka.sasl.oauth.source", "Source of tokens. Default: file if token_file is set, else client_credentials.",
 		func(c *Config) *string { return &c.Kafka.SASL.OAuth.Source }, "client_credentials", sourceFile, sourceAzure, sourceGoogle),

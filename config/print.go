@@ -90,6 +90,3 @@ func yamlValue(s setting, texts []string, references bool) string {
 	}
 	return quoted[0]
 }
-
-// inline joins the entries of a value with commas.
-func inline(texts []string) string { return strings.Join(texts, ",") }

@@ -26,16 +26,6 @@ type Kerberos struct {
 	Principal, KeytabFile, ConfigFile, ServiceName string
 }
 
-const (
-	noMechanism       = "none"
-	saslPlain         = "PLAIN"
-	scramSHA256       = "SCRAM-SHA-256"
-	scramSHA512       = "SCRAM-SHA-512"
-	oauthMechanism    = "OAUTHBEARER"
-	awsMechanism      = "AWS_MSK_IAM"
-	kerberosMechanism = "GSSAPI"
-)
-
 var saslSettings = slices.Concat([]setting{
 	choice("kafka.sasl.mechanism", "kafka.sasl.mechanism", "SASL mechanism.",
 		func(c *Config) *string { return &c.Kafka.SASL.Mechanism }, noMechanism, saslPlain, scramSHA256, scramSHA512, oauthMechanism, awsMechanism, kerberosMechanism),

@@ -158,3 +158,6 @@ func splitList(text string) []string {
 	}
 	return append(parts, strings.TrimSpace(text[start:]))
 }
+
+// inline joins the entries of a value with commas.
+func inline(texts []string) string { return strings.Join(texts, ",") }

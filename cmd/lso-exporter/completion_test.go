@@ -24,7 +24,7 @@ func TestCompletion(t *testing.T) {
 				t.Skip("not run: needs " + shell)
 			}
 			for typed, want := range map[string]string{
-				"diag": "diagnose", "config pr": "print", "--bootstrap-s": "--bootstrap-server", "--config.file d": "",
+				"diag": "diagnose", "config pr": "print", "--command-c": "--command-config", "--config.file d": "",
 				"repair --bootstrap-server a : 1 --kafka.socks5-pr": "--kafka.socks5-proxy", "scenario run --upd": "--update",
 			} {
 				got, err := exec.Command(shell, append([]string{"-c", harness, program.Path(t)}, strings.Fields(typed)...)...).CombinedOutput()

@@ -31,7 +31,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "the collector reads Kafka and returns only samples",
 	},
 	{
-		packages: []string{"collector/security"}, own: []string{"internal/input", "internal/keystore", "internal/tunnel", "internal/ciphers"},
+		packages: []string{"collector/security"}, own: []string{"internal/input", "internal/keystore", "internal/socket", "internal/tunnel", "internal/ciphers"},
 		others: []string{"github.com/twmb/franz-go", "github.com/aws/aws-sdk-go-v2", "github.com/jcmturner/gokrb5/v8"},
 		why:    "it only opens connections, and its callers supply the secrets",
 	},

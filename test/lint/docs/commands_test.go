@@ -176,7 +176,8 @@ func TestEveryCommandIsRun(t *testing.T) {
 			ledger = runBy[program(last)]
 		}
 		lines, isLedger := ran[ledger]
-		if !isLedger {
+		// An API server without nodes cannot forward a port. test/e2e/secured uses TCP relays instead.
+		if !isLedger || strings.HasPrefix(c.text, "kubectl port-forward ") {
 			continue
 		}
 		if c.complete() {

@@ -39,6 +39,7 @@ groups.read_uncommitted: {kind: regular expression, default: ""}
 groups.readable_lag: {kind: boolean, default: true}
 groups.still_after: {kind: duration, default: "1m", min: 1000, max: 86400000}
 groups.time_index: {kind: boolean, default: true}
+kafka.address_map: {kind: list of address pairs, default: []}
 kafka.authorization: {kind: text, default: ""}
 kafka.bootstrap_server: {kind: list of addresses, default: []}
 kafka.bootstrap_servers: {kind: list of addresses, default: []}
@@ -46,6 +47,7 @@ kafka.brokers: {kind: list of addresses, default: []}
 kafka.client_id: {kind: text, default: "lso-exporter"}
 kafka.command_config: {kind: path, default: ""}
 kafka.connect_timeout: {kind: duration, default: "0s", min: 0, max: 600000}
+kafka.jaas_file: {kind: path, default: ""}
 kafka.request_timeout: {kind: duration, default: "0s", min: 0, max: 3600000}
 kafka.sasl.aws.access_key_id: {kind: secret, default: ""}
 kafka.sasl.aws.config_file: {kind: path, default: ""}
@@ -84,11 +86,15 @@ kafka.sasl.oauth.token_file: {kind: path, default: ""}
 kafka.sasl.oauth.token_url: {kind: text, default: ""}
 kafka.sasl.password: {kind: secret, default: ""}
 kafka.sasl.username: {kind: text, default: ""}
+kafka.socks5_password: {kind: secret, default: ""}
+kafka.socks5_proxy: {kind: text, default: ""}
+kafka.socks5_username: {kind: text, default: ""}
 kafka.tls.ca_file: {kind: path, default: ""}
 kafka.tls.ca_password: {kind: secret, default: ""}
 kafka.tls.ca_pem: {kind: secret, default: ""}
 kafka.tls.cert_file: {kind: path, default: ""}
 kafka.tls.cert_pem: {kind: secret, default: ""}
+kafka.tls.cipher_suites: {kind: list of texts, default: []}
 kafka.tls.enabled: {kind: boolean, default: false}
 kafka.tls.insecure_skip_verify: {kind: boolean, default: false}
 kafka.tls.key_file: {kind: path, default: ""}
@@ -120,6 +126,7 @@ transactions.look_up_after: {kind: duration, default: "10s", min: 1000, max: 360
 web.config_file: {kind: path, default: ""}
 web.health_listen_address: {kind: text, default: ""}
 web.listen_address: {kind: list of addresses, default: [ ":10308" ]}
+web.pprof: {kind: boolean, default: false}
 web.telemetry_path: {kind: text, default: "/metrics"}
 {{- end -}}
 {{/*
