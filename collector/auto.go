@@ -16,7 +16,8 @@ import (
 // AutoScope selects what concerns one instance of an application, for a sidecar:
 //
 //   - in each group, the partitions of the instance's own members;
-//   - all partitions of a named group in which no member is recognized;
+//   - all partitions of a named group in which no member is recognized, unless the
+//     addresses show that its members are those of other instances;
 //   - the named topics, except those that the members of its groups divide;
 //   - the partitions that the named transactional IDs write to.
 //
@@ -42,7 +43,7 @@ func (a *AutoScope) members() *groups.Scope {
 	return &groups.Scope{
 		Named: a.NamedGroups, Patient: a.NamedGroups || a.NamedTopics || a.TransactionalIDs != nil,
 		Rules: []groups.Rule{
-			{By: "its address", Accepts: func(_ string, m lag.Member) bool { return a.AtAddress != nil && a.AtAddress(m) }},
+			{By: "its address", Universal: true, Accepts: func(_ string, m lag.Member) bool { return a.AtAddress != nil && a.AtAddress(m) }},
 			{By: "the pod's name", Accepts: func(group string, m lag.Member) bool {
 				// Java's default client ID is consumer-GROUP-1, and a StatefulSet's pod may be GROUP-1.
 				return containsName(m.InstanceID, a.Pod) || containsName(strings.TrimPrefix(m.ClientID, "consumer-"+group+"-"), a.Pod)

@@ -99,6 +99,41 @@ func TestAutoFollowsANamedGroup(t *testing.T) {
 	})
 }
 
+// A pod that brokers see by its address can tell that a named group is another pod's.
+func TestAutoSkipsTheGroupsOfOtherPods(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		f.topic("orders", 1)
+		f.topic("refunds", 1)
+		ours, theirs := f.group("a", 1).commit("orders", 0, 3), f.group("b", 1).commit("refunds", 0, 4)
+		ours.members, ours.assigned, theirs.members, theirs.assigned = 2, []string{"orders"}, 1, []string{"refunds"}
+		options := autoOptions("", []string{"a", "b"}, []string{"orders", "refunds"})
+		options.Auto.AtAddress = func(m lag.Member) bool { return m.ID == fakeMember(1) } // it is idle
+		s := NewSweeper(f, options)
+		if got := shownBy(s.Sweep(t.Context())); got != "" {
+			t.Errorf("beside other pods: %s", got)
+		}
+		theirs.state, theirs.members = "Empty", 0
+		if got, want := shownBy(s.Sweep(t.Context())), "refunds-0 0 5 7 9, b refunds-0@4; "; got != want {
+			t.Errorf("without members: %s, want %s", got, want)
+		}
+	})
+}
+
+// A producer's principal may lack every ACL on groups.
+func TestAutoNeedsNoGroupACLUnlessOneIsNamed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		f.topic("orders", 1)
+		f.refusesGroups = true
+		for _, groups := range [][]string{nil, {"billing"}} {
+			if sample := NewSweeper(f, autoOptions("", groups, []string{"orders"})).Sweep(t.Context()); len(sample.Missed) != len(groups) || len(sample.Topics) != 1 {
+				t.Errorf("groups %v: missed %s", groups, missed(sample))
+			}
+		}
+	})
+}
+
 func TestAutoReportsWrongNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(1)

@@ -95,7 +95,9 @@ func (l *Loaded) applyScopeDefaults(names []assignment) (problems Problems) {
 	fill("scope.pod", pod, Origin{Source: fromEnvironment, Key: podNameVariable})
 	if !l.config.Groups.Named() && !l.config.Topics.Named() && s.TransactionalIDs == nil {
 		for _, a := range names {
-			fill(a.setting.key, a.texts[0], a.origin)
+			if a.setting.key != "scope.transactional_ids" || l.config.Collectors.Transactions {
+				fill(a.setting.key, a.texts[0], a.origin)
+			}
 		}
 	}
 	return problems

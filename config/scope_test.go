@@ -63,6 +63,7 @@ func TestNamesFromClientProperties(t *testing.T) {
 	for _, c := range []struct{ file, flag, want string }{
 		{"group.id=a.b", "--scope.kind=auto", `groups.include=a\.b kind=auto`},
 		{"transactional.id=t \nclient.id=c", "--scope.kind=auto", `kind=auto client_id=c(?:-\d+|-StreamThread-.*)? transactional_ids=t`},
+		{"transactional.id=t", "--scope.kind=auto --no-collector.transactions", "kind=auto"},
 		{"group.id=${env:GROUP}\nclient.id=", "--scope.kind=auto", "kind=auto"},
 		{"group.id=g\ntransactional.id=t", "--scope.kind=auto --topics.include=orders", "topics.include=orders kind=auto"},
 		{"group.id=g\nclient.id=c", "--scope.kind=assigned --scope.host=10.0.0.1", "kind=assigned host=10.0.0.1"},

@@ -41,11 +41,14 @@ func (r *Reader) Read(ctx context.Context, round *broker.Round, topo *topology.T
 	before := len(r.known)
 	v.readBrokers(ctx, r.discovery.Due(round.Number))
 	v.resolve(ctx, source)
+	if r.options.Scope != nil {
+		r.options.Scope.dropForeign(v.groups)
+	}
 	r.remember(v)
 	r.schedule(v, before)
 
 	// With Describe on the cluster, ListGroups omits nothing.
-	if len(v.groups) == 0 && !v.sawOtherShards() && !round.Errors.Failed(broker.Groups) && !topo.DescribesCluster &&
+	if len(v.groups) == 0 && !r.options.Scope.optional() && !v.sawOtherShards() && !round.Errors.Failed(broker.Groups) && !topo.DescribesCluster &&
 		metadata.MayDescribeGroup(ctx, v.caller, round.Any(source), r.options.Probe) == lag.Known(false) {
 		v.caller.Report(lag.Miss{
 			Kind: lag.MissUnauthorized, Resource: lag.Resource{Type: lag.ResourceAllGroups}, API: lag.APIDescribeGroups,
@@ -58,7 +61,7 @@ func (r *Reader) Read(ctx context.Context, round *broker.Round, topo *topology.T
 func (r *Reader) remember(v *survey) {
 	granted := false
 	for name, e := range v.groups {
-		if e.outside && e.denied == 0 && r.options.Names == nil && !e.claim.member {
+		if e.outside && e.denied == 0 && r.options.Names == nil && !e.claim.member && !r.options.Scope.Named {
 			delete(r.known, name)
 			continue
 		}

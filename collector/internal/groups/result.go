@@ -17,7 +17,7 @@ type Result struct {
 	Unmatched []lag.Unmatched
 	// Watches holds the scope's part of each group.
 	Watches []lag.Watch
-	// Divided holds the topics that are assigned in the groups with a recognized member.
+	// Divided holds the topics whose partitions recognizable members divide among them.
 	Divided []string
 
 	outside  []string                         // the groups without a partition in the scope

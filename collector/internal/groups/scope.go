@@ -19,11 +19,16 @@ type Scope struct {
 	Patient bool
 }
 
+// optional reports whether the application may have no group, nor the ACL to describe one.
+func (s *Scope) optional() bool { return s != nil && s.Patient && !s.Named }
+
 // A Rule is one way to recognize members.
 type Rule struct {
 	// By completes "recognized by".
 	By      string
 	Accepts func(group string, m lag.Member) bool
+	// Universal means that a rule that recognizes one of the scope's members recognizes all.
+	Universal bool
 }
 
 // A claim is the scope's part of one group. The zero value claims nothing.
@@ -49,6 +54,20 @@ func (s *session) applyScope(scope *Scope) {
 			for i := range e.MemberList {
 				e.MemberList[i].OutOfScope = false
 			}
+		}
+	}
+}
+
+// dropForeign releases the named groups that only others consume. That is certain while a
+// universal rule recognizes a member in another group.
+func (s *Scope) dropForeign(groups map[string]*entry) {
+	certain := false
+	for _, e := range groups {
+		certain = certain || e.claim.member && slices.ContainsFunc(s.Rules, func(r Rule) bool { return r.Universal && r.By == e.claim.by })
+	}
+	for _, e := range groups {
+		if certain && e.claim.whole && !e.claim.member && len(e.MemberList) > 0 {
+			e.claim, e.outside = claim{topics: topicsOf(&e.Group)}, true
 		}
 	}
 }
