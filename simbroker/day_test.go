@@ -21,12 +21,12 @@ import (
 // one request per record as in the demo. The hour runs at the demo's pace. The
 // day runs 60 times slower, so that a minute of the demo takes an hour.
 func BenchmarkDemo(b *testing.B) {
-	b.Run("hour", func(b *testing.B) { tell(b, 1, time.Hour) })
-	b.Run("day", func(b *testing.B) { tell(b, 60, 24*time.Hour) })
+	b.Run("hour", func(b *testing.B) { runStoryline(b, 1, time.Hour) })
+	b.Run("day", func(b *testing.B) { runStoryline(b, 60, 24*time.Hour) })
 }
 
-// tell runs the storyline for the given length, slowed down by the factor pace.
-func tell(b *testing.B, pace time.Duration, length time.Duration) {
+// runStoryline runs the storyline for the given length, slowed down by the factor pace.
+func runStoryline(b *testing.B, pace time.Duration, length time.Duration) {
 	for b.Loop() {
 		d := newDay(b, pace)
 		for end := d.Now().Add(length); d.Now().Before(end); {

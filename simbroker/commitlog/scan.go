@@ -20,8 +20,8 @@ type scan struct {
 	err     error
 }
 
-// glimpse is a scan's summary of a record. A size of -1 means null.
-type glimpse struct {
+// recordSummary is a scan's summary of a record. A size of -1 means null.
+type recordSummary struct {
 	timestampMs int64
 	offsetDelta int64
 	keySize     int64
@@ -49,10 +49,10 @@ func (b Batch) scan() *scan {
 // next returns the next record. After the last one, ok is false and err holds
 // the result: INVALID_RECORD if the records do not match the header, or
 // UNKNOWN_SERVER_ERROR if decompression fails, as in Kafka.
-func (s *scan) next() (g glimpse, ok bool) {
+func (s *scan) next() (g recordSummary, ok bool) {
 	if s.left <= 0 || s.err != nil {
 		s.end()
-		return glimpse{}, false
+		return recordSummary{}, false
 	}
 	s.left--
 	size := s.varint()
@@ -77,7 +77,7 @@ func (s *scan) next() (g glimpse, ok bool) {
 	}
 	if s.err != nil {
 		s.end()
-		return glimpse{}, false
+		return recordSummary{}, false
 	}
 	return g, true
 }

@@ -143,9 +143,9 @@ func TestBatchesThatDecompressToALot(t *testing.T) {
 	if _, err := b.Records(); !errors.Is(err, kafka.ErrMessageTooLarge) {
 		t.Errorf("its records: %v", err)
 	}
-	anew := newLog(t, func(c *Config) { c.Compression = CompressTo(Uncompressed) })
-	if _, err := anew.AppendClient(again, Append{NowMs: now}); err != kafka.ErrMessageTooLarge {
-		t.Errorf("to be compressed anew: %v", err)
+	recompressing := newLog(t, func(c *Config) { c.Compression = CompressTo(Uncompressed) })
+	if _, err := recompressing.AppendClient(again, Append{NowMs: now}); err != kafka.ErrMessageTooLarge {
+		t.Errorf("to be compressed again: %v", err)
 	}
 	// Nor does a snappy block that only declares a large size.
 	if _, err := newLog(t).AppendClient(packed(Snappy, 1, []byte{0xff, 0xff, 0xff, 0xff, 0x0f, 0}).Raw, Append{NowMs: now}); err != kafka.ErrUnknownServerError {

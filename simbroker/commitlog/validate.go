@@ -107,7 +107,7 @@ func (v *validation) run() (Batch, error) {
 	return v.kept()
 }
 
-func (v *validation) record(i int32, g glimpse) {
+func (v *validation) record(i int32, g recordSummary) {
 	v.inOrder = v.inOrder && g.offsetDelta == int64(i)
 	v.maxTimestampMs = max(v.maxTimestampMs, g.timestampMs)
 	if v.log.config.Compact && g.keySize < 0 {
@@ -122,7 +122,7 @@ func (v *validation) refuse(i int32, format string, args ...any) {
 }
 
 // timestamp checks a record's timestamp where it will be kept; -1 is none.
-func (v *validation) timestamp(i int32, g glimpse) {
+func (v *validation) timestamp(i int32, g recordSummary) {
 	c, now := v.log.config, v.append.NowMs
 	if c.TimestampType == CreateTime && g.timestampMs != -1 {
 		before, after := milliseconds(c.TimestampBeforeMax), milliseconds(c.TimestampAfterMax)
@@ -148,7 +148,7 @@ func milliseconds(d time.Duration) int64 {
 }
 
 // describe formats a record as in Kafka's error messages.
-func (v *validation) describe(g glimpse) string {
+func (v *validation) describe(g recordSummary) string {
 	kind := "DefaultRecord"
 	if v.batch.Attributes.Codec() != Uncompressed {
 		kind = "PartialDefaultRecord"

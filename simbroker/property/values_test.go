@@ -111,7 +111,7 @@ func blockOf(block, tried []string) []said {
 	kind, name, single := strings.Cut(block[0], " ")
 	resource := map[string]Resource{"broker": Broker, "topic": Topic, "group": Group}[kind]
 	var all []said
-	told := make(map[string]bool)
+	recorded := make(map[string]bool)
 	others := ""
 	for _, line := range block[1:] {
 		text, values, _ := strings.Cut(line, "\t")
@@ -127,14 +127,14 @@ func blockOf(block, tried []string) []said {
 			others = text
 		default:
 			for _, value := range quoted(values) {
-				told[value] = true
+				recorded[value] = true
 				all = append(all, said{resource, []Setting{{Name: name, Value: value}}, strings.ReplaceAll(text, "{}", value)})
 			}
 		}
 	}
 	if single {
 		for _, value := range tried {
-			if !told[value] {
+			if !recorded[value] {
 				all = append(all, said{resource, []Setting{{Name: name, Value: value}}, strings.ReplaceAll(cmp.Or(others, "nothing"), "{}", value)})
 			}
 		}

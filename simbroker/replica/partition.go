@@ -77,8 +77,8 @@ func (p *partition) apply(state PartitionState) {
 }
 
 func (p *partition) tellRole() {
-	if told := p.deps.RoleChanged; told != nil {
-		told(RoleChange{p.state.Partition, p.role, p.state.LeaderEpoch})
+	if reported := p.deps.RoleChanged; reported != nil {
+		reported(RoleChange{p.state.Partition, p.role, p.state.LeaderEpoch})
 	}
 }
 
@@ -124,13 +124,13 @@ func (p *partition) followLeader(old PartitionState, oldRole Role) {
 // leave stops hosting the partition.
 func (p *partition) leave() {
 	p.stopFetching()
-	told := p.role != NotHosted
+	reported := p.role != NotHosted
 	p.role, p.leadership = NotHosted, nil
 	p.wakeAll()
 	for _, w := range slices.Clone(p.watchers) {
 		w.left()
 	}
-	if told {
+	if reported {
 		p.tellRole()
 	}
 }

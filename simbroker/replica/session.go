@@ -53,7 +53,7 @@ type followed struct {
 	at      FetchPartition
 	p       *partition // nil while it is not hosted here
 
-	told      bool // the following values have been sent
+	reported  bool // the following values have been sent
 	highest   kafka.Offset
 	logStart  kafka.Offset
 	hasNews   bool // listed in news
@@ -88,7 +88,7 @@ func (ss *sessions) fetch(req FetchRequest, done func(FetchResult)) {
 	result, enough := s.read(req)
 	s.acknowledge(moved)
 	if enough || req.MaxWait <= 0 {
-		done(s.told(result))
+		done(s.reported(result))
 		return
 	}
 	s.waiting, s.req, s.done = true, req, done
@@ -255,26 +255,26 @@ func (fp *followed) ledAnew() {
 	}
 }
 
-// told reduces a response to the changes and records them as sent. Partitions
+// reported reduces a response to the changes and records them as sent. Partitions
 // with unread data stay marked.
-func (s *followerSession) told(result FetchResult) FetchResult {
+func (s *followerSession) reported(result FetchResult) FetchResult {
 	news := s.news
 	s.news = s.spare
-	told := result.Partitions[:0]
+	reported := result.Partitions[:0]
 	for i, fp := range news {
 		fp.hasNews = false
 		got := &result.Partitions[i]
 		if got.Err == nil && got.Diverging == nil && got.Records.Size() == 0 && fp.at.Offset < got.LogEndOffset {
 			fp.notice() // the response was full
 		}
-		if got.Err != nil || got.Diverging != nil || got.Records.Size() > 0 || !fp.told || fp.highest != got.HighWatermark || fp.logStart != got.LogStartOffset {
-			fp.told, fp.highest, fp.logStart = got.Err == nil, got.HighWatermark, got.LogStartOffset
-			told = append(told, *got)
+		if got.Err != nil || got.Diverging != nil || got.Records.Size() > 0 || !fp.reported || fp.highest != got.HighWatermark || fp.logStart != got.LogStartOffset {
+			fp.reported, fp.highest, fp.logStart = got.Err == nil, got.HighWatermark, got.LogStartOffset
+			reported = append(reported, *got)
 		}
 	}
 	clear(news)
 	s.spare = news[:0]
-	result.Partitions = told
+	result.Partitions = reported
 	return result
 }
 
@@ -287,7 +287,7 @@ func (s *followerSession) answer() {
 	s.waiting, s.due, s.done = false, false, nil
 	s.timer.Stop()
 	result, _ := s.read(s.req)
-	done(s.told(result))
+	done(s.reported(result))
 }
 
 // changed implements watcher. It marks the partition and completes the pending

@@ -272,7 +272,7 @@ func (a *applicationWords) resolve(ctx context.Context, p *Play, kind, word stri
 		a.topics = append(a.topics, p.topicName(word))
 		return nil
 	case wordPartition:
-		var log keeper
+		var log logPartition
 		log, err = p.locate(ctx, partitionRef(word))
 		a.partitions = append(a.partitions, application.Partition{Topic: log.topic, Number: log.partition})
 		return err

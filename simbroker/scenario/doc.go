@@ -17,5 +17,5 @@
 //
 // A command depends only on Play, not on the scenario file or the runner. Only verb.go
 // lists all commands. Shared cluster queries are in leader.go, offset.go and
-// keeper.go. Start reading with play.go, command.go and one verb, such as lookup.go.
+// logpartition.go. Start reading with play.go, command.go and one verb, such as lookup.go.
 package scenario

@@ -24,8 +24,8 @@ type Play struct {
 	offered  map[int16]span   // versions that the cluster serves, by API key
 	features map[string]int16 // finalized features
 	symbols  symbols
-	names    map[string]string // X1, G1 → the real name
-	logs     map[string]keeper // G1-log, X1-log
+	names    map[string]string       // X1, G1 → the real name
+	logs     map[string]logPartition // G1-log, X1-log
 	members  map[string]classicMember
 
 	prefix       string            // of the real names of topics, groups, IDs and users
@@ -49,10 +49,10 @@ type Play struct {
 	injected []func(context.Context) error // removes F1, F2, …; nil once removed
 }
 
-// keeper is the internal topic partition of a group or transactional ID. It
+// logPartition is the internal topic partition of a group or transactional ID. It
 // records the log end offset at first use in the scenario; printed offsets are
 // relative to it.
-type keeper struct {
+type logPartition struct {
 	topicPartition
 	base int64
 }
@@ -67,7 +67,7 @@ type classicMember struct {
 
 func newPlay(cluster Cluster) *Play {
 	return &Play{cluster: cluster, brokers: cluster.Brokers(),
-		symbols: newSymbols(), names: map[string]string{}, logs: map[string]keeper{}, members: map[string]classicMember{},
+		symbols: newSymbols(), names: map[string]string{}, logs: map[string]logPartition{}, members: map[string]classicMember{},
 		stores: map[string]*application.Store{},
 		silent: map[int32]string{}, altered: map[string]bool{}, levels: map[string]int16{}}
 }

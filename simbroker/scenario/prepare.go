@@ -40,7 +40,7 @@ func (p *performance) prepare(ctx context.Context) error {
 	if err := p.createUsers(ctx); err != nil {
 		return err
 	}
-	for _, symbol := range p.scenario.keepers() {
+	for _, symbol := range p.scenario.coordinatedNames() {
 		if _, err := p.name(ctx, symbol); err != nil {
 			s := p.scenario
 			return s.at(max(s.LineOf("id", symbol), s.LineOf("group", symbol)), err)

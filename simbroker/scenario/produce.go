@@ -323,7 +323,7 @@ func (p *Play) producingID(ctx context.Context, named, owner string) (*string, e
 // nobody is the owner of producers that never had a transactional ID.
 const nobody = "nobody"
 
-func (p *Play) producerClient(log keeper) string {
+func (p *Play) producerClient(log logPartition) string {
 	if strings.HasPrefix(log.topic, "__") {
 		return adminClientID
 	}

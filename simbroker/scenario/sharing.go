@@ -47,7 +47,7 @@ func sharingVerbs() []Verb {
 }
 
 // leaderOf returns the leader of a partition, and its topic's ID.
-func (p *Play) leaderOf(ctx context.Context, ref partitionRef) (broker int32, log keeper, id [16]byte, err error) {
+func (p *Play) leaderOf(ctx context.Context, ref partitionRef) (broker int32, log logPartition, id [16]byte, err error) {
 	if log, err = p.locate(ctx, ref); err != nil {
 		return 0, log, id, err
 	}

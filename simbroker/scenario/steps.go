@@ -11,10 +11,10 @@ var userWord = regexp.MustCompile(`\bU\d+\b`)
 // users lists the users that the scenario names.
 func (s *Scenario) users() []string { return s.named(userWord) }
 
-var keeperWord = regexp.MustCompile(`\b[XG]\d+\b`)
+var coordinatedWord = regexp.MustCompile(`\b[XG]\d+\b`)
 
-// keepers lists the transactional IDs and groups that the scenario names.
-func (s *Scenario) keepers() []string { return s.named(keeperWord) }
+// coordinatedNames lists the transactional IDs and groups that the scenario names.
+func (s *Scenario) coordinatedNames() []string { return s.named(coordinatedWord) }
 
 // named lists the symbols of a kind that commands name, each once.
 func (s *Scenario) named(kind *regexp.Regexp) []string {

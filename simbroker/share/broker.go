@@ -234,9 +234,9 @@ type Offsets struct {
 // state. done is called once, before Offsets returns or from a later event.
 func (b *Broker) Offsets(k Key, tp kafka.TopicPartition, done func(Offsets)) {
 	s := b.env.Store.Summary(k)
-	told := Offsets{Start: s.Start, LeaderEpoch: s.LeaderEpoch, Lag: -1}
+	offsets := Offsets{Start: s.Start, LeaderEpoch: s.LeaderEpoch, Lag: -1}
 	if s.Start == kafka.NoOffset || s.Complete < 0 {
-		done(told)
+		done(offsets)
 		return
 	}
 	b.env.EndOffset(tp, func(end kafka.Offset, err error) {
@@ -244,7 +244,7 @@ func (b *Broker) Offsets(k Key, tp kafka.TopicPartition, done func(Offsets)) {
 			done(Offsets{Lag: -1, Err: err})
 			return
 		}
-		told.Lag = int64(end-s.Start) - int64(s.Complete)
-		done(told)
+		offsets.Lag = int64(end-s.Start) - int64(s.Complete)
+		done(offsets)
 	})
 }

@@ -28,7 +28,7 @@ func (c *call) fetch(req *kmsg.FetchRequest) {
 		return
 	}
 	answer := &fetchAnswer{version: req.Version, resp: kmsg.NewPtrFetchResponse()}
-	room := replica.FetchRequest{
+	query := replica.FetchRequest{
 		ReplicaID:     fetchingReplica(req),
 		Isolation:     replica.IsolationLevel(req.IsolationLevel),
 		FromFollowers: req.Version >= 11,
@@ -39,14 +39,14 @@ func (c *call) fetch(req *kmsg.FetchRequest) {
 		MaxBytes:      int(req.MaxBytes),
 	}
 	for i := range topics {
-		c.fetchTopic(&topics[i], &room, answer)
+		c.fetchTopic(&topics[i], &query, answer)
 	}
-	if len(room.Partitions) == 0 {
+	if len(query.Partitions) == 0 {
 		context.finish(answer.resp)
 		c.send(answer.resp)
 		return
 	}
-	c.broker.Replicas.Fetch(room, func(result replica.FetchResult) {
+	c.broker.Replicas.Fetch(query, func(result replica.FetchResult) {
 		for k := range result.Partitions {
 			p := &result.Partitions[k]
 			answer.set(answer.asked[k], p)
@@ -81,7 +81,7 @@ func fetchingReplica(req *kmsg.FetchRequest) kafka.BrokerID {
 
 // fetchTopic adds a topic to the response, and its fetchable partitions to the
 // replica manager's request.
-func (c *call) fetchTopic(t *kmsg.FetchRequestTopic, room *replica.FetchRequest, answer *fetchAnswer) {
+func (c *call) fetchTopic(t *kmsg.FetchRequestTopic, query *replica.FetchRequest, answer *fetchAnswer) {
 	topic := kmsg.NewFetchResponseTopic()
 	topic.Topic, topic.TopicID = t.Topic, t.TopicID
 	topic.Partitions = make([]kmsg.FetchResponseTopicPartition, len(t.Partitions))
@@ -91,14 +91,14 @@ func (c *call) fetchTopic(t *kmsg.FetchRequestTopic, room *replica.FetchRequest,
 		tp := kafka.TopicPartition{Topic: name, Partition: p.Partition}
 		err := topicErr
 		if err == nil {
-			err = c.checkFetch(room.ReplicaID, tp)
+			err = c.checkFetch(query.ReplicaID, tp)
 		}
 		if err != nil {
 			topic.Partitions[i] = unfetchedPartition(p.Partition, codeOf(err))
 			topic.Partitions[i].AbortedTransactions = []kmsg.FetchResponseTopicPartitionAbortedTransaction{} // not null, as in Kafka
 			continue
 		}
-		room.Partitions = append(room.Partitions, fetchPosition(tp, t.TopicID, p))
+		query.Partitions = append(query.Partitions, fetchPosition(tp, t.TopicID, p))
 		answer.asked = append(answer.asked, place{len(answer.resp.Topics), i})
 	}
 	answer.resp.Topics = append(answer.resp.Topics, topic)

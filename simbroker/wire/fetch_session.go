@@ -185,17 +185,17 @@ func (f fetchContext) finish(resp *kmsg.FetchResponse) {
 	resp.SessionID = s.id
 	topics := resp.Topics[:0]
 	for _, t := range resp.Topics {
-		told := t.Partitions[:0]
+		sent := t.Partitions[:0]
 		for _, p := range t.Partitions {
 			known := s.index[fetchKey{t.Topic, t.TopicID, p.Partition}]
-			if news := known.tell(&p); news || !f.incremental {
-				told = append(told, p)
+			if news := known.update(&p); news || !f.incremental {
+				sent = append(sent, p)
 			}
 			if known != nil {
 				known.served = len(p.RecordBatches) > 0
 			}
 		}
-		if t.Partitions = told; len(told) > 0 {
+		if t.Partitions = sent; len(sent) > 0 {
 			topics = append(topics, t)
 		}
 	}
@@ -212,9 +212,9 @@ func (p *fetchedInSession) turn() int {
 	return 0
 }
 
-// tell reports whether a partition's response has anything new for the client,
+// update reports whether a partition's response has anything new for the client,
 // and records it as sent.
-func (p *fetchedInSession) tell(answer *kmsg.FetchResponseTopicPartition) (news bool) {
+func (p *fetchedInSession) update(answer *kmsg.FetchResponseTopicPartition) (news bool) {
 	if p == nil {
 		return true // forgotten meanwhile
 	}

@@ -50,7 +50,7 @@ func PerIP(all int, overrides []string) func(address string) int {
 // accepted. It is rejected if the address is at its limit, or if the listener
 // closed during the wait, in which case it must be reset. The caller holds
 // s.mu, which admit releases while it waits.
-func (s *Server) admit(e *entrance, from net.Listener, address string) (ok, reset bool) {
+func (s *Server) admit(e *boundListener, from net.Listener, address string) (ok, reset bool) {
 	for e.socket == from && s.limits.Total > 0 && len(s.conns) >= s.limits.Total {
 		s.changed.Wait()
 	}

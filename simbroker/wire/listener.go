@@ -33,8 +33,8 @@ type Listener struct {
 	Users func(sasl.Mechanism) sasl.Users
 }
 
-// entrance is a listener bound to an address.
-type entrance struct {
+// boundListener is a listener bound to an address.
+type boundListener struct {
 	Listener
 	port   binding
 	socket net.Listener // nil while it is closed

@@ -44,7 +44,7 @@ func (c *call) produce(req *kmsg.ProduceRequest) {
 		}
 	}
 	answer := newProduceAnswer(req)
-	room := replica.ProduceRequest{
+	query := replica.ProduceRequest{
 		TransactionalID: stringOf(req.TransactionID),
 		Support:         transactionSupport(req.Version),
 		Acks:            req.Acks,
@@ -52,15 +52,15 @@ func (c *call) produce(req *kmsg.ProduceRequest) {
 		InternalTopics:  c.conn.ClientID == adminClientID,
 	}
 	for i := range req.Topics {
-		if !c.produceTopic(req, i, &room, answer) {
+		if !c.produceTopic(req, i, &query, answer) {
 			return
 		}
 	}
-	if len(room.Partitions) == 0 {
+	if len(query.Partitions) == 0 {
 		c.produced(answer)
 		return
 	}
-	c.broker.Replicas.Produce(room, func(result replica.ProduceResult) {
+	c.broker.Replicas.Produce(query, func(result replica.ProduceResult) {
 		for k, p := range result.Partitions {
 			answer.set(answer.asked[k], p)
 			if req.Version >= 10 && domainError(p.Err) == kafka.ErrNotLeaderOrFollower {
@@ -94,7 +94,7 @@ func corruptAnswer(req *kmsg.ProduceRequest, err error) *produceAnswer {
 
 // produceTopic adds a topic's writable partitions to the replica manager's
 // request. It returns false if the request must never get a response.
-func (c *call) produceTopic(req *kmsg.ProduceRequest, i int, room *replica.ProduceRequest, answer *produceAnswer) bool {
+func (c *call) produceTopic(req *kmsg.ProduceRequest, i int, query *replica.ProduceRequest, answer *produceAnswer) bool {
 	t := &req.Topics[i]
 	name, topicErr := c.topicName(t.Topic, t.TopicID, req.Version >= 13)
 	for j := range t.Partitions {
@@ -114,7 +114,7 @@ func (c *call) produceTopic(req *kmsg.ProduceRequest, i int, room *replica.Produ
 			answer.fail(place{i, j}, err)
 			continue
 		}
-		room.Partitions = append(room.Partitions, replica.ProducePartition{Partition: tp, Records: c.ownRecords(p.Records)})
+		query.Partitions = append(query.Partitions, replica.ProducePartition{Partition: tp, Records: c.ownRecords(p.Records)})
 		answer.asked = append(answer.asked, place{i, j})
 	}
 	return true

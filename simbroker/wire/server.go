@@ -20,12 +20,12 @@ type Server struct {
 
 	dispatcher *dispatcher
 
-	mu        sync.Mutex // guards the state that accept goroutines share with events
-	entrances []*entrance
-	conns     map[*connection]string // and the addresses that they are from
-	limits    Limits
-	changed   *sync.Cond     // when a connection ends, a listener closes or limits change
-	running   sync.WaitGroup // goroutines
+	mu      sync.Mutex // guards the state that accept goroutines share with events
+	bound   []*boundListener
+	conns   map[*connection]string // and the addresses that they are from
+	limits  Limits
+	changed *sync.Cond     // when a connection ends, a listener closes or limits change
+	running sync.WaitGroup // goroutines
 }
 
 // NewServer returns a server for a broker. Events may change the Broker's
@@ -92,12 +92,12 @@ func (s *Server) Listen(l Listener, address string) (*net.TCPAddr, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen on %s: %w", address, err)
 	}
-	e := &entrance{Listener: l, port: p}
+	e := &boundListener{Listener: l, port: p}
 	if err := s.open(e); err != nil {
 		p.release()
 		return nil, fmt.Errorf("listen on %s: %w", address, err)
 	}
-	s.entrances = append(s.entrances, e)
+	s.bound = append(s.bound, e)
 	return p.addr, nil
 }
 
@@ -106,7 +106,7 @@ func (s *Server) Listen(l Listener, address string) (*net.TCPAddr, error) {
 func (s *Server) Start() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, e := range s.entrances {
+	for _, e := range s.bound {
 		if e.socket != nil {
 			continue
 		}
@@ -136,16 +136,16 @@ func (s *Server) Stop() {
 func (s *Server) Close() {
 	s.shut(false)
 	s.mu.Lock()
-	for _, e := range s.entrances {
+	for _, e := range s.bound {
 		e.port.release()
 	}
-	s.entrances = nil
+	s.bound = nil
 	s.mu.Unlock()
 	s.running.Wait()
 }
 
 // open starts to accept connections; s.mu is held.
-func (s *Server) open(e *entrance) error {
+func (s *Server) open(e *boundListener) error {
 	socket, err := e.port.listen()
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func (s *Server) open(e *entrance) error {
 func (s *Server) shut(reset bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, e := range s.entrances {
+	for _, e := range s.bound {
 		if e.socket != nil {
 			e.socket.Close()
 			e.socket = nil
@@ -174,7 +174,7 @@ func (s *Server) shut(reset bool) {
 }
 
 // accept serves connections until the listener is closed.
-func (s *Server) accept(e *entrance, from net.Listener) {
+func (s *Server) accept(e *boundListener, from net.Listener) {
 	defer s.running.Done()
 	for {
 		socket, err := from.Accept()
@@ -189,7 +189,7 @@ func (s *Server) accept(e *entrance, from net.Listener) {
 }
 
 // serve starts a connection, unless the broker has died since it was accepted.
-func (s *Server) serve(e *entrance, from net.Listener, socket net.Conn) {
+func (s *Server) serve(e *boundListener, from net.Listener, socket net.Conn) {
 	c := newConnection(s.dispatcher, e.Listener, socket, &s.running)
 	address := strings.TrimPrefix(c.info.ClientHost, "/")
 	s.mu.Lock()

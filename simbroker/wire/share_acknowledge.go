@@ -19,17 +19,17 @@ func (c *call) shareAcknowledge(req *kmsg.ShareAcknowledgeRequest) {
 		c.refuse(err)
 		return
 	}
-	room := share.AckRequest{Member: member, AckRules: share.AckRules{KnowsRenew: req.Version >= 2, Renews: req.Version >= 2 && req.IsRenewAck}}
+	query := share.AckRequest{Member: member, AckRules: share.AckRules{KnowsRenew: req.Version >= 2, Renews: req.Version >= 2 && req.IsRenewAck}}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
 			ack := share.Ack{TopicID: t.TopicID, Partition: p.Partition}
 			for _, b := range p.AcknowledgementBatches {
 				ack.Batches = append(ack.Batches, ackBatch(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes))
 			}
-			room.Acks = append(room.Acks, ack)
+			query.Acks = append(query.Acks, ack)
 		}
 	}
-	results, lock, err := c.broker.Shares.Acknowledge(room)
+	results, lock, err := c.broker.Shares.Acknowledge(query)
 	if err != nil {
 		c.refuse(err)
 		return

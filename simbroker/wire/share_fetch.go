@@ -28,7 +28,7 @@ func (c *call) shareFetch(req *kmsg.ShareFetchRequest) {
 		c.refuse(err)
 		return
 	}
-	room := share.FetchRequest{
+	query := share.FetchRequest{
 		Member:     member,
 		MaxWait:    milliseconds(req.MaxWaitMillis),
 		MinBytes:   int(req.MinBytes),
@@ -40,20 +40,20 @@ func (c *call) shareFetch(req *kmsg.ShareFetchRequest) {
 	}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			room.Add = append(room.Add, share.TopicPartition{TopicID: t.TopicID, Partition: p.Partition})
+			query.Add = append(query.Add, share.TopicPartition{TopicID: t.TopicID, Partition: p.Partition})
 			ack := share.Ack{TopicID: t.TopicID, Partition: p.Partition}
 			for _, b := range p.AcknowledgementBatches {
 				ack.Batches = append(ack.Batches, ackBatch(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes))
 			}
-			room.Acks = append(room.Acks, ack)
+			query.Acks = append(query.Acks, ack)
 		}
 	}
 	for _, t := range req.ForgottenTopicsData {
 		for _, n := range t.Partitions {
-			room.Forget = append(room.Forget, share.TopicPartition{TopicID: t.TopicID, Partition: n})
+			query.Forget = append(query.Forget, share.TopicPartition{TopicID: t.TopicID, Partition: n})
 		}
 	}
-	c.broker.Shares.Fetch(room, func(r share.FetchResult, err error) {
+	c.broker.Shares.Fetch(query, func(r share.FetchResult, err error) {
 		if err != nil {
 			c.refuse(err)
 			return

@@ -30,7 +30,7 @@ func (c *call) streamsGroupHeartbeat(req *kmsg.StreamsGroupHeartbeatRequest) {
 		c.send(streamsHeartbeatError(err))
 		return
 	}
-	room := group.StreamsHeartbeatRequest{
+	query := group.StreamsHeartbeatRequest{
 		GroupID:          req.Group,
 		MemberID:         req.MemberID,
 		MemberEpoch:      req.MemberEpoch,
@@ -49,12 +49,12 @@ func (c *call) streamsGroupHeartbeat(req *kmsg.StreamsGroupHeartbeatRequest) {
 		EndpointEpoch:    req.EndpointInformationEpoch,
 	}
 	if e := req.UserEndpoint; e != nil {
-		room.Endpoint = &group.Endpoint{Host: e.Host, Port: e.Port}
+		query.Endpoint = &group.Endpoint{Host: e.Host, Port: e.Port}
 	}
 	for _, t := range req.ClientTags {
-		room.Tags = append(room.Tags, group.KeyValue{Key: t.Key, Value: t.Value})
+		query.Tags = append(query.Tags, group.KeyValue{Key: t.Key, Value: t.Value})
 	}
-	c.broker.Groups.StreamsHeartbeat(room, func(r group.StreamsHeartbeatResult, err error) {
+	c.broker.Groups.StreamsHeartbeat(query, func(r group.StreamsHeartbeatResult, err error) {
 		if err != nil {
 			c.send(streamsHeartbeatError(err))
 			return
@@ -88,15 +88,15 @@ func streamsHeartbeat(r group.StreamsHeartbeatResult) kmsg.Response {
 		resp.PartitionsByUserEndpoint = []kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpoint{}
 	}
 	for _, e := range r.Endpoints {
-		told := kmsg.NewStreamsGroupHeartbeatResponsePartitionsByUserEndpoint()
-		told.UserEndpoint.Host, told.UserEndpoint.Port = e.Host, e.Port
+		sent := kmsg.NewStreamsGroupHeartbeatResponsePartitionsByUserEndpoint()
+		sent.UserEndpoint.Host, sent.UserEndpoint.Port = e.Host, e.Port
 		for _, t := range e.Active {
-			told.ActivePartitions = append(told.ActivePartitions, kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointActivePartition{Topic: t.Topic, Partitions: t.Partitions})
+			sent.ActivePartitions = append(sent.ActivePartitions, kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointActivePartition{Topic: t.Topic, Partitions: t.Partitions})
 		}
 		for _, t := range e.Standby {
-			told.StandbyPartitions = append(told.StandbyPartitions, kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointStandbyPartition{Topic: t.Topic, Partitions: t.Partitions})
+			sent.StandbyPartitions = append(sent.StandbyPartitions, kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointStandbyPartition{Topic: t.Topic, Partitions: t.Partitions})
 		}
-		resp.PartitionsByUserEndpoint = append(resp.PartitionsByUserEndpoint, told)
+		resp.PartitionsByUserEndpoint = append(resp.PartitionsByUserEndpoint, sent)
 	}
 	return resp
 }

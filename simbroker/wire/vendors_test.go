@@ -98,12 +98,12 @@ func TestFeaturesOfVendors(t *testing.T) {
 			if test.levels != nil {
 				versions.Version = 4
 			}
-			told := ask(versions).(*kmsg.ApiVersionsResponse)
+			sent := ask(versions).(*kmsg.ApiVersionsResponse)
 			levels, supported := map[string]int16{}, map[string]int16{}
-			for _, f := range told.FinalizedFeatures {
+			for _, f := range sent.FinalizedFeatures {
 				levels[f.Name] = f.MaxVersionLevel
 			}
-			for _, f := range told.SupportedFeatures {
+			for _, f := range sent.SupportedFeatures {
 				supported[f.Name] = f.MaxVersion
 				if want := map[string]int16{"metadata.version": 7}[f.Name]; f.MinVersion != want {
 					t.Errorf("%s from %d, want %d", f.Name, f.MinVersion, want)

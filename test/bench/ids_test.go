@@ -211,7 +211,7 @@ func size(e **heldExporter) float64 {
 	return with - heap()
 }
 
-// heap is what lives on the heap, after what was kept for reuse is let go of.
+// heap returns the live heap after pools are cleared.
 func heap() float64 {
 	for range 3 {
 		runtime.GC()

@@ -40,11 +40,11 @@ const (
 	// persisted; the markers come later (rule G12). Maybe marks a request that may
 	// have aborted a transaction that no response has shown to be open (rule G5).
 	EndTransaction Kind = "end_transaction"
-	// CompleteTransaction is the sight of CompleteCommit or CompleteAbort:
+	// CompleteTransaction is an observation of CompleteCommit or CompleteAbort:
 	// TransactionalID. Every marker of the transaction that ended last is written
 	// and replicated by then.
 	CompleteTransaction Kind = "complete_transaction"
-	// Marker is the sight of an end marker in the log: TransactionalID, Topic,
+	// Marker is an observation of a transaction marker in the log: TransactionalID, Topic,
 	// Partition, Offset. It makes the order of the log exact where several
 	// transactions end at about the same time.
 	Marker Kind = "marker"
@@ -67,7 +67,7 @@ const (
 	// answered: every live replica's log starts there). Without an answer it may
 	// have been done by the leader alone, whose successor's log may start lower.
 	DeleteRecords Kind = "delete_records"
-	// LogStart is the sight of a log start that no DeleteRecords is known to have
+	// LogStart is an observation of a log start that no DeleteRecords is known to have
 	// made: Topic, Partition, Offset. It moved there between Sent and Answered;
 	// if Answered is zero, perhaps only on a replica that does not lead. A leader
 	// that comes later may have a log that starts lower.
@@ -93,7 +93,7 @@ const (
 	// LeaveGroup: Group, Member. A member that fell silent leaves at an unknown
 	// moment: Answered is zero.
 	LeaveGroup Kind = "leave_group"
-	// PauseBroker, ResumeBroker: Broker stands still (SIGSTOP) and goes on.
+	// PauseBroker, ResumeBroker: Broker is paused (SIGSTOP) and resumes.
 	PauseBroker  Kind = "pause_broker"
 	ResumeBroker Kind = "resume_broker"
 	// KillBroker, StopBroker, StartBroker: Broker ends at once, ends by a
@@ -101,10 +101,10 @@ const (
 	KillBroker  Kind = "kill_broker"
 	StopBroker  Kind = "stop_broker"
 	StartBroker Kind = "start_broker"
-	// Leader is the sight of a partition's leader in the metadata: Topic,
+	// Leader is an observation of a partition's leader in the metadata: Topic,
 	// Partition, Broker. What was true before and after it is not said.
 	Leader Kind = "leader"
-	// Coordinator is the sight of a group's coordinator: Group, Broker.
+	// Coordinator is an observation of a group's coordinator: Group, Broker.
 	Coordinator Kind = "coordinator"
 )
 

@@ -239,17 +239,17 @@ func (f *fleet) allSilent(s, e moment) bool {
 	return len(f.brokers) > 0
 }
 
-// seat is who may hold an office (a partition's leader, a group's coordinator):
+// possibleLeaders holds the brokers that may lead a partition or coordinate a group:
 // from a moment on, one of the set; nil stands for "any broker".
-type seat struct {
+type possibleLeaders struct {
 	from moment
 	who  []int32
 }
 
-// seats is the history of an office, from the first holder and the sights of
+// leaderHistory returns the history of a leadership, from the first leader and observations of
 // later ones. An outage of a holder, or an election, opens it to every candidate.
-func (f *fleet) seats(first []int32, candidates []int32, from moment, sights []Act, elections []window) []seat {
-	list := []seat{{always, first}}
+func (f *fleet) leaderHistory(first []int32, candidates []int32, from moment, observations []Act, elections []window) []possibleLeaders {
+	list := []possibleLeaders{{always, first}}
 	for _, r := range first {
 		if f.downAt(r, from) {
 			list[0].who = candidates
@@ -271,31 +271,31 @@ func (f *fleet) seats(first []int32, candidates []int32, from moment, sights []A
 				at, who = w.early, candidates
 			}
 		}
-		for next < len(sights) && f.stale(sights[next], cur.from) {
+		for next < len(observations) && f.stale(observations[next], cur.from) {
 			next++
 		}
-		if next < len(sights) {
-			if t := momentOf(sights[next].Answered).add(f.timing.Settle); t < at {
-				at, who = t, []int32{sights[next].Broker}
+		if next < len(observations) {
+			if t := momentOf(observations[next].Answered).add(f.timing.Settle); t < at {
+				at, who = t, []int32{observations[next].Broker}
 				next++
 			}
 		}
 		if at == never {
 			return list
 		}
-		list = append(list, seat{at, who})
+		list = append(list, possibleLeaders{at, who})
 	}
 }
 
-// stale says whether a sight of who holds an office tells nothing of it after a moment
-// at which it fell open: it is older, or of a broker that was away then or soon after.
-func (f *fleet) stale(sight Act, open moment) bool {
-	t := momentOf(sight.Answered)
+// stale reports whether an observed leader proves nothing about the time after a moment
+// at which the leadership became vacant: it is older, or the broker was offline then or soon after.
+func (f *fleet) stale(observation Act, open moment) bool {
+	t := momentOf(observation.Answered)
 	if t <= open {
 		return true
 	}
-	for _, o := range f.outages[sight.Broker] {
-		if o.down.early <= t.add(f.timing.Settle) && momentOf(sight.Sent) <= o.up.late {
+	for _, o := range f.outages[observation.Broker] {
+		if o.down.early <= t.add(f.timing.Settle) && momentOf(observation.Sent) <= o.up.late {
 			return true
 		}
 	}
@@ -303,7 +303,7 @@ func (f *fleet) stale(sight Act, open moment) bool {
 }
 
 // justBack says whether a broker had come back shortly before a moment, and may have
-// told then what it knew before.
+// returned stale metadata then.
 func (f *fleet) justBack(t moment) bool {
 	for _, list := range f.outages {
 		for _, o := range list {
@@ -329,8 +329,8 @@ func (f *fleet) loads(s, e moment) bool {
 	return false
 }
 
-// holders are those who may have held the office within [s, e].
-func holders(list []seat, s, e moment) map[int32]bool {
+// holders returns the brokers that may have been the leader within [s, e].
+func holders(list []possibleLeaders, s, e moment) map[int32]bool {
 	out := map[int32]bool{}
 	for i, st := range list {
 		until := never
@@ -347,8 +347,8 @@ func holders(list []seat, s, e moment) map[int32]bool {
 }
 
 // anotherAfter is the first moment, from one on, at which somebody else may have
-// held the office than before.
-func anotherAfter(list []seat, from moment) moment {
+// become the leader.
+func anotherAfter(list []possibleLeaders, from moment) moment {
 	var before []int32
 	for i, st := range list {
 		if i+1 < len(list) && list[i+1].from <= from {
@@ -362,8 +362,8 @@ func anotherAfter(list []seat, from moment) moment {
 	return never
 }
 
-// excused says whether an outage of one of the holders may have cost what the
-// office answers within [s, e].
+// excused says whether an outage of one of the holders may have cost the data that the
+// leader's responses hold within [s, e].
 func (f *fleet) excused(who map[int32]bool, moves func(broker int32, o outage) bool, s, e moment) bool {
 	for b := range who {
 		for _, o := range f.outages[b] {

@@ -99,13 +99,13 @@ type member struct {
 
 // group is one consumer group.
 type group struct {
-	name    string
-	born    window // the first act that makes it
-	deleted []window
-	revived []window // the first act after each deletion that makes it again
-	members map[string][]member
-	sights  []Act
-	seats   []seat
+	name          string
+	born          window // the first act that makes it
+	deleted       []window
+	revived       []window // the first act after each deletion that makes it again
+	members       map[string][]member
+	observations  []Act
+	leaderHistory []possibleLeaders
 }
 
 func (g *group) learn(a Act) {
@@ -134,7 +134,7 @@ func (g *group) learn(a Act) {
 	case DeleteGroup:
 		g.deleted = append(g.deleted, a.window())
 	case Coordinator:
-		g.sights = append(g.sights, a)
+		g.observations = append(g.observations, a)
 	}
 }
 

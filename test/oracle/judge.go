@@ -15,10 +15,10 @@ import (
 // of each exporter's scrape before what counters and durations are held to.
 type Judge struct {
 	truth *Truth
-	// Without names metrics that the exporters were told not to show: those of
+	// Without names metrics that the exporters are configured not to export: those of
 	// collectors that are switched off, of a coarser granularity.
 	Without map[string]bool
-	// Hidden says which topics and groups the exporters were told to leave out;
+	// Hidden says which topics and groups the exporters are configured to omit;
 	// nil means none. For a topic of no group, group is empty, and the reverse.
 	Hidden func(topic, group string) bool
 
@@ -29,7 +29,7 @@ type Judge struct {
 type life struct {
 	last       *verdict
 	counters   map[string]counted
-	seen       map[ref]*sight
+	seen       map[ref]*observation
 	blocked    map[ref]blockage
 	unreadable map[ref]float64 // the committed offset at which readable lag was last 0
 	watched    map[ref]*watched
@@ -41,8 +41,8 @@ type counted struct {
 	s     moment
 }
 
-// sight is the last look at one partition.
-type sight struct {
+// observation is the last scrape of one partition.
+type observation struct {
 	s, e            moment
 	sweeps          float64
 	first           moment // of the look at which this exporter first saw it
@@ -69,7 +69,7 @@ func (j *Judge) Learned(truth *Truth) { j.truth = truth }
 func (j *Judge) Judge(sc Scrape) []Violation {
 	l := j.lives[sc.Exporter]
 	if l == nil {
-		l = &life{counters: map[string]counted{}, seen: map[ref]*sight{}, unreadable: map[ref]float64{}, blocked: map[ref]blockage{}, watched: map[ref]*watched{}}
+		l = &life{counters: map[string]counted{}, seen: map[ref]*observation{}, unreadable: map[ref]float64{}, blocked: map[ref]blockage{}, watched: map[ref]*watched{}}
 		j.lives[sc.Exporter] = l
 	}
 	v := &verdict{judge: j, life: l, scrape: sc, s: momentOf(sc.Start), e: momentOf(sc.End)}

@@ -47,7 +47,7 @@ func (v *verdict) commitsSince(group string) moment {
 	if g == nil {
 		return v.s
 	}
-	return v.truth().fleet.seenSince(holders(g.seats, always, v.e), v.s, v.e)
+	return v.truth().fleet.seenSince(holders(g.leaderHistory, always, v.e), v.s, v.e)
 }
 
 func (v *verdict) hwmLag(s sample) { v.lag(s, highWater, func(p *partition) *steps { return &p.high }) }
@@ -327,7 +327,7 @@ func (v *verdict) uncommittedBounds(g *group) (least, most int) {
 }
 
 // shown says whether a commit for the place is one for a partition that exists for
-// certain: a topic that was made anew takes the commits of the one before, where it
+// certain: a topic that was re-created takes the commits of the one before, where it
 // has their partitions.
 func (v *verdict) shown(at placeKey) bool {
 	life := v.truth().certain(at.topic, v.s, v.e)

@@ -228,7 +228,7 @@ func (t *Truth) inSync(p *partition, s, e moment) (least, most int) {
 }
 
 // seconds judges the three durations of a partition together: they are bound
-// to each other, to the sight before, and to the record.
+// to each other, to the previous observation, and to the record.
 func (v *verdict) seconds(s sample) {
 	r := refOf(s)
 	below := s.value
@@ -243,7 +243,7 @@ func (v *verdict) seconds(s sample) {
 	if below > total+tolerance.Seconds() {
 		v.wrong(s, fmt.Sprintf("at most the %v s observed", total), "more time below than observed")
 	}
-	now := &sight{s: v.s, e: v.e, sweeps: v.sweeps, first: v.s, lso: lso, high: high, below: below, observed: total, stalled: stall}
+	now := &observation{s: v.s, e: v.e, sweeps: v.sweeps, first: v.s, lso: lso, high: high, below: below, observed: total, stalled: stall}
 	before := v.life.seen[r]
 	v.life.seen[r] = now
 	list := v.whole(s)
@@ -257,8 +257,8 @@ func (v *verdict) seconds(s sample) {
 	v.stall(sample{name: stalled, labels: s.labels, value: stall}, before, now, list)
 }
 
-// grown judges how far observed and below came since the sight before.
-func (v *verdict) grown(s sample, before, now *sight, list []*partition) {
+// grown judges how far observed and below came since the previous observation.
+func (v *verdict) grown(s sample, before, now *observation, list []*partition) {
 	total := now.observed - before.observed
 	below := now.below - before.below
 	most := span2(before.s, now.e)
@@ -293,9 +293,9 @@ func (v *verdict) grown(s sample, before, now *sight, list []*partition) {
 	}
 }
 
-// short says whether the interval between two sights counts: it is no longer
+// short says whether the interval between two observations counts: it is no longer
 // than three periods.
-func (v *verdict) short(before, now *sight) bool {
+func (v *verdict) short(before, now *observation) bool {
 	return v.scrape.Period > 0 && float64(now.e-before.s) <= float64(3*v.scrape.Period)
 }
 
@@ -303,7 +303,7 @@ func (v *verdict) short(before, now *sight) bool {
 func span2(a, b moment) float64 { return float64(b-a)/1e9 + tolerance.Seconds() }
 
 // stall judges for how long the last stable offset is said to stand still.
-func (v *verdict) stall(s sample, before, now *sight, list []*partition) {
+func (v *verdict) stall(s sample, before, now *observation, list []*partition) {
 	if now.lso == now.high {
 		if s.value != 0 {
 			v.wrong(s, "0: the last stable offset is the high watermark", "stalled though nothing is held back")
@@ -311,7 +311,7 @@ func (v *verdict) stall(s sample, before, now *sight, list []*partition) {
 		return
 	}
 	// A move to the log start does not count as one, so such a value may have
-	// been reached from another; what a sight before allows still binds it.
+	// been reached from another; what an earlier observation allows still binds it.
 	fromStart := len(list) != 1 || list[0].start.holds(int64(now.lso), v.s, v.e)
 	most, least := span2(now.first, now.e), 0.0
 	if !fromStart {

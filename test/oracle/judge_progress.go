@@ -130,8 +130,8 @@ type look struct {
 	unreplicated bool // it was above the high watermark
 }
 
-// watch takes in which logs' ends the sweep has seen. One that was above the high
-// watermark may have been cut off by the next look, if the leader was another.
+// watch records which log end offsets the sweep has seen. One that was above the high
+// watermark may have been truncated before the next sweep, if the leader changed.
 func (v *verdict) watch() {
 	commits := map[ref]bool{}
 	for r := range v.page.byName[committed] {
@@ -293,7 +293,7 @@ func (v *verdict) readable(s sample) {
 	}
 }
 
-// blockedFor judges that a group is blocked: its partition stands still, and
+// blockedFor judges that a group is blocked: its partition is stalled, and
 // everything readable was read.
 func (v *verdict) blockedFor(s sample) {
 	r := refOf(s)

@@ -375,7 +375,7 @@ func TestRestingCluster(t *testing.T) {
 					`log_start_offset{topic="t",partition="0"} 0`, `log_start_offset{topic="t",partition="0"} 5`,
 					`last_stable_offset{topic="t",partition="0"} 10`, `last_stable_offset{topic="t",partition="0"} 4`)
 			}},
-		{name: "ahead at first sight", rules: []string{"a commit is called ahead after one look"},
+		{name: "ahead at the first observation", rules: []string{"a commit is called ahead after one look"},
 			acts: []Act{did(CommitOffset, -50, Act{Group: "g", Topic: "t", Partition: 1, Offset: 15})},
 			page: func(t *testing.T) string {
 				return edit(t, restingPage, `committed_offset{group="g",topic="t",partition="1"} 10`, `committed_offset{group="g",topic="t",partition="1"} 15`) +
@@ -490,8 +490,8 @@ func TestFixedCoordinators(t *testing.T) {
 }
 
 // TestCoordinatorsThatMove: a group may be missing while its coordinator is away, or
-// takes over for another; a sight of a coordinator that goes away tells nothing of
-// who comes after it.
+// takes over for another; observing a coordinator that goes offline does not
+// identify its successor.
 func TestCoordinatorsThatMove(t *testing.T) {
 	var kept []string
 	for line := range strings.Lines(restingPage) {
@@ -499,7 +499,7 @@ func TestCoordinatorsThatMove(t *testing.T) {
 			kept = append(kept, line)
 		}
 	}
-	sight := func(second float64, broker int32) Act {
+	observation := func(second float64, broker int32) Act {
 		return did(Coordinator, second, Act{Group: "g", Broker: broker})
 	}
 	for _, tt := range []struct {
@@ -507,21 +507,21 @@ func TestCoordinatorsThatMove(t *testing.T) {
 		acts   []Act
 		want   bool // the group must be there
 	}{
-		{"its coordinator is paused", []Act{sight(-60, 2), did(PauseBroker, -1, Act{Broker: 2})}, false},
-		{"another has just been paused", []Act{sight(-60, 1), did(PauseBroker, -1, Act{Broker: 2})}, true},
-		{"it takes over for another", []Act{sight(-60, 1), did(KillBroker, -8, Act{Broker: 2})}, false},
-		{"it took over long ago", []Act{sight(-60, 1), did(KillBroker, -30, Act{Broker: 2})}, true},
-		{"another was back before it had to", []Act{sight(-60, 1), did(PauseBroker, -8, Act{Broker: 2}), did(ResumeBroker, -7, Act{Broker: 2})}, true},
+		{"its coordinator is paused", []Act{observation(-60, 2), did(PauseBroker, -1, Act{Broker: 2})}, false},
+		{"another has just been paused", []Act{observation(-60, 1), did(PauseBroker, -1, Act{Broker: 2})}, true},
+		{"it takes over for another", []Act{observation(-60, 1), did(KillBroker, -8, Act{Broker: 2})}, false},
+		{"it took over long ago", []Act{observation(-60, 1), did(KillBroker, -30, Act{Broker: 2})}, true},
+		{"another was back before it had to", []Act{observation(-60, 1), did(PauseBroker, -8, Act{Broker: 2}), did(ResumeBroker, -7, Act{Broker: 2})}, true},
 		{"it was seen where it was no more", []Act{
-			sight(-60, 1), did(PauseBroker, -50, Act{Broker: 1}), sight(-48, 1), did(ResumeBroker, -30, Act{Broker: 1}),
+			observation(-60, 1), did(PauseBroker, -50, Act{Broker: 1}), observation(-48, 1), did(ResumeBroker, -30, Act{Broker: 1}),
 			did(PauseBroker, -1, Act{Broker: 2})}, false},
 		{"it was seen just before it was there no more", []Act{
-			sight(-50.5, 1), did(PauseBroker, -50, Act{Broker: 1}), did(ResumeBroker, -30, Act{Broker: 1}), did(PauseBroker, -1, Act{Broker: 2})}, false},
+			observation(-50.5, 1), did(PauseBroker, -50, Act{Broker: 1}), did(ResumeBroker, -30, Act{Broker: 1}), did(PauseBroker, -1, Act{Broker: 2})}, false},
 		{"it was told by one that had just come back", []Act{
-			sight(-60, 1), did(PauseBroker, -50, Act{Broker: 1}), did(ResumeBroker, -30, Act{Broker: 1}), sight(-29.5, 1),
+			observation(-60, 1), did(PauseBroker, -50, Act{Broker: 1}), did(ResumeBroker, -30, Act{Broker: 1}), observation(-29.5, 1),
 			did(PauseBroker, -1, Act{Broker: 2})}, false},
 		{"it was seen again when all was well", []Act{
-			sight(-60, 1), did(PauseBroker, -50, Act{Broker: 1}), did(ResumeBroker, -30, Act{Broker: 1}), sight(-20, 1),
+			observation(-60, 1), did(PauseBroker, -50, Act{Broker: 1}), did(ResumeBroker, -30, Act{Broker: 1}), observation(-20, 1),
 			did(PauseBroker, -1, Act{Broker: 2})}, true},
 	} {
 		missing := false
@@ -580,17 +580,17 @@ func TestLogStartUnderRetention(t *testing.T) {
 	}
 }
 
-// TestTopicMadeAnew: a topic that is made anew has the commits that its coordinator,
+// TestRecreatedTopic: a topic that is re-created has the commits that its coordinator,
 // away when it was deleted, has not dropped; its counters begin at 0, however long
 // nothing was shown of it.
-func TestTopicMadeAnew(t *testing.T) {
-	anew := []Act{did(DeleteTopic, -40, Act{Topic: "t"}), did(CreateTopic, -30, Act{Topic: "t", Replicas: [][]int32{{1, 2}, {2, 1}}})}
+func TestRecreatedTopic(t *testing.T) {
+	recreated := []Act{did(DeleteTopic, -40, Act{Topic: "t"}), did(CreateTopic, -30, Act{Topic: "t", Replicas: [][]int32{{1, 2}, {2, 1}}})}
 	away := []Act{did(KillBroker, -45, Act{Broker: 2}), did(Leader, -20, Act{Topic: "t", Partition: 1, Broker: 1})}
 	for _, tt := range []struct {
 		reason string
 		acts   []Act
 		want   bool // the commit may be there
-	}{{"all have heard", anew, false}, {"a broker was away", append(away, anew...), true}} {
+	}{{"all have heard", recreated, false}, {"a broker was away", append(away, recreated...), true}} {
 		truth, err := Learn(resting(tt.acts...))
 		if err != nil {
 			t.Fatal(err)
@@ -600,7 +600,7 @@ func TestTopicMadeAnew(t *testing.T) {
 			t.Errorf("%s: commits %v, none %v", tt.reason, values, none)
 		}
 	}
-	truth, err := Learn(resting(anew...))
+	truth, err := Learn(resting(recreated...))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,7 @@ type partition struct {
 	spans   []span
 	latest  []moment // of spans[:i+1], the latest closing: for cutting a search short
 	wild    []window // open transactions whose first offset is not known
-	leaders []seat
+	leaders []possibleLeaders
 
 	elections []window // that an administrator asked for
 }
@@ -370,7 +370,7 @@ func (p *partition) mayLack(f *fleet, acts []written) moment {
 	return first
 }
 
-// pinned is when a batch was replicated that was sent after a moment: its offset tells
+// pinned is when a batch was replicated that was sent after a moment: its offset shows
 // what lies before it.
 func pinned(acts []written, after moment) moment {
 	at := never
@@ -583,7 +583,7 @@ func (p *partition) pin(acts []written, log []logEntry, known []written, closing
 }
 
 // closedWithin is when a marker stood below the high watermark: with whichever
-// entry it may be, but no later than the sight of its completion.
+// entry it may be, but no later than an observation of its completion.
 func closedWithin(c closing, log []logEntry, tail window) window {
 	w := window{never, always}
 	for _, g := range c.candidates {

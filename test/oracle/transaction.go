@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// transaction is one transaction of a transactional id, as the record tells it.
+// transaction is one transaction of a transactional id, as recorded.
 type transaction struct {
 	id     string
 	number int // in the life of the id

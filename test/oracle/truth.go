@@ -35,7 +35,7 @@ func Learn(acts []Act) (*Truth, error) {
 			topics: map[string][]*topic{}, groups: map[string]*group{}, commits: map[commitKey]*commitLog{},
 		},
 		ledger: newLedger(), written: map[placeKey][]written{},
-		markers: map[placeKey]map[string][]int64{}, sights: map[placeKey][]Act{}, retained: map[string]bool{},
+		markers: map[placeKey]map[string][]int64{}, observations: map[placeKey][]Act{}, retained: map[string]bool{},
 	}
 	l.fleet.timing = (*Timing)(nil).withDefaults()
 	for _, a := range acts {
@@ -48,10 +48,10 @@ func Learn(acts []Act) (*Truth, error) {
 
 type learner struct {
 	*Truth
-	ledger  *ledger
-	written map[placeKey][]written
-	markers map[placeKey]map[string][]int64
-	sights  map[placeKey][]Act
+	ledger       *ledger
+	written      map[placeKey][]written
+	markers      map[placeKey]map[string][]int64
+	observations map[placeKey][]Act
 
 	retained map[string]bool // topics that retention is on
 }
@@ -114,7 +114,7 @@ func (l *learner) learnTopic(a Act) error {
 	return nil
 }
 
-// inheritCommits has a topic that is made anew take the commits of the one before, as
+// inheritCommits has a topic that is re-created take the commits of the one before, as
 // far as coordinators have not heard of the deletion.
 func (l *learner) inheritCommits(t *topic, life int) {
 	for _, p := range t.partitions {
@@ -242,7 +242,7 @@ func (l *learner) learnPartition(a Act) error {
 	case ElectLeader:
 		p.elections = append(p.elections, a.window())
 	case Leader:
-		l.sights[key] = append(l.sights[key], a)
+		l.observations[key] = append(l.observations[key], a)
 	}
 	return nil
 }
@@ -256,10 +256,10 @@ func (l *learner) finish() error {
 		log.settle()
 	}
 	for _, g := range l.groups {
-		g.sights = slices.DeleteFunc(g.sights, func(a Act) bool { return l.fleet.justBack(momentOf(a.Answered)) })
-		g.seats = l.fleet.seats(l.fleet.brokers, l.fleet.brokers, always, g.sights, nil)
-		if l.fleet.timing.FixedCoordinators && len(g.sights) > 0 {
-			g.seats = []seat{{always, []int32{g.sights[0].Broker}}}
+		g.observations = slices.DeleteFunc(g.observations, func(a Act) bool { return l.fleet.justBack(momentOf(a.Answered)) })
+		g.leaderHistory = l.fleet.leaderHistory(l.fleet.brokers, l.fleet.brokers, always, g.observations, nil)
+		if l.fleet.timing.FixedCoordinators && len(g.observations) > 0 {
+			g.leaderHistory = []possibleLeaders{{always, []int32{g.observations[0].Broker}}}
 		}
 	}
 	for _, lives := range l.topics {
@@ -287,7 +287,7 @@ func (l *learner) finishPartition(p *partition) error {
 	if len(p.replicas) > 0 {
 		first = p.replicas[:1]
 	}
-	p.leaders = l.fleet.seats(first, p.replicas, p.created.early, l.sights[key], p.elections)
+	p.leaders = l.fleet.leaderHistory(first, p.replicas, p.created.early, l.observations[key], p.elections)
 	p.settleStart()
 	if len(p.start.windows) > 0 {
 		p.start.reverts = min(l.fleet.killedAfter(p, p.start.windows[0].early), anotherAfter(p.leaders, p.alone))
@@ -351,7 +351,7 @@ func (t *Truth) certain(name string, s, e moment) *topic {
 	return nil
 }
 
-// renewed says whether a topic of that name may have been created anew within
+// renewed says whether a topic of that name may have been re-created within
 // [s, e].
 func (t *Truth) renewed(name string, s, e moment) bool {
 	lives := t.topics[name]
@@ -389,7 +389,7 @@ func (t *Truth) leaderExcused(p *partition, s, e moment) bool {
 // groups lists none (COORDINATOR_LOAD_IN_PROGRESS).
 func (t *Truth) groupExcused(g *group, s, e moment) bool {
 	moves := len(t.fleet.brokers) > 1 && !t.fleet.timing.FixedCoordinators
-	return t.fleet.excused(holders(g.seats, s, e), func(int32, outage) bool { return moves }, s, e) || moves && t.fleet.loads(s, e)
+	return t.fleet.excused(holders(g.leaderHistory, s, e), func(int32, outage) bool { return moves }, s, e) || moves && t.fleet.loads(s, e)
 }
 
 // Below bounds how long between two moments the last stable offset of a
@@ -404,6 +404,6 @@ func (t *Truth) Below(topic string, partition int32, from, to time.Time) (least,
 	return time.Duration(lo), time.Duration(hi)
 }
 
-// internal says whether a topic is one of Kafka's own, whose content no record
-// tells.
+// internal says whether a topic is one of Kafka's own, whose content is not
+// recorded.
 func internal(topic string) bool { return strings.HasPrefix(topic, "__") }

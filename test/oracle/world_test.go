@@ -10,7 +10,7 @@ import (
 )
 
 // world is a cluster so small that its truth is plain: every event happens at
-// one moment, which the record does not tell. The tests compare the oracle's
+// one moment, which is not recorded. The tests compare the oracle's
 // judgement with it.
 type world struct {
 	rnd    *rand.Rand
@@ -20,7 +20,7 @@ type world struct {
 	rec    Recorder
 	logs   []*worldLog
 	groups map[string]map[int]*timeline // commits by group and log
-	paused [2]time.Duration             // the follower stands still from, until
+	paused [2]time.Duration             // the follower is paused from, until
 }
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -131,7 +131,7 @@ func (w *world) replicate(l *worldLog, then func()) {
 		if w.now >= w.paused[0] && w.now < w.paused[1] {
 			delay += w.paused[1] - w.now
 		} else if w.now+delay >= w.paused[0] && w.now < w.paused[0] {
-			delay = w.paused[0] - w.now // just before it stands still
+			delay = w.paused[0] - w.now // just before it is paused
 		}
 	}
 	w.after(delay, func() {
@@ -263,7 +263,7 @@ func (w *world) purge(index int) {
 }
 
 // newWorld is a world with a topic of one replica, one of two, and a plain one,
-// with producers and consumers at work. The second replica stands still for a
+// with producers and consumers at work. The second replica is paused for a
 // while.
 func newWorld(seed uint64) *world {
 	w := &world{

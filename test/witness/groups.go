@@ -99,7 +99,7 @@ func (x exchange) deleteGroups(req *kmsg.DeleteGroupsRequest, resp *kmsg.DeleteG
 	}
 }
 
-// memberIDRequired tells who joins a group to do it by the id that comes with it.
+// memberIDRequired makes a joining member repeat its request with the assigned ID.
 const memberIDRequired = 79
 
 func (x exchange) joinGroup(req *kmsg.JoinGroupRequest, resp *kmsg.JoinGroupResponse) {

@@ -14,7 +14,7 @@ import (
 
 func (x exchange) createTopics(req *kmsg.CreateTopicsRequest, resp *kmsg.CreateTopicsResponse) {
 	if resp == nil || req.ValidateOnly {
-		return // who asks again is told that it exists, and metadata places it
+		return // a retry finds that it exists, and Metadata reports its replicas
 	}
 	for _, t := range resp.Topics {
 		if t.ErrorCode != 0 {
@@ -39,7 +39,7 @@ func (x exchange) createTopics(req *kmsg.CreateTopicsRequest, resp *kmsg.CreateT
 }
 
 // place records a topic's partitions, at once if it is known where they are,
-// else when metadata tells.
+// else when Metadata reports them.
 func (x exchange) place(act oracle.Act) {
 	if len(act.Replicas) == 0 {
 		x.unplaced[act.Topic] = append(x.unplaced[act.Topic], act)
@@ -94,7 +94,7 @@ func (x exchange) createPartitions(req *kmsg.CreatePartitionsRequest, resp *kmsg
 	}
 }
 
-// metadata tells the ids of topics, and the replicas of those that were created
+// metadata records the IDs of topics, and the replicas of those that were created
 // without saying where.
 func (x exchange) metadata(resp *kmsg.MetadataResponse) {
 	if resp == nil {
@@ -168,7 +168,7 @@ func (x exchange) deleteRecords(req *kmsg.DeleteRecordsRequest, resp *kmsg.Delet
 				x.starts[at] = start{act.Offset, x.answered}
 			case answered && answer.ErrorCode == 0: // something had moved it further before
 				x.sawStart(at, answer.LowWatermark)
-			case p.Offset == toHighWatermark: // a sight of it will tell
+			case p.Offset == toHighWatermark: // a later observation determines it
 			case answered && answer.ErrorCode == requestTimedOut:
 				act.Kind = oracle.LogStart
 				x.record(act)
@@ -180,8 +180,8 @@ func (x exchange) deleteRecords(req *kmsg.DeleteRecordsRequest, resp *kmsg.Delet
 	}
 }
 
-// sawStart records the sight of a leader's log start that nobody's DeleteRecords is
-// known to have made: retention moved it since the sight before.
+// sawStart records an observation of a leader's log start that nobody's DeleteRecords is
+// known to have made: retention moved it since the previous observation.
 func (x exchange) sawStart(at topicPartition, offset int64) {
 	if before := x.starts[at]; offset != before.offset && !kafka.IsInternal(at.topic) {
 		x.acts = append(x.acts, oracle.Act{Kind: oracle.LogStart, Sent: x.since(at), Answered: x.answered,
@@ -190,7 +190,7 @@ func (x exchange) sawStart(at topicPartition, offset int64) {
 	x.starts[at] = start{offset, x.sent}
 }
 
-// sawStartSomewhere records the sight of a log start that may be that of a follower.
+// sawStartSomewhere records an observation of a log start that may be that of a follower.
 func (x exchange) sawStartSomewhere(at topicPartition, offset int64) {
 	if offset > max(x.starts[at].offset, x.highest[at]) && !kafka.IsInternal(at.topic) {
 		x.acts = append(x.acts, oracle.Act{Kind: oracle.LogStart, Sent: x.since(at), Topic: at.topic, Partition: at.partition, Offset: offset})
@@ -212,8 +212,8 @@ func (x exchange) since(at topicPartition) time.Time {
 	return x.sent
 }
 
-// listOffsets takes in the log starts that leaders tell: only whoever asks as a
-// consumer is answered by nobody else (rule E1).
+// listOffsets records the log start offsets that leaders return. Only a consumer's
+// request is answered by the leader alone (rule E1).
 func (x exchange) listOffsets(req *kmsg.ListOffsetsRequest, resp *kmsg.ListOffsetsResponse) {
 	const consumer, earliest = -1, -2
 	if resp == nil || req.ReplicaID != consumer {
@@ -234,7 +234,7 @@ func (x exchange) listOffsets(req *kmsg.ListOffsetsRequest, resp *kmsg.ListOffse
 	}
 }
 
-// fetch takes in the log starts that an answer tells. From version 11 on any replica
+// fetch records the log start offsets of a response. From version 11 on any replica
 // answers (rule D1).
 func (x exchange) fetch(req *kmsg.FetchRequest, resp *kmsg.FetchResponse) {
 	if resp == nil {

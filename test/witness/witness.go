@@ -24,7 +24,7 @@ type Witness struct {
 	acts []oracle.Act
 
 	names     map[[16]byte]string      // topic ids
-	unplaced  map[string][]oracle.Act  // topics whose replicas no answer has told yet
+	unplaced  map[string][]oracle.Act  // topics whose replicas no response has reported yet
 	producers map[string]int64         // transactional id → its producer id
 	open      map[int64]*transaction   // by producer id
 	batches   map[batchKey]int         // idempotent batches → index of their act

@@ -18,7 +18,7 @@ import (
 )
 
 // TestClientUnderWatch has a franz-go client use a cluster over watched
-// connections: the record tells what it did, in numbers.
+// connections: the record shows what it did, in numbers.
 func TestClientUnderWatch(t *testing.T) {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(2))
 	if err != nil {
@@ -213,10 +213,10 @@ func TestDeletionsByTheirAnswers(t *testing.T) {
 	sent := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	answered := sent.Add(time.Second)
 	everywhere := oracle.Act{Kind: oracle.DeleteRecords, Sent: sent, Answered: answered, Topic: "t", Partition: 1, Offset: 8}
-	perhaps, alone, sight := everywhere, everywhere, everywhere
+	perhaps, alone, observed := everywhere, everywhere, everywhere
 	perhaps.Answered = time.Time{}
 	alone.Kind = oracle.LogStart
-	sight.Kind, sight.Offset = oracle.LogStart, 9
+	observed.Kind, observed.Offset = oracle.LogStart, 9
 	for _, tt := range []struct {
 		name string
 		to   int64
@@ -226,7 +226,7 @@ func TestDeletionsByTheirAnswers(t *testing.T) {
 	}{
 		{"deleted", 8, 0, 8, []oracle.Act{everywhere}},
 		{"deleted up to the high watermark", -1, 0, 8, []oracle.Act{everywhere}},
-		{"more was deleted before", 8, 0, 9, []oracle.Act{sight}},
+		{"more was deleted before", 8, 0, 9, []oracle.Act{observed}},
 		{"OFFSET_OUT_OF_RANGE", 8, 1, -1, nil},
 		{"NOT_LEADER_OR_FOLLOWER", 8, 6, -1, []oracle.Act{perhaps}},
 		{"NOT_LEADER_OR_FOLLOWER, up to the high watermark", -1, 6, -1, nil},

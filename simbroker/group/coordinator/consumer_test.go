@@ -366,7 +366,7 @@ func TestH3SessionTimeout(t *testing.T) {
 	cl.pass(time.Second)
 	cl.expectGroup("b's session is over", "G1", "Assigning 4/3 uniform a@3[orders: 0]")
 	a.mustBeat()
-	cl.expectGroup("assigned anew", "G1", "Stable 4/4 uniform a@4[orders: 0 1]")
+	cl.expectGroup("reassigned", "G1", "Stable 4/4 uniform a@4[orders: 0 1]")
 	expectErr(t, "b", b.beat(), kafka.ErrUnknownMemberID)
 }
 

@@ -363,7 +363,7 @@ func TestMixedStaticMembers(t *testing.T) {
 	c.members[0] = ""
 	second := c.send(c.request(0))
 	cl.settle()
-	expectErr(t, "it starts anew", second.err, nil)
+	expectErr(t, "it starts again", second.err, nil)
 	if second.MemberID == first.MemberID {
 		t.Errorf("it keeps the id %s", second.MemberID)
 	}

@@ -24,7 +24,7 @@ type streamer struct {
 	standby  []group.TaskIDs
 	endpoint *group.Endpoint
 	known    int32 // epoch of endpoints
-	told     string
+	received string
 	status   []group.StreamsStatus
 	slow     bool
 }
@@ -67,7 +67,7 @@ func (s *streamer) beat() error {
 		return err
 	}
 	s.epoch, s.status = r.MemberEpoch, r.Status
-	s.known, s.told = r.EndpointEpoch, showEndpoints(r.Endpoints)
+	s.known, s.received = r.EndpointEpoch, showEndpoints(r.Endpoints)
 	if r.Active != nil && !s.slow {
 		s.active, s.standby = r.Active, r.Standby
 	}
@@ -257,10 +257,10 @@ func TestStreamsEndpoints(t *testing.T) {
 	}}
 	a, b, c := cl.streamer("G1", "a", topology), cl.streamer("G1", "b", topology), cl.streamer("G1", "c", topology)
 	a.endpoint, b.endpoint = &group.Endpoint{Host: "a", Port: 1}, &group.Endpoint{Host: "b", Port: 2}
-	expect := func(what string, s *streamer, known int32, told string) {
+	expect := func(what string, s *streamer, known int32, received string) {
 		t.Helper()
-		if s.mustBeat(); s.known != known || s.told != told {
-			t.Errorf("%s: %s was told %q at %d, want %q at %d", what, s.id, s.told, s.known, told, known)
+		if s.mustBeat(); s.known != known || s.received != received {
+			t.Errorf("%s: %s was told %q at %d, want %q at %d", what, s.id, s.received, s.known, received, known)
 		}
 	}
 	expect("a group that is made", a, 0, "a:1 labels[0] orders[0 1]")

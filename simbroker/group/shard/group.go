@@ -40,8 +40,8 @@ type Modern interface {
 	Replay(r group.Record, now int64)
 }
 
-// mortal is a group whose members can have pending requests.
-type mortal interface {
+// requestHolder is a group whose members can have pending requests.
+type requestHolder interface {
 	// Kill ends the group in memory and cancels its pending operations and
 	// timers.
 	Kill(now int64)

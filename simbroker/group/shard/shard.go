@@ -73,7 +73,7 @@ func (s *Shard) takeBatch(b group.Batch, base kafka.Offset) {
 func (s *Shard) GiveUp() {
 	s.gone = true
 	for _, g := range s.Sorted() {
-		if g, ok := g.(mortal); ok {
+		if g, ok := g.(requestHolder); ok {
 			g.Kill(s.Now())
 		}
 	}

@@ -94,7 +94,7 @@ func arrived(t *testing.T, cluster application.Cluster, of application.Partition
 
 // crashing runs instances of an application one after the other; each crashes at
 // a moment, the first at its nth, the others at the first that they come to. The
-// last one is let go on.
+// last one continues.
 func crashing(t *testing.T, cluster application.Cluster, app application.App, at application.Moment, n int) {
 	t.Helper()
 	ctx := context.Background()

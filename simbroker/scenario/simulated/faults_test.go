@@ -122,7 +122,7 @@ func start(t *testing.T, config simbroker.Config) *simbroker.Cluster {
 	return cluster
 }
 
-func tell(t *testing.T, text string, cluster scenario.Cluster) {
+func runText(t *testing.T, text string, cluster scenario.Cluster) {
 	t.Helper()
 	s, err := scenario.Parse("faults", text)
 	if err != nil {
@@ -139,7 +139,7 @@ func tell(t *testing.T, text string, cluster scenario.Cluster) {
 
 func TestFaultsInProcess(t *testing.T) {
 	cluster := start(t, simbroker.Config{Clock: simbroker.Simulated(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))})
-	tell(t, faultStory, New(cluster))
+	runText(t, faultStory, New(cluster))
 	if left := cluster.Faults(); left != nil {
 		t.Errorf("faults are left: %v", left)
 	}
@@ -155,8 +155,8 @@ func TestFaultsByControl(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer network.Close()
-	tell(t, faultStory, network)
-	tell(t, connectionStory, network)
+	runText(t, faultStory, network)
+	runText(t, connectionStory, network)
 	if left := cluster.Faults(); left != nil {
 		t.Errorf("faults are left: %v", left)
 	}

@@ -33,5 +33,5 @@ tally S3 of T1-1 => 12 once, 0 lost, 0 doubled
 `
 
 func TestTally(t *testing.T) {
-	tell(t, tallyStory, New(start(t, simbroker.Config{Clock: simbroker.Simulated(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))})))
+	runText(t, tallyStory, New(start(t, simbroker.Config{Clock: simbroker.Simulated(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))})))
 }

@@ -86,7 +86,7 @@ EndTxn/v4 X1 COMMIT (P1,0) => ok
 func TestEveryVendor(t *testing.T) {
 	for _, vendor := range simbroker.Vendors() {
 		t.Run(vendor, func(t *testing.T) {
-			tell(t, "vendor "+vendor+`
+			runText(t, "vendor "+vendor+`
 topic T1 replicas=A,B
 group G1 coordinator=B
 
@@ -122,7 +122,7 @@ func TestFeaturesOfARunningCluster(t *testing.T) {
 		return found
 	}
 	before := levels()
-	tell(t, `# The first protocol, and no groups of the newer one.
+	runText(t, `# The first protocol, and no groups of the newer one.
 feature transaction.version=1
 feature group.version=0
 topic T1

@@ -155,7 +155,7 @@ func consume(b *testing.B, s *site) {
 
 // delay is how long a record takes from its producer to a consumer, the
 // median of a second with a record every 2 milliseconds: at least once, and
-// exactly once with a commit now and then. Both linger as long as they are told.
+// exactly once with a commit now and then. Both linger for the configured time.
 func delay(b *testing.B, s *site) {
 	const (
 		every  = 2 * time.Millisecond

@@ -14,17 +14,17 @@ import (
 // locate resolves a partition reference. G1-log and X1-log look up the
 // coordinator of the group or transactional ID, which creates the internal
 // topic if needed.
-func (p *Play) locate(ctx context.Context, ref partitionRef) (keeper, error) {
+func (p *Play) locate(ctx context.Context, ref partitionRef) (logPartition, error) {
 	symbol, rest := ref.split()
 	if symbol[0] == 'T' {
 		var partition int32
 		if _, err := fmt.Sscan(rest, &partition); err != nil {
-			return keeper{}, fmt.Errorf("invalid partition %s", ref)
+			return logPartition{}, fmt.Errorf("invalid partition %s", ref)
 		}
-		return keeper{topicPartition: topicPartition{p.topicName(symbol), partition}}, nil
+		return logPartition{topicPartition: topicPartition{p.topicName(symbol), partition}}, nil
 	}
 	if _, err := p.name(ctx, symbol); err != nil {
-		return keeper{}, err
+		return logPartition{}, err
 	}
 	return p.logs[symbol], nil
 }
@@ -55,7 +55,7 @@ func (p *Play) name(ctx context.Context, symbol string) (string, error) {
 	return "", fmt.Errorf("cannot find a name for %s that maps to coordinator %s", symbol, p.coordinators[symbol])
 }
 
-func (p *Play) fitting(ctx context.Context, symbol, name string) (log keeper, fits bool, err error) {
+func (p *Play) fitting(ctx context.Context, symbol, name string) (log logPartition, fits bool, err error) {
 	var coordinator int32
 	err = p.until(ctx, "find the coordinator of "+name, func() (bool, error) {
 		var code int16
@@ -68,7 +68,7 @@ func (p *Play) fitting(ctx context.Context, symbol, name string) (log keeper, fi
 	if want := p.coordinators[symbol]; want != "" && p.letterOf(coordinator) != want {
 		return log, false, nil
 	}
-	log, fits, err = p.keeperOf(ctx, symbol, name)
+	log, fits, err = p.logPartitionOf(ctx, symbol, name)
 	if err != nil || !fits {
 		return log, fits, err
 	}
@@ -77,7 +77,7 @@ func (p *Play) fitting(ctx context.Context, symbol, name string) (log keeper, fi
 	})
 }
 
-func (p *Play) keeperOf(ctx context.Context, symbol, name string) (log keeper, fits bool, err error) {
+func (p *Play) logPartitionOf(ctx context.Context, symbol, name string) (log logPartition, fits bool, err error) {
 	log.topic = kafka.TransactionStateTopic
 	if symbol[0] == 'G' {
 		log.topic = kafka.ConsumerOffsetsTopic
