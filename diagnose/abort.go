@@ -14,29 +14,16 @@ type Abort struct {
 	// cannot find a transaction by its start offset.
 	Command      string `json:"command"`
 	OlderCommand string `json:"older_command"`
-	// SaveCommand prints the records, including those of other producers.
+	// SaveCommand saves the records in a file that the restore command reads.
 	SaveCommand string `json:"save_command"`
 	// Discards describes the records that read_committed consumers will never see.
 	Discards string `json:"discards"`
 }
 
-// aborts returns the aborts to show to an operator: those of the first few
-// partitions, and none if the transaction was committed.
-func (t *Transaction) aborts() []*Abort {
-	var aborts []*Abort
-	for _, p := range t.Partitions[:min(len(t.Partitions), maxPartitions)] {
-		if p.Abort != nil && t.Outcome != lag.OutcomeCommitted {
-			aborts = append(aborts, p.Abort)
-		}
-	}
-	return aborts
-}
-
-// abortOf returns nil unless the blocker is hanging or ownerless and its
-// producer is known.
+// abortOf returns nil unless the blocker's producer is known.
 func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *Abort {
 	producer, known := b.Producer.Get()
-	if !known || p.StartOffset == nil || !b.Verdict.NeedsRepair() {
+	if !known || p.StartOffset == nil {
 		return nil
 	}
 	abort := r.tool("kafka-transactions.sh") + " abort " + p.flags()
@@ -52,10 +39,29 @@ func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *Abort {
 		Command: fmt.Sprintf("%s --start-offset %d", abort, *p.StartOffset),
 		OlderCommand: fmt.Sprintf("%s --producer-id %d --producer-epoch %d --coordinator-epoch %d",
 			abort, producer.ID, producer.Epoch, max(0, producer.CoordinatorEpoch)),
-		// The console consumer of older releases does not accept --command-config.
-		SaveCommand: fmt.Sprintf("kafka-console-consumer.sh --bootstrap-server %s%s %s --offset %d --max-messages %d --timeout-ms 10000 --isolation-level read_uncommitted %s",
-			shell(r.Bootstrap), r.clientConfig("--consumer.config"), p.flags(), from, max(1, p.HighWatermark-from), formatter(p.Topic)),
-		Discards: discards,
+		SaveCommand: r.saveCommand(*p),
+		Discards:    discards,
+	}
+}
+
+// explainOldBroker gives the advice for a broker that describes producers but not
+// transactions, such as Kafka 2.8. No verdict is possible there, so the operator confirms
+// the hang.
+func (r *reporter) explainOldBroker(t *Transaction) {
+	t.remedy("Confirm that it hangs. While %s has its in-sync replicas, Kafka ends every live transaction within transaction.max.timeout.ms (15 minutes by default). "+
+		"It hangs if the LSO is still the same after that time.", stateTopic)
+	if t.endangered {
+		t.remedy("Do not abort it: records that were acknowledged as committed appear to lack their marker. Save them, so that the restore command can produce them again:")
+		t.Commands = append(t.Commands, r.saveCommand(t.Partitions...))
+		return
+	}
+	t.remedy("Stop the producer. If it is a two-phase sink such as Flink, restore it from its checkpoint first, which commits the transaction.")
+	t.remedy("Save the records and abort, using kafka-transactions.sh from Kafka 3.0 or later, which needs the ClusterAction ACL. "+
+		"WARNING: the abort permanently discards %s, and likewise in any other partition:", t.Partitions[0].abort.Discards)
+	for _, p := range t.Partitions {
+		if p.abort != nil {
+			t.Commands = append(t.Commands, p.abort.SaveCommand+" && "+p.abort.OlderCommand)
+		}
 	}
 }
 
@@ -75,12 +81,4 @@ func (r *reporter) clientConfig(flag string) string {
 // flags select the partition in a command line.
 func (p *HeldPartition) flags() string {
 	return fmt.Sprintf("%s --partition %d", option("--topic", p.Topic), p.Partition)
-}
-
-// formatter returns the console consumer's output flags for a topic.
-func formatter(topic string) string {
-	if topic == offsetsTopic {
-		return "--formatter org.apache.kafka.tools.consumer.OffsetsMessageFormatter"
-	}
-	return "--property print.offset=true --property print.key=true"
 }

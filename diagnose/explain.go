@@ -48,7 +48,7 @@ func (r *reporter) explain(t *Transaction) {
 		r.explainCompleting(t)
 	case lag.Hanging:
 		t.Runbook = hangingRunbook
-		t.meaning("The transaction is open in the partition, but its coordinator no longer tracks it there. It will never time out. The coordinator's state describes the ID's latest transaction, which may be a different one.")
+		t.meaning("The transaction is open in the partition, but its coordinator has finished with it. It will never time out. The coordinator's state describes the ID's latest transaction, which may be a different one.")
 		r.explainOutcome(t)
 	case lag.Ownerless:
 		t.Runbook = ownerlessRunbook
@@ -58,7 +58,7 @@ func (r *reporter) explain(t *Transaction) {
 		t.Runbook = unknownRunbook
 		r.explainUnknown(t)
 	}
-	if t.Merged && !t.Verdict.NeedsRepair() {
+	if t.endangered && !t.Verdict.NeedsRepair() && t.Verdict != lag.Unknown {
 		r.warnOfCommitted(t)
 	}
 	if slices.ContainsFunc(t.Partitions, func(p HeldPartition) bool { return p.Topic == offsetsTopic }) {
@@ -121,12 +121,13 @@ func (r *reporter) explainOngoing(t *Transaction) {
 		t.remedy(twoPhaseTooLate)
 		return
 	}
+	t.remedy("Check %s. If it is meant to take this long, do nothing.", t.owner())
 	t.remedy(twoPhaseWarning)
-	if t.Merged {
+	if t.endangered {
 		return
 	}
-	t.remedy("If a partition was offline when the stall began, save its records with the inspect command first. They can include a committed transaction that lost its marker.")
-	t.remedy("Check %s. If it is meant to take this long, do nothing. If it is stuck or dead, restart it with the same transactional ID, which aborts the transaction.", t.owner())
+	t.remedy("If a partition was offline when the stall began, save its records with repair --save first. They can include a committed transaction that lost its marker.")
+	t.remedy("If the application is stuck or dead, restart it with the same transactional ID, which aborts the transaction.")
 	if t.TransactionalID != "" {
 		t.remedy("Abort the transaction only if the application will not be restored from its checkpoint. This discards its records in every partition and fences the producer. It needs the tools of Kafka 4.1 or later:")
 		t.Commands = append(t.Commands, fmt.Sprintf("%s forceTerminateTransaction %s", r.tool("kafka-transactions.sh"), option("--transactionalId", t.TransactionalID)))

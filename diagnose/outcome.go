@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -11,19 +12,42 @@ import (
 // Investigate calls gather with the last view and uses the result in reports on
 // that view. Without it, every transaction outcome is unknown.
 func (w *Watch) Investigate(gather func(*lag.View) map[*lag.Blocker]lag.Evidence) {
-	w.evidence = gather(w.last)
+	w.evidence = make(map[*lag.Blocker]lag.Evidence)
+	for b, e := range gather(w.last) {
+		w.evidence[b] = e
+		for _, h := range e.Behind {
+			w.evidence[h.Blocker] = h.Evidence
+		}
+	}
+}
+
+// withHangs returns a partition once for its blocker, and once for each transaction
+// that hangs behind it.
+func (r *reporter) withHangs(p *lag.PartitionView) []*lag.PartitionView {
+	if p == nil {
+		return nil
+	}
+	all := []*lag.PartitionView{p}
+	for _, h := range r.evidence[p.Blocker].Behind {
+		behind := *p
+		behind.Blocker, behind.Application, behind.UsualTransaction = h.Blocker, "", lag.Optional[time.Duration]{}
+		all = append(all, &behind)
+	}
+	return all
 }
 
 // addEvidence adds the evidence from one of the transaction's partitions.
 func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 	e, gathered := r.evidence[b]
-	if !b.Verdict.NeedsRepair() && !hidesCommitted(b, e) {
+	t.continued = t.continued || b.Continued
+	if !b.Verdict.NeedsRepair() && !e.Committed && !e.Suspect && (b.Reason != lag.ReasonAPIMissing || !gathered) {
 		return
 	}
 	if !gathered {
 		e.Facts = []string{"Not read. The diagnose and repair commands look for it in " + stateTopic + "."}
 	}
-	t.Outcome, t.Merged = e.Outcome(), e.Merged() || hidesCommitted(b, e)
+	t.Outcome, t.Merged = e.Outcome(), merged(b, e)
+	t.endangered = t.endangered || e.Committed || e.Suspect
 	for _, fact := range e.Facts {
 		if fact = printable(fact); !slices.Contains(t.Evidence, fact) {
 			t.Evidence = append(t.Evidence, fact)
@@ -31,56 +55,103 @@ func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 	}
 }
 
-// hidesCommitted reports whether a live transaction continues the open records of a
-// committed one. Committed alone means that it has just committed itself.
-func hidesCommitted(b *lag.Blocker, e lag.Evidence) bool {
-	return !b.Verdict.NeedsRepair() && e.Committed && e.Incomplete
+// merged reports whether committed records are proven to be open together with aborted
+// ones, or with those of a live transaction.
+func merged(b *lag.Blocker, e lag.Evidence) bool {
+	return e.Merged() || e.Committed && e.Incomplete && (b.Continued || !b.Verdict.NeedsRepair())
 }
 
-// warnOfCommitted replaces the advice to abort a live transaction that hides a committed one.
+const dryRun = "This dry run prints the plan and the flags that apply it:"
+
+// warnOfCommitted gives the advice for a live transaction whose marker will also end the
+// records of a committed one.
 func (r *reporter) warnOfCommitted(t *Transaction) {
 	t.meaning("The open records appear to begin in an earlier transaction that was committed but has no marker here. They will share the outcome of the current transaction.")
-	t.remedy("Let the transaction commit if you can. An abort, a restart or a timeout also loses the earlier committed records. Save them now, so that you can produce them again:")
-	r.addCommands(t, "inspect", saveFlags)
+	t.remedy("Let the transaction commit if you can. An abort, a restart or a timeout also loses the earlier committed records. Save them now, so that the restore command can produce them again:")
+	t.Commands = append(t.Commands, r.saveCommand(t.Partitions...))
 }
-
-const saveFlags = "--records --output json --from"
 
 // explainOutcome gives the advice for a hanging or ownerless transaction.
 func (r *reporter) explainOutcome(t *Transaction) {
-	t.remedy("If the producer is a two-phase sink such as Flink, stop it only with a savepoint. If it is already down, restore it from its checkpoint before the deadline of its other open transactions, or their records are lost.")
-	if t.Verdict == lag.Hanging {
-		t.remedy("Stop %s. Its next transaction in the partition would commit or abort these records along with its own.", t.owner())
-	} else {
-		t.remedy("Stop %s, if it is still running.", t.owner())
+	if t.continued && t.Merged {
+		r.warnOfCommitted(t)
+		return
 	}
-	const dryRun = "This dry run prints the plan and the flags that apply it:"
-	command, flags := "repair", "--start-offset"
+	step := "Write the missing marker. If repair cannot prove the outcome, check the application's log, then pass --commit or --abort."
 	switch {
 	case t.Merged:
-		t.meaning("Committed and aborted transactions have merged in the partition. A COMMIT marker would expose aborted records, and an ABORT marker would lose committed ones.")
-		t.remedy("Save the records, abort with Kafka's tool, then produce the committed records again. This command lists them with their epochs:")
-		command, flags = "inspect", saveFlags
+		t.meaning("Committed and aborted transactions have merged in the partition. A COMMIT marker would expose aborted records, and an ABORT marker alone would lose committed ones.")
+		step = "Let repair save the records, produce the committed ones again and abort the originals."
 	case t.Outcome == lag.OutcomeCommitted:
 		t.meaning("The transaction was committed, but its marker is missing here. Do not abort it: that loses records that were acknowledged as committed.")
-		t.remedy("Write the missing COMMIT marker. " + dryRun)
+		step = "Write the missing COMMIT marker."
 	case t.Outcome == lag.OutcomeAborted:
 		t.meaning("The transaction was aborted. Its marker is missing here, or the records arrived after it.")
-		t.remedy("Write the missing ABORT marker. " + dryRun)
+		step = "Write the missing ABORT marker."
 	default:
 		t.meaning("The outcome is unknown. The records may have been acknowledged as committed, in which case an abort loses them.")
-		t.remedy("Write the missing marker. If repair cannot prove the outcome, check the application's log and the transaction's other partitions, then pass --commit or --abort. " + dryRun)
 	}
-	r.addCommands(t, command, flags)
+	switch {
+	case t.continued:
+		t.meaning("The ID's live transaction, of a later epoch, has added the partition and will end these records with its own outcome. Repair now. Until then, do not restart %s or abort its transaction.", t.owner())
+	case t.Verdict == lag.Hanging:
+		t.meaning("Repair soon: the ID's next transaction in the partition would commit or abort these records along with its own.")
+	}
+	t.remedy("%s %s", step, dryRun)
+	t.Commands = append(t.Commands, r.repairCommand(slices.DeleteFunc(slices.Clone(r.report.Transactions), func(x Transaction) bool { return !x.Verdict.NeedsRepair() })...))
 }
 
-// addCommands adds a command for each partition. The start offset follows the flags.
-func (r *reporter) addCommands(t *Transaction, command, flags string) {
-	for _, p := range t.Partitions {
-		if p.StartOffset != nil {
-			t.Commands = append(t.Commands, fmt.Sprintf("lso-exporter %s %s %s %s %d", command, r.connection(), p.flags(), flags, *p.StartOffset))
+// repairCommand returns the one command that repairs some transactions. It stays within
+// the report's selection.
+func (r *reporter) repairCommand(list ...Transaction) string {
+	var partitions []HeldPartition
+	var ids, topics []string
+	for _, t := range list {
+		partitions, ids = append(partitions, t.Partitions...), append(ids, t.TransactionalID)
+		for _, p := range t.Partitions {
+			topics = append(topics, p.Topic)
 		}
 	}
+	limited := r.TopicsFiltered || r.Shard != "" || len(r.Topics)+len(r.Groups) > 0
+	byID := !slices.Contains(ids, "") && (len(r.TransactionalIDs) > 0 || len(distinct(ids)) == 1)
+	var flags []string
+	if byID {
+		flags = repeated("--transactional-id", ids)
+	}
+	switch {
+	case len(partitions) == 1 && partitions[0].StartOffset != nil:
+		flags = []string{partitions[0].flags(), fmt.Sprint("--start-offset ", *partitions[0].StartOffset)}
+	case limited, !byID && len(distinct(topics)) == 1:
+		flags = append(flags, repeated("--topic", topics)...)
+	case !byID:
+		flags = []string{"--all"}
+	}
+	return fmt.Sprintf("lso-exporter repair %s %s", r.connection(), strings.Join(flags, " "))
+}
+
+// saveCommand returns a command that saves every open record of some partitions, or fails.
+func (r *reporter) saveCommand(partitions ...HeldPartition) string {
+	var topics []string
+	for _, p := range partitions {
+		topics = append(topics, p.Topic)
+	}
+	first := partitions[0]
+	flags, offset := strings.Join(repeated("--topic", topics), " "), first.LastStableOffset
+	if len(partitions) == 1 && first.StartOffset != nil {
+		flags, offset = fmt.Sprintf("%s --start-offset %d", first.flags(), *first.StartOffset), *first.StartOffset
+	}
+	return fmt.Sprintf("lso-exporter repair %s %s --save %s", r.connection(), flags, option("--backup", fmt.Sprintf("open-%s-%d-%d.jsonl", first.Topic, first.Partition, offset)))
+}
+
+func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// repeated repeats a flag for each distinct value.
+func repeated(flag string, values []string) []string {
+	values = distinct(values)
+	for i, v := range values {
+		values[i] = option(flag, v)
+	}
+	return values
 }
 
 // connection returns the flags with which lso-exporter's own commands connect.

@@ -10,22 +10,21 @@ import (
 
 func TestOutcomeComesFromEvidenceOnly(t *testing.T) {
 	for _, c := range []struct {
-		evidence   *lag.Evidence
-		want       lag.Outcome
-		advice     string
-		showsAbort bool
+		evidence *lag.Evidence
+		want     lag.Outcome
+		advice   string
 	}{
-		{nil, lag.OutcomeUnknown, "may have been acknowledged as committed", true},
-		{&lag.Evidence{Committed: true}, lag.OutcomeCommitted, "Write the missing COMMIT marker", false},
-		{&lag.Evidence{Aborted: true}, lag.OutcomeAborted, "Write the missing ABORT marker", true},
-		{&lag.Evidence{Aborted: true, Incomplete: true}, lag.OutcomeUnknown, "--commit or --abort", true},
-		{&lag.Evidence{Committed: true, Aborted: true}, lag.OutcomeUnknown, "have merged", true},
+		{nil, lag.OutcomeUnknown, "may have been acknowledged as committed"},
+		{&lag.Evidence{Committed: true}, lag.OutcomeCommitted, "Write the missing COMMIT marker"},
+		{&lag.Evidence{Aborted: true}, lag.OutcomeAborted, "Write the missing ABORT marker"},
+		{&lag.Evidence{Aborted: true, Incomplete: true}, lag.OutcomeUnknown, "--commit or --abort"},
+		{&lag.Evidence{Committed: true, Aborted: true}, lag.OutcomeUnknown, "have merged"},
 	} {
 		for _, state := range []lag.TransactionState{lag.CompleteCommit, lag.CompleteAbort, lag.Empty, lag.Ongoing} {
 			s := once(func(v *lag.View) { held(v, "orders", 3, blocker(lag.Hanging, state, time.Hour)) })
 			s.evidence = c.evidence
 			got, text := s.watch().Report().Transactions[0].Outcome, strings.Join(strings.Fields(s.report()), " ")
-			if got != c.want || !strings.Contains(text, c.advice) || strings.Contains(text, " abort --topic") != c.showsAbort {
+			if got != c.want || !strings.Contains(text, c.advice) || strings.Contains(text, "kafka-transactions.sh") || strings.Contains(text, "Flink") {
 				t.Errorf("%s with %+v: outcome %s, want %s and %q in\n%s", state, c.evidence, got, c.want, c.advice, text)
 			}
 		}

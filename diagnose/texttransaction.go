@@ -21,15 +21,9 @@ func (t *text) transaction(x *Transaction, now time.Time) {
 	t.fact("Age", x.ageFact())
 	t.fact("Deadline", x.deadlineFact(now))
 	t.fact("Outcome", string(x.Outcome))
-	t.fact("Evidence", x.Evidence...)
+	t.fact("Evidence", x.Evidence[:min(len(x.Evidence), 2*maxPartitions)]...)
 	t.fact("Details", x.Meaning...)
 	t.steps(x.Remedy, x.Commands)
-	for _, a := range x.aborts() {
-		t.prose("", "To use Kafka's own tools, first save the records (this includes other producers'):")
-		t.command(a.SaveCommand)
-		t.prose("", "WARNING: aborting permanently discards "+a.Discards+":")
-		t.command(a.Command)
-	}
 	t.fact("Runbook", x.Runbook)
 }
 

@@ -33,8 +33,8 @@ type Transaction struct {
 	Application  string  `json:"application,omitempty"`
 	UsualSeconds float64 `json:"usual_seconds,omitempty"`
 
-	// Outcome is set for the verdicts hanging and ownerless, and with Merged. Evidence lists the
-	// observations behind it.
+	// Outcome is set for the verdicts hanging and ownerless, and where evidence changes the
+	// advice. Evidence lists the observations behind it.
 	Outcome  lag.Outcome `json:"transaction_outcome,omitempty"`
 	Evidence []string    `json:"outcome_evidence,omitempty"`
 	// Merged reports that committed records are open together with aborted or undecided ones.
@@ -54,6 +54,8 @@ type Transaction struct {
 	Runbook string `json:"runbook"`
 
 	urgency int
+	// endangered: committed records are open, or appear to be. continued: see lag.Blocker.
+	endangered, continued bool
 }
 
 // HeldPartition is a partition with a stalled last stable offset.
@@ -82,6 +84,8 @@ type HeldPartition struct {
 
 	// Abort is set for hanging and ownerless transactions.
 	Abort *Abort `json:"abort,omitempty"`
+
+	abort *Abort // for any verdict
 }
 
 // name returns "topic-partition".
@@ -111,33 +115,34 @@ func (r *reporter) transactions() {
 	for i := range r.view.Topics {
 		topic := &r.view.Topics[i]
 		for j := range topic.Partitions {
-			p := r.withBlocker(&topic.Partitions[j])
-			if p == nil || !r.wants(topic.Name, p) {
-				continue
+			for _, p := range r.withHangs(r.withBlocker(&topic.Partitions[j])) {
+				if !r.wants(topic.Name, p) {
+					continue
+				}
+				key := keyOf(p.Blocker, r.evidence[p.Blocker])
+				at, known := indexes[key]
+				if !known {
+					at = len(list)
+					indexes[key] = at
+					list = append(list, newTransaction(p.Blocker))
+				}
+				r.addHeld(&list[at], topic.Name, p)
 			}
-			key := keyOf(p.Blocker, r.evidence[p.Blocker])
-			at, known := indexes[key]
-			if !known {
-				at = len(list)
-				indexes[key] = at
-				list = append(list, newTransaction(p.Blocker))
-			}
-			r.addHeld(&list[at], topic.Name, p)
 		}
 	}
 	slices.SortStableFunc(list, func(a, b Transaction) int {
 		return cmp.Or(cmp.Compare(severity[a.Verdict], severity[b.Verdict]), cmp.Compare(b.urgency, a.urgency),
 			byDeadline(a.Deadline, b.Deadline), cmp.Compare(b.AgeSeconds, a.AgeSeconds))
 	})
+	r.report.Transactions = list
 	for i := range list {
 		r.explain(&list[i])
 	}
-	r.report.Transactions = list
 }
 
 // wants reports whether a partition is selected and is, or may be, held for too long.
 func (r *reporter) wants(topic string, p *lag.PartitionView) bool {
-	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || p.Held(r.HeldAfter))
+	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || p.Blocker.Verdict.NeedsRepair() || p.Held(r.HeldAfter))
 }
 
 // about reports whether a blocked partition is selected.
@@ -167,8 +172,8 @@ func (r *reporter) reads(topic string, partition int32) bool {
 
 // keyOf returns the key that groups partitions by transaction.
 func keyOf(b *lag.Blocker, e lag.Evidence) transactionKey {
-	key := transactionKey{b.Verdict, b.Reason, b.TransactionalID, -1, b.State, b.Coordinator, lag.OutcomeUnknown, e.Merged()}
-	if b.Verdict.NeedsRepair() {
+	key := transactionKey{b.Verdict, b.Reason, b.TransactionalID, -1, b.State, b.Coordinator, lag.OutcomeUnknown, merged(b, e)}
+	if b.Verdict.NeedsRepair() || b.Reason == lag.ReasonAPIMissing || e.Committed {
 		key.outcome = e.Outcome()
 	}
 	if p, known := b.Producer.Get(); known {
@@ -218,7 +223,9 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 		held.Keeps = b.Groups
 	}
 	r.addEvidence(t, b)
-	held.Abort = r.abortOf(b, &held)
+	if held.abort = r.abortOf(b, &held); b.Verdict.NeedsRepair() {
+		held.Abort, t.HeldBack = held.abort, true
+	}
 	held.Headline = r.headline(t, &held, b)
 	t.Partitions = append(t.Partitions, held)
 	if age := b.Age.Seconds(); age > t.AgeSeconds {
@@ -351,6 +358,9 @@ func (r *reporter) verdictClause(t *Transaction, p *HeldPartition, b *lag.Blocke
 	case lag.Hanging:
 		if state == "" {
 			return ", and its coordinator does not track it here: it is hanging and will never time out"
+		}
+		if b.Continued {
+			state += " in a later epoch"
 		}
 		return state + ": it is hanging here and will never time out"
 	case lag.Ownerless:

@@ -15,6 +15,8 @@ func (r *reporter) explainUnknown(t *Transaction) {
 	}
 	t.meaning("%s", e.meaning)
 	switch {
+	case t.Reason == lag.ReasonAPIMissing && t.HeldBack && t.Partitions[0].abort != nil:
+		r.explainOldBroker(t)
 	case t.Reason == lag.ReasonNoDescribeOnTransactionalID && r.someIDsDenied():
 		t.remedy("Remove this principal's Deny ACLs on transactional IDs, then run diagnose again.")
 	case e.remedy != "":
@@ -116,7 +118,7 @@ var unknownReasons = map[lag.Reason]explanation{
 	},
 	lag.ReasonAPIMissing: {
 		"A broker does not support DescribeProducers, ListTransactions or DescribeTransactions. It is older than Kafka 3.0, or it is not Apache Kafka.",
-		twoPhaseWarning + " To abort a transaction that you have confirmed as hanging, find its producer ID, producer epoch and coordinator epoch with kafka-dump-log.sh and pass them to kafka-transactions.sh abort.",
+		"If the stall outlasts transaction.max.timeout.ms (15 minutes by default), the transaction hangs. Find its producer with the inspect command, and follow " + hangingRunbook + "#with-kafkas-own-tools.",
 	},
 	lag.ReasonBudget: {
 		"A lookup timed out or was throttled, or more partitions are stalled than one sweep looks up.",

@@ -21,6 +21,10 @@ type Blocker struct {
 	// verdict keeps the previous coordinator while it is in the cluster.
 	Coordinator BrokerID
 
+	// Continued reports that the ID's live transaction includes the partition, although
+	// the oldest open records belong to an earlier one. Its marker will end them too.
+	Continued bool
+
 	// Producer is the transaction's producer, from DescribeProducers.
 	Producer Optional[Producer]
 
@@ -59,8 +63,8 @@ const (
 	OngoingTransaction Verdict = "ongoing"
 	// Overdue: the coordinator should already have aborted the transaction.
 	Overdue Verdict = "overdue"
-	// Hanging: the coordinator does not track the transaction in this partition. No
-	// timeout ends it.
+	// Hanging: the coordinator has finished with the transaction that wrote the oldest
+	// open records. No timeout gives them their marker.
 	Hanging Verdict = "hanging"
 	// Unknown: see Blocker.Reason.
 	Unknown Verdict = "unknown"
@@ -160,6 +164,10 @@ const (
 	// transaction is overdue.
 	overdueGrace = 5 * time.Second
 
+	// registrationDelay is how much older than its transaction a record usually is at
+	// most. The client stamps it before it adds the partition.
+	registrationDelay = time.Second
+
 	// plausibleAge is the maximum age accepted from a client-supplied timestamp.
 	plausibleAge = 10 * 365 * 24 * time.Hour
 )
@@ -168,8 +176,9 @@ const (
 type blockerTracker struct {
 	producer ProducerID
 	start    Offset
-	since    time.Time // first seen by this tracker
-	lso      Offset    // when last seen
+	epoch    ProducerEpoch // when first seen
+	since    time.Time     // first seen by this tracker
+	lso      Offset        // when last seen
 
 	// The latest responses of the leader and the coordinator.
 	last            Producer
@@ -200,6 +209,7 @@ type evidence struct {
 	logStart     Optional[Offset]
 	at           time.Time // of the offsets
 	sweep        uint64
+	tracked      *blockerTracker // from earlier sweeps, or nil
 }
 
 // finding is the result of the verdict table for a single sweep.
@@ -210,6 +220,7 @@ type finding struct {
 	producer    *Producer
 	transaction *Transaction
 	startValid  bool // the coordinator's start time belongs to this transaction
+	continued   bool // see Blocker.Continued
 }
 
 // unknown returns a finding with the verdict Unknown.
@@ -227,6 +238,7 @@ func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 		return
 	}
 	e.lso, e.logStart, e.at = v.LastStable.value, v.LogStart, e.partition.LastStable.Within.Answered
+	e.tracked = m.blocker
 	f := e.find()
 	if f.verdict == "" {
 		return
@@ -333,7 +345,7 @@ func (e *evidence) findOwner(holder *Producer) finding {
 	t := e.transactions.of(holder.ID)
 	switch {
 	case t != nil:
-		return e.findState(t)
+		return e.findState(t, holder)
 	case e.transactions.Unseen != ReasonNone:
 		return unknown(e.transactions.Unseen)
 	case e.transactions.Uncovered != ReasonNone:
@@ -369,20 +381,21 @@ func (t *Transactions) of(id ProducerID) *Transaction {
 }
 
 // findState classifies a transaction by its state at the coordinator.
-func (e *evidence) findState(t *Transaction) finding {
+func (e *evidence) findState(t *Transaction, holder *Producer) finding {
 	f := unknown(t.Undescribed)
 	f.transaction = t
 	if t.Undescribed != ReasonNone {
 		return f
 	}
-	listed := t.lists(e.topic, e.partition.Number)
+	tracks := t.Tracks(e.topic, e.partition.Number)
+	f.continued = t.State == Ongoing && tracks && e.predates(holder, t)
 	switch {
 	case t.Described != t.Producer:
 		f.reason = ReasonNotYetConfirmed // the transactional ID just got a new producer ID
-	case t.State == Ongoing && listed:
+	case t.State == Ongoing && tracks && !f.continued:
 		f.verdict, f.reason, f.startValid = OngoingTransaction, ReasonNone, true
-	case t.State.preparing() && (listed || t.empty()):
-		f.verdict, f.reason, f.startValid = Completing, ReasonNone, listed
+	case t.State.preparing() && tracks:
+		f.verdict, f.reason, f.startValid = Completing, ReasonNone, !t.empty()
 	case !t.State.ended() && t.State != Ongoing && !t.State.preparing():
 		f.reason = ReasonUnexpectedState
 	case t.Displaced:
@@ -391,6 +404,28 @@ func (e *evidence) findState(t *Transaction) finding {
 		f.reason, f.suspect = ReasonNotYetConfirmed, Hanging
 	}
 	return f
+}
+
+// predates reports whether the holder's oldest open records have an earlier epoch than
+// the live transaction t.
+func (e *evidence) predates(holder *Producer, t *Transaction) bool {
+	b := e.tracked
+	seen := b != nil && b.isOf(*holder)
+	switch {
+	case seen && b.epoch < holder.Epoch:
+		return true
+	case t.Epoch <= holder.Epoch:
+		return false
+	case t.Epoch-holder.Epoch > 1 || seen && (b.proven == Hanging || b.suspected == Hanging):
+		return true
+	}
+	// A coordinator that fails to persist an abort is also one epoch ahead, with the
+	// same transaction. Only the start time distinguishes the two.
+	start, known := t.Start.Get()
+	if seen && !b.startedAt.IsZero() {
+		return known && !start.Equal(b.startedAt)
+	}
+	return known && e.at.Before(start.Add(t.Timeout)) && start.Sub(holder.LastTimestamp) > registrationDelay
 }
 
 // scanPeriod returns how often the coordinator checks for timed-out transactions.
@@ -420,7 +455,7 @@ func (m *partitionTracker) trackBlocker(f finding, e evidence) *blockerTracker {
 		// may find the same transaction there.
 		return fresh
 	case b == nil || !b.isOf(*holder):
-		b = &blockerTracker{producer: holder.ID, start: holder.Start.value, since: e.at, coordinator: NoBroker}
+		b = &blockerTracker{producer: holder.ID, start: holder.Start.value, epoch: holder.Epoch, since: e.at, coordinator: NoBroker}
 		m.blocker = b
 	}
 	b.lso = e.lso
@@ -516,7 +551,7 @@ func (e *evidence) contradictsOwnerless(f finding) bool {
 
 // conclude combines this sweep's finding with the earlier ones.
 func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) *Blocker {
-	v := &Blocker{Verdict: f.verdict, Reason: f.reason, Coordinator: NoBroker}
+	v := &Blocker{Verdict: f.verdict, Reason: f.reason, Continued: f.continued, Coordinator: NoBroker}
 	if v.Verdict == Unknown && b.proven != "" {
 		v.Verdict, v.Reason = b.proven, ReasonNone
 	}
@@ -556,7 +591,7 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 
 // age returns the transaction's age from the best available source. It ignores the
 // coordinator's start time if that belongs to another transaction: a completed one, or
-// an ongoing one that does not list this partition.
+// an ongoing one that does not list this partition or has a later epoch.
 func (b *blockerTracker) age(f finding, e evidence) (time.Duration, AgeSource) {
 	if f.startValid && f.transaction.Start.known {
 		start, source := b.startedBy()

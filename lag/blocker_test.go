@@ -42,6 +42,12 @@ func transaction(id string, producer ProducerID, state TransactionState, start, 
 	return t
 }
 
+// atEpoch returns a description with another producer epoch than 0.
+func atEpoch(epoch ProducerEpoch, t Transaction) Transaction {
+	t.Epoch = epoch
+	return t
+}
+
 // displaced returns a description from a broker that Metadata does not name as
 // the ID's coordinator.
 func displaced(t Transaction) Transaction {
@@ -199,8 +205,8 @@ func TestVerdicts(t *testing.T) {
 		{"the next transaction, by a clock that is ahead, has its own time", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 50, 60, 0)},
 				want: "ongoing x at 2 (1,0) of 1, 0s observed, 1m0s left"},
-			{at: 60, lso: 3, hwm: 7, producers: []Producer{open(1, 1, 3, none)}, found: []Transaction{transaction("x", 1, Ongoing, 85, 60, 0)},
-				want: "ongoing x at 2 (1,1) of 1, 40s observed, 1m0s left"},
+			{at: 60, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 85, 60, 0)},
+				want: "ongoing x at 2 (1,0) of 1, 40s observed, 1m0s left"},
 		}},
 		{"ongoing without a start has no deadline", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, none, 60, 0)}, want: "ongoing x at 2 (1,0) of 1, 0s observed"},
@@ -353,12 +359,28 @@ func TestVerdicts(t *testing.T) {
 			{at: 40, start: 5, lso: 5, hwm: 9, leader: ReasonLeaderChanged, want: "unknown leader_changed of -, 20s observed"},
 			{at: 50, start: 6, lso: 6, hwm: 9, producers: []Producer{p1}, want: "hanging x at 2 (1,0) of 1, 30s observed"},
 		}},
-		{"it yields to ongoing and completing, and then needs a proof again", []lookedUp{
+		{"it yields to ongoing in the same epoch and to completing, and then needs a proof again", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
-			{at: 40, lso: 3, hwm: 8, producers: []Producer{open(1, 1, 3, none)}, found: []Transaction{transaction("x", 1, Ongoing, 35, 60, 0)}, want: "ongoing x at 2 (1,1) of 1, 20s observed, 55s left"},
-			{at: 50, lso: 3, hwm: 8, producers: []Producer{open(1, 1, 3, none)}, found: []Transaction{transaction("x", 1, PrepareAbort, 35, 60, 0)}, want: "completing x at 2 (1,1) of 1, 30s observed"},
-			{at: 60, lso: 3, hwm: 8, producers: []Producer{open(1, 1, 3, none)}, found: []Transaction{transaction("x", 1, CompleteAbort, 35, 60)}, want: "unknown not_yet_confirmed x at 2 (1,1) of 1, 40s observed"},
+			{at: 40, lso: 3, hwm: 8, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 35, 60, 0)}, want: "ongoing x at 2 (1,0) of 1, 20s observed, 55s left"},
+			{at: 50, lso: 3, hwm: 8, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, PrepareAbort, 35, 60, 0)}, want: "completing x at 2 (1,0) of 1, 30s observed"},
+			{at: 60, lso: 3, hwm: 8, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteAbort, 35, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 40s observed"},
+		}},
+		{"records of an earlier epoch keep hanging under a live transaction", []lookedUp{
+			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
+			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{atEpoch(1, transaction("x", 1, Ongoing, 25, 60, 0))}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
+			{at: 40, lso: 3, hwm: 8, producers: []Producer{open(1, 1, 3, 39)}, found: []Transaction{atEpoch(1, transaction("x", 1, Ongoing, 25, 60, 0))}, want: "hanging x at 2 (1,1) of 1, 20s observed"},
+		}},
+		{"a first lookup dates them by their own timestamp", []lookedUp{
+			{at: 420, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 5)}, found: []Transaction{atEpoch(1, transaction("x", 1, Ongoing, 415, 900, 0))}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 6m55s producer_timestamp"},
+			{at: 430, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 5)}, found: []Transaction{atEpoch(1, transaction("x", 1, Ongoing, 415, 900, 0))}, want: "hanging x at 2 (1,0) of 1, 7m5s producer_timestamp"},
+		}},
+		{"a failed fence raises the epoch of the same transaction", []lookedUp{
+			{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 1)}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}, want: "ongoing x at 2 (1,0) of 1, 12s coordinator, 48s left"},
+			{at: 30, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 1)}, found: []Transaction{atEpoch(1, transaction("x", 1, Ongoing, 8, 60, 0))}, want: "ongoing x at 2 (1,0) of 1, 22s coordinator, 38s left"},
+		}},
+		{"a first lookup after a failed fence", []lookedUp{
+			{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 7.9)}, found: []Transaction{atEpoch(1, transaction("x", 1, Ongoing, 8, 60, 0))}, want: "ongoing x at 2 (1,0) of 1, 12s coordinator, 48s left"},
 		}},
 		{"an abort by hand ends it", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},

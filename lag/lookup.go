@@ -110,6 +110,7 @@ type Transaction struct {
 	// Described is the producer ID from DescribeTransactions. It differs from Producer if
 	// the ID changed between the two requests.
 	Described ProducerID
+	Epoch     ProducerEpoch
 	Start     Optional[time.Time] // by the coordinator's clock
 	Timeout   time.Duration
 	// Topics are the transaction's partitions: all in Ongoing, those without a marker in
@@ -153,6 +154,13 @@ func (t *Transaction) lists(topic string, partition int32) bool {
 	return slices.ContainsFunc(t.Topics, func(l TopicPartitions) bool {
 		return l.Topic == topic && slices.Contains(l.Partitions, partition)
 	})
+}
+
+// Tracks reports whether the coordinator will still write a marker to a partition, or
+// may just have done so.
+func (t *Transaction) Tracks(topic string, partition int32) bool {
+	listed := t.lists(topic, partition)
+	return t.State == Ongoing && listed || t.State.preparing() && (listed || t.empty())
 }
 
 // empty reports whether the transaction includes no partition.

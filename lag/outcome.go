@@ -16,13 +16,24 @@ const (
 // producer's next transaction in the partition merges with the open one. The
 // zero value means that nothing is known.
 type Evidence struct {
-	// Committed and Aborted report whether a transaction with that outcome is
-	// among those left open.
+	// Committed and Aborted report whether some open records are proven to have
+	// that outcome.
 	Committed, Aborted bool
 	// Incomplete reports whether some open records have no known outcome.
 	Incomplete bool
 	// Facts are the supporting observations, as sentences.
 	Facts []string
+	// Suspect reports that a committed transaction appears to have lost its marker
+	// here. It justifies a warning, but proves nothing.
+	Suspect bool
+	// Behind lists the partition's other hanging transactions, oldest first.
+	Behind []Hang
+}
+
+// Hang is a hanging transaction that will hold the LSO once those before it have ended.
+type Hang struct {
+	Blocker  *Blocker
+	Evidence Evidence
 }
 
 // Merged reports whether committed and aborted transactions are open together.

@@ -189,7 +189,7 @@ func TestDiagnoseHanging(t *testing.T) {
 		brokers := regexp.QuoteMeta(strings.Join(s.cluster.Bootstrap(), ","))
 		d.mustSay(t, 1,
 			`^Hanging transaction `+id+` blocks orders-0\n.* on broker 2: LSO 5, .*\n.* billing is blocked$`, `latest state CompleteCommit$`,
-			`The transaction was committed`, `__transaction_state-\d has PrepareCommit`, `Stop the application that uses `+id,
+			`The transaction was committed`, `__transaction_state-\d has PrepareCommit`, `1\. Write the missing COMMIT marker`,
 			`^ +lso-exporter repair --kafka.brokers `+brokers+` --topic orders --partition 0 --start-offset 5$`,
 			`docs/runbooks/hanging-transaction\.md$`)
 

@@ -26,7 +26,8 @@ var guides = map[string]cli.Guide{
 		"diagnose" + exampleCluster + " --group billing --output json",
 	}},
 	"inspect": {Settings: clusterFlags, Examples: []string{"inspect" + exampleCluster + " --topic ledger --partition 0"}},
-	"repair":  {Settings: clusterFlags, Examples: []string{"repair" + exampleCluster + " --topic ledger --partition 0"}},
+	"repair":  {Settings: clusterFlags, Examples: []string{"repair" + exampleCluster + " --all", "repair" + exampleCluster + " --topic ledger --partition 0"}},
+	"restore": {Settings: clusterFlags, Examples: []string{"restore" + exampleCluster + " --backup incident.jsonl"}},
 	"rules": {Settings: []string{"cluster", "alerts.stalled", "alerts.group-lag"}, Examples: []string{
 		"rules --alerts.stalled 5m",
 		"rules --format prometheusrule --namespace monitoring",

@@ -1,7 +1,7 @@
 package main
 
 import (
-	"encoding/json"
+	"errors"
 	"fmt"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -10,43 +10,54 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/internal/inspect"
 	"github.com/lso-exporter/lso-exporter/internal/logread"
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // inspectCommand adds the command that lists a partition's batches.
 func inspectCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("inspect", "List a partition's record batches and transaction markers.")
-	partition := addPartitionFlags(command)
-	query, output := inspect.Query{MaxBatches: 100}, "text"
-	offsetFlag(command, "from", "First offset to list. Default: 20 batches before the LSO.", &query.From)
-	offsetFlag(command, "to", "Last offset to list. Default: up to the high watermark.", &query.To)
+	var (
+		topic, output string
+		partition     lag.Optional[int32]
+		query         = inspect.Query{MaxBatches: 100}
+	)
+	command.Flag("topic", "Topic name. Required.").PlaceHolder("NAME").StringVar(&topic)
+	partitionFlag(command, "partition", "Partition number. Required.", &partition)
+	int64Flag(command, "from", "OFFSET", "First offset to list. Default: 20 batches before the LSO.", &query.From)
+	int64Flag(command, "to", "OFFSET", "Last offset to list. Default: up to the high watermark.", &query.To)
+	int64Flag(command, "producer-id", "ID", "List only this producer's batches and markers.", &query.Producer)
 	cli.NumberFlag(command, "max-batches", "Maximum number of batches to list. Default: 100.", &query.MaxBatches, 1, 1_000_000)
 	command.Flag("records", "Also print record keys, values and headers.").BoolVar(&query.Records)
-	cli.ChoiceFlag(command, "output", "Output format: text or json. Default: text.", &output, "text", "json")
+	outputFlag(command, &output)
 	settings := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
-		if err := partition.check(); err != nil {
-			return err
+		number, given := partition.Get()
+		if topic == "" || !given {
+			return cli.Usage(errors.New("--topic and --partition are required, for example --topic orders --partition 3"))
 		}
-		from, _ := query.From.Get()
-		if to, given := query.To.Get(); given && to < from {
-			return cli.Usage(fmt.Errorf("invalid range: --to %d must not be below --from %d", to, from))
+		if err := checkRange(query.From, query.To); err != nil {
+			return err
 		}
 		c, err := validConfig(p, settings)
 		if err != nil {
 			return err
 		}
-		return cli.Failed(runInspect(p, c, partition, query, output))
+		query.Fold = output == "text" && !query.Records && !query.Producer.IsKnown()
+		return cli.Failed(runInspect(p, c, logread.TopicPartition{Topic: topic, Number: number}, query, output))
 	})
 }
 
-func runInspect(p *cli.Process, c config.Config, f *partitionFlags, query inspect.Query, output string) error {
-	kafka, err := monitor.NewKafka(c, warnTo(p))
+func runInspect(p *cli.Process, c config.Config, tp logread.TopicPartition, query inspect.Query, output string) error {
+	source, closeSource, err := openSource(p, c)
 	if err != nil {
 		return err
 	}
-	defer kafka.Close()
-	partition, err := logread.Locate(p.Stop, kafka, f.topic, int32(f.number))
+	defer closeSource()
+	cluster, err := source.Connect(p.Stop)
+	if err != nil {
+		return err
+	}
+	partition, err := cluster.Partition(p.Stop, tp)
 	if err != nil {
 		return err
 	}
@@ -54,11 +65,12 @@ func runInspect(p *cli.Process, c config.Config, f *partitionFlags, query inspec
 	if err != nil {
 		return err
 	}
-	if output == "json" {
-		encoder := json.NewEncoder(p.Stdout)
-		encoder.SetIndent("", "  ")
-		return encoder.Encode(listing)
+	if output == "text" {
+		_, err = fmt.Fprint(p.Stdout, listing.Text())
+		return err
 	}
-	_, err = fmt.Fprint(p.Stdout, listing.Text())
-	return err
+	if listing.Truncated && query.Records {
+		warnTo(p)(fmt.Sprintf("the listing is incomplete: continue with --from %d, or save open records with repair --save", listing.Next))
+	}
+	return writeJSON(p.Stdout, listing)
 }

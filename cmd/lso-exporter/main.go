@@ -29,6 +29,7 @@ var subcommands = []subcommand{
 	diagnoseCommand,
 	inspectCommand,
 	repairCommand,
+	restoreCommand,
 	simcmd.Demo,
 	simcmd.Sim,
 	simcmd.Scenario,

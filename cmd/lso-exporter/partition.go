@@ -1,40 +1,41 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"strconv"
+	"time"
 
 	"github.com/alecthomas/kingpin/v2"
+	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/logread"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// partitionFlags select the partition of inspect and repair.
-type partitionFlags struct {
-	topic  string
-	number int
+// This file has what the commands that read partitions share: inspect, repair and restore.
+
+// partitionFlag adds a flag for an optional partition number.
+func partitionFlag(command *kingpin.CmdClause, flag, help string, value *lag.Optional[int32]) {
+	command.Flag(flag, help).PlaceHolder("NUMBER").SetValue(cli.Checked{Flag: flag, Parse: func(text string) error {
+		n, err := strconv.ParseInt(text, 10, 32)
+		if err != nil || n < 0 {
+			return fmt.Errorf("must be an integer from 0 to %d", math.MaxInt32)
+		}
+		*value = lag.Known(int32(n))
+		return nil
+	}})
 }
 
-func addPartitionFlags(command *kingpin.CmdClause) *partitionFlags {
-	f := &partitionFlags{number: -1}
-	command.Flag("topic", "Topic name. Required.").PlaceHolder("NAME").StringVar(&f.topic)
-	cli.NumberFlag(command, "partition", "Partition number. Required.", &f.number, 0, math.MaxInt32)
-	return f
-}
-
-func (f *partitionFlags) check() error {
-	if f.topic == "" || f.number < 0 {
-		return cli.Usage(errors.New("--topic and --partition are required, for example --topic orders --partition 3"))
-	}
-	return nil
-}
-
-// offsetFlag adds a flag for an optional offset.
-func offsetFlag(command *kingpin.CmdClause, flag, help string, value *lag.Optional[int64]) {
-	command.Flag(flag, help).PlaceHolder("OFFSET").SetValue(cli.Checked{Flag: flag, Parse: func(text string) error {
+// int64Flag adds a flag for an optional offset or producer ID.
+func int64Flag(command *kingpin.CmdClause, flag, placeholder, help string, value *lag.Optional[int64]) {
+	command.Flag(flag, help).PlaceHolder(placeholder).SetValue(cli.Checked{Flag: flag, Parse: func(text string) error {
 		n, err := strconv.ParseInt(text, 10, 64)
 		if err != nil || n < 0 {
 			return errors.New("must be a non-negative integer")
@@ -42,6 +43,50 @@ func offsetFlag(command *kingpin.CmdClause, flag, help string, value *lag.Option
 		*value = lag.Known(n)
 		return nil
 	}})
+}
+
+func checkRange(from, to lag.Optional[int64]) error {
+	first, _ := from.Get()
+	if last, given := to.Get(); given && last < first {
+		return cli.Usage(fmt.Errorf("invalid range: --to %d must not be below --from %d", last, first))
+	}
+	return nil
+}
+
+func outputFlag(command *kingpin.CmdClause, value *string) {
+	*value = "text"
+	cli.ChoiceFlag(command, "output", "Output format: text or json. Default: text.", value, "text", "json")
+}
+
+func writeJSON[T any](w io.Writer, document *T) error {
+	encoder := json.NewEncoder(w)
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(document)
+}
+
+// progressInterval is the time before the first progress line, and between lines.
+const progressInterval = 5 * time.Second
+
+// openSource connects to the cluster. Long reads report their progress on standard error.
+func openSource(p *cli.Process, c config.Config) (logread.Source, func(), error) {
+	kafka, err := monitor.NewKafka(c, warnTo(p))
+	if err != nil {
+		return logread.Source{}, nil, err
+	}
+	last := time.Now()
+	return logread.Source{Client: kafka, Progress: func(text string) {
+		if time.Since(last) >= progressInterval {
+			last = time.Now()
+			warnTo(p)(text)
+		}
+	}}, kafka.Close, nil
+}
+
+// writers returns a function that creates clients for restored records.
+func writers(p *cli.Process, c config.Config) func(...kgo.Opt) (*kgo.Client, func(), error) {
+	return func(options ...kgo.Opt) (*kgo.Client, func(), error) {
+		return monitor.NewWriter(c, warnTo(p), options...)
+	}
 }
 
 // warnTo returns a function that prints connection warnings.

@@ -3,7 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
-	"time"
+	"slices"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -12,29 +12,41 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/logread"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/internal/repair"
+	"github.com/lso-exporter/lso-exporter/internal/restore"
 )
 
 type repairFlags struct {
-	partition              *partitionFlags
-	request                repair.Request
-	execute, commit, abort bool
-	backup                 string
+	repair.Request
+	all, execute, commit, abort bool
+	backup, output              string
 }
 
-// repairCommand adds the command that ends a hanging transaction.
+// repairCommand adds the command that ends hanging transactions.
 func repairCommand(app *kingpin.Application, p *cli.Process) {
-	command := app.Command("repair", "End a hanging transaction with its missing marker. Without --execute, only print the plan.")
-	f := &repairFlags{partition: addPartitionFlags(command)}
-	offsetFlag(command, "start-offset", "Only repair the transaction that starts at this offset. Default: the one at the LSO.", &f.request.StartOffset)
-	command.Flag("execute", "Write the marker. Needs --backup, and the Alter ACL on the cluster.").BoolVar(&f.execute)
-	command.Flag("backup", "New file that receives the transaction's records, as JSON Lines.").PlaceHolder("FILE").StringVar(&f.backup)
-	command.Flag("commit", "Commit a transaction whose outcome is unknown. Its records become visible.").BoolVar(&f.commit)
-	command.Flag("abort", "Abort a transaction whose outcome is unknown. Its records are lost.").BoolVar(&f.abort)
-	command.Flag("producer-stopped", "Confirm that the producer is stopped. Required if its epoch would not fence a concurrent write.").BoolVar(&f.request.ProducerStopped)
+	command := app.Command("repair", "End hanging transactions. Without --execute, print the plan.")
+	f := &repairFlags{}
+	command.Flag("all", "Repair every hanging transaction in the cluster.").BoolVar(&f.all)
+	command.Flag("transactional-id", "Repair this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&f.TransactionalIDs)
+	command.Flag("topic", "Repair this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&f.Topics)
+	partitionFlag(command, "partition", "Repair one transaction in this partition of --topic.", &f.Partition)
+	int64Flag(command, "start-offset", "OFFSET", "With --partition, where the transaction starts. Default: the oldest.", &f.StartOffset)
+	command.Flag("execute", "Write the markers. Needs --backup, and the Alter ACL on the cluster.").BoolVar(&f.execute)
+	command.Flag("backup", "New file that receives the transactions' records, as JSON Lines.").PlaceHolder("FILE").StringVar(&f.backup)
+	command.Flag("save", "Only save the open records to --backup, also those of live transactions.").BoolVar(&f.Save)
+	command.Flag("commit", "Commit one transaction of unknown outcome. Its records become visible.").BoolVar(&f.commit)
+	command.Flag("abort", "Abort one transaction whose outcome is unknown. Its records are lost.").BoolVar(&f.abort)
+	command.Flag("rewrite", "Keep only the proven committed records of one merged transaction.").BoolVar(&f.Rewrite)
+	command.Flag("producer-stopped", "Confirm that the producers are stopped, if the plan asks for it.").BoolVar(&f.ProducerStopped)
+	outputFlag(command, &f.output)
 	settings := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
-		if err := f.resolve(); err != nil {
-			return err
+		if err := f.check(); err != nil {
+			return cli.Usage(err)
+		}
+		if f.commit {
+			f.Marker = logread.Commit
+		} else if f.abort {
+			f.Marker = logread.Abort
 		}
 		c, err := validConfig(p, settings)
 		if err != nil {
@@ -44,49 +56,57 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 	})
 }
 
-// resolve validates the flags and completes the request.
-func (f *repairFlags) resolve() error {
+func (f *repairFlags) check() error {
+	named := slices.Concat(f.Topics, f.TransactionalIDs)
 	switch {
 	case f.execute && f.backup == "":
-		return cli.Usage(errors.New("--execute needs --backup FILE: the records are saved before the marker is written"))
-	case f.commit && f.abort:
-		return cli.Usage(errors.New("--commit and --abort are mutually exclusive: pass only one"))
-	case f.commit:
-		f.request.Marker = logread.Commit
-	case f.abort:
-		f.request.Marker = logread.Abort
+		return errors.New("--execute needs --backup FILE: the records are saved before a marker is written")
+	case f.commit && f.abort, f.Rewrite && (f.commit || f.abort):
+		return errors.New("--commit, --abort and --rewrite are mutually exclusive: pass only one")
+	case f.Save && (f.backup == "" || f.execute || f.commit || f.abort || f.Rewrite):
+		return errors.New("--save writes no marker: pass it with --backup FILE, and without --execute, --commit, --abort and --rewrite")
+	case f.Partition.IsKnown() && len(f.Topics) != 1:
+		return errors.New("--partition needs exactly one --topic, for example --topic orders --partition 3")
+	case f.StartOffset.IsKnown() && !f.Partition.IsKnown():
+		return errors.New("--start-offset needs --topic and --partition")
+	case f.all == (len(named) > 0), slices.Contains(named, ""):
+		return errors.New("select the transactions either with --transactional-id ID and --topic NAME, or with --all")
 	}
-	f.request.Topic, f.request.Partition = f.partition.topic, int32(f.partition.number)
-	return f.partition.check()
+	return nil
 }
 
 func runRepair(p *cli.Process, c config.Config, f *repairFlags) error {
-	kafka, err := monitor.NewKafka(c, warnTo(p))
+	source, closeSource, err := openSource(p, c)
 	if err != nil {
 		return err
 	}
-	defer kafka.Close()
-	repairer := repair.Repairer{Client: kafka, Sweep: monitor.VerdictOptions(c), Sleep: time.Sleep}
-	plan, err := repairer.Plan(p.Stop, f.request)
-	if err != nil {
-		return err
-	}
-	if _, err := fmt.Fprintln(p.Stdout, plan.Text()); err != nil || plan.Blocker == nil {
-		return err
-	}
-	if !f.execute {
-		next := "To apply the plan, add --execute --backup FILE"
-		if _, refusal := plan.Decide(); refusal != nil {
-			next = "--execute --backup FILE would be refused because " + refusal.Error()
-		}
-		_, err := fmt.Fprintf(p.Stdout, "Dry run: nothing was written.\n%s.\n", next)
-		return err
-	}
+	defer closeSource()
 	admin, closeAdmin, err := monitor.NewAdmin(c, warnTo(p))
 	if err != nil {
 		return err
 	}
 	defer closeAdmin()
-	repairer.Admin = admin
-	return repairer.Execute(p.Stop, plan, f.backup, p.Stdout)
+	repairer := repair.Repairer{
+		Restorer: restore.Restorer{Source: source, Connect: writers(p, c)}, Admin: admin, Sweep: monitor.VerdictOptions(c),
+		Log: func(line string) { fmt.Fprintln(p.Stdout, line) },
+	}
+	plan, err := repairer.Plan(p.Stop, f.Request)
+	if err != nil {
+		return err
+	}
+	if f.output == "json" {
+		repairer.Log = warnTo(p)
+	} else if _, err := fmt.Fprint(p.Stdout, plan.Text()); err != nil {
+		return err
+	}
+	switch {
+	case f.execute || f.Save:
+		err = repairer.Execute(p.Stop, plan, f.backup)
+	case f.output == "text" && len(plan.Transactions) > 0:
+		_, err = fmt.Fprint(p.Stdout, plan.DryRunText())
+	}
+	if f.output == "json" {
+		err = errors.Join(err, writeJSON(p.Stdout, plan))
+	}
+	return err
 }

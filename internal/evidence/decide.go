@@ -6,160 +6,247 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// maxClockSkew is the assumed limit on the difference between two brokers'
-// clocks. Client timestamps are never used: they can be anything.
-const maxClockSkew = 30 * time.Second
+// maxSkewMs is the assumed limit on the difference between two brokers' clocks.
+// No decision uses client timestamps: they can be anything.
+const maxSkewMs = 30_000
 
-// marker is the producer's last marker before the open records.
+// marker is a transaction marker in a partition.
 type marker struct {
+	offset    int64
 	epoch     int16
 	outcome   lag.Outcome
 	writtenMs int64 // by the leader's clock
-	// bumped is set for a COMMIT with a higher epoch than the records it
-	// committed. Only transaction version 2 writes those.
-	bumped bool
 }
 
-// noMarker stands for a producer that never had a marker in the partition.
-var noMarker = marker{epoch: -1, writtenMs: math.MinInt64}
+// noMarker stands for a producer that has no marker in the partition.
+var noMarker = marker{epoch: -1, writtenMs: math.MinInt64 / 2}
+
+// Result is what is known about a producer's open records in one partition.
+type Result struct {
+	lag.Evidence
+	// Epochs has the outcome of each epoch of the records.
+	Epochs map[int16]lag.Outcome
+	// Live reports that a transaction that may have written some of the records has
+	// not completed. Ended reports proof that all have.
+	Live, Ended bool
+	// Shared reports that several transactions had the epoch of some records.
+	Shared bool
+}
 
 // observations are the inputs of a decision.
 type observations struct {
-	epochs  []int16 // of the open records, ascending
-	marker  lag.Optional[marker]
-	history history
-	source  string // the partition of __transaction_state
-}
-
-// version2 reports whether the partition shows that an epoch belongs to a
-// transaction version 2 producer.
-func (o *observations) version2(epoch int16) bool {
-	m, _ := o.marker.Get()
-	return m.bumped && m.epoch == epoch
+	partition logread.TopicPartition
+	epochs    []int16              // of the open records, ascending
+	previous  lag.Optional[marker] // the producer's last marker before them
+	history   history
+	source    string // the partition of __transaction_state
+	// markerIn returns a marker in another partition that has t's marker epoch and
+	// directly follows records of t's data epoch, or noMarker.
+	markerIn func(tp logread.TopicPartition, t transaction) (marker, error)
+	// note receives each supporting observation.
+	note func(format string, a ...any)
 }
 
 // decide combines the evidence on each epoch of the open records.
-func (o *observations) decide() lag.Evidence {
-	var all lag.Evidence
+func (o *observations) decide() Result {
+	r := Result{Epochs: make(map[int16]lag.Outcome), Ended: true}
+	all := o.history.transactions()
 	for _, epoch := range o.epochs {
-		e := o.decideEpoch(epoch)
-		all.Committed = all.Committed || e.Committed
-		all.Aborted = all.Aborted || e.Aborted
-		all.Incomplete = all.Incomplete || e.Incomplete
-		all.Facts = append(all.Facts, e.Facts...)
+		outcome := o.decideEpoch(&r, all, epoch)
+		r.Epochs[epoch] = outcome
+		r.Committed = r.Committed || outcome == lag.OutcomeCommitted
+		r.Aborted = r.Aborted || outcome == lag.OutcomeAborted
+		r.Incomplete = r.Incomplete || outcome == lag.OutcomeUnknown
 	}
-	return all
+	return r
 }
 
-func (o *observations) decideEpoch(epoch int16) lag.Evidence {
-	txns := o.history.transactions(epoch)
-	if len(txns) == 1 && o.ownsEpoch(txns[0]) {
-		return o.cite(txns)
+// decideEpoch returns the outcome of an epoch's records. Neither records nor markers
+// name their transaction, so all that can have written them must agree.
+func (o *observations) decideEpoch(r *Result, all []transaction, epoch int16) lag.Outcome {
+	txns := slices.DeleteFunc(slices.Clone(all), func(t transaction) bool { return t.dataEpoch != epoch })
+	r.Shared = r.Shared || len(txns) > 1
+	owners, hidden := o.possibleOwners(txns, epoch, o.history.horizonMs(all))
+	live := slices.ContainsFunc(owners, func(t transaction) bool { return !t.complete && t.lists(o.partition) })
+	r.Live = r.Live || live
+	r.Ended = r.Ended && !live && len(txns) > 0 && txns[len(txns)-1].complete
+	if m, found := o.previous.Get(); found {
+		r.Suspect = r.Suspect || slices.ContainsFunc(owners, func(t transaction) bool {
+			return t.outcome == lag.OutcomeCommitted && t.lists(o.partition) && t.updatedMs > m.writtenMs
+		})
 	}
-	m, found := o.marker.Get()
-	if !found {
-		return unknown("Several transactions can share epoch %d, and the producer's previous marker was not found.", epoch)
+	switch {
+	case hidden == lag.OutcomeUnknown:
+		o.note("Coordinator's log: the records of epoch %d in %s are compacted or beyond the read limit.", epoch, o.source)
+		return lag.OutcomeUnknown
+	case !slices.ContainsFunc(owners, func(t transaction) bool { return t.lists(o.partition) }):
+		o.note("Coordinator's log: %s has no transaction of epoch %d that added this partition and lacks its marker.", o.source, epoch)
+		return lag.OutcomeUnknown
 	}
+	o.cite(owners)
+	o.corroborate(all, owners)
+	outcome := owners[0].outcome
+	if hidden != "" && hidden != outcome || slices.ContainsFunc(owners, func(t transaction) bool { return t.outcome != outcome }) {
+		if !live {
+			o.note("Several transactions share epoch %d (transaction version 1), and not all have the same outcome. Any of them can have written the open records.", epoch)
+		}
+		return lag.OutcomeUnknown
+	}
+	return outcome
+}
+
+// possibleOwners returns the transactions of an epoch that can have written after the
+// previous marker. hidden is the outcome of those that the history lacks, or empty if
+// none of them can have.
+func (o *observations) possibleOwners(txns []transaction, epoch int16, horizonMs int64) (owners []transaction, hidden lag.Outcome) {
 	covered := o.history.covers(epoch)
-	if m.epoch == epoch {
-		if i := lastDecidedBefore(txns, m.writtenMs-maxClockSkew.Milliseconds()); i >= 0 {
-			txns, covered = txns[i:], true
+	if covered && len(txns) == 1 && txns[0].epoch > epoch {
+		return txns, "" // the rule under version 2, which needs no clock
+	}
+	m, found := o.previous.Get()
+	if !found {
+		m = marker{epoch: epoch, writtenMs: math.MinInt64 / 2}
+	} else if m.epoch < epoch {
+		m = noMarker
+	}
+	// A transaction commits only after its writes. An aborted one can write late, but
+	// not after the producer's next COMMIT marker.
+	before := m.writtenMs - maxSkewMs
+	switch {
+	case covered:
+	case horizonMs > before:
+		hidden = lag.OutcomeUnknown
+	case m.outcome != lag.OutcomeCommitted:
+		hidden = lag.OutcomeAborted
+	}
+	if covered && m.outcome == lag.OutcomeCommitted {
+		txns = txns[o.earliestEndedBy(m, txns)+1:]
+	}
+	lost := false
+	for _, t := range txns {
+		switch {
+		case t.complete && t.updatedMs <= before && (t.outcome == lag.OutcomeCommitted || m.outcome == lag.OutcomeCommitted):
+		case t.lists(o.partition):
+			owners = append(owners, t)
+			lost = lost || found && t.updatedMs > m.writtenMs+maxSkewMs
+		case !lost: // the hang can come from a write without AddPartitionsToTxn
+			owners = append(owners, t)
+		}
+	}
+	return owners, hidden
+}
+
+// earliestEndedBy returns the index of the first of an epoch's transactions that a
+// COMMIT marker of that epoch can belong to. It returns -1 if the marker can be older
+// than all of them, like the one whose epoch bump began the epoch.
+func (o *observations) earliestEndedBy(m marker, txns []transaction) int {
+	if slices.ContainsFunc(o.history, func(r stateRecord) bool {
+		return r.epoch == m.epoch && r.version2 && outcomeOf(r.state) == lag.OutcomeCommitted
+	}) {
+		return -1
+	}
+	return slices.IndexFunc(txns, func(t transaction) bool {
+		return t.outcome == lag.OutcomeCommitted && t.epoch == m.epoch && t.lists(o.partition) && t.updatedMs <= m.writtenMs
+	})
+}
+
+// cite notes the latest transaction of each outcome.
+func (o *observations) cite(txns []transaction) {
+	for i, t := range txns {
+		if slices.ContainsFunc(txns[i+1:], func(later transaction) bool { return later.outcome == t.outcome }) {
+			continue
+		}
+		end := "and the matching Complete record"
+		if !t.complete {
+			end = "but no Complete record yet"
+		} else if t.outcome == lag.OutcomeUnknown {
+			end = "but a Complete record that contradicts it"
+		}
+		o.note("Coordinator's log: %s has %s at offset %d for records of epoch %d (%s), %s.",
+			o.source, t.state, t.offset, t.dataEpoch, instant(t.updatedMs), end)
+	}
+}
+
+// corroborate compares the last transaction that added the partition with its marker
+// in another partition. A contradiction makes its outcome unknown.
+func (o *observations) corroborate(all, owners []transaction) {
+	var t *transaction
+	for i := range owners {
+		if owners[i].lists(o.partition) {
+			t = &owners[i]
+		}
+	}
+	if outcomeOf(t.state) == lag.OutcomeUnknown {
+		return
+	}
+	others := slices.DeleteFunc(slices.Clone(t.partitions), func(tp logread.TopicPartition) bool { return tp == o.partition })
+	var failure error
+	for _, tp := range others {
+		if !o.identifies(all, *t, tp) {
+			continue
+		}
+		switch m, err := o.markerIn(tp, *t); {
+		case err != nil:
+			failure = err
+		case m == noMarker:
+		case m.outcome != outcomeOf(t.state):
+			t.outcome = lag.OutcomeUnknown
+			o.note("Other partitions: %s has the transaction's %s marker at offset %d, which contradicts the coordinator's log.", tp, markerType(m.outcome), m.offset)
+			return
+		default:
+			if !t.complete && t.epoch > t.dataEpoch {
+				t.outcome = m.outcome // the marker shows that the Prepare record took effect
+			}
+			o.note("Other partitions: %s has the transaction's %s marker at offset %d.", tp, markerType(m.outcome), m.offset)
+			return
 		}
 	}
 	switch {
-	case !covered:
-		return unknown("The records of epoch %d in %s are compacted or beyond the read limit.", epoch, o.source)
-	case len(including(txns)) == 0:
-		return unknown("No transaction of epoch %d added this partition, according to %s.", epoch, o.source)
-	case m.epoch < epoch: // none of them got its marker
-		return o.decideShared(noMarker, txns)
+	case len(others) == 0:
+		o.note("Other partitions: the transaction has none.")
+	case failure != nil:
+		o.note("Other partitions: not all of %s could be read: %v.", partitionList(others), failure)
+	default:
+		o.note("Other partitions: no marker in %s provably belongs to the transaction.", partitionList(others))
 	}
-	return o.decideShared(m, txns)
 }
 
-// ownsEpoch reports whether t was the only transaction of its epoch. An epoch bump
-// is not proof by itself: a producer can move to version 2 within an epoch.
-func (o *observations) ownsEpoch(t transaction) bool {
-	return t.epoch != t.dataEpoch && t.includes && o.history.covers(t.dataEpoch)
-}
-
-// decideShared handles transaction version 1, where transactions share an epoch.
-// Neither records nor markers identify their transaction, so every transaction
-// that could own the open records must have the same outcome.
-func (o *observations) decideShared(m marker, txns []transaction) lag.Evidence {
-	unmarked := including(txns[lastDecidedBefore(txns, m.writtenMs)+1:])
-	if len(unmarked) == 0 && m.outcome == lag.OutcomeCommitted {
-		return unknown("The open records follow the COMMIT marker of the last transaction that added this partition.")
-	}
-	owners := o.cite(possibleOwners(m, txns))
-	if owners.Outcome() != lag.OutcomeUnknown {
-		return owners
-	}
-	// No allowance for clock skew here: a false merge only causes a refusal or a warning.
-	if e := o.cite(unmarked); e.Merged() || e.Committed && e.Incomplete {
-		return e
-	}
-	if owners.Incomplete && !owners.Committed && !owners.Aborted {
-		return owners // the transaction is still open
-	}
-	return unknown("Transactions with different outcomes share epoch %d (transaction version 1). The open records can belong to any of them, or to several.", txns[0].dataEpoch)
-}
-
-// possibleOwners returns the transactions that can have written after a marker.
-func possibleOwners(m marker, txns []transaction) []transaction {
-	// The earliest transaction that the marker can have ended.
-	first := slices.IndexFunc(txns, func(t transaction) bool {
-		return t.includes && t.outcome == m.outcome && t.updatedMs <= m.writtenMs
+// identifies reports whether t is the only transaction that can have written a marker
+// with its epoch to a partition. Older transactions matter unless t bumped the epoch.
+func (o *observations) identifies(all []transaction, t transaction, tp logread.TopicPartition) bool {
+	return (t.epoch > t.dataEpoch || o.history.covers(t.dataEpoch)) && !slices.ContainsFunc(all, func(other transaction) bool {
+		return other.offset != t.offset && other.epoch == t.epoch && other.lists(tp)
 	})
-	if first < 0 || m.outcome == lag.OutcomeCommitted { // only an aborted one can write late
-		first++
-	}
-	txns = txns[first:]
-	// Until a transaction has certainly lost its marker, the hang can also come
-	// from one that wrote without adding the partition.
-	lost := slices.IndexFunc(txns, func(t transaction) bool {
-		return t.includes && t.updatedMs > m.writtenMs+maxClockSkew.Milliseconds()
-	})
-	if lost < 0 {
-		return txns
-	}
-	return slices.Concat(txns[:lost], including(txns[lost:]))
 }
 
-// lastDecidedBefore returns the index of the last transaction in the partition
-// that was decided at or before a time, or -1.
-func lastDecidedBefore(txns []transaction, ms int64) int {
-	for i, t := range slices.Backward(txns) {
-		if t.includes && t.outcome != lag.OutcomeUnknown && t.updatedMs <= ms {
-			return i
-		}
+// markerType returns the marker of a known outcome.
+func markerType(outcome lag.Outcome) logread.Marker {
+	if outcome == lag.OutcomeCommitted {
+		return logread.Commit
 	}
-	return -1
+	return logread.Abort
 }
 
-// including returns the transactions that added the partition.
-func including(txns []transaction) []transaction {
-	return slices.DeleteFunc(slices.Clone(txns), func(t transaction) bool { return !t.includes })
-}
+// instant prints a time in milliseconds.
+type instant int64
 
-// cite returns the outcomes of txns, with the latest record of each outcome.
-func (o *observations) cite(txns []transaction) lag.Evidence {
-	var facts []string
-	seen := make(map[lag.Outcome]bool)
-	for _, t := range slices.Backward(txns) {
-		if !seen[t.outcome] {
-			facts = append(facts, fmt.Sprintf("%s has %s at offset %d for records of epoch %d (%s).",
-				o.source, t.state, t.offset, t.dataEpoch, time.UnixMilli(t.updatedMs).UTC().Format(time.RFC3339)))
-		}
-		seen[t.outcome] = true
+func (ms instant) String() string { return time.UnixMilli(int64(ms)).UTC().Format(time.RFC3339) }
+
+// partitionList prints the first few partitions.
+type partitionList []logread.TopicPartition
+
+func (list partitionList) String() string {
+	const most = 5
+	text := list[0].String()
+	for _, tp := range list[1:min(len(list), most)] {
+		text += ", " + tp.String()
 	}
-	slices.Reverse(facts)
-	return lag.Evidence{Committed: seen[lag.OutcomeCommitted], Aborted: seen[lag.OutcomeAborted], Incomplete: seen[lag.OutcomeUnknown], Facts: facts}
-}
-
-func unknown(format string, a ...any) lag.Evidence {
-	return lag.Evidence{Incomplete: true, Facts: []string{fmt.Sprintf(format, a...)}}
+	if len(list) > most {
+		text += fmt.Sprintf(" and %d more", len(list)-most)
+	}
+	return text
 }

@@ -1,10 +1,11 @@
-// Package evidence determines whether a hanging transaction was committed or
-// aborted.
+// Package evidence finds the transactions that hang in partitions, and determines
+// whether their records were committed or aborted.
 //
 // The coordinator's current state does not answer that: it describes the
 // transactional ID's latest transaction. This package matches the epochs of the
-// open records with the ID's history in __transaction_state. Whatever it cannot
-// prove is unknown. docs/concepts/transaction-outcome.md has the rules and assumptions.
+// open records with the ID's history in __transaction_state, and compares the result
+// with the transaction's markers in other partitions. Whatever it cannot prove is
+// unknown. docs/concepts/transaction-outcome.md has the rules and assumptions.
 package evidence
 
 import (
@@ -15,118 +16,178 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/lso-exporter/lso-exporter/internal/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// maxOngoing limits the partitions of ongoing transactions that are examined.
-const maxOngoing = 8
+// Subject is a producer's open records in one partition.
+type Subject struct {
+	Partition logread.TopicPartition
+	Producer  logread.Producer
+	// TransactionalID is empty if unknown. Gather sets it if the log has it.
+	TransactionalID string
+	// RecordEpochs are the epochs of the records, ascending. Gather reads them if nil.
+	RecordEpochs []int16
 
-// blocked is a partition with its blocker.
-type blocked struct {
-	topic     string
-	partition int32
-	*lag.Blocker
+	Result
+	// Deleted reports that retention has deleted all the records.
+	Deleted bool
+	// Bumped reports that the log shows a completed epoch bump after the records.
+	Bumped bool
+	// Err is the failure that made the outcome unknown, if another attempt may succeed.
+	Err error
 }
 
-// ForView returns the evidence on the hanging and ownerless blockers of a view, and on
-// the oldest ongoing ones: their open records can begin in an earlier transaction.
-// A failed read makes only the affected outcome unknown.
-func ForView(ctx context.Context, client logread.Client, view *lag.View) map[*lag.Blocker]lag.Evidence {
-	list := candidates(view)
-	if len(list) == 0 {
-		return nil
-	}
-	found := make(map[*lag.Blocker]lag.Evidence)
-	cluster, connectErr := logread.Connect(ctx, client)
-	for _, b := range list {
-		err := connectErr
-		if err == nil {
-			found[b.Blocker], err = Gather(ctx, cluster, b.topic, b.partition, b.Blocker)
-		}
-		if err != nil {
-			found[b.Blocker] = unreadable(err)
-		}
-	}
-	return found
-}
-
-// candidates returns the blockers to examine, most important first.
-func candidates(view *lag.View) []blocked {
-	var broken, ongoing []blocked
-	for _, topic := range view.Topics {
-		for i := range topic.Partitions {
-			switch p := &topic.Partitions[i]; {
-			case p.Blocker == nil:
-			case p.Blocker.Verdict.NeedsRepair():
-				broken = append(broken, blocked{topic.Name, p.Number, p.Blocker})
-			case p.Blocker.Verdict == lag.OngoingTransaction, p.Blocker.Verdict == lag.Overdue:
-				ongoing = append(ongoing, blocked{topic.Name, p.Number, p.Blocker})
+// Gather reads the evidence on the subjects. A failed read makes only the affected
+// outcomes unknown.
+func Gather(ctx context.Context, cluster *logread.Cluster, subjects []*Subject) {
+	g := gatherer{cluster: cluster, markers: make(map[markerQuery]sighting)}
+	searches := make(map[int64]*search)
+	observed := make(map[*Subject]*observations)
+	for _, s := range subjects {
+		o, err := g.observe(ctx, s)
+		switch {
+		case err != nil:
+			s.fail(err)
+		case s.Deleted:
+			s.Incomplete = true
+			s.note("Retention has deleted all open records, so no marker affects any record.")
+		default:
+			observed[s] = o
+			if known := searches[s.Producer.ProducerID]; known == nil || known.epoch > o.epochs[0] {
+				searches[s.Producer.ProducerID] = &search{epoch: o.epochs[0], id: s.TransactionalID}
 			}
 		}
 	}
-	slices.SortStableFunc(ongoing, func(a, b blocked) int { return cmp.Compare(b.Age, a.Age) })
-	return append(broken, ongoing[:min(len(ongoing), maxOngoing)]...)
+	readHistories(ctx, cluster, searches)
+	for _, s := range subjects {
+		if o := observed[s]; o != nil {
+			g.conclude(ctx, s, o, searches[s.Producer.ProducerID])
+		}
+	}
 }
 
-// Gather reads the evidence on one blocker. Missing ACLs and read limits give an
-// unknown outcome. Failures that another attempt may not have are errors.
-func Gather(ctx context.Context, cluster *logread.Cluster, topic string, partition int32, b *lag.Blocker) (lag.Evidence, error) {
-	producer, _ := b.Producer.Get()
-	if _, open := producer.Start.Get(); !open || b.TransactionalID == "" {
-		return unknown("The producer has no known transactional ID, so its history cannot be looked up."), nil
+func (s *Subject) note(format string, a ...any) { s.Facts = append(s.Facts, fmt.Sprintf(format, a...)) }
+
+// fail makes the outcome unknown. A missing ACL and a read limit are lasting.
+func (s *Subject) fail(err error) {
+	if s.Incomplete = true; !errors.Is(err, logread.ErrNoAccess) && !errors.Is(err, logread.ErrBudget) {
+		s.Err = err
 	}
-	p, err := cluster.Partition(ctx, topic, partition)
+	s.note("The evidence could not be read: %s.", strings.TrimSuffix(err.Error(), "."))
+}
+
+// gatherer shares reads among subjects.
+type gatherer struct {
+	cluster   *logread.Cluster
+	markers   map[markerQuery]sighting
+	producers map[logread.TopicPartition]logread.Producers // of the whole cluster, once needed
+	all       []logread.TopicPartition
+}
+
+type sighting struct {
+	marker marker
+	err    error
+}
+
+// observe reads the subject's own partition.
+func (g *gatherer) observe(ctx context.Context, s *Subject) (*observations, error) {
+	p, err := g.cluster.Partition(ctx, s.Partition)
 	if err != nil {
-		return lag.Evidence{}, err
+		return nil, err
 	}
-	var o observations
-	switch o.epochs, err = openEpochs(ctx, p, producer); {
-	case errors.Is(err, logread.ErrBudget):
-		return unreadable(err), nil
-	case err != nil:
-		return lag.Evidence{}, err
-	case len(o.epochs) == 0:
-		return unknown("Retention has deleted the open records."), nil
+	if s.RecordEpochs == nil {
+		if s.RecordEpochs, err = openEpochs(ctx, p, s.Producer); err != nil {
+			return nil, err
+		}
 	}
-	if o.marker, err = previousMarker(ctx, p, producer); err != nil {
-		return lag.Evidence{}, err
-	}
-	query := stateQuery{id: b.TransactionalID, producer: int64(producer.ID), epoch: o.epochs[0], partition: p}
-	switch o.history, o.source, err = query.read(ctx, cluster); {
-	case errors.Is(err, logread.ErrNoAccess):
-		return o.decideByEpoch(ctx, cluster, b, err)
-	case err != nil:
-		return lag.Evidence{}, err
-	}
-	return o.decide(), nil
+	s.Deleted = len(s.RecordEpochs) == 0
+	o := &observations{partition: s.Partition, epochs: s.RecordEpochs, note: s.note}
+	o.previous, err = previousMarker(ctx, p, s.Producer)
+	return o, err
 }
 
-// decideByEpoch is the fallback without access to __transaction_state. A
-// coordinator one epoch ahead is conclusive only for a version 2 producer: a
-// version 1 producer that restarted and ran another transaction looks the same.
-func (o *observations) decideByEpoch(ctx context.Context, cluster *logread.Cluster, b *lag.Blocker, denied error) (lag.Evidence, error) {
-	epoch := o.epochs[0]
-	if len(o.epochs) > 1 || !o.version2(epoch) || b.State == "" {
-		return unreadable(denied), nil
+// maxMarkerSearches limits the other partitions that are read for one subject.
+const maxMarkerSearches = 64
+
+func (g *gatherer) conclude(ctx context.Context, s *Subject, o *observations, found *search) {
+	s.TransactionalID = cmp.Or(s.TransactionalID, found.id)
+	switch {
+	case found.err != nil:
+		s.fail(found.err)
+	case found.source == "":
+		s.Incomplete = true
+		s.note("Coordinator's log: %s no longer has a record of producer %d.", stateTopic, s.Producer.ProducerID)
+	default:
+		searched := 0
+		o.history, o.source = found.history, found.source
+		o.markerIn = func(tp logread.TopicPartition, t transaction) (marker, error) {
+			if searched++; searched > maxMarkerSearches {
+				return noMarker, logread.ErrBudget
+			}
+			return g.find(ctx, markerQuery{tp, s.Producer.ProducerID, t.dataEpoch, t.epoch, t.updatedMs})
+		}
+		result := o.decide()
+		result.Facts = s.Facts
+		s.Result = result
+		s.Bumped = slices.ContainsFunc(o.history.transactions(), func(t transaction) bool {
+			return t.complete && int32(t.epoch) > s.Producer.ProducerEpoch
+		})
 	}
-	current, err := cluster.DescribeTransaction(ctx, int32(b.Coordinator), b.TransactionalID)
-	if err != nil {
-		return lag.Evidence{}, err
+	if s.Incomplete && !s.Live && s.Err == nil {
+		g.hint(ctx, s)
 	}
-	producer, _ := b.Producer.Get()
-	state, err := kmsg.ParseTransactionState(current.State)
-	outcome := outcomeOf(state)
-	if err != nil || outcome == lag.OutcomeUnknown || current.ProducerID != int64(producer.ID) || current.ProducerEpoch != epoch+1 {
-		return unreadable(denied), nil
-	}
-	return lag.Evidence{Committed: outcome == lag.OutcomeCommitted, Aborted: outcome == lag.OutcomeAborted, Facts: []string{
-		fmt.Sprintf("The coordinator is in %s at epoch %d, which ends the transaction of epoch %d (transaction version 2).", state, epoch+1, epoch),
-	}}, nil
 }
 
-func unreadable(err error) lag.Evidence {
-	return unknown("The evidence could not be read: %s.", strings.TrimSuffix(err.Error(), "."))
+func (g *gatherer) find(ctx context.Context, q markerQuery) (marker, error) {
+	found, known := g.markers[q]
+	if !known {
+		found.marker, found.err = q.find(ctx, g.cluster)
+		g.markers[q] = found
+	}
+	return found.marker, found.err
+}
+
+// maxHintSearches limits the partitions that are read for a hint.
+const maxHintSearches = 8
+
+// hint helps an operator with an unknown outcome. It names the producer's other
+// partitions, and a marker there that ends records of the same epoch with an epoch bump.
+// Such a marker is no proof: the epoch may have had earlier transactions.
+func (g *gatherer) hint(ctx context.Context, s *Subject) {
+	if g.producers == nil {
+		g.all = AllPartitions(g.cluster)
+		g.producers = g.cluster.Producers(ctx, g.all...)
+	}
+	id, epoch := s.Producer.ProducerID, int16(s.Producer.ProducerEpoch)
+	others := slices.DeleteFunc(slices.Clone(g.all), func(tp logread.TopicPartition) bool {
+		_, known := g.producers[tp].ByID[id]
+		return !known || tp == s.Partition
+	})
+	if len(others) == 0 {
+		return
+	}
+	s.note("The producer also wrote to %s. List its batches there with inspect --producer-id %d.", partitionList(others), id)
+	if s.Shared || s.Epochs[epoch] == lag.OutcomeCommitted || s.Epochs[epoch] == lag.OutcomeAborted {
+		return
+	}
+	for _, tp := range others[:min(len(others), maxHintSearches)] {
+		if m, _ := g.find(ctx, markerQuery{tp, id, epoch, epoch + 1, s.Producer.LastTimestamp}); m != noMarker {
+			s.note("Not proof: %s has a %s marker at offset %d for records of epoch %d. It is this transaction's only if the producer used transaction version 2 throughout that epoch.",
+				tp, markerType(m.outcome), m.offset, epoch)
+			return
+		}
+	}
+}
+
+// AllPartitions returns every visible partition that transactions can write to.
+func AllPartitions(cluster *logread.Cluster) []logread.TopicPartition {
+	var all []logread.TopicPartition
+	for _, topic := range cluster.Topics() {
+		if topic != stateTopic {
+			partitions, _ := cluster.Partitions(topic) // it is listed
+			all = append(all, partitions...)
+		}
+	}
+	return all
 }

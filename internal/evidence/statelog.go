@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,92 +20,139 @@ const (
 	stateBudget logread.Budget = 128 << 20
 )
 
-// stateQuery selects a producer's records in __transaction_state.
-type stateQuery struct {
-	id        string
-	producer  int64
-	epoch     int16 // the oldest epoch of interest
-	partition *logread.Partition
+// search is one producer's part in a scan of __transaction_state.
+type search struct {
+	epoch int16  // the oldest epoch of interest
+	id    string // the transactional ID, if known
+
+	history history
+	source  string // the partition that has the history
+	err     error
 }
 
-// read scans the ID's coordinator partition backward, until the start of the
-// epoch or the read limit. It also returns that partition's name.
-func (q stateQuery) read(ctx context.Context, cluster *logread.Cluster) (history, string, error) {
-	count, err := cluster.PartitionCount(stateTopic)
+// statePartition returns the partition of __transaction_state that stores an ID.
+func statePartition(cluster *logread.Cluster, id string) (logread.TopicPartition, error) {
+	all, err := cluster.Partitions(stateTopic)
 	if err != nil {
-		return nil, "", err
+		return logread.TopicPartition{}, err
 	}
-	log, err := cluster.Partition(ctx, stateTopic, lag.Keeper(q.id, count))
+	return all[lag.Keeper(id, len(all))], nil
+}
+
+// readHistories completes the searches, which are keyed by producer ID. It scans each
+// partition for all its producers at once. Producers without a transactional ID are
+// then looked for in every partition.
+func readHistories(ctx context.Context, cluster *logread.Cluster, searches map[int64]*search) {
+	partitions, err := cluster.Partitions(stateTopic)
 	if err != nil {
-		return nil, "", err
+		for _, s := range searches {
+			s.err = err
+		}
+		return
 	}
-	var h history
-	budget := stateBudget
-	for b, err := range log.BatchesBefore(ctx, log.HighWatermark, &budget) {
+	scanEach := func(belongs func(*search, logread.TopicPartition) bool) {
+		for _, tp := range partitions {
+			wanted := maps.Clone(searches)
+			if maps.DeleteFunc(wanted, func(_ int64, s *search) bool { return !belongs(s, tp) }); len(wanted) == 0 {
+				continue
+			}
+			err := scanStateLog(ctx, cluster, tp, wanted)
+			for _, s := range wanted {
+				if s.id != "" { // this is its partition
+					s.source, s.err = tp.String(), err
+				} else if err != nil {
+					s.err = err
+				}
+			}
+		}
+	}
+	scanEach(func(s *search, tp logread.TopicPartition) bool {
+		return s.id != "" && lag.Keeper(s.id, len(partitions)) == tp.Number
+	})
+	scanEach(func(s *search, _ logread.TopicPartition) bool { return s.id == "" })
+}
+
+// scanStateLog reads a partition backward, until it has the start of every wanted epoch
+// or reaches the read limit.
+func scanStateLog(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition, wanted map[int64]*search) error {
+	log, err := cluster.Partition(ctx, tp)
+	if err != nil {
+		return err
+	}
+	left := maps.Clone(wanted)
+	for b, err := range log.BatchesBefore(ctx, log.HighWatermark, new(stateBudget)) {
 		if errors.Is(err, logread.ErrBudget) {
 			break
 		} else if err != nil {
-			return nil, "", err
+			return err
 		}
-		records, err := q.decode(b)
-		if err != nil {
-			return nil, "", fmt.Errorf("read %s: %w", log, err)
+		if err := collect(b, left); err != nil {
+			return fmt.Errorf("read %s: %w", log, err)
 		}
-		for _, r := range slices.Backward(records) {
-			h = append(h, r)
-		}
-		if records.covers(q.epoch) {
+		if len(left) == 0 {
 			break
 		}
 	}
-	slices.Reverse(h)
-	return h, log.String(), q.checkNoGap(ctx, log, h)
+	for _, producer := range slices.Sorted(maps.Keys(wanted)) {
+		h := wanted[producer].history
+		if slices.Reverse(h); len(h) > 0 {
+			if err := checkRetained(ctx, log, h[0].offset); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
-// checkNoGap detects compaction during the scan. The cleaner removes a key's
-// oldest records first, so the history is whole if its oldest record still exists.
-func (q stateQuery) checkNoGap(ctx context.Context, log *logread.Partition, h history) error {
-	if len(h) == 0 {
-		return nil
+// collect adds a batch's records to the searches, newest first. It removes the searches
+// that it completes.
+func collect(b *logread.Batch, searches map[int64]*search) error {
+	records, err := b.Decode()
+	if err != nil {
+		return err
 	}
-	budget := stateBudget
-	for b, err := range log.Batches(ctx, h[0].offset, h[0].offset+1, &budget) {
+	for _, r := range slices.Backward(records) {
+		var key kmsg.TxnMetadataKey
+		if key.ReadFrom(r.Key) != nil || key.Version != 0 || r.Value == nil {
+			continue
+		}
+		v := kmsg.NewTxnMetadataValue()
+		if v.ReadFrom(r.Value) != nil || v.Version < 0 || v.Version > 1 {
+			return fmt.Errorf("the record at offset %d has an unsupported format", r.Offset)
+		}
+		for _, producer := range slices.Compact([]int64{v.ProducerID, v.PreviousProducerID}) {
+			s := searches[producer]
+			if s == nil || s.id != "" && s.id != key.TransactionalID {
+				continue
+			}
+			record := stateRecord{
+				offset: r.Offset, epoch: v.ProducerEpoch, state: v.State, updatedMs: v.LastUpdateTimestamp,
+				version2: v.ClientTransactionVersion >= 2, rotated: producer != v.ProducerID,
+			}
+			for _, t := range v.Topics {
+				for _, number := range t.Partitions {
+					record.partitions = append(record.partitions, logread.TopicPartition{Topic: t.Topic, Number: number})
+				}
+			}
+			if s.id, s.history = key.TransactionalID, append(s.history, record); record.precedes(s.epoch) {
+				delete(searches, producer)
+			}
+		}
+	}
+	return nil
+}
+
+// checkRetained detects compaction during the scan. The cleaner removes a key's oldest
+// records first, so a history is whole if its oldest record still exists.
+func checkRetained(ctx context.Context, log *logread.Partition, offset int64) error {
+	for b, err := range log.Batches(ctx, offset, offset+1, logread.Unlimited()) {
 		if err != nil {
 			return err
 		}
-		if records, err := q.decode(b); err != nil || slices.Contains(records, h[0]) {
+		records, err := b.Decode()
+		if err != nil || slices.ContainsFunc(records, func(r logread.Record) bool { return r.Offset == offset }) {
 			return err
 		}
 	}
 	return fmt.Errorf("%s was compacted during the read", log)
-}
-
-// decode returns the producer's records in a batch.
-func (q stateQuery) decode(b *logread.Batch) (history, error) {
-	records, err := b.Decode()
-	if err != nil {
-		return nil, err
-	}
-	var h history
-	for _, r := range records {
-		var key kmsg.TxnMetadataKey
-		if key.ReadFrom(r.Key) != nil || key.Version != 0 || key.TransactionalID != q.id || r.Value == nil {
-			continue
-		}
-		var v kmsg.TxnMetadataValue
-		if v.ReadFrom(r.Value) != nil || v.Version < 0 || v.Version > 1 {
-			return nil, fmt.Errorf("the record at offset %d has an unsupported format", r.Offset)
-		}
-		if v.ProducerID != q.producer {
-			continue
-		}
-		h = append(h, stateRecord{
-			offset: r.Offset, epoch: v.ProducerEpoch, state: v.State, updatedMs: v.LastUpdateTimestamp,
-			version2: v.ClientTransactionVersion >= 2,
-			includes: slices.ContainsFunc(v.Topics, func(t kmsg.TxnMetadataValueTopic) bool {
-				return t.Topic == q.partition.Topic && slices.Contains(t.Partitions, q.partition.Number)
-			}),
-		})
-	}
-	return h, nil
 }

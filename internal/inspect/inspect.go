@@ -26,6 +26,10 @@ type Query struct {
 	MaxBatches int
 	// Records includes keys, values and headers.
 	Records bool
+	// Producer restricts the listing to one producer ID.
+	Producer lag.Optional[int64]
+	// Fold lists consecutive non-transactional batches as one.
+	Fold bool
 }
 
 // Read lists the selected batches of a partition.
@@ -45,6 +49,7 @@ func Read(ctx context.Context, p *logread.Partition, q Query) (*Listing, error) 
 	if err := pending.resolveFrom(ctx, p, l.Next); err != nil {
 		return nil, err
 	}
+	l.LogStart = p.LogStart // retention may have overtaken the scan
 	l.summarize()
 	return l, nil
 }
@@ -69,7 +74,9 @@ func (q Query) bounds(ctx context.Context, p *logread.Partition) (from, end int6
 			} else if err != nil {
 				return 0, 0, err
 			}
-			from, wanted = b.FirstOffset, wanted-1
+			if q.selects(b) {
+				from, wanted = b.FirstOffset, wanted-1
+			}
 		}
 	}
 	return max(from, p.LogStart), end, nil
@@ -78,12 +85,24 @@ func (q Query) bounds(ctx context.Context, p *logread.Partition) (from, end int6
 // list reads [l.From, l.Next) and adjusts both to the whole batches it listed.
 func (l *Listing) list(ctx context.Context, p *logread.Partition, q Query, pending unresolved) error {
 	left := budget
+	reached := l.From
 	for b, err := range p.Batches(ctx, l.From, l.Next, &left) {
-		if len(l.Batches) == q.MaxBatches || errors.Is(err, logread.ErrBudget) {
-			l.Truncated, l.Next = true, l.Batches[len(l.Batches)-1].LastOffset+1
-			return nil
-		} else if err != nil {
+		if err != nil && !errors.Is(err, logread.ErrBudget) {
 			return err
+		}
+		if err != nil || len(l.Batches) == q.MaxBatches && q.selects(b) && !l.folds(q, b) {
+			l.Truncated, l.Next = true, reached
+			return nil
+		}
+		reached = b.LastOffset() + 1
+		l.From, l.Next = min(l.From, b.FirstOffset), max(l.Next, reached)
+		switch {
+		case !q.selects(b):
+			l.Summary.Filtered += int64(b.NumRecords)
+			continue
+		case l.folds(q, b):
+			l.Batches[len(l.Batches)-1].absorb(b)
+			continue
 		}
 		row := newBatch(b)
 		if q.Records && !b.Control() {
@@ -97,9 +116,18 @@ func (l *Listing) list(ctx context.Context, p *logread.Partition, q Query, pendi
 		}
 		pending.applyMarker(b)
 		l.Batches = append(l.Batches, row)
-		l.From, l.Next = min(l.From, b.FirstOffset), max(l.Next, b.LastOffset()+1)
 	}
 	return nil
+}
+
+func (q Query) selects(b *logread.Batch) bool {
+	id, restricted := q.Producer.Get()
+	return !restricted || b.ProducerID == id
+}
+
+// folds reports whether a batch continues the listing's last row.
+func (l *Listing) folds(q Query, b *logread.Batch) bool {
+	return q.Fold && !b.Transactional() && !b.Control() && len(l.Batches) > 0 && l.Batches[len(l.Batches)-1].Status == NonTransactional
 }
 
 // decodedSize estimates the memory of records, which compression can make far
@@ -135,12 +163,14 @@ func (u unresolved) applyMarker(b *logread.Batch) {
 // resolveFrom searches for the remaining markers, starting at an offset.
 func (u unresolved) resolveFrom(ctx context.Context, p *logread.Partition, offset int64) error {
 	// This only shortens the scan, so a broker without DescribeProducers is fine.
-	if open, err := p.OpenProducers(ctx); err == nil {
-		for id, producer := range open {
-			if len(u[id]) > 0 && producer.CurrentTxnStartOffset <= u[id][0].BaseOffset {
-				u.set(id, Open)
-			}
+	producers := p.Producers(ctx)
+	for id, batches := range u {
+		if producer, open := producers.Open(id); open && producer.CurrentTxnStartOffset <= batches[0].BaseOffset {
+			u.set(id, Open)
 		}
+	}
+	if len(u) == 0 {
+		return nil
 	}
 	left := budget
 	for b, err := range p.Batches(ctx, offset, p.HighWatermark, &left) {

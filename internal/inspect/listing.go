@@ -46,6 +46,8 @@ type Batch struct {
 	CoordinatorEpoch *int32           `json:"coordinator_epoch,omitempty"`
 	Status           Status           `json:"status"`
 	Records          []logread.Record `json:"records,omitempty"`
+
+	folded int // the number of further batches in this row
 }
 
 // Summary divides the listed offsets by what they hold.
@@ -57,7 +59,10 @@ type Summary struct {
 	Aborted   int64 `json:"aborted"`
 	Markers   int64 `json:"markers"`
 	Compacted int64 `json:"compacted"`
-	// UnreadableShare is the share of the last three. It is nil for an empty range.
+	// Filtered counts the records and markers of producers that were not selected.
+	Filtered int64 `json:"filtered,omitempty"`
+	// UnreadableShare is the share of Aborted, Markers and Compacted. It is nil for an
+	// empty range.
 	UnreadableShare *float64 `json:"unreadable_share,omitempty"`
 }
 
@@ -81,6 +86,13 @@ func newBatch(b *logread.Batch) *Batch {
 	return row
 }
 
+// absorb extends a row of non-transactional batches.
+func (row *Batch) absorb(b *logread.Batch) {
+	row.LastOffset, row.Count, row.Size = b.LastOffset(), row.Count+b.NumRecords, row.Size+b.Size()
+	row.TimestampMs, row.ProducerID, row.ProducerEpoch, row.BaseSequence = max(row.TimestampMs, b.MaxTimestamp), nil, nil, nil
+	row.folded++
+}
+
 func statusOf(m logread.Marker) Status {
 	switch m {
 	case logread.Commit:
@@ -94,7 +106,7 @@ func statusOf(m logread.Marker) Status {
 func (l *Listing) summarize() {
 	s := &l.Summary
 	s.Offsets = l.Next - l.From
-	s.Compacted = s.Offsets
+	s.Compacted = s.Offsets - s.Filtered
 	for _, b := range l.Batches {
 		n := int64(b.Count)
 		s.Compacted -= n

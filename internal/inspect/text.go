@@ -20,7 +20,11 @@ func (l *Listing) Text() string {
 	l.writeRecords(&out)
 	fmt.Fprintf(&out, "\nOffsets %d to %d: readable %d, open %d, unknown %d, aborted %d, markers %d, compacted %d\n",
 		l.From, l.Next-1, s.Readable, s.Open, s.Unknown, s.Aborted, s.Markers, s.Compacted)
-	fmt.Fprintf(&out, "%.1f%% carry no readable record (aborted, markers, compacted).\n", *s.UnreadableShare*100)
+	if s.Filtered > 0 {
+		fmt.Fprintf(&out, "%d belong to other producers.\n", s.Filtered)
+	} else {
+		fmt.Fprintf(&out, "%.1f%% carry no readable record (aborted, markers, compacted).\n", *s.UnreadableShare*100)
+	}
 	if l.Truncated {
 		fmt.Fprintf(&out, "The listing reached its limit. Continue with --from %d.\n", l.Next)
 	}
@@ -37,6 +41,9 @@ func (l *Listing) writeTable(out *strings.Builder) {
 		}
 		if b.Control {
 			kind = cmp.Or(string(b.Marker), "control")
+		}
+		if b.folded > 0 {
+			kind = fmt.Sprintf("%d batches", b.folded+1)
 		}
 		if b.BaseOffset <= l.LastStable && l.LastStable <= b.LastOffset {
 			status += "  <- LSO"

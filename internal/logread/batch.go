@@ -13,8 +13,8 @@ import (
 
 // Layout of a record batch (message format v2).
 const (
-	lengthAt, lengthEnd, magicAt, checksumEnd = 8, 12, 16, 21
-	transactionalBit, controlBit              = 0x10, 0x20
+	lengthAt, lengthEnd, magicAt, checksumEnd      = 8, 12, 16, 21
+	logAppendTimeBit, transactionalBit, controlBit = 0x08, 0x10, 0x20
 )
 
 const maxDecompressedBytes = 64 << 20
@@ -56,6 +56,9 @@ func (b *Batch) Size() int { return len(b.raw) }
 
 // Transactional reports whether the batch is part of a transaction.
 func (b *Batch) Transactional() bool { return b.Attributes&transactionalBit != 0 }
+
+// LogAppendTime reports whether the broker has replaced the records' timestamps.
+func (b *Batch) LogAppendTime() bool { return b.Attributes&logAppendTimeBit != 0 }
 
 // Control reports whether it is a control batch. Compaction can leave a control
 // batch without its marker.

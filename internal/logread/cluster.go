@@ -1,15 +1,16 @@
-// Package logread reads the record batches and producer state of single
-// partitions over the Kafka protocol. It serves one-off commands: every scan
-// has a byte budget, and a leader change is an error, not a reason to retry.
+// Package logread reads record batches, producer state and coordinator state over
+// the Kafka protocol. It serves one-off commands: every scan has a byte budget.
+// Reads honour quotas, follow leader changes and skip what retention deletes.
 package logread
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -17,6 +18,15 @@ import (
 type Client interface {
 	Seeds() []int32
 	Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error)
+}
+
+// Source is a cluster to read from.
+type Source struct {
+	Client Client
+	// Sleep replaces the wall clock, if set.
+	Sleep func(time.Duration)
+	// Progress, if set, receives a description of each read.
+	Progress func(text string)
 }
 
 const requestTimeout = 10 * time.Second
@@ -27,95 +37,170 @@ var ErrNoAccess = errors.New("cannot access topic")
 
 var errMalformed = errors.New("the response does not match the request")
 
-// Cluster is a client with a snapshot of the cluster's metadata.
+// TopicPartition names a partition.
+type TopicPartition struct {
+	Topic  string
+	Number int32
+}
+
+// String returns the partition's name in Kafka's notation.
+func (tp TopicPartition) String() string { return fmt.Sprintf("%s-%d", tp.Topic, tp.Number) }
+
+// leadership is a partition's leader, or -1, and its leader epoch.
+type leadership struct{ leader, epoch int32 }
+
+// Cluster is a source with the cluster's latest known metadata. It is not safe
+// for concurrent use.
 type Cluster struct {
+	Source
 	// ID is the cluster ID, or empty if the broker reports none.
 	ID string
 
-	client Client
-	topics map[string][]kmsg.MetadataResponseTopicPartition
+	brokers []int32
+	topics  map[string][]leadership // by partition number
+	turn    int                     // selects the broker of the next refresh
 }
 
 // Connect reads metadata from the first bootstrap server that responds.
-func Connect(ctx context.Context, client Client) (*Cluster, error) {
+func (s Source) Connect(ctx context.Context) (*Cluster, error) {
+	c := &Cluster{Source: s}
+	return c, c.readMetadata(ctx, s.Client.Seeds())
+}
+
+// Wait pauses until d has passed or ctx is done.
+func (s Source) Wait(ctx context.Context, d time.Duration) error {
+	if s.Sleep != nil {
+		s.Sleep(d)
+		return ctx.Err()
+	}
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+func (s Source) report(format string, a ...any) {
+	if s.Progress != nil {
+		s.Progress(fmt.Sprintf(format, a...))
+	}
+}
+
+// refresh asks the brokers in turn, because any one of them may be stale.
+func (c *Cluster) refresh(ctx context.Context) error {
+	c.turn++
+	at := c.turn % max(1, len(c.brokers))
+	return c.readMetadata(ctx, slices.Concat(c.brokers[at:], c.brokers[:at], c.Client.Seeds()))
+}
+
+func (c *Cluster) readMetadata(ctx context.Context, brokers []int32) error {
 	var failures []error
-	for _, seed := range client.Seeds() {
-		resp, err := request[*kmsg.MetadataResponse](ctx, client, seed, &kmsg.MetadataRequest{Version: 12})
+	for _, broker := range brokers {
+		resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, broker, &kmsg.MetadataRequest{Version: 12})
 		if err != nil {
 			failures = append(failures, err)
 			continue
 		}
-		c := &Cluster{client: client, topics: make(map[string][]kmsg.MetadataResponseTopicPartition)}
 		if resp.ClusterID != nil {
 			c.ID = *resp.ClusterID
 		}
-		for _, t := range resp.Topics {
-			if t.Topic != nil && len(t.Partitions) > 0 {
-				c.topics[*t.Topic] = t.Partitions
-			}
+		c.brokers, c.topics = nil, leaderships(resp)
+		for _, b := range resp.Brokers {
+			c.brokers = append(c.brokers, b.NodeID)
 		}
-		return c, nil
+		slices.Sort(c.brokers)
+		return nil
 	}
-	return nil, fmt.Errorf("read metadata: %w", errors.Join(failures...))
+	return fmt.Errorf("read metadata: %w", errors.Join(failures...))
 }
 
-// Locate returns a partition, using fresh metadata.
-func Locate(ctx context.Context, client Client, topic string, number int32) (*Partition, error) {
-	cluster, err := Connect(ctx, client)
-	if err != nil {
-		return nil, err
-	}
-	return cluster.Partition(ctx, topic, number)
-}
-
-// PartitionCount returns the number of partitions of a topic.
-func (c *Cluster) PartitionCount(topic string) (int, error) {
-	if len(c.topics[topic]) == 0 {
-		return 0, fmt.Errorf("%w %q: not found; check the name and the Read ACL on the topic", ErrNoAccess, topic)
-	}
-	return len(c.topics[topic]), nil
-}
-
-// Partition locates a partition's leader and reads its offsets.
-func (c *Cluster) Partition(ctx context.Context, topic string, number int32) (*Partition, error) {
-	count, err := c.PartitionCount(topic)
-	if err != nil {
-		return nil, err
-	}
-	for _, meta := range c.topics[topic] {
-		if meta.Partition != number {
+func leaderships(resp *kmsg.MetadataResponse) map[string][]leadership {
+	topics := make(map[string][]leadership)
+	for _, t := range resp.Topics {
+		if t.Topic == nil || len(t.Partitions) == 0 {
 			continue
 		}
-		p := &Partition{Topic: topic, Number: number, Leader: meta.Leader, leaderEpoch: meta.LeaderEpoch, client: c.client}
-		if p.Leader < 0 {
-			return nil, fmt.Errorf("%s has no leader: bring a replica back online", p)
+		list := slices.Repeat([]leadership{{-1, -1}}, len(t.Partitions))
+		for _, p := range t.Partitions {
+			if p.Partition >= 0 && int(p.Partition) < len(list) {
+				list[p.Partition] = leadership{p.Leader, p.LeaderEpoch}
+			}
 		}
-		return p, p.readOffsets(ctx)
+		topics[*t.Topic] = list
 	}
-	return nil, fmt.Errorf("topic %q has no partition %d: choose one from 0 to %d", topic, number, count-1)
+	return topics
 }
 
-// DescribeTransaction returns a transactional ID's state at its coordinator.
-func (c *Cluster) DescribeTransaction(ctx context.Context, coordinator int32, id string) (*kmsg.DescribeTransactionsResponseTransactionState, error) {
-	req := &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}}
-	resp, err := request[*kmsg.DescribeTransactionsResponse](ctx, c.client, coordinator, req)
+// Confirm asks every broker for its metadata. The result reports whether a majority
+// agrees on a partition's leader and no broker knows a newer one. A broker that is
+// partitioned from the controller keeps serving stale state.
+func (c *Cluster) Confirm(ctx context.Context) func(TopicPartition) bool {
+	var views []map[string][]leadership
+	for _, broker := range c.brokers {
+		if resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, broker, &kmsg.MetadataRequest{Version: 12}); err == nil {
+			views = append(views, leaderships(resp))
+		}
+	}
+	used, brokers := c.topics, len(c.brokers)
+	return func(tp TopicPartition) bool {
+		agreed := 0
+		for _, view := range views {
+			if int(tp.Number) >= min(len(view[tp.Topic]), len(used[tp.Topic])) {
+				continue
+			}
+			switch theirs, ours := view[tp.Topic][tp.Number], used[tp.Topic][tp.Number]; {
+			case theirs.epoch > ours.epoch:
+				return false
+			case theirs == ours:
+				agreed++
+			}
+		}
+		return 2*agreed > brokers
+	}
+}
+
+// Topics returns the names of all visible topics, sorted.
+func (c *Cluster) Topics() []string { return slices.Sorted(maps.Keys(c.topics)) }
+
+// Partitions returns the partitions of a topic, in order.
+func (c *Cluster) Partitions(topic string) ([]TopicPartition, error) {
+	if len(c.topics[topic]) == 0 {
+		return nil, fmt.Errorf("%w %q: not found; check the name and the Read ACL on the topic", ErrNoAccess, topic)
+	}
+	list := make([]TopicPartition, len(c.topics[topic]))
+	for i := range list {
+		list[i] = TopicPartition{topic, int32(i)}
+	}
+	return list, nil
+}
+
+func (c *Cluster) leadership(tp TopicPartition) (leadership, error) {
+	list := c.topics[tp.Topic]
 	switch {
-	case err != nil:
-	case len(resp.TransactionStates) != 1:
-		err = errMalformed
-	default:
-		err = kerr.ErrorForCode(resp.TransactionStates[0].ErrorCode)
+	case len(list) == 0:
+		_, err := c.Partitions(tp.Topic)
+		return leadership{}, err
+	case tp.Number < 0 || int(tp.Number) >= len(list):
+		return leadership{}, fmt.Errorf("topic %q has no partition %d: choose one from 0 to %d", tp.Topic, tp.Number, len(list)-1)
+	case list[tp.Number].leader < 0:
+		return leadership{}, fmt.Errorf("%s has no leader: bring a replica back online", tp)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("describe transactional ID %q: %w", id, err)
-	}
-	return &resp.TransactionStates[0], nil
+	return list[tp.Number], nil
 }
 
-func request[R kmsg.Response](ctx context.Context, client Client, broker int32, req kmsg.Request) (R, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+// request sends a request, then waits for the throttle time of the response. Waiting
+// here keeps that time out of the next request's timeout.
+func request[R kmsg.Response](ctx context.Context, s Source, broker int32, req kmsg.Request) (R, error) {
+	limited, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	resp, err := client.Request(ctx, broker, req)
+	resp, err := s.Client.Request(limited, broker, req)
+	if throttled, ok := resp.(kmsg.ThrottleResponse); ok && err == nil {
+		if ms, _ := throttled.Throttle(); ms > 0 {
+			pause := time.Duration(ms) * time.Millisecond
+			s.report("waiting %v for the client quota of broker %d", pause, broker)
+			err = s.Wait(ctx, pause)
+		}
+	}
 	typed, _ := resp.(R)
 	return typed, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,100 +18,138 @@ const (
 
 const fetchBytes = 1 << 20
 
-// Partition is one partition under one leader epoch. The offsets are those at
-// the time it was located.
+// Retries of a failed read. The pauses add up to more than a broker's default
+// session timeout, after which its partitions have new leaders.
+const (
+	maxAttempts = 8
+	retryPause  = 500 * time.Millisecond // grows with each attempt
+)
+
+// Partition is a partition with its offsets at the time it was located. LogStart
+// advances if retention overtakes a scan.
 type Partition struct {
-	Topic          string
-	Number, Leader int32
+	TopicPartition
+	Leader int32
 
 	LogStart, LastStable, HighWatermark int64
 
-	leaderEpoch int32
-	client      Client
+	cluster *Cluster
 }
 
-// String returns the partition's name in Kafka's notation.
-func (p *Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Number) }
-
-func (p *Partition) readOffsets(ctx context.Context) (err error) {
+// Partition locates a partition's leader and reads its offsets.
+func (c *Cluster) Partition(ctx context.Context, tp TopicPartition) (*Partition, error) {
+	l, err := c.leadership(tp)
+	if err != nil {
+		return nil, err
+	}
+	p := &Partition{TopicPartition: tp, Leader: l.leader, cluster: c}
 	if p.LogStart, err = p.listOffset(ctx, earliest, readUncommitted); err != nil {
-		return err
+		return nil, err
 	}
 	if p.LastStable, err = p.listOffset(ctx, latest, readCommitted); err != nil {
-		return err
+		return nil, err
 	}
 	p.HighWatermark, err = p.listOffset(ctx, latest, readUncommitted)
-	return err
+	return p, err
 }
 
-func (p *Partition) listOffset(ctx context.Context, timestamp int64, isolation int8) (int64, error) {
-	req := kmsg.NewPtrListOffsetsRequest()
-	req.Version, req.IsolationLevel = 6, isolation
-	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{
-		{Partition: p.Number, CurrentLeaderEpoch: p.leaderEpoch, Timestamp: timestamp},
-	}}}
-	resp, err := request[*kmsg.ListOffsetsResponse](ctx, p.client, p.Leader, req)
-	if err != nil {
-		return 0, p.wrap(err)
+// OffsetAt returns the first offset with a timestamp of at least ms, or the high
+// watermark.
+func (p *Partition) OffsetAt(ctx context.Context, ms int64) (int64, error) {
+	offset, err := p.listOffset(ctx, max(ms, 0), readUncommitted)
+	if offset < 0 {
+		offset = p.HighWatermark
 	}
-	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return 0, p.wrap(errMalformed)
-	}
-	result := resp.Topics[0].Partitions[0]
-	return result.Offset, p.wrap(kerr.ErrorForCode(result.ErrorCode))
+	return offset, err
 }
 
-// Producer is a producer's state at the partition's leader.
-type Producer = kmsg.DescribeProducersResponseTopicPartitionActiveProducer
-
-// OpenProducers returns the producers with an open transaction, by producer ID.
-func (p *Partition) OpenProducers(ctx context.Context) (map[int64]Producer, error) {
-	req := &kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{{Topic: p.Topic, Partitions: []int32{p.Number}}}}
-	resp, err := request[*kmsg.DescribeProducersResponse](ctx, p.client, p.Leader, req)
-	if err != nil {
-		return nil, p.wrap(err)
-	}
-	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, p.wrap(errMalformed)
-	}
-	result := resp.Topics[0].Partitions[0]
-	open := make(map[int64]Producer)
-	for _, producer := range result.ActiveProducers {
-		if producer.CurrentTxnStartOffset >= 0 {
-			open[producer.ProducerID] = producer
+func (p *Partition) listOffset(ctx context.Context, timestamp int64, isolation int8) (offset int64, err error) {
+	err = p.atLeader(ctx, func(l leadership) error {
+		req := kmsg.NewPtrListOffsetsRequest()
+		req.Version, req.IsolationLevel = 6, isolation
+		req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{
+			{Partition: p.Number, CurrentLeaderEpoch: l.epoch, Timestamp: timestamp},
+		}}}
+		resp, err := request[*kmsg.ListOffsetsResponse](ctx, p.cluster.Source, l.leader, req)
+		if err != nil {
+			return err
 		}
-	}
-	return open, p.wrap(kerr.ErrorForCode(result.ErrorCode))
+		if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
+			return errMalformed
+		}
+		offset = resp.Topics[0].Partitions[0].Offset
+		return kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
+	})
+	return offset, err
 }
 
-func (p *Partition) fetch(ctx context.Context, offset int64) (*kmsg.FetchResponseTopicPartition, error) {
-	wanted := kmsg.NewFetchRequestTopicPartition()
-	wanted.Partition, wanted.CurrentLeaderEpoch = p.Number, p.leaderEpoch
-	wanted.FetchOffset, wanted.PartitionMaxBytes = offset, fetchBytes
-	req := kmsg.NewPtrFetchRequest()
-	req.Version, req.MaxBytes, req.IsolationLevel = 12, fetchBytes, readUncommitted
-	req.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{wanted}}}
-	resp, err := request[*kmsg.FetchResponse](ctx, p.client, p.Leader, req)
-	if err == nil {
-		err = kerr.ErrorForCode(resp.ErrorCode)
-	}
-	if err != nil {
-		return nil, p.wrap(err)
-	}
-	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, p.wrap(errMalformed)
-	}
-	result := &resp.Topics[0].Partitions[0]
-	return result, p.wrap(kerr.ErrorForCode(result.ErrorCode))
+// fetch returns record data that starts at or before an offset.
+func (p *Partition) fetch(ctx context.Context, offset int64) (data []byte, err error) {
+	err = p.atLeader(ctx, func(l leadership) error {
+		wanted := kmsg.NewFetchRequestTopicPartition()
+		wanted.Partition, wanted.CurrentLeaderEpoch = p.Number, l.epoch
+		wanted.FetchOffset, wanted.PartitionMaxBytes = offset, fetchBytes
+		req := kmsg.NewPtrFetchRequest()
+		req.Version, req.MaxBytes, req.IsolationLevel = 12, fetchBytes, readUncommitted
+		req.MinBytes, req.MaxWaitMillis = 1, 2000 // time for a read from tiered storage
+		req.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{wanted}}}
+		for {
+			resp, err := request[*kmsg.FetchResponse](ctx, p.cluster.Source, l.leader, req)
+			switch {
+			case err != nil:
+				return err
+			case resp.ErrorCode != 0:
+				return kerr.ErrorForCode(resp.ErrorCode)
+			case len(resp.Topics) == 0 && resp.ThrottleMillis > 0:
+				continue // a throttled response has no topics
+			case len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1:
+				return errMalformed
+			}
+			result := resp.Topics[0].Partitions[0]
+			if data = result.RecordBatches; result.ErrorCode == 0 && len(data) == 0 {
+				// A slow remote read, or a new leader whose high watermark lags.
+				return fmt.Errorf("the leader returned no batch at offset %d", offset)
+			}
+			return kerr.ErrorForCode(result.ErrorCode)
+		}
+	})
+	return data, err
 }
 
-// wrap adds the partition to an error, and names the ACL if one is missing.
-func (p *Partition) wrap(err error) error {
+// atLeader runs a read, and repeats it with fresh metadata after a transient error.
+func (p *Partition) atLeader(ctx context.Context, read func(leadership) error) error {
+	for attempt := 1; ; attempt++ {
+		l, err := p.cluster.leadership(p.TopicPartition)
+		if err == nil {
+			p.Leader, err = l.leader, read(l)
+		}
+		if err == nil || attempt == maxAttempts || !transient(err) {
+			return readError(p.TopicPartition, err)
+		}
+		p.cluster.report("retrying %s: %v", p, err)
+		if p.cluster.Wait(ctx, time.Duration(attempt)*retryPause) != nil {
+			return readError(p.TopicPartition, ctx.Err())
+		}
+		_ = p.cluster.refresh(ctx) // after a failure, the next attempt uses the old leader
+	}
+}
+
+// transient reports whether another attempt may succeed. Tiered storage reports a
+// full reader pool as UNKNOWN_SERVER_ERROR.
+func transient(err error) bool {
+	if code, ok := errors.AsType[*kerr.Error](err); ok {
+		return code.Retriable || code == kerr.UnknownServerError || code == kerr.FencedLeaderEpoch
+	}
+	return !errors.Is(err, ErrNoAccess) && !errors.Is(err, errMalformed)
+}
+
+// readError adds the partition to an error, and names the ACL if one is missing.
+func readError(tp TopicPartition, err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, kerr.TopicAuthorizationFailed):
-		return fmt.Errorf("%w %q: not authorized; grant the Read ACL on the topic", ErrNoAccess, p.Topic)
+		return fmt.Errorf("%w %q: not authorized; grant the Read ACL on the topic", ErrNoAccess, tp.Topic)
 	}
-	return fmt.Errorf("read %s: %w", p, err)
+	return fmt.Errorf("read %s: %w", tp, err)
 }

@@ -5,19 +5,27 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"math"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // Budget is the number of bytes that scans may still read.
 type Budget int64
 
+// Unlimited returns a budget that never runs out.
+func Unlimited() *Budget { return new(Budget(math.MaxInt64)) }
+
 // ErrBudget ends a scan that has used up its Budget.
 var ErrBudget = errors.New("read limit reached")
 
-// Batches yields the batches that overlap the offsets [from, to), in log order.
-// An error is the last element.
+// Batches yields the retained batches that overlap the offsets [from, to), in log
+// order. An error is the last element.
 func (p *Partition) Batches(ctx context.Context, from, to int64, budget *Budget) iter.Seq2[*Batch, error] {
 	return func(yield func(*Batch, error) bool) {
-		for next := from; next < to; {
+		for next := from; max(next, p.LogStart) < to; {
+			next = max(next, p.LogStart)
+			p.cluster.report("reading %s at offset %d of %d", p, next, p.HighWatermark)
 			batches, err := p.batchesAt(ctx, next)
 			if err != nil {
 				yield(nil, err)
@@ -28,7 +36,7 @@ func (p *Partition) Batches(ctx context.Context, from, to int64, budget *Budget)
 					return
 				}
 				if *budget <= 0 {
-					yield(nil, p.wrap(ErrBudget))
+					yield(nil, readError(p.TopicPartition, ErrBudget))
 					return
 				}
 				*budget -= Budget(b.Size())
@@ -41,17 +49,24 @@ func (p *Partition) Batches(ctx context.Context, from, to int64, budget *Budget)
 	}
 }
 
-// batchesAt fetches at least one batch that ends at or after an offset.
+// batchesAt fetches at least one batch that ends at or after an offset. If retention
+// has deleted the offset, it advances LogStart and returns none.
 func (p *Partition) batchesAt(ctx context.Context, offset int64) ([]*Batch, error) {
-	fetched, err := p.fetch(ctx, offset)
+	data, err := p.fetch(ctx, offset)
+	if errors.Is(err, kerr.OffsetOutOfRange) {
+		if start, listErr := p.listOffset(ctx, earliest, readUncommitted); listErr == nil && start > offset {
+			p.LogStart = start
+			return nil, nil
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
-	batches, err := splitBatches(fetched.RecordBatches)
+	batches, err := splitBatches(data)
 	if err == nil && (len(batches) == 0 || batches[len(batches)-1].LastOffset() < offset) {
 		err = fmt.Errorf("the leader returned no batch at offset %d", offset)
 	}
-	return batches, p.wrap(err)
+	return batches, readError(p.TopicPartition, err)
 }
 
 // BatchesBefore yields the batches that end before an offset, newest first.

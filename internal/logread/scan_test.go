@@ -37,7 +37,7 @@ func (l fakeLog) Request(_ context.Context, _ int32, req kmsg.Request) (kmsg.Res
 // Whatever the budget, a scan yields consecutive batches, and reports an early end.
 func TestScansSkipAndRepeatNothing(t *testing.T) {
 	log := fakeLog{0, 7, 14, 500, 507, 514, 900, 907, 914, 921, 928}
-	p := &Partition{client: log, LogStart: 3, HighWatermark: 935}
+	p := &Partition{cluster: &Cluster{Source: Source{Client: log}, topics: map[string][]leadership{"": {{}}}}, LogStart: 3, HighWatermark: 935}
 	for limit := Budget(0); limit < 1000; limit += 50 {
 		for _, backward := range []bool{false, true} {
 			budget, want := limit, slices.Clone(log)

@@ -10,22 +10,30 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// NewAdmin returns an admin client and a function that closes it. Only one-off
-// commands use it: the client from NewKafka cannot send requests that write.
+// NewAdmin returns an admin client and a function that closes it.
 func NewAdmin(c config.Config, warn func(message string)) (*kadm.Client, func(), error) {
+	// A retry would send a marker long after its checks.
+	client, closeClient, err := NewWriter(c, warn, kgo.RequestRetries(0))
+	if err != nil {
+		return nil, nil, err
+	}
+	return kadm.NewClient(client), closeClient, nil
+}
+
+// NewWriter returns a client and a function that closes it. Only one-off commands use
+// it: the client from NewKafka cannot send requests that write.
+func NewWriter(c config.Config, warn func(message string), options ...kgo.Opt) (*kgo.Client, func(), error) {
 	connector, err := NewConnector(c, warn)
 	if err != nil {
 		return nil, nil, err
 	}
-	admin, err := kadm.NewOptClient(append(connector.Options(),
-		kgo.SeedBrokers(c.Kafka.Brokers...), kgo.ClientID(c.Kafka.ClientID), kgo.DisableClientMetrics(),
-		kgo.RequestRetries(0), // a retry would send a marker long after its checks
-	)...)
+	options = append(options, kgo.SeedBrokers(c.Kafka.Brokers...), kgo.ClientID(c.Kafka.ClientID), kgo.DisableClientMetrics())
+	client, err := kgo.NewClient(append(connector.Options(), options...)...)
 	if err != nil {
 		connector.Close()
-		return nil, nil, fmt.Errorf("set up the Kafka admin client: %w", err)
+		return nil, nil, fmt.Errorf("set up the Kafka client: %w", err)
 	}
-	return admin, func() { admin.Close(); connector.Close() }, nil
+	return client, func() { client.Close(); connector.Close() }, nil
 }
 
 // VerdictOptions returns the settings that a verdict depends on, without filters

@@ -14,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -74,7 +75,7 @@ func gatherEvidence(ctx context.Context, client collector.Client) func(*lag.View
 	return func(view *lag.View) map[*lag.Blocker]lag.Evidence {
 		ctx, cancel := context.WithTimeout(ctx, evidenceTimeout)
 		defer cancel()
-		return evidence.ForView(ctx, client, view)
+		return evidence.ForView(ctx, logread.Source{Client: client}, view)
 	}
 }
 

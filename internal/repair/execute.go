@@ -4,78 +4,111 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/lso-exporter/lso-exporter/internal/backup"
+	"github.com/lso-exporter/lso-exporter/internal/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/logread"
+	"github.com/lso-exporter/lso-exporter/internal/restore"
 )
 
 var errChanged = errors.New("the transaction changed during the repair: run repair again with a new backup file")
 
-// Execute carries out a plan that has a Blocker. It reports each completed step
-// to progress.
-func (r *Repairer) Execute(ctx context.Context, plan *Plan, backupPath string, progress io.Writer) error {
-	marker, err := plan.Decide()
-	if err != nil {
-		return fmt.Errorf("refused: %w", err)
-	}
-	p, err := logread.Locate(ctx, r.Client, plan.Topic, plan.Partition)
+// Execute carries out a plan and records the results in it. A failure costs only its own
+// transaction. The error includes [Plan.Err].
+func (r *Repairer) Execute(ctx context.Context, plan *Plan, backupPath string) error {
+	plan.Executed, plan.Backup = true, backupPath
+	cluster, err := r.Source.Connect(ctx)
 	if err != nil {
 		return fmt.Errorf("no marker was written: %w", err)
 	}
-	saved, err := saveBackup(ctx, backupPath, p, plan, marker)
-	if err != nil {
+	if len(plan.pending()) == 0 {
+		return plan.Err()
+	}
+	if err := r.save(ctx, cluster, plan); err != nil {
 		return fmt.Errorf("no marker was written: save the backup: %w", err)
 	}
-	fmt.Fprintf(progress, "Records saved to %s: %d\n", backupPath, saved.Records)
-	if err := r.recheck(ctx, plan, marker, saved); err != nil {
+	if plan.request.Save {
+		for _, i := range plan.pending() {
+			i.Done = true
+		}
+		return plan.Err()
+	}
+	if err := r.recheck(ctx, plan); err != nil {
 		return fmt.Errorf("no marker was written: %w", err)
 	}
-	if err := r.writeMarker(ctx, plan, marker); err != nil {
-		return err
+	// Rewrites come last: an open record of another producer would count as a newer value.
+	for _, i := range plan.pending() {
+		if i.Action != Rewrite {
+			r.finish(i, r.end(ctx, cluster, i))
+		}
 	}
-	fmt.Fprintf(progress, "Wrote the %s marker.\n", marker)
-	lso, err := r.awaitLSO(ctx, plan)
-	if err != nil {
-		return fmt.Errorf("the marker was written, but verification failed: %w", err)
+	if rewrites := plan.pending(); len(rewrites) > 0 {
+		saved, err := backup.Load(backupPath)
+		if err != nil {
+			return err
+		}
+		for _, i := range rewrites {
+			r.finish(i, r.rewrite(ctx, cluster, i, i.in(saved)))
+		}
 	}
-	fmt.Fprintf(progress, "Repaired: the LSO moved from %d to %d.\n", plan.lastStable, lso)
-	return nil
+	return plan.Err()
+}
+
+func (r *Repairer) logf(format string, a ...any) { r.Log(fmt.Sprintf(format, a...)) }
+
+func (r *Repairer) fail(i *Item, err error) {
+	i.Error = err.Error()
+	r.logf("%s: %v", i, err)
+}
+
+func (r *Repairer) finish(i *Item, err error) {
+	if i.Done = err == nil; err != nil {
+		r.fail(i, err)
+	}
 }
 
 // recheck requires a second, independent plan to agree with the first. The first
 // plan established fencing before this verdict, so no transaction of the old
 // epoch can start after it.
-func (r *Repairer) recheck(ctx context.Context, plan *Plan, marker logread.Marker, saved backupTrailer) error {
-	again, err := r.Plan(ctx, plan.Request)
+func (r *Repairer) recheck(ctx context.Context, plan *Plan) error {
+	again, err := r.Plan(ctx, plan.request)
 	if err != nil {
 		return err
 	}
-	if again.Blocker == nil || again.producer.ID != plan.producer.ID || again.producer.Epoch != plan.producer.Epoch || again.start != plan.start {
-		return errChanged
+	for _, i := range plan.pending() {
+		if !slices.ContainsFunc(again.pending(), func(j *Item) bool {
+			return j.open.Partition == i.open.Partition && j.ProducerID == i.ProducerID && j.Action == i.Action && evidence.Unchanged(j.open.Producer, i.open.Producer)
+		}) {
+			r.fail(i, fmt.Errorf("no marker was written: %w", errChanged))
+		}
 	}
-	if m, err := again.Decide(); err != nil || m != marker {
-		return errors.Join(errChanged, err)
-	}
-	return r.checkBackupComplete(ctx, plan, saved)
+	return nil
 }
 
-// checkBackupComplete detects records that the backup lacks because they arrived
-// later or are still above the high watermark.
-func (r *Repairer) checkBackupComplete(ctx context.Context, plan *Plan, saved backupTrailer) error {
-	p, err := logread.Locate(ctx, r.Client, plan.Topic, plan.Partition)
-	if err != nil {
-		return err
-	}
-	open, err := p.OpenProducers(ctx)
-	if err != nil {
-		return err
-	}
-	current, found := open[int64(plan.producer.ID)]
-	if !found || current.CurrentTxnStartOffset != plan.start || saved.Records > 0 && current.LastSequence != saved.lastSequence {
+// checkUnchanged requires that the item's open records are still those in the backup.
+func (i *Item) checkUnchanged(ctx context.Context, cluster *logread.Cluster) error {
+	producers := cluster.Producers(ctx, i.open.Partition)[i.open.Partition]
+	if current, open := producers.Open(i.ProducerID); producers.Err == nil && (!open || !evidence.Unchanged(current, i.open.Producer)) {
 		return errChanged
+	}
+	return producers.Err
+}
+
+// end writes an item's marker.
+func (r *Repairer) end(ctx context.Context, cluster *logread.Cluster, i *Item) error {
+	if err := i.checkUnchanged(ctx, cluster); err != nil {
+		return fmt.Errorf("no marker was written: %w", err)
+	}
+	if err := r.writeMarker(ctx, i); err != nil {
+		return err
+	}
+	r.logf("Wrote the %s marker for producer %d in %s.", i.Action.marker(), i.ProducerID, i)
+	if err := r.awaitClosed(ctx, cluster, i); err != nil {
+		return fmt.Errorf("the marker was written, but verification failed: %w", err)
 	}
 	return nil
 }
@@ -83,12 +116,12 @@ func (r *Repairer) checkBackupComplete(ctx context.Context, plan *Plan, saved ba
 // writeMarker uses the epochs that the partition already has. A higher producer
 // epoch could end the producer's next transaction, and a higher coordinator
 // epoch would fence the real coordinator.
-func (r *Repairer) writeMarker(ctx context.Context, plan *Plan, marker logread.Marker) error {
+func (r *Repairer) writeMarker(ctx context.Context, i *Item) error {
 	m := kadm.TxnMarkers{
-		ProducerID: int64(plan.producer.ID), ProducerEpoch: int16(plan.producer.Epoch),
-		CoordinatorEpoch: max(0, int32(plan.producer.CoordinatorEpoch)), Commit: marker == logread.Commit,
+		ProducerID: i.ProducerID, ProducerEpoch: int16(i.ProducerEpoch),
+		CoordinatorEpoch: max(0, i.open.Producer.CoordinatorEpoch), Commit: i.Action == Commit,
 	}
-	m.Topics.Add(plan.Topic, plan.Partition)
+	m.Topics.Add(i.Topic, i.Partition)
 	responses, err := r.Admin.WriteTxnMarkers(ctx, m)
 	responses.EachPartition(func(p kadm.TxnMarkersPartitionResponse) { err = errors.Join(err, p.Err) })
 	switch {
@@ -99,21 +132,41 @@ func (r *Repairer) writeMarker(ctx context.Context, plan *Plan, marker logread.M
 	case errors.Is(err, kerr.InvalidProducerEpoch), errors.Is(err, kerr.TransactionCoordinatorFenced):
 		return fmt.Errorf("the leader rejected the marker: %w", errChanged)
 	}
-	return fmt.Errorf("the marker may or may not have been written; run repair again with a new backup file: %w", err)
+	return fmt.Errorf("the marker may or may not have been written; run the same command again: %w", err)
 }
 
-func (r *Repairer) awaitLSO(ctx context.Context, plan *Plan) (int64, error) {
+// awaitClosed checks the producer's state. The LSO proves nothing: another transaction or
+// the log start offset can hold it.
+func (r *Repairer) awaitClosed(ctx context.Context, cluster *logread.Cluster, i *Item) error {
 	for n := 1; ; n++ {
-		p, err := logread.Locate(ctx, r.Client, plan.Topic, plan.Partition)
-		if err == nil {
-			if p.LastStable > max(plan.lastStable, p.LogStart) {
-				return p.LastStable, nil
-			}
-			err = fmt.Errorf("the LSO is still at %d: run lso-exporter diagnose", p.LastStable)
+		producers := cluster.Producers(ctx, i.open.Partition)[i.open.Partition]
+		err := producers.Err
+		if current, open := producers.Open(i.ProducerID); open && current.CurrentTxnStartOffset == i.StartOffset {
+			err = errors.New("the transaction is still open: run lso-exporter diagnose")
 		}
-		if n == maxPolls || ctx.Err() != nil {
-			return 0, err
+		if err == nil || n == maxPolls || r.Source.Wait(ctx, pollInterval) != nil {
+			return err
 		}
-		r.Sleep(pollInterval)
 	}
+}
+
+// rewrite replaces an item's records with copies of the committed ones. The copies are
+// committed first and wait behind the LSO until the ABORT marker is written. In the
+// other order, an interrupted run would leave nothing for the next one to find.
+func (r *Repairer) rewrite(ctx context.Context, cluster *logread.Cluster, i *Item, saved *backup.Transaction) error {
+	req := restore.Request{Transactions: []*backup.Transaction{saved}, Aborting: true}
+	done, err := r.Restorer.Execute(ctx, req, func() error { return i.checkUnchanged(ctx, cluster) })
+	switch {
+	case errors.Is(err, restore.ErrRepeated):
+		r.logf("An earlier run has produced the committed records of %s again.", i)
+	case err == nil, errors.Is(err, restore.ErrNothing) && done.Transactions[0].Skipped[restore.Pending] == 0:
+		i.Rewritten = &done.Records
+		r.logf("Records of %s produced again: %d", i, done.Records)
+		for _, line := range slices.Concat(done.Transactions[0].Details(), done.Warnings) {
+			r.logf("  %s", line)
+		}
+	default:
+		return fmt.Errorf("no marker was written: %w", err)
+	}
+	return r.end(ctx, cluster, i)
 }

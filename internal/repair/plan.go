@@ -3,126 +3,201 @@ package repair
 import (
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
+const offsetsTopic = "__consumer_offsets"
+
 // Request is the operator's input.
 type Request struct {
-	Topic     string
-	Partition int32
-	// StartOffset restricts the repair to the transaction that starts there.
+	// Topics and TransactionalIDs restrict the repair. Empty means all.
+	Topics, TransactionalIDs []string
+	// Partition selects a single transaction in the only topic: the one that starts at
+	// StartOffset, or else the oldest.
+	Partition   lag.Optional[int32]
 	StartOffset lag.Optional[int64]
 	// Marker is the operator's choice. Empty means the proven outcome.
 	Marker logread.Marker
-	// ProducerStopped confirms that the producer cannot write during the repair.
+	// Rewrite consents to a rewrite that leaves some records in the backup only.
+	Rewrite bool
+	// ProducerStopped confirms that no producer can write during the repair.
 	ProducerStopped bool
+	// Save selects live transactions too, and only saves the records.
+	Save bool
 }
 
-// Plan is a request together with the state found in the cluster.
-type Plan struct {
-	Request
-	// Blocker is nil if there is nothing to repair.
-	Blocker  *lag.Blocker
-	Evidence lag.Evidence
-	// Fenced reports that the coordinator has moved past the epoch of the open
-	// records. Any new transaction then raises the partition's epoch, and the
-	// leader rejects a marker with the old one.
-	Fenced bool
+// Action is what a repair does with an open transaction.
+type Action string
 
-	clusterID  string
-	producer   lag.Producer
-	start      int64
-	lastStable int64
-}
-
-// Reasons for refusing a repair.
-var (
-	ErrNotHanging     = errors.New("only a confirmed hanging or ownerless transaction can be repaired: run lso-exporter diagnose for advice")
-	ErrOtherStart     = errors.New("the blocking transaction does not start at --start-offset: repair that one first")
-	ErrMerged         = errors.New("committed and aborted transactions have merged, so either marker would be wrong: see docs/guides/repair.md")
-	ErrContradiction  = errors.New("the requested marker contradicts the proven outcome")
-	ErrUnknownOutcome = errors.New("the outcome is unknown: check the application's log, then pass --commit (exposes the records) or --abort (loses them, even if they were acknowledged)")
-	ErrNotFenced      = errors.New("the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped")
+// The actions.
+const (
+	None   Action = "none"
+	Commit Action = "commit"
+	Abort  Action = "abort"
+	// Rewrite aborts the records and produces the committed ones again.
+	Rewrite Action = "rewrite"
+	Save    Action = "save"
 )
 
-// Decide returns the marker to write, or the reason for refusing. Blocker must
-// not be nil.
-func (p *Plan) Decide() (logread.Marker, error) {
-	wanted, restricted := p.StartOffset.Get()
-	switch {
-	case !p.Blocker.Verdict.NeedsRepair():
-		return "", ErrNotHanging
-	case restricted && wanted != p.start:
-		return "", ErrOtherStart
-	case p.Evidence.Merged():
-		return "", ErrMerged
-	case p.Marker == logread.Abort && p.Evidence.Committed, p.Marker == logread.Commit && p.Evidence.Aborted:
-		return "", ErrContradiction
-	}
-	marker := p.Marker
-	switch p.Evidence.Outcome() {
-	case lag.OutcomeCommitted:
-		marker = logread.Commit
-	case lag.OutcomeAborted:
-		marker = logread.Abort
-	}
-	switch {
-	case marker == "":
-		return "", ErrUnknownOutcome
-	case !p.Fenced && !p.ProducerStopped:
-		return marker, ErrNotFenced
-	}
-	return marker, nil
+func (a Action) marker() logread.Marker {
+	return map[Action]logread.Marker{Commit: logread.Commit, Abort: logread.Abort, Rewrite: logread.Abort}[a]
 }
 
-// Text renders the evidence and, if the marker is known, the steps.
-func (p *Plan) Text() string {
-	b := p.Blocker
-	if b == nil {
-		if start, restricted := p.StartOffset.Get(); restricted {
-			return fmt.Sprintf("Nothing to repair: no transaction blocks %s-%d at offset %d.\n", p.Topic, p.Partition, start)
+// Refusal is a reason for leaving a transaction open.
+type Refusal struct {
+	Code    string `json:"code"`
+	Message string `json:"message"`
+}
+
+func (r *Refusal) Error() string { return r.Message }
+
+// The refusals.
+var (
+	ErrNotHanging     = &Refusal{"not_hanging", "only a confirmed hanging or ownerless transaction can be repaired: run lso-exporter diagnose for advice"}
+	ErrOtherStart     = &Refusal{"other_start", "no open transaction starts at --start-offset: check the offset"}
+	ErrUnread         = &Refusal{"evidence_unread", "the evidence could not be read: run repair again"}
+	ErrMerged         = &Refusal{"merged", "committed and aborted transactions have merged, so either marker alone would be wrong: remove --commit or --abort"}
+	ErrContradiction  = &Refusal{"contradiction", "the requested marker contradicts the proven outcome of open records"}
+	ErrUnknownOutcome = &Refusal{"unknown_outcome", "the outcome is unknown: check the application's log, then pass --commit (exposes the records) or --abort (loses them, even if they were acknowledged)"}
+	ErrPartlyKnown    = &Refusal{"partly_known", "some records are committed, and the outcome of the others is unknown: pass --rewrite to abort all and produce the committed ones again; the others then exist only in the backup"}
+	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set"}
+	ErrNotFenced      = &Refusal{"not_fenced", "the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped"}
+)
+
+// ErrSeveral rejects a choice that would apply to more than one transaction.
+var ErrSeveral = errors.New("--commit, --abort and --rewrite apply to one transaction only: select it with --topic, --partition and --start-offset")
+
+// Plan is the state found in the cluster, with what to do. docs/guides/repair.md
+// documents its JSON fields.
+type Plan struct {
+	Format       int     `json:"format"`
+	Executed     bool    `json:"executed"`
+	Backup       string  `json:"backup,omitempty"`
+	Transactions []*Item `json:"transactions"`
+	// Unread describes the partitions and brokers that could not be examined.
+	Unread []string `json:"unread,omitempty"`
+
+	request   Request
+	clusterID string
+}
+
+// Item is one producer's open transaction in one partition.
+type Item struct {
+	Topic           string      `json:"topic"`
+	Partition       int32       `json:"partition"`
+	StartOffset     int64       `json:"start_offset"`
+	TransactionalID string      `json:"transactional_id,omitempty"`
+	ProducerID      int64       `json:"producer_id"`
+	ProducerEpoch   int32       `json:"producer_epoch"`
+	Verdict         lag.Verdict `json:"verdict"`
+	Reason          lag.Reason  `json:"reason,omitempty"`
+	Outcome         lag.Outcome `json:"transaction_outcome"`
+	Merged          bool        `json:"merged,omitempty"`
+	Evidence        []string    `json:"outcome_evidence,omitempty"`
+	// Action is taken unless there is a Refusal.
+	Action  Action   `json:"action"`
+	Refusal *Refusal `json:"refusal,omitempty"`
+
+	// The results of an execution.
+	Saved     *int   `json:"saved_records,omitempty"`
+	Rewritten *int   `json:"rewritten_records,omitempty"`
+	Done      bool   `json:"done"`
+	Error     string `json:"error,omitempty"`
+
+	open *evidence.Open
+}
+
+func newItem(o *evidence.Open) *Item {
+	return &Item{
+		Topic: o.Partition.Topic, Partition: o.Partition.Number, StartOffset: o.Producer.CurrentTxnStartOffset,
+		TransactionalID: o.TransactionalID, ProducerID: o.Producer.ProducerID, ProducerEpoch: o.Producer.ProducerEpoch,
+		Verdict: o.Verdict(), Outcome: o.Outcome(), Merged: o.Merged(), Evidence: o.Facts, open: o,
+	}
+}
+
+func (i *Item) String() string {
+	return fmt.Sprintf("%s at offset %d", i.open.Partition, i.StartOffset)
+}
+
+// pending returns the items whose action is still to be taken.
+func (p *Plan) pending() []*Item {
+	return slices.DeleteFunc(slices.Clone(p.Transactions), func(i *Item) bool { return i.Refusal != nil || i.Error != "" || i.Done })
+}
+
+// decide returns the action for an item, and any reason against taking it.
+func (req Request) decide(i *Item) (Action, *Refusal) {
+	wanted, restricted := req.StartOffset.Get()
+	switch {
+	case restricted && wanted != i.StartOffset:
+		return None, ErrOtherStart
+	case req.Save:
+		return Save, nil
+	case !i.Verdict.NeedsRepair():
+		return None, ErrNotHanging
+	case i.open.Err != nil:
+		return None, ErrUnread
+	}
+	action, refusal := req.choose(i.open)
+	if refusal == nil && !i.open.Fenced() && !req.ProducerStopped {
+		refusal = ErrNotFenced
+	}
+	return action, refusal
+}
+
+// choose weighs the evidence against the operator's choice, which only proof overrules.
+func (req Request) choose(e *evidence.Open) (Action, *Refusal) {
+	switch {
+	case req.Marker != "" && e.Merged():
+		return None, ErrMerged
+	case req.Marker == logread.Abort && e.Committed, req.Marker == logread.Commit && e.Aborted:
+		return None, ErrContradiction
+	case req.Marker == logread.Commit, e.Outcome() == lag.OutcomeCommitted:
+		return Commit, nil
+	case req.Marker == logread.Abort, e.Outcome() == lag.OutcomeAborted, e.Deleted:
+		return Abort, nil
+	case !e.Committed:
+		return None, ErrUnknownOutcome
+	case req.Rewrite:
+	case e.Partition.Topic == offsetsTopic:
+		return None, ErrMergedOffsets
+	case e.Incomplete:
+		return None, ErrPartlyKnown
+	}
+	return Rewrite, nil
+}
+
+// single reports whether the items are one transaction: one producer, one epoch, and no
+// sign of other transactions in that epoch.
+func single(items []*Item) bool {
+	for _, i := range items {
+		first := items[0]
+		if len(items) > 1 && (i.ProducerID != first.ProducerID || i.ProducerEpoch != first.ProducerEpoch || len(i.open.RecordEpochs) > 1 || i.open.Shared) {
+			return false
 		}
-		return fmt.Sprintf("Nothing to repair: the LSO of %s-%d is not stalled.\n", p.Topic, p.Partition)
 	}
-	var out strings.Builder
-	fact := func(label, format string, a ...any) {
-		fmt.Fprintf(&out, "%-13s%s\n", label+":", fmt.Sprintf(format, a...))
-	}
-	fact("Partition", "%s-%d, LSO %d", p.Topic, p.Partition, p.lastStable)
-	fact("Verdict", "%s", b.Verdict)
-	if b.Verdict == lag.Unknown {
-		fact("Reason", "%s", b.Reason)
-	}
-	if b.TransactionalID != "" {
-		fact("Transaction", "%q", b.TransactionalID)
-	}
-	if !b.Verdict.NeedsRepair() {
-		return out.String()
-	}
-	fact("Producer", "%d, epoch %d, open from offset %d", p.producer.ID, p.producer.Epoch, p.start)
-	fact("Outcome", "%s", p.Evidence.Outcome())
-	for _, f := range p.Evidence.Facts {
-		fact("Evidence", "%s", f)
-	}
-	fact("ACL needed", "Alter on the cluster, or ClusterAction on older brokers")
-	if marker, _ := p.Decide(); marker != "" {
-		fmt.Fprintf(&out, steps, marker, effects[marker])
-	}
-	return out.String()
+	return true
 }
 
-const steps = `
-Plan:
-  1. Save the transaction's records to the backup file.
-  2. Check the verdict and the outcome again.
-  3. Write the %s marker. %s This cannot be undone.
-  4. Verify that the LSO has moved.
-`
-
-var effects = map[logread.Marker]string{
-	logread.Commit: "read_committed consumers will receive the records.",
-	logread.Abort:  "read_committed consumers will never see the records.",
+// Err summarizes what an execution left undone.
+func (p *Plan) Err() error {
+	var left []error
+	for _, i := range p.Transactions {
+		switch {
+		case i.Refusal != nil:
+			left = append(left, fmt.Errorf("refused: %s: %w", i, i.Refusal))
+		case !i.Done:
+			left = append(left, fmt.Errorf("%s: %s", i, i.Error))
+		}
+	}
+	for _, text := range p.Unread {
+		left = append(left, errors.New(text))
+	}
+	if len(left) > 1 {
+		return fmt.Errorf("%d problems remain, which are listed above; the first: %w", len(left), left[0])
+	}
+	return errors.Join(left...)
 }

@@ -1,13 +1,12 @@
-// Package repair ends a hanging transaction with the marker it should have had.
+// Package repair ends hanging transactions with the markers they should have had.
 //
-// The marker is the only write to the cluster, and a repair keeps no state
-// between runs. It is therefore safe to interrupt at any point and run again.
+// Every run starts from the cluster's state, and a transaction's marker is its last
+// write. A repair is therefore safe to interrupt at any point and run again.
 package repair
 
 import (
 	"context"
-	"errors"
-	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -15,10 +14,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/internal/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/logread"
+	"github.com/lso-exporter/lso-exporter/internal/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Polling for a verdict, and for the LSO after the marker.
+// Polling for a verdict, and for the effect of a marker.
 const (
 	pollInterval = 500 * time.Millisecond
 	maxPolls     = 20
@@ -31,93 +31,147 @@ type MarkerWriter interface {
 
 // Repairer plans and executes repairs in one cluster.
 type Repairer struct {
-	Client collector.Client
-	Admin  MarkerWriter
-	// Sweep configures the sweeps that give the verdict.
+	// Restorer reads the cluster, and produces the records of a rewrite.
+	restore.Restorer
+	Admin MarkerWriter
+	// Sweep configures the sweeps that prove a transaction ownerless.
 	Sweep collector.Options
-	// Sleep waits between polls.
-	Sleep func(time.Duration)
+	// Log receives a line for each completed step.
+	Log func(line string)
 }
 
-// Plan determines the verdict and the outcome. It writes nothing.
+// Plan finds the selected transactions and decides on each. It writes nothing.
 func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
-	cluster, err := logread.Connect(ctx, r.Client)
+	cluster, err := r.Source.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	p, err := cluster.Partition(ctx, req.Topic, req.Partition)
+	partitions, err := req.partitions(cluster)
 	if err != nil {
 		return nil, err
 	}
-	plan := &Plan{Request: req, clusterID: cluster.ID, lastStable: p.LastStable}
-	start, restricted := req.StartOffset.Get()
-	if p.LastStable == p.HighWatermark || restricted && p.LastStable > max(start, p.LogStart) {
-		return plan, nil
+	survey, err := evidence.Find(ctx, cluster, partitions)
+	if err != nil {
+		return nil, err
 	}
-	if plan.Blocker, err = r.findBlocker(ctx, p); err != nil || plan.Blocker == nil || !plan.Blocker.Verdict.NeedsRepair() {
-		return plan, err
+	if len(survey.Unread) == len(partitions) && len(partitions) > 0 {
+		return nil, survey.Unread[0]
 	}
-	return plan, plan.investigate(ctx, cluster)
-}
-
-// investigate adds the evidence and the fencing state of a confirmed blocker.
-func (p *Plan) investigate(ctx context.Context, cluster *logread.Cluster) (err error) {
-	b := p.Blocker
-	p.producer, _ = b.Producer.Get()
-	start, open := p.producer.Start.Get()
-	if !open {
-		return errors.New("the leader did not describe the producer: try again")
-	}
-	p.start = int64(start)
-	if b.Verdict == lag.Hanging {
-		current, err := cluster.DescribeTransaction(ctx, int32(b.Coordinator), b.TransactionalID)
-		if err != nil {
-			return err
+	plan := &Plan{Format: 1, Transactions: []*Item{}, request: req, clusterID: cluster.ID}
+	for _, err := range survey.Unread {
+		if !slices.Contains(plan.Unread, err.Error()) {
+			plan.Unread = append(plan.Unread, err.Error())
 		}
-		p.Fenced = current.ProducerID == int64(p.producer.ID) && current.ProducerEpoch > int16(p.producer.Epoch)
 	}
-	p.Evidence, err = evidence.Gather(ctx, cluster, p.Topic, p.Partition, b)
-	return err
+	open := req.narrow(survey.Open)
+	evidence.Examine(ctx, cluster, open)
+	for _, o := range open {
+		if !o.Closed && req.wantsID(o.TransactionalID) {
+			plan.Transactions = append(plan.Transactions, newItem(o))
+		}
+	}
+	if err := r.proveOwnerless(ctx, plan.Transactions); err != nil {
+		return nil, err
+	}
+	if survey.Unlisted != nil && len(req.TransactionalIDs) > 0 && slices.ContainsFunc(open, func(o *evidence.Open) bool { return o.TransactionalID == "" }) {
+		plan.Unread = append(plan.Unread, survey.Unlisted.Error()) // it may be one of the selected IDs
+	}
+	if (req.Marker != "" || req.Rewrite) && !single(plan.Transactions) {
+		return nil, ErrSeveral
+	}
+	for _, i := range plan.Transactions {
+		i.Action, i.Refusal = req.decide(i)
+	}
+	return plan, nil
 }
 
-// findBlocker sweeps until the partition's blocker has a verdict. It returns nil
-// if the LSO moves. Each call starts a new runner, so that no verdict is carried
-// over from an earlier call.
-func (r *Repairer) findBlocker(ctx context.Context, p *logread.Partition) (*lag.Blocker, error) {
+func (req Request) partitions(cluster *logread.Cluster) ([]logread.TopicPartition, error) {
+	if number, one := req.Partition.Get(); one {
+		return []logread.TopicPartition{{Topic: req.Topics[0], Number: number}}, nil
+	}
+	if len(req.Topics) == 0 {
+		return evidence.AllPartitions(cluster), nil
+	}
+	var all []logread.TopicPartition
+	for _, topic := range slices.Compact(slices.Sorted(slices.Values(req.Topics))) {
+		partitions, err := cluster.Partitions(topic)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, partitions...)
+	}
+	return all, nil
+}
+
+func (req Request) wantsID(id string) bool {
+	return len(req.TransactionalIDs) == 0 || slices.Contains(req.TransactionalIDs, id)
+}
+
+// narrow returns the transactions to examine. The log may still name the ID of one that
+// has no owner.
+func (req Request) narrow(open []*evidence.Open) []*evidence.Open {
+	open = slices.DeleteFunc(open, func(o *evidence.Open) bool { return o.Owner != nil && !req.wantsID(o.Owner.ID) })
+	if !req.Partition.IsKnown() {
+		return slices.DeleteFunc(open, func(o *evidence.Open) bool { return !req.Save && !o.MayHang() })
+	}
+	start, restricted := req.StartOffset.Get()
+	switch at := slices.IndexFunc(open, func(o *evidence.Open) bool { return o.Producer.CurrentTxnStartOffset == start }); {
+	case restricted && at >= 0:
+		return open[at : at+1]
+	case len(open) == 0, restricted && open[0].Producer.CurrentTxnStartOffset > start:
+		return nil
+	}
+	return open[:1]
+}
+
+// proveOwnerless sweeps until the transactions that no coordinator lists have a verdict.
+// Sweeps only examine the one that holds the LSO.
+func (r *Repairer) proveOwnerless(ctx context.Context, items []*Item) error {
+	var left []*Item
+	topics := make(map[string]bool)
+	for _, i := range items {
+		if i.Verdict == lag.Unknown {
+			i.Reason = lag.ReasonNotYetConfirmed
+		}
+		if i.open.Owner == nil && i.open.First {
+			left, topics[i.Topic] = append(left, i), true
+		}
+	}
 	options := r.Sweep
 	options.LookUpAfter = time.Nanosecond
-	options.Topics = func(name string) bool { return name == p.Topic }
+	options.Topics = func(name string) bool { return topics[name] }
 	options.Disabled = []collector.Collector{collector.Groups, collector.Audits}
-	runner := collector.NewRunner(r.Client, options)
-	var blocker *lag.Blocker
-	for range maxPolls {
+	runner := collector.NewRunner(r.Source.Client, options)
+	for n := 0; n < maxPolls && len(left) > 0; n++ {
 		if runner.Sweep(ctx); ctx.Err() != nil {
-			return nil, ctx.Err()
+			return ctx.Err()
 		}
-		view := partitionView(runner.View(), p)
-		logStart, _ := view.LogStart.Get()
-		if lso, known := view.LastStable.Get(); known && (!view.Below || lso > max(lag.Offset(p.LastStable), logStart)) {
-			return nil, nil
+		left = slices.DeleteFunc(left, func(i *Item) bool { return i.adopt(runner.View()) })
+		if err := r.Source.Wait(ctx, pollInterval); err != nil {
+			return err
 		}
-		if blocker = view.Blocker; blocker != nil && blocker.Verdict != lag.Unknown {
-			break
-		}
-		r.Sleep(pollInterval)
 	}
-	if blocker == nil {
-		return nil, fmt.Errorf("the transaction that blocks %s could not be looked up: run lso-exporter diagnose", p)
-	}
-	return blocker, nil
+	return ctx.Err()
 }
 
-// partitionView returns the zero value if the sweep missed the partition.
-func partitionView(view *lag.View, p *logread.Partition) lag.PartitionView {
+// adopt applies a sweep's verdict, and reports whether another sweep is pointless.
+func (i *Item) adopt(view *lag.View) (settled bool) {
 	for _, topic := range view.Topics {
-		for _, partition := range topic.Partitions {
-			if topic.Name == p.Topic && partition.Number == p.Number {
-				return partition
+		for _, p := range topic.Partitions {
+			if topic.Name != i.Topic || p.Number != i.Partition || p.Blocker == nil {
+				continue
 			}
+			b := p.Blocker
+			producer, _ := b.Producer.Get()
+			switch {
+			case int64(producer.ID) != i.ProducerID || producer.Start != lag.Known(lag.Offset(i.StartOffset)):
+			case b.Verdict == lag.Ownerless:
+				i.Verdict, i.Reason = b.Verdict, ""
+			case b.Verdict == lag.Unknown && i.Verdict == lag.Unknown:
+				i.Reason = b.Reason
+			}
+			return b.Reason != lag.ReasonNotYetConfirmed
 		}
 	}
-	return lag.PartitionView{}
+	return false
 }

@@ -154,7 +154,7 @@ func describeTransactions(ctx context.Context, coverage *coverage, ids map[int32
 
 func setDescription(t *lag.Transaction, s kmsg.DescribeTransactionsResponseTransactionState) {
 	t.Undescribed, t.State, t.Described = lag.ReasonNone, lag.TransactionState(s.State), lag.ProducerID(s.ProducerID)
-	t.Timeout = time.Duration(s.TimeoutMillis) * time.Millisecond
+	t.Epoch, t.Timeout = lag.ProducerEpoch(s.ProducerEpoch), time.Duration(s.TimeoutMillis)*time.Millisecond
 	if s.StartTimestamp >= 0 {
 		t.Start = lag.Known(time.UnixMilli(s.StartTimestamp))
 	}

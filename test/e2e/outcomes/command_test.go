@@ -23,7 +23,7 @@ func TestRepairCommand(t *testing.T) {
 	l.checkRepairs(false)
 	l.run(2, "--backup", "repair", "--topic=kept", "--partition=0", "--execute")
 	l.run(2, "mutually exclusive", "repair", "--topic=kept", "--partition=0", "--commit", "--abort")
-	l.run(2, "--partition", "repair", "--topic=kept")
+	l.run(2, "--all", "repair")
 }
 
 func TestRepairCommandOnKafka(t *testing.T) {
@@ -93,7 +93,7 @@ func (l *live) checkRepairs(kafka3 bool) {
 	l.run(0, "Wrote the ABORT marker", execute("dropped", "2")...)
 	l.run(0, "Wrote the COMMIT marker", execute(offsetsTopic, "3")...)
 
-	l.checkBackup(filepath.Join(dir, "1"), `"version":1`, `"key":null,"value":"YQ=="`, `"value":"Yg=="`, `"offset":3`, `{"type":"end","records":3}`)
+	l.checkBackup(filepath.Join(dir, "1"), `"version":2`, `"key":null,"value":"YQ=="`, `"value":"Yg=="`, `"offset":3`, `{"type":"end","records":3}`)
 	l.checkVisible(transactionalID, "kept", "a", "b", "plain", "c")
 	l.checkVisible("aborter", "dropped")
 	l.await("the committed offset", func() bool {

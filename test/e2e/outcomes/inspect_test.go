@@ -17,7 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/internal/inspect"
-	"github.com/lso-exporter/lso-exporter/internal/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/control"
@@ -93,9 +92,7 @@ func TestInspectCountsCompactedOffsets(t *testing.T) {
 		w.write(target)
 		w.commit()
 	}
-	p, err := logread.Locate(t.Context(), w, stateTopic, 0)
-	w.must(err)
-	listing, err := inspect.Read(t.Context(), p, inspect.Query{From: lag.Known[int64](0), MaxBatches: 100, Records: true})
+	listing, err := inspect.Read(t.Context(), w.partition(stateTopic), inspect.Query{From: lag.Known[int64](0), MaxBatches: 100, Records: true})
 	w.must(err)
 	var left int64
 	for _, b := range listing.Batches {

@@ -69,7 +69,7 @@ func (w *world) transactions() []diagnose.Transaction {
 		watch.See(runner.View())
 		w.settle()
 	}
-	watch.Investigate(func(v *lag.View) map[*lag.Blocker]lag.Evidence { return evidence.ForView(w.t.Context(), w, v) })
+	watch.Investigate(func(v *lag.View) map[*lag.Blocker]lag.Evidence { return evidence.ForView(w.t.Context(), w.source(), v) })
 	return slices.DeleteFunc(watch.Report().Transactions, func(t diagnose.Transaction) bool { return t.Partitions[0].Topic == elsewhere })
 }
 
@@ -85,7 +85,7 @@ func TestOngoingTransactionOverACommittedOne(t *testing.T) {
 			w.write(target)
 			got := w.transactions()[0]
 			commands := strings.Join(got.Commands, "\n")
-			if got.Verdict != lag.OngoingTransaction || got.Merged != lost || strings.Contains(commands, " inspect ") != lost || strings.Contains(commands, "forceTerminate") == lost {
+			if got.Verdict != lag.OngoingTransaction || got.Merged != (lost && version2) || strings.Contains(commands, " --save ") != lost || strings.Contains(commands, "forceTerminate") == lost {
 				t.Errorf("version 2 %t, marker lost %t: %+v", version2, lost, got)
 			}
 			if evidence := strings.Join(got.Evidence, " "); version2 && lost && (!strings.Contains(evidence, "has Ongoing") || strings.Contains(evidence, "version 1")) {
@@ -112,7 +112,7 @@ func TestOutcomeIsNeverWrong(t *testing.T) {
 		case w.version2:
 			class = "version 2"
 		}
-		if got.Merged && want != lag.OutcomeUnknown && w.skew == 0 { // skew may cause a needless refusal
+		if got.Merged && want != lag.OutcomeUnknown {
 			w.t.Errorf("reported as merged, but all records are %s: %q", want, got.Evidence)
 		}
 		return fmt.Sprintf("%s: %s", class, got.Outcome)
@@ -145,14 +145,14 @@ func TestOutcomes(t *testing.T) {
 		"aborted after a commit":             {func(w *world) { w.write(target); w.commit(); w.hang(w.abort) }, aborted, aborted},
 		"committed after an abort":           {func(w *world) { w.write(target); w.abort(); w.hang(w.commit) }, unknown, committed},
 		"merged":                             {func(w *world) { w.hang(w.commit); w.hang(w.abort) }, unknown, unknown},
-		"log denied, conclusive epochs":      {func(w *world) { w.write(target); w.commit(); w.hang(w.commit); w.denied = true }, unknown, committed},
+		"log denied":                         {func(w *world) { w.write(target); w.commit(); w.hang(w.commit); w.denied = true }, unknown, unknown},
 		"log denied, misleading epochs":      {func(w *world) { w.hang(w.abort); w.restart(); w.write(elsewhere); w.commit(); w.denied = true }, unknown, unknown},
 	} {
 		for i, want := range []lag.Outcome{c.v1, c.v2} {
 			t.Run(fmt.Sprintf("%s/version %d", name, i+1), func(t *testing.T) {
 				w := newWorld(t, 0, settings{version2: i == 1})
 				c.play(w)
-				if got := w.diagnose(); got.Outcome != want || got.Merged != (name == "merged") {
+				if got := w.diagnose(); got.Outcome != want || got.Merged != (name == "merged" && w.version2) {
 					t.Errorf("outcome %s (merged %t), want %s: %q", got.Outcome, got.Merged, want, got.Evidence)
 				}
 			})

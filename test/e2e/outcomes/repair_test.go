@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/logread"
@@ -54,14 +54,18 @@ func (a checkedAdmin) WriteTxnMarkers(ctx context.Context, markers ...kadm.TxnMa
 	return nil, nil
 }
 
+var errNoProducer = errors.New("a world has no sockets, which a rewrite needs")
+
 // repair runs one repair with a new backup file, which it returns.
 func (w *world) repair(ctx context.Context, req repair.Request, inFlight func()) (string, error) {
-	req.Topic = target
+	req.Topics, req.Partition = []string{target}, lag.Known[int32](0)
 	admin := checkedAdmin{w, filepath.Join(w.t.TempDir(), "backup.jsonl"), inFlight}
-	r := repair.Repairer{Client: w, Admin: admin, Sweep: w.sweepOptions(), Sleep: w.sim.Advance}
+	r := repair.Repairer{Admin: admin, Sweep: w.sweepOptions(), Log: func(line string) { w.note("%s", line) }}
+	r.Source = w.source()
+	r.Connect = func(...kgo.Opt) (*kgo.Client, func(), error) { return nil, nil, errNoProducer }
 	plan, err := r.Plan(ctx, req)
-	if err == nil && plan.Blocker != nil {
-		err = r.Execute(ctx, plan, admin.backup, io.Discard)
+	if err == nil {
+		err = r.Execute(ctx, plan, admin.backup)
 	}
 	w.note("repair: %v", err)
 	return admin.backup, err
@@ -112,13 +116,13 @@ func TestRepairIsSafeUnderInterference(t *testing.T) {
 		if _, err = w.repair(t.Context(), req, func() {}); err == nil && len(w.open) == 0 {
 			return "finished in the second run"
 		}
-		if errors.Is(err, repair.ErrUnknownOutcome) { // also after compaction between the two checks
-			return "refused: unknown outcome"
+		if refusal, ok := errors.AsType[*repair.Refusal](err); ok {
+			return "refused: " + refusal.Code
 		}
-		if err == nil || !strings.HasPrefix(err.Error(), "refused: ") {
+		if err == nil || !strings.Contains(err.Error(), errNoProducer.Error()) && !w.compacted { // compaction can come between the two checks
 			w.t.Fatalf("an undisturbed run left %d records open: %v", len(w.open), err)
 		}
-		return err.Error()
+		return "left for a rewrite, or changed by compaction"
 	})
 	if counts["finished in the first run"] == 0 || counts["finished in the second run"] == 0 {
 		t.Error("the histories do not exercise both runs")
@@ -150,6 +154,7 @@ func TestRepairRefusals(t *testing.T) {
 	unknown := func(w *world) { w.hang(w.commit); w.denied = true }
 	version1 := func(w *world) { w.version2 = false; w.lateWrite() }
 	ownerless := func(w *world) { w.hang(w.commit); w.sim.Install(simbroker.ForgetTransactionalID{ID: transactionalID}) }
+	untraceable := func(w *world) { ownerless(w); w.denied = true }
 	for name, c := range map[string]struct {
 		play func(*world)
 		req  repair.Request
@@ -165,8 +170,9 @@ func TestRepairRefusals(t *testing.T) {
 		"version 1":            {version1, repair.Request{}, repair.ErrNotFenced},
 		"version 1, confirmed": {version1, repair.Request{ProducerStopped: true}, nil},
 		"version 1, restarted": {func(w *world) { version1(w); w.restart() }, repair.Request{}, nil},
-		"ownerless":            {ownerless, repair.Request{Marker: logread.Commit}, repair.ErrNotFenced},
-		"ownerless, confirmed": {ownerless, repair.Request{Marker: logread.Commit, ProducerStopped: true}, nil},
+		"ownerless":            {ownerless, repair.Request{}, nil},
+		"ownerless, no log":    {untraceable, repair.Request{Marker: logread.Commit}, repair.ErrNotFenced},
+		"ownerless, confirmed": {untraceable, repair.Request{Marker: logread.Commit, ProducerStopped: true}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 0, settings{version2: true})

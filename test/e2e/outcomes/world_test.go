@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/logread"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
@@ -136,6 +137,18 @@ func (w *world) leaderless(end func()) {
 	w.must(w.sim.Start(3))
 	w.must(w.sim.Start(2))
 	w.sim.Advance(3 * time.Second)
+}
+
+func (w *world) source() logread.Source { return logread.Source{Client: w, Sleep: w.sim.Advance} }
+
+// partition locates partition 0 of a topic.
+func (w *world) partition(topic string) *logread.Partition {
+	w.t.Helper()
+	cluster, err := w.source().Connect(w.t.Context())
+	w.must(err)
+	p, err := cluster.Partition(w.t.Context(), logread.TopicPartition{Topic: topic})
+	w.must(err)
+	return p
 }
 
 // Seeds implements collector.Client.

@@ -1,0 +1,91 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/backup"
+	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/restore"
+)
+
+type restoreFlags struct {
+	restore.Request
+	execute        bool
+	backup, output string
+}
+
+// restoreCommand adds the command that produces the records of a backup again.
+func restoreCommand(app *kingpin.Application, p *cli.Process) {
+	command := app.Command("restore", "Produce the committed records of a repair backup again.")
+	f := &restoreFlags{}
+	command.Flag("backup", "File that repair wrote. Required.").PlaceHolder("FILE").StringVar(&f.backup)
+	command.Flag("execute", "Produce the records, in one transaction. Default: only print the plan.").BoolVar(&f.execute)
+	command.Flag("topic", "Destination topic. Required in another cluster. Default: the saved topic.").PlaceHolder("NAME").StringVar(&f.Topic)
+	command.Flag("include", "Also restore records that are: unknown, aborted, open or superseded. May be repeated.").PlaceHolder("KIND").
+		SetValue(cli.Checked{Flag: "include", Repeatable: true, Parse: func(text string) error {
+			if !slices.Contains([]restore.Reason{restore.Unknown, restore.Aborted, restore.Open, restore.Superseded}, restore.Reason(text)) {
+				return errors.New("must be unknown, aborted, open or superseded")
+			}
+			f.Include = append(f.Include, restore.Reason(text))
+			return nil
+		}})
+	command.Flag("source-topic", "Restore only the records saved from this topic.").PlaceHolder("NAME").StringVar(&f.SourceTopic)
+	partitionFlag(command, "source-partition", "Restore only the records saved from this partition.", &f.SourcePartition)
+	int64Flag(command, "from", "OFFSET", "First saved offset to restore.", &f.From)
+	int64Flag(command, "to", "OFFSET", "Last saved offset to restore.", &f.To)
+	outputFlag(command, &f.output)
+	settings := config.AddFlags(command)
+	command.Action(func(*kingpin.ParseContext) error {
+		if f.backup == "" {
+			return cli.Usage(errors.New("--backup FILE is required: pass the file that repair wrote"))
+		}
+		if err := checkRange(f.From, f.To); err != nil {
+			return err
+		}
+		c, err := validConfig(p, settings)
+		if err != nil {
+			return err
+		}
+		return cli.Failed(runRestore(p, c, f))
+	})
+}
+
+func runRestore(p *cli.Process, c config.Config, f *restoreFlags) (err error) {
+	if f.Transactions, err = backup.Load(f.backup); err != nil {
+		return err
+	}
+	source, closeSource, err := openSource(p, c)
+	if err != nil {
+		return err
+	}
+	defer closeSource()
+	restorer := restore.Restorer{Source: source, Connect: writers(p, c)}
+	var plan *restore.Plan
+	if f.execute {
+		plan, err = restorer.Execute(p.Stop, f.Request, nil)
+	} else {
+		plan, err = restorer.Plan(p.Stop, f.Request)
+	}
+	if plan == nil {
+		return err
+	}
+	if f.output == "json" {
+		return errors.Join(err, writeJSON(p.Stdout, plan))
+	}
+	text := plan.Text()
+	switch {
+	case plan.Executed:
+		text += fmt.Sprintf("Records restored: %d\n", plan.Records)
+	case !f.execute && plan.Records > 0:
+		text += "Dry run: nothing was written. To apply the plan, add --execute\n"
+	case !f.execute:
+		text += "Dry run: there is nothing to restore.\n"
+	}
+	_, printErr := fmt.Fprint(p.Stdout, text)
+	return errors.Join(err, printErr)
+}

@@ -1,0 +1,381 @@
+package evidence
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// This file is a model of one transactional ID, its coordinator and two partitions. It
+// follows Kafka's TransactionCoordinator, TransactionMetadata and ProducerAppendInfo, and
+// shares no logic with the code under test or with the simulator.
+
+const (
+	target, other = 0, 1
+	lastEpoch     = math.MaxInt16 - 1 // the last that a client can have
+)
+
+// protocol is what the cluster and the client speak.
+type protocol int
+
+const (
+	version1  protocol = iota
+	oldClient          // a version 1 client; the cluster fences with version 2
+	version2
+)
+
+// entry is a record of __transaction_state, or the coordinator's state in memory.
+type entry struct {
+	id, previousID, nextID int
+	epoch                  int16
+	state                  kmsg.TransactionState
+	partitions             [2]bool
+	version2               bool
+	tick                   int64
+}
+
+// batch is a record or a marker in a partition.
+type batch struct {
+	id     int
+	epoch  int16
+	marker lag.Outcome // empty for a record
+	txn    int         // of a record
+	tick   int64
+}
+
+// chooser enumerates every sequence of choices with at most a number of events.
+type chooser struct {
+	path   []struct{ taken, of int }
+	at     int
+	budget int
+	left   int
+	trace  []string // the events, if not nil
+}
+
+func (c *chooser) choose(n int) int {
+	if c.at == len(c.path) {
+		c.path = append(c.path, struct{ taken, of int }{0, n})
+	}
+	c.at++
+	return c.path[c.at-1].taken
+}
+
+// event returns one of the events, or "". Each costs one from the budget.
+func (c *chooser) event(names ...string) string {
+	if c.left == 0 {
+		return ""
+	}
+	i := c.choose(len(names) + 1)
+	if i == 0 {
+		return ""
+	}
+	if c.left--; c.trace != nil {
+		c.trace = append(c.trace, names[i-1])
+	}
+	return names[i-1]
+}
+
+// next advances to the next sequence, and reports whether there is one.
+func (c *chooser) next() bool {
+	for n := len(c.path); n > 0; n-- {
+		if last := &c.path[n-1]; last.taken+1 < last.of {
+			last.taken++
+			c.path = c.path[:n]
+			return true
+		}
+	}
+	return false
+}
+
+type model struct {
+	*chooser
+	protocol protocol
+	mixed    bool // the protocol has changed
+	tick     int64
+
+	log         []entry
+	memory      entry
+	failedFence bool
+	fenced      bool // the client must initialize again
+
+	partitions [2][]batch
+	markerLost bool          // the target's last one
+	inFlight   []batch       // late writes and markers for the target
+	outcomes   []lag.Outcome // of each transaction; unknown until the coordinator has applied one
+	completed  int           // the number of transactions with a Complete record
+}
+
+// run plays the current sequence of choices.
+func (m *model) run(transactions int) {
+	m.at, m.left = 0, m.budget
+	*m = model{chooser: m.chooser, log: m.log[:0], partitions: [2][]batch{m.partitions[0][:0], m.partitions[1][:0]}, outcomes: m.outcomes[:0]}
+	m.protocol = protocol(m.choose(3))
+	first := entry{id: 1}
+	switch m.event("last epoch", "second last epoch") {
+	case "last epoch":
+		first.epoch = lastEpoch
+	case "second last epoch":
+		first.epoch = lastEpoch - 1
+	}
+	m.memory.id = first.id
+	m.append(first, true)
+	for i := range transactions {
+		m.transaction(i, i == transactions-1)
+	}
+}
+
+// append writes a state record. One whose append times out stays in the log unapplied.
+func (m *model) append(e entry, applied bool) {
+	m.tick++
+	e.tick, e.previousID = m.tick, m.memory.id
+	if m.log = append(m.log, e); applied {
+		m.memory = e
+	}
+}
+
+// failOver loads the last record, whether or not it had been applied.
+func (m *model) failOver() { m.memory, m.failedFence = m.log[len(m.log)-1], false }
+
+func (m *model) initialize(applied bool) {
+	e := entry{id: m.memory.id, epoch: m.memory.epoch + 1, version2: m.memory.version2}
+	if m.memory.epoch >= lastEpoch {
+		e.id, e.epoch = m.memory.id+1, 0
+	}
+	m.append(e, applied)
+	m.fenced = m.fenced && !applied
+}
+
+func (m *model) add(partition int, applied bool) {
+	e := m.memory
+	e.state, e.partitions[partition], e.version2 = kmsg.TransactionStateOngoing, true, m.protocol == version2
+	m.append(e, applied)
+}
+
+// deliver appends a batch unless the leader has seen a higher epoch.
+func (m *model) deliver(partition int, b batch) {
+	for _, earlier := range m.partitions[partition] {
+		if earlier.id == b.id && earlier.epoch > b.epoch {
+			return
+		}
+	}
+	m.tick++
+	b.tick = m.tick
+	m.partitions[partition] = append(m.partitions[partition], b)
+	if partition == target && b.marker == lag.OutcomeCommitted {
+		// The documented assumption: no late write outlasts a COMMIT marker.
+		kept := []batch{}
+		for _, late := range m.inFlight {
+			if late.marker != "" {
+				kept = append(kept, late)
+			}
+		}
+		m.inFlight = kept
+	}
+}
+
+// arrivals lets the oldest request in flight arrive, or not yet.
+func (m *model) arrivals() {
+	if len(m.inFlight) > 0 && m.choose(2) == 1 {
+		b := m.inFlight[0]
+		m.inFlight = m.inFlight[1:]
+		m.deliver(target, b)
+	}
+}
+
+// open returns a producer's records in the target that have no marker.
+func (m *model) open(id int) (records []batch, previous *batch) {
+	for i, b := range m.partitions[target] {
+		switch {
+		case b.id != id:
+		case b.marker != "":
+			records, previous = records[:0], &m.partitions[target][i]
+		default:
+			records = append(records, b)
+		}
+	}
+	return records, previous
+}
+
+func (m *model) between() {
+	if m.fenced {
+		m.initialize(true)
+	}
+	switch m.event("other protocol", "third protocol") {
+	case "other protocol":
+		m.protocol, m.mixed = (m.protocol+1)%3, true
+	case "third protocol":
+		m.protocol, m.mixed = (m.protocol+2)%3, true
+	}
+	if m.event("failed add") != "" {
+		m.add(target, false)
+		if m.event("failover") != "" {
+			m.failOver()
+			return
+		}
+	}
+	switch m.event("restart", "failed restart") {
+	case "restart":
+		m.initialize(true)
+	case "failed restart": // the old client carries on
+		if m.initialize(false); m.event("failover") != "" {
+			m.failOver()
+			m.initialize(true)
+		}
+	}
+	if m.protocol == version2 && m.event("empty abort") != "" {
+		m.prepare(lag.OutcomeAborted, true, true)
+		m.finish()
+	}
+}
+
+func (m *model) transaction(txn int, last bool) {
+	m.between()
+	m.outcomes = append(m.outcomes, lag.OutcomeUnknown)
+	record := batch{id: m.memory.id, epoch: m.memory.epoch, txn: txn}
+	shape := 1 + m.choose(3)
+	for partition := range 2 {
+		if shape&(1<<partition) == 0 {
+			continue
+		}
+		if m.add(partition, true); partition == target {
+			m.arrivals()
+		}
+		if m.event("no write") == "" {
+			m.deliver(partition, record)
+		}
+	}
+	// The documented assumption: no such write follows a lost marker or extends a hang.
+	if open, _ := m.open(record.id); !m.memory.partitions[target] && len(open) == 0 && !m.markerLost && m.protocol != version2 && m.event("write without add") != "" {
+		m.deliver(target, record)
+	}
+	if !m.decide(last) {
+		return
+	}
+	m.outcomes[txn] = outcomeIn(m.memory.state)
+	if m.outcomes[txn] == lag.OutcomeAborted && m.memory.partitions[target] && m.event("late write") != "" {
+		m.inFlight = append(m.inFlight, record)
+	}
+	m.writeMarkers()
+	if last && m.event("no Complete yet") != "" {
+		return
+	}
+	if m.event("failover") != "" {
+		m.failOver()
+		m.writeMarkers()
+	}
+	m.finish()
+	m.completed++
+	m.arrivals()
+}
+
+// decide runs the attempts to end the transaction, and reports whether one was applied.
+func (m *model) decide(last bool) bool {
+	for {
+		attempt := m.event("failed commit", "failed abort", "failed fence")
+		switch {
+		case attempt == "":
+		case attempt == "failed fence" || m.failedFence:
+			m.fence(false)
+		case attempt == "failed commit":
+			m.prepare(lag.OutcomeCommitted, m.protocol == version2, false)
+		default:
+			m.prepare(lag.OutcomeAborted, m.protocol == version2, false)
+		}
+		if attempt == "" {
+			break
+		}
+		if m.event("failover") != "" {
+			m.failOver()
+			m.fenced = attempt == "failed fence" || m.memory.epoch > lastEpoch && m.memory.nextID == 0
+			return true
+		}
+		if !m.failedFence && !m.memory.partitions[other] && m.event("another add") != "" {
+			m.add(other, true)
+		}
+	}
+	if last && m.event("still open") != "" {
+		return false
+	}
+	switch {
+	case m.failedFence:
+		m.fence(true)
+	case m.choose(2) == 0:
+		m.prepare(lag.OutcomeCommitted, m.protocol == version2, true)
+	case m.event("timeout or fencing restart") != "":
+		m.fence(true)
+	default:
+		m.prepare(lag.OutcomeAborted, m.protocol == version2, true)
+	}
+	return true
+}
+
+// fence aborts with the cluster's version. Version 1 raises the epoch in memory first.
+func (m *model) fence(applied bool) {
+	if m.protocol == version1 {
+		if !m.failedFence {
+			m.memory.epoch++
+		}
+		m.failedFence = !applied
+	}
+	m.prepare(lag.OutcomeAborted, m.protocol != version1, applied)
+	m.fenced = applied && m.protocol != version2
+}
+
+func (m *model) prepare(outcome lag.Outcome, bump, applied bool) {
+	e := m.memory
+	if e.state, e.version2 = kmsg.TransactionStatePrepareAbort, bump; outcome == lag.OutcomeCommitted {
+		e.state = kmsg.TransactionStatePrepareCommit
+	}
+	if bump {
+		if e.epoch == lastEpoch {
+			e.nextID = e.id + 1
+		}
+		e.epoch++
+	}
+	m.append(e, applied)
+}
+
+func outcomeIn(prepared kmsg.TransactionState) lag.Outcome {
+	if prepared == kmsg.TransactionStatePrepareCommit {
+		return lag.OutcomeCommitted
+	}
+	return lag.OutcomeAborted
+}
+
+func (m *model) writeMarkers() {
+	marker := batch{id: m.memory.id, epoch: m.memory.epoch, marker: outcomeIn(m.memory.state)}
+	switch {
+	case !m.memory.partitions[target]:
+	case m.choose(2) == 0:
+		m.markerLost = false
+		m.deliver(target, marker)
+	default:
+		if m.markerLost = true; m.event("late marker") != "" { // a paused broker applies it when it resumes
+			m.inFlight = append(m.inFlight, marker)
+		}
+	}
+	if m.memory.partitions[other] && m.event("marker lost elsewhere") == "" {
+		m.deliver(other, marker)
+	}
+}
+
+func (m *model) finish() {
+	e := m.memory
+	if e.state, e.partitions = kmsg.TransactionStateCompleteAbort, [2]bool{}; m.memory.state == kmsg.TransactionStatePrepareCommit {
+		e.state = kmsg.TransactionStateCompleteCommit
+	}
+	if e.nextID != 0 {
+		e.id, e.epoch, e.nextID = e.nextID, 0, 0
+	}
+	if m.event("failed Complete") != "" {
+		m.append(e, false)
+	}
+	m.append(e, true)
+}
+
+func (m *model) String() string {
+	return fmt.Sprintf("events %q\nstate log %+v\ntarget %+v\nother %+v\noutcomes %v", m.trace, m.log, m.partitions[target], m.partitions[other], m.outcomes)
+}

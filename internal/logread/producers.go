@@ -1,0 +1,156 @@
+package logread
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Producer is a producer's state at a partition's leader.
+type Producer = kmsg.DescribeProducersResponseTopicPartitionActiveProducer
+
+// Producers are the producers of one partition by ID, or the reason why they are unknown.
+type Producers struct {
+	ByID map[int64]Producer
+	Err  error
+}
+
+// Open returns a producer if it has an open transaction.
+func (p Producers) Open(id int64) (Producer, bool) {
+	producer, found := p.ByID[id]
+	return producer, found && producer.CurrentTxnStartOffset >= 0
+}
+
+// describeBatch limits the partitions of one DescribeProducers request, whose
+// response lists every idempotent producer of the past day.
+const describeBatch = 200
+
+// Producers describes the producers of some partitions. It tries a second time for
+// those whose leader has changed.
+func (c *Cluster) Producers(ctx context.Context, partitions ...TopicPartition) map[TopicPartition]Producers {
+	found := make(map[TopicPartition]Producers)
+	c.describeProducers(ctx, partitions, found)
+	again := slices.DeleteFunc(slices.Clone(partitions), func(tp TopicPartition) bool { return found[tp].Err == nil || !transient(found[tp].Err) })
+	if len(again) > 0 && c.refresh(ctx) == nil {
+		c.describeProducers(ctx, again, found)
+	}
+	return found
+}
+
+func (c *Cluster) describeProducers(ctx context.Context, partitions []TopicPartition, found map[TopicPartition]Producers) {
+	byLeader := make(map[int32][]TopicPartition)
+	for _, tp := range partitions {
+		l, err := c.leadership(tp)
+		if found[tp] = (Producers{Err: err}); err == nil {
+			byLeader[l.leader] = append(byLeader[l.leader], tp)
+		}
+	}
+	for _, leader := range slices.Sorted(maps.Keys(byLeader)) {
+		var failure error // spares an unreachable leader further requests
+		for batch := range slices.Chunk(byLeader[leader], describeBatch) {
+			req := kmsg.NewPtrDescribeProducersRequest()
+			for _, tp := range batch {
+				if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != tp.Topic {
+					req.Topics = append(req.Topics, kmsg.DescribeProducersRequestTopic{Topic: tp.Topic})
+				}
+				last := &req.Topics[len(req.Topics)-1]
+				last.Partitions = append(last.Partitions, tp.Number)
+			}
+			var resp *kmsg.DescribeProducersResponse
+			if failure == nil {
+				resp, failure = request[*kmsg.DescribeProducersResponse](ctx, c.Source, leader, req)
+			}
+			for _, tp := range batch {
+				found[tp] = producersOf(tp, resp, failure)
+			}
+		}
+	}
+}
+
+func producersOf(tp TopicPartition, resp *kmsg.DescribeProducersResponse, failure error) Producers {
+	if failure != nil {
+		return Producers{Err: readError(tp, failure)}
+	}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			if t.Topic != tp.Topic || p.Partition != tp.Number {
+				continue
+			}
+			found := Producers{ByID: make(map[int64]Producer), Err: readError(tp, kerr.ErrorForCode(p.ErrorCode))}
+			for _, producer := range p.ActiveProducers {
+				found.ByID[producer.ProducerID] = producer
+			}
+			return found
+		}
+	}
+	return Producers{Err: readError(tp, errMalformed)}
+}
+
+// Producers describes the partition's producers.
+func (p *Partition) Producers(ctx context.Context) Producers {
+	return p.cluster.Producers(ctx, p.TopicPartition)[p.TopicPartition]
+}
+
+// Transaction is a transactional ID's state at a broker that lists it.
+type Transaction struct {
+	kmsg.DescribeTransactionsResponseTransactionState
+	Coordinator int32
+}
+
+// Transactions returns the transactional IDs that have one of the producer IDs. The
+// error names the brokers that failed; the result has the responses of the others.
+func (c *Cluster) Transactions(ctx context.Context, producers []int64) ([]Transaction, error) {
+	var found []Transaction
+	var failures []error
+	for _, broker := range c.brokers {
+		described, err := c.transactionsAt(ctx, broker, producers)
+		if err != nil {
+			failures = append(failures, fmt.Errorf("read the transactions of broker %d: %w", broker, err))
+		}
+		found = append(found, described...)
+	}
+	return found, errors.Join(failures...)
+}
+
+func (c *Cluster) transactionsAt(ctx context.Context, broker int32, producers []int64) ([]Transaction, error) {
+	list := kmsg.NewPtrListTransactionsRequest()
+	list.ProducerIDFilters = producers
+	listed, err := request[*kmsg.ListTransactionsResponse](ctx, c.Source, broker, list)
+	if err != nil {
+		return nil, err
+	}
+	if listed.ErrorCode != 0 || len(listed.TransactionStates) == 0 {
+		return nil, kerr.ErrorForCode(listed.ErrorCode)
+	}
+	var ids []string
+	for _, t := range listed.TransactionStates {
+		ids = append(ids, t.TransactionalID)
+	}
+	return c.describe(ctx, broker, ids)
+}
+
+func (c *Cluster) describe(ctx context.Context, broker int32, ids []string) (found []Transaction, err error) {
+	resp, err := request[*kmsg.DescribeTransactionsResponse](ctx, c.Source, broker, &kmsg.DescribeTransactionsRequest{TransactionalIDs: ids})
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range resp.TransactionStates {
+		if t.ErrorCode == 0 {
+			found = append(found, Transaction{t, broker})
+		} else {
+			err = kerr.ErrorForCode(t.ErrorCode)
+		}
+	}
+	return found, err
+}
+
+// Leads reports whether a broker leads a partition, according to the metadata.
+func (c *Cluster) Leads(broker int32, tp TopicPartition) bool {
+	l, err := c.leadership(tp)
+	return err == nil && l.leader == broker
+}

@@ -1,0 +1,119 @@
+package repair
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// maxEvidence limits the evidence that the text shows for a group of partitions.
+const maxEvidence = 8
+
+var effects = map[Action]string{
+	Commit:  "Write the COMMIT marker. read_committed consumers will receive the records.",
+	Abort:   "Write the ABORT marker. read_committed consumers will never see the records.",
+	Rewrite: "Replace the records: produce the committed ones again and write the ABORT marker. The copies get new offsets, after everything written since.",
+	Save:    "Save the records.",
+}
+
+// Text renders the plan. It groups the partitions that a producer shares a result in.
+func (p *Plan) Text() string {
+	var out strings.Builder
+	for left := slices.Clone(p.Transactions); len(left) > 0; {
+		first := left[0]
+		var group []*Item
+		left = slices.DeleteFunc(left, func(i *Item) bool {
+			same := i.ProducerID == first.ProducerID && i.Verdict == first.Verdict && i.Outcome == first.Outcome &&
+				i.Merged == first.Merged && i.Action == first.Action && i.Refusal == first.Refusal
+			if same {
+				group = append(group, i)
+			}
+			return same
+		})
+		writeGroup(&out, group)
+	}
+	for _, text := range p.Unread {
+		fmt.Fprintf(&out, "Not examined: %s.\n", text)
+	}
+	if len(p.Transactions) == 0 {
+		out.WriteString("Nothing to repair: no hanging transaction was found.\n")
+	}
+	return out.String()
+}
+
+func writeGroup(out *strings.Builder, group []*Item) {
+	fact := func(label string, values ...string) {
+		for _, v := range values {
+			fmt.Fprintf(out, "%-13s%s\n", label, v)
+			label = ""
+		}
+	}
+	first := group[0]
+	var partitions, facts []string
+	for _, i := range group {
+		partitions = append(partitions, fmt.Sprintf("%s, open from offset %d, epoch %d", i.open.Partition, i.StartOffset, i.ProducerEpoch))
+		for _, f := range i.Evidence {
+			if !slices.Contains(facts, f) {
+				facts = append(facts, f)
+			}
+		}
+	}
+	if len(facts) > maxEvidence {
+		facts = append(facts[:maxEvidence], "The rest is in --output json.")
+	}
+	if first.TransactionalID != "" {
+		fact("Transaction:", fmt.Sprintf("%q", first.TransactionalID))
+	}
+	fact("Producer:", fmt.Sprint(first.ProducerID))
+	fact("Partitions:", partitions...)
+	fact("Verdict:", string(first.Verdict))
+	if first.Verdict == lag.Unknown {
+		fact("Reason:", string(first.Reason))
+	}
+	if first.Merged {
+		fact("Outcome:", "merged: some records are committed, others aborted")
+	} else {
+		fact("Outcome:", string(first.Outcome))
+	}
+	fact("Evidence:", facts...)
+	if first.Action != None {
+		fact("Plan:", effects[first.Action])
+	}
+	if first.Refusal != nil {
+		fact("Refused:", first.Refusal.Message+".")
+	}
+	out.WriteString("\n")
+}
+
+// DryRunText says how to apply the plan.
+func (p *Plan) DryRunText() string {
+	var ready, unfenced, refused int
+	for _, i := range p.Transactions {
+		switch i.Refusal {
+		case nil:
+			ready++
+		case ErrNotFenced:
+			unfenced++
+		default:
+			refused++
+		}
+	}
+	text := fmt.Sprintf("Dry run: nothing was written. Ready: %d. Ready once their producer is stopped: %d. Refused: %d.\n", ready, unfenced, refused)
+	if ready+unfenced > 0 {
+		text += "A marker cannot be undone. repair saves the records and checks everything again before it writes one.\n" +
+			"It needs the Alter ACL on the cluster, or ClusterAction on older brokers.\n"
+	}
+	switch {
+	case unfenced > 0:
+		text += "Stop the producers marked above. Stop a two-phase sink such as Flink only with a savepoint: its other open transactions would time out and lose their records.\n" +
+			"To apply the plan, add --execute --backup FILE --producer-stopped\n"
+	case ready > 0:
+		text += "To apply the plan, add --execute --backup FILE\n"
+	}
+	if slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Refusal == ErrUnknownOutcome || i.Refusal == ErrPartlyKnown }) && len(p.Transactions) > 1 {
+		text += "To decide on one transaction, select it with --topic, --partition and --start-offset.\n"
+	}
+	return text
+}
