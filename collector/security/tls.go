@@ -141,6 +141,8 @@ func handshakeError(err error, address, caSetting string, broker bool) error {
 		record  tls.RecordHeaderError
 	)
 	switch {
+	case errors.As(err, &unknown) && unknown.Cert != nil && slices.Contains([]x509.SignatureAlgorithm{x509.SHA1WithRSA, x509.ECDSAWithSHA1}, unknown.Cert.SignatureAlgorithm):
+		return tlsError(err, "the certificate of %s is signed with SHA-1, which can be forged; reissue it with SHA-256, or add the certificate itself to %s", address, caSetting)
 	case errors.As(err, &unknown):
 		return tlsError(err, "the certificate of %s is signed by an untrusted CA%s; add that CA to %s", address, issuer(unknown.Cert), caSetting)
 	case errors.As(err, &host):

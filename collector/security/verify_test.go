@@ -6,6 +6,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,6 +49,10 @@ func TestJavaRulesForCertificates(t *testing.T) {
 	constrained := append(issue(certificates.Request{Subject: pkix.Name{CommonName: "kafka"}}), &x509.Certificate{Extensions: []pkix.Extension{{Id: nameConstraints}}})
 	if javaAccepts(constrained, "kafka") {
 		t.Error("a common name escapes the name constraints")
+	}
+	sha1 := verifyBroker(tls.ConnectionState{PeerCertificates: issue(certificates.Request{Signature: x509.ECDSAWithSHA1})}, roots, "", time.Now())
+	if err := handshakeError(sha1, "a:1", "the file", true); err == nil || !strings.Contains(err.Error(), "signed with SHA-1") {
+		t.Errorf("SHA-1: %v", err)
 	}
 	noSignatures := issue(certificates.Request{KeyUsage: x509.KeyUsageKeyAgreement})
 	if err := verifyBroker(tls.ConnectionState{PeerCertificates: noSignatures}, roots, "", time.Now()); !errors.Is(err, errKeyUsage) {

@@ -54,6 +54,8 @@ type Request struct {
 	NotBefore, NotAfter time.Time
 	// KeyUsage defaults to digital signatures.
 	KeyUsage x509.KeyUsage
+	// Signature is the algorithm with which the authority signs; 0 for the default.
+	Signature x509.SignatureAlgorithm
 }
 
 // Pair is a certificate and its key, as PEM.
@@ -69,7 +71,7 @@ func (a *Authority) Issue(t testing.TB, r Request) Pair {
 	key := newKey(t)
 	template := &x509.Certificate{
 		SerialNumber: serial(t), Subject: r.Subject, RawSubject: r.Raw,
-		NotBefore: r.NotBefore, NotAfter: r.NotAfter,
+		NotBefore: r.NotBefore, NotAfter: r.NotAfter, SignatureAlgorithm: r.Signature,
 		KeyUsage:    cmp.Or(r.KeyUsage, x509.KeyUsageDigitalSignature),
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}

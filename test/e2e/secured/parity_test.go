@@ -146,6 +146,7 @@ var hostCertificates = map[string]struct {
 	"WILDCARD":            {certificates.Request{Names: []string{"*.test.invalid"}}, both},
 	"PARTIAL_WILDCARD":    {certificates.Request{Names: []string{"kafka-*.test.invalid"}}, both},
 	"SHORT_WILDCARD":      {certificates.Request{Names: []string{"*.invalid"}}, neither},
+	"SHA1":                {certificates.Request{Names: []string{brokerHost}, Signature: x509.ECDSAWithSHA1}, javaOnly},
 	"INNER_WILDCARD":      {certificates.Request{Names: []string{"kafka-1.*.invalid"}}, javaOnly},
 }
 

@@ -78,6 +78,7 @@ func TestSharedClientFilesOnKafka(t *testing.T) {
 		{"Kerberos", "KERBEROS", "security.protocol=SASL_PLAINTEXT\nsasl.kerberos.service.name=kafka\nsasl.jaas.config=" + w.kerberosModule("lso")},
 		// Debian 12's librdkafka fails SCRAM against Kafka 4.
 		{"kcat PLAIN", "LOGIN", "security.protocol=sasl_ssl\nssl.ca.location={dir}/ca.crt\nsasl.mechanisms=PLAIN\nsasl.username=" + plainUser + "\nsasl.password=" + w.secrets["plain"] + "\n"},
+		{"kcat cipher list", "LOGIN", "security.protocol=sasl_ssl\nssl.cipher.suites=ECDHE-ECDSA-AES256-GCM-SHA384:AES128-SHA\nssl.ca.location={dir}/ca.crt\nsasl.mechanisms=PLAIN\nsasl.username=" + plainUser + "\nsasl.password=" + w.secrets["plain"] + "\n"},
 		{"kcat encrypted PEM", "MTLS", "security.protocol=ssl\nssl.ca.location={dir}/ca.crt\nssl.certificate.location={dir}/client.crt\nssl.key.location={dir}/encrypted.key\nssl.key.password=key\\-secret\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

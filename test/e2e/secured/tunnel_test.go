@@ -133,8 +133,16 @@ func TestProxy(t *testing.T) {
 func TestUnreachableAdvertisedAddress(t *testing.T) {
 	w := onSimulator(t)
 	seed := portForward(t, w.seed)
-	expect(t, nil, []string{"diagnose", "--wait=0s", "--bootstrap-server", seed, "--kafka.socks5-proxy", socksProxy(t, map[string]string{seed: seed}, "")}, 2,
-		w.seed, "a bootstrap server answered, but this address, which the cluster advertises, has never been reached", "kafka.address_map")
+	flags := []string{"--bootstrap-server", seed, "--kafka.socks5-proxy", socksProxy(t, map[string]string{seed: seed}, "")}
+	const advice = "a bootstrap server answered, but this address, which the cluster advertises, has never been reached"
+	for command, status := range map[string]int{"diagnose --wait=0s": 2, "inspect --topic=orders --partition=0": 1, "repair --topic=orders --partition=0": 1} {
+		expect(t, nil, append(strings.Fields(command), flags...), status, w.seed, advice, "kafka.address_map")
+	}
+	s := serve(t, nil, flags...)
+	s.until("the log and /readyz explain the address", func() bool {
+		_, readiness := s.get("/readyz")
+		return strings.Contains(readiness, advice) && strings.Contains(s.log.String(), advice)
+	})
 }
 
 func TestEveryAddressLeadsToOneBroker(t *testing.T) {
