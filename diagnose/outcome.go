@@ -92,6 +92,8 @@ func (r *reporter) explainOutcome(t *Transaction) {
 		t.meaning("The outcome is unknown. The records may have been acknowledged as committed, in which case an abort loses them.")
 	}
 	switch {
+	case t.continued && t.Outcome == lag.OutcomeUnknown:
+		t.meaning("The ID's live transaction, of a later epoch, has added the partition and will end these records with its own outcome. Once it has written there, repair can only save the records (--save). Until they are repaired or saved, do not restart %s or abort its transaction.", t.owner())
 	case t.continued:
 		t.meaning("The ID's live transaction, of a later epoch, has added the partition and will end these records with its own outcome. Repair now. Until then, do not restart %s or abort its transaction.", t.owner())
 	case t.Verdict == lag.Hanging:

@@ -49,7 +49,9 @@ func Read(ctx context.Context, p *logread.Partition, q Query) (*Listing, error) 
 	if err := pending.resolveFrom(ctx, p, l.Next); err != nil {
 		return nil, err
 	}
-	l.LogStart = p.LogStart // retention may have overtaken the scan
+	if l.LogStart = p.LogStart; len(l.Batches) > 0 { // retention may have overtaken the scan
+		l.From = max(l.From, min(l.LogStart, l.Batches[0].BaseOffset))
+	}
 	l.summarize()
 	return l, nil
 }

@@ -162,7 +162,7 @@ func explain(err error) error {
 	case errors.Is(err, kerr.TopicAuthorizationFailed):
 		return errors.New("not authorized: grant the Write ACL on the topic")
 	case errors.Is(err, kerr.InvalidTimestamp):
-		return errors.New("the topic rejects the saved timestamps: raise its message.timestamp.before.max.ms")
+		return errors.New("the topic rejects the saved timestamps: raise its message.timestamp.before.max.ms or message.timestamp.after.max.ms")
 	case errors.Is(err, kerr.MessageTooLarge):
 		return errors.New("the topic rejects a batch as too large: raise its max.message.bytes")
 	case errors.Is(err, kerr.InvalidTransactionTimeout):

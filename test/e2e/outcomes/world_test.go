@@ -44,6 +44,8 @@ type world struct {
 	trace  []string
 	// beforeRequest runs before each request of the code under test.
 	beforeRequest func()
+	// onFetch, if set, runs before each Fetch and may replace its response.
+	onFetch func(*kmsg.FetchRequest) *kmsg.FetchResponse
 }
 
 func newWorld(t *testing.T, seed uint64, s settings) *world {
@@ -158,6 +160,11 @@ func (w *world) Seeds() []int32 { return []int32{1, 2, 3} }
 func (w *world) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	if w.beforeRequest(); ctx.Err() != nil {
 		return nil, ctx.Err()
+	}
+	if fetch, ok := req.(*kmsg.FetchRequest); ok && w.onFetch != nil {
+		if resp := w.onFetch(fetch); resp != nil {
+			return resp, nil
+		}
 	}
 	if fetch, ok := req.(*kmsg.FetchRequest); ok && w.denied && fetch.Topics[0].Topic == stateTopic {
 		return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Topic: stateTopic,
