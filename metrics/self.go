@@ -130,13 +130,18 @@ type Self struct {
 	registry *prometheus.Registry
 	log      *logSums
 
+	*declared // a pointer keeps Self comparable, as it was released
+}
+
+// declared holds the vectors of the recorded metrics.
+type declared struct {
 	vectors map[string]prometheus.Collector // by metric name; constant after newSelf
 }
 
 // newSelf registers the recorded metrics. A counter or histogram without labels starts
 // at zero, unless it is sparse. A gauge has no sample until it is set.
 func newSelf(o Options) *Self {
-	s := &Self{registry: prometheus.NewRegistry(), log: newLogSums(o), vectors: make(map[string]prometheus.Collector)}
+	s := &Self{registry: prometheus.NewRegistry(), log: newLogSums(o), declared: &declared{make(map[string]prometheus.Collector)}}
 	for _, m := range recorded {
 		fromStartup := len(m.Labels) == 0 && m.Sparse == ""
 		switch m.Type {
