@@ -131,6 +131,7 @@ func TestProxy(t *testing.T) {
 }
 
 func TestUnreachableAdvertisedAddress(t *testing.T) {
+	t.Parallel() // the commands retry before they give up
 	w := onSimulator(t)
 	seed := portForward(t, w.seed)
 	flags := []string{"--bootstrap-server", seed, "--kafka.socks5-proxy", socksProxy(t, map[string]string{seed: seed}, "")}
