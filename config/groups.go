@@ -14,6 +14,9 @@ type GroupStates struct {
 	CommitIntervals *Cadences
 	// ReadUncommitted matches the groups that use read_uncommitted; nil for none.
 	ReadUncommitted *regexp.Regexp
+	// CommitsLastRecord matches the groups that commit the offset of their last processed
+	// record instead of the next one; nil for none.
+	CommitsLastRecord *regexp.Regexp
 	// ReadableLag fetches records to check whether a waiting group has anything to read.
 	ReadableLag bool
 	// TimeIndex looks up the timestamps of records written before the exporter started.
@@ -29,6 +32,8 @@ var groupSettings = []setting{
 		func(c *Config) **Cadences { return &c.GroupStates.CommitIntervals }),
 	expression("groups.read_uncommitted", "groups.read-uncommitted", "Groups known to use read_uncommitted. They are measured against the high watermark and are never blocked. Others are detected when they commit above the last stable offset.",
 		func(c *Config) **regexp.Regexp { return &c.GroupStates.ReadUncommitted }, false),
+	expression("groups.commits_last_record", "groups.commits-last-record", "Groups that commit the offset of their last processed record instead of the next one. That record does not count as unread, but any further one does.",
+		func(c *Config) **regexp.Regexp { return &c.GroupStates.CommitsLastRecord }, false),
 	boolean("groups.readable_lag", "groups.readable-lag", "Fetch records to check whether a waiting group has anything to read. Needs the Read ACL on the topics. Without it, a stopped group is undetermined.",
 		func(c *Config) *bool { return &c.GroupStates.ReadableLag }),
 	boolean("groups.time_index", "groups.time-index", "Look up the timestamps of records written before the exporter started. Without it, time lag is absent until a group has read past those records.",

@@ -77,7 +77,7 @@ func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
 	switch b.Verdict {
 	case OngoingTransaction:
 		*m.holder = holder{application: name, open: true, age: b.Age, seen: m.readAt, deadline: b.Deadline.value}
-		a.begin(m.readAt.Add(-b.Age))
+		a.begin(m.readAt.Add(-b.Age), t.settings.StillAfter)
 	case Overdue, Hanging, Ownerless:
 		m.holder.open = false
 	}
@@ -91,12 +91,13 @@ func (a *applicationTracker) end(h *holder) {
 
 // begin records an open transaction by its start time. A two-phase sink starts the
 // next transaction shortly before it commits the previous one.
-func (a *applicationTracker) begin(started time.Time) {
+func (a *applicationTracker) begin(started time.Time, threshold time.Duration) {
 	pause := started.Sub(a.ended)
 	if a.candidate == 0 || pause < -a.candidate/2 {
 		return // a parallel transaction of the same cycle
 	}
-	if pause <= max(time.Minute, a.candidate/4) {
+	late := a.duration.Established() && a.candidate > cadence.LateAfter(threshold, a.duration.Usual())
+	if pause <= max(time.Minute, a.candidate/4) && !late {
 		a.duration.Learn(a.candidate)
 	}
 	a.candidate = 0
@@ -141,11 +142,12 @@ func (p *PartitionView) Held(threshold time.Duration) bool {
 
 // A transaction is near its timeout once it has used NearTimeoutShare of it and has
 // lasted NearTimeoutSlack longer than usual. From LastTimeoutShare on, its usual
-// duration no longer matters.
+// duration no longer matters. A long timeout is near three minutes before it ends, at
+// the latest.
 const (
-	NearTimeoutShare = 0.6
-	NearTimeoutSlack = 90 * time.Second
-	LastTimeoutShare = 0.9
+	NearTimeoutShare = cadence.RiskShare
+	NearTimeoutSlack = cadence.RiskSlack
+	LastTimeoutShare = cadence.LastShare
 )
 
 // NearTimeout reports whether the transaction that holds the partition is at risk
@@ -155,7 +157,6 @@ func (p *PartitionView) NearTimeout() bool {
 	if b == nil || !b.Timeout.known {
 		return false
 	}
-	used := b.Age.Seconds() / b.Timeout.value.Seconds()
-	usual := p.UsualTransaction.known && b.Age <= p.UsualTransaction.value+NearTimeoutSlack
-	return used > LastTimeoutShare || used > NearTimeoutShare && !usual
+	from, _ := cadence.AtRisk(b.Timeout.value, p.UsualTransaction.value)
+	return b.Age > from
 }

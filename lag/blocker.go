@@ -609,8 +609,7 @@ func (b *blockerTracker) age(f finding, e evidence) (time.Duration, AgeSource) {
 	return e.at.Sub(b.since), AgeByObservation
 }
 
-// setBlockedGroups sets Blocker.Groups. A group waits for a blocker if it has reached the LSO
-// or has only markers before it. A read_uncommitted group never waits.
+// setBlockedGroups sets Blocker.Groups. See GroupPartitionView.Waits.
 func (v *View) setBlockedGroups() {
 	held := make(map[string]*TopicView)
 	for i := range v.Topics {
@@ -646,15 +645,8 @@ func (t *GroupTopicView) addBlockedGroup(group string, topic *TopicView) {
 		if p == nil || p.Blocker == nil {
 			continue
 		}
-		if row.State == StateBlocked || row.waitsFor(p) && !t.ReadUncommitted {
+		if row.Waits {
 			p.Blocker.Groups = append(p.Blocker.Groups, group)
 		}
 	}
-}
-
-// waitsFor reports whether the group's position is the partition's LSO.
-func (r *GroupPartitionView) waitsFor(p *PartitionView) bool {
-	committed, known := r.Committed.Get()
-	lag, lagKnown := r.LSOLag.Get()
-	return known && lagKnown && lag == 0 && committed <= p.LastStable.value
 }

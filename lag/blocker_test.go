@@ -648,7 +648,7 @@ func TestBlockerHoldsTheGroupsThatWaitForIt(t *testing.T) {
 	l := lookedUp{at: 20, lso: 200, hwm: 1663, producers: []Producer{open(1, 0, 200, none)}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}}
 	group := func(name string, offset Offset) Group {
 		g := committed(offset)
-		g.Name = name
+		g.Name, g.Members = name, Known(1)
 		return g
 	}
 	for _, c := range []struct {
@@ -671,23 +671,22 @@ func TestBlockerHoldsTheGroupsThatWaitForIt(t *testing.T) {
 	}
 }
 
-// A group with only transaction markers left before the LSO is blocked. A
-// read_uncommitted group is never blocked.
+// A group waits if only markers are left before the LSO. It does not wait if it uses
+// read_uncommitted, or if its members have left.
 func TestBlockerHoldsByState(t *testing.T) {
-	row := func(committed Offset, lag Count, state GroupState) []GroupPartitionView {
-		return []GroupPartitionView{{Committed: Known(committed), LSOLag: Known(lag), State: state}}
+	s := lookedUp{at: 20, lso: 5, hwm: 9, producers: []Producer{open(1, 0, 5, none)}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}}.sample()
+	s.Topics[0].Partitions[0].Fetches = []Fetch{{From: 4, Until: 5}}
+	for _, g := range []struct {
+		name    string
+		offset  Offset
+		members int
+	}{{"crashed", 5, 0}, {"declared", 5, 1}, {"markers", 4, 1}, {"slow", 3, 1}, {"waits", 5, 1}} {
+		group := committed(g.offset)
+		group.Name, group.Members = g.name, Known(g.members)
+		s.Groups = append(s.Groups, group)
 	}
-	v := View{
-		Topics: []TopicView{{Name: "t", Partitions: []PartitionView{{LastStable: Known(Offset(5)), HighWatermark: Known(Offset(9)), Blocker: &Blocker{}}}}},
-		Groups: []GroupView{
-			{Name: "markers", Topics: []GroupTopicView{{Topic: "t", Partitions: row(4, 1, StateBlocked)}}},
-			{Name: "slow", Topics: []GroupTopicView{{Topic: "t", Partitions: row(4, 1, StateConsuming)}}},
-			{Name: "uncommitted", Topics: []GroupTopicView{{Topic: "t", Partitions: row(5, 0, StateConsuming), ReadUncommitted: true}}},
-			{Name: "waits", Topics: []GroupTopicView{{Topic: "t", Partitions: row(5, 0, StateCaughtUp)}}},
-		},
-	}
-	v.setBlockedGroups()
-	if got, want := v.Topics[0].Partitions[0].Blocker.Groups, []string{"markers", "waits"}; !slices.Equal(got, want) {
+	tracker := Settings{Period: tick, ReadUncommitted: func(group string) bool { return group == "declared" }}.NewTracker()
+	if got, want := tracker.Observe(s).Topics[0].Partitions[0].Blocker.Groups, []string{"markers", "waits"}; !slices.Equal(got, want) {
 		t.Errorf("holds %v, want %v", got, want)
 	}
 }
@@ -719,6 +718,7 @@ func TestBlockerHoldsGroupsBelowTheLogStart(t *testing.T) {
 	l := lookedUp{at: 20, start: 5, lso: 5, hwm: 8, producers: []Producer{open(1, 0, 0, none)}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}}
 	s := l.sample()
 	s.Groups = []Group{committed(2)}
+	s.Groups[0].Members = Known(1)
 	if b := NewTracker(10 * time.Second).Observe(s).Topics[0].Partitions[0].Blocker; !slices.Equal(b.Groups, []string{"g"}) {
 		t.Errorf("holds %v, want g", b.Groups)
 	}

@@ -15,6 +15,7 @@ type classifier struct {
 	view    *View
 	sample  *Sample
 	group   *Group
+	result  *GroupView
 	tracked *groupTracker
 
 	idle            bool          // no members, and no commit for lateAfter
@@ -22,30 +23,41 @@ type classifier struct {
 	ephemeral       bool          // by configuration
 	readUncommitted bool          // by configuration
 	configured      bool          // the commit interval is configured
+	unseenJob       bool          // it runs rarely by configuration, and has not run yet
 	lateAfter       time.Duration // how long the group may take to commit
+	expectedFor     time.Duration // how long it is expected to run after its last activity
 
 	// The topic of the last call to partition.
 	topic        *Topic
 	topicTracker *topicTracker
 }
 
+// runningAtLeast keeps a group running for long enough that a scrape sees a single commit.
+const runningAtLeast = 2 * time.Minute
+
 // classify records the group's committed offsets and fills in its states.
 func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	policy := &t.settings.Policy
 	c := &classifier{
-		tracker: t, view: view, sample: s, group: g, tracked: t.trackGroup(g),
+		tracker: t, view: view, sample: s, group: g, result: v, tracked: t.trackGroup(g),
 		readUncommitted: t.settings.ReadUncommitted(g.Name), ephemeral: policy.Ephemeral(g.Name),
 	}
-	c.recordCommits()
+	v.CommitsLastRecord = t.skipped(g.Name) > 0
+	c.recordCommits(v)
 	usual := policy.CommitInterval(g.Name)
 	if c.configured = usual > 0; !c.configured {
-		usual = c.tracked.commitInterval()
+		usual, _ = c.tracked.commitInterval()
+		usual = max(usual, c.tracked.runs.Usual())
 	}
 	c.lateAfter = cadence.LateAfter(t.settings.StillAfter, usual)
+	// A job that runs rarely is expected for ActiveFor after it became due.
+	c.expectedFor = policy.ActiveFor + c.lateAfter - t.settings.StillAfter
 	c.idle = g.Members == Known(0) && c.tracked.quiet >= c.lateAfter
-	c.expected = !c.ephemeral && s.Ended.Sub(c.tracked.active) < policy.ActiveFor
+	c.expected = !c.ephemeral && s.Ended.Sub(c.tracked.active) < c.expectedFor
+	c.unseenJob = c.configured && usual > cadence.LongestCycle && c.tracked.active.IsZero() && !c.ephemeral
 	v.CommitInterval, v.QuietFor = positive(usual), c.tracked.quiet
-	v.Abandoned = c.idle && !c.expected
+	v.Running, v.Expected = s.Ended.Sub(c.tracked.active) < max(c.lateAfter, runningAtLeast), c.expected
+	v.Abandoned = c.idle && !c.expected && !c.unseenJob
 	v.setOwners(g)
 	for i := range v.Topics {
 		c.classifyTopic(&v.Topics[i])
@@ -54,9 +66,14 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 }
 
 // recordCommits applies the sweep's committed offsets to the group's state.
-func (c *classifier) recordCommits() {
+func (c *classifier) recordCommits(v *GroupView) {
 	m, at, settings := c.tracked, c.sample.Ended, &c.tracker.settings
-	moved, complete := false, true
+	moved, complete, skipped := false, true, c.tracker.skipped(v.Name)
+	usual, established := m.commitInterval()
+	var outageAfter time.Duration
+	if established {
+		outageAfter = cadence.LateAfter(settings.StillAfter, usual)
+	}
 	for i := range c.group.Commits {
 		for k, commit := range c.group.Commits[i].Partitions {
 			committed, known := commit.Offset.Get()
@@ -69,7 +86,7 @@ func (c *classifier) recordCommits() {
 			if tracked.read.IsZero() && c.firstCommit(c.group.Commits[i].Topic, commit.Partition) {
 				tracked.cycled = true
 			}
-			moved = tracked.observe(committed, at, settings) || appeared || moved
+			moved = tracked.observe(committed+skipped, at, settings, outageAfter) || appeared || moved
 		}
 	}
 	if moved || c.group.Members.value > 0 {
@@ -79,6 +96,11 @@ func (c *classifier) recordCommits() {
 		// The last commit of a member that leaves is seen together with its leaving.
 		m.selfAssigned = members == 0 && (m.selfAssigned || moved && m.empty)
 		m.empty = members == 0
+	}
+	if backlog, known := v.LSOLag().Get(); known {
+		m.runs.Observe(cadence.Activity{
+			At: at, Members: c.group.Members.value > 0, Committed: moved, Backlog: int64(backlog), Cycles: usual > 0,
+		}, settings.StillAfter)
 	}
 	m.endSweep(moved, complete, at, settings.Period)
 }
@@ -133,20 +155,47 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 			row.LSOLagFor = Known(min(age, row.LSOLagFor.value))
 		}
 	}
-	if age, known := row.LSOLagFor.Get(); known && c.configured && age < c.lateAfter {
-		s.works = true // no commit was seen yet, but none is due
-	}
 	m.setUnread(!s.nothingReadable())
-	row.State, row.HasUnread, row.WaitingFor = s.state(), m.unread, m.waited
+	row.HasUnread, row.WaitingFor = m.unread, m.waited
+	if age, known := row.LSOLagFor.Get(); known && c.configured {
+		s.works = s.works || age < c.lateAfter // no commit was seen yet, but none is due
+		if c.unseenJob && m.waited >= c.tracker.settings.StillAfter {
+			// The job's period may be longer than this process has run. Its oldest unread
+			// record shows when it last ran.
+			row.WaitingFor = max(age, m.waited)
+			s.waited, s.expected = row.WaitingFor >= c.lateAfter, age < c.expectedFor
+			s.idle = !s.expected
+			c.result.Expected = c.result.Expected || s.expected
+		}
+	}
+	row.State, row.Waits, row.RecordSeen = s.state(), s.waits(), s.recordSeen()
 	row.LostNoRecords = s.committed < s.logStart && s.lostNoRecords
 	row.setBlocked(m, c.sample.Ended, p.StalledFor)
+	if !m.cycled || m.end == 0 {
+		m.left = row.LSOLag.value
+	}
+	m.end = s.lastStable
+	c.learnLastRecord(row, p, m)
+}
+
+// learnLastRecord recognizes a group that commits the offset of its last record. One
+// unread record may be a failing one. But a member that goes on when more records arrive,
+// and again stays exactly one behind, has processed it.
+func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, m *commitTracker) {
+	m.oneLeft = m.oneLeft || c.group.Members.value > 0 && row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter
+	switch committed := row.Committed.value; {
+	case committed > 0 && committed >= p.HighWatermark.value:
+		c.tracked.lastRecord = false // such a group never reaches the end
+	case m.oneLeft && m.oneLeftAgain:
+		c.tracked.lastRecord = true
+	}
 }
 
 // inputs applies the sweep's fetches and returns the inputs of a group's state.
 func (c *classifier) inputs(topic string, p *PartitionView, m *commitTracker, readUncommitted bool) stateInputs {
 	s := inputsAt(m.committed, p)
 	s.still, s.waited, s.works = m.watched >= c.lateAfter, m.waited >= c.lateAfter, m.works
-	s.idle, s.expected = c.idle, c.expected
+	s.idle, s.expected, s.empty = c.idle, c.expected, c.group.Members == Known(0)
 	s.selfAssigned = !c.ephemeral && (c.group.ProtocolType == "" || c.tracked.selfAssigned)
 	s.stalled, s.readUncommitted = p.Held(c.tracker.settings.Policy.HeldAfter), readUncommitted
 
@@ -177,10 +226,10 @@ func (c *classifier) history(m *partitionTracker, read *Partition, position Offs
 		m.history = &history{}
 		c.view.Skewed += m.history.record(read)
 	}
-	if m.neededIn != c.tracker.sweeps {
-		m.neededIn, m.needed = c.tracker.sweeps, position
+	if m.neededIn <= c.tracker.trimmedIn {
+		m.needed = position
 	}
-	m.needed = min(m.needed, position)
+	m.neededIn, m.needed = c.tracker.sweeps, min(m.needed, position)
 	return m.history
 }
 
@@ -236,17 +285,19 @@ func (r *GroupPartitionView) setBlocked(m *commitTracker, at time.Time, stalledF
 	r.BlockedFor = Known(at.Sub(m.blocked))
 }
 
-// dropHistories drops the history that no group needs. It skips incomplete sweeps,
-// which may lack groups.
-func (t *Tracker) dropHistories(s *Sample) {
-	if len(s.Missed) > 0 || !s.Cluster.IsKnown() {
+// dropHistories drops the history that no group needs. An incomplete sweep may lack
+// groups, so it keeps what any group needed in the last sweeps. A lasting error then
+// delays the cleanup but does not stop it.
+func (t *Tracker) dropHistories(view *View) {
+	if !view.Cluster.IsKnown() || !view.Complete() && t.sweeps-t.trimmedIn < historyGrace {
 		return
 	}
+	defer func() { t.trimmedIn = t.sweeps }()
 	for _, topic := range t.topics {
 		for i := range topic.partitions {
 			switch m := &topic.partitions[i]; {
 			case m.history == nil:
-			case m.neededIn == t.sweeps:
+			case m.neededIn > t.trimmedIn:
 				m.history.forgetBelow(m.needed)
 			case t.sweeps-m.neededIn > historyRetentionSweeps:
 				m.history = nil
@@ -254,6 +305,9 @@ func (t *Tracker) dropHistories(s *Sample) {
 		}
 	}
 }
+
+// historyGrace is the number of incomplete sweeps between two cleanups.
+const historyGrace = 30
 
 // historyRetentionSweeps is how many sweeps a history is kept after the partition's last
 // committed offset disappears.

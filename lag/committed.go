@@ -26,6 +26,8 @@ type groupTracker struct {
 	active       time.Time // when it last had a member or committed
 	empty        bool      // it had no members when it was last described
 	selfAssigned bool      // it commits without members
+	lastRecord   bool      // it was seen to commit its last record's offset instead of the next
+	runs         cadence.Runs
 
 	pending     map[topicPartition]pendingTracker // nil while there is none
 	uncommitted map[topicPartition]*commitTracker // assigned partitions without a committed offset
@@ -59,30 +61,33 @@ type commitTracker struct {
 	emptyUntil Offset
 	// readableFrom is emptyUntil as of the last sweep with a readable lag of 0.
 	readableFrom Offset
+	// end is the LSO of the previous sweep. left is how much the last commit left unread.
+	end          Offset
+	left         Count
 	partition    int32
 	interval     cadence.Cycles
 	unread       bool // the previous sweep saw something to read
 	cycled       bool // the start of the current cycle was seen
 	works        bool // it was seen to move, or with nothing to read
+	oneLeft      bool // it is stopped with exactly one record to read
+	oneLeftAgain bool // so it was before its last commit, and it has not caught up since
 }
 
 // observe applies the committed offset that a sweep read. Only observed time counts: a
-// gap of more than three periods does not.
-func (m *commitTracker) observe(committed Offset, at time.Time, s *Settings) (moved bool) {
+// gap of more than three periods does not. A wait of outageAfter is not learned, unless
+// that is 0.
+func (m *commitTracker) observe(committed Offset, at time.Time, s *Settings, outageAfter time.Duration) (moved bool) {
 	elapsed := observedTime(m.read, at, s.Period)
 	switch {
 	case m.read.IsZero():
 	case committed != m.committed:
-		// After a long idle time, a short wait says little: the record may have come just
-		// before a rare commit. It must not become the only sample.
-		if m.cycled && (m.interval.Count() > 1 || m.watched < cadence.LongestCycle || m.waited >= 5*s.StillAfter) {
-			cycle := m.cycle(s.StillAfter)
-			if m.interval.Count() == 0 {
-				// It kept a record waiting, after an idle time that may be part of the cycle.
-				m.interval.ShortStart = cycle > 0 && m.watched-cycle >= s.StillAfter
-			}
-			m.interval.Learn(cycle + elapsed)
+		left := Count(max(0, m.end-committed))
+		// A tenth of the progress and one marker are noise.
+		grew := left > m.left+Count(max(0, committed-m.committed))/10+1
+		if m.cycled && (outageAfter == 0 || m.waited < outageAfter) {
+			m.learn(elapsed, grew, s.StillAfter)
 		}
+		m.left, m.oneLeft, m.oneLeftAgain = left, false, m.oneLeft
 		moved, m.works, m.cycled = true, true, true
 		m.watched, m.waited, m.emptyUntil, m.readableFrom = 0, 0, 0, 0
 	default:
@@ -93,6 +98,25 @@ func (m *commitTracker) observe(committed Offset, at time.Time, s *Settings) (mo
 	}
 	m.committed, m.read = committed, at
 	return moved
+}
+
+// learn records the commit cycle that ends now, unless it is no evidence of a healthy
+// rhythm. grew means that it left a larger backlog than the previous one.
+func (m *commitTracker) learn(elapsed time.Duration, grew bool, prompt time.Duration) {
+	cycle := m.cycle(prompt)
+	if grew && cadence.LateAfter(prompt, cycle+elapsed) > prompt {
+		return // it would excuse a consumer that does not keep up
+	}
+	// After a long idle time, a short wait says little: the record may have come just
+	// before a rare commit. It must not become the only sample.
+	if m.interval.Count() <= 1 && m.watched >= cadence.LongestCycle && m.waited < 5*prompt {
+		return
+	}
+	if m.interval.Count() == 0 {
+		// It kept a record waiting, after an idle time that may be part of the cycle.
+		m.interval.ShortStart = cycle > 0 && m.watched-cycle >= prompt
+	}
+	m.interval.Learn(cycle + elapsed)
 }
 
 // cycle returns the length of the commit cycle that ends now. A consumer that
@@ -108,24 +132,32 @@ func (m *commitTracker) cycle(prompt time.Duration) time.Duration {
 func (m *commitTracker) setUnread(unread bool) {
 	m.unread = unread
 	if !unread {
-		m.works, m.waited = true, 0
+		m.works, m.waited, m.oneLeftAgain = true, 0, false
 	}
 }
 
 // commitInterval returns the usual commit interval of the group's slowest partition,
 // or 0. A single cycle may be an outage, so it counts only while no partition has more.
-func (m *groupTracker) commitInterval() time.Duration {
+func (m *groupTracker) commitInterval() (usual time.Duration, established bool) {
 	var confirmed, first time.Duration
 	for i := range m.topics {
 		for j := range m.topics[i].partitions {
 			if c := &m.topics[i].partitions[j].interval; c.Count() > 1 {
-				confirmed = max(confirmed, c.Usual())
+				confirmed, established = max(confirmed, c.Usual()), established || c.Established()
 			} else {
 				first = max(first, c.Usual())
 			}
 		}
 	}
-	return cmp.Or(confirmed, first)
+	return cmp.Or(confirmed, first), established
+}
+
+// skipped returns how many offsets after its committed one a group has processed.
+func (t *Tracker) skipped(group string) Offset {
+	if m := t.groups[group]; m != nil && m.lastRecord || t.settings.Policy.CommitsLastRecord(group) {
+		return 1
+	}
+	return 0
 }
 
 // observedTime returns the time between two sweeps, or 0 if it exceeds intervalPeriods.

@@ -7,6 +7,21 @@ import (
 	"strings"
 )
 
+// Coverage says which part of the cluster a sweep was meant to read. The zero value is all
+// of it. View.Missed says what it failed to read within that part.
+type Coverage struct {
+	// Scoped means that a scope selects the partitions, as in a sidecar.
+	Scoped bool
+	// Shard names the shard, such as "shard 0 of 4". It is empty without shards.
+	Shard string
+	// TopicsFiltered and GroupsFiltered mean that a filter can hide some.
+	TopicsFiltered, GroupsFiltered bool
+	// Disabled names the disabled collectors among offsets, groups and transactions.
+	Disabled []string
+	// TransactionLog means that __transaction_state is read.
+	TransactionLog bool
+}
+
 // Selection is a section of the configuration that limits what is monitored.
 type Selection string
 
@@ -43,17 +58,4 @@ func (u Unmatched) String() string {
 		quoted[i] = strconv.Quote(example)
 	}
 	return text + " (not selected: " + strings.Join(quoted, ", ") + ")"
-}
-
-// PartitionsRead counts the partitions whose last stable offset the sweep read.
-func (v *View) PartitionsRead() int {
-	n := 0
-	for i := range v.Topics {
-		for j := range v.Topics[i].Partitions {
-			if v.Topics[i].Partitions[j].LastStable.known {
-				n++
-			}
-		}
-	}
-	return n
 }

@@ -48,6 +48,7 @@ type stateInputs struct {
 	works   bool // the committed offset was seen to move, or with nothing to read
 	stalled bool // a transaction holds the partition for longer than normal
 
+	empty           bool // the group has no members
 	idle            bool // the group has no members and does not commit
 	expected        bool // the group should be running
 	selfAssigned    bool // the group runs without members, as Flink does
@@ -85,16 +86,23 @@ func (s *stateInputs) recordSeen() bool {
 	return s.recordAhead || s.found.committed > 0
 }
 
+// waits reports whether a running read_committed group has read everything up to an open
+// transaction. A group whose members have left does not wait, however long ago they left,
+// so the result does not depend on the age of this process.
+func (s *stateInputs) waits() bool {
+	running := !s.empty && !s.idle || s.selfAssigned
+	return running && !s.readUncommitted && s.lastStable < s.highWatermark && s.nothingReadable()
+}
+
 // state returns the first state that applies.
 func (s *stateInputs) state() GroupState {
 	nothing := s.nothingReadable()
-	blocked := nothing && s.stalled && s.lastStable < s.highWatermark && !s.readUncommitted
 	switch {
 	case s.ahead:
 		return StateAhead
 	case s.committed < s.logStart && s.still && !s.lostNoRecords:
 		return StateLost
-	case blocked && (!s.idle || s.selfAssigned):
+	case s.stalled && s.waits():
 		return StateBlocked
 	case s.idle && (!s.expected || nothing && !s.selfAssigned):
 		return StateInactive

@@ -28,7 +28,7 @@ type partitionTracker struct {
 
 	// history is nil until a group has a committed offset here. readAt is when the
 	// current sweep read the LSO, and ages refer to it. needed is the lowest group
-	// position in sweep neededIn.
+	// position since the last cleanup, and neededIn the last sweep with a group.
 	history  *history
 	readAt   time.Time
 	needed   Offset

@@ -23,6 +23,10 @@ type Policy struct {
 	// does. Default: none.
 	Ephemeral func(group string) bool
 
+	// CommitsLastRecord reports whether a group commits the offset of its last processed
+	// record instead of the next one. Default: only groups that were seen to.
+	CommitsLastRecord func(group string) bool
+
 	// ActiveFor is how long a group is expected to run after it last had a member
 	// or committed. Default: 24 hours.
 	ActiveFor time.Duration
@@ -46,6 +50,9 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 	}
 	if p.Ephemeral == nil {
 		p.Ephemeral = func(string) bool { return false }
+	}
+	if p.CommitsLastRecord == nil {
+		p.CommitsLastRecord = func(string) bool { return false }
 	}
 	p.ActiveFor = cmp.Or(p.ActiveFor, 24*time.Hour)
 	p.HeldAfter = cmp.Or(p.HeldAfter, stalledAfter)

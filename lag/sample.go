@@ -37,6 +37,9 @@ type Sample struct {
 	// Storage holds replica offsets and log directories, if they are collected.
 	Storage Storage
 
+	// Coverage is what the sweep was meant to read.
+	Coverage Coverage
+
 	// Missed lists the collection errors.
 	Missed []Miss
 

@@ -27,7 +27,8 @@ type Tracker struct {
 	settings Settings
 	sweeps   uint64 // number of samples observed
 
-	complete time.Time // the end of the last sweep that read everything
+	trimmedIn uint64    // the sweep in which histories were last cleaned up
+	complete  time.Time // the end of the last sweep that read everything
 
 	topics       map[string]*topicTracker
 	groups       map[string]*groupTracker
@@ -140,13 +141,13 @@ func (t *Tracker) Observe(s Sample) *View {
 	view := &View{
 		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
 		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
-		Unmatched: s.Unmatched, Scope: s.Scope, Storage: s.Storage,
+		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, Storage: s.Storage,
 	}
 	t.observeTopics(view, s)
 	t.observeCensus(view, s.Census)
 	t.observeLog(view, s.TransactionRecords)
 	t.observeGroups(view, &s)
-	t.dropHistories(&s)
+	t.dropHistories(view)
 	t.forgetGroups(s.Ended)
 	t.forgetApplications(view)
 	view.setBlockedGroups()

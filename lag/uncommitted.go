@@ -87,6 +87,6 @@ func (c *classifier) baseline(key topicPartition, highWatermark Offset) *commitT
 		}
 		c.tracked.uncommitted[key] = m
 	}
-	m.observe(m.committed, c.sample.Ended, &c.tracker.settings)
+	m.observe(m.committed, c.sample.Ended, &c.tracker.settings, 0)
 	return m
 }

@@ -34,6 +34,9 @@ type View struct {
 	// Storage holds replica offsets and log directories, if they are collected.
 	Storage Storage
 
+	// Coverage is what the sweep was meant to read.
+	Coverage Coverage
+
 	// Missed lists the collection errors. It is empty after a complete sweep.
 	Missed []Miss
 
@@ -67,6 +70,19 @@ func (v *View) Complete() bool {
 		}
 	}
 	return v.Failure == ""
+}
+
+// PartitionsRead counts the partitions whose last stable offset the sweep read.
+func (v *View) PartitionsRead() int {
+	n := 0
+	for i := range v.Topics {
+		for j := range v.Topics[i].Partitions {
+			if v.Topics[i].Partitions[j].LastStable.known {
+				n++
+			}
+		}
+	}
+	return n
 }
 
 // FailureTitle summarizes Failure.
@@ -193,6 +209,13 @@ type GroupView struct {
 	// Abandoned means that the group has no members, does not commit and is not
 	// expected to run.
 	Abandoned bool
+	// Running means that the group has members, or that its next commit is not due yet.
+	// Expected means that it was running within Policy.ActiveFor and is not ephemeral.
+	Running, Expected bool
+	// CommitsLastRecord means that the group commits the offset of its last processed
+	// record, by configuration or by evidence. Its states and time lags start after that
+	// record. Its lags in offsets include it.
+	CommitsLastRecord bool
 
 	// Pending holds the offset commits in open transactions, sorted by topic and
 	// partition.
@@ -277,6 +300,10 @@ type GroupPartitionView struct {
 	State      GroupState
 	BlockedFor Optional[time.Duration]
 
+	// Waits means that the group has read everything up to an open transaction. It is
+	// StateBlocked once that transaction is open for longer than normal.
+	Waits bool
+
 	// WaitingFor is how long the group has had something to read without committing.
 	WaitingFor time.Duration
 
@@ -288,6 +315,8 @@ type GroupPartitionView struct {
 	// HasUnread means that the group may have something to read. Without a committed
 	// offset it means that the partition has grown since it was first seen assigned.
 	HasUnread bool
+	// RecordSeen means that a Fetch has found a record for the group to read.
+	RecordSeen bool
 	// LostNoRecords means that the Lost offsets are known to have held no record.
 	LostNoRecords bool
 

@@ -65,7 +65,7 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	var m commitTracker
 	if u.commit != nil {
 		m = *u.commit
-		m.observe(u.committed, sample.Ended, &t.settings)
+		m.observe(u.committed, sample.Ended, &t.settings, 0)
 	}
 	waiting := m.waited >= t.settings.StillAfter || t.settings.Policy.FetchEarly && m.waited > 0
 	// A range without records is followed in every sweep: its producer may abort everything.

@@ -119,8 +119,9 @@ func (t *Tracker) eachUnreadOn(s *Sample, g *Group, commits *TopicCommits, u *un
 		}
 	}
 	readUncommitted := t.settings.ReadUncommitted(g.Name) || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
+	skipped := t.skipped(g.Name)
 	for _, c := range commits.Partitions {
-		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed) {
+		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+skipped) {
 			u.topic, u.tracked, u.commit = topic.Name, topicTracker.partition(c.Partition), before.commit(c.Partition)
 			u.readUncommitted = readUncommitted || committed > u.view.LastStable.value
 			f(u)

@@ -52,6 +52,10 @@ func (c *Cycles) Learn(cycle time.Duration) {
 // Count returns how many cycles the usual duration is based on.
 func (c *Cycles) Count() int { return int(c.count) }
 
+// Established reports whether the usual duration is certain enough to call a longer
+// cycle an outage. Such a cycle must not be learned, or a lasting outage would become normal.
+func (c *Cycles) Established() bool { return c.count >= 5 }
+
 // Usual returns the learned duration, or 0 before the first cycle.
 func (c *Cycles) Usual() time.Duration { return time.Duration(c.median) * unit }
 

@@ -1,0 +1,30 @@
+package cadence
+
+import "time"
+
+// A transaction is at risk once it has used RiskShare of its timeout and has lasted
+// RiskSlack longer than usual. From LastShare on, its usual duration no longer matters.
+const (
+	RiskShare = 0.6
+	RiskSlack = 90 * time.Second
+	LastShare = 0.9
+)
+
+// TimeToAct is the least time from a deadline page's condition to the deadline. Sweep,
+// scrape, rule evaluation and Alertmanager's group_wait take about a minute of it.
+const TimeToAct = 3 * time.Minute
+
+// AtRisk returns the age from which a transaction is at risk of timing out. usual is 0 if
+// unknown. inTime reports whether that age leaves TimeToAct. It is false if so early an age
+// would be normal: below half the timeout, or close to the usual duration.
+func AtRisk(timeout, usual time.Duration) (age time.Duration, inTime bool) {
+	share := func(s float64) time.Duration { return time.Duration(s * float64(timeout)) }
+	age = share(RiskShare)
+	if usual > 0 {
+		age = min(max(age, usual+RiskSlack), share(LastShare))
+	}
+	if early := min(age, timeout-TimeToAct); early >= max(timeout/2, usual+RiskSlack/3) {
+		return early, true
+	}
+	return age, false
+}
