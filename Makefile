@@ -7,7 +7,7 @@ STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint workflows generate kafka parity suites frameworks alerts oracle browser chart image kubernetes bench bench-process vuln ci judge
+.PHONY: help build test race lint workflows generate kafka parity suites frameworks alerts oracle rulers browser chart image kubernetes bench bench-process vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -51,6 +51,10 @@ alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanag
 
 oracle: ## Check the alert rules against 200 seeded histories; needs promtool.
 	LSO_PROMETHEUS=1 go test -timeout 60m ./test/e2e/alertoracle -histories 200
+
+rulers: ## Run the rule scenarios on Prometheus 3 and vmalert; needs Debian's victoria-metrics (compiling promtool takes 8 minutes once).
+	GOBIN=$(CURDIR)/dist go install -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.316.0
+	LSO_PROMETHEUS=1 LSO_PROMTOOL=$(CURDIR)/dist/promtool LSO_VMALERT=1 go test -count=1 -timeout 30m -run AlertScenarios ./alerting
 
 browser: ## Drive the status page in Chromium; needs Debian's chromium and npm.
 	modules=$$(mktemp -d) && trap 'rm -rf "$$modules"' EXIT && npm install --silent --prefix "$$modules" playwright-core@1.66.1 && \

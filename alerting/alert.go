@@ -1,20 +1,24 @@
-// Package alerting declares the alerts and writes them as Prometheus rules.
+// Package alerting writes the alerts as Prometheus rules.
 //
-// [All] lists the alerts. The rule files ([PrometheusRules], [PrometheusRule]) and
-// the reference table ([Reference]) are generated from that list.
+// Package internal/condition decides what is wrong, and declares the alerts about Kafka. A
+// rule only compares a condition's age with a threshold and removes duplicates. The alerts
+// about the exporter itself are declared here. [All] lists them all. The rule files
+// ([PrometheusRules], [PrometheusRule]) and the reference table ([Reference]) are generated
+// from that list.
 //
 // The rules guarantee:
 //
-//   - A stalled last stable offset alerts even if the transaction is unknown.
 //   - A missed sweep or scrape neither resets a pending alert nor resolves a firing one.
-//   - An exporter restart causes no alert: recording rules keep what it had learned.
+//   - An exporter restart neither causes nor resolves an alert, because the rules look
+//     back at what its predecessor exported.
 //   - Series from an exporter with stale data raise no alert.
 //   - Two exporters of one cluster raise one alert.
-//   - Labels name only an alert's subject. Values that can change are annotations.
+//   - An alert's labels do not change while it fires. Values that can are annotations.
+//   - No rule reads its own output or ALERTS, and every match names its labels. They
+//     therefore work on rulers that add labels or lack staleness markers.
 package alerting
 
 import (
-	"strings"
 	"time"
 )
 
@@ -36,6 +40,8 @@ type Alert struct {
 	Severity Severity
 	// Subject names the labels that identify the alert's series.
 	Subject []string
+	// Routing names further labels of the series. They may be absent.
+	Routing []string
 	// Labels are additional static labels.
 	Labels map[string]string
 
@@ -60,9 +66,6 @@ type Alert struct {
 	Thresholds []Threshold
 }
 
-// by returns the subject as a PromQL label list.
-func (a *Alert) by() string { return strings.Join(a.Subject, ", ") }
-
 // Record is a recording rule.
 type Record struct {
 	Name, Expr string
@@ -80,8 +83,10 @@ type Group struct {
 	// Name is unique within a rule file.
 	Name string
 	// Title is the heading in the reference.
-	Title  string
-	Alerts []Alert
+	Title string
+	// Interval is the evaluation interval. 0 omits it.
+	Interval time.Duration
+	Alerts   []Alert
 	// Records are evaluated before the alerts. Other groups may use them too.
 	Records []Record
 }

@@ -14,6 +14,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
@@ -28,8 +29,9 @@ func allAlerts(t *testing.T) []Alert {
 	var alerts []Alert
 	for _, cluster := range []string{"", c.Cluster} {
 		for _, g := range All(cluster, c.Alerts) {
-			g.Alerts[0].Records = slices.Concat(g.Records, g.Alerts[0].Records)
 			alerts = append(alerts, g.Alerts...)
+			last := &alerts[len(alerts)-1]
+			last.Records = slices.Concat(g.Records, last.Records)
 		}
 	}
 	if len(alerts) < 30 {
@@ -70,13 +72,15 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 	for _, m := range metrics.Catalogue() {
 		declared[m.Name] = m
 	}
+	var names []string
+	for _, k := range condition.Kinds() {
+		names = append(names, k.Name)
+	}
 	known := map[string][]string{
-		"verdict":    textsOf(lag.Verdicts()),
-		"reason":     textsOf(lag.Reasons()),
-		"age_source": textsOf([]lag.AgeSource{lag.AgeByCoordinator, lag.AgeByProducer, lag.AgeByObservation}),
-		"state":      textsOf(lag.GroupStates()),
-		"kind":       textsOf([]lag.MissKind{lag.MissUnauthorized, lag.MissAuthentication, lag.MissTLS}),
-		"error":      textsOf([]lag.MissKind{lag.MissAuthentication, lag.MissTLS}),
+		"condition": names,
+		"reason":    textsOf(lag.Reasons()),
+		"kind":      textsOf([]lag.MissKind{lag.MissUnauthorized, lag.MissAuthentication, lag.MissTLS}),
+		"error":     textsOf([]lag.MissKind{lag.MissAuthentication, lag.MissTLS}),
 	}
 	tried := make(map[string]bool)
 	for _, a := range allAlerts(t) {
@@ -147,7 +151,7 @@ func TestRulesOfOneCluster(t *testing.T) {
 				continue // such a sidecar has no cluster
 			}
 			for _, m := range selector.FindAllStringSubmatch(a.conditions(), -1) {
-				if ofProcess[m[1]] && strings.Contains(a.Expr, "\nand on (job, instance)\n"+m[1]) {
+				if ofProcess[m[1]] && strings.Contains(a.Expr, "\nand on (job, instance) last_over_time("+m[1]) {
 					continue
 				}
 				if !strings.Contains(m[2], `cluster="blue"`) {
@@ -158,26 +162,58 @@ func TestRulesOfOneCluster(t *testing.T) {
 	}
 }
 
-// Every Kafka metric in a condition is paired with a check that sweeps are
-// recent. Historical samples and exclusions are exempt.
-func TestConditionsDemandFreshness(t *testing.T) {
-	for _, a := range allAlerts(t) {
-		if !strings.HasPrefix(a.Name, "Kafka") {
-			continue
+// The rules stay cheap and easy to review, and every ruler accepts them.
+func TestRulesAreShort(t *testing.T) {
+	if size := len(PrometheusRules(All("", defaults(t)))); size > 35_000 {
+		t.Errorf("the default rule file has %d bytes", size)
+	}
+	many := (&story{settings: []string{"ALERTS_GROUP_LAG=a 1 1m,b 1 1m,c 1 1m,d 1 1m,e 1 1m,f 1 1m,g 1 1m,h 1 1m,i 1 1m,j 1 1m,k 1 1m,.* 100000 10m"}}).config(t)
+	reads := make(map[string][]string) // by recorded series
+	for _, g := range All("", many.Alerts) {
+		rules := slices.Clone(g.Records)
+		for _, a := range g.Alerts {
+			rules = append(append(rules, a.Records...), Record{Name: a.Name, Expr: a.Expr})
 		}
-		lines := strings.Split(a.Expr, "\n")
-		if own := a.Records; strings.Contains(a.Expr, "ALERTS") {
-			lines = strings.Split(own[len(own)-1].Expr, "\n") // the condition is recorded
+		if len(rules) > 20 {
+			t.Errorf("%s has %d rules, more than Mimir accepts", g.Name, len(rules))
 		}
-		for i, line := range lines {
-			line = strings.TrimSpace(line)
-			if !regexp.MustCompile(`^kafka_[a-z_]+(\{[^}]*\})?$`).MatchString(line) {
-				continue
+		for _, r := range rules {
+			if lines := strings.Count(r.Expr, "\n") + 1; lines > 12 || strings.Contains(r.Expr, "ALERTS") {
+				t.Errorf("%s has %d lines or reads ALERTS:\n%s", r.Name, lines, r.Expr)
 			}
-			fresh := i+1 < len(lines) && strings.Contains(lines[i+1], staleExporter)
-			takesOut := i > 0 && strings.Contains(lines[i-1], "unless on")
-			if !fresh && !takesOut {
-				t.Errorf("%s relies on %s of any age:\n%s", a.Name, line, a.Expr)
+			for _, name := range regexp.MustCompile(`kafka_\w+`).FindAllString(r.Expr, -1) {
+				if !readByRules.MatchString(name) {
+					t.Errorf("%s reads %s, which grows with the number of partitions", r.Name, name)
+				}
+			}
+			reads[r.Name] = regexp.MustCompile(`lso_exporter:\w+`).FindAllString(r.Expr, -1)
+		}
+	}
+	var visit func(path []string)
+	visit = func(path []string) {
+		for _, next := range reads[path[len(path)-1]] {
+			if _, recorded := reads[next]; !recorded || slices.Contains(path, next) {
+				t.Fatalf("%v reads %s, which is not recorded or is its own output", path, next)
+			}
+			visit(append(path, next))
+		}
+	}
+	for name := range reads {
+		visit([]string{name})
+	}
+}
+
+// With another label for the cluster, nothing in the rules has the default one.
+func TestClusterLabel(t *testing.T) {
+	c := (&story{settings: []string{"CLUSTER=blue", "CLUSTER_LABEL=kafka_cluster"}}).config(t)
+	rules := string(PrometheusRules(All(c.Cluster, c.Alerts)))
+	if left := regexp.MustCompile(`[({,.] ?cluster[,=) ]`).FindString(rules); left != "" || !strings.Contains(rules, `kafka_cluster="blue"`) {
+		t.Errorf("the rules have %q:\n%s", left, rules)
+	}
+	for _, m := range metrics.Catalogue() {
+		for _, label := range m.Labels {
+			if config.CheckClusterLabel(label) == nil {
+				t.Errorf("cluster_label accepts %s, a label of %s", label, m.Name)
 			}
 		}
 	}
@@ -321,7 +357,8 @@ func defaults(t *testing.T) config.Alerts {
 }
 
 // An inhibiting alert must outlast the alerts it inhibits. Otherwise the cause
-// could resolve first and the consequence would send a notification.
+// could resolve first and the consequence would send a notification. A warning must not
+// inhibit a page.
 func TestCausesOutlastConsequences(t *testing.T) {
 	content, err := os.ReadFile("../docs/alertmanager.yml")
 	if err != nil {
@@ -354,6 +391,9 @@ func TestCausesOutlastConsequences(t *testing.T) {
 	for _, rule := range example.Rules {
 		for _, cause := range matching(rule.Sources) {
 			for _, consequence := range matching(rule.Targets) {
+				if cause.Severity == Warning && consequence.Severity == Critical {
+					t.Errorf("the warning %s inhibits the page %s", cause.Name, consequence.Name)
+				}
 				if consequence.KeepFiring == 0 {
 					continue
 				}

@@ -1,41 +1,41 @@
 package alerting
 
-import "github.com/lso-exporter/lso-exporter/config"
+import (
+	"cmp"
+	"slices"
 
-// A section is one rule group and one table of the reference.
-type section struct {
-	name    string // of the group of rules
-	title   string // in the reference
-	alerts  func(scope) []Alert
-	records func(scope) []Record // may be nil
-}
-
-var sections = []section{
-	{"partitions", "Partitions and the transactions that hold them", partitionAlerts, partitionRecords},
-	{"applications", "Transactional applications (with the txnlog collector)", applicationAlerts, nil},
-	{"coordinators", "Transaction coordinators", coordinatorAlerts, nil},
-	{"groups", "Consumer groups", groupAlerts, groupRecords},
-	{"exporter", "The exporter itself", exporterAlerts, sharedRecords},
-}
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
+)
 
 // All returns the alerts for the given thresholds. They cover only the named cluster,
 // or all clusters if the name is empty.
 func All(cluster string, thresholds config.Alerts) []Group {
 	s := scope{cluster: cluster, Alerts: thresholds}
-	var groups []Group
-	for _, section := range sections {
-		g := Group{Name: "lso-exporter-" + section.name, Title: section.title, Alerts: section.alerts(s)}
-		if section.records != nil {
-			g.Records = section.records(s)
-		}
-		if cluster != "" {
+	s.ClusterLabel = cmp.Or(s.ClusterLabel, config.DefaultClusterLabel)
+	at := func(levels ...condition.Level) []Alert {
+		return s.alertsOf(func(k *condition.Kind) bool { return !k.OfTransaction && slices.Contains(levels, k.Level) })
+	}
+	groups := slices.Concat([]Group{{
+		// The shared records are here, because a deadline page cannot wait for another group.
+		Name: "partitions", Title: "Blocking transactions", Records: append(s.conditionRecords(), s.applicationRecords()...),
+		Alerts: s.alertsOf(func(k *condition.Kind) bool { return k.OfTransaction }),
+	},
+		{Name: "applications", Title: "Transactional applications (with the txnlog collector)", Alerts: at(condition.Application)},
+		{Name: "coordinators", Title: "Transaction coordinators", Alerts: at(condition.Broker)},
+		{Name: "groups", Title: "Consumer groups", Records: []Record{s.explainedRecord()}, Alerts: at(condition.GroupTopic, condition.GroupPartition)},
+	}, s.lagGroups(), []Group{
+		{Name: "exporter", Title: "The exporter itself", Alerts: s.exporterAlerts()},
+		{Name: "history", Interval: historyInterval, Records: s.historyRecords()},
+	})
+	for i := range groups {
+		g := &groups[i]
+		if g.Name = "lso-exporter-" + g.Name; cluster != "" {
 			g.Name += "-" + cluster
 		}
-		for i := range g.Alerts {
-			a := &g.Alerts[i]
-			a.RunbookURL = thresholds.Runbooks + a.Runbook + ".md"
+		for j := range g.Alerts {
+			g.Alerts[j].RunbookURL = thresholds.Runbooks + g.Alerts[j].Runbook + ".md"
 		}
-		groups = append(groups, g)
 	}
 	return groups
 }

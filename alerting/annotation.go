@@ -3,169 +3,89 @@ package alerting
 import (
 	"fmt"
 	"strings"
+
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 )
 
 // ofCluster appends the cluster name, if the alert has one.
-const ofCluster = "{{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
-
-// unknownValue is the text for a value that a query did not return.
-const unknownValue = "unknown"
-
-// notContacted replaces the list of brokers when there were no credentials, and
-// therefore no requests.
-const notContacted = "none contacted, because no token or password is available"
-
-// escaped prints a template value, quoted if it contains control characters.
-func escaped(value string) string {
-	return fmt.Sprintf("{{ if match `\\pC` %[1]s }}{{ printf \"%%q\" %[1]s }}{{ else }}{{ %[1]s }}{{ end }}", value)
+func (s scope) ofCluster() string {
+	return "{{ with $labels." + s.ClusterLabel + " }} in {{ . }}{{ end }}"
 }
 
-// A templateQuery is a query that Prometheus runs while it expands an annotation. Its
-// result does not become a label of the alert.
-type templateQuery struct {
-	query string // with %q for each of the labels
-	about []string
-}
-
-// newQuery returns a templateQuery. query must use [same] to match the alert's labels.
-func newQuery(query string, about ...string) templateQuery {
-	lines := strings.Split(query, "\n")
-	for i := range lines {
-		lines[i] = strings.TrimSpace(lines[i])
-	}
-	return templateQuery{strings.Join(lines, " "), about}
-}
-
-// same returns matchers for the alert's label values. The values are quoted for PromQL,
-// so any name is safe.
-func same(labels ...string) []string {
-	matchers := make([]string, len(labels))
-	for i, label := range labels {
-		matchers[i] = label + "=%q"
-	}
-	return matchers
-}
-
-// expand returns a template that expands then with the samples, or otherwise if there
-// are none.
-func (q templateQuery) expand(then, otherwise string) string {
+// query returns a template that runs a query while the annotation is expanded. The result
+// does not become a label of the alert. format has %s for matchers that repeat the alert's
+// labels, quoted so that any name is safe. then sees the samples as ".".
+func (s scope) query(format, labels, then, otherwise string) string {
+	var matchers []string
 	arguments := ""
-	for _, label := range q.about {
-		arguments += " $labels." + label
+	for _, label := range s.subject(labels) {
+		matchers, arguments = append(matchers, label+"=%q"), arguments+" $labels."+label
 	}
-	return fmt.Sprintf("{{ with printf `%s`%s | query }}%s{{ else }}%s{{ end }}", q.query, arguments, then, otherwise)
+	if otherwise != "" {
+		otherwise = "{{ else }}" + otherwise
+	}
+	return fmt.Sprintf("{{ with printf `%s`%s | query }}%s%s{{ end }}", fmt.Sprintf(format, strings.Join(matchers, ",")), arguments, then, otherwise)
 }
 
-// label returns a template for a label of the first sample.
-func (q templateQuery) label(name string) string {
-	return q.expand("{{ with (first .).Labels."+name+" }}"+escaped(".")+"{{ else }}"+unknownValue+"{{ end }}", unknownValue)
+// list prints a value of all samples, sorted by a label. value is a template of the sample $s.
+func list(label, value string) string {
+	return "{{ range $i, $s := sortByLabel `" + label + "` . }}{{ if $i }}, {{ end }}" + value + "{{ end }}"
 }
 
-// list returns a template for a label of all samples, sorted.
-func (q templateQuery) list(name, otherwise string) string {
-	return q.expand("{{ range $i, $sample := sortByLabel `"+name+"` . }}{{ if $i }}, {{ end }}{{ with $sample.Labels."+name+" }}"+escaped(".")+"{{ else }}"+unknownValue+"{{ end }}{{ end }}", otherwise)
+// first prints a label of the first sample.
+func first(label string) string { return "{{ (first .).Labels." + label + " }}" }
+
+// cause prints a label of the transaction behind the alert. Sorting by verdict prefers an
+// exporter that knows it, because "unknown" comes last.
+func (s scope) cause(label string) string {
+	return s.query(conditions+`{%s,verdict!=""}`, ofSubject, "{{ (first (sortByLabel `verdict` .)).Labels."+label+" }}", "unknown")
 }
 
-// info is the metric with the transaction that holds a partition.
-const info = "kafka_partition_blocking_transaction_info"
-
-// blockerOfPartition queries the transaction that holds the alert's partition. It
-// prefers a known verdict, because an exporter that has just started may not have one
-// yet.
-func (s scope) blockerOfPartition() templateQuery {
-	s.cluster = ""
-	const by = "transactional_id, verdict, reason, producer_id, producer_epoch, coordinator"
-	about := []string{"cluster", "topic", "partition"}
-	matchers := same(about...)
-	certain := s.most(by, info, append(matchers, `verdict!="unknown"`)...)
-	return newQuery("sort_desc("+certain+" * 2 or "+s.most(by, info, matchers...)+")", append(about, about...)...)
+// subjectText names the subject of a kind's alert at the start of a sentence.
+func (s scope) subjectText(k *condition.Kind) string {
+	const topic, partition = "{{ $labels.topic }}", "-{{ $labels.partition }}"
+	const group = `Group {{ printf "%q" $labels.group }} on ` + topic
+	return map[condition.Level]string{
+		condition.Partition: topic + partition, condition.GroupTopic: group, condition.GroupPartition: group + partition,
+		condition.Application: `Application {{ printf "%q" $labels.application }}`, condition.Broker: "Broker {{ $labels.broker }}",
+	}[k.Level] + s.ofCluster()
 }
 
-// heldBy is a sentence about the transaction that holds the alert's partition.
-func (s scope) heldBy() string {
-	return s.blockerOfPartition().expand(`{{ with first . }}Transactional ID: `+
-		`{{ with .Labels.transactional_id }}`+escaped(".")+`{{ else }}unknown{{ end }}, `+
-		`verdict {{ .Labels.verdict }}`+
-		`{{ if ne .Labels.reason "none" }}, reason {{ .Labels.reason }}{{ end }}`+
-		`{{ with .Labels.producer_id }}, producer ID {{ . }}{{ end }}`+
-		`{{ with .Labels.producer_epoch }}, producer epoch {{ . }}{{ end }}`+
-		`{{ with .Labels.coordinator }}, coordinator broker {{ . }}{{ end }}.{{ end }}`,
-		"The transaction is unknown.")
-}
-
-// lastStableOffset is the LSO of the alert's partition.
-func (s scope) lastStableOffset() string {
-	s.cluster = ""
-	about := []string{"cluster", "topic", "partition"}
-	return newQuery(s.most("topic", "kafka_partition_last_stable_offset", same(about...)...), about...).
-		expand(`{{ first . | value | printf "%.0f" }}`, unknownValue)
-}
-
-// deadline is when the transaction on the alert's partition times out.
-func (s scope) deadline() string {
-	s.cluster = ""
-	about := []string{"cluster", "topic", "partition"}
-	return newQuery("floor("+s.most("topic", "kafka_partition_blocking_transaction_deadline_timestamp_seconds", same(about...)...)+")", about...).
-		expand("{{ first . | value | humanizeTimestamp }}", unknownValue)
-}
-
-// blockedGroups are the groups that are blocked on the alert's topic, ten at
-// most.
-func (s scope) blockedGroups() string {
-	s.cluster = ""
-	about := []string{"cluster", "topic"}
-	matchers := append(same(about...), `state="blocked"`)
-	blocked := anyOf(s.most("group", topicState, matchers...), s.most("group", partitionState, matchers...))
-	return newQuery("topk(10, "+blocked+")", append(about, about...)...).list("group", "none known")
-}
-
-// blockersOfGroup queries at most five transactions that block the alert's group on its
-// topic. Without per-partition group series it returns any blockers of the topic.
-func (s scope) blockersOfGroup() templateQuery {
-	s.cluster = ""
-	ofTopic, ofGroup := []string{"cluster", "topic"}, []string{"cluster", "group", "topic"}
-	held := s.fresh(info, same(ofTopic...)...)
-	blocked := s.series("kafka_group_partition_blocked_seconds", same(ofGroup...)...)
-	return newQuery("topk(5, "+greatest("transactional_id, verdict",
-		held+"\nand on ("+byPartition+") "+blocked+"\nor\n"+held+"\nunless on (cluster, topic) "+blocked)+")",
-		"cluster", "topic", "cluster", "group", "topic", "cluster", "topic", "cluster", "group", "topic")
-}
-
-// members is how many members the alert's group has.
-func (s scope) members() string {
-	s.cluster = ""
-	about := []string{"cluster", "group"}
-	return newQuery(s.most("group", "kafka_group_members", same(about...)...), about...).expand("{{ first . | value }}", unknownValue)
-}
-
-// errors lists the recent error kinds of the alert's exporter.
-func (s scope) errors() string {
-	s.cluster = ""
-	about := []string{"cluster", "job", "instance"}
-	return newQuery(fmt.Sprintf("sum by (kind) (increase(%s[10m])) > 0",
-		s.series("lso_exporter_errors_total", same(about...)...)), about...).list("kind", "none in the last ten minutes")
-}
-
-// authErrors matches TLS and SASL errors in a label.
-func authErrors(label string) string { return label + `=~"authentication|tls"` }
-
-// authFailures has one sentence for each kind of TLS or SASL error of the alert's
-// exporter.
-func (s scope) authFailures() string {
-	s.cluster = ""
-	about := []string{"cluster", "job", "instance"}
-	return newQuery(fmt.Sprintf("sum by (kind) (increase(%s[10m])) > 0",
-		s.series("lso_exporter_errors_total", append(same(about...), authErrors("kind"))...)), about...).
-		expand("{{ range $i, $sample := sortByLabel `kind` . }}{{ if $i }} {{ end }}"+
-			"{{ if eq $sample.Labels.kind `tls` }}TLS fails: a certificate is not trusted, has expired or does not match the host name, or the listener does not use TLS."+
-			"{{ else }}SASL authentication fails: the credentials are rejected or unavailable.{{ end }}{{ end }}",
-			"SASL authentication or TLS fails.")
-}
-
-// authFailedBrokers lists at most ten brokers with TLS or SASL errors.
-func (s scope) authFailedBrokers() string {
-	s.cluster = ""
-	about := []string{"cluster", "job", "instance"}
-	return newQuery(fmt.Sprintf("topk(10, sum by (broker) (increase(%s[10m])) > 0)",
-		s.series("lso_exporter_requests_total", append(same(about...), authErrors("error"))...)), about...).list("broker", notContacted)
+// annotate sets the annotations of a kind's alert. Alerts of one level have the same
+// queries, so that the rule file holds each only once.
+func (s scope) annotate(a *Alert, k *condition.Kind) {
+	a.Summary, a.Description, a.NextStep = s.subjectText(k)+" "+k.Summary, k.Impact, k.NextStep
+	// A stall can be examined from Kafka alone. The others need a running exporter's history.
+	const run = " Run: lso-exporter diagnose "
+	askExporter := func(label string) {
+		a.NextStep += run + "--exporter=HOST:PORT --" + label + "='{{ reReplaceAll `'` `'\\''` $labels." + label + " }}'"
+	}
+	switch {
+	case k.OfTransaction:
+		a.NextStep += run + "--bootstrap-server=HOST:PORT --topic={{ $labels.topic }}" // topic names have no shell metacharacters
+		a.Extra = map[string]string{"transactional_id": s.cause("transactional_id"), "verdict": s.cause("verdict")}
+	case k.Level == condition.Application:
+		askExporter("application")
+		a.Extra = map[string]string{"detail": s.query(conditions+`{%s,topic=""}`, "application", "Exporter: "+first("instance")+".", "")}
+	case k.Level != condition.Broker:
+		askExporter("group")
+		a.Extra = map[string]string{"detail": s.query(conditions+`{%s,verdict="",detail!=""}`, ofGroupTopic, first("detail")+" Exporter: "+first("instance")+".", "")}
+	}
+	if k.Level == condition.Partition {
+		const group = "{{ printf (or (and (match `\\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group }}" // quoted if it has control characters
+		a.Extra["last_stable_offset"] = s.cause("episode")
+		a.Extra["blocked_groups"] = s.query("topk(10, max by (group) ("+conditions+"{%s,"+named(condition.Blocked)+"}))", "topic", list("group", group), "none known")
+	}
+	if k.Level == condition.Partition && k.Critical {
+		a.Description += " " + s.query(conditions+`{%s,group=""}`, subjects[k.Level], first("detail"), "")
+	}
+	if k == condition.Blocked {
+		a.Extra["detail"] = s.cause("detail")
+	}
+	if k == condition.Stalled {
+		a.Summary += " ({{ $value | humanizeDuration }})"
+	}
+	if k == condition.NearTimeout {
+		a.Extra["deadline"] = s.cause("deadline")
+	}
 }

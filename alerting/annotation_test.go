@@ -38,6 +38,7 @@ func golden(t *testing.T, file, got string) {
 
 // told lists the scenarios whose final alerts are rendered.
 var told = []story{
+	{name: "an old exporter", minutes: 6, exporters: []*exporter{{of: clusterOf(blue, nil), instance: "a:10308", without: []string{"lso_exporter_conditions_info"}}}},
 	{name: "a missing shard", minutes: 8, exporters: []*exporter{shardOf("0", "2", always), shardOf("1", "2", between(0, 2))}},
 	{name: "a sidecar without a valid configuration", minutes: 8, exporters: withRejectedSidecar()},
 	{
@@ -55,8 +56,8 @@ var told = []story{
 	{
 		name: "a stall, and groups behind it", minutes: 14,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{pinned(18, ongoing())},
-			group{name: "billing", topic: "orders", state: inState("blocked"), rows: []row{{committed: steady(1200), blocked: always}}},
-			group{name: `say "a\b"`, topic: "orders", state: inState("blocked"), rows: []row{{committed: steady(1200), blocked: always}}}))},
+			group{name: "billing", topic: "orders", state: inState("blocked"), rows: []row{{committed: steady(1200)}}},
+			group{name: `say "a\b"`, topic: "orders", state: inState("blocked"), rows: []row{{committed: steady(1200)}}}))},
 	},
 	{
 		name: "a stall of which nothing is known, in a cluster without a name", minutes: 14,

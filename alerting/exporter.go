@@ -5,32 +5,47 @@ import (
 	"time"
 )
 
-// absentFor is how long a vanished cluster or exporter keeps alerting.
-const absentFor = 24 * time.Hour
-
-// alive is a metric that every exporter has from startup.
-const alive = "lso_exporter_last_sweep_success"
-
-const (
-	ofExporter = "{{ $labels.instance }}" + ofCluster
-	toCluster  = "{{ with $labels.cluster }}cluster {{ . }}{{ else }}the cluster{{ end }}"
-)
-
 // scrapeGap is how long an alert about an exporter outlasts failed scrapes.
 const scrapeGap = 150 * time.Second
 
-func exporterAlerts(s scope) []Alert {
-	alerts := []Alert{s.exporterDown(), s.exporterTargetDown(), s.exporterBlind(), s.exporterSelectsNothing(), s.exporterShardMissing()}
-	for _, a := range []Alert{
-		s.exporterStale(), s.exporterIncomplete(), s.exporterAuthenticationFailed(), s.exporterUnauthorized(), s.exporterReloadFailed(),
-		s.exporterConfigRejected(),
-	} {
-		a.Expr = anyOf(a.Expr, comment("A failed scrape neither resets nor resolves the alert.",
-			fmt.Sprintf("%s\nand on (job, instance) (up == 0 and max_over_time(up[%s]) == 1)",
-				greatest(byTarget, s.series("ALERTS", "alertname="+quote(a.Name))), duration(min(scrapeGap, longestGap(a.For))))))
-		alerts = append(alerts, a)
+const (
+	partitionsRead   = "lso_exporter_partitions_read"
+	selectionEmpty   = "lso_exporter_selection_empty"
+	errorsTotal      = "lso_exporter_errors_total"
+	reloadSuccessful = "lso_exporter_config_last_reload_successful"
+)
+
+// ofProcess selects series without the cluster's label.
+var ofProcess scope
+
+func (s scope) exporterAlerts() []Alert {
+	return []Alert{
+		s.exporterDown(), s.exporterTargetDown(), s.exporterBlind(), s.exporterSelectsNothing(), s.exporterShardMissing(),
+		s.exporterStale(), s.exporterIncomplete(), s.exporterAuthenticationFailed(), s.exporterUnauthorized(),
+		s.exporterReloadFailed(), s.exporterConfigRejected(), s.exporterOutdated(),
 	}
-	return alerts
+}
+
+func (s scope) ofExporter() string { return "{{ $labels.instance }}" + s.ofCluster() }
+
+func (s scope) toCluster() string {
+	return "{{ with $labels." + s.ClusterLabel + " }}cluster {{ . }}{{ else }}the cluster{{ end }}"
+}
+
+// latest selects each exporter's latest sample of a metric. A failed scrape then neither
+// resets nor resolves an alert.
+func (s scope) latest(metric string, matchers ...string) string {
+	return s.most(ofTarget, s.last(metric, scrapeGap, matchers...))
+}
+
+// errors selects the exporters that counted errors in the last five minutes.
+func (s scope) errors(matcher string) string {
+	return s.most(ofTarget, s.over("increase", errorsTotal, 5*time.Minute, matcher)) + " > 0"
+}
+
+// recent prints a label of the alert's exporter's counters that grew.
+func (s scope) recent(metric, matcher, label, otherwise string) string {
+	return s.query("topk(10, sum by ("+label+") (increase("+metric+"{"+matcher+"%s}[10m])) > 0)", ofTarget, list(label, "{{ $s.Labels."+label+" }}"), otherwise)
 }
 
 func (s scope) exporterDown() Alert {
@@ -38,14 +53,13 @@ func (s scope) exporterDown() Alert {
 	if s.cluster == "" {
 		// The alert for no exporter at all is redundant if recorded series name the
 		// clusters.
-		gone = fmt.Sprintf("%s\nunless on (%s)\n%s\nor on ()\n%s",
-			block(s.seen(byCluster, alive, ">= 0", absentFor)), byCluster, alive, gone)
+		gone = s.most("", s.series(pastTarget)) + s.on("unless", "", alive) + "\nor on () " + gone
 	}
 	return Alert{
-		Name: "LSOExporterDown", Severity: Critical, Subject: subject(byCluster),
+		Name: "LSOExporterDown", Severity: Critical, Subject: s.subject(""),
 		Expr: gone, For: s.ExporterDown,
-		Summary:     "No exporter monitors " + toCluster,
-		Description: "Prometheus cannot scrape any lso-exporter of " + toCluster + ". No other alert can fire for it.",
+		Summary:     "No exporter monitors " + s.toCluster(),
+		Description: "Prometheus cannot scrape any of its exporters, so no other alert can fire for it.",
 		NextStep:    "Check the targets in Prometheus, then the exporter's process and log.",
 		Runbook:     "exporter-down",
 		Meaning:     "No exporter of a cluster can be scraped. Without the `cluster` setting, this covers every cluster seen in the last day.",
@@ -55,10 +69,9 @@ func (s scope) exporterDown() Alert {
 
 func (s scope) exporterTargetDown() Alert {
 	return Alert{
-		Name: "LSOExporterTargetDown", Severity: Warning, Subject: subject(byTarget),
-		Expr: fmt.Sprintf("%s\nand on (job, instance)\nup == 0", block(s.seen(byTarget, alive, ">= 0", absentFor))),
-		For:  s.ExporterDown, KeepFiring: 0,
-		Summary:     "Exporter " + ofExporter + " cannot be scraped",
+		Name: "LSOExporterTargetDown", Severity: Warning, Subject: s.subject(ofTarget),
+		Expr: s.most(ofTarget, s.series(pastTarget)) + "\nand on (job, instance) up == 0", For: s.ExporterDown,
+		Summary:     "Exporter " + s.ofExporter() + " cannot be scraped",
 		Description: "Its metrics are missing, unless another exporter provides them.",
 		NextStep:    "Check the target's error in Prometheus, then the exporter's process and log.",
 		Runbook:     "exporter-down",
@@ -69,12 +82,11 @@ func (s scope) exporterTargetDown() Alert {
 
 func (s scope) exporterStale() Alert {
 	return Alert{
-		Name: "LSOExporterStale", Severity: Critical, Subject: subject(byTarget), For: time.Minute,
-		Expr: anyOf(
-			s.series(staleExporter),
-			comment("No sweep has ended since the exporter started.",
-				fmt.Sprintf("max by (%s) (%s)\nunless on (%s)\n%s", byTarget, s.series(alive), byTarget, s.series(lastSweep)))),
-		Summary:     "Exporter " + ofExporter + " has stale data",
+		Name: "LSOExporterStale", Severity: Critical, Subject: s.subject(ofTarget), For: time.Minute,
+		Expr: s.most(ofTarget, s.series(stale)) + "\n" + "or " + s.most(ofTarget, s.series(alive)) + // no sweep has ended since it started
+			s.on("unless", ofTarget, s.series(lastSweep)),
+		KeepFiring:  min(s.KeepFiring/5, time.Minute), // outlasts a failed scrape
+		Summary:     "Exporter " + s.ofExporter() + " has stale data",
 		Description: "No sweep has ended in the last " + duration(s.ExporterStale) + ". Other alerts ignore this exporter.",
 		NextStep:    "Compare the clocks of Prometheus and the exporter. Then check the exporter's log and CPU usage.",
 		Runbook:     "exporter-stale",
@@ -83,21 +95,16 @@ func (s scope) exporterStale() Alert {
 	}
 }
 
-const (
-	partitionsRead = "lso_exporter_partitions_read"
-	selectionEmpty = "lso_exporter_selection_empty"
-)
-
 func (s scope) exporterBlind() Alert {
-	latest := func(metric string, matchers ...string) string {
-		return greatest(byCluster, s.ofFresh(s.last(metric, scrapeGap, matchers...)))
+	latest := func(metric string) string {
+		return s.most("", s.fresh(s.last(metric, scrapeGap)))
 	}
 	return Alert{
-		Name: "LSOExporterBlind", Severity: Critical, Subject: subject(byCluster), For: s.ExporterDown,
-		Expr: fmt.Sprintf("%s == 0\nand\n%s", latest(partitionsRead),
-			comment("A cluster without topics is not an error.", block(anyOf(latest(alive)+" == 0", latest(selectionEmpty))))),
-		Summary:     "No exporter reads any offsets of " + toCluster,
-		Description: "Alerts about its partitions and groups cannot fire. The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.",
+		Name: "LSOExporterBlind", Severity: Critical, Subject: s.subject(""), For: s.ExporterDown,
+		Expr: latest(partitionsRead) + " == 0\n" + comment("A cluster without topics is not an error.",
+			fmt.Sprintf("and (%s == 0\n  or %s)", s.most("", s.last(alive, scrapeGap)), s.most("", s.last(selectionEmpty, scrapeGap)))),
+		Summary:     "No exporter reads any offsets of " + s.toCluster(),
+		Description: "The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.",
 		NextStep:    "Check that the brokers are up. The exporter's log and status page name the cause.",
 		Runbook:     "exporter-incomplete",
 		Meaning:     "No exporter of a cluster reads the offsets of any partition.",
@@ -108,10 +115,10 @@ func (s scope) exporterBlind() Alert {
 func (s scope) exporterSelectsNothing() Alert {
 	empty := s.last(selectionEmpty, scrapeGap)
 	return Alert{
-		Name: "LSOExporterSelectsNothing", Severity: Warning, Subject: subject(bySelection), For: s.ExporterDown,
-		Expr: fmt.Sprintf("%s\nunless on (cluster, job)\n%s", greatest(bySelection, empty), comment("One idle sidecar among several is normal.",
-			block(fmt.Sprintf("%s > 0 unless on (%s) %s", s.last(partitionsRead, scrapeGap), byTarget, empty)))),
-		Summary:     "Job {{ $labels.job }}" + ofCluster + ": the {{ $labels.selection }} settings select nothing",
+		Name: "LSOExporterSelectsNothing", Severity: Warning, Subject: s.subject("job, selection"), For: s.ExporterDown,
+		Expr: s.most("job, selection", empty) + "\n# One idle sidecar among several is normal." +
+			s.on("unless", "job", block(s.series(partitionsRead)+" > 0"+s.on("unless", ofTarget, s.series(selectionEmpty)))),
+		Summary:     "Job {{ $labels.job }}" + s.ofCluster() + ": the {{ $labels.selection }} settings select nothing",
 		Description: "No exporter of this job monitors what it was configured for, so its alerts cannot fire.",
 		NextStep:    "Compare the settings with the rejected names in the exporter's log.",
 		Runbook:     "exporter-selects-nothing",
@@ -122,10 +129,10 @@ func (s scope) exporterSelectsNothing() Alert {
 
 func (s scope) exporterIncomplete() Alert {
 	return Alert{
-		Name: "LSOExporterIncomplete", Severity: Warning, Subject: subject(byTarget), For: s.ExporterIncomplete,
-		Expr:        fmt.Sprintf("max by (%s) (%s) == 0", byTarget, s.series(alive)),
-		Summary:     "Exporter " + ofExporter + " has incomplete data",
-		Description: "Every sweep has collection errors. The affected partitions and groups cannot alert. Kinds of errors: " + s.errors() + ".",
+		Name: "LSOExporterIncomplete", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterIncomplete,
+		Expr:        s.latest(alive) + " == 0",
+		Summary:     "Exporter " + s.ofExporter() + " has incomplete data",
+		Description: "The affected partitions and groups cannot alert. Errors: " + s.recent(errorsTotal, "", "kind", "none recently") + ".",
 		NextStep:    "Check the exporter's log for the failing broker, topic or group.",
 		Runbook:     "exporter-incomplete",
 		Meaning:     "Every sweep of an exporter has collection errors.",
@@ -135,28 +142,26 @@ func (s scope) exporterIncomplete() Alert {
 
 func (s scope) exporterAuthenticationFailed() Alert {
 	return Alert{
-		Name: "LSOExporterAuthenticationFailed", Severity: Warning, Subject: subject(byTarget), For: s.ExporterDown,
+		Name: "LSOExporterAuthenticationFailed", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterDown,
 		// The window keeps errors for five minutes, so a complete sweep resolves the alert
 		// early.
-		Expr: fmt.Sprintf("max by (%s) (increase(%s[5m])) > 0\nand on (%s)\nmax by (%s) (%s) == 0",
-			byTarget, s.series("lso_exporter_errors_total", authErrors("kind")), byTarget, byTarget, s.series(alive)),
-		Summary:     "Exporter " + ofExporter + " fails SASL authentication or the TLS handshake",
-		Description: s.authFailures() + " Broker IDs: " + s.authFailedBrokers() + ". Their partitions and groups cannot alert.",
-		NextStep:    "Find the error in the exporter's log, or run lso-exporter diagnose with its configuration.",
-		Runbook:     "exporter-authentication-failed",
-		Meaning:     "SASL authentication or the TLS handshake with a broker fails.",
-		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
+		Expr:    s.errors(`kind=~"authentication|tls"`) + "\nand " + s.latest(alive) + " == 0",
+		Summary: "Exporter " + s.ofExporter() + " fails SASL authentication or the TLS handshake",
+		Description: "A certificate is not accepted, or the credentials are rejected or unavailable. Broker IDs: " +
+			s.recent("lso_exporter_requests_total", `error=~"authentication|tls",`, "broker", "none contacted") + ".",
+		NextStep:   "Find the error in the exporter's log, or run lso-exporter diagnose with its configuration.",
+		Runbook:    "exporter-authentication-failed",
+		Meaning:    "SASL authentication or the TLS handshake with a broker fails.",
+		Thresholds: []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }
 
 func (s scope) exporterUnauthorized() Alert {
 	return Alert{
-		Name: "LSOExporterUnauthorized", Severity: Warning, Subject: subject(byTarget), For: s.ExporterDown,
-		Expr: anyOf(
-			fmt.Sprintf("max by (%s) (increase(%s[5m])) > 0", byTarget, s.series("lso_exporter_errors_total", `kind="unauthorized"`)),
-			comment("The exporter is not authorized to look up a blocking transaction.",
-				fmt.Sprintf("max by (%s) (%s)", byTarget, s.series(info, `reason=~"no_read_on_topic|no_describe_on_.*"`)))),
-		Summary:     "Exporter " + ofExporter + " is missing a Kafka ACL",
+		Name: "LSOExporterUnauthorized", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterDown,
+		Expr: s.errors(`kind="unauthorized"`) + "\nor " +
+			s.latest("kafka_partition_blocking_transaction_info", `reason=~"no_read_on_topic|no_describe_on_.*"`),
+		Summary:     "Exporter " + s.ofExporter() + " is missing a Kafka ACL",
 		Description: "Kafka denies requests of the exporter's principal. The affected topics, groups and transactions cannot alert.",
 		NextStep:    "Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.",
 		Runbook:     "exporter-unauthorized",
@@ -167,10 +172,10 @@ func (s scope) exporterUnauthorized() Alert {
 
 func (s scope) exporterReloadFailed() Alert {
 	return Alert{
-		Name: "LSOExporterReloadFailed", Severity: Warning, Subject: subject(byTarget), For: s.ExporterReload,
-		Expr: comment("The reload metric has no cluster label.",
-			fmt.Sprintf("max by (%s) (%s)\nand on (job, instance)\nlso_exporter_config_last_reload_successful == 0", byTarget, s.series(alive))),
-		Summary:     "Exporter " + ofExporter + " could not reload its configuration",
+		Name: "LSOExporterReloadFailed", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterReload,
+		// The reload metric has no cluster label.
+		Expr:        s.latest(alive) + "\nand on (job, instance) " + ofProcess.last(reloadSuccessful, scrapeGap) + " == 0",
+		Summary:     "Exporter " + s.ofExporter() + " could not reload its configuration",
 		Description: "The new configuration is invalid, and the previous one stays in effect. A restart would probably fail.",
 		NextStep:    "Fix the errors in the exporter's log. lso-exporter config check prints them too.",
 		Runbook:     "exporter-reload-failed",
@@ -181,14 +186,27 @@ func (s scope) exporterReloadFailed() Alert {
 
 func (s scope) exporterConfigRejected() Alert {
 	return Alert{
-		Name: "LSOExporterConfigRejected", Severity: Warning, Subject: subject(byTarget), For: s.ExporterDown,
-		Expr: comment("Without a configuration, a sidecar belongs to no cluster.",
-			fmt.Sprintf("max by (%s) (lso_exporter_config_last_reload_successful) == 0\nunless on (job, instance)\n%s", byTarget, alive)),
-		Summary:     "Sidecar " + ofExporter + " has no valid configuration",
+		Name: "LSOExporterConfigRejected", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterDown,
+		// Without a configuration, a sidecar belongs to no cluster.
+		Expr:        s.most(ofTarget, ofProcess.last(reloadSuccessful, scrapeGap)) + " == 0\nunless on (job, instance) " + ofProcess.last(alive, scrapeGap),
+		Summary:     "Sidecar " + s.ofExporter() + " has no valid configuration",
 		Description: "It keeps running so that its pod stays ready, but it monitors nothing.",
 		NextStep:    "Fix the errors in the log of the lso-exporter container.",
 		Runbook:     "exporter-reload-failed",
 		Meaning:     "A sidecar rejected its configuration at startup and monitors nothing.",
+		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
+	}
+}
+
+func (s scope) exporterOutdated() Alert {
+	return Alert{
+		Name: "LSOExporterOutdated", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterDown,
+		Expr:        s.latest(alive) + "\nunless " + s.latest("lso_exporter_conditions_info"),
+		Summary:     "Exporter " + s.ofExporter() + " is too old for these rules",
+		Description: "It exports no conditions, so its partitions and groups cannot alert.",
+		NextStep:    "Upgrade it, or load the rules that its own version prints.",
+		Runbook:     "exporter-outdated",
+		Meaning:     "An exporter lacks the metrics that the rules read.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }

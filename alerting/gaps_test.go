@@ -32,9 +32,9 @@ var gapStories = []story{
 			group{name: "mirrored", topic: "orders", members: steady(1), state: withGaps("ahead")},
 			group{name: "late", topic: "orders", members: steady(1), state: withGaps("lost")}))},
 		firing: []firing{
-			{"KafkaGroupStopped", billing(), 5, 12},
-			{"KafkaGroupCommitsAhead", of("group", "mirrored", "topic", "orders"), 5, 12},
-			{"KafkaGroupCommitsLost", of("group", "late", "topic", "orders"), 5, 12},
+			{"KafkaGroupStopped", billing(), 6, 12},
+			{"KafkaGroupCommitsAhead", of("group", "mirrored", "topic", "orders"), 6, 12},
+			{"KafkaGroupCommitsLost", of("group", "late", "topic", "orders"), 6, 12},
 		},
 	},
 	{
@@ -59,14 +59,38 @@ var gapStories = []story{
 		firing: []firing{{"KafkaGroupStopped", billing(), 8, 80}},
 	},
 	{
-		name: "a restarted exporter does not know that only a marker expired", minutes: 12,
+		name: "a restarted exporter does not know that only aborted records expired", minutes: 12,
 		exporters: func() []*exporter {
-			c := clusterOf(blue, nil, group{name: "billing", topic: "orders", members: steady(1), state: stateUntil("caught_up", 4, "lost")})
-			at := []string{"group", "billing", "topic", "orders", "partition", "0"}
-			const empty = "kafka_group_partition_lost_empty_offsets"
-			c.extra = []extra{{lostOffsets, at, steady(1)}, {empty, at, steady(1)}}
-			return []*exporter{{of: c, instance: "a:10308", up: between(0, 2)}, {of: c, instance: "a:10308", up: from(3), without: []string{empty}}}
+			return replacedAt(2, clusterOf(blue, nil,
+				group{name: "billing", topic: "orders", members: steady(1), state: stateUntil("caught_up", 4, "lost"), emptyLoss: between(0, 2)}))
 		}(),
+	},
+	{
+		name: "a group without members dies before its exporter is replaced", minutes: 30,
+		exporters: replacedAt(6, clusterOf(blue, nil, group{name: "billing", topic: "orders", members: steady(1).until(2, steady(0)),
+			state: stateUntil("consuming", 3, "inactive"), rows: []row{{committed: steady(10), lag: steady(50), readable: steady(50)}}})),
+		firing: []firing{{"KafkaGroupStopped", billing(), 8, 30}},
+	},
+	{
+		name: "a new exporter has not learned that a group commits every ten minutes", minutes: 30,
+		exporters: replacedAt(3, clusterOf(blue, nil, group{name: "billing", topic: "orders", members: steady(1),
+			interval: steady(10).until(3, steady(0)), state: stateUntil("consuming", 5, "stopped")})),
+		firing: []firing{{"KafkaGroupStopped", billing(), 24, 30}},
+	},
+	{
+		name: "a pending commit and a stuck coordinator outlast their exporter", minutes: 30,
+		exporters: replacedAt(12, &cluster{name: blue, completing: completingFrom(0), groups: []group{
+			{name: "billing", topic: "orders", members: steady(1), state: inState("caught_up"), rows: []row{{committed: steady(4), lag: steady(0), pended: always}}},
+		}}),
+		firing: []firing{
+			{"KafkaGroupOffsetCommitPending", of("group", "billing", "topic", "orders", "partition", "0"), 6, 30},
+			{"KafkaCoordinatorCompleting", of("broker", "2"), 6, 30},
+		},
+	},
+	{
+		name: "an exporter of an earlier release", minutes: 6,
+		exporters: []*exporter{{of: clusterOf(blue, []partition{busy(0)}), instance: "a:10308", without: []string{"lso_exporter_conditions_info", "kafka_condition"}}},
+		firing:    []firing{{"LSOExporterOutdated", exporterA(), 5, 6}},
 	},
 	{
 		name: "a filter that selects no topic", minutes: 6,
@@ -74,6 +98,13 @@ var gapStories = []story{
 		firing: []firing{
 			{"LSOExporterBlind", of(), 5, 6},
 			{"LSOExporterSelectsNothing", of("job", "lso-exporter", "selection", "topics"), 5, 6},
+		},
+	},
+	{
+		name: "a sidecar that starts before its consumer", minutes: 4, settings: []string{"ALERTS_EXPORTER_DOWN=1m"},
+		exporters: []*exporter{
+			{of: clusterOf(blue, nil), instance: "a:10308", selectsNo: "scope", up: between(0, 0.5), removed: true},
+			{of: clusterOf(blue, []partition{idle("orders", 0)}), instance: "a:10308", up: from(0.5), removed: true},
 		},
 	},
 	{

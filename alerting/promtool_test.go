@@ -2,6 +2,7 @@ package alerting
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -79,15 +80,25 @@ type (
 )
 
 // write creates a directory with a promtool test for the scenario and returns
-// the test file. Annotations are omitted, because another test checks them.
-func (s *story) write(t *testing.T, folder string) string {
+// the test file. Every rule gets the foreign labels. Annotations are omitted, because another test checks them.
+func (s *story) write(t *testing.T, folder string, foreign map[string]string) string {
 	t.Helper()
 	c := s.config(t)
 	groups := All(c.Cluster, c.Alerts)
 	severity := make(map[string]Severity)
 	for _, g := range groups {
+		for i := range g.Records {
+			g.Records[i].Labels = foreign
+		}
 		for i := range g.Alerts {
 			a := &g.Alerts[i]
+			for j := range a.Records {
+				a.Records[j].Labels = foreign
+			}
+			own := a.Labels
+			a.Labels = map[string]string{}
+			maps.Copy(a.Labels, own)
+			maps.Copy(a.Labels, foreign)
 			severity[a.Name] = a.Severity
 			a.Summary, a.Description, a.NextStep, a.RunbookURL, a.Extra = "", "", "", "", nil
 		}
@@ -99,6 +110,7 @@ func (s *story) write(t *testing.T, folder string) string {
 			for _, f := range s.firing {
 				if f.alert == name && f.from <= m && m <= f.to {
 					l := maps.Clone(f.labels)
+					maps.Copy(l, foreign)
 					l["severity"] = string(severity[name])
 					test.Expected = append(test.Expected, expectedAlert{l})
 				}
@@ -123,10 +135,8 @@ func (s *story) writeFiles(t *testing.T, folder string, groups []Group, alerts [
 	for _, series := range slices.Sorted(maps.Keys(world.series)) {
 		test.Series = append(test.Series, inputSeries{series, values(world.series[series])})
 	}
-	// Scenarios are exact to the minute, so the group with the shared recording
-	// rules goes first.
-	order := []string{groups[len(groups)-1].Name}
-	for _, g := range groups[:len(groups)-1] {
+	var order []string
+	for _, g := range groups {
 		order = append(order, g.Name)
 	}
 	content, err := yaml.Marshal(testFile{[]string{"rules.yml"}, "1m", order, []testCase{test}})
@@ -148,7 +158,7 @@ func promtool(t *testing.T) string {
 	if os.Getenv("LSO_PROMETHEUS") == "" && !*update {
 		t.Skip("not run: use make alerts")
 	}
-	path, err := exec.LookPath("promtool")
+	path, err := exec.LookPath(cmp.Or(os.Getenv("LSO_PROMTOOL"), "promtool"))
 	if err != nil {
 		t.Skip("promtool is not here; on Debian it is in the package prometheus")
 	}
@@ -156,7 +166,14 @@ func promtool(t *testing.T) string {
 }
 
 // promtool evaluates every scenario and compares the firing alerts.
-func TestAlertScenarios(t *testing.T) {
+func TestAlertScenarios(t *testing.T) { runScenarios(t, nil) }
+
+// OpenShift and Thanos add a label to every recorded series.
+func TestAlertScenariosWithForeignLabel(t *testing.T) {
+	runScenarios(t, map[string]string{"namespace": "monitoring"})
+}
+
+func runScenarios(t *testing.T, foreign map[string]string) {
 	tool := promtool(t)
 	folder := t.TempDir()
 	var files []string
@@ -165,24 +182,21 @@ func TestAlertScenarios(t *testing.T) {
 		if err := os.Mkdir(own, 0o700); err != nil {
 			t.Fatal(err)
 		}
-		files = append(files, stories[i].write(t, own))
+		files = append(files, stories[i].write(t, own, foreign))
 	}
 	var output bytes.Buffer
 	command := exec.Command(tool, append([]string{"test", "rules"}, files...)...)
 	command.Stdout, command.Stderr = &output, &output
 	err := command.Run()
-	parts := strings.Split(output.String(), "Unit Testing: ")
+	results := regexp.MustCompile(`(?m)^ *(SUCCESS|FAILED:)`).FindAllStringIndex(output.String()+"\nSUCCESS", -1)
+	if len(results) != len(stories)+1 {
+		t.Fatalf("promtool: %v\n%s", err, &output)
+	}
 	for i := range stories {
 		t.Run(stories[i].name, func(t *testing.T) {
-			for _, part := range parts {
-				if verdict, mine := strings.CutPrefix(strings.TrimSpace(part), files[i]); mine {
-					if verdict = strings.TrimSpace(verdict); verdict != "SUCCESS" {
-						t.Error(verdict)
-					}
-					return
-				}
+			if result := output.String()[results[i][0]:min(results[i+1][0], output.Len())]; strings.Contains(result, "FAILED") {
+				t.Error(result)
 			}
-			t.Errorf("promtool says nothing of it: %v\n%s", err, &output)
 		})
 	}
 	if err != nil && !t.Failed() {

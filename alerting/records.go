@@ -3,75 +3,93 @@ package alerting
 import (
 	"fmt"
 	"time"
-
-	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// maxOutage is the longest Prometheus outage that the recorded series survive.
-const maxOutage = time.Hour
+// Metrics of the exporter.
+const (
+	conditions = "kafka_condition_seconds"
+	allowances = "kafka_condition_allowance_seconds"
+	lastSweep  = "lso_exporter_last_sweep_timestamp_seconds"
+	shardInfo  = "lso_exporter_shard_info"
+	// alive is a metric that every exporter has from startup.
+	alive = "lso_exporter_last_sweep_success"
+)
 
-// sharedRecords returns the recording rules that several alerts share.
-func sharedRecords(s scope) []Record {
-	age := fmt.Sprintf("time() - %s", greatest(byTarget, s.series(lastSweep)))
-	running := anyOf(
-		s.series("kafka_group_members")+" > 0",
-		s.series(topicState, `state="consuming"`),
-		s.series(partitionState, `state=~"consuming|caught_up"`),
-		fmt.Sprintf("changes(%s[3m]) > 0", s.series(committed)),
-		fmt.Sprintf("changes(%s[3m]) > 0", s.series("kafka_group_topic_committed_offsets")))
+// The exporter stores nothing. These recorded series remember what its predecessors knew.
+const (
+	firstStart   = "lso_exporter:first_start"
+	pastAllowed  = "lso_exporter:past_allowance"
+	pastUsualLag = "lso_exporter:past_usual_unread"
+	pastRunning  = "lso_exporter:past_running"
+	pastTarget   = "lso_exporter:past_target"
+	pastShard    = "lso_exporter:past_shard"
+)
+
+// Recorded series of the present.
+const (
+	stale     = "lso_exporter:stale_seconds"
+	abandoned = "lso_exporter:abandoned"
+	start     = "lso_exporter:start"
+	age       = "lso_exporter:age"
+	allowed   = "lso_exporter:allowance"
+	unusual   = "lso_exporter:unusual_age"
+)
+
+const (
+	// historyInterval is the evaluation interval of the rules that look far back.
+	historyInterval = time.Minute
+	// remembered is how long cadences and vanished exporters are remembered.
+	remembered = 24 * time.Hour
+	// episodeMemory is how long a condition's start is remembered. By then the new exporter
+	// has observed it for longer than any usual threshold.
+	episodeMemory = 6 * time.Hour
+	// replacement is how long it may take to replace an exporter without losing that start.
+	replacement = 15 * time.Minute
+)
+
+// fresh drops the series of stale exporters from a query.
+func (s scope) fresh(query string) string { return query + s.on("unless", ofTarget, s.series(stale)) }
+
+func (s scope) historyRecords() []Record {
 	return []Record{{
-		Name: staleExporter,
-		Expr: fmt.Sprintf("%s > %s\nunless\n%s", age, seconds(s.ExporterStale), comment("On a slow cluster the exporter sweeps less often.",
-			fmt.Sprintf("%s <= 3 * %s", age, greatest(byTarget, s.series("lso_exporter_sweep_interval_seconds"))))),
+		Name: firstStart,
+		Expr: fmt.Sprintf("min by (%s) (%s)", s.by(ofCondition), s.over("min_over_time", start, episodeMemory, `episode!=""`)) +
+			s.on("and", ofCondition, s.last(start, replacement)),
+	},
+		{Name: pastAllowed, Expr: s.most("allowance", s.last(allowances, remembered))},
+		{Name: pastUsualLag, Expr: s.most(ofGroupTopic, s.over("max_over_time", "kafka_group_usual_unread_seconds", remembered))},
+		{Name: pastRunning, Expr: s.most("group", s.last("kafka_group_running", s.GroupSeen, "group!~"+quote(s.EphemeralPattern())))},
+		{Name: pastTarget, Expr: s.most(ofTarget, s.last(alive, remembered))},
+		{Name: pastShard, Expr: s.most(ofShard, s.last(shardInfo, remembered))},
+	}
+}
+
+// conditionRecords merge the conditions of all exporters, past and present.
+func (s scope) conditionRecords() []Record {
+	sweepAge := "time() - " + s.most(ofTarget, s.series(lastSweep))
+	return []Record{{
+		Name: stale,
+		Expr: sweepAge + " > " + seconds(s.ExporterStale) + "\nunless " + sweepAge +
+			"\n  <= 3 * " + s.most(ofTarget, s.series("lso_exporter_sweep_interval_seconds")),
 	}, {
-		Name: groupActive,
-		Expr: anyOf("time() + 0 * "+greatest(byGroup, running),
-			fmt.Sprintf("%s > time() - %s", s.last(groupActive, maxOutage), seconds(s.GroupSeen))),
+		Name: abandoned,
+		Expr: s.most("group", s.series("kafka_group_dormant")) + s.on("unless", "group", s.series(pastRunning)),
 	}, {
-		Name: commitInterval,
-		Expr: anyOf(greatest(byGroup, s.exportedCommitInterval()),
-			fmt.Sprintf("%s and %s", s.last(commitInterval, maxOutage), s.series(groupActive))),
+		Name: start,
+		Expr: fmt.Sprintf("time() - %s", s.most(ofCondition+", application, allowance", s.fresh(s.series(conditions, `condition!~"lag_.*"`))+
+			fmt.Sprintf("\nunless (%s and on (%s) %s)", s.series(conditions, `condition=~"stopped|lost"`), s.by("group"), s.series(abandoned)))),
 	}, {
-		Name: usualTransaction,
-		Expr: greatest(byPartition+", application", s.series("kafka_partition_usual_transaction_seconds")),
+		Name: age,
+		Expr: comment("How long a condition has held, across restarts of the exporter.",
+			fmt.Sprintf("time() - min by (%s) (%s or %s)", s.by(ofCondition), s.series(firstStart), s.series(start))+
+				s.on("and", ofCondition, s.series(start))+s.on("and", ofCondition, s.series(conditions))),
 	}, {
-		Name: lostEmpty,
-		Expr: anyOf(greatest(byGroupPartition, s.series("kafka_group_partition_lost_empty_offsets")),
-			fmt.Sprintf("%s == %s", s.last(lostEmpty, maxOutage), greatest(byGroupPartition, s.series(lostOffsets)))),
+		Name: allowed,
+		Expr: comment("The age that learned cadence excuses.",
+			s.most(ofCondition, "0 * "+s.last(start, 5*time.Minute, `allowance!=""`)+s.on("+", "allowance", "group_left () "+
+				s.most("allowance", s.series(allowances)+" or on ("+s.by("allowance")+") "+s.series(pastAllowed))))),
+	}, {
+		Name: unusual,
+		Expr: s.series(age) + s.on("unless", ofCondition, s.series(age)) + " <= on (" + s.by(ofCondition) + ") " + s.series(allowed),
 	}}
-}
-
-// exportedCommitInterval selects the commit intervals that exporters know now.
-func (s scope) exportedCommitInterval() string {
-	return anyOf(s.series("kafka_group_commit_interval_seconds"), s.series("kafka_group_partition_commit_interval_seconds"))
-}
-
-// usualTransaction returns the usual transaction duration of each partition, unless
-// another application holds it now.
-func (s scope) usualTransaction() string {
-	usual, holder := s.last(usualTransaction, maxOutage), s.series(timeout)
-	return greatest(byPartition, anyOf(
-		fmt.Sprintf("%s and on (%s, application) %s", usual, byPartition, holder),
-		fmt.Sprintf("%s unless on (%s) %s", usual, byPartition, holder)))
-}
-
-// tolerated returns how long a cycle may take, given its usual duration.
-func tolerated(usual string) string { return fmt.Sprintf("%v * %s", lag.CadenceTolerance, usual) }
-
-// longestGap returns how long a pending alert may go without data. It is shorter
-// than the pending time, so one observation never fires an alert.
-func longestGap(pending time.Duration) time.Duration {
-	return min(max(pending*3/5, time.Second), 3*time.Minute)
-}
-
-// acrossGaps keeps an alert pending while its subject has no data. known selects the
-// subjects that have data. The condition is recorded under the given name. Once the
-// alert fires, keep_firing_for covers gaps.
-func (s scope) acrossGaps(a Alert, record, known string, matchers ...string) Alert {
-	record = "lso_exporter:" + record
-	a.Records = append(a.Records, Record{Name: record, Expr: a.Expr, Labels: a.Labels})
-	a.Expr = anyOf(s.series(record, matchers...), comment("A missed sweep or scrape does not reset the pending alert.",
-		fmt.Sprintf("%s\nand on (%[2]s) %s\nunless on (%[2]s) %[4]s", s.last(record, longestGap(a.For), matchers...), a.by(),
-			s.series("ALERTS", "alertname="+quote(a.Name), `alertstate="pending"`), block(known))))
-	return a
 }

@@ -12,9 +12,12 @@ import (
 func Reference(groups []Group) string {
 	var b strings.Builder
 	for _, g := range groups {
+		if len(g.Alerts) == 0 {
+			continue
+		}
 		fmt.Fprintf(&b, "\n### %s\n\n| alert | severity | labels | thresholds | meaning | runbook |\n|---|---|---|---|---|---|\n", g.Title)
 		for _, a := range g.Alerts {
-			labels := slices.Concat(a.Subject, slices.Sorted(maps.Keys(a.Labels)))
+			labels := slices.Concat(a.Subject, a.Routing, slices.Sorted(maps.Keys(a.Labels)))
 			for i := range labels {
 				labels[i] = "`" + labels[i] + "`"
 			}

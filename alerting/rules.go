@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gopkg.in/yaml.v3"
@@ -16,7 +17,9 @@ const fileHeader = `# Alert rules of lso-exporter, printed by "lso-exporter rule
 
 // PrometheusRules returns a rule file for Prometheus, Thanos or Mimir.
 func PrometheusRules(groups []Group) []byte {
-	return file(mapping("groups", groupNodes(groups)))
+	// The encoder indents every list below its key, which YAML does not need.
+	text := string(file(mapping("groups", groupNodes(groups))))
+	return []byte(strings.NewReplacer("\n      ", "\n  ", "\n  ", "\n").Replace(text))
 }
 
 // PrometheusRule returns the rules as a custom resource of the Prometheus Operator. An
@@ -46,15 +49,46 @@ func groupNodes(groups []Group) *yaml.Node {
 			rules.Content = append(rules.Content, g.Alerts[i].node())
 		}
 		if len(rules.Content) > 0 {
-			list.Content = append(list.Content, mapping("name", text(g.Name), "rules", rules))
+			group := mapping("name", text(g.Name))
+			if g.Interval > 0 {
+				add(group, "interval", text(duration(g.Interval)))
+			}
+			add(group, "rules", rules)
+			list.Content = append(list.Content, group)
 		}
 	}
+	shareAnnotations(list)
 	return list
+}
+
+// shareAnnotations writes a repeated annotation once and refers to it by a YAML alias.
+func shareAnnotations(groups *yaml.Node) {
+	const shortest = 100 // an alias makes a shorter one harder to read
+	first, anchors := make(map[string]*yaml.Node), make(map[string]int)
+	for _, group := range groups.Content {
+		for _, rule := range group.Content[len(group.Content)-1].Content {
+			pairs := rule.Content[len(rule.Content)-1].Content // the annotations, if it has any
+			for i := 0; i < len(pairs); i += 2 {
+				name, value := pairs[i].Value, pairs[i+1]
+				switch original := first[value.Value]; {
+				case len(value.Value) < shortest:
+				case original == nil:
+					first[value.Value] = value
+				default:
+					if original.Anchor == "" {
+						anchors[name]++
+						original.Anchor = name + "_" + strconv.Itoa(anchors[name])
+					}
+					pairs[i+1] = &yaml.Node{Kind: yaml.AliasNode, Value: original.Anchor, Alias: original}
+				}
+			}
+		}
+	}
 }
 
 func addRecords(rules *yaml.Node, records []Record) {
 	for _, r := range records {
-		rule := mapping("record", text(r.Name), "expr", text(r.Expr+"\n"))
+		rule := mapping("record", text(r.Name), "expr", expression(r.Expr))
 		if len(r.Labels) > 0 {
 			add(rule, "labels", texts(r.Labels))
 		}
@@ -64,7 +98,7 @@ func addRecords(rules *yaml.Node, records []Record) {
 
 // node returns the alert as a YAML rule.
 func (a *Alert) node() *yaml.Node {
-	rule := mapping("alert", text(a.Name), "expr", text(a.Expr+"\n"))
+	rule := mapping("alert", text(a.Name), "expr", expression(a.Expr))
 	if a.For > 0 {
 		add(rule, "for", text(duration(a.For)))
 	}
@@ -74,6 +108,7 @@ func (a *Alert) node() *yaml.Node {
 	labels := map[string]string{"severity": string(a.Severity)}
 	maps.Copy(labels, a.Labels)
 	add(rule, "labels", texts(labels))
+	rule.Content[len(rule.Content)-1].Style = yaml.FlowStyle
 	if annotations := a.Annotations(); len(annotations) > 0 {
 		add(rule, "annotations", texts(annotations))
 	}
@@ -122,6 +157,9 @@ func texts(values map[string]string) *yaml.Node {
 	}
 	return m
 }
+
+// expression builds the scalar of a query, always in the literal style.
+func expression(query string) *yaml.Node { return text(query + "\n") }
 
 // text builds a YAML scalar. A multi-line value uses the literal style.
 func text(value string) *yaml.Node {

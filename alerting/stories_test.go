@@ -27,9 +27,11 @@ func in(cluster string, l map[string]string) map[string]string {
 }
 
 var (
-	orders0   = func() map[string]string { return of("topic", "orders", "partition", "0") }
-	billing   = func() map[string]string { return of("group", "billing", "topic", "orders") }
-	exporterA = func() map[string]string { return of("job", "lso-exporter", "instance", "a:10308") }
+	orders0        = func() map[string]string { return of("topic", "orders", "partition", "0") }
+	held0          = func() map[string]string { return of("topic", "orders", "partition", "0", "application", "billing") }
+	blockedBilling = func() map[string]string { return of("group", "billing", "topic", "orders", "application", "billing") }
+	billing        = func() map[string]string { return of("group", "billing", "topic", "orders") }
+	exporterA      = func() map[string]string { return of("job", "lso-exporter", "instance", "a:10308") }
 )
 
 // watched returns one exporter that monitors a cluster.
@@ -147,7 +149,7 @@ var basicStories = []story{
 	{
 		name: "a transaction that does not end", minutes: 30,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{pinned(18, ongoing()), busy(0)}))},
-		firing:    []firing{{"KafkaLSOStalled", orders0(), 13, 24}},
+		firing:    []firing{{"KafkaLSOStalled", held0(), 13, 24}},
 	},
 	{
 		name: "one about which nothing is known", minutes: 30,
@@ -159,7 +161,7 @@ var basicStories = []story{
 		exporters: []*exporter{watched(clusterOf(blue, []partition{{
 			topic: "__consumer_offsets", number: 12, lso: steady(700), hwm: steady(900),
 		}}))},
-		firing: []firing{{"KafkaLSOStalled", of("topic", "__consumer_offsets", "partition", "12"), 10, 20}},
+		firing: []firing{{"KafkaLSOStalled", of("topic", "__consumer_offsets", "partition", "12"), 11, 20}},
 	},
 	{
 		name: "a transaction that ends in time", minutes: 30,
@@ -185,8 +187,8 @@ var basicStories = []story{
 			return p
 		}()}))},
 		firing: []firing{
-			{"KafkaLSOStalled", orders0(), 13, 24},
-			{"KafkaTransactionCompleting", orders0(), 16, 24},
+			{"KafkaLSOStalled", held0(), 13, 24},
+			{"KafkaTransactionCompleting", held0(), 17, 24},
 		},
 	},
 	{
@@ -211,7 +213,7 @@ var basicStories = []story{
 			e.up, e.starts = between(14, 17).not(), []float64{17}
 			return []*exporter{e}
 		}(),
-		firing: []firing{{"KafkaLSOStalled", orders0(), 13, 13}, {"KafkaLSOStalled", orders0(), 17, 29}},
+		firing: []firing{{"KafkaLSOStalled", orders0(), 13, 13}, {"KafkaLSOStalled", orders0(), 18, 29}},
 	},
 	{
 		name: "an exporter that restarts again and again, and remembers nothing for long", minutes: 40,
@@ -222,7 +224,7 @@ var basicStories = []story{
 			}
 			return []*exporter{e}
 		}(),
-		firing: []firing{{"KafkaLSOStalled", orders0(), 13, 34}},
+		firing: []firing{{"KafkaLSOStalled", orders0(), 14, 34}},
 	},
 	{
 		name: "an exporter that starts in the middle, under a Prometheus without history", minutes: 10,
@@ -230,7 +232,7 @@ var basicStories = []story{
 			topic: "orders", lso: steady(144), hwm: steady(200),
 			blocker: func(float64) *blocker { return &blocker{id: "billing-7", verdict: "ongoing", began: -60} },
 		}}))},
-		firing: []firing{{"KafkaLSOStalled", orders0(), 0, 10}},
+		firing: []firing{{"KafkaLSOStalled", held0(), 0, 10}},
 	},
 	{
 		name: "the same, with an age from producer timestamps only", minutes: 10,
@@ -241,7 +243,7 @@ var basicStories = []story{
 			},
 		}}))},
 		firing: []firing{
-			{"KafkaLSOStalled", orders0(), 2, 10},
+			{"KafkaLSOStalled", orders0(), 1, 10},
 			{"LSOExporterUnauthorized", exporterA(), 5, 10},
 		},
 	},
@@ -262,7 +264,7 @@ var basicStories = []story{
 			p.lso = lso.until(9, steady(1250).until(20, p.hwm)) // what had been read is removed, up to the middle of the transaction
 			return p
 		}()}))},
-		firing: []firing{{"KafkaLSOStalled", orders0(), 13, 24}},
+		firing: []firing{{"KafkaLSOStalled", held0(), 13, 24}},
 	},
 	{
 		name: "a log that is truncated and written again", minutes: 40,
@@ -298,9 +300,9 @@ var basicStories = []story{
 			return []*exporter{e}
 		}(),
 		firing: []firing{
-			{"KafkaLSOStalled", orders0(), 13, 27},
-			{"KafkaTransactionHanging", orders0(), 3, 27},
-			{"KafkaGroupBlockedByTransaction", billing(), 8, 26},
+			{"KafkaLSOStalled", held0(), 13, 27},
+			{"KafkaTransactionHanging", held0(), 3, 27},
+			{"KafkaGroupBlockedByTransaction", blockedBilling(), 8, 26},
 			{"LSOExporterStale", exporterA(), 24, 60},
 		},
 	},
@@ -327,8 +329,8 @@ var basicStories = []story{
 			}
 		}(),
 		firing: []firing{
-			{"KafkaLSOStalled", orders0(), 13, 24},
-			{"KafkaTransactionHanging", orders0(), 3, 24},
+			{"KafkaLSOStalled", held0(), 13, 24},
+			{"KafkaTransactionHanging", held0(), 3, 24},
 		},
 	},
 	{
@@ -337,7 +339,7 @@ var basicStories = []story{
 			watched(clusterOf(blue, []partition{{topic: "orders", number: 0, lso: growing(1000, 100), hwm: growing(1050, 100)}})),
 			{of: clusterOf(green, []partition{pinned(18, ongoing())}), instance: "g:10308"},
 		},
-		firing: []firing{{"KafkaLSOStalled", in(green, orders0()), 13, 24}},
+		firing: []firing{{"KafkaLSOStalled", in(green, held0()), 13, 24}},
 	},
 	{
 		name: "two clusters, and rules for one of them", minutes: 30,
@@ -357,7 +359,7 @@ var basicStories = []story{
 	{
 		name: "a hanging transaction", minutes: 9,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{pinned(18, &blocker{id: "billing-7", verdict: "hanging", began: 2})}))},
-		firing:    []firing{{"KafkaTransactionHanging", orders0(), 3, 9}},
+		firing:    []firing{{"KafkaTransactionHanging", held0(), 3, 9}},
 	},
 	{
 		name: "a transaction that nobody knows", minutes: 9,
@@ -383,12 +385,12 @@ var basicStories = []story{
 			e.up, e.starts = between(8, 10).not(), []float64{10}
 			return []*exporter{e}
 		}(),
-		firing: []firing{{"KafkaTransactionHanging", orders0(), 3, 20}},
+		firing: []firing{{"KafkaTransactionHanging", held0(), 3, 20}},
 	},
 	{
 		name: "an overdue transaction", minutes: 9,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{pinned(18, &blocker{id: "billing-7", verdict: "overdue", began: 2})}))},
-		firing:    []firing{{"KafkaTransactionOverdue", orders0(), 4, 9}},
+		firing:    []firing{{"KafkaTransactionOverdue", held0(), 4, 9}},
 	},
 	{
 		name: "a transaction that is aborted late, and no more", minutes: 9,
@@ -397,7 +399,7 @@ var basicStories = []story{
 	{
 		name: "an end marker that does not arrive", minutes: 9,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{pinned(18, &blocker{id: "billing-7", verdict: "completing", began: 2})}))},
-		firing:    []firing{{"KafkaTransactionCompleting", orders0(), 4, 9}},
+		firing:    []firing{{"KafkaTransactionCompleting", held0(), 4, 9}},
 	},
 	{
 		name: "briefly delayed transaction markers", minutes: 9,
@@ -427,13 +429,13 @@ var basicStories = []story{
 					}
 					return "blocked"
 				},
-				rows: []row{{committed: growing(1000, 100).until(2, steady(1200)), lag: steady(0), blocked: from(2.5)}}},
+				rows: []row{{committed: growing(1000, 100).until(2, steady(1200)), lag: steady(0)}}},
 			group{name: "dirty-reader", topic: "orders", members: steady(1), state: inState("consuming"),
 				rows: []row{{committed: growing(1000, 100), lag: steady(0)}}},
 			reading("other", "busy")))},
 		firing: []firing{
-			{"KafkaGroupBlockedByTransaction", billing(), 8, 20},
-			{"KafkaLSOStalled", orders0(), 13, 20},
+			{"KafkaGroupBlockedByTransaction", blockedBilling(), 8, 20},
+			{"KafkaLSOStalled", held0(), 13, 20},
 		},
 	},
 	{
@@ -561,7 +563,7 @@ var basicStories = []story{
 				rows: []row{{committed: steady(300), lag: growing(0, 1000), readable: steady(9000), seconds: growing(0, 60)}}},
 			group{name: "finished", topic: "orders", members: steady(2).until(3, steady(0)), state: inState("inactive"),
 				rows: []row{{committed: steady(300), lag: steady(7), readable: steady(0)}}}))},
-		firing: []firing{{"KafkaGroupStopped", billing(), 9, 90}},
+		firing: []firing{{"KafkaGroupStopped", billing(), 9, 90}, {"KafkaGroupLSOLagSeconds", objective(billing(), ".* 100000 10m"), 16, 90}},
 	},
 	{
 		name: "a group that commits without members, and does no more", minutes: 100,
@@ -598,14 +600,14 @@ var basicStories = []story{
 				}
 				return "caught_up"
 			}}))},
-		firing: []firing{{"KafkaGroupCommitsAhead", billing(), 7, 20}},
+		firing: []firing{{"KafkaGroupCommitsAhead", billing(), 8, 20}},
 	},
 	{
 		name: "committed offsets below the log start, of a group in use and of an abandoned one", minutes: 20,
 		exporters: []*exporter{watched(clusterOf(blue, nil,
 			group{name: "billing", topic: "orders", members: steady(1), state: inState("lost"), rows: []row{{committed: steady(1000), lag: steady(0)}}},
 			group{name: "abandoned", topic: "orders", members: steady(0), state: inState("lost"), rows: []row{{committed: steady(1000), lag: steady(0)}}}))},
-		firing: []firing{{"KafkaGroupCommitsLost", billing(), 5, 20}},
+		firing: []firing{{"KafkaGroupCommitsLost", billing(), 6, 20}},
 	},
 
 	// The exporter.
@@ -624,7 +626,7 @@ var basicStories = []story{
 			e.without = []string{"kafka_group", "kafka_partition_blocking"}
 			return []*exporter{e}
 		}(),
-		firing: []firing{{"KafkaLSOStalled", orders0(), 13, 24}},
+		firing: []firing{{"KafkaLSOStalled", held0(), 13, 24}},
 	},
 	{
 		name: "the cluster's only exporter disappears", minutes: 30,

@@ -1,6 +1,7 @@
 package alerting
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -9,7 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
@@ -63,14 +66,18 @@ type partition struct {
 	lso, hwm course
 	// blocker is the lookup result, or nil if unknown.
 	blocker func(minute float64) *blocker
+	// usual is the learned transaction duration in minutes, or 0. application is the one
+	// that it belongs to; default: that of the blocker.
+	usual       course
+	application string
 }
 
 // A row holds a group's values on a partition. Nil values are not exported.
 type row struct {
-	partition                   int
-	committed, lag              course
-	readable, seconds           course
-	unassigned, blocked, pended present // the last two for as long as they last
+	partition          int
+	committed, lag     course
+	readable, seconds  course
+	unassigned, pended present
 }
 
 // A group holds a group's values on a topic.
@@ -79,6 +86,8 @@ type group struct {
 	members     course
 	state       func(minute float64) string
 	rows        []row
+	interval    course  // the learned commit interval in minutes, or 0
+	emptyLoss   present // it is known that the lost offsets held no record
 }
 
 func inState(state string) func(float64) string { return func(float64) string { return state } }
@@ -93,6 +102,8 @@ type cluster struct {
 	// if there never is one.
 	completing course
 	extra      []extra
+	// log returns the transaction log between two minutes. It may be nil.
+	log func(from, to float64) *lag.TransactionLog
 }
 
 // extra is any further series of a cluster.
@@ -102,16 +113,16 @@ type extra struct {
 	value  course
 }
 
-// reloadSuccessful is the only metric in scenarios without a cluster label.
-const reloadSuccessful = "lso_exporter_config_last_reload_successful"
-
-// An exporter is one process that watches a cluster.
+// An exporter is one process that watches a cluster. Its views are made up, and the real
+// conditions and metrics follow from them.
 type exporter struct {
 	of       *cluster
 	instance string
 	// up is when the exporter can be scraped (nil: always). frozen is when it
 	// repeats its last values (nil: never).
 	up, frozen present
+	// removed means that Prometheus has no such target while it is not up.
+	removed bool
 	// starts are the minutes at which it restarts and loses its state.
 	starts []float64
 	// without lists the prefixes of metrics that it does not export.
@@ -129,9 +140,10 @@ type exporter struct {
 	shard   []string
 	sharded present
 
-	held   map[string]memory  // by partition
-	since  map[string]float64 // by what began
-	errors float64
+	held    map[string]memory  // by partition
+	since   map[string]float64 // by what began
+	errors  float64
+	metrics *metrics.Exposition
 }
 
 // memory is an exporter's state for a partition's LSO.
@@ -161,7 +173,9 @@ func watch(exporters []*exporter, minutes int) *world {
 			if page == nil || e.frozen == nil || !e.frozen(m) {
 				page = e.page(m)
 			}
-			w.set(tick, "up{"+labels(e.target())+"}", boolean(up))
+			if up || !e.removed {
+				w.set(tick, "up{"+labels(e.target())+"}", boolean(up))
+			}
 			if !up {
 				continue
 			}
@@ -202,6 +216,7 @@ func labels(l map[string]string) string {
 
 func (e *exporter) forget() {
 	e.held, e.since, e.errors = make(map[string]memory), make(map[string]float64), 0
+	e.metrics = metrics.NewExposition(metrics.Options{Now: func() time.Time { return time.Time{} }})
 }
 
 // target returns the target labels that Prometheus adds.
@@ -252,20 +267,69 @@ func (e *exporter) page(m float64) map[string]float64 {
 	add(e.errors, "lso_exporter_errors_total", "kind", kind)
 	add(e.errors, "lso_exporter_requests_total", "api", "ListOffsets", "broker", "2", "error", kind)
 	add(boolean(e.misread == nil || !e.misread(m)), reloadSuccessful)
-	for _, p := range e.of.partitions {
-		e.partition(m, p, add)
-	}
-	for _, g := range e.of.groups {
-		e.group(m, g, add)
-	}
-	if c := e.of.completing; c != nil && c(m) >= 0 {
-		add(c(m), "kafka_transactions_max_completing_seconds", "broker", "2")
+	add(1, "lso_exporter_conditions_info")
+	e.metrics.Publish(e.view(m))
+	families, _, _ := e.metrics.Gather()
+	for _, family := range families {
+		if name := family.GetName(); readByRules.MatchString(name) {
+			for _, sample := range family.Metric {
+				var pairs []string
+				for _, l := range sample.Label {
+					pairs = append(pairs, l.GetName(), l.GetValue())
+				}
+				add(sample.Gauge.GetValue(), name, pairs...)
+			}
+		}
 	}
 	return page
 }
 
-func (e *exporter) partition(m float64, p partition, add func(float64, string, ...string)) {
-	at := []string{"topic", p.topic, "partition", strconv.Itoa(p.number)}
+// readByRules matches the metrics of a view that the rules may read. Their number of series
+// follows problems, groups or group topics.
+var readByRules = regexp.MustCompile(`^kafka_(condition_.*|group_(running|dormant|(usual_)?unread_.*)|partition_blocking_transaction_info)$`)
+
+func minutes(n float64) time.Duration { return time.Duration(n * float64(time.Minute)) }
+
+func at(minute float64) time.Time { return time.Unix(0, 0).Add(minutes(minute)) }
+
+// lasted returns for how long this process has seen something without a break.
+func (e *exporter) lasted(m float64, holds bool, key ...any) time.Duration {
+	name := fmt.Sprint(key...)
+	if _, began := e.since[name]; !holds || !began {
+		e.since[name] = m
+	}
+	lasted := minutes(m - e.since[name])
+	if !holds {
+		delete(e.since, name)
+	}
+	return lasted
+}
+
+// view returns the result of a sweep.
+func (e *exporter) view(m float64) *lag.View {
+	v := &lag.View{Ended: at(m), Period: time.Minute / ticksPerMinute}
+	for _, p := range e.of.partitions {
+		i := slices.IndexFunc(v.Topics, func(t lag.TopicView) bool { return t.Name == p.topic })
+		if i < 0 {
+			i, v.Topics = len(v.Topics), append(v.Topics, lag.TopicView{Name: p.topic})
+		}
+		v.Topics[i].Partitions = append(v.Topics[i].Partitions, e.partition(m, p))
+	}
+	slices.SortFunc(v.Topics, func(a, b lag.TopicView) int { return strings.Compare(a.Name, b.Name) })
+	for _, g := range e.of.groups {
+		v.Groups = append(v.Groups, e.group(m, g))
+	}
+	slices.SortFunc(v.Groups, func(a, b lag.GroupView) int { return strings.Compare(a.Name, b.Name) })
+	if c := e.of.completing; c != nil && c(m) >= 0 {
+		v.Completing = []lag.Completion{{Broker: 2, Longest: min(minutes(c(m)/60), e.lasted(m, true, "completing"))}}
+	}
+	if e.of.log != nil {
+		v.TransactionLog = e.of.log(m-1.0/ticksPerMinute, m)
+	}
+	return v
+}
+
+func (e *exporter) partition(m float64, p partition) lag.PartitionView {
 	lso, hwm := p.lso(m), p.hwm(m)
 	key := fmt.Sprint(p.topic, p.number)
 	known, before := e.held[key]
@@ -276,91 +340,87 @@ func (e *exporter) partition(m float64, p partition, add func(float64, string, .
 		known = memory{lso, m}
 	}
 	e.held[key] = known
-	stalled := 0.0
-	if lso < hwm {
-		stalled = (m - known.since) * 60
+	v := lag.PartitionView{Number: int32(p.number), LastStable: lag.Known(lag.Offset(lso)), HighWatermark: lag.Known(lag.Offset(hwm)), Below: lso < hwm}
+	if v.Below {
+		v.StalledFor = minutes(m - known.since)
 	}
-	add(lso, "kafka_partition_last_stable_offset", at...)
-	add(hwm, "kafka_partition_high_watermark", at...)
-	add(hwm-lso, "kafka_partition_unstable_offsets", at...)
-	add(stalled, "kafka_partition_lso_stalled_seconds", at...)
-	if p.blocker == nil {
-		return
+	if p.usual != nil && p.usual(m) > 0 {
+		v.Application, v.UsualTransaction = cmp.Or(p.application, "billing"), lag.Known(minutes(p.usual(m)))
 	}
-	if b := p.blocker(m); b != nil {
-		reason, producer, coordinator := b.reason, "4012", "2"
-		if reason == "" {
-			reason = "none"
-		}
-		if b.verdict == "unknown" {
-			coordinator = ""
-		}
-		source := b.source
-		if source == "" {
-			source = "coordinator"
-		}
-		add(max(stalled, (m-b.began)*60), "kafka_partition_blocking_transaction_age_seconds", at...)
-		if b.timeout > 0 {
-			add(b.timeout*60, timeout, append(slices.Clone(at), "application", "billing")...)
-			add((b.began+b.timeout)*60, "kafka_partition_blocking_transaction_deadline_timestamp_seconds", at...)
-		}
-		add(1, info, append(slices.Clone(at), "transactional_id", b.id, "verdict", b.verdict, "reason", reason,
-			"producer_id", producer, "producer_epoch", "3", "coordinator", coordinator, "age_source", source)...)
+	if p.blocker == nil || p.blocker(m) == nil {
+		return v
 	}
+	b := p.blocker(m)
+	v.Blocker = &lag.Blocker{
+		Verdict: lag.Verdict(b.verdict), Reason: lag.Reason(cmp.Or(b.reason, "none")), TransactionalID: b.id, Coordinator: 2,
+		Producer: lag.Known(lag.Producer{ID: 4012, Epoch: 3}),
+		Age:      max(v.StalledFor, minutes(m-b.began)), AgeSource: lag.AgeSource(cmp.Or(b.source, "coordinator")),
+	}
+	if b.verdict == "unknown" {
+		v.Blocker.Coordinator = lag.NoBroker
+	}
+	if b.timeout > 0 {
+		v.Blocker.Timeout, v.Blocker.Deadline = lag.Known(minutes(b.timeout)), lag.Known(at(b.began+b.timeout))
+	}
+	if b.id != "" && v.Application != "billing" {
+		v.Application, v.UsualTransaction = "billing", lag.Optional[time.Duration]{}
+	}
+	return v
 }
 
-func (e *exporter) group(m float64, g group, add func(float64, string, ...string)) {
+func (e *exporter) group(m float64, g group) lag.GroupView {
+	v := lag.GroupView{Name: g.name, Coordinator: lag.NoBroker}
 	if g.members != nil {
-		add(g.members(m), "kafka_group_members", "group", g.name)
+		v.Members = lag.Known(int(g.members(m)))
 	}
-	onTopic := []string{"group", g.name, "topic", g.topic}
-	if g.state != nil {
-		if state := g.state(m); state != "" {
-			add(1, "kafka_group_topic_state", append(slices.Clone(onTopic), "state", state)...)
+	if g.interval != nil && g.interval(m) > 0 {
+		v.CommitInterval = lag.Known(minutes(g.interval(m)))
+	}
+	t := lag.GroupTopicView{Topic: g.topic, State: lag.GroupState(g.state(m))}
+	rows := g.rows
+	if rows == nil {
+		rows = []row{{committed: steady(10), lag: steady(5)}}
+	}
+	for _, r := range rows {
+		p := lag.GroupPartitionView{
+			Partition: int32(r.partition), State: t.State, Committed: sample[lag.Offset](r.committed, m, 1),
+			LSOLag: sample[lag.Count](r.lag, m, 1), Readable: sample[lag.Count](r.readable, m, 1), LSOLagFor: sample[time.Duration](r.seconds, m, 1e9),
+			Unassigned: r.unassigned != nil && r.unassigned(m), Waits: t.State == lag.StateBlocked, LostNoRecords: g.emptyLoss != nil && g.emptyLoss(m),
 		}
-	}
-	total, oldest := 0.0, math.NaN()
-	for _, r := range g.rows {
-		at := append(slices.Clone(onTopic), "partition", strconv.Itoa(r.partition))
-		show := func(c course, name string) {
-			if c != nil {
-				add(c(m), name, at...)
+		behind, _ := p.LSOLag.Get()
+		readable, fetched := p.Readable.Get()
+		p.HasUnread, p.RecordSeen = behind > 0 && (!fetched || readable > 0) && t.State != lag.StateCaughtUp, readable > 0
+		if t.State == lag.StateLost || p.LostNoRecords {
+			p.Lost = lag.Known[lag.Count](21)
+		}
+		late := t.State == lag.StateStopped || t.State == lag.StateInactive
+		if t.State != "" {
+			if waited := e.lasted(m, late, "late", g.name, r.partition); late {
+				p.WaitingFor = time.Minute + waited + time.Second
 			}
 		}
-		show(r.committed, "kafka_group_partition_committed_offset")
-		show(r.lag, "kafka_group_partition_lso_lag")
-		show(r.readable, "kafka_group_partition_readable_lag")
-		show(r.seconds, "kafka_group_partition_lso_lag_seconds")
-		if r.lag != nil {
-			total += r.lag(m)
+		pending := r.pended != nil && r.pended(m)
+		if lasted := e.lasted(m, pending, "pending", g.name, r.partition); pending {
+			v.Pending = append(v.Pending, lag.PendingCommit{Topic: g.topic, Partition: p.Partition, For: lasted})
 		}
-		if r.seconds != nil {
-			oldest = max(r.seconds(m), 0)
-		}
-		if r.unassigned != nil && r.unassigned(m) {
-			add(1, "kafka_group_partition_unassigned", at...)
-		}
-		for name, lasts := range map[string]present{
-			"kafka_group_partition_blocked_seconds":               r.blocked,
-			"kafka_group_partition_pending_offset_commit_seconds": r.pended,
-		} {
-			key := fmt.Sprint(name, at)
-			if lasts == nil || !lasts(m) {
-				delete(e.since, key)
-				continue
-			}
-			if _, began := e.since[key]; !began {
-				e.since[key] = m
-			}
-			add((m-e.since[key])*60, name, at...)
-		}
+		v.Running = v.Running || r.committed != nil && m > 0 && r.committed(m) != r.committed(m-1.0/ticksPerMinute)
+		t.Partitions = append(t.Partitions, p)
 	}
-	if len(g.rows) > 0 {
-		add(total, "kafka_group_topic_lso_lag", onTopic...)
+	v.Running = v.Running || g.members != nil && g.members(m) > 0
+	if v.Running && !strings.HasPrefix(g.name, "console-consumer-") {
+		e.since["seen "+g.name] = m
 	}
-	if !math.IsNaN(oldest) {
-		add(oldest, "kafka_group_topic_max_lso_lag_seconds", onTopic...)
+	_, v.Expected = e.since["seen "+g.name]
+	v.Topics = []lag.GroupTopicView{t}
+	return v
+}
+
+// sample returns the value of a course in some unit. It is unknown if there is no course.
+func sample[T ~int64](c course, m, unit float64) lag.Optional[T] {
+	if c == nil {
+		return lag.Optional[T]{}
 	}
+	return lag.Known(T(c(m) * unit))
 }
 
 // values formats a series for promtool. A sample that disappears is marked
@@ -412,7 +472,7 @@ func (w *world) check(t *testing.T) {
 			continue
 		}
 		var got []string
-		for _, m := range labelName.FindAllStringSubmatch("{"+rest, -1) {
+		for _, m := range labelName.FindAllStringSubmatch(quoted.ReplaceAllString("{"+rest, ""), -1) {
 			if !slices.Contains([]string{"cluster", "job", "instance"}, m[1]) {
 				got = append(got, m[1])
 			}
@@ -427,5 +487,8 @@ func (w *world) check(t *testing.T) {
 	}
 }
 
-// labelName matches the labels of a selector or a series.
-var labelName = regexp.MustCompile(`[{,]\s*([a-z_]+)(?:=~|!~|!=|=)`)
+// labelName matches the labels of a series, and quoted their values.
+var (
+	labelName = regexp.MustCompile(`[{,]([a-z_]+)=`)
+	quoted    = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+)

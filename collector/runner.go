@@ -2,6 +2,7 @@ package collector
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -21,6 +22,7 @@ const maxEarlyAudits = 5
 type Runner struct {
 	sweeper     *Sweeper
 	tracker     *lag.Tracker
+	coverage    lag.Coverage
 	view        atomic.Pointer[lag.View]
 	subscribers []func(*lag.View)
 
@@ -35,9 +37,27 @@ type Runner struct {
 // NewRunner returns a runner without a view. It panics if the options are invalid.
 func NewRunner(client Client, options Options) *Runner {
 	r := &Runner{sweeper: NewSweeper(client, options), auditor: NewAuditor(client, options), auditNow: make(chan struct{}, 1)}
-	r.tracker = r.trackerSettings().NewTracker()
+	r.tracker, r.coverage = r.trackerSettings().NewTracker(), coverageOf(options)
 	r.sweeper.advisor = r.tracker
 	return r
+}
+
+// coverageOf returns what sweeps with these options are meant to read.
+func coverageOf(o Options) lag.Coverage {
+	c := lag.Coverage{
+		Scoped: o.scoped(), TopicsFiltered: o.Topics != nil, GroupsFiltered: o.Groups != nil,
+		TransactionLog: o.TransactionLog && o.Shard.OwnsCluster(),
+	}
+	if o.Shard.Partial() {
+		c.Shard = fmt.Sprintf("shard %d of %d", o.Shard.Index, o.Shard.Count)
+	}
+	for _, name := range []Collector{Offsets, Groups, Transactions} {
+		// A scope of transactional IDs has no groups, so it lacks nothing without them.
+		if !o.enabled(name) && (name != Groups || o.TransactionalIDs == nil) {
+			c.Disabled = append(c.Disabled, string(name))
+		}
+	}
+	return c
 }
 
 // Succeed returns a runner with a new client and options that continues with r's history
@@ -175,6 +195,7 @@ func (r *Runner) Sweep(ctx context.Context) {
 		r.cluster.Store(&cluster)
 		sample.Audit = r.currentAudit(previous, r.sweeper.metadata.Last())
 	}
+	sample.Coverage = r.coverage
 	r.tracker.Reconfigure(r.trackerSettings())
 	view := r.tracker.Observe(sample)
 	r.view.Store(view)

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"regexp"
 	"strings"
@@ -10,7 +11,7 @@ import (
 )
 
 // Alerts are the thresholds of the alert rules that "lso-exporter rules" prints.
-// Only GroupSeen and EphemeralGroups also affect a running exporter.
+// A running exporter uses them too, so that its reports agree with the alerts.
 type Alerts struct {
 	// Stalled is how long a transaction may hold an LSO.
 	Stalled time.Duration
@@ -48,6 +49,10 @@ type Alerts struct {
 	// Sweep.Interval.
 	ExporterStale time.Duration
 
+	// ClusterLabel is the name of the label that holds Config.Cluster, in metrics and rules.
+	// Empty means DefaultClusterLabel.
+	ClusterLabel string
+
 	// KeepFiring is the rules' keep_firing_for. 0 omits it.
 	KeepFiring time.Duration
 	// Runbooks is the base URL of the runbooks. It ends with a slash.
@@ -62,11 +67,35 @@ func (a Alerts) EphemeralPattern() string {
 	return bare(a.EphemeralGroups)
 }
 
+// Thresholds returns the durations that conditions have before they alert, by setting.
+func (a Alerts) Thresholds() map[string]time.Duration {
+	return map[string]time.Duration{
+		"alerts.stalled": a.Stalled, "alerts.overdue": a.Overdue, "alerts.completing": a.Completing,
+		"alerts.coordinator_completing": a.CoordinatorCompleting, "alerts.pending_commit": a.PendingCommit,
+		"alerts.group_blocked": a.GroupBlocked, "alerts.group_stopped": a.GroupStopped, "alerts.group_lag_for": a.GroupLagFor,
+		"alerts.commits": a.Commits, "alerts.producers_failing": a.ProducersFailing,
+	}
+}
+
+// Absolute returns the Thresholds that differ from their defaults. The operator chose
+// these, so learned cadence does not extend them.
+func (a Alerts) Absolute() map[string]time.Duration {
+	chosen, defaults := a.Thresholds(), defaultAlerts().Thresholds()
+	maps.DeleteFunc(chosen, func(key string, d time.Duration) bool { return d == defaults[key] })
+	return chosen
+}
+
+// Absolute reports whether the objective differs from the default one. The operator chose
+// it, so cadence does not extend it.
+func (o LagObjective) Absolute() bool { return o.String() != defaultObjective.String() }
+
+var defaultObjective = LagObjective{Groups: regexp.MustCompile(matchAll), Offsets: 100_000, Age: 10 * time.Minute}
+
 // week is the longest threshold of an alert.
 const week = 7 * 24 * time.Hour
 
 var alertSettings = []setting{
-	duration("alerts.stalled", "alerts.stalled", "How long a transaction may hold the last stable offset. Applications with long transactions get more time.",
+	duration("alerts.stalled", "alerts.stalled", "How long a transaction may hold the last stable offset. Learned cadence extends only the default.",
 		func(c *Config) *time.Duration { return &c.Alerts.Stalled }, time.Second, week),
 	duration("alerts.overdue", "alerts.overdue", "How long a transaction may have the verdict overdue.",
 		func(c *Config) *time.Duration { return &c.Alerts.Overdue }, 0, week),
@@ -74,13 +103,13 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.Completing }, 0, week),
 	duration("alerts.coordinator_completing", "alerts.coordinator-completing", "How long a transaction may stay in PrepareCommit or PrepareAbort. Use several times transactions.census_interval.",
 		func(c *Config) *time.Duration { return &c.Alerts.CoordinatorCompleting }, time.Minute, week),
-	duration("alerts.pending_commit", "alerts.pending-commit", "How long a transactional offset commit may be pending.",
+	duration("alerts.pending_commit", "alerts.pending-commit", "How long a transactional offset commit may be pending. Learned cadence extends only the default.",
 		func(c *Config) *time.Duration { return &c.Alerts.PendingCommit }, time.Second, week),
-	duration("alerts.group_blocked", "alerts.group-blocked", "How long a transaction may block a group. Applications with long transactions get more time.",
+	duration("alerts.group_blocked", "alerts.group-blocked", "How long a transaction may block a group. Learned cadence extends only the default.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupBlocked }, time.Second, week),
 	duration("alerts.group_stopped", "alerts.group-stopped", "How long a group may be in the state stopped.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupStopped }, 0, week),
-	objectives("alerts.group_lag", "alerts.group-lag", "Lag objectives per topic. Each entry has a regular expression for group names, the maximum LSO lag in offsets and the maximum age of an unread record, separated by spaces. `-` means no limit. The first matching entry applies.",
+	objectives("alerts.group_lag", "alerts.group-lag", "Lag objectives per topic. Each entry has a regular expression for group names, the maximum LSO lag in offsets and the maximum age of an unread record, separated by spaces. `-` means no limit. The first matching entry applies. Cadence extends only the default entry.",
 		func(c *Config) *[]LagObjective { return &c.Alerts.GroupLag }),
 	duration("alerts.group_lag_for", "alerts.group-lag-for", "How long a group may exceed its lag objective.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupLagFor }, 0, week),
@@ -111,13 +140,13 @@ func defaultAlerts() Alerts {
 		Stalled: 10 * time.Minute, Overdue: time.Minute, Completing: time.Minute, PendingCommit: 5 * time.Minute,
 		CoordinatorCompleting: 5 * time.Minute,
 		GroupBlocked:          5 * time.Minute, GroupStopped: 5 * time.Minute,
-		GroupLag:    []LagObjective{{Groups: regexp.MustCompile(matchAll), Offsets: 100_000, Age: 10 * time.Minute}},
+		GroupLag:    []LagObjective{defaultObjective},
 		GroupLagFor: 5 * time.Minute,
 		Commits:     5 * time.Minute, GroupSeen: 24 * time.Hour,
 		ExporterDown: 5 * time.Minute, ExporterIncomplete: 15 * time.Minute, ExporterReload: 10 * time.Minute,
 		EphemeralGroups: regexp.MustCompile("^(?s:(console|perf)-consumer-.*)$"), ProducersFailing: 5 * time.Minute,
-		KeepFiring: 5 * time.Minute,
-		Runbooks:   "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/",
+		ClusterLabel: DefaultClusterLabel, KeepFiring: 5 * time.Minute,
+		Runbooks: "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/",
 	}
 }
 

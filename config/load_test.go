@@ -70,8 +70,8 @@ func TestDefaults(t *testing.T) {
 			ExporterDown: 5 * time.Minute, ExporterStale: 150 * time.Second, ExporterIncomplete: 15 * time.Minute,
 			ExporterReload:  10 * time.Minute,
 			EphemeralGroups: regexp.MustCompile("^(?s:(console|perf)-consumer-.*)$"), ProducersFailing: 5 * time.Minute,
-			KeepFiring: 5 * time.Minute,
-			Runbooks:   "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/",
+			ClusterLabel: "cluster", KeepFiring: 5 * time.Minute,
+			Runbooks: "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/",
 		},
 		Granularity: GranularityPartition,
 		Topics:      Filter{Include: all},
@@ -91,6 +91,8 @@ func TestDefaults(t *testing.T) {
 func TestEverySettingFromEverySource(t *testing.T) {
 	values := map[string]struct{ text, yaml string }{
 		"cluster":                              {text: "blue"},
+		"cluster_label":                        {text: "kafka_cluster"},
+		"groups.commits_last_record":           {text: "legacy-.*"},
 		"granularity":                          {text: "topic"},
 		"kafka.brokers":                        {text: "a:1,b:2", yaml: "[a:1, b:2]"},
 		"kafka.client_id":                      {text: "me"},

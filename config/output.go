@@ -22,7 +22,7 @@ type Compatibility struct {
 }
 
 var generalSettings = []setting{
-	text("cluster", "cluster", "Value of the `cluster` label on every metric. If empty, the label is omitted. With `clusters` in the file, it selects that entry.",
+	text("cluster", "cluster", "Value of the `cluster` label (see cluster_label) on every metric. If empty, the label is omitted. With `clusters` in the file, it selects that entry.",
 		func(c *Config) *string { return &c.Cluster }, oneLine),
 	choice("granularity", "granularity", "Finest level of consumer group series. `compact` has totals per topic, and group and offset series per partition only where something is wrong.",
 		func(c *Config) *string { return (*string)(&c.Granularity) },

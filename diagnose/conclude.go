@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -12,7 +13,8 @@ import (
 func (r *reporter) conclude() {
 	out := r.report
 	switch {
-	case r.holdsSomething():
+	// A lookup of outcomes can also find a hanging transaction behind the blocking one.
+	case len(out.Conditions) > 0, slices.ContainsFunc(out.Transactions, func(t Transaction) bool { return t.HeldBack }):
 		out.Status = HeldBack
 		out.Summary = r.heldSummary()
 	case r.uncertainty() != "":
@@ -28,8 +30,8 @@ func (r *reporter) conclude() {
 			out.Summary += "; " + count(n, "group") + be(n) + "inactive with unread offsets"
 		}
 	}
-	if r.Shard != "" {
-		out.Summary += " (only " + r.Shard + " was examined)"
+	if limits := r.limits(); len(limits) > 0 && (out.Status == Healthy || r.Shard != "") {
+		out.Summary += " (only " + strings.Join(limits, " and ") + " was examined)"
 	}
 }
 
@@ -43,12 +45,6 @@ func (r *reporter) inactiveWithLag() int {
 		}
 	}
 	return len(groups)
-}
-
-// holdsSomething reports whether any finding is confirmed.
-func (r *reporter) holdsSomething() bool {
-	return slices.ContainsFunc(r.report.Transactions, func(t Transaction) bool { return t.HeldBack }) ||
-		slices.ContainsFunc(r.report.Groups, func(g Group) bool { return g.HeldBack })
 }
 
 // heldSummary counts the blocked partitions and groups.
@@ -100,6 +96,14 @@ func (r *reporter) heldSummary() string {
 		if n := len(each.groups); n > 0 {
 			parts = append(parts, count(n, "group")+be(n)+each.what)
 		}
+	}
+	switch others := r.report.unexplained(); {
+	case len(others) == 1:
+		parts = append(parts, others[0].Headline)
+	case len(others) > 1 && len(parts) > 0:
+		parts = append(parts, count(len(others), "more finding"))
+	case len(others) > 1:
+		parts = append(parts, others[0].Headline, count(len(others)-1, "more finding"))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -181,4 +185,70 @@ func (r *reporter) uncertainty() string {
 		parts = append(parts, "the cluster returned no metadata")
 	}
 	return strings.Join(parts, ", ")
+}
+
+// held reports whether a partition has a condition.
+func (r *reporter) held(topic string, partition int32) bool {
+	subject := condition.OfPartition(topic, partition)
+	return r.judged.Holds(condition.Stalled, subject) || r.judged.Holds(condition.Completing, subject)
+}
+
+// conditionOf names the condition behind each kind of entry that makes a report HeldBack.
+var conditionOf = map[Kind]*condition.Kind{
+	KindAhead: condition.Ahead, KindLost: condition.Lost, KindBlocked: condition.Blocked, KindStopped: condition.Stopped,
+}
+
+// conditions lists the conditions of the selection. It runs after the entries are added.
+func (r *reporter) conditions() {
+	entries := make(map[condition.Subject]bool)
+	for _, t := range r.report.Transactions {
+		for _, p := range t.Partitions {
+			entries[condition.OfPartition(p.Topic, p.Partition)] = true
+			for _, group := range p.Groups {
+				entries[condition.Subject{Group: group, Topic: p.Topic}] = true
+			}
+		}
+	}
+	for _, g := range r.report.Groups {
+		if g.HeldBack {
+			entries[condition.Subject{Group: g.Group, Topic: g.Topic}] = true
+		}
+	}
+	for i := range r.judged.All {
+		c := &r.judged.All[i]
+		subject := c.Subject
+		if c.Kind.Level == condition.GroupPartition {
+			subject.Partition = ""
+		}
+		if c.Holds() && r.concerns(c, entries[subject]) {
+			r.report.Conditions = append(r.report.Conditions, newCondition(c, entries[subject] && slices.Contains(inEntries, c.Kind)))
+		}
+	}
+}
+
+// inEntries are the kinds that add nothing to an entry on the same subject.
+var inEntries = []*condition.Kind{
+	condition.Stalled, condition.NearTimeout, condition.Hanging, condition.Ownerless, condition.Overdue, condition.Completing,
+	condition.Blocked, condition.Stopped, condition.PendingCommit, condition.Ahead, condition.Lost, condition.LagOffsets, condition.LagSeconds,
+}
+
+// concerns reports whether a condition belongs to the selection. listed means that its
+// subject has an entry.
+func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
+	switch {
+	case c.Kind.Level == condition.Partition:
+		return listed
+	case c.Kind.Level == condition.Broker:
+		return !r.narrowed()
+	case c.Kind.Level == condition.Application:
+		return !r.narrowed() || slices.Contains(r.Applications, c.Application)
+	case r.ofProducers():
+		return listed && c.Kind.OfTransaction
+	}
+	return selected(r.Groups, c.Group) && selected(r.Topics, c.Topic)
+}
+
+// unexplained returns the conditions that no entry describes.
+func (r *Report) unexplained() []Condition {
+	return slices.DeleteFunc(slices.Clone(r.Conditions), func(c Condition) bool { return c.Explained })
 }

@@ -3,7 +3,9 @@ package diagnose
 import (
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -40,17 +42,56 @@ func (r *reporter) coverage() {
 	if r.TopicsFiltered && len(r.TransactionalIDs) > 0 && len(r.Topics) == 0 {
 		add("filtered", "topics", "the topic filter can hide partitions that the transactional ID blocks; remove it, or name the topics with --topic")
 	}
+	if len(r.Applications) > 0 && !r.view.Coverage.TransactionLog {
+		add("disabled", "collector txnlog", "timeouts, aborts and fencing are not read; ask the exporter that has --collector.txnlog, which is shard 0 if there are shards")
+	}
+	if observed := r.judged.Observed; r.Unending && r.narrowed() && observed < r.historyNeeded() {
+		add("starting", "exporter", fmt.Sprintf("the exporter has run for only %s, so an alert may rest on what it has not seen", span(observed)))
+	}
 	r.report.Untold = append(r.report.Untold, r.missingIDs...)
+}
+
+// historyNeeded is how long an exporter must have run before it may call a selection
+// healthy. The alerts continue what its predecessor saw.
+func (r *reporter) historyNeeded() time.Duration {
+	behind := slices.ContainsFunc(r.report.Groups, func(g Group) bool {
+		return g.Kind == KindSlow || g.Kind == KindConsuming && g.LagSeconds == nil
+	})
+	if behind || len(r.Applications) > 0 {
+		return condition.EventLasts
+	}
+	return r.StillAfter
+}
+
+// limits names the parts of the cluster that the report is limited to, other than by its
+// selection.
+func (r *reporter) limits() (parts []string) {
+	if r.Shard != "" {
+		parts = append(parts, r.Shard)
+	}
+	if r.view.Coverage.Scoped {
+		return append(parts, "the exporter's scope")
+	}
+	if r.TopicsFiltered && len(r.Topics) == 0 {
+		parts = append(parts, "what the topic filter selects")
+	}
+	if r.GroupsFiltered && len(r.Groups) == 0 {
+		parts = append(parts, "what the group filter selects")
+	}
+	return parts
 }
 
 // withBlocker returns a partition for the list of transactions, or nil if nothing
 // holds it. A stall without a lookup gets an unknown blocker.
-func (r *reporter) withBlocker(p *lag.PartitionView) *lag.PartitionView {
+func (r *reporter) withBlocker(topic string, p *lag.PartitionView) *lag.PartitionView {
+	if !p.Below || !selected(r.Applications, p.Application) {
+		return nil
+	}
 	if p.Blocker != nil {
 		return p
 	}
-	suspect := !r.Unending && p.Below && slices.Contains(r.Disabled, "transactions") && (r.sweeps == 1 || p.StalledFor > 0)
-	if !suspect && !p.Held(r.HeldAfter) {
+	suspect := !r.Unending && slices.Contains(r.Disabled, "transactions") && (r.sweeps == 1 || p.StalledFor > 0)
+	if !suspect && !r.held(topic, p.Number) {
 		return nil
 	}
 	stalled := *p

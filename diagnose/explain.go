@@ -15,8 +15,6 @@ const (
 
 // Runbooks.
 const (
-	runbooks = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/"
-
 	hangingRunbook    = runbooks + "hanging-transaction.md"
 	ownerlessRunbook  = runbooks + "ownerless-transaction.md"
 	overdueRunbook    = runbooks + "overdue-transaction.md"

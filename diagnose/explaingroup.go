@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -70,7 +72,7 @@ func (r *reporter) explainGroup(f *Group) {
 	case KindInactive:
 		behind, _ := f.unread()
 		f.Headline = fmt.Sprintf("%s on %s is inactive: no members and no commit for at least %s (%s behind)", who, where, span(f.view.QuietFor), lagOf(behind, "offset"))
-		f.meaning("The group is abandoned, its application is down, or it commits rarely. Flink and Spark commit without members, once per checkpoint.")
+		f.meaning("The group is abandoned, its application is down, or it commits rarely. Flink commits without members, once per checkpoint.")
 		f.remedy("If it should run, check the application. If it commits rarely, set groups.commit_intervals.")
 	case KindEndMarkers:
 		f.Headline = fmt.Sprintf("%s on %s has read everything: its lag of %s is transaction markers or aborted records", who, where, lagOf(f.LSOLag, "offset"))
@@ -100,6 +102,10 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 	f.Headline = fmt.Sprintf("%s on %s is stopped: %s to read and no commit for %s", who, where, lagOf(behind, "offset"), span(f.waited()))
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
+	if i := slices.IndexFunc(f.view.Topics, func(t lag.GroupTopicView) bool { return t.Topic == f.Topic }); i >= 0 && condition.OneRecordBehind(f.view, &f.view.Topics[i]) {
+		f.meaning("It is exactly one record behind on every partition. Its client may commit the offset of the last processed record instead of the next one.")
+		f.remedy("If it has processed that record, make the client commit the offset plus one. If you cannot change it, add the group to groups.commits_last_record.")
+	}
 	switch r.explainCommitInside(f) {
 	case 0:
 		f.remedy("No transaction blocks it. " + checkConsumers)
@@ -178,7 +184,7 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 		return
 	}
 	usual, _ := f.view.CommitInterval.Get()
-	if limit := max(r.StillAfter, time.Duration(lag.CadenceTolerance*float64(usual))); f.waited() < limit {
+	if limit := cadence.LateAfter(r.StillAfter, usual); f.waited() < limit {
 		f.meaning("This group counts as stopped after %s without a commit.", span(limit))
 		f.remedy("Run again with a longer --wait.")
 		return

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -37,11 +38,6 @@ func Kinds() []Kind {
 		KindAhead, KindLost, KindBlocked, KindPending, KindStopped, KindUndetermined,
 		KindSlow, KindUnassigned, KindInactive, KindEndMarkers, KindConsuming, KindCaughtUp, KindShare,
 	}
-}
-
-// heldBack reports whether the kind makes a report HeldBack.
-func (k Kind) heldBack() bool {
-	return slices.Index(Kinds(), k) < slices.Index(Kinds(), KindUndetermined)
 }
 
 // Group is a finding on one group and the partitions of one topic that share a Kind.
@@ -154,6 +150,7 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 		f := byKind[kind]
 		if f == nil {
 			f = newGroup(g, t.Topic, kind)
+			f.HeldBack = r.judged.Holds(conditionOf[kind], condition.Subject{Group: g.Name, Topic: t.Topic})
 			f.uncommitted = r.readsUncommitted(g.Name, t)
 			byKind[kind] = f
 		}
@@ -171,14 +168,14 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 func newGroup(g *lag.GroupView, topic string, kind Kind) *Group {
 	return &Group{
 		Group: g.Name, Topic: topic, Kind: kind, Type: g.Type, State: g.State, Members: pointer(g.Members),
-		HeldBack: kind.heldBack() && !(kind == KindLost && g.Abandoned), Partitions: []GroupPartition{}, Meaning: []string{}, Remedy: []string{}, view: g,
+		Partitions: []GroupPartition{}, Meaning: []string{}, Remedy: []string{}, view: g,
 	}
 }
 
 // worthReporting filters entries. Healthy groups appear only if they were selected.
 func (r *reporter) worthReporting(f *Group) bool {
 	switch {
-	case len(r.TransactionalIDs) > 0:
+	case r.ofProducers():
 		return false // blocking transactions have their own entries
 	case f.Kind == KindConsuming, f.Kind == KindCaughtUp, f.Kind == KindShare:
 		return len(r.Groups) > 0
@@ -210,7 +207,7 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 		return KindUndetermined
 	case state == lag.StateConsuming && late >= r.StillAfter+usualDelay(g, p):
 		return KindSlow
-	case state == lag.StateCaughtUp && behind > 0 && !p.Below:
+	case state == lag.StateCaughtUp && behind > 0 && !p.Below && !g.CommitsLastRecord:
 		return KindEndMarkers
 	}
 	return Kind(row.State)
@@ -324,13 +321,13 @@ func sum(a, b *lag.Count) *lag.Count {
 func (r *reporter) pendingOf(g *lag.GroupView) {
 	byTopic := make(map[string]*Group)
 	for _, c := range g.Pending {
-		if len(r.TransactionalIDs) > 0 || !selected(r.Topics, c.Topic) || !r.isPending(g, c) {
+		if r.ofProducers() || !selected(r.Topics, c.Topic) || !r.isPending(g, c) {
 			continue
 		}
 		f := byTopic[c.Topic]
 		if f == nil {
 			f = newGroup(g, c.Topic, KindPending)
-			byTopic[c.Topic] = f
+			f.HeldBack, byTopic[c.Topic] = true, f
 		}
 		f.Partitions = append(f.Partitions, GroupPartition{Partition: c.Partition, PendingSeconds: c.For.Seconds()})
 	}
@@ -344,9 +341,9 @@ func (r *reporter) pendingOf(g *lag.GroupView) {
 // isPending reports whether a transactional offset commit has been pending for too
 // long.
 func (r *reporter) isPending(g *lag.GroupView, c lag.PendingCommit) bool {
-	log := r.partition(offsetsTopic, r.offsetsPartitionOf(g.Name))
-	usual := log != nil && log.UsualTransaction.IsKnown()
-	return c.For >= r.HeldAfter && !usual || log != nil && log.Held(r.HeldAfter)
+	subject := condition.OfPartition(c.Topic, c.Partition)
+	subject.Group = g.Name
+	return r.judged.Holds(condition.PendingCommit, subject)
 }
 
 // pendingAmong lists the entry's partitions that have a pending offset commit.

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -21,6 +22,12 @@ import (
 type Options struct {
 	// Groups, Topics and TransactionalIDs restrict the report. Empty means all.
 	Groups, Topics, TransactionalIDs []string
+	// Applications restricts it like TransactionalIDs, and adds their timeouts, aborts and
+	// fencing.
+	Applications []string
+
+	// Judge returns a view's conditions. Default: a tracker with HeldAfter and StillAfter.
+	Judge func(*lag.View) *condition.Set
 
 	// Bootstrap is the value of --bootstrap-server in commands.
 	Bootstrap string
@@ -36,6 +43,8 @@ type Options struct {
 	// ReadUncommitted matches the groups that use read_uncommitted. Nil matches none.
 	ReadUncommitted func(group string) bool
 
+	// Disabled, TopicsFiltered, GroupsFiltered and Shard add to the coverage of the views.
+	//
 	// Disabled names the disabled collectors among offsets, groups and transactions.
 	Disabled []string
 	// TopicsFiltered and GroupsFiltered are set if include or exclude can hide some.
@@ -64,8 +73,11 @@ func selected(names []string, name string) bool {
 
 // narrowed reports whether the report covers only a part of the cluster.
 func (o *Options) narrowed() bool {
-	return len(o.Groups)+len(o.Topics)+len(o.TransactionalIDs) > 0
+	return len(o.Groups)+len(o.Topics) > 0 || o.ofProducers()
 }
+
+// ofProducers reports whether the report covers only the transactions of some producers.
+func (o *Options) ofProducers() bool { return len(o.TransactionalIDs)+len(o.Applications) > 0 }
 
 // Status is a report's overall result.
 type Status string
@@ -108,6 +120,8 @@ type Report struct {
 
 	Cluster Cluster `json:"cluster"`
 
+	// Conditions lists everything that is wrong. The status is HeldBack if there is any.
+	Conditions []Condition `json:"conditions"`
 	// Transactions are the blocking transactions, worst first.
 	Transactions []Transaction `json:"transactions"`
 	// Groups are the findings on groups, worst first.
@@ -158,10 +172,20 @@ type reporter struct {
 type groupOn struct{ group, topic string }
 
 // reporter returns a reporter with an empty report.
-func (w *Watch) reporter() *reporter {
-	r := &reporter{Options: w.options, Watch: w, view: w.last, audited: cmp.Or(w.audit, w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
+func (w *Watch) reporter() *reporter { return w.reporterWith(w.options) }
+
+func (w *Watch) reporterWith(o Options) *reporter {
+	covered := &w.last.Coverage
+	o.Shard = cmp.Or(o.Shard, covered.Shard)
+	if o.Disabled == nil {
+		o.Disabled = covered.Disabled
+	}
+	// A command that is given names filters by them, which hides nothing that it needs.
+	o.TopicsFiltered = o.TopicsFiltered || covered.TopicsFiltered && len(w.options.Topics) == 0
+	o.GroupsFiltered = o.GroupsFiltered || covered.GroupsFiltered && len(w.options.Groups) == 0
+	r := &reporter{Options: o, Watch: w, view: w.last, audited: cmp.Or(w.audit, w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
-		Transactions: []Transaction{}, Groups: []Group{}, Missing: []Missing{}, Untold: []Untold{},
+		Conditions: []Condition{}, Transactions: []Transaction{}, Groups: []Group{}, Missing: []Missing{}, Untold: []Untold{},
 	}}
 	for i := range r.view.Topics {
 		r.topics[r.view.Topics[i].Name] = &r.view.Topics[i]
@@ -170,11 +194,23 @@ func (w *Watch) reporter() *reporter {
 }
 
 // Report returns the report on the last view. It panics before the first See.
-func (w *Watch) Report() *Report {
-	r := w.reporter()
+func (w *Watch) Report() *Report { return w.reporter().build() }
+
+// Selection restricts a report like the fields of Options with the same names.
+type Selection struct{ Groups, Topics, TransactionalIDs, Applications []string }
+
+// ReportOn is Report for another selection.
+func (w *Watch) ReportOn(s Selection) *Report {
+	o := w.options
+	o.Groups, o.Topics, o.TransactionalIDs, o.Applications = s.Groups, s.Topics, s.TransactionalIDs, s.Applications
+	return w.reporterWith(o).build()
+}
+
+func (r *reporter) build() *Report {
 	r.count()
 	r.transactions()
 	r.groups()
+	r.conditions()
 	r.collectMissingACLs()
 	r.collectionErrors()
 	r.coverage()

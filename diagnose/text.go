@@ -97,12 +97,20 @@ func (t *text) entries(n int, full, brief func(i int), hasCommands func(i int) b
 func (t *text) held(r *Report) {
 	transactions := slices.DeleteFunc(slices.Clone(r.Transactions), func(x Transaction) bool { return !x.HeldBack })
 	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return !g.HeldBack })
-	if len(transactions)+len(groups) == 0 {
+	others := r.unexplained()
+	if len(transactions)+len(groups)+len(others) == 0 {
 		return
 	}
 	t.section(red, "FINDINGS")
 	t.transactions(transactions, r.At)
 	t.groups(groups)
+	t.entries(len(others), func(i int) {
+		c := &others[i]
+		t.headline(c.Headline)
+		t.fact("Details", c.Meaning...)
+		t.steps([]string{c.NextStep}, nil)
+		t.fact("Runbook", c.Runbook)
+	}, func(i int) { t.headline(others[i].Headline) }, func(int) bool { return false })
 }
 
 func (t *text) transactions(list []Transaction, now time.Time) {

@@ -115,7 +115,7 @@ func (r *reporter) transactions() {
 	for i := range r.view.Topics {
 		topic := &r.view.Topics[i]
 		for j := range topic.Partitions {
-			for _, p := range r.withHangs(r.withBlocker(&topic.Partitions[j])) {
+			for _, p := range r.withHangs(r.withBlocker(topic.Name, &topic.Partitions[j])) {
 				if !r.wants(topic.Name, p) {
 					continue
 				}
@@ -142,7 +142,7 @@ func (r *reporter) transactions() {
 
 // wants reports whether a partition is selected and is, or may be, held for too long.
 func (r *reporter) wants(topic string, p *lag.PartitionView) bool {
-	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || p.Blocker.Verdict.NeedsRepair() || p.Held(r.HeldAfter))
+	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || p.Blocker.Verdict.NeedsRepair() || r.held(topic, p.Number))
 }
 
 // about reports whether a blocked partition is selected.
@@ -235,7 +235,7 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 	if usual, known := p.UsualTransaction.Get(); known {
 		t.UsualSeconds = usual.Seconds()
 	}
-	t.HeldBack = t.HeldBack || p.Held(r.HeldAfter)
+	t.HeldBack = t.HeldBack || b.Verdict.NeedsRepair() || r.held(topic, p.Number)
 }
 
 // urgency orders transactions with the same verdict: those near their timeout, then
@@ -268,7 +268,7 @@ func byDeadline(a, b *time.Time) int {
 func (r *reporter) headline(t *Transaction, p *HeldPartition, b *lag.Blocker) string {
 	var s strings.Builder
 	switch {
-	case b.Verdict == lag.Unknown && !r.partition(p.Topic, p.Partition).Held(r.HeldAfter):
+	case b.Verdict == lag.Unknown && !r.held(p.Topic, p.Partition):
 		fmt.Fprintf(&s, "%s may be blocked: ", p.name())
 	case len(p.Groups) == 0:
 		fmt.Fprintf(&s, "%s is blocked: ", p.name())

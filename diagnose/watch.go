@@ -6,17 +6,19 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Watch collects the views of consecutive sweeps for a report. It takes group states
-// from the views as they are. It is not safe for concurrent use.
+// from the views, and conditions from package condition. It is not safe for concurrent use.
 //
 // For a quick report, run the tracker with [lag.Policy.FetchEarly].
 type Watch struct {
 	options Options
 	started time.Time // when the first sweep ended
 	last    *lag.View
+	judged  *condition.Set // of last
 	sweeps  int
 	audit   *lag.Audit
 
@@ -50,6 +52,9 @@ type observation struct {
 
 // NewWatch returns a watch that has seen nothing yet.
 func NewWatch(o Options) *Watch {
+	if o.Judge == nil {
+		o.Judge = condition.NewTracker(condition.Policy{HeldAfter: o.HeldAfter, StillAfter: o.StillAfter}).Judge
+	}
 	return &Watch{options: o, first: make(map[commitKey]observation), unreadable: make(map[string]bool)}
 }
 
@@ -61,7 +66,7 @@ func (w *Watch) See(view *lag.View) {
 	if w.sweeps == 0 {
 		w.started = view.Ended
 	}
-	w.last = view
+	w.last, w.judged = view, w.options.Judge(view)
 	w.sweeps++
 	w.reached = w.reached || view.Failure == ""
 	switch {
@@ -167,7 +172,7 @@ func (w *Watch) Pending() []string {
 	for i := range w.last.Topics {
 		topic := &w.last.Topics[i]
 		for j := range topic.Partitions {
-			if p := r.withBlocker(&topic.Partitions[j]); p != nil && r.unsettled(topic.Name, p) {
+			if p := r.withBlocker(topic.Name, &topic.Partitions[j]); p != nil && r.unsettled(topic.Name, p) {
 				verdicts++
 			}
 		}
@@ -198,11 +203,11 @@ func (r *reporter) unsettled(topic string, p *lag.PartitionView) bool {
 	switch b := p.Blocker; b.Verdict {
 	case lag.OngoingTransaction:
 		// It may be a short checkpoint, which shows by ending.
-		return p.Held(r.HeldAfter) && !p.NearTimeout() && !p.UsualTransaction.IsKnown() && b.Age < min(r.StillAfter, 6*r.HeldAfter)
+		return r.held(topic, p.Number) && !p.NearTimeout() && !p.UsualTransaction.IsKnown() && b.Age < min(r.StillAfter, 6*r.HeldAfter)
 	case lag.Completing:
-		return !p.Held(r.HeldAfter)
+		return !r.held(topic, p.Number)
 	case lag.Unknown:
-		return !p.Held(r.HeldAfter) || transientReasons[b.Reason] && r.watched() < r.HeldAfter+time.Minute/2
+		return !r.held(topic, p.Number) || transientReasons[b.Reason] && r.watched() < r.HeldAfter+time.Minute/2
 	}
 	return false
 }

@@ -1,20 +1,29 @@
 # Example routes and inhibitions for the alerts in docs/reference/alerts.md.
 # Merge them into your Alertmanager configuration, and replace the receivers.
+# If you changed cluster_label, replace "cluster" with that name.
 route:
   receiver: nobody
   routes:
     - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers|Coordinator|Group).*|LSOExporter.*"]
       receiver: kafka-tickets
-      # One notification per topic or exporter: a transaction often spans partitions.
-      group_by: [cluster, topic, instance]
       group_wait: 30s       # lets a cause arrive in time to inhibit its consequences
       group_interval: 5m
       repeat_interval: 12h
+      # Each route groups by cause, so that one incident is one notification and
+      # does not wait for the group_interval of another.
       routes:
-        - matchers: [severity = "critical"]
-          receiver: kafka-pager
-          repeat_interval: 2h
+        # A transaction spans partitions and topics, and blocks many groups.
+        - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers|GroupBlocked).*"]
+          group_by: [cluster, application]
+          routes:
+            - &page {matchers: [severity = "critical"], receiver: kafka-pager, repeat_interval: 2h}
+        - matchers: [alertname =~ "KafkaGroup.*"]
+          group_by: [cluster, group]
+          routes: [*page]
+        - group_by: [cluster, alertname, job]
+          routes: [*page]
 
+# Only a critical alert may inhibit a critical one. Otherwise a ticket would replace a page.
 inhibit_rules:
   # If all exporters are down, do not report each one.
   - source_matchers: [alertname = "LSOExporterDown"]
@@ -31,8 +40,8 @@ inhibit_rules:
     target_matchers: [alertname = "LSOExporterIncomplete"]
     equal: [cluster, job, instance]
 
-  # An alert on the transaction is more specific than one on the stall.
-  - source_matchers: [alertname =~ "KafkaTransaction.*"]
+  # A page on the transaction is more specific than one on the stall.
+  - source_matchers: [alertname =~ "KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"]
     target_matchers: [alertname = "KafkaLSOStalled"]
     equal: [cluster, topic, partition]
 

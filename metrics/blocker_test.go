@@ -103,7 +103,7 @@ func TestBlockingTransactionsAreCut(t *testing.T) {
 				t.Errorf("%d ages, want %d: they have no labels that could be too many", got, len(blockers))
 			}
 			for i := range blockers {
-				if shown := strings.Contains(page, fmt.Sprintf("transactional_id=%q", fmt.Sprint("id-", i))); shown != (i >= beyond) {
+				if shown := strings.Contains(page, fmt.Sprintf(`reason="none",topic="orders",transactional_id="id-%d"`, i)); shown != (i >= beyond) {
 					t.Errorf("%d held for %d s: shown %t", i, i+1, shown)
 				}
 			}

@@ -4,7 +4,7 @@
 // Each metric is declared once, with its name, help, type and labels. A Kafka metric
 // also has a function that reads its value from a view. The exporter's own metrics are
 // in self.go. [Catalogue] lists them all, and docs/reference/metrics.md is generated
-// from it. Package lag computes every Kafka value.
+// from it. Package lag computes every Kafka value, and internal/condition judges them.
 //
 // The package guarantees:
 //
@@ -17,7 +17,6 @@
 package metrics
 
 import (
-	"slices"
 	"strings"
 )
 
@@ -69,17 +68,4 @@ func (m Metric) Help() string {
 		b.WriteString(" Present only " + m.Sparse + ".")
 	}
 	return b.String()
-}
-
-// Catalogue lists the exporter's metrics, sorted by name. It omits go_* and process_*,
-// which come from Prometheus' client library.
-func Catalogue() []Metric {
-	var all []Metric
-	for _, s := range sources {
-		all = append(all, s.Metric)
-	}
-	all = append(all, selfMetrics...)
-	all = append(all, logMetrics...)
-	slices.SortFunc(all, func(a, b Metric) int { return strings.Compare(a.Name, b.Name) })
-	return all
 }

@@ -60,8 +60,8 @@ func partitionInTrouble(p *lag.PartitionView) bool {
 }
 
 // groupInTrouble reports whether the compact profile shows a group's partitions of a
-// topic. It shows all or none, so that sums are right. The rules also need them to
-// recognize a lag that is harmless.
+// topic. It shows all or none, so that sums are right. Rule files of release 0.2 also need
+// them to recognize a lag that is harmless.
 func groupInTrouble(t *lag.GroupTopicView) bool {
 	switch t.State {
 	case lag.StateAhead, lag.StateLost, lag.StateBlocked, lag.StateStopped:

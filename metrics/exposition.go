@@ -9,68 +9,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/lso-exporter/lso-exporter/internal/shard"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-// Granularity is the finest level of group series.
-type Granularity string
-
-// The granularities.
-const (
-	PerPartition Granularity = "partition"
-	PerTopic     Granularity = "topic"
-	PerGroup     Granularity = "group"
-	// Compact has totals per topic, and series per partition only where something is wrong.
-	Compact Granularity = "compact"
-)
-
-// Options configure an Exposition.
-type Options struct {
-	// Cluster is the value of the label "cluster"; empty for no such label.
-	Cluster string
-	// Granularity defaults to PerPartition.
-	Granularity Granularity
-	// Without names the collectors whose metrics are omitted. A view may still hold their
-	// data, because other collectors need it.
-	Without []string
-	// Scoped omits every series that is not about one partition. Exporters that share a
-	// group would otherwise duplicate them.
-	Scoped bool
-	// OwnIDs means that the view's transactional IDs belong to the scope, so Scoped keeps
-	// their metrics.
-	OwnIDs bool
-	// Shard omits the topics of other shards and, unless its Index is 0, the brokers.
-	Shard shard.Shard
-	// KafkaExporter adds metrics with the names and labels of kafka_exporter.
-	KafkaExporter bool
-	// Build and Fingerprint are shown as metrics.
-	Build       Build
-	Fingerprint string
-	// Process gathers the process and Go runtime metrics. It may be nil.
-	Process prometheus.Gatherer
-	// Now is the clock by which views expire. Default: time.Now.
-	Now func() time.Time
-}
-
-// shows reports whether a metric has series under these options.
-func (o Options) shows(s source) bool {
-	switch {
-	case slices.Contains(o.Without, s.Collector), s.kafkaExporter && !o.KafkaExporter:
-		return false
-	case o.Scoped && !s.everyScope && !slices.Contains(s.Labels, "partition") && !(o.OwnIDs && s.Collector == "transactions"):
-		return false
-	case o.Granularity == Compact:
-		return !slices.Contains(notInCompact, s.Name)
-	case s.level == compactTotal:
-		return false
-	case s.level == perTopic:
-		return o.Granularity != PerGroup
-	case s.level == perPartition:
-		return o.Granularity == PerPartition
-	}
-	return true
-}
 
 // Exposition serves the last published view and the exporter's own metrics. It
 // implements http.Handler and prometheus.TransactionalGatherer, and is safe for
@@ -94,9 +35,12 @@ func NewExposition(options Options) *Exposition {
 // Succeed returns a replacement for e with new options. It keeps e's counters if the
 // cluster label is unchanged, and serves e's last view until the next is published.
 func (e *Exposition) Succeed(options Options) *Exposition {
+	if options.Judge == nil {
+		options.Judge = e.options.Judge
+	}
 	options = options.withDefaults()
 	self := e.Self
-	if options.Cluster != e.options.Cluster {
+	if options.Cluster != e.options.Cluster || options.ClusterLabel != e.options.ClusterLabel {
 		self = newSelf(options)
 	}
 	self.forget(options.Without)
@@ -105,17 +49,6 @@ func (e *Exposition) Succeed(options Options) *Exposition {
 		next.show(last.view)
 	}
 	return next
-}
-
-// withDefaults fills in the zero fields.
-func (o Options) withDefaults() Options {
-	if o.Granularity == "" || o.Granularity == Compact && o.Scoped { // a scope has no totals
-		o.Granularity = PerPartition
-	}
-	if o.Now == nil {
-		o.Now = time.Now
-	}
-	return o
 }
 
 func newExposition(options Options, self *Self) *Exposition {
@@ -164,6 +97,26 @@ func (e *Exposition) show(view *lag.View) (cut int) {
 	return max(0, next.objects.cut)
 }
 
+// Granularity returns the granularity in effect.
+func (e *Exposition) Granularity() Granularity { return e.options.Granularity }
+
+// Series returns how many series of the view a scrape has at a granularity, without the
+// exporter's own. It is 0 if there is no view.
+func (e *Exposition) Series(granularity Granularity) (n int) {
+	p := e.current()
+	if p == nil {
+		return 0
+	}
+	if options, judged := e.options, p.objects.conditions; granularity != options.Granularity {
+		options.Granularity, options.Judge = granularity, func(*lag.View) *condition.Set { return judged }
+		p = newPage(p.view, &options)
+	}
+	for i := range sources {
+		p.each(&sources[i], func([]*label, float64) { n++ })
+	}
+	return n
+}
+
 // current returns the page to serve, or nil if the view is missing or expired.
 func (e *Exposition) current() *page {
 	p := e.page.Load()
@@ -207,7 +160,7 @@ func (e *Exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) { combine
 type pageCollector struct {
 	exposition *Exposition
 
-	partitions, groups, timestamp, success, altered *prometheus.Desc
+	partitions, groups, timestamp, success, altered, conditions *prometheus.Desc
 }
 
 func newPageCollector(e *Exposition) *pageCollector {
@@ -218,12 +171,13 @@ func newPageCollector(e *Exposition) *pageCollector {
 		exposition: e,
 		partitions: desc(partitions), groups: desc(groups),
 		timestamp: desc(lastSweepTimestamp), success: desc(lastSweepSuccess), altered: desc(alteredLabelValues),
+		conditions: desc(conditionsInfo),
 	}
 }
 
 // Describe implements prometheus.Collector.
 func (c *pageCollector) Describe(descs chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{c.partitions, c.groups, c.timestamp, c.success, c.altered} {
+	for _, d := range []*prometheus.Desc{c.partitions, c.groups, c.timestamp, c.success, c.altered, c.conditions} {
 		descs <- d
 	}
 }
@@ -241,6 +195,7 @@ func (c *pageCollector) Collect(samples chan<- prometheus.Metric) {
 		}
 	}
 	gauge(c.success, success)
+	gauge(c.conditions, 1)
 	shown := c.exposition.current()
 	if shown == nil {
 		shown = &page{objects: &objects{}}

@@ -294,6 +294,7 @@ func TestSeriesEndWithTheirObject(t *testing.T) {
 
 func TestGranularity(t *testing.T) {
 	perTopic := []string{
+		"kafka_group_unread_offsets", "kafka_group_unread_seconds",
 		"kafka_group_read_uncommitted_evidence", "kafka_group_topic_hwm_lag", "kafka_group_topic_lso_lag",
 		"kafka_group_topic_max_hwm_lag_seconds", "kafka_group_topic_max_lso_lag_seconds", "kafka_group_topic_state",
 	}
@@ -305,7 +306,7 @@ func TestGranularity(t *testing.T) {
 	}
 	perShare := []string{"kafka_share_group_partition_lag", "kafka_share_group_partition_start_offset"}
 	always := []string{
-		"kafka_group_hwm_lag", "kafka_group_info", "kafka_group_lso_lag", "kafka_group_max_hwm_lag_seconds", "kafka_group_max_lso_lag_seconds",
+		"kafka_group_dormant", "kafka_group_hwm_lag", "kafka_group_info", "kafka_group_lso_lag", "kafka_group_max_hwm_lag_seconds", "kafka_group_max_lso_lag_seconds",
 		"kafka_group_members", "kafka_group_orphan_commits", "kafka_group_state", "kafka_group_uncommitted_partitions",
 	}
 	for granularity, want := range map[Granularity][]string{

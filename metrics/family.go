@@ -33,13 +33,6 @@ const (
 	compactTotal
 )
 
-// sources holds the metrics of a view, by name.
-var sources = func() []source {
-	all := slices.Concat(clusterSources, auditSources, storageSources, partitionSources, groupProgressSources, groupStateSources, coverageSources, compactSources, blockerSources, transactionSources, groupSources, kafkaExporterSources)
-	slices.SortFunc(all, func(a, b source) int { return strings.Compare(a.Name, b.Name) })
-	return all
-}()
-
 // labelled is an object of a view with the labels of all its samples, sorted by name.
 type labelled[T any] struct {
 	object T

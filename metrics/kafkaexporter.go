@@ -22,14 +22,13 @@ const onlyCompatible = " Only with compatibility.kafka_exporter."
 func asConsumerGroup[T any](objects []labelled[T]) []labelled[T] {
 	renamed := make([]labelled[T], len(objects))
 	for i, l := range objects {
-		// The order of labels stays: both names are after "cluster" and before
-		// "partition".
 		labels := slices.Clone(l.labels)
 		for j, pair := range labels {
 			if pair.name == "group" {
 				labels[j] = newLabel("consumergroup", pair.value)
 			}
 		}
+		sortPairs(labels)
 		renamed[i] = labelled[T]{l.object, labels}
 	}
 	return renamed

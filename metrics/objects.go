@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/internal/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -33,6 +35,10 @@ type objects struct {
 	partitionStates    []labelled[lag.GroupState]
 	partitionIntervals []labelled[time.Duration]
 
+	conditions *condition.Set
+	scoped     bool
+	shard      shard.Shard
+
 	// altered counts the altered values by label.
 	altered map[string]int
 
@@ -45,7 +51,7 @@ type objects struct {
 func objectsOf(view *lag.View, options *Options) *objects {
 	o := &objects{altered: make(map[string]int), numbers: make(map[int32]*label)}
 	if options.Cluster != "" {
-		o.base = []*label{o.pair("cluster", options.Cluster)}
+		o.base = []*label{o.pair(options.ClusterLabel, options.Cluster)}
 	}
 	o.views = []labelled[*lag.View]{{view, o.base}}
 	if c, ok := view.Cluster.Get(); ok && options.Shard.OwnsCluster() {
@@ -73,6 +79,7 @@ func objectsOf(view *lag.View, options *Options) *objects {
 	o.setTransactions(view)
 	o.setBlocked()
 	o.setGroupStates(options.Scoped)
+	o.conditions, o.scoped, o.shard = options.Judge(view), options.Scoped, options.Shard
 	return o
 }
 

@@ -31,7 +31,7 @@ func (c combined) gather() (pages []*page, own []*dto.MetricFamily, err error) {
 			switch {
 			case i < 0:
 				own = append(own, f)
-			case slices.ContainsFunc(f.Metric[0].Label, func(l *dto.LabelPair) bool { return l.GetName() == "cluster" }):
+			case slices.ContainsFunc(f.Metric[0].Label, func(l *dto.LabelPair) bool { return l.GetName() == e.options.ClusterLabel }):
 				own[i].Metric = append(own[i].Metric, f.Metric...)
 			}
 		}

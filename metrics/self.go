@@ -199,7 +199,7 @@ func constLabels(o Options, m Metric) prometheus.Labels {
 		return nil
 	}
 	value, _ := LabelValue(o.Cluster)
-	return prometheus.Labels{"cluster": value}
+	return prometheus.Labels{o.ClusterLabel: value}
 }
 
 func counterVec(o Options, m Metric) *prometheus.CounterVec {

@@ -47,6 +47,13 @@ func (a *Activity) Collector(name string, success bool, took time.Duration) {
 	a.collectors[name] = collectorRun{success, took}
 }
 
+// ForgetCollectors drops their results, because a new configuration may disable some.
+func (a *Activity) ForgetCollectors() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	clear(a.collectors)
+}
+
 // Errors counts n errors of one kind.
 func (a *Activity) Errors(kind lag.MissKind, n int) {
 	a.mu.Lock()

@@ -38,6 +38,8 @@ type page struct {
 	Kind, Subject string
 	Blockers      []blocker
 	Findings      []diagnose.Group
+	Conditions    []diagnose.Condition // those that no finding or table explains
+	SeriesAdvice  string
 	Scope         *scopeSection
 
 	Transactions *table[api.Transaction]
@@ -62,6 +64,9 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 	if n, err := strconv.Atoi(values.Get("refresh")); err == nil && n >= 1 && n <= 3600 {
 		p.Refresh = n
 	}
+	if s.SeriesAdvice != nil {
+		p.SeriesAdvice = s.SeriesAdvice()
+	}
 	for _, kind := range []string{"topic", "group", "transaction"} {
 		if values.Has(kind) {
 			p.Kind, p.Subject = kind, values.Get(kind)
@@ -81,6 +86,12 @@ func (p *page) load(data api.Snapshot) error {
 		concerned := p.Kind == "topic" && g.Topic == p.Subject || p.Kind == "" && g.Kind == diagnose.KindPending
 		if p.Kind == "group" && g.Group == p.Subject || concerned && len(p.Findings) < previewRows {
 			p.Findings = append(p.Findings, g)
+		}
+	}
+	for _, c := range data.Report.Conditions {
+		concerned := p.Kind == "" || p.Kind == "topic" && c.Topic == p.Subject || p.Kind == "group" && c.Group == p.Subject
+		if concerned && !c.Explained && len(p.Conditions) < previewRows {
+			p.Conditions = append(p.Conditions, c)
 		}
 	}
 	err = cmp.Or(

@@ -26,6 +26,11 @@ type Status struct {
 	// first sweep.
 	View   func() *lag.View
 	Report func() *diagnose.Report
+	// ReportOn returns the report for a selection, or nil before the first sweep. It may be
+	// nil.
+	ReportOn func(diagnose.Selection) *diagnose.Report
+	// SeriesAdvice returns a note on the number of series, or "". It may be nil.
+	SeriesAdvice func() string
 	// Incidents returns the recent incidents. It may be nil.
 	Incidents func() []Incident
 	// Activity counts sweeps and errors.
@@ -113,8 +118,12 @@ func (s *Status) servePage(w http.ResponseWriter, r *http.Request) {
 	render(w, "text/html; charset=utf-8", func(w io.Writer) error { return templates.ExecuteTemplate(w, "status.html", p) })
 }
 
-func (s *Status) serveReport(w http.ResponseWriter, _ *http.Request) {
+func (s *Status) serveReport(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
 	report := s.Report()
+	if selects := q.Has("group") || q.Has("topic") || q.Has("transaction") || q.Has("application"); selects && s.ReportOn != nil {
+		report = s.ReportOn(diagnose.Selection{Groups: q["group"], Topics: q["topic"], TransactionalIDs: q["transaction"], Applications: q["application"]})
+	}
 	if view := s.View(); report == nil || view != nil && view.Expired(s.Now()) {
 		http.Error(w, s.snapshot().NotReady, http.StatusServiceUnavailable)
 		return

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/internal/incident"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -67,7 +68,7 @@ func statusOf(view *lag.View) Status {
 	watch.See(&before)
 	watch.See(view)
 	var history incident.History
-	history.Observe(view, time.Minute)
+	history.Observe(view, condition.NewTracker(condition.Policy{}).Judge(view), time.Minute)
 	s.Report, s.Incidents = sync.OnceValue(watch.Report), history.List
 	for range 12 {
 		s.Activity.Sweep("complete", 12*time.Millisecond)

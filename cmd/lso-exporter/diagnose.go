@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -25,6 +26,11 @@ type diagnoseFlags struct {
 	topics []string
 	ids    []string
 
+	// exporter is the running exporter to ask instead of Kafka, or empty.
+	exporter     string
+	httpConfig   string
+	applications []string
+
 	wait      time.Duration
 	waitGiven bool
 	minSweeps int
@@ -40,10 +46,20 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("group", "Report only this group. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
 	command.Flag("topic", "Report only this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.topics)
 	command.Flag("transactional-id", "Report only this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)
+	command.Flag("exporter", "Ask this running exporter instead of Kafka. Its report rests on what it has learned, like the alerts.").
+		PlaceHolder("HOST:PORT").StringVar(&flags.exporter)
+	command.Flag("exporter.http-config", "Prometheus HTTP client file with the TLS settings and credentials for --exporter.").PlaceHolder("FILE").StringVar(&flags.httpConfig)
+	command.Flag("application", "Report only this application, with its timeouts, aborts and fencing. Needs --exporter. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.applications)
 	cli.DurationFlag(command, "wait", "How long to keep polling, every 2s, while a verdict is pending. With 0s, poll once. Default: 75s (groups.still_after + 15s).", &flags.wait, 0, 24*time.Hour).
 		IsSetByUser(&flags.waitGiven)
 	settings := config.AddFlags(command)
 	command.Action(func(parsed *kingpin.ParseContext) error {
+		if flags.exporter != "" {
+			return askExporter(p, settings, flags)
+		}
+		if len(flags.applications) > 0 || flags.httpConfig != "" {
+			return cli.Usage(errors.New("command line: --application and --exporter.http-config are for a running exporter; add --exporter=HOST:PORT"))
+		}
 		c, err := validConfig(p, settings)
 		if err != nil {
 			return err
@@ -79,12 +95,8 @@ func givenConnection(parsed *kingpin.ParseContext, brokers []string) (flags [][2
 	return flags
 }
 
-// runDiagnose prints the report. Any error gives the exit status for unknown.
+// runDiagnose examines the cluster and prints the report.
 func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
-	unknown := func(err error) error {
-		fmt.Fprintf(p.Stderr, "lso-exporter: %v\n", err)
-		return cli.ExitStatus(diagnose.Unknown.ExitCode())
-	}
 	progress := newProgress(p.Stderr)
 	d := monitor.Diagnosis{
 		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Wait: flags.wait, MinSweeps: flags.minSweeps, Connection: flags.connection,
@@ -93,7 +105,7 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 		Warn:     warnTo(p),
 	}
 	if flags.output == "text" && cli.IsTerminal(p.Stdout) {
-		d.Colours = !slices.ContainsFunc(p.Environment, noColour)
+		d.Colours = colours(p)
 		d.Proven = func(text string) {
 			progress.end()
 			fmt.Fprint(p.Stdout, text)
@@ -101,18 +113,57 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	}
 	report, err := d.Run(p.Stop, c)
 	progress.end()
+	return printReport(p, flags, report, err)
+}
+
+// askExporter prints the report of a running exporter.
+func askExporter(p *cli.Process, settings *config.Flags, flags *diagnoseFlags) error {
+	loaded, err := config.LoadContext(p.Stop, config.Sources{File: settings.File, Environment: p.Environment, Flags: settings, Offline: true})
+	if err != nil {
+		return err
+	}
+	c, err := loaded.ValidatedOffline()
+	if err != nil {
+		return err
+	}
+	exporter, err := monitor.ParseExporter(flags.exporter)
+	if err != nil {
+		return cli.Usage(fmt.Errorf("command line: invalid --exporter: %w", err))
+	}
+	client, err := monitor.HTTPClient(flags.httpConfig)
+	if err != nil {
+		return cli.Usage(fmt.Errorf("command line: --exporter.http-config: %w", err))
+	}
+	report, err := monitor.AskExporter(p.Stop, client, exporter, c.Cluster, diagnose.Selection{
+		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Applications: flags.applications,
+	})
+	return printReport(p, flags, report, err)
+}
+
+// printReport prints a report, or the error that prevented it. Any error gives the exit
+// status for unknown.
+func printReport(p *cli.Process, flags *diagnoseFlags, report *diagnose.Report, err error) error {
+	unknown := func(err error) error {
+		fmt.Fprintf(p.Stderr, "lso-exporter: %v\n", err)
+		return cli.ExitStatus(diagnose.Unknown.ExitCode())
+	}
 	if err != nil {
 		return unknown(err)
 	}
 	if flags.output == "json" {
 		err = report.JSON(p.Stdout)
 	} else {
-		err = report.Text(p.Stdout, d.Colours)
+		err = report.Text(p.Stdout, colours(p))
 	}
 	if err != nil {
 		return unknown(fmt.Errorf("write the report: %w", err))
 	}
 	return cli.ExitStatus(report.Status.ExitCode())
+}
+
+// colours reports whether standard output may have terminal colours.
+func colours(p *cli.Process) bool {
+	return cli.IsTerminal(p.Stdout) && !slices.ContainsFunc(p.Environment, noColour)
 }
 
 // noColour reports whether an environment entry sets NO_COLOR (no-color.org).

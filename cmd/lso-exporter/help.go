@@ -24,6 +24,7 @@ var guides = map[string]cli.Guide{
 	"diagnose": {Settings: clusterFlags, Examples: []string{
 		"diagnose" + exampleCluster + " --command-config client.properties",
 		"diagnose" + exampleCluster + " --group billing --output json",
+		"diagnose --exporter localhost:10308 --group billing",
 	}},
 	"inspect": {Settings: clusterFlags, Examples: []string{"inspect" + exampleCluster + " --topic ledger --partition 0"}},
 	"repair":  {Settings: clusterFlags, Examples: []string{"repair" + exampleCluster + " --all", "repair" + exampleCluster + " --topic ledger --partition 0"}},

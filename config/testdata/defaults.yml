@@ -1,8 +1,8 @@
 # Configuration of lso-exporter, with all defaults.
 # Flags override environment variables, which override this file.
 
-# Value of the `cluster` label on every metric. If empty, the label is omitted. With
-# `clusters` in the file, it selects that entry.
+# Value of the `cluster` label (see cluster_label) on every metric. If empty, the label is
+# omitted. With `clusters` in the file, it selects that entry.
 # --cluster, LSO_EXPORTER_CLUSTER; source: default
 cluster: ""
 
@@ -432,8 +432,8 @@ audit:
 
 # Thresholds of the alert rules that `lso-exporter rules` prints.
 alerts:
-  # How long a transaction may hold the last stable offset. Applications with long
-  # transactions get more time.
+  # How long a transaction may hold the last stable offset. Learned cadence extends only
+  # the default.
   # --alerts.stalled, LSO_EXPORTER_ALERTS_STALLED; source: default
   stalled: 10m
 
@@ -451,12 +451,12 @@ alerts:
   # default
   coordinator_completing: 5m
 
-  # How long a transactional offset commit may be pending.
+  # How long a transactional offset commit may be pending. Learned cadence extends only
+  # the default.
   # --alerts.pending-commit, LSO_EXPORTER_ALERTS_PENDING_COMMIT; source: default
   pending_commit: 5m
 
-  # How long a transaction may block a group. Applications with long transactions get more
-  # time.
+  # How long a transaction may block a group. Learned cadence extends only the default.
   # --alerts.group-blocked, LSO_EXPORTER_ALERTS_GROUP_BLOCKED; source: default
   group_blocked: 5m
 
@@ -466,7 +466,8 @@ alerts:
 
   # Lag objectives per topic. Each entry has a regular expression for group names, the
   # maximum LSO lag in offsets and the maximum age of an unread record, separated by
-  # spaces. `-` means no limit. The first matching entry applies.
+  # spaces. `-` means no limit. The first matching entry applies. Cadence extends only the
+  # default entry.
   # --alerts.group-lag, LSO_EXPORTER_ALERTS_GROUP_LAG; source: default
   group_lag: [".* 100000 10m"]
 
@@ -558,6 +559,11 @@ groups:
   # --groups.read-uncommitted, LSO_EXPORTER_GROUPS_READ_UNCOMMITTED; source: default
   read_uncommitted: ""
 
+  # Groups that commit the offset of their last processed record instead of the next one.
+  # That record does not count as unread, but any further one does.
+  # --groups.commits-last-record, LSO_EXPORTER_GROUPS_COMMITS_LAST_RECORD; source: default
+  commits_last_record: ""
+
   # Fetch records to check whether a waiting group has anything to read. Needs the Read
   # ACL on the topics. Without it, a stopped group is undetermined.
   # --groups.readable-lag, LSO_EXPORTER_GROUPS_READABLE_LAG; source: default
@@ -621,6 +627,11 @@ shard:
   # Shard 0 also exports the cluster-wide series. A change requires a restart.
   # --shard.index, LSO_EXPORTER_SHARD_INDEX; source: default
   index: "0"
+
+# Name of the label that holds `cluster`, in metrics, rules and dashboards. Change it if
+# Thanos, Mimir or a managed Prometheus sets a `cluster` label of its own.
+# --cluster-label, LSO_EXPORTER_CLUSTER_LABEL; source: default
+cluster_label: "cluster"
 
 # The HTTP server.
 web:

@@ -19,6 +19,7 @@ var parameters = map[string]string{
 	"groups":       "q topic group sort page limit",
 	"topics":       "q topic sort page limit",
 	"partitions":   "q topic group transaction sort page limit",
+	"conditions":   "q topic group sort page limit",
 	"incidents":    "q topic group transaction sort page limit",
 }
 
@@ -42,7 +43,7 @@ func (s Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	allowed, found := parameters[list]
 	switch err := checkParameters(r.URL.RawQuery, strings.Fields(allowed)); {
 	case !found:
-		Fail(w, http.StatusNotFound, errors.New("unknown route: use /api/v1/ followed by status, transactions, groups, topics, partitions or incidents"))
+		Fail(w, http.StatusNotFound, errors.New("unknown route: use /api/v1/ followed by status, conditions, transactions, groups, topics, partitions or incidents"))
 	case err != nil:
 		Fail(w, http.StatusBadRequest, err)
 	case list == "status":
@@ -51,6 +52,8 @@ func (s Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		serveList(w, r, s.Incidents)
 	case s.View == nil:
 		Fail(w, http.StatusServiceUnavailable, errors.New(s.NotReady))
+	case list == "conditions":
+		serveList(w, r, s.Conditions)
 	case list == "transactions":
 		serveList(w, r, s.Transactions)
 	case list == "groups":

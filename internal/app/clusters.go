@@ -45,16 +45,17 @@ func (e *Exporter) match(clusters []Cluster) ([]*monitor.Monitor, error) {
 			monitors = append(monitors, e.monitors[i])
 			continue
 		}
-		logger := e.logger
-		if len(clusters) > 1 {
-			logger = logger.With().Str("cluster", c.Cluster).Logger()
-		}
-		m, err := monitor.New(c.Config, logger, e.onView)
+		m, err := monitor.New(c.Config, e.logger, e.onView)
 		if err != nil {
 			stopExcept(monitors, e.monitors)
 			return nil, err
 		}
 		monitors = append(monitors, m)
+	}
+	for i, m := range monitors {
+		if len(clusters) > 1 {
+			m.LogAs(clusters[i].Cluster)
+		}
 	}
 	return monitors, nil
 }

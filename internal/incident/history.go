@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -53,43 +54,74 @@ type Incident struct {
 	state       lag.TransactionState
 	seen        time.Time // the last sweep in which it held a partition
 	holding     int       // how many partitions it still holds
-	unwatched   bool      // a partition was deleted or left the scope
+	unproven    bool      // a partition was released without evidence that the transaction ended
 }
+
+// hold is a partition of an open incident, as it was last read.
+type hold struct {
+	*Incident
+	cluster string
+	topic   lag.TopicID
+	lso     lag.Offset
+	missed  int // consecutive views with metadata that lacked its topic
+}
+
+// topicGrace is for how many incomplete views a missing topic keeps its incident open. A
+// sidecar that fails to read its group has no topics in that view.
+const topicGrace = 100
 
 // History turns views into incidents. The zero value is empty and ready. It is safe
 // for concurrent use.
 type History struct {
 	mu          sync.Mutex
-	held        map[Partition]*Incident
+	held        map[Partition]*hold
 	open, ended []*Incident // oldest first
 	count       int
 }
 
 // Observe applies the next view and returns the incidents that started or ended with
-// it. A stall is abnormal from threshold on, unless that is usual for its application.
-func (h *History) Observe(view *lag.View, threshold time.Duration) (changed []Incident) {
+// it. A stall is an incident once its condition has held for threshold, or at once if the
+// transaction is in trouble.
+func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.Duration) (changed []Incident) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	known, unseen := h.count, h.held
-	h.held = make(map[Partition]*Incident, len(unseen))
+	h.held = make(map[Partition]*hold, len(unseen))
 	usual := make(map[string]time.Duration)
+	cluster, described := view.Cluster.Get()
+	listed := make(map[string]bool)
 	for _, topic := range view.Topics {
+		if len(unseen) > 0 {
+			listed[topic.Name] = true
+		}
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
 			if d, ok := p.UsualTransaction.Get(); ok {
 				usual[p.Application] = d
 			}
-			if at := (Partition{topic.Name, p.Number}); p.LastStable.IsKnown() {
-				h.observePartition(unseen[at], at, p, view.Ended, threshold)
-				delete(unseen, at)
+			at := Partition{topic.Name, p.Number}
+			lso, read := p.LastStable.Get()
+			if !read || !p.Below && unseen[at] == nil {
+				continue
+			}
+			now := &hold{cluster: cluster.ID, topic: topic.ID, lso: lso}
+			if now.Incident = unseen[at].continues(now, p); now.Incident == nil {
+				now.Incident = h.start(at, p, judged, view.Ended, threshold)
+			}
+			if delete(unseen, at); now.Incident != nil {
+				h.held[at], now.seen = now, view.Ended
+				now.update(p, topic.Name)
 			}
 		}
 	}
-	for at, i := range unseen {
-		if view.Complete() {
-			i.holding, i.unwatched = i.holding-1, true
+	for at, held := range unseen {
+		if described && !listed[at.Topic] {
+			held.missed++
+		}
+		if view.Complete() || held.missed > topicGrace {
+			held.holding, held.unproven = held.holding-1, true
 		} else {
-			h.held[at] = i
+			h.held[at] = held
 		}
 	}
 	for _, i := range h.open {
@@ -107,54 +139,64 @@ func (h *History) Observe(view *lag.View, threshold time.Duration) (changed []In
 	return changed
 }
 
-// observePartition continues, releases or starts the incident i of a partition.
-func (h *History) observePartition(i *Incident, at Partition, p *lag.PartitionView, now time.Time, threshold time.Duration) {
-	if i != nil && p.StalledFor == 0 {
-		i.holding--
-		return
+// continues returns the incident of a partition that is still held. Otherwise it releases
+// the partition and returns nil. Only an LSO that advanced in the same log shows that the
+// transaction ended. Retention advances it too, but only to the log start offset.
+func (before *hold) continues(now *hold, p *lag.PartitionView) *Incident {
+	if before == nil {
+		return nil
 	}
-	if i == nil {
-		if !p.Held(threshold) && !p.NearTimeout() {
-			return
-		}
-		if i = h.incidentOf(p, now); i == nil {
-			return
-		}
+	sameLog := now.cluster == before.cluster && now.topic == before.topic && now.lso >= before.lso
+	deleted := p.LogStart == lag.Known(now.lso)
+	if sameLog && p.Below && (now.lso == before.lso || deleted) {
+		return before.Incident
+	}
+	before.holding--
+	before.unproven = before.unproven || !sameLog || now.lso == before.lso || deleted
+	return nil
+}
+
+// start adds a partition to an incident if its stall is one. It returns that incident, or nil.
+func (h *History) start(at Partition, p *lag.PartitionView, judged *condition.Set, now time.Time, threshold time.Duration) *Incident {
+	stall := judged.Find(condition.Stalled, condition.OfPartition(at.Topic, at.Partition))
+	if stall == nil || !stall.Holds() {
+		return nil
+	}
+	if verdict := stall.Cause.Verdict; stall.For < threshold && !verdict.NeedsRepair() && verdict != lag.Overdue && !p.NearTimeout() {
+		return nil
+	}
+	i := h.incidentOf(stall, now)
+	if i != nil {
 		i.holding++
 		i.Partitions = appendNew(i.Partitions, at)
 	}
-	h.held[at], i.seen = i, now
-	if b := p.Blocker; b != nil {
-		i.update(b, p.Application, at.Topic)
-	}
+	return i
 }
 
-// incidentOf returns the open incident of a partition's transaction, or a new one. It
-// returns nil if too many are open.
-func (h *History) incidentOf(p *lag.PartitionView, now time.Time) *Incident {
-	age := p.StalledFor
-	if b := p.Blocker; b != nil {
-		for _, i := range h.open {
-			if b.TransactionalID != "" && i.TransactionalID == b.TransactionalID && i.Verdict == b.Verdict {
-				return i
-			}
-		}
-		if b.AgeSource == lag.AgeByCoordinator {
-			age = b.Age
+// incidentOf returns the open incident of a stall's transaction, or a new one. It returns
+// nil if too many are open.
+func (h *History) incidentOf(stall *condition.Condition, now time.Time) *Incident {
+	for _, i := range h.open {
+		if id := stall.Cause.TransactionalID; id != "" && i.TransactionalID == id && i.Verdict == stall.Cause.Verdict && i.holding > 0 {
+			return i
 		}
 	}
 	if len(h.open) == maxOpen {
 		return nil
 	}
 	h.count++
-	i := &Incident{ID: h.count, Start: now.Add(-age), Verdict: lag.Unknown, Groups: []string{}}
+	i := &Incident{ID: h.count, Start: now.Add(-stall.For), Verdict: lag.Unknown, Groups: []string{}}
 	h.open = append(h.open, i)
 	return i
 }
 
 // update applies a lookup. A failed lookup erases nothing.
-func (i *Incident) update(b *lag.Blocker, application, topic string) {
-	i.TransactionalID, i.application = cmp.Or(b.TransactionalID, i.TransactionalID), application
+func (i *Incident) update(p *lag.PartitionView, topic string) {
+	b := p.Blocker
+	if b == nil {
+		return
+	}
+	i.TransactionalID, i.application = cmp.Or(b.TransactionalID, i.TransactionalID), p.Application
 	if b.Verdict != lag.Unknown {
 		i.Verdict, i.state = b.Verdict, b.State
 	}
@@ -180,7 +222,7 @@ func appendNew[T comparable](list []T, item T) []T {
 // ending determines how the incident ended, in the first view without it.
 func (i *Incident) ending(view *lag.View) Ending {
 	switch {
-	case i.unwatched:
+	case i.unproven:
 		return Unknown
 	case i.Verdict.NeedsRepair():
 		return MarkerWritten

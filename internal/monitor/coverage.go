@@ -6,21 +6,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// disabledCollectors returns the disabled collectors that a healthy report needs.
-func disabledCollectors(c config.Collectors) []string {
-	var names []string
-	if !c.Offsets {
-		names = append(names, "offsets")
-	}
-	if !c.Groups {
-		names = append(names, "groups")
-	}
-	if !c.Transactions {
-		names = append(names, "transactions")
-	}
-	return names
-}
-
 // likelyFilter returns the regular expression that was probably meant by a glob, a
 // list or a prefix. It returns "" if it has no guess.
 func likelyFilter(f config.Filter) string {

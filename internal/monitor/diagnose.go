@@ -13,6 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/internal/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -51,6 +52,9 @@ const evidenceTimeout = 30 * time.Second
 
 // Run sweeps the cluster until no verdict is pending and returns the report.
 func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, error) {
+	if len(d.Groups)+len(d.Topics)+len(d.TransactionalIDs) > 0 {
+		c.Scope = config.Scope{Kind: config.ScopeAll} // a sidecar's scope must not hide what is asked for by name
+	}
 	kafka, err := NewKafka(c, d.Warn)
 	if err != nil {
 		return nil, err
@@ -58,7 +62,7 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	defer kafka.Close()
 	about := diagnoseOptions(c, kafka)
 	about.Groups, about.Topics, about.TransactionalIDs = d.Groups, d.Topics, d.TransactionalIDs
-	about.Connection = d.Connection
+	about.Connection, about.Judge = d.Connection, condition.NewTracker(Policy(c)).Judge
 	watch := diagnose.NewWatch(about)
 	if !d.watch(ctx, watch, kafka, c) {
 		return nil, errors.New("interrupted before the first sweep finished")

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -25,6 +26,7 @@ import (
 // handlers that it returns are.
 type Monitor struct {
 	logger   zerolog.Logger
+	logName  atomic.Pointer[string]
 	sweepLog *sweepLog
 	onView   func(*lag.View)
 
@@ -33,6 +35,7 @@ type Monitor struct {
 	pipeline  *Pipeline
 	reports   *reports
 	incidents incident.History
+	cost      seriesCost
 
 	sweeps     sync.WaitGroup
 	stopSweeps context.CancelFunc
@@ -41,13 +44,20 @@ type Monitor struct {
 // New returns a monitor without connecting to the cluster. If onView is not nil,
 // it is called with every view.
 func New(c config.Config, logger zerolog.Logger, onView func(*lag.View)) (*Monitor, error) {
-	m := &Monitor{logger: logger, sweepLog: &sweepLog{logger: logger}, onView: onView, config: c, stopSweeps: func() {}}
+	m := &Monitor{onView: onView, config: c, stopSweeps: func() {}}
+	m.logger = logger.Hook(zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, _ string) {
+		if name := m.logName.Load(); name != nil {
+			e.Str("cluster", *name)
+		}
+	}))
+	m.sweepLog = &sweepLog{logger: m.logger}
 	var err error
 	if m.kafka, err = NewKafka(c, m.warn); err != nil {
 		return nil, err
 	}
 	m.pipeline = NewPipeline(m.kafka, m.collectorOptions(), expositionOptions(c))
 	m.pipeline.warn = m.warn
+	m.pipeline.SetPolicy(Policy(c))
 	m.subscribe()
 	return m, nil
 }
@@ -62,20 +72,23 @@ func (m *Monitor) warn(message string) { m.logger.Warn().Msg(message) }
 
 // subscribe feeds the current runner's views to new reports and to the log.
 func (m *Monitor) subscribe() {
-	runner := m.pipeline.Runner
-	m.reports = newReports(m.config, m.kafka)
-	if view := runner.View(); view != nil {
+	p, threshold := m.pipeline, m.config.GroupStates.StillAfter
+	m.reports = newReports(m.config, m.kafka, p.Judge)
+	if view := p.View(); view != nil {
 		m.reports.see(view)
 	}
-	runner.Subscribe(m.reports.see)
-	runner.Subscribe(m.sweepLog.observe)
-	threshold := m.config.GroupStates.StillAfter
-	runner.Subscribe(func(view *lag.View) { logIncidents(m.logger, m.incidents.Observe(view, threshold)) })
+	p.subscribers = append(p.subscribers, m.reports.see, m.sweepLog.observe, func(view *lag.View) {
+		logIncidents(m.logger, m.incidents.Observe(view, p.Judge(view), threshold))
+		m.cost.observe(m.logger, view, p.Exposition())
+	})
 	if m.onView != nil {
-		runner.Subscribe(m.onView)
+		p.subscribers = append(p.subscribers, m.onView)
 	}
-	runner.Subscribe(func(*lag.View) { collectGarbage() })
+	p.subscribers = append(p.subscribers, func(*lag.View) { collectGarbage() })
 }
+
+// LogAs adds the field "cluster" to all further log lines.
+func (m *Monitor) LogAs(cluster string) { m.logName.Store(&cluster) }
 
 // Config returns the configuration in effect.
 func (m *Monitor) Config() config.Config { return m.config }
@@ -101,6 +114,7 @@ func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
 	if m.config.SweepsLike(c) {
 		m.config = c
 		m.pipeline.reconfigure(expositionOptions(c))
+		m.pipeline.SetPolicy(Policy(c))
 		return nil
 	}
 	kafka, err := NewKafka(c, m.warn)
@@ -112,8 +126,9 @@ func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
 	newRunner := m.pipeline.Runner.Succeed
 	if !slices.ContainsFunc(c.Kafka.Brokers, func(address string) bool { return slices.Contains(m.config.Kafka.Brokers, address) }) {
 		newRunner = collector.NewRunner
-		m.pipeline.Exposition().Withdraw()
+		m.pipeline.forget()
 	}
+	m.pipeline.SetPolicy(Policy(c))
 	m.config, m.kafka = c, kafka
 	m.pipeline.connect(newRunner, kafka, m.collectorOptions())
 	m.subscribe()
@@ -132,7 +147,8 @@ func (m *Monitor) Exposition() *metrics.Exposition { return m.pipeline.Expositio
 func (m *Monitor) Status(printConfig func(io.Writer) error) web.Status {
 	return web.Status{
 		Cluster: m.config.Cluster, Brokers: m.config.Kafka.Brokers, Version: version.Text(),
-		View: m.pipeline.Runner.View, Report: m.reports.report, Incidents: m.incidents.List, Activity: m.pipeline.Activity,
+		View: m.pipeline.View, Report: m.reports.report, ReportOn: m.reports.reportOn, SeriesAdvice: m.cost.advice(m.config),
+		Incidents: m.incidents.List, Activity: m.pipeline.Activity,
 		TelemetryPath: m.config.Web.TelemetryPath, Configuration: printConfig,
 	}
 }

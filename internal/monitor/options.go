@@ -8,6 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
@@ -50,6 +51,9 @@ func collectorOptions(c config.Config) collector.Options {
 	}
 	if re := c.Alerts.EphemeralGroups; re != nil {
 		options.Policy.Ephemeral = re.MatchString
+	}
+	if re := c.GroupStates.CommitsLastRecord; re != nil {
+		options.Policy.CommitsLastRecord = re.MatchString
 	}
 	if re := c.GroupStates.ReadUncommitted; re != nil {
 		options.ReadUncommitted = re.MatchString
@@ -123,6 +127,22 @@ func matcher(f config.Filter) func(string) bool {
 	return f.Match
 }
 
+// Policy maps the configuration to the policy of conditions.
+func Policy(c config.Config) condition.Policy {
+	return condition.Policy{
+		HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter, StoppedAlertsAfter: c.Alerts.GroupStopped,
+		Absolute: c.Alerts.Absolute(), TransactionDuration: c.Transactions.Durations.Of,
+		Objective: func(group string) condition.Objective {
+			for _, o := range c.Alerts.GroupLag {
+				if o.Groups.MatchString(group) {
+					return condition.Objective{Offsets: o.Offsets, Age: o.Age, Absolute: o.Absolute()}
+				}
+			}
+			return condition.Objective{}
+		},
+	}
+}
+
 // expositionOptions maps the configuration to the metrics options.
 func expositionOptions(c config.Config) metrics.Options {
 	options := collectorOptions(c)
@@ -140,13 +160,14 @@ func expositionOptions(c config.Config) metrics.Options {
 		without = append(without, string(collector.LogDirs))
 	}
 	return metrics.Options{
-		Cluster:     c.Cluster,
-		Granularity: metrics.Granularity(c.Granularity),
-		Shard:       c.Shard,
-		Without:     without,
-		Build:       version.Build(),
-		Fingerprint: c.Fingerprint(),
-		Process:     metrics.Process(),
+		Cluster:      c.Cluster,
+		ClusterLabel: c.Alerts.ClusterLabel,
+		Granularity:  metrics.Granularity(c.Granularity),
+		Shard:        c.Shard,
+		Without:      without,
+		Build:        version.Build(),
+		Fingerprint:  c.Fingerprint(),
+		Process:      metrics.Process(),
 
 		Scoped:        c.Scope.Kind != config.ScopeAll,
 		OwnIDs:        c.Scope.Kind == config.ScopeTransactionalID,
@@ -159,7 +180,7 @@ func diagnoseOptions(c config.Config, kafka *collector.Kafka) diagnose.Options {
 	return diagnose.Options{
 		Bootstrap: strings.Join(c.Kafka.Brokers, ","), Principal: kafka.Principal, CommandConfig: commandConfig(c.Kafka),
 		HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter, ReadUncommitted: collectorOptions(c).ReadUncommitted,
-		Disabled: disabledCollectors(c.Collectors), TopicsFiltered: !c.Topics.All(), GroupsFiltered: !c.Groups.All(),
+		TopicsFiltered: !c.Topics.All(), GroupsFiltered: !c.Groups.All(),
 		LikelyFilters: map[lag.Selection]string{lag.SelectTopics: likelyFilter(c.Topics), lag.SelectGroups: likelyFilter(c.Groups)},
 	}
 }

@@ -3,31 +3,73 @@ package monitor
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
-// A Pipeline connects a collector to the metrics that it feeds.
+// A Pipeline connects a collector to its conditions and metrics.
 type Pipeline struct {
 	Runner   *collector.Runner
 	Activity *web.Activity
 	warn     func(message string)
 
+	// subscribers get each view that the metrics have accepted.
+	subscribers []func(*lag.View)
+	view        atomic.Pointer[lag.View]
+	result      collector.Result // of the sweep that is about to be published
+
 	// mu ensures that a view arriving during a reload is published exactly once,
 	// by the exposition that serves scrapes.
 	mu         sync.Mutex
 	exposition *metrics.Exposition
+
+	judging    sync.Mutex
+	conditions *condition.Tracker
 }
 
-// NewPipeline returns a pipeline that has not swept yet. It sets options.Observer.
+// NewPipeline returns a pipeline that has not swept yet. It sets options.Observer and
+// page.Judge.
 func NewPipeline(client collector.Client, options collector.Options, page metrics.Options) *Pipeline {
-	p := &Pipeline{Activity: web.NewActivity(), exposition: metrics.NewExposition(page), warn: func(string) {}}
+	p := &Pipeline{Activity: web.NewActivity(), warn: func(string) {}}
+	p.conditions = condition.NewTracker(condition.Policy{
+		HeldAfter: options.LookUpAfter, StillAfter: options.StillAfter, TransactionDuration: options.Policy.TransactionDuration,
+	})
+	page.Judge = p.Judge
+	p.exposition = metrics.NewExposition(page)
 	p.connect(collector.NewRunner, client, options)
 	return p
+}
+
+// View returns the last published view, or nil.
+func (p *Pipeline) View() *lag.View { return p.view.Load() }
+
+// Judge returns the conditions of the last view.
+func (p *Pipeline) Judge(view *lag.View) *condition.Set {
+	p.judging.Lock()
+	defer p.judging.Unlock()
+	return p.conditions.Judge(view)
+}
+
+// SetPolicy replaces the policy of conditions from the next view on.
+func (p *Pipeline) SetPolicy(policy condition.Policy) {
+	p.judging.Lock()
+	defer p.judging.Unlock()
+	p.conditions.Reconfigure(policy)
+}
+
+// forget drops everything that is known about the cluster. The runner must have stopped.
+func (p *Pipeline) forget() {
+	p.Exposition().Withdraw()
+	p.view.Store(nil)
+	p.judging.Lock()
+	defer p.judging.Unlock()
+	p.conditions = condition.NewTracker(condition.Policy{})
 }
 
 // Exposition returns the handler that serves scrapes.
@@ -39,24 +81,43 @@ func (p *Pipeline) Exposition() *metrics.Exposition {
 
 // connect replaces the runner. The previous one must have stopped.
 func (p *Pipeline) connect(newRunner func(collector.Client, collector.Options) *collector.Runner, client collector.Client, options collector.Options) {
-	options.Observer = observer{p.Exposition().Self, p.Activity}
-	p.Runner = newRunner(client, options)
+	options.Observer = observer{p.Exposition().Self, p}
+	p.Activity.ForgetCollectors()
+	p.Runner, p.subscribers = newRunner(client, options), nil
 	p.Runner.Subscribe(p.publish)
 }
 
-// publish serves a view. A view that the metrics reject counts as a failed sweep, so
-// that one cluster's invalid responses do not end the process.
+// publish serves a view and counts its sweep. A view that the metrics reject is a failed
+// sweep everywhere, so that one cluster's invalid responses do not end the process.
 func (p *Pipeline) publish(view *lag.View) {
+	if failure := p.expose(view); failure != "" {
+		p.warn(failure)
+		view, p.result = &lag.View{Started: view.Started, Ended: view.Ended, Period: view.Period, Failure: failure}, collector.Failed
+		p.expose(view)
+	}
+	p.view.Store(view)
+	p.count(p.result, view.Ended.Sub(view.Started))
+	for _, f := range p.subscribers {
+		f(view)
+	}
+}
+
+// expose publishes a view as metrics, or returns why that failed.
+func (p *Pipeline) expose(view *lag.View) (failure string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	defer func() {
 		if cause := recover(); cause != nil {
-			failure := fmt.Sprint("invalid data from the cluster: ", cause)
-			p.warn(failure)
-			p.exposition.Publish(&lag.View{Started: view.Started, Ended: view.Ended, Period: view.Period, Failure: failure})
+			failure = fmt.Sprint("invalid data from the cluster: ", cause)
 		}
 	}()
 	p.exposition.Publish(view)
+	return ""
+}
+
+func (p *Pipeline) count(result collector.Result, took time.Duration) {
+	p.Exposition().Self.Sweep(string(result), took)
+	p.Activity.Sweep(string(result), took)
 }
 
 // reconfigure replaces the exposition, keeping its counters and last view.
@@ -70,7 +131,7 @@ func (p *Pipeline) reconfigure(page metrics.Options) {
 // status page, neither of which imports the collector.
 type observer struct {
 	*metrics.Self
-	activity *web.Activity
+	pipeline *Pipeline
 }
 
 var _ collector.ThrottleObserver = observer{}
@@ -78,17 +139,20 @@ var _ collector.ThrottleObserver = observer{}
 // Collector implements collector.Observer.
 func (o observer) Collector(name collector.Collector, success bool, took time.Duration) {
 	o.Self.Collector(string(name), success, took)
-	o.activity.Collector(string(name), success, took)
+	o.pipeline.Activity.Collector(string(name), success, took)
 }
 
 // Sweep implements collector.Observer.
 func (o observer) Sweep(result collector.Result, took time.Duration) {
-	o.Self.Sweep(string(result), took)
-	o.activity.Sweep(string(result), took)
+	if result == collector.Skipped {
+		o.pipeline.count(result, took)
+	} else {
+		o.pipeline.result = result // publish counts it
+	}
 }
 
 // Errors implements collector.Observer.
 func (o observer) Errors(kind lag.MissKind, n int) {
 	o.Self.Errors(kind, n)
-	o.activity.Errors(kind, n)
+	o.pipeline.Activity.Errors(kind, n)
 }

@@ -6,17 +6,24 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
+	"github.com/lso-exporter/lso-exporter/web"
 )
 
 func TestInvalidViewFailsOnlyItsSweep(t *testing.T) {
 	var warning string
-	p := &Pipeline{exposition: metrics.NewExposition(metrics.Options{}), warn: func(message string) { warning = message }}
+	p := &Pipeline{exposition: metrics.NewExposition(metrics.Options{}), Activity: web.NewActivity(), warn: func(message string) { warning = message }}
+	var seen *lag.View
+	p.subscribers, p.result = append(p.subscribers, func(v *lag.View) { seen = v }), collector.Complete
 	p.publish(&lag.View{Ended: time.Now(), Period: time.Hour, Topics: []lag.TopicView{{Name: "twice"}, {Name: "twice"}}})
 	w := httptest.NewRecorder()
 	p.Exposition().ServeHTTP(w, httptest.NewRequest("GET", "/", nil))
 	if body := w.Body.String(); !strings.Contains(warning, "twice") || strings.Contains(body, `topic="twice"`) || !strings.Contains(body, "\nlso_exporter_last_sweep_success 0") {
 		t.Errorf("warning %q, metrics:\n%s", warning, body)
+	}
+	if body := w.Body.String(); p.View() != seen || seen.Failure == "" || !strings.Contains(body, `lso_exporter_sweeps_total{result="failed"} 1`) {
+		t.Errorf("readiness and reports have the view %+v, and the metrics are:\n%s", p.View(), body)
 	}
 }

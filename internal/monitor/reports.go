@@ -1,12 +1,12 @@
 package monitor
 
 import (
-	"fmt"
 	"sync"
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -19,12 +19,9 @@ type reports struct {
 }
 
 // newReports returns a reports without a view.
-func newReports(c config.Config, kafka *collector.Kafka) *reports {
+func newReports(c config.Config, kafka *collector.Kafka, judge func(*lag.View) *condition.Set) *reports {
 	o := diagnoseOptions(c, kafka)
-	o.Unending = true
-	if c.Shard.Partial() {
-		o.Shard = fmt.Sprintf("shard %d of %d", c.Shard.Index, c.Shard.Count)
-	}
+	o.Unending, o.Judge = true, judge
 	return &reports{watch: diagnose.NewWatch(o)}
 }
 
@@ -44,4 +41,14 @@ func (r *reports) report() *diagnose.Report {
 		r.last = r.watch.Report()
 	}
 	return r.last
+}
+
+// reportOn returns the report of the last view for a selection, or nil before the first.
+func (r *reports) reportOn(s diagnose.Selection) *diagnose.Report {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.seen {
+		return nil
+	}
+	return r.watch.ReportOn(s)
 }

@@ -16,10 +16,12 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 )
 
 // The chart's rule template is the output of package alerting with placeholders:
-// __runbooks__, __ephemeral__, a lag objective's __objective__, __groups__ and
+// __runbooks__, __ephemeral__, __cluster__, __age/SETTING__ for the series that depends
+// on whether a threshold has its default, a lag objective's __objective__, __groups__ and
 // __offsets__, and for each number that depends on a threshold
 //
 //	__FORMAT/SETTING/PERCENT/MIN/MAX__
@@ -47,6 +49,10 @@ func TestRuleTemplate(t *testing.T) {
 		}
 	}
 	_, rules, _ := strings.Cut(strings.Join(template, ""), "\ngroups:")
+	for _, k := range condition.Kinds() {
+		selector := "{condition=" + strconv.Quote(k.Name)
+		rules = strings.ReplaceAll(rules, "lso_exporter:age"+selector, "__age/"+k.Setting+"__"+selector)
+	}
 	same(t, filepath.Join(helm, "lso-exporter/files/rules.template.yml"), []byte("# "+generated+"\ngroups:"+rules))
 }
 
@@ -77,7 +83,7 @@ func fit(key, base, low, high, check string) (placeholder string, fits bool) {
 		return parse(text).Milliseconds()
 	}
 	return fmt.Sprintf("__%s/%s/%d/%d/%d__", format, key, percent, bound(low, lowProbe), bound(high, highProbe)),
-		percent > 0 && parse(check) == min(checkProbe/100*percent, parse(high))
+		percent > 0 && parse(check) == max(parse(low), min(checkProbe/100*percent, parse(high)))
 }
 
 var wordStart = regexp.MustCompile(`\B[A-Z]`)
@@ -99,7 +105,7 @@ var numberOrText = regexp.MustCompile(`(?:\d+(?:\.\d+)?(?:ms|[smhdwy])?)+|\D+`)
 // all others at probe.
 func probeRules(key string, value time.Duration) []string {
 	alerts := config.Alerts{
-		Runbooks: "__runbooks__", EphemeralGroups: regexp.MustCompile("__ephemeral__"),
+		Runbooks: "__runbooks__", ClusterLabel: "__cluster__", EphemeralGroups: regexp.MustCompile("__ephemeral__"),
 		GroupLag: []config.LagObjective{{Groups: regexp.MustCompile("__groups__"), Offsets: math.MaxInt64}},
 	}
 	for name, d := range durationsOf(&alerts) {

@@ -185,7 +185,8 @@ func (s *scopeStory) compare(when string, partitions map[string]int) {
 			s.t.Errorf("%s: %s missed %v", when, host, missed)
 		}
 		for name, samples := range p {
-			if !strings.HasPrefix(name, "kafka_") {
+			// Every sidecar of a group says whether it runs. The rules remove these duplicates.
+			if !strings.HasPrefix(name, "kafka_") || name == "kafka_group_running" {
 				continue
 			}
 			for _, m := range samples {

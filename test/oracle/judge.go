@@ -238,6 +238,13 @@ var rules = map[string]func(*verdict, sample){
 	"kafka_transactions_max_completing_seconds": nil,
 	"kafka_group_partition_state":               (*verdict).one1,
 	// Conclusions over many sweeps: scenarios assert the values, and test/e2e/alertoracle their effect.
+	"kafka_condition_seconds":                              nil,
+	"kafka_condition_allowance_seconds":                    nil,
+	"kafka_group_dormant":                                  nil,
+	"kafka_group_running":                                  nil,
+	"kafka_group_unread_offsets":                           nil,
+	"kafka_group_unread_seconds":                           nil,
+	"kafka_group_usual_unread_seconds":                     nil,
 	"kafka_group_commit_interval_seconds":                  nil,
 	"kafka_group_partition_commit_interval_seconds":        nil,
 	"kafka_group_partition_lost_empty_offsets":             nil,

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
@@ -28,6 +30,7 @@ var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 // history is one seeded run. Its two deployments are two clusters to Prometheus.
 type history struct {
 	client
+	config    config.Config
 	seed      int
 	random    *rand.Rand
 	start     time.Time
@@ -53,9 +56,25 @@ func (h *history) String() string {
 	return text
 }
 
+// settings loads a configuration from environment variables without their prefix.
+func settings(t *testing.T, variables ...string) config.Config {
+	for i := range variables {
+		variables[i] = "LSO_EXPORTER_" + variables[i]
+	}
+	loaded, err := config.Load(config.Sources{Environment: variables, Offline: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := loaded.ValidatedOffline()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
 // run runs the history of a seed and stores its scrapes.
 func run(t *testing.T, seed int, db *database) *history {
-	h := &history{client: startCluster(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 0))}
+	h := &history{client: startCluster(t), config: settings(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 0))}
 	h.gaps = 0.1 * h.random.Float64()
 	h.pipelines = []*pipeline{newPipeline(h.client, "steady", healthy, h.random)}
 	for i, name := range []string{"orders", "ledger"} {
@@ -116,6 +135,7 @@ func (h *history) newExporter(pod string) *exporter {
 		page.Granularity = metrics.Compact
 	}
 	e.Pipeline = monitor.NewPipeline(e, options, page)
+	e.SetPolicy(monitor.Policy(h.config))
 	return e
 }
 
@@ -158,7 +178,7 @@ func (e *exporter) scrape(db *database, now time.Duration) {
 		for _, m := range family.Metric {
 			series := family.GetName() + "{" + e.target
 			for _, l := range m.Label {
-				series += "," + l.GetName() + `="` + l.GetValue() + `"`
+				series += "," + l.GetName() + "=" + strconv.Quote(l.GetValue())
 			}
 			value := m.Gauge.GetValue() + m.Counter.GetValue()
 			if strings.HasSuffix(family.GetName(), "_timestamp_seconds") {

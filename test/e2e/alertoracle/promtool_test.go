@@ -24,7 +24,7 @@ groups:
   - name: oracle
     rules:
       - record: firing
-        expr: group by (cluster, alertname, subject) (label_join(ALERTS{alertstate="firing"}, "subject", "", "topic", "application"))
+        expr: group by (cluster, alertname, subject) (label_replace(label_join(ALERTS{alertstate="firing"}, "subject", "", "application"), "subject", "$1", "topic", "(.+)"))
       - record: early
         expr: firing and on (cluster, subject) learning
       - record: violation

@@ -27,6 +27,10 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "lag is pure arithmetic: it must not depend on Prometheus or on the Kafka client, whose types carry sentinels such as -1",
 	},
 	{
+		packages: []string{"internal/condition"}, own: []string{"lag", "internal/cadence"},
+		why: "conditions follow from views and a policy alone, so that every presenter can import them",
+	},
+	{
 		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "collector/security", "internal/shard"), others: []string{"github.com/twmb/franz-go"},
 		why: "the collector reads Kafka and returns only samples",
 	},
@@ -36,7 +40,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:    "it only opens connections, and its callers supply the secrets",
 	},
 	{
-		packages: []string{"metrics"}, own: []string{"lag", "internal/shard"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
+		packages: []string{"metrics"}, own: []string{"lag", "internal/condition", "internal/shard"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
@@ -44,11 +48,11 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"lag"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"lag", "internal/cadence", "internal/condition"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"alerting"}, own: []string{"config", "lag"}, others: []string{"github.com/prometheus/common", "gopkg.in/yaml.v3"},
+		packages: []string{"alerting"}, own: []string{"config", "lag", "internal/condition"}, others: []string{"github.com/prometheus/common", "gopkg.in/yaml.v3"},
 		why: "rules need only thresholds and metric names, which a test checks against the catalogue",
 	},
 	{

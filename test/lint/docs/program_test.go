@@ -134,11 +134,18 @@ func (d desk) folder(t *testing.T) string {
 	return folder
 }
 
+var ipAddress = regexp.MustCompile(`\b\d+\.\d+\.\d+\.\d+:\d+`)
+
 // check runs a command and verifies its exit status.
 func (d desk) check(t *testing.T, folder, text string) {
 	t.Helper()
 	if _, err := exec.LookPath("curl"); err != nil && program(text) == "curl" {
 		t.Skipf("not run: %v", err)
+	}
+	for _, address := range ipAddress.FindAllString(text, -1) {
+		if !strings.HasPrefix(address, "127.") {
+			t.Fatalf("%s\nwould send traffic to %s; use localhost:10308 or kafka-1:9092 in examples", text, address)
+		}
 	}
 	status, output := run(t, folder, text)
 	want := 0
@@ -276,7 +283,14 @@ func sit(t *testing.T) desk {
 		t.Fatal(err)
 	}
 	d.hold(t, cluster[2])
-	d.exporter = d.serve(t, "lso-exporter --kafka.brokers="+d.cluster, regexp.MustCompile(`address=(\S+)`))[1]
+	d.exporter = d.serve(t, "lso-exporter --sweep.interval=2s --transactions.look-up-after=1s --kafka.brokers="+d.cluster, regexp.MustCompile(`address=(\S+)`))[1]
+	for folder, deadline := d.folder(t), time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
+		if status, output := run(t, folder, "lso-exporter diagnose --group=billing --exporter="+d.exporter); status == 1 {
+			break
+		} else if time.Now().After(deadline) {
+			t.Fatalf("the exporter does not report the blocked group:\n%s", output)
+		}
+	}
 	return d
 }
 

@@ -5,21 +5,22 @@ are described in test/deploy/rules_test.go.
 */}}
 {{- define "lso-exporter.rules" -}}
 {{- $c := include "lso-exporter.thresholds" . | fromJson -}}
-{{- $groups := (.Files.Get "files/rules.template.yml" | fromYaml).groups -}}
-{{- range $group := $groups -}}
-  {{- $rules := list -}}
-  {{- $perObjective := list -}}
-  {{- range append $group.rules dict -}}
-    {{- if (.labels).objective -}}
-      {{- $perObjective = append $perObjective . -}}
-    {{- else -}}
-      {{- $rules = concat $rules (include "lso-exporter.objectiveRules" (list $perObjective $c) | fromJsonArray) (compact (list .)) -}}
-      {{- $perObjective = list -}}
-    {{- end -}}
+{{- $groups := list -}}
+{{- range (.Files.Get "files/rules.template.yml" | fromYaml).groups -}}
+  {{- if eq .name "lso-exporter-lag-1" -}}
+    {{- $groups = concat $groups (include "lso-exporter.objectiveGroups" (list .rules $c) | fromJsonArray) -}}
+  {{- else -}}
+    {{- $groups = append $groups . -}}
   {{- end -}}
-  {{- $_ := set $group "rules" $rules -}}
 {{- end -}}
 {{- $text := include "lso-exporter.fillDurations" (list (toJson (dict "groups" $groups)) $c) -}}
+{{- $text = replace "__cluster__" (get $c "cluster_label") $text -}}
+{{- $settings := include "lso-exporter.settings" . | fromYaml -}}
+{{- range regexFindAll `__age/[a-z_.]+__` $text -1 | uniq -}}
+  {{- $key := trimAll "_" . | trimPrefix "age/" -}}
+  {{- $default := eq (include "lso-exporter.millis" (get $c $key)) (include "lso-exporter.millis" (get $settings $key).default) -}}
+  {{- $text = replace . (ternary "lso_exporter:unusual_age" "lso_exporter:age" $default) $text -}}
+{{- end -}}
 {{- $text = regexReplaceAll `,"(for|keep_firing_for)":"0s"` $text "" -}}
 {{- $text = include "lso-exporter.fill" (list $text `"__ephemeral__"` (get $c "alerts.ephemeral_groups" | quote)) -}}
 {{- include "lso-exporter.fill" (list $text "__runbooks__" (get $c "alerts.runbooks")) -}}
@@ -51,11 +52,12 @@ are described in test/deploy/rules_test.go.
 {{- toJson $c -}}
 {{- end -}}
 
-{{/* Repeats rules for each lag objective. Takes a list: the rules and the settings. */}}
-{{- define "lso-exporter.objectiveRules" -}}
-{{- $rules := list -}}
+{{/* Makes a rule group for each lag objective. Takes a list: the rules and the settings. */}}
+{{- define "lso-exporter.objectiveGroups" -}}
+{{- $all := list -}}
 {{- $earlier := list -}}
-{{- range get (last .) "alerts.group_lag" -}}
+{{- range $i, $_ := get (last .) "alerts.group_lag" -}}
+  {{- $rules := list -}}
   {{- $fields := regexFindAll `\S+` . -1 -}}
   {{- $groups := index $fields 0 }}{{ $offsets := index $fields 1 }}{{ $age := index $fields 2 -}}
   {{- if ne $age "-" -}}
@@ -65,15 +67,22 @@ are described in test/deploy/rules_test.go.
   {{- $matchers := eq $groups ".*" | ternary $earlier (prepend $earlier (printf "group=~%q" $groups)) | join ", " -}}
   {{- $earlier = append $earlier (printf "group!~%q" $groups) -}}
   {{- range first $ -}}
-    {{- if ne "-" (regexMatch "(?i)offsets" (.alert | default .record) | ternary $offsets $age) -}}
-      {{- $text := include "lso-exporter.fillDurations" (list (toJson .) (merge (dict "age" (last $fields)) (last $))) | replace "__offsets__" $offsets -}}
+    {{- if ne "-" (regexMatch "(?i)offsets" .alert | ternary $offsets $age) -}}
+      {{- $rule := deepCopy . -}}
+      {{- if eq $objective ".* 100000 10m" -}}
+        {{- $_ := set $rule "expr" (print .expr "unless on (__cluster__, group, topic) lso_exporter:explained\n") -}}
+      {{- end -}}
+      {{- $text := include "lso-exporter.fillDurations" (list (toJson $rule) (merge (dict "age" (last $fields)) (last $))) | replace "__offsets__" $offsets -}}
       {{- $text = include "lso-exporter.fill" (list $text `{group=~"__groups__"}` (and $matchers (printf "{%s}" $matchers))) -}}
-      {{- $text = include "lso-exporter.fill" (list $text `"__objective__"` (quote $objective)) -}}
+      {{- $text = include "lso-exporter.fill" (list $text `, group=~"__groups__"` (and $matchers (printf ", %s" $matchers))) -}}
       {{- $rules = append $rules (include "lso-exporter.fill" (list $text "__objective__" $objective) | fromJson) -}}
     {{- end -}}
   {{- end -}}
+  {{- if $rules -}}
+    {{- $all = append $all (dict "name" (print "lso-exporter-lag-" (add1 $i)) "rules" $rules) -}}
+  {{- end -}}
 {{- end -}}
-{{- toJson $rules -}}
+{{- toJson $all -}}
 {{- end -}}
 
 {{/* Replaces the duration placeholders. Takes a list: the text and the settings. */}}

@@ -21,6 +21,7 @@ alerts.runbooks: {kind: text, default: "https://github.com/lso-exporter/lso-expo
 alerts.stalled: {kind: duration, default: "10m", min: 1000, max: 604800000}
 audit.interval: {kind: duration, default: "10m", min: 10000, max: 86400000}
 cluster: {kind: text, default: ""}
+cluster_label: {kind: text, default: "cluster"}
 collectors.audit: {kind: boolean, default: true}
 collectors.groups: {kind: boolean, default: true}
 collectors.log_dirs: {kind: boolean, default: false}
@@ -32,6 +33,7 @@ collectors.txnlog: {kind: boolean, default: false}
 compatibility.kafka_exporter: {kind: boolean, default: false}
 granularity: {kind: text, default: "partition"}
 groups.commit_intervals: {kind: list of patterns, default: []}
+groups.commits_last_record: {kind: regular expression, default: ""}
 groups.exclude: {kind: regular expression, default: ""}
 groups.include: {kind: regular expression, default: ".*"}
 groups.pending_commits: {kind: boolean, default: true}

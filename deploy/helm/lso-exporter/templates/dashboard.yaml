@@ -1,4 +1,5 @@
 {{- if and (include "lso-exporter.enabled" .) .Values.dashboard.enabled }}
+{{- $label := .Values.config.cluster_label | default "cluster" }}
 {{- /* One ConfigMap each: together they exceed the size that kubectl apply can record. */}}
 {{- range $file, $_ := .Files.Glob "files/*.json" }}
 ---
@@ -14,6 +15,13 @@ metadata:
   {{- end }}
 data:
   {{ base $file }}: |
-    {{- $.Files.Get $file | trimSuffix "\n" | nindent 4 }}
+    {{- range $.Files.Get $file | trimSuffix "\n" | splitList "\n" }}
+      {{- /* As dashboards.WithClusterLabel does. */}}
+      {{- if and (contains "cluster" .) (not (regexMatch `^ *"(title|description)":` .)) }}
+        {{- regexReplaceAllLiteral `\bcluster\b` . $label | nindent 4 }}
+      {{- else }}
+        {{- nindent 4 . }}
+      {{- end }}
+    {{- end }}
 {{- end }}
 {{- end }}

@@ -1,0 +1,32 @@
+package config
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// DefaultClusterLabel is the default name of the label that holds the cluster's name.
+const DefaultClusterLabel = "cluster"
+
+// labelName matches the label names that need no quotes in PromQL or in templates.
+var labelName = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9_]{0,62}$`)
+
+// takenLabels are the labels of metrics, targets and alerts.
+var takenLabels = strings.Fields(`job instance le quantile alertname alertstate severity objective
+	topic partition group consumergroup application broker condition episode allowance deadline detail
+	transactional_id producer_id producer_epoch coordinator verdict reason age_source state type protocol_type result
+	kind error api collector label metric selection shard shards version revision goversion fingerprint granularity
+	id address host port rack name offset check topic_id cluster_id controller internal dir value`)
+
+// CheckClusterLabel returns an error unless name can be the label of the cluster's name.
+func CheckClusterLabel(name string) error {
+	switch {
+	case !labelName.MatchString(name):
+		return errors.New("must be a label name of letters, digits and underscores, such as kafka_cluster")
+	case slices.Contains(takenLabels, name):
+		return errors.New("is already a label of metrics or alerts; choose another, such as kafka_cluster")
+	}
+	return nil
+}

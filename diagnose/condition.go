@@ -1,0 +1,62 @@
+package diagnose
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+const runbooks = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/"
+
+// Condition is one thing that is wrong with one subject (docs/concepts/conditions.md). Its
+// alert fires once it has held for that alert's threshold.
+type Condition struct {
+	Condition string `json:"condition"`
+	Alert     string `json:"alert"`
+
+	// The subject. Fields that do not apply are absent.
+	Group       string        `json:"group,omitempty"`
+	Topic       string        `json:"topic,omitempty"`
+	Partition   *int32        `json:"partition,omitempty"`
+	Application string        `json:"application,omitempty"`
+	Broker      *lag.BrokerID `json:"broker,omitempty"`
+
+	// Seconds is how long it has held.
+	Seconds  float64  `json:"seconds"`
+	Headline string   `json:"headline"`
+	Meaning  []string `json:"meaning"`
+	NextStep string   `json:"next_step"`
+	Runbook  string   `json:"runbook"`
+	// Explained means that an entry in Transactions or Groups describes it in more detail.
+	Explained bool `json:"explained,omitempty"`
+}
+
+func newCondition(c *condition.Condition, explained bool) Condition {
+	out := Condition{
+		Condition: c.Kind.Name, Alert: c.Kind.Alert, Group: c.Group, Topic: c.Topic, Application: c.Application + c.Cause.Application,
+		Seconds: c.For.Seconds(), Meaning: []string{c.Kind.Impact}, NextStep: c.Kind.NextStep, Runbook: runbooks + c.Kind.Runbook + ".md", Explained: explained,
+	}
+	if c.Detail != "" {
+		out.Meaning = append(out.Meaning, c.Detail)
+	}
+	subject := name(c.Topic)
+	if n, err := strconv.ParseInt(c.Partition, 10, 32); err == nil {
+		out.Partition, subject = new(int32(n)), subject+"-"+c.Partition
+	}
+	switch n, err := strconv.ParseInt(c.Broker, 10, 32); {
+	case err == nil:
+		out.Broker, subject = new(lag.BrokerID(n)), "broker "+c.Broker
+	case c.Kind.Level == condition.Application:
+		subject = "application " + name(c.Application)
+	case c.Kind.Level != condition.Partition:
+		subject = "group " + name(c.Group) + " on " + subject
+	}
+	when := "for " + span(c.For)
+	if c.Kind.Event {
+		when = span(c.For) + " ago"
+	}
+	out.Headline = fmt.Sprintf("%s %s (%s)", subject, c.Kind.Summary, when)
+	return out
+}

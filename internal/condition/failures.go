@@ -1,0 +1,78 @@
+package condition
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+const (
+	// failureWindow is how long a failure of a producer counts.
+	failureWindow = 4 * time.Minute
+	// burst is how long the failures of one restart take. They are no pattern yet.
+	burst = 30 * time.Second
+)
+
+// log returns the view's transaction log, which may be empty.
+func (s *sweep) log() *lag.TransactionLog {
+	if s.TransactionLog == nil {
+		return &lag.TransactionLog{}
+	}
+	return s.TransactionLog
+}
+
+// failures tracks one sort of failure for each application that had one recently.
+type failures map[string]*failing
+
+type failing struct {
+	recent    []failure // within failureWindow, oldest first
+	last      time.Time // of any failure
+	committed time.Time
+	since     time.Time // of the condition; zero if it does not hold
+	held      time.Time // when it last held
+}
+
+// failure counts the failures of one sweep.
+type failure struct {
+	at    time.Time
+	count int
+}
+
+// record counts a failure of an application.
+func (m failures) record(application string, at time.Time) {
+	f := m[application]
+	if f == nil {
+		f = &failing{}
+		m[application] = f
+	}
+	if !f.last.Equal(at) {
+		f.recent, f.last = append(f.recent, failure{at: at}), at
+	}
+	f.recent[len(f.recent)-1].count++
+}
+
+// report adds a condition for each application whose failures outlast a burst and pass a
+// test.
+func (m failures) report(s *sweep, test func(f *failing, count int) bool) {
+	maps.DeleteFunc(m, func(_ string, f *failing) bool { return s.Ended.Sub(f.last) > EventLasts })
+	for _, name := range slices.Sorted(maps.Keys(m)) {
+		f, count := m[name], 0
+		f.recent = slices.DeleteFunc(f.recent, func(e failure) bool { return s.Ended.Sub(e.at) > failureWindow })
+		for _, e := range f.recent {
+			count += e.count
+		}
+		repeated := count > 0 && (!f.since.IsZero() || f.last.Sub(f.recent[0].at) >= burst)
+		if !repeated || !test(f, count) {
+			if f.since = (time.Time{}); s.Ended.Sub(f.held) < endedFor {
+				s.add(Condition{Subject: Subject{Application: name}, Ended: true})
+			}
+			continue
+		}
+		if f.held = s.Ended; f.since.IsZero() {
+			f.since = f.recent[0].at
+		}
+		s.add(Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since)})
+	}
+}

@@ -1,0 +1,26 @@
+package condition
+
+// Fencing holds while an application's producers keep taking over each other's
+// transactional IDs.
+var Fencing = &Kind{
+	Name: "fencing", Alert: "KafkaProducersFencing", Level: Application,
+	Setting:  "alerts.producers_failing",
+	Summary:  "has producers that keep fencing each other",
+	Impact:   "Two instances share a transactional ID, or one instance keeps replacing its producer.",
+	NextStep: "Search the application's logs for ProducerFencedException. Give each instance its own transactional ID prefix.",
+	Meaning:  "Transactional IDs that are in use are initialized more than 5 times in 4 minutes, the last within 2 minutes.",
+	Runbook:  "producers-fencing",
+	finder:   func() func(*sweep) { return make(failures).findTakeovers },
+}
+
+// usualTakeovers is how many takeovers restarts can explain.
+const usualTakeovers = 5
+
+func (m failures) findTakeovers(s *sweep) {
+	for _, application := range s.log().TakenOver {
+		m.record(application, s.Ended)
+	}
+	m.report(s, func(f *failing, count int) bool {
+		return count > usualTakeovers && s.Ended.Sub(f.last) <= failureWindow/2
+	})
+}

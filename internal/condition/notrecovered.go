@@ -1,0 +1,120 @@
+package condition
+
+import (
+	"maps"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/cadence"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// NotRecovered continues Stopped for a group that has committed again but is not well. A
+// consumer in a crash loop commits once per restart, which ends each wait before it alerts.
+// The duration is the time since the group first stopped.
+var NotRecovered = &Kind{
+	Name: "not_recovered", Alert: Stopped.Alert, Level: GroupTopic, Critical: true,
+	Setting:  Stopped.Setting,
+	Summary:  "has not recovered since it stopped",
+	Impact:   "It commits now and then, but its backlog grows or it stops again.",
+	NextStep: "Look for a crash loop or repeated rebalances. If it is slow by design, add it to groups.commit_intervals.",
+	Runbook:  Stopped.Runbook,
+	finder:   func() func(*sweep) { return make(outages).find },
+}
+
+// outages holds the groups and topics that stopped and have not recovered.
+type outages map[Subject]*outage
+
+type outage struct {
+	since, seen time.Time
+	stopped     bool       // in the last sweep
+	position    lag.Offset // the sum of the committed offsets
+	resumed     time.Time  // when a commit last ended a stop; zero before the first
+	backlog     lag.Count  // at measured
+	measured    time.Time
+	// drained is when a commit last caught up, or zero. The outage is over unless the next
+	// commit is late too.
+	drained  time.Time
+	over     bool
+	reported time.Time // when the condition last held
+}
+
+func (m outages) find(s *sweep) {
+	maps.DeleteFunc(m, func(_ Subject, o *outage) bool { return s.Ended.Sub(o.seen) > memory })
+	for g, t := range s.groupTopics() {
+		subject := Subject{Group: g.Name, Topic: t.Topic}
+		o, stop := m[subject], s.set.Find(Stopped, subject)
+		stopped := stop != nil && stop.Holds()
+		if (o == nil || o.over) && stopped && t.HWMLag.IsKnown() {
+			late := max(0, stop.For-s.set.Allowances[stop.Allowance])
+			o = &outage{since: s.Ended.Add(-late), position: position(t), backlog: value(t.HWMLag), measured: s.Ended, reported: m.reported(subject)}
+			m[subject] = o
+		}
+		if o == nil || t.State == "" || !t.HWMLag.IsKnown() {
+			continue
+		}
+		if !o.over {
+			o.seen, o.over = s.Ended, !o.lasts(s, g, t, stopped)
+		}
+		c := Condition{Subject: subject, Detail: owners(g, nil)}
+		if !g.CommitInterval.IsKnown() {
+			c.Allowance = slowKey(g.Name) // its commits may be in time by a cadence that only the rules remember
+		}
+		if !o.over && !o.resumed.IsZero() && o.drained.IsZero() {
+			c.For, o.reported = s.Ended.Sub(o.since), s.Ended
+			s.add(c)
+		} else if s.Ended.Sub(o.reported) < endedFor {
+			s.add(Condition{Subject: subject, Ended: true})
+		}
+	}
+}
+
+// reported returns when a subject's condition last held, or the zero time.
+func (m outages) reported(subject Subject) time.Time {
+	if o := m[subject]; o != nil {
+		return o.reported
+	}
+	return time.Time{}
+}
+
+// lasts applies a sweep and reports whether the outage continues.
+func (o *outage) lasts(s *sweep, g *lag.GroupView, t *lag.GroupTopicView, stopped bool) bool {
+	committed, wasStopped := position(t) != o.position, o.stopped
+	if o.position, o.stopped = position(t), stopped; wasStopped && committed && !stopped {
+		o.resumed = s.Ended
+	}
+	alerted := s.Ended.Sub(o.since) > s.policy.StoppedAlertsAfter
+	late := cadence.LateAfter(s.policy.StillAfter, value(g.CommitInterval))
+	switch {
+	case stopped:
+		o.drained = time.Time{}
+		return true
+	case Dormant(g), left(t):
+		return false
+	case !o.drained.IsZero():
+		return !committed && s.Ended.Sub(o.drained) < late+s.policy.StillAfter
+	case committed && !alerted && s.Ended.Sub(o.resumed) >= s.policy.StillAfter:
+		return false // it commits in time again, and a slow consumer has its own alert
+	case !committed:
+		return t.State == lag.StateConsuming || t.State == lag.StateUndetermined
+	}
+	age, aged := t.LSOLagFor.Get()
+	caughtUp := t.State != lag.StateConsuming && t.State != lag.StateUndetermined || aged && age <= late+usualTransaction(s, t.Topic)
+	if !caughtUp && s.Ended.Sub(o.measured) < s.policy.StillAfter {
+		return true // too early for a trend
+	}
+	if !caughtUp && value(t.HWMLag) > o.backlog {
+		o.backlog, o.measured = value(t.HWMLag), s.Ended
+		return true
+	}
+	// Without a cadence, a late commit that drains the backlog may be the group's normal run.
+	o.drained = s.Ended
+	return alerted && wasStopped && g.CommitInterval.IsKnown()
+}
+
+// position returns the sum of a group's committed offsets on a topic.
+func position(t *lag.GroupTopicView) (sum lag.Offset) {
+	for i := range t.Partitions {
+		sum += value(t.Partitions[i].Committed)
+	}
+	return sum
+}

@@ -1,0 +1,45 @@
+package condition
+
+import (
+	"cmp"
+	"time"
+)
+
+// Policy holds the operator's settings. The zero value of each field selects its default.
+type Policy struct {
+	// HeldAfter is the age from which an open transaction is a condition. Default: 10s.
+	HeldAfter time.Duration
+	// StillAfter is how long a group may have records to read without committing.
+	// Default: 1m.
+	StillAfter time.Duration
+	// StoppedAlertsAfter is how long a group may be stopped before it alerts.
+	StoppedAlertsAfter time.Duration
+
+	// Absolute holds the thresholds that the operator set, by Kind.Setting. Learned cadence
+	// does not extend them.
+	Absolute map[string]time.Duration
+	// TransactionDuration returns the configured transaction duration of an application, or
+	// 0. Being more specific, it takes precedence over Absolute.
+	TransactionDuration func(application string) time.Duration
+	// Objective returns a group's lag objective. Default: no limits.
+	Objective func(group string) Objective
+}
+
+// Objective is the lag that a group may have on a topic. A limit of 0 is none.
+type Objective struct {
+	Offsets int64
+	Age     time.Duration
+	// Absolute means that cadence does not extend it.
+	Absolute bool
+}
+
+func (p Policy) withDefaults() Policy {
+	p.HeldAfter, p.StillAfter = cmp.Or(p.HeldAfter, 10*time.Second), cmp.Or(p.StillAfter, time.Minute)
+	if p.TransactionDuration == nil {
+		p.TransactionDuration = func(string) time.Duration { return 0 }
+	}
+	if p.Objective == nil {
+		p.Objective = func(string) Objective { return Objective{} }
+	}
+	return p
+}

@@ -1,0 +1,104 @@
+package monitor
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"time"
+
+	promconfig "github.com/prometheus/common/config"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+)
+
+// Limits of a request to a running exporter.
+const (
+	remoteTimeout = 30 * time.Second
+	largestReport = 256 << 20
+)
+
+// ParseExporter returns the base URL of a running exporter, given as HOST:PORT or as a URL.
+// The error does not repeat the text, which may hold a password.
+func ParseExporter(text string) (*url.URL, error) {
+	if !strings.Contains(text, "://") {
+		text = "http://" + text
+	}
+	switch u, err := url.Parse(text); {
+	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.RawQuery != "":
+		return nil, errors.New("must be the exporter's HOST:PORT or URL, such as localhost:10308")
+	case u.User != nil:
+		return nil, errors.New("must not contain credentials; put them into the file of --exporter.http-config")
+	default:
+		return u, nil
+	}
+}
+
+// HTTPClient returns the client that a Prometheus HTTP client file describes, or the default
+// one without a file.
+func HTTPClient(file string) (*http.Client, error) {
+	if file == "" {
+		return http.DefaultClient, nil
+	}
+	settings, _, err := promconfig.LoadHTTPConfigFile(file)
+	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
+		return nil, err
+	} else if err != nil {
+		// The parser's error can quote a password.
+		return nil, fmt.Errorf("%s is no valid HTTP client file; it takes the keys of a scrape_config, such as basic_auth and tls_config", file)
+	}
+	settings.SetDirectory(filepath.Dir(file))
+	return promconfig.NewClientFromConfig(*settings, "exporter")
+}
+
+// AskExporter returns a running exporter's report on a selection. cluster selects one of
+// several clusters in that process, and may be empty.
+func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluster string, s diagnose.Selection) (*diagnose.Report, error) {
+	ctx, cancel := context.WithTimeout(ctx, remoteTimeout)
+	defer cancel()
+	query := url.Values{"group": s.Groups, "topic": s.Topics, "transaction": s.TransactionalIDs, "application": s.Applications}.Encode()
+	root := strings.TrimSuffix(base.String(), "/")
+	status, body, err := get(ctx, client, root+"/api/report?"+query)
+	if err == nil && status == http.StatusNotFound && strings.Contains(string(body), "several clusters") {
+		if cluster == "" {
+			return nil, fmt.Errorf("the exporter at %s monitors several clusters; select one with --cluster", base)
+		}
+		status, body, err = get(ctx, client, root+"/clusters/"+url.PathEscape(cluster)+"/api/report?"+query)
+	}
+	var report diagnose.Report
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("request the report of the exporter at %s: %w", base, err)
+	case status == http.StatusUnauthorized:
+		return nil, fmt.Errorf("the exporter at %s requires authentication; pass --exporter.http-config", base)
+	case status != http.StatusOK:
+		return nil, fmt.Errorf("the exporter at %s has no report: status %d, %.200q", base, status, strings.TrimSpace(string(body)))
+	case json.Unmarshal(body, &report) != nil || report.Format != diagnose.Format:
+		return nil, fmt.Errorf("the response of %s is no report of lso-exporter; check the address", base)
+	case report.Conditions == nil:
+		return nil, fmt.Errorf("the exporter at %s is too old to report on a selection; upgrade it, or use --bootstrap-server", base)
+	}
+	return &report, nil
+}
+
+func get(ctx context.Context, client *http.Client, address string) (status int, body []byte, err error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return 0, nil, err
+	}
+	response, err := client.Do(request)
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		return 0, nil, failed.Err // without the long URL
+	} else if err != nil {
+		return 0, nil, err
+	}
+	defer response.Body.Close()
+	body, err = io.ReadAll(io.LimitReader(response.Body, largestReport))
+	return response.StatusCode, body, err
+}

@@ -1,0 +1,124 @@
+package metrics
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// ofConditions declares a metric that the alert rules read. Every scope has it, because
+// the rules remove duplicates.
+func ofConditions(m Metric, samples func(*objects, emit), labels ...string) source {
+	m.Type, m.Section = Gauge, 5
+	s := declare(m, nil, labels, func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} }, samples)
+	s.everyScope = true
+	return s
+}
+
+// ofBacklog declares a metric of each group's backlog on a topic. A scoped exporter has
+// only some of the partitions, so it exports each one.
+func ofBacklog(m Metric, samples func(condition.Backlog, emit)) source {
+	m.Collector = "groups"
+	return atLevel(perTopic, ofConditions(m, func(o *objects, add emit) {
+		for _, l := range o.groups {
+			for i := range l.object.Topics {
+				g, t := l.object, &l.object.Topics[i]
+				of := func(partitions []lag.GroupPartitionView, partition string) {
+					samples(condition.BacklogOf(t, partitions), func(value float64, _ ...string) { add(value, g.Name, t.Topic, partition) })
+				}
+				if !o.scoped {
+					of(t.Partitions, "")
+					continue
+				}
+				for j := range t.Partitions {
+					of(t.Partitions[j:j+1], o.partition(t.Partitions[j].Partition).value)
+				}
+			}
+		}
+	}, groupPartitionLabels...))
+}
+
+// ofGroupsThat declares a metric that marks some groups.
+func ofGroupsThat(m Metric, test func(*lag.GroupView) bool) source {
+	m.Collector, m.Sparse = "groups", "in that case"
+	return ofConditions(m, func(o *objects, add emit) {
+		for _, l := range o.groups {
+			if test(l.object) {
+				add(1, l.object.Name)
+			}
+		}
+	}, groupLabels...)
+}
+
+// conditionSources are the metrics that the alert rules read.
+var conditionSources = []source{
+	ofConditions(Metric{
+		Name: "kafka_condition_seconds", Unit: "seconds, as of the sweep",
+		Meaning: "How long something has been wrong with a partition, group, application or broker. The label condition says what. Labels that do not apply are empty.",
+		Sparse:  "while the condition holds, and as 0 for five minutes after aborting, fencing or not_recovered",
+	}, func(o *objects, add emit) {
+		for i := range o.conditions.All {
+			c, deadline := &o.conditions.All[i], ""
+			if c.Kind.Level == condition.Partition && !o.shard.Owns(c.Topic) {
+				continue
+			}
+			if !c.Cause.Deadline.IsZero() {
+				deadline = c.Cause.Deadline.UTC().Truncate(time.Second).String()
+			}
+			add(c.For.Seconds(), c.Kind.Name, c.Group, c.Topic, c.Partition, c.Application+c.Cause.Application, c.Broker,
+				c.Episode, c.Allowance, c.Cause.Name(), string(c.Cause.Verdict), deadline, c.Detail)
+		}
+	}, "condition", "group", "topic", "partition", "application", "broker", "episode", "allowance", "transactional_id", "verdict", "deadline", "detail"),
+
+	ofConditions(Metric{
+		Name: "kafka_condition_allowance_seconds", Unit: "seconds",
+		Meaning: "Duration of a condition that learned cadence excuses. It applies to the series of kafka_condition_seconds with the same label allowance.",
+		Sparse:  "for slow applications and groups, and for stopped groups",
+	}, func(o *objects, add emit) {
+		for _, key := range slices.Sorted(maps.Keys(o.conditions.Allowances)) {
+			add(o.conditions.Allowances[key].Seconds(), key)
+		}
+	}, "allowance"),
+
+	ofBacklog(Metric{
+		Name: "kafka_group_unread_offsets", Unit: "offsets",
+		Meaning: "LSO lag that counts against the group's objective: without lone transaction markers and topics that it has left. A lower bound if a partition is unknown. Only a scoped exporter sets the label partition.",
+	}, func(b condition.Backlog, add emit) { known(b.Offsets, add) }),
+
+	ofBacklog(Metric{
+		Name: "kafka_group_unread_seconds", Unit: "seconds, as of the sweep",
+		Meaning: "Age of the oldest record in kafka_group_unread_offsets, or 0 if there is none.",
+	}, func(b condition.Backlog, add emit) { seconds(b.Age, add) }),
+
+	atLevel(perTopic, ofConditions(Metric{
+		Name: "kafka_group_usual_unread_seconds", Unit: "seconds", Collector: "groups",
+		Meaning: "Value of kafka_group_unread_seconds that the cadence of the group and its producers explains. The default objective does not apply below it.",
+		Sparse:  "if one of these cycles is longer than a minute",
+	}, func(o *objects, add emit) {
+		for _, subject := range slices.SortedFunc(maps.Keys(o.conditions.UsualLags), func(a, b condition.Subject) int {
+			return strings.Compare(a.Group+"\x00"+a.Topic, b.Group+"\x00"+b.Topic)
+		}) {
+			add(o.conditions.UsualLags[subject].Seconds(), subject.Group, subject.Topic)
+		}
+	}, groupTopicLabels...)),
+
+	ofGroupsThat(Metric{
+		Name:    "kafka_group_running",
+		Meaning: "Always 1. The group has members, or it has committed and its next commit is not due yet.",
+	}, func(g *lag.GroupView) bool { return g.Running }),
+
+	ofGroupsThat(Metric{
+		Name:    "kafka_group_dormant",
+		Meaning: "Always 1. The group has no members, and this exporter has not seen it run within alerts.group_seen.",
+	}, condition.Dormant),
+}
+
+// conditionsInfo lets the rules notice an exporter that lacks conditionSources.
+var conditionsInfo = Metric{
+	Name: "lso_exporter_conditions_info", Type: Gauge, Cluster: true,
+	Meaning: "Always 1. This exporter has the metrics that the alert rules read.",
+}

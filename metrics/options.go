@@ -1,0 +1,90 @@
+package metrics
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/internal/shard"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Granularity is the finest level of group series.
+type Granularity string
+
+// The granularities.
+const (
+	PerPartition Granularity = "partition"
+	PerTopic     Granularity = "topic"
+	PerGroup     Granularity = "group"
+	// Compact has totals per topic, and series per partition only where something is wrong.
+	Compact Granularity = "compact"
+)
+
+// Options configure an Exposition.
+type Options struct {
+	// Cluster is the value of the label ClusterLabel; empty for no such label. The label's
+	// default name is "cluster".
+	Cluster, ClusterLabel string
+	// Judge returns a view's conditions. Default: a tracker with the default policy.
+	Judge func(*lag.View) *condition.Set
+	// Granularity defaults to PerPartition.
+	Granularity Granularity
+	// Without names the collectors whose metrics are omitted. A view may still hold their
+	// data, because other collectors need it.
+	Without []string
+	// Scoped omits every series that is not about one partition. Exporters that share a
+	// group would otherwise duplicate them.
+	Scoped bool
+	// OwnIDs means that the view's transactional IDs belong to the scope, so Scoped keeps
+	// their metrics.
+	OwnIDs bool
+	// Shard omits the topics of other shards and, unless its Index is 0, the brokers.
+	Shard shard.Shard
+	// KafkaExporter adds metrics with the names and labels of kafka_exporter.
+	KafkaExporter bool
+	// Build and Fingerprint are shown as metrics.
+	Build       Build
+	Fingerprint string
+	// Process gathers the process and Go runtime metrics. It may be nil.
+	Process prometheus.Gatherer
+	// Now is the clock by which views expire. Default: time.Now.
+	Now func() time.Time
+}
+
+// shows reports whether a metric has series under these options.
+func (o Options) shows(s source) bool {
+	switch {
+	case slices.Contains(o.Without, s.Collector), s.kafkaExporter && !o.KafkaExporter:
+		return false
+	case o.Scoped && !s.everyScope && !slices.Contains(s.Labels, "partition") && !(o.OwnIDs && s.Collector == "transactions"):
+		return false
+	case o.Granularity == Compact:
+		return !slices.Contains(notInCompact, s.Name)
+	case s.level == compactTotal:
+		return false
+	case s.level == perTopic:
+		return o.Granularity != PerGroup
+	case s.level == perPartition:
+		return o.Granularity == PerPartition
+	}
+	return true
+}
+
+// withDefaults fills in the zero fields.
+func (o Options) withDefaults() Options {
+	if o.Granularity == "" || o.Granularity == Compact && o.Scoped { // a scope has no totals
+		o.Granularity = PerPartition
+	}
+	if o.Judge == nil {
+		o.Judge = condition.NewTracker(condition.Policy{}).Judge
+	}
+	o.ClusterLabel = cmp.Or(o.ClusterLabel, "cluster")
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	return o
+}
