@@ -3,11 +3,13 @@
 
 # KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
 KAFKA ?= 4.3.1
+# HANGS is the least number of hanging transactions that "make hangs" creates.
+HANGS ?= 200
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint workflows generate kafka parity suites frameworks alerts oracle rulers browser chart image kubernetes bench bench-process vuln ci judge
+.PHONY: help build test race lint workflows generate kafka model hangs parity suites frameworks alerts oracle rulers browser chart image kubernetes bench bench-process vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -38,6 +40,12 @@ kafka: ## Run the tests that need a real Kafka.
 
 parity: ## Compare client files with Kafka's own client, and try tunnels, on a real Kafka (needs openssl).
 	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 20m -run 'ParityOnKafka|TunnelsOnKafka' ./test/e2e/secured
+
+model: ## Check transaction outcomes in every history up to the full bounds.
+	GOGC=800 go test -count=1 -timeout 60m -v -run TestEveryHistory ./internal/evidence -full
+
+hangs: ## Create hanging transactions on a real Kafka and repair them (10 minutes; JDK 17, Maven, confluent-kafka).
+	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 60m -v ./test/e2e/hangs -hangs $(HANGS)
 
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour).
 	cd test/conformance/suites && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .

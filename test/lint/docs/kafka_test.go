@@ -103,7 +103,6 @@ func fill(text, brokers, offset, segment string) string {
 		"--partition PARTITION", "--partition 3", "--partition P", "--partition 3", "--partition …", "--partition 3",
 		"--group GROUP", "--group billing", "--group …", "--group billing",
 		"--transactional-id ID", "--transactional-id billing-7", "--transactionalId ID", "--transactionalId billing-7", "--transactionalId …", "--transactionalId billing-7",
-		"--max-messages 1463", "--max-messages 1", // there is only one record
 		"--start-offset OFFSET", "--start-offset "+offset, "--start-offset …", "--start-offset "+offset, "9123", offset,
 		"--broker-id B", "--broker-id 1",
 		"--to-offset N", "--to-offset 0", "--to-datetime …", "--to-datetime 2026-01-01T00:00:00.000", "retention.ms=…", "retention.ms=604800000",

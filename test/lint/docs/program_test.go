@@ -152,8 +152,8 @@ func (d desk) check(t *testing.T, folder, text string) {
 	if strings.Contains(text, "lso-exporter diagnose") && !strings.HasSuffix(text, "--help") {
 		want = 1 // the desk's cluster has a blocked partition
 	}
-	if strings.Contains(text, "lso-exporter repair") && strings.Contains(text, "--execute --backup") {
-		want = 1 // the transaction is live, so repair must refuse
+	if strings.Contains(text, "--execute") && (strings.Contains(text, "lso-exporter restore") || strings.Contains(text, "--partition")) {
+		want = 1 // the transaction is live, so repair and restore must refuse
 	}
 	if status != want {
 		t.Errorf("%s\nended with status %d, want %d:\n%s", text, status, want, output)
