@@ -223,8 +223,8 @@ func TestOneCommandRepairsAnIncident(t *testing.T) {
 		s.begin(live, "orders", 0, 1)
 		time.Sleep(time.Minute)
 		r, command := s.advice()
-		if len(r.Transactions) != 3 || len(r.Transactions[2].Partitions) != 12 || !strings.HasSuffix(command, " --all") {
-			t.Fatalf("%s for %+v", command, r.Transactions)
+		if len(r.Transactions) != 3 || len(r.Transactions[2].Partitions) != 12 || !strings.HasSuffix(command, " --all") || !strings.Contains(r.Summary, "block 12 partitions") {
+			t.Fatalf("%s: %s for %+v", r.Summary, command, r.Transactions)
 		}
 		s.command(0, command, "Ready: 36.", "To apply the plan, add --execute --backup FILE")
 		s.command(1, command+" --abort", "one transaction only")

@@ -68,7 +68,7 @@ func (o *observations) decide() Result {
 // decideEpoch returns the outcome of an epoch's records. Neither records nor markers
 // name their transaction, so all that can have written them must agree.
 func (o *observations) decideEpoch(r *Result, all []transaction, epoch int16) lag.Outcome {
-	txns := slices.DeleteFunc(slices.Clone(all), func(t transaction) bool { return t.dataEpoch != epoch })
+	txns := inEpoch(all, epoch)
 	r.Shared = r.Shared || len(txns) > 1
 	owners, hidden := o.possibleOwners(txns, epoch, o.history.horizonMs(all))
 	live := slices.ContainsFunc(owners, func(t transaction) bool { return !t.complete && t.lists(o.partition) })
@@ -99,14 +99,33 @@ func (o *observations) decideEpoch(r *Result, all []transaction, epoch int16) la
 	return outcome
 }
 
+func inEpoch(all []transaction, epoch int16) []transaction {
+	return slices.DeleteFunc(slices.Clone(all), func(t transaction) bool { return t.dataEpoch != epoch })
+}
+
+// ownsEpoch reports whether an epoch had a single transaction, which ended it. That is
+// the rule under version 2. It needs neither the previous marker nor a clock.
+func (o *observations) ownsEpoch(txns []transaction, epoch int16) bool {
+	return o.history.covers(epoch) && len(txns) == 1 && txns[0].epoch > epoch
+}
+
+// needsPrevious reports whether the previous marker can change the decision.
+func (o *observations) needsPrevious() bool {
+	all := o.history.transactions()
+	return slices.ContainsFunc(o.epochs, func(epoch int16) bool {
+		txns := inEpoch(all, epoch)
+		return len(txns) > 0 && !o.ownsEpoch(txns, epoch)
+	})
+}
+
 // possibleOwners returns the transactions of an epoch that can have written after the
 // previous marker. hidden is the outcome of those that the history lacks, or empty if
 // none of them can have.
 func (o *observations) possibleOwners(txns []transaction, epoch int16, horizonMs int64) (owners []transaction, hidden lag.Outcome) {
-	covered := o.history.covers(epoch)
-	if covered && len(txns) == 1 && txns[0].epoch > epoch {
-		return txns, "" // the rule under version 2, which needs no clock
+	if o.ownsEpoch(txns, epoch) {
+		return txns, ""
 	}
+	covered := o.history.covers(epoch)
 	m, found := o.previous.Get()
 	if !found {
 		m = marker{epoch: epoch, writtenMs: math.MinInt64 / 2}

@@ -17,7 +17,6 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/logread"
-	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Subject is a producer's open records in one partition.
@@ -41,28 +40,33 @@ type Subject struct {
 // Gather reads the evidence on the subjects. A failed read makes only the affected
 // outcomes unknown.
 func Gather(ctx context.Context, cluster *logread.Cluster, subjects []*Subject) {
-	g := gatherer{cluster: cluster, markers: make(map[markerQuery]sighting)}
 	searches := make(map[int64]*search)
-	observed := make(map[*Subject]*observations)
+	partitions := make(map[*Subject]*logread.Partition)
 	for _, s := range subjects {
-		o, err := g.observe(ctx, s)
+		p, err := cluster.Partition(ctx, s.Partition)
+		if err == nil && s.RecordEpochs == nil {
+			s.RecordEpochs, err = openEpochs(ctx, p, s.Producer)
+		}
 		switch {
 		case err != nil:
 			s.fail(err)
-		case s.Deleted:
-			s.Incomplete = true
+		case len(s.RecordEpochs) == 0:
+			s.Deleted, s.Incomplete = true, true
 			s.note("Retention has deleted all open records, so no marker affects any record.")
 		default:
-			observed[s] = o
-			if known := searches[s.Producer.ProducerID]; known == nil || known.epoch > o.epochs[0] {
-				searches[s.Producer.ProducerID] = &search{epoch: o.epochs[0], id: s.TransactionalID}
+			partitions[s] = p
+			if known := searches[s.Producer.ProducerID]; known == nil || known.epoch > s.RecordEpochs[0] {
+				searches[s.Producer.ProducerID] = &search{epoch: s.RecordEpochs[0], id: s.TransactionalID}
 			}
 		}
 	}
 	readHistories(ctx, cluster, searches)
+	markers := make(markerCache)
 	for _, s := range subjects {
-		if o := observed[s]; o != nil {
-			g.conclude(ctx, s, o, searches[s.Producer.ProducerID])
+		if p := partitions[s]; p != nil {
+			if err := s.conclude(ctx, cluster, p, searches[s.Producer.ProducerID], markers); err != nil {
+				s.fail(err)
+			}
 		}
 	}
 }
@@ -77,107 +81,39 @@ func (s *Subject) fail(err error) {
 	s.note("The evidence could not be read: %s.", strings.TrimSuffix(err.Error(), "."))
 }
 
-// gatherer shares reads among subjects.
-type gatherer struct {
-	cluster   *logread.Cluster
-	markers   map[markerQuery]sighting
-	producers map[logread.TopicPartition]logread.Producers // of the whole cluster, once needed
-	all       []logread.TopicPartition
-}
-
-type sighting struct {
-	marker marker
-	err    error
-}
-
-// observe reads the subject's own partition.
-func (g *gatherer) observe(ctx context.Context, s *Subject) (*observations, error) {
-	p, err := g.cluster.Partition(ctx, s.Partition)
-	if err != nil {
-		return nil, err
-	}
-	if s.RecordEpochs == nil {
-		if s.RecordEpochs, err = openEpochs(ctx, p, s.Producer); err != nil {
-			return nil, err
-		}
-	}
-	s.Deleted = len(s.RecordEpochs) == 0
-	o := &observations{partition: s.Partition, epochs: s.RecordEpochs, note: s.note}
-	o.previous, err = previousMarker(ctx, p, s.Producer)
-	return o, err
-}
-
 // maxMarkerSearches limits the other partitions that are read for one subject.
 const maxMarkerSearches = 64
 
-func (g *gatherer) conclude(ctx context.Context, s *Subject, o *observations, found *search) {
-	s.TransactionalID = cmp.Or(s.TransactionalID, found.id)
-	switch {
-	case found.err != nil:
-		s.fail(found.err)
-	case found.source == "":
+// conclude decides on a subject, given the result of its search in the coordinator's log.
+func (s *Subject) conclude(ctx context.Context, cluster *logread.Cluster, p *logread.Partition, found *search, markers markerCache) (err error) {
+	if s.TransactionalID = cmp.Or(s.TransactionalID, found.id); found.err != nil {
+		return found.err
+	}
+	if found.source == "" {
 		s.Incomplete = true
-		s.note("Coordinator's log: %s no longer has a record of producer %d.", stateTopic, s.Producer.ProducerID)
-	default:
-		searched := 0
-		o.history, o.source = found.history, found.source
-		o.markerIn = func(tp logread.TopicPartition, t transaction) (marker, error) {
-			if searched++; searched > maxMarkerSearches {
-				return noMarker, logread.ErrBudget
-			}
-			return g.find(ctx, markerQuery{tp, s.Producer.ProducerID, t.dataEpoch, t.epoch, t.updatedMs})
+		s.note("Coordinator's log: %s has no record of producer %d within the read limit.", stateTopic, s.Producer.ProducerID)
+		return nil
+	}
+	o := observations{partition: s.Partition, epochs: s.RecordEpochs, history: found.history, source: found.source, note: s.note}
+	if o.needsPrevious() {
+		if o.previous, err = previousMarker(ctx, p, s.Producer); err != nil {
+			return err
 		}
-		result := o.decide()
-		result.Facts = s.Facts
-		s.Result = result
-		s.Bumped = slices.ContainsFunc(o.history.transactions(), func(t transaction) bool {
-			return t.complete && int32(t.epoch) > s.Producer.ProducerEpoch
-		})
 	}
-	if s.Incomplete && !s.Live && s.Err == nil {
-		g.hint(ctx, s)
+	searched := 0
+	o.markerIn = func(tp logread.TopicPartition, t transaction) (marker, error) {
+		if searched++; searched > maxMarkerSearches {
+			return noMarker, logread.ErrBudget
+		}
+		return markers.find(ctx, cluster, markerQuery{tp, s.Producer.ProducerID, t.dataEpoch, t.epoch, t.updatedMs})
 	}
-}
-
-func (g *gatherer) find(ctx context.Context, q markerQuery) (marker, error) {
-	found, known := g.markers[q]
-	if !known {
-		found.marker, found.err = q.find(ctx, g.cluster)
-		g.markers[q] = found
-	}
-	return found.marker, found.err
-}
-
-// maxHintSearches limits the partitions that are read for a hint.
-const maxHintSearches = 8
-
-// hint helps an operator with an unknown outcome. It names the producer's other
-// partitions, and a marker there that ends records of the same epoch with an epoch bump.
-// Such a marker is no proof: the epoch may have had earlier transactions.
-func (g *gatherer) hint(ctx context.Context, s *Subject) {
-	if g.producers == nil {
-		g.all = AllPartitions(g.cluster)
-		g.producers = g.cluster.Producers(ctx, g.all...)
-	}
-	id, epoch := s.Producer.ProducerID, int16(s.Producer.ProducerEpoch)
-	others := slices.DeleteFunc(slices.Clone(g.all), func(tp logread.TopicPartition) bool {
-		_, known := g.producers[tp].ByID[id]
-		return !known || tp == s.Partition
+	result := o.decide()
+	result.Facts = s.Facts
+	s.Result = result
+	s.Bumped = slices.ContainsFunc(o.history.transactions(), func(t transaction) bool {
+		return t.complete && int32(t.epoch) > s.Producer.ProducerEpoch
 	})
-	if len(others) == 0 {
-		return
-	}
-	s.note("The producer also wrote to %s. List its batches there with inspect --producer-id %d.", partitionList(others), id)
-	if s.Shared || s.Epochs[epoch] == lag.OutcomeCommitted || s.Epochs[epoch] == lag.OutcomeAborted {
-		return
-	}
-	for _, tp := range others[:min(len(others), maxHintSearches)] {
-		if m, _ := g.find(ctx, markerQuery{tp, id, epoch, epoch + 1, s.Producer.LastTimestamp}); m != noMarker {
-			s.note("Not proof: %s has a %s marker at offset %d for records of epoch %d. It is this transaction's only if the producer used transaction version 2 throughout that epoch.",
-				tp, markerType(m.outcome), m.offset, epoch)
-			return
-		}
-	}
+	return nil
 }
 
 // AllPartitions returns every visible partition that transactions can write to.

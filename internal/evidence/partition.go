@@ -79,6 +79,23 @@ func previousMarker(ctx context.Context, p *logread.Partition, producer logread.
 	return lag.Known(markerOf(b)), nil
 }
 
+// markerCache shares searches among subjects.
+type markerCache map[markerQuery]sighting
+
+type sighting struct {
+	marker marker
+	err    error
+}
+
+func (c markerCache) find(ctx context.Context, cluster *logread.Cluster, q markerQuery) (marker, error) {
+	found, known := c[q]
+	if !known {
+		found.marker, found.err = q.find(ctx, cluster)
+		c[q] = found
+	}
+	return found.marker, found.err
+}
+
 // markerQuery selects a producer's marker that directly follows records of an epoch.
 type markerQuery struct {
 	partition              logread.TopicPartition
@@ -97,7 +114,16 @@ func (q markerQuery) find(ctx context.Context, cluster *logread.Cluster) (marker
 	if err != nil {
 		return noMarker, err
 	}
-	from, err := p.OffsetAt(ctx, q.sinceMs-maxSkewMs)
+	// A busy partition exceeds the read limit within the allowance for skew.
+	m, err := q.scan(ctx, p, q.sinceMs-1000)
+	if m == noMarker && err == nil {
+		return q.scan(ctx, p, q.sinceMs-maxSkewMs)
+	}
+	return m, err
+}
+
+func (q markerQuery) scan(ctx context.Context, p *logread.Partition, fromMs int64) (marker, error) {
+	from, err := p.OffsetAt(ctx, fromMs)
 	if err != nil {
 		return noMarker, err
 	}

@@ -44,6 +44,7 @@ func Find(ctx context.Context, cluster *logread.Cluster, partitions []logread.To
 	s := &Survey{}
 	before := cluster.Producers(ctx, partitions...)
 	var occupied []logread.TopicPartition
+	topics := []string{stateTopic}
 	producers := make(map[int64]bool)
 	for _, tp := range partitions {
 		if err := before[tp].Err; err != nil {
@@ -54,7 +55,7 @@ func Find(ctx context.Context, cluster *logread.Cluster, partitions []logread.To
 			producers[p.ProducerID] = true
 		}
 		if len(open) > 0 {
-			occupied = append(occupied, tp)
+			occupied, topics = append(occupied, tp), append(topics, tp.Topic)
 		}
 	}
 	if len(occupied) == 0 {
@@ -66,7 +67,7 @@ func Find(ctx context.Context, cluster *logread.Cluster, partitions []logread.To
 		return nil, err
 	}
 	after := cluster.Producers(ctx, occupied...)
-	agreed := cluster.Confirm(ctx)
+	agreed := cluster.Confirm(ctx, topics)
 	for _, tp := range occupied {
 		if err := after[tp].Err; err != nil {
 			s.Unread = append(s.Unread, err)
@@ -102,10 +103,15 @@ func Examine(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 	Gather(ctx, cluster, subjects)
 	now := cluster.Producers(ctx, partitions...)
 	for _, o := range open {
+		if now[o.Partition].Err != nil {
+			o.Ended, o.Bumped = false, false
+			continue
+		}
 		p, isOpen := now[o.Partition].Open(o.Producer.ProducerID)
-		o.Closed = now[o.Partition].Err == nil && (!isOpen || p.CurrentTxnStartOffset != o.Producer.CurrentTxnStartOffset)
+		o.Closed = !isOpen || p.CurrentTxnStartOffset != o.Producer.CurrentTxnStartOffset
 		o.confirmed = o.confirmed && isOpen && Unchanged(p, o.Producer)
 	}
+	addHints(ctx, cluster, subjects) // last, because they matter least if time runs out
 }
 
 // Unchanged reports whether two states of a producer have the same open records.

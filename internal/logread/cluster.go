@@ -131,13 +131,19 @@ func leaderships(resp *kmsg.MetadataResponse) map[string][]leadership {
 	return topics
 }
 
-// Confirm asks every broker for its metadata. The result reports whether a majority
+// Confirm asks every broker about some topics. The result reports whether a majority
 // agrees on a partition's leader and no broker knows a newer one. A broker that is
 // partitioned from the controller keeps serving stale state.
-func (c *Cluster) Confirm(ctx context.Context) func(TopicPartition) bool {
+func (c *Cluster) Confirm(ctx context.Context, topics []string) func(TopicPartition) bool {
+	req := &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{}}
+	for _, topic := range slices.Compact(slices.Sorted(slices.Values(topics))) {
+		if c.topics[topic] != nil {
+			req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &topic})
+		}
+	}
 	var views []map[string][]leadership
 	for _, broker := range c.brokers {
-		if resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, broker, &kmsg.MetadataRequest{Version: 12}); err == nil {
+		if resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, broker, req); err == nil {
 			views = append(views, leaderships(resp))
 		}
 	}

@@ -83,6 +83,7 @@ type Plan struct {
 
 	request   Request
 	clusterID string
+	live      int // selected open transactions that were not examined
 }
 
 // Item is one producer's open transaction in one partition.

@@ -63,7 +63,12 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 			plan.Unread = append(plan.Unread, err.Error())
 		}
 	}
-	open := req.narrow(survey.Open)
+	// The log may still name the ID of a transaction that has no owner.
+	selected := slices.DeleteFunc(survey.Open, func(o *evidence.Open) bool { return o.Owner != nil && !req.wantsID(o.Owner.ID) })
+	open := req.narrow(selected)
+	if !req.Partition.IsKnown() {
+		plan.live = len(selected) - len(open)
+	}
 	evidence.Examine(ctx, cluster, open)
 	for _, o := range open {
 		if !o.Closed && req.wantsID(o.TransactionalID) {
@@ -107,12 +112,10 @@ func (req Request) wantsID(id string) bool {
 	return len(req.TransactionalIDs) == 0 || slices.Contains(req.TransactionalIDs, id)
 }
 
-// narrow returns the transactions to examine. The log may still name the ID of one that
-// has no owner.
+// narrow returns the transactions to examine.
 func (req Request) narrow(open []*evidence.Open) []*evidence.Open {
-	open = slices.DeleteFunc(open, func(o *evidence.Open) bool { return o.Owner != nil && !req.wantsID(o.Owner.ID) })
 	if !req.Partition.IsKnown() {
-		return slices.DeleteFunc(open, func(o *evidence.Open) bool { return !req.Save && !o.MayHang() })
+		return slices.DeleteFunc(slices.Clone(open), func(o *evidence.Open) bool { return !req.Save && !o.MayHang() })
 	}
 	start, restricted := req.StartOffset.Get()
 	switch at := slices.IndexFunc(open, func(o *evidence.Open) bool { return o.Producer.CurrentTxnStartOffset == start }); {

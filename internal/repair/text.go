@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// maxEvidence limits the evidence that the text shows for a group of partitions.
-const maxEvidence = 8
+// maxLines limits the lists of evidence and of errors.
+const maxLines = 8
 
 var effects = map[Action]string{
 	Commit:  "Write the COMMIT marker. read_committed consumers will receive the records.",
@@ -34,11 +34,18 @@ func (p *Plan) Text() string {
 		})
 		writeGroup(&out, group)
 	}
-	for _, text := range p.Unread {
+	for n, text := range p.Unread {
+		if n == maxLines {
+			fmt.Fprintf(&out, "%d more are in --output json.\n", len(p.Unread)-n)
+			break
+		}
 		fmt.Fprintf(&out, "Not examined: %s.\n", text)
 	}
+	if p.live > 0 {
+		fmt.Fprintf(&out, "Left alone because they are live: %d. Run diagnose to see whether one continues the records of a hanging transaction.\n", p.live)
+	}
 	if len(p.Transactions) == 0 {
-		out.WriteString("Nothing to repair: no hanging transaction was found.\n")
+		out.WriteString("Nothing to repair: no hanging transaction was found in the selection.\n")
 	}
 	return out.String()
 }
@@ -60,8 +67,8 @@ func writeGroup(out *strings.Builder, group []*Item) {
 			}
 		}
 	}
-	if len(facts) > maxEvidence {
-		facts = append(facts[:maxEvidence], "The rest is in --output json.")
+	if len(facts) > maxLines {
+		facts = append(facts[:maxLines], "The rest is in --output json.")
 	}
 	if first.TransactionalID != "" {
 		fact("Transaction:", fmt.Sprintf("%q", first.TransactionalID))
