@@ -118,20 +118,23 @@ func be(n int) string {
 
 // summaryOf counts transactions by verdict, and the partitions that they block.
 func summaryOf(held []Transaction) string {
-	partitions := 0
+	names := make(map[string]bool) // several transactions can hang in one partition
 	var verdicts []string
 	for _, verdict := range []lag.Verdict{lag.Hanging, lag.Ownerless, lag.Overdue, lag.Completing, lag.OngoingTransaction} {
 		n := 0
 		for _, t := range held {
 			if t.Verdict == verdict {
 				n++
-				partitions += len(t.Partitions)
+				for _, p := range t.Partitions {
+					names[p.name()] = true
+				}
 			}
 		}
 		if n > 0 {
 			verdicts = append(verdicts, number(n)+" "+string(verdict))
 		}
 	}
+	partitions := len(names)
 	if len(held) == 1 {
 		return fmt.Sprintf("%s transaction blocks %s", verdicts[0], count(partitions, "partition"))
 	}
