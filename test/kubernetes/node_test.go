@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -66,6 +67,8 @@ func runOnNode(t *testing.T) {
 	if _, err := kafka.Jars(t.Context(), kafka.Version(t)); err != nil {
 		t.Fatal(err)
 	}
+	interrupted, stop := signal.NotifyContext(t.Context(), os.Interrupt) // so that the node is still removed
+	t.Cleanup(stop)
 	dir, err := os.MkdirTemp("", "lso-exporter-node-")
 	if err != nil {
 		t.Fatal(err)
@@ -91,7 +94,7 @@ func runOnNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inside := exec.CommandContext(t.Context(), "./node.sh", "net", self, "-test.v", "-test.timeout=25m", "-test.run=^"+t.Name()+"$")
+	inside := exec.CommandContext(interrupted, "./node.sh", "net", self, "-test.v", "-test.timeout=25m", "-test.run=^"+t.Name()+"$")
 	inside.Env, inside.Stdout, inside.Stderr = append(os.Environ(), insideVariable+"=1"), os.Stdout, os.Stderr
 	if err := inside.Run(); err != nil {
 		t.Fatal(err)

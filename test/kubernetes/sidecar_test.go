@@ -201,7 +201,7 @@ func (s *story) stick() {
 }
 
 // awaitAlerts waits until each workload's alerts fire with the right ID, and one of its
-// current sidecars reports that ID.
+// current sidecars reports that ID. A crashed group is not blocked, because it does not wait.
 func (s *story) awaitAlerts() {
 	for _, w := range workloads {
 		s.await(func() string {
@@ -212,7 +212,7 @@ func (s *story) awaitAlerts() {
 				return fmt.Sprintf("%s: want KafkaLSOStalled for the ID %q, have %+v", w.name, id, a)
 			case len(query(s.t, `kafka_partition_blocking_transaction_info{job=%q, transactional_id=%q}`, w.job(), id)) == 0:
 				return w.name + ": no sidecar reports the blocker"
-			case w.output == "" && firing(s.t, "KafkaGroupBlockedByTransaction", w.input).Labels["group"] != w.name:
+			case w.output == "" && !s.control.crash.Load() && firing(s.t, "KafkaGroupBlockedByTransaction", w.input).Labels["group"] != w.name:
 				return w.name + ": KafkaGroupBlockedByTransaction does not fire"
 			}
 			if _, fired := s.stalled[w.name]; !fired {
