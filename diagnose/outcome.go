@@ -55,6 +55,12 @@ func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 	}
 }
 
+// lostMarker reports proof that open records have missed their marker. Such a stall is a
+// finding however young the live transaction above them is.
+func (r *reporter) lostMarker(b *lag.Blocker) bool {
+	return b.Verdict.NeedsRepair() || r.evidence[b].Committed
+}
+
 // merged reports whether committed records are proven to be open together with aborted
 // ones, or with those of a live transaction.
 func merged(b *lag.Blocker, e lag.Evidence) bool {

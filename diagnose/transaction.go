@@ -142,7 +142,7 @@ func (r *reporter) transactions() {
 
 // wants reports whether a partition is selected and is, or may be, held for too long.
 func (r *reporter) wants(topic string, p *lag.PartitionView) bool {
-	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || p.Blocker.Verdict.NeedsRepair() || r.held(topic, p.Number))
+	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || r.lostMarker(p.Blocker) || r.held(topic, p.Number))
 }
 
 // about reports whether a blocked partition is selected.
@@ -224,7 +224,7 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 	}
 	r.addEvidence(t, b)
 	if held.abort = r.abortOf(b, &held); b.Verdict.NeedsRepair() {
-		held.Abort, t.HeldBack = held.abort, true
+		held.Abort = held.abort
 	}
 	held.Headline = r.headline(t, &held, b)
 	t.Partitions = append(t.Partitions, held)
@@ -235,7 +235,7 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 	if usual, known := p.UsualTransaction.Get(); known {
 		t.UsualSeconds = usual.Seconds()
 	}
-	t.HeldBack = t.HeldBack || b.Verdict.NeedsRepair() || r.held(topic, p.Number)
+	t.HeldBack = t.HeldBack || r.lostMarker(b) || r.held(topic, p.Number)
 }
 
 // urgency orders transactions with the same verdict: those near their timeout, then

@@ -83,6 +83,9 @@ func TestOngoingTransactionOverACommittedOne(t *testing.T) {
 				w.hang(w.commit)
 			}
 			w.write(target)
+			if !version2 || !lost { // proof makes even a young transaction a finding
+				w.sim.Advance(5 * time.Minute)
+			}
 			got := w.transactions()[0]
 			commands := strings.Join(got.Commands, "\n")
 			if got.Verdict != lag.OngoingTransaction || got.Merged != (lost && version2) || strings.Contains(commands, " --save ") != lost || strings.Contains(commands, "forceTerminate") == lost {
