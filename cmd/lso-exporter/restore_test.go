@@ -13,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
 // abortByHand ends the open transactions of a topic as Kafka's tool does.
@@ -95,6 +97,22 @@ func TestRestoreToACompactedTopic(t *testing.T) {
 	})
 }
 
+// The leader no longer reports the transaction as open, but no consumer has its marker.
+func TestRestoreWaitsForAnUnreplicatedMarker(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newFragile(t, "")
+		s.create("orders", []int32{2, 3})
+		cl := s.writer("app")
+		s.begin(cl, "orders", 0, 1)
+		s.command(0, "repair --all --save --backup saved.jsonl")
+		defer s.cluster.Install(simbroker.HoldFetches{Topic: "orders"})()
+		time.Sleep(time.Second)
+		s.end(cl, kgo.TryCommit)
+		time.Sleep(time.Second)
+		s.command(0, "restore --backup saved.jsonl --include unknown", "has not ended", "nothing to restore")
+	})
+}
+
 func TestRestoreRefusals(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		s, other := newFragile(t, ""), play(t, "commit-then-empty-abort")
@@ -112,6 +130,7 @@ func TestRestoreRefusals(t *testing.T) {
 		other.command(1, "restore --backup foreign.jsonl --execute", "name the destination with --topic")
 		other.command(1, "restore --backup foreign.jsonl --execute --topic orders", "no partition 1")
 		other.command(0, "restore --backup foreign.jsonl --execute --topic orders --source-partition 0", "not in this cluster")
+		other.command(1, "restore --backup foreign.jsonl --execute --topic orders --source-partition 0 --to 9", "already visible")
 		other.mustShow("orders", 0, "a")
 
 		const unknown = "commit-then-empty-abort-t1"

@@ -25,6 +25,7 @@ type Open struct {
 	// Closed reports that it got its marker while it was examined.
 	Closed bool
 
+	unhinted  bool // a sweep did not find it hanging
 	confirmed bool // its state did not change, and the brokers agree on the leaders
 }
 
@@ -102,7 +103,11 @@ func Examine(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 	}
 	Gather(ctx, cluster, subjects)
 	now := cluster.Producers(ctx, partitions...)
+	var hinted []*Subject
 	for _, o := range open {
+		if !o.unhinted && o.MayHang() {
+			hinted = append(hinted, &o.Subject)
+		}
 		if now[o.Partition].Err != nil {
 			o.Ended, o.Bumped = false, false
 			continue
@@ -111,7 +116,7 @@ func Examine(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 		o.Closed = !isOpen || p.CurrentTxnStartOffset != o.Producer.CurrentTxnStartOffset
 		o.confirmed = o.confirmed && isOpen && Unchanged(p, o.Producer)
 	}
-	addHints(ctx, cluster, subjects) // last, because they matter least if time runs out
+	addHints(ctx, cluster, hinted) // last, because they matter least if time runs out
 }
 
 // Unchanged reports whether two states of a producer have the same open records.

@@ -31,7 +31,7 @@ func ForView(ctx context.Context, source logread.Source, view *lag.View) map[*la
 	for _, b := range examined {
 		p, _ := b.Producer.Get()
 		start, _ := p.Start.Get()
-		open = append(open, &Open{Subject: Subject{Partition: b.partition, TransactionalID: b.TransactionalID, Producer: logread.Producer{
+		open = append(open, &Open{unhinted: !b.Verdict.NeedsRepair(), Subject: Subject{Partition: b.partition, TransactionalID: b.TransactionalID, Producer: logread.Producer{
 			ProducerID: int64(p.ID), ProducerEpoch: int32(p.Epoch), CoordinatorEpoch: int32(p.CoordinatorEpoch),
 			LastTimestamp: p.LastTimestamp.UnixMilli(), CurrentTxnStartOffset: int64(start),
 		}}})

@@ -168,5 +168,8 @@ func (r *Repairer) rewrite(ctx context.Context, cluster *logread.Cluster, i *Ite
 	default:
 		return fmt.Errorf("no marker was written: %w", err)
 	}
-	return r.end(ctx, cluster, i)
+	if err := r.end(ctx, cluster, i); err != nil {
+		return fmt.Errorf("the copies are committed, so the originals must be aborted: %w", err)
+	}
+	return nil
 }

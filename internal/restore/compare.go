@@ -98,8 +98,8 @@ func (c *comparison) read(b *logread.Batch) error {
 		delete(c.awaiting, b.ProducerID)
 		return nil
 	}
-	if !b.Transactional() && !c.compacted {
-		return nil // originals and copies are transactional
+	if c.local && !b.Transactional() && !c.compacted {
+		return nil // originals and restored copies are transactional; mirrored ones need not be
 	}
 	records, err := b.Decode()
 	for _, r := range records {
@@ -119,10 +119,10 @@ func (c *comparison) match(b *logread.Batch, r logread.Record) match {
 	m := match{offset: r.Offset}
 	if own := c.byOffset[r.Offset]; own != nil && own.item.ProducerID == b.ProducerID {
 		m.original, own.visible = own, false // its marker decides
-	} else if b.Transactional() {
+	} else if b.Transactional() || !c.local {
 		for _, each := range c.byContent[fingerprintOf(r)] {
-			// The original producer may well send the same content again.
-			if each.item.ProducerID != b.ProducerID && (b.LogAppendTime() || each.TimestampMs == r.TimestampMs) {
+			resent := c.local && each.item.ProducerID == b.ProducerID // the producer may well repeat itself
+			if !resent && (each.TimestampMs == r.TimestampMs || b.LogAppendTime() && b.Transactional()) {
 				m.copies = append(m.copies, each)
 			}
 		}
@@ -137,7 +137,8 @@ func (c *comparison) match(b *logread.Batch, r logread.Record) match {
 func (c *comparison) apply(m match, open bool) {
 	if m.original != nil {
 		if m.original.visible = !open; open {
-			return // its outcome is the candidate's own
+			m.original.item.open = true // also if its marker is not replicated yet
+			return
 		}
 	}
 	// One copy accounts for one candidate, so that equal records are all restored.

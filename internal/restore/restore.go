@@ -42,7 +42,6 @@ func (r *Restorer) Plan(ctx context.Context, req Request) (*Plan, error) {
 		if err := plan.checkOrigin(ctx, cluster, item); err != nil {
 			return nil, err
 		}
-		item.open = item.open && !req.Aborting
 		if item.Topic != offsetsTopic && !slices.Contains(partitions, item.destination()) {
 			partitions = append(partitions, item.destination())
 		}
@@ -59,6 +58,7 @@ func (r *Restorer) Plan(ctx context.Context, req Request) (*Plan, error) {
 		}
 	}
 	for _, item := range plan.Transactions {
+		item.open = item.open && !req.Aborting
 		item.choose(req.Include)
 		plan.Records += item.Records
 		plan.warnOfTimestamps(item, topics[item.Topic])

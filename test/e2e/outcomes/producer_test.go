@@ -57,8 +57,11 @@ func (w *world) add(topic string) {
 
 // produce writes one record. Its timestamp is off by up to half an hour.
 func (w *world) produce(topic string, owner *transaction) {
+	w.produceAt(topic, owner, w.sim.Now().Add(time.Duration(w.random.IntN(60)-30)*time.Minute))
+}
+
+func (w *world) produceAt(topic string, owner *transaction, at time.Time) {
 	w.note("produce to %s, epoch %d, added %t, decided %q", topic, w.epoch, owner.addedTarget, owner.outcome)
-	at := w.sim.Now().Add(time.Duration(w.random.IntN(60)-30) * time.Minute)
 	batch := commitlog.Build(commitlog.Producing{
 		Producer: kafka.Producer{ID: kafka.ProducerID(w.id), Epoch: kafka.ProducerEpoch(w.epoch)}, BaseSequence: w.sequences[topic], Transactional: true,
 	}, []commitlog.Record{{TimestampMs: at.UnixMilli(), Value: []byte("v")}})

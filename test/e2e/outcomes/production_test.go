@@ -117,9 +117,11 @@ func TestInspectFoldsAndFilters(t *testing.T) {
 func TestUnknownOutcomeNamesTheOtherPartitions(t *testing.T) {
 	w := newWorld(t, 0, settings{version2: true, denied: true})
 	w.write(elsewhere)
-	w.hang(w.commit)
+	w.add(target)
+	w.produceAt(target, w.current, w.sim.Now()) // the search for a hint starts at this timestamp
+	w.leaderless(w.commit)
 	got := w.diagnose()
-	if evidence := strings.Join(got.Evidence, " "); got.Outcome != lag.OutcomeUnknown || !strings.Contains(evidence, "also wrote to elsewhere-0") {
+	if evidence := strings.Join(got.Evidence, " "); got.Outcome != lag.OutcomeUnknown || !strings.Contains(evidence, "also wrote to elsewhere-0") || !strings.Contains(evidence, "Not proof: elsewhere-0 has a COMMIT marker at offset 1") {
 		t.Errorf("outcome %s: %s", got.Outcome, evidence)
 	}
 }
