@@ -67,7 +67,8 @@ func TestSidecarsInPods(t *testing.T) {
 	s.control.crash.Store(true)
 	s.disrupt("a crash loop", "kubectl wait pod --selector app --for condition=Ready=false --timeout 2m")
 	s.disrupt("the replacement of every crashing pod", "kubectl delete pod --selector app")
-	s.awaitReasons(map[string]string{"consumer": "group", "pipeline": "group"}, 6)
+	s.awaitReasons(map[string]string{"consumer": "group", "pipeline": "group"}, partitions)
+	s.checkCrashed()
 	s.compareTotals()
 	s.checkCost()
 }
@@ -228,6 +229,21 @@ func (s *story) disrupt(what, script string) {
 	s.wait(settle)
 	s.awaitAlerts()
 	s.t.Logf("firing after %s: %v", what, query(s.t, `count by (alertname) (ALERTS{alertstate="firing"})`))
+}
+
+// checkCrashed requires the alert on the crashed group that has records to read, although its
+// sidecar has never seen it run. diagnose must work in such a sidecar too.
+func (s *story) checkCrashed() {
+	s.await(func() string {
+		if firing(s.t, "KafkaGroupStopped", "clicks").Labels["group"] != "pipeline" {
+			return "pipeline: KafkaGroupStopped does not fire"
+		}
+		return ""
+	})
+	report := shell(s.t, ".", "kubectl exec deployment/nat --container lso-exporter -- /lso-exporter diagnose --topic refunds || [ $? = 1 ]")
+	if !strings.Contains(report, "upstream-of-nat") {
+		s.t.Errorf("diagnose does not name the blocker:\n%s", report)
+	}
 }
 
 // compareTotals stops the writes, and compares the documented query with a standalone exporter.
