@@ -223,7 +223,10 @@ func (r *reporter) conditions() {
 		if c.Kind.Level == condition.GroupPartition {
 			subject.Partition = ""
 		}
-		if c.Holds() && r.concerns(c, entries[subject]) {
+		// Whoever asks an exporter about a group by name follows an alert, which knows that the
+		// group should run.
+		asked := c.Dormant && r.Unending && len(r.Groups) > 0
+		if (c.Holds() || asked) && r.concerns(c, entries[subject]) {
 			r.report.Conditions = append(r.report.Conditions, newCondition(c, entries[subject] && slices.Contains(inEntries, c.Kind)))
 		}
 	}

@@ -50,6 +50,9 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		usual = max(usual, c.tracked.runs.Usual())
 	}
 	c.lateAfter = cadence.LateAfter(t.settings.StillAfter, usual)
+	if policy.FixedStillAfter != nil && policy.FixedStillAfter(g.Name) {
+		c.lateAfter = t.settings.StillAfter
+	}
 	// A job that runs rarely is expected for ActiveFor after it became due.
 	c.expectedFor = policy.ActiveFor + c.lateAfter - t.settings.StillAfter
 	c.idle = g.Members == Known(0) && c.tracked.quiet >= c.lateAfter

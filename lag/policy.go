@@ -23,6 +23,10 @@ type Policy struct {
 	// does. Default: none.
 	Ephemeral func(group string) bool
 
+	// FixedStillAfter reports whether Settings.StillAfter applies to a group whatever its
+	// commit interval. It may be nil.
+	FixedStillAfter func(group string) bool
+
 	// CommitsLastRecord reports whether a group commits the offset of its last processed
 	// record instead of the next one. Default: only groups that were seen to.
 	CommitsLastRecord func(group string) bool

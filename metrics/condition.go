@@ -63,7 +63,10 @@ var conditionSources = []source{
 	}, func(o *objects, add emit) {
 		for i := range o.conditions.All {
 			c, deadline := &o.conditions.All[i], ""
-			if c.Kind.Level == condition.Partition && !o.shard.Owns(c.Topic) {
+			otherShard := c.Kind.Level == condition.Partition && !o.shard.Owns(c.Topic)
+			// The rules compare the backlog themselves. They need these only for its members.
+			needless := c.Dormant && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds)
+			if otherShard || needless {
 				continue
 			}
 			if !c.Cause.Deadline.IsZero() {
@@ -77,7 +80,7 @@ var conditionSources = []source{
 	ofConditions(Metric{
 		Name: "kafka_condition_allowance_seconds", Unit: "seconds",
 		Meaning: "Duration of a condition that learned cadence excuses. It applies to the series of kafka_condition_seconds with the same label allowance.",
-		Sparse:  "for slow applications and groups, and for stopped groups",
+		Sparse:  "for slow applications and groups",
 	}, func(o *objects, add emit) {
 		for _, key := range slices.Sorted(maps.Keys(o.conditions.Allowances)) {
 			add(o.conditions.Allowances[key].Seconds(), key)

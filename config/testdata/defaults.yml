@@ -544,7 +544,7 @@ groups:
   exclude: ""
 
   # How long a group may have records to read without committing before it is stopped.
-  # Groups with a long commit interval get more time.
+  # Learned cadence extends only the default.
   # --groups.still-after, LSO_EXPORTER_GROUPS_STILL_AFTER; source: default
   still_after: 1m
 

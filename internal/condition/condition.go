@@ -97,10 +97,10 @@ type Condition struct {
 	// The rules remember allowances for a process that has not learned them yet.
 	Allowance string
 
-	// Excused means that reports do not count it: the application's learned cadence
-	// explains it, or this process has no evidence that the group should run. It is still
-	// exported, because the rules may have a stricter threshold or a longer memory.
-	Excused bool
+	// Excused means that learned cadence explains it. Dormant means that this process has no
+	// evidence that the group should run. Reports count neither, but both are exported: the
+	// rules may have a stricter threshold or a longer memory.
+	Excused, Dormant bool
 	// Ended marks a condition that no longer holds. It is exported as 0 for a while, where
 	// the rules could not otherwise tell its end from a missed scrape.
 	Ended bool
@@ -112,7 +112,7 @@ type Condition struct {
 }
 
 // Holds reports whether reports count the condition.
-func (c *Condition) Holds() bool { return !c.Excused && !c.Ended }
+func (c *Condition) Holds() bool { return !c.Excused && !c.Dormant && !c.Ended }
 
 // Cause is the transaction behind a condition.
 type Cause struct {

@@ -50,7 +50,7 @@ func (m *lagging) find(s *sweep) {
 			s.set.UsualLags[subject] = usual
 		}
 		explained := !objective.Absolute && backlog.Age.IsKnown() && value(backlog.Age) <= usual
-		if !m.exceeds(backlog, objective) || explained || Dormant(g) {
+		if !m.exceeds(backlog, objective) || explained {
 			continue
 		}
 		if since[subject] = m.since[subject]; since[subject].IsZero() {
@@ -60,7 +60,7 @@ func (m *lagging) find(s *sweep) {
 		behind := rows(t, func(row *lag.GroupPartitionView) bool {
 			return unread(row) && value(row.LSOLag) >= value(backlog.Offsets)/lag.Count(4*len(t.Partitions))
 		})
-		s.add(Condition{Subject: subject, For: s.Ended.Sub(since[subject]), Detail: owners(g, behind)})
+		s.add(Condition{Subject: subject, For: s.Ended.Sub(since[subject]), Detail: owners(g, behind), Dormant: Dormant(g)})
 	}
 	m.since = since
 }

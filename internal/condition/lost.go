@@ -33,7 +33,7 @@ func findLost(s *sweep) {
 		if onlyMarkers(lost) && !s.wasStopped(c) {
 			continue
 		}
-		c.Allowance, c.Excused = lossKey(g, t, lost), Dormant(g)
+		c.Allowance, c.Dormant = lossKey(g, t, lost), Dormant(g)
 		s.add(c)
 	}
 }

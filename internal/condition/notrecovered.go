@@ -4,7 +4,6 @@ import (
 	"maps"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -56,10 +55,11 @@ func (m outages) find(s *sweep) {
 			o.seen, o.over = s.Ended, !o.lasts(s, g, t, stopped)
 		}
 		c := Condition{Subject: subject, Detail: owners(g, nil)}
-		if !g.CommitInterval.IsKnown() {
+		if s.lateAfter(g) == s.policy.StillAfter {
 			c.Allowance = slowKey(g.Name) // its commits may be in time by a cadence that only the rules remember
 		}
-		if !o.over && !o.resumed.IsZero() && o.drained.IsZero() {
+		// The next commit of a slow group is too far off to report it until then.
+		if fast := c.Allowance != ""; !o.over && !o.resumed.IsZero() && (o.drained.IsZero() || fast) {
 			c.For, o.reported = s.Ended.Sub(o.since), s.Ended
 			s.add(c)
 		} else if s.Ended.Sub(o.reported) < endedFor {
@@ -83,7 +83,7 @@ func (o *outage) lasts(s *sweep, g *lag.GroupView, t *lag.GroupTopicView, stoppe
 		o.resumed = s.Ended
 	}
 	alerted := s.Ended.Sub(o.since) > s.policy.StoppedAlertsAfter
-	late := cadence.LateAfter(s.policy.StillAfter, value(g.CommitInterval))
+	late := s.lateAfter(g)
 	switch {
 	case stopped:
 		o.drained = time.Time{}

@@ -12,6 +12,8 @@ type Policy struct {
 	// StillAfter is how long a group may have records to read without committing.
 	// Default: 1m.
 	StillAfter time.Duration
+	// FixedStillAfter is lag.Policy.FixedStillAfter. It may be nil.
+	FixedStillAfter func(group string) bool
 	// StoppedAlertsAfter is how long a group may be stopped before it alerts.
 	StoppedAlertsAfter time.Duration
 

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -20,7 +21,7 @@ var Stopped = &Kind{
 		"If it is idle by design, add it to groups.commit_intervals; if it is retired, to alerts.ephemeral_groups.",
 	Meaning: "A group that should be running has records to read and does not commit. It keeps firing until the backlog stops growing.",
 	Runbook: "group-stopped",
-	finder:  stateless(findStopped),
+	finder:  func() func(*sweep) { return make(slowGroups).find },
 }
 
 // lastRecordHint names the harmless cause of a lag of one record.
@@ -29,12 +30,16 @@ const lastRecordHint = " It is exactly one record behind on every partition. If 
 // Always is an allowance that excuses any duration.
 const Always = 365 * 24 * time.Hour
 
-func findStopped(s *sweep) {
+// slowGroups holds when each group last had an allowance.
+type slowGroups map[string]time.Time
+
+func (m slowGroups) find(s *sweep) {
+	maps.DeleteFunc(m, func(_ string, at time.Time) bool { return s.Ended.Sub(at) > endedFor })
 	for i := range s.Groups {
-		allowGroup(s, &s.Groups[i], false)
+		m.allow(s, &s.Groups[i])
 	}
 	for g, t := range s.groupTopics() {
-		late := cadence.LateAfter(s.policy.StillAfter, value(g.CommitInterval))
+		late := s.lateAfter(g)
 		stopped := rows(t, func(row *lag.GroupPartitionView) bool {
 			// A process that started after the group's last run cannot call it stopped.
 			unproven := g.Members == lag.Known(0) && (row.State == lag.StateInactive || row.State == lag.StateUndetermined)
@@ -48,11 +53,10 @@ func findStopped(s *sweep) {
 		for _, row := range stopped {
 			c.For = max(c.For, row.WaitingFor-s.policy.StillAfter)
 		}
-		c.Allowance, c.Excused = "group/"+g.Name, Dormant(g) && !slices.ContainsFunc(stopped, inState(lag.StateStopped))
+		c.Allowance, c.Dormant = "group/"+g.Name, Dormant(g) && !slices.ContainsFunc(stopped, inState(lag.StateStopped))
 		if OneRecordBehind(g, t) {
 			c.Allowance, c.Detail = "one-record/"+g.Name, c.Detail+lastRecordHint
 		}
-		allowGroup(s, g, true)
 		s.add(c)
 	}
 }
@@ -73,19 +77,31 @@ func waitOf(stopped []*lag.GroupPartitionView) string {
 	return episode
 }
 
-// allowGroup sets a group's allowances. Those of 0 are needed only while the group is
-// stopped, to override what the rules remember.
-func allowGroup(s *sweep, g *lag.GroupView, stopped bool) {
-	extra := cadence.LateAfter(s.policy.StillAfter, value(g.CommitInterval)) - s.policy.StillAfter
-	if extra > 0 || stopped && g.CommitInterval.IsKnown() {
-		s.set.Allowances["group/"+g.Name] = extra
-	}
+// allow sets a group's allowances. A short commit interval sets none, because it may be
+// that within one run of a batch job whose period only the rules remember. An allowance
+// that this process withdraws is 0 for a while, so that the rules forget it.
+func (m slowGroups) allow(s *sweep, g *lag.GroupView) {
+	extra := s.lateAfter(g) - s.policy.StillAfter
 	if extra > 0 {
-		s.set.Allowances["one-record/"+g.Name], s.set.Allowances[slowKey(g.Name)] = extra, Always
+		m[g.Name] = s.Ended
 	}
-	if g.CommitsLastRecord && !stopped {
+	if _, recently := m[g.Name]; recently && g.CommitInterval.IsKnown() {
+		s.set.Allowances["group/"+g.Name], s.set.Allowances["one-record/"+g.Name], s.set.Allowances[slowKey(g.Name)] = extra, extra, 0
+		if extra > 0 {
+			s.set.Allowances[slowKey(g.Name)] = Always
+		}
+	}
+	if g.CommitsLastRecord {
 		s.set.Allowances["one-record/"+g.Name] = Always
 	}
+}
+
+// lateAfter returns how long a group may have records to read without committing.
+func (s *sweep) lateAfter(g *lag.GroupView) time.Duration {
+	if s.policy.FixedStillAfter != nil && s.policy.FixedStillAfter(g.Name) {
+		return s.policy.StillAfter
+	}
+	return cadence.LateAfter(s.policy.StillAfter, value(g.CommitInterval))
 }
 
 // slowKey is the allowance that marks a group with a long commit interval.

@@ -48,6 +48,7 @@ func collectorOptions(c config.Config) collector.Options {
 	}
 	options.Policy = lag.Policy{
 		CommitInterval: c.GroupStates.CommitIntervals.Of, TransactionDuration: c.Transactions.Durations.Of, ActiveFor: c.Alerts.GroupSeen,
+		FixedStillAfter: c.GroupStates.Fixed,
 	}
 	if re := c.Alerts.EphemeralGroups; re != nil {
 		options.Policy.Ephemeral = re.MatchString
@@ -131,7 +132,7 @@ func matcher(f config.Filter) func(string) bool {
 func Policy(c config.Config) condition.Policy {
 	return condition.Policy{
 		HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter, StoppedAlertsAfter: c.Alerts.GroupStopped,
-		Absolute: c.Alerts.Absolute(), TransactionDuration: c.Transactions.Durations.Of,
+		Absolute: c.Alerts.Absolute(), FixedStillAfter: c.GroupStates.Fixed, TransactionDuration: c.Transactions.Durations.Of,
 		Objective: func(group string) condition.Objective {
 			for _, o := range c.Alerts.GroupLag {
 				if o.Groups.MatchString(group) {
