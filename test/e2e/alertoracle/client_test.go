@@ -69,7 +69,12 @@ func (c client) createTopic(name string) {
 
 // produce appends one record and returns the offset after it.
 func (c client) produce(topic string, partition int32, as commitlog.Producing, transactionalID *string) int64 {
-	batch := commitlog.Build(as, []commitlog.Record{{TimestampMs: c.sim.Now().UnixMilli(), Value: []byte("v")}})
+	return c.produceAt(topic, partition, as, transactionalID, c.sim.Now())
+}
+
+// produceAt is produce with the record's timestamp.
+func (c client) produceAt(topic string, partition int32, as commitlog.Producing, transactionalID *string, at time.Time) int64 {
+	batch := commitlog.Build(as, []commitlog.Record{{TimestampMs: at.UnixMilli(), Value: []byte("v")}})
 	resp := send(c, &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 5000, TransactionID: transactionalID,
 		Topics: []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: batch.Raw}}}}},
 		func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })

@@ -109,11 +109,24 @@ func (h *history) expect(db *database, sidecars bool) (required int) {
 		db.fill(fmt.Sprintf("%s{cluster=%q,alertname=%q,subject=%q}", series, cluster, alert, subject), from, to)
 	}
 	watched := slices.DeleteFunc(slices.Clone(h.pipelines), func(p *pipeline) bool { return sidecars && p.member == noMember })
+	if j := h.job; j != nil && (!sidecars || j.joins) {
+		mark("learning", "", j.name, 0, j.learned)
+		for _, e := range h.expectationsOf(j) {
+			mark("may", e.alert, j.name, j.from, h.after(e.over, 0)+keepFiring+latency)
+			// The sidecars of a job leave with its members.
+			if e.due+latency < e.end && (!sidecars || !j.byRuns()) {
+				mark("must", e.alert, j.name, e.due+latency, e.end)
+				required++
+			}
+		}
+	}
 	if len(watched) == 0 {
 		for _, alert := range []string{"LSOExporterBlind", "LSOExporterSelectsNothing"} {
 			mark("may", alert, "", 0, length)
 		}
-		mark("must", "LSOExporterBlind", "", h.after(0, pending)+latency, length)
+		if h.job == nil || !h.job.joins {
+			mark("must", "LSOExporterBlind", "", h.after(0, pending)+latency, length)
+		}
 	}
 	for _, p := range watched {
 		mark("learning", "", p.name, 0, p.learned)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -14,6 +15,8 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
@@ -36,6 +39,7 @@ type history struct {
 	start     time.Time
 	gaps      float64 // share of sweeps with a failed request
 	pipelines []*pipeline
+	job       *job // nil for none
 	restarts  []time.Duration
 
 	sweeps, incomplete int
@@ -53,11 +57,15 @@ func (h *history) String() string {
 	for _, p := range h.pipelines {
 		text += "\n  " + p.String()
 	}
+	if h.job != nil {
+		text += "\n  " + h.job.String()
+	}
 	return text
 }
 
 // settings loads a configuration from environment variables without their prefix.
 func settings(t *testing.T, variables ...string) config.Config {
+	variables = slices.Clone(variables)
 	for i := range variables {
 		variables[i] = "LSO_EXPORTER_" + variables[i]
 	}
@@ -74,11 +82,14 @@ func settings(t *testing.T, variables ...string) config.Config {
 
 // run runs the history of a seed and stores its scrapes.
 func run(t *testing.T, seed int, db *database) *history {
-	h := &history{client: startCluster(t), config: settings(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 0))}
+	h := &history{client: startCluster(t), config: settings(t, declarations...), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 0))}
 	h.gaps = 0.1 * h.random.Float64()
 	h.pipelines = []*pipeline{newPipeline(h.client, "steady", healthy, h.random)}
 	for i, name := range []string{"orders", "ledger"} {
 		h.pipelines = append(h.pipelines, newPipeline(h.client, name, incidents[(2*seed+i)%len(incidents)], h.random))
+	}
+	if db.jobs {
+		h.job = newJob(h.client, habits[seed%len(habits)], rand.New(rand.NewPCG(uint64(seed), 1)))
 	}
 	h.start = h.sim.Now()
 	var exporters []*exporter
@@ -97,12 +108,16 @@ func run(t *testing.T, seed int, db *database) *history {
 				p.commits.watched, p.checkpoints.watched = false, false
 			}
 		}
+		if h.job != nil {
+			h.job.step(now, exporters != nil)
+		}
 		for _, e := range exporters {
 			if (now-up)%sweepInterval == 0 {
 				e.sweep()
 			}
 			if now%scrapeInterval == 0 {
 				e.scrape(db, now)
+				e.report(db, now)
 			}
 		}
 	}
@@ -117,7 +132,8 @@ type exporter struct {
 	*history
 	*monitor.Pipeline
 	target  string
-	failing kmsg.Key // the API that fails in this sweep; Produce for none
+	reports *diagnose.Watch // of a standalone exporter
+	failing kmsg.Key        // the API that fails in this sweep; Produce for none
 }
 
 // newExporter starts the sidecar of a pod, or a standalone exporter for "".
@@ -125,6 +141,7 @@ func (h *history) newExporter(pod string) *exporter {
 	sidecar := pod != ""
 	e := &exporter{history: h, target: fmt.Sprintf(`job=%q,instance="%s:%d"`, h.cluster(sidecar), pod, len(h.restarts))}
 	options := collector.Options{Serial: true, Now: h.sim.Now, Application: func(id string) string { return strings.Split(id, "-")[0] }}
+	options.Policy = lag.Policy{CommitInterval: h.config.GroupStates.CommitIntervals.Of, CommitsLastRecord: func(group string) bool { return group == "legacy" }}
 	if sidecar {
 		options.Assigned = func(m lag.Member) bool { return m.ClientID == pod }
 	} else {
@@ -136,6 +153,10 @@ func (h *history) newExporter(pod string) *exporter {
 	}
 	e.Pipeline = monitor.NewPipeline(e, options, page)
 	e.SetPolicy(monitor.Policy(h.config))
+	if !sidecar {
+		e.reports = diagnose.NewWatch(diagnose.Options{Unending: true, Judge: e.Judge, HeldAfter: sweepInterval, StillAfter: time.Minute})
+		e.Runner.Subscribe(e.reports.See)
+	}
 	return e
 }
 
@@ -158,6 +179,43 @@ func (e *exporter) sweep() {
 	e.Runner.Sweep(e.t.Context())
 	if e.sweeps++; !e.Runner.View().Complete() {
 		e.incomplete++
+	}
+}
+
+// report stores what the commands in the alerts' next_step would report now: the series
+// reported exists if the report has the alert's condition. Just after a restart or in an
+// incomplete sweep, any result but healthy will do.
+func (e *exporter) report(db *database, now time.Duration) {
+	if e.reports == nil {
+		return
+	}
+	names := []string{}
+	for _, p := range e.pipelines {
+		names = append(names, p.name)
+	}
+	if e.job != nil {
+		names = append(names, e.job.name)
+	}
+	view, reports := e.Runner.View(), make(map[string]*diagnose.Report)
+	unsure := !view.Complete() || e.Judge(view).Observed < condition.EventLasts
+	db.add(fmt.Sprintf("reporting{cluster=%q}", e.cluster(false)), now, 1)
+	for _, name := range names {
+		for _, k := range condition.Kinds() {
+			selection := diagnose.Selection{Groups: []string{name}}
+			if k.OfTransaction {
+				selection = diagnose.Selection{Topics: []string{name}}
+			} else if k.Level == condition.Application {
+				selection = diagnose.Selection{Applications: []string{name}}
+			}
+			key := fmt.Sprint(selection)
+			if reports[key] == nil {
+				reports[key] = e.reports.ReportOn(selection)
+			}
+			r := reports[key]
+			if slices.ContainsFunc(r.Conditions, func(c diagnose.Condition) bool { return c.Alert == k.Alert }) || r.Status != diagnose.Healthy && unsure {
+				db.add(fmt.Sprintf("reported{cluster=%q,alertname=%q,subject=%q}", e.cluster(false), k.Alert, name), now, 1)
+			}
+		}
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 var (
 	first = flag.Int("first", 1, "first seed")
-	count = flag.Int("histories", 4, "number of histories; four cover every kind of incident")
+	count = flag.Int("histories", 7, "number of histories; seven cover every kind of incident and job")
 )
 
 // batch is the number of histories that one promtool process evaluates.
@@ -46,6 +46,13 @@ func TestShippedRules(t *testing.T) {
 				t.Error(failure)
 			}
 		})
+	}
+}
+
+// A rule file of an earlier release still works with today's metrics.
+func TestReleasedRules(t *testing.T) {
+	for _, failure := range check(t, "testdata/rules-0.2.0.yml", 1, 3) {
+		t.Error(failure)
 	}
 }
 

@@ -31,6 +31,9 @@ groups:
         labels: {kind: missing}
         expr: time() * (must unless firing)
       - record: violation
+        labels: {kind: unreported}
+        expr: time() * (must and firing and on (cluster) reporting unless reported)
+      - record: violation
         labels: {kind: unexpected}
         expr: time() * (firing unless may unless last_over_time(early[5m30s]))
 `
@@ -38,6 +41,7 @@ groups:
 // database holds the input of promtool.
 type database struct {
 	rules   []byte
+	jobs    bool // the rules are new enough for the habits of jobs
 	groups  []string
 	queried map[string]bool      // the metrics that the rules use
 	series  map[string][]float64 // one value per scrape interval; NaN for none
@@ -68,6 +72,7 @@ func newDatabase(t *testing.T, path string) *database {
 	if db.rules, err = yaml.Marshal(file); err != nil {
 		t.Fatal(err)
 	}
+	db.jobs = strings.Contains(string(db.rules), "kafka_condition_seconds")
 	for _, name := range regexp.MustCompile(`(kafka|lso_exporter)_\w+`).FindAllString(string(db.rules), -1) {
 		db.queried[name] = true
 	}

@@ -1,0 +1,177 @@
+package alertoracle
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
+)
+
+// habit is how a job consumes.
+type habit string
+
+const (
+	crashLooping habit = "commits one record per restart"
+	degrading    habit = "catches up only every 15 minutes"
+	intermittent habit = "runs for two minutes every 15"
+	retiring     habit = "runs every 15 minutes, and then never again"
+	nightly      habit = "is declared as nightly, and ran 20 hours ago"
+	nightlyDead  habit = "is declared as nightly, and ran 35 hours ago"
+	offByOne     habit = "is declared to commit its last record, on a quiet topic"
+)
+
+var habits = []habit{crashLooping, degrading, intermittent, retiring, nightly, nightlyDead, offByOne}
+
+// declarations are the settings that the manual prescribes for these habits.
+var declarations = []string{"GROUPS_COMMIT_INTERVALS=nightly 24h", "GROUPS_COMMITS_LAST_RECORD=legacy"}
+
+const jobPeriod, jobRuns = 15 * time.Minute, 2 * time.Minute
+
+// job is a consumer with an unusual rhythm on a topic without transactions. Topic and group
+// share its name.
+type job struct {
+	client
+	name     string
+	habit    habit
+	joins    bool // it has members while it runs
+	member   member
+	phase    time.Duration
+	backoff  time.Duration // of the crash loop
+	from, to time.Duration // of the incident
+
+	written, committed int64
+	lastRun            time.Duration // the end of the last run
+	runs               int           // whole runs that the current exporters have seen
+	learned            time.Duration // when one process had seen two
+}
+
+func newJob(c client, what habit, random *rand.Rand) *job {
+	j := &job{
+		client: c, name: "job", habit: what, joins: random.IntN(2) == 0, member: noMember, learned: length,
+		phase: between(random, 0, jobPeriod).Truncate(writeInterval), backoff: time.Duration(5+5*random.IntN(2)) * time.Minute,
+		from: between(random, 50*time.Minute, 60*time.Minute).Truncate(writeInterval),
+	}
+	j.to = j.from + 45*time.Minute
+	age := map[habit]time.Duration{nightly: 20 * time.Hour, nightlyDead: 35 * time.Hour}[what]
+	switch what {
+	case nightly, nightlyDead:
+		j.name, j.joins = "nightly", false
+	case offByOne:
+		j.name, j.joins = "legacy", true
+	}
+	c.createTopic(j.name)
+	j.write(c.sim.Now().Add(-age))
+	if j.commit(0); !j.byRuns() {
+		j.learned = 0
+		j.attend(true)
+	}
+	return j
+}
+
+func (j *job) String() string {
+	return fmt.Sprintf("%s: %s; members %t, phase %.0f s, back-off %v, learned at %.0f s; incident from %.0f s to %.0f s",
+		j.name, j.habit, j.joins, j.phase.Seconds(), j.backoff, j.learned.Seconds(), j.from.Seconds(), j.to.Seconds())
+}
+
+func (j *job) byRuns() bool { return j.habit == intermittent || j.habit == retiring }
+
+func (j *job) write(at time.Time) {
+	for n := range int32(partitions) {
+		j.written = j.produceAt(j.name, n, commitlog.Plainly(), nil, at)
+	}
+}
+
+func (j *job) commit(offset int64) {
+	for n := range int32(partitions) {
+		j.client.commit(j.name, j.member, j.name, n, offset)
+	}
+	j.committed = offset
+}
+
+// attend lets the members join or leave.
+func (j *job) attend(present bool) {
+	switch {
+	case !j.joins || present == (j.member != noMember):
+	case present:
+		j.member = j.join(j.name, j.name)
+	default:
+		for n := range partitions {
+			send(j.client, &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: j.name, MemberID: pod(n), MemberEpoch: -1},
+				func(r *kmsg.ConsumerGroupHeartbeatResponse) int16 { return r.ErrorCode })
+		}
+		j.member = noMember
+	}
+}
+
+// step runs one second. watched reports whether exporters run.
+func (j *job) step(now time.Duration, watched bool) {
+	if !watched {
+		j.runs = 0
+	}
+	if now%writeInterval != 0 {
+		return
+	}
+	failing, since := now >= j.from && now < j.to, now-j.from
+	if j.habit != offByOne || now%(25*time.Minute) == 0 || failing {
+		j.write(j.sim.Now())
+	}
+	switch {
+	case j.byRuns():
+		j.run(now, watched)
+	case j.habit == nightly, j.habit == nightlyDead:
+	case j.habit == offByOne && !failing:
+		j.commit(j.written - 1)
+	case !failing, j.habit == degrading && since%jobPeriod == 0:
+		j.commit(j.written)
+	case j.habit == crashLooping && since%j.backoff == 0:
+		j.commit(j.committed + 1)
+	}
+}
+
+// run lets an intermittent job read its backlog in half a minute, follow the topic and leave.
+func (j *job) run(now time.Duration, watched bool) {
+	into := (now + j.phase) % jobPeriod
+	running := into < jobRuns && (j.habit != retiring || now-into < j.from)
+	if j.attend(running); running {
+		j.commit(min(j.written, j.committed+30))
+		j.lastRun = now
+	}
+	if running && into == 0 && watched {
+		j.runs++
+	}
+	if j.runs >= 2 && into == jobRuns+2*time.Minute {
+		j.learned = min(j.learned, now)
+	}
+}
+
+// expectationsOf returns the alerts of a job.
+func (h *history) expectationsOf(j *job) []expectation {
+	const stopped, lagging = "KafkaGroupStopped", "KafkaGroupLSOLagSeconds"
+	due := h.after(j.from, 2*time.Minute) + pending
+	switch j.habit {
+	case crashLooping, offByOne:
+		if j.habit == crashLooping {
+			// A restart may keep any one exporter from seeing the first wait end.
+			due = max(due, h.after(j.from, j.backoff+2*time.Minute))
+		}
+		return []expectation{{alert: stopped, due: due, end: j.to, over: j.to + time.Minute}, {alert: lagging, over: j.to}}
+	case degrading:
+		// A new exporter takes the slow commits for the group's cadence.
+		end := j.to
+		if i := slices.IndexFunc(h.restarts, func(at time.Duration) bool { return at > j.from-latency }); i >= 0 {
+			end = min(end, h.restarts[i])
+		}
+		return []expectation{{alert: stopped, due: due, end: end, over: j.to + time.Minute}, {alert: lagging, over: j.to}}
+	case retiring:
+		due = h.after(j.lastRun, allowed(time.Minute, jobPeriod)+time.Minute) + pending
+		return []expectation{{alert: stopped, due: due, end: length, over: length}, {alert: lagging, over: length}}
+	case nightlyDead:
+		due = h.after(time.Hour, 2*time.Minute) + pending
+		return []expectation{{alert: stopped, due: due, end: length, over: length}, {alert: lagging, due: due, end: length, over: length}}
+	}
+	return nil
+}
