@@ -25,6 +25,8 @@ type exporter struct {
 	every   time.Duration // between scrapes; 0 for a single scrape at the end
 	plain   bool          // scrape without gzip
 
+	prometheus *prometheus // nil if the benchmark scrapes it
+
 	cmd          *exec.Cmd
 	url          string
 	started, due time.Time

@@ -21,13 +21,14 @@ import (
 )
 
 var (
-	binary        = flag.String("exporter", "dist/lso-exporter", "path of lso-exporter")
-	kminion       = flag.String("kminion", "", "path of kminion, to compare with")
-	kafkaExporter = flag.String("kafka-exporter", "", "path of kafka_exporter, to compare with on cluster A")
-	onA           = flag.Duration("a", time.Minute, "time on cluster A (2,000 partitions); 0 skips it")
-	onB           = flag.Duration("b", 450*time.Second, "time on cluster B (20,000 partitions); 40m fills the histories")
-	onC           = flag.Duration("c", 2*time.Minute, "time on cluster C (200,000 partitions)")
-	only          = flag.String("only", "", "comma-separated names of the exporters to run; default all")
+	binary         = flag.String("exporter", "dist/lso-exporter", "path of lso-exporter")
+	kminion        = flag.String("kminion", "", "path of kminion, to compare with")
+	kafkaExporter  = flag.String("kafka-exporter", "", "path of kafka_exporter, to compare with on cluster A")
+	onA            = flag.Duration("a", time.Minute, "time on cluster A (2,000 partitions); 0 skips it")
+	onB            = flag.Duration("b", 450*time.Second, "time on cluster B (20,000 partitions); 40m fills the histories")
+	onC            = flag.Duration("c", 2*time.Minute, "time on cluster C (200,000 partitions)")
+	withPrometheus = flag.Duration("prometheus", 9*time.Minute, "time on cluster B with a real Prometheus per exporter, which needs 8 GiB; 0 skips it")
+	only           = flag.String("only", "", "comma-separated names of the exporters to run; default all")
 )
 
 const scrapeInterval = 15 * time.Second
@@ -75,6 +76,25 @@ func lineUp() (a, b, c []*exporter) {
 	return a, b, c
 }
 
+// systems returns the exporters that have a Prometheus.
+func systems() []*exporter {
+	const compact = "--granularity=compact"
+	all := []*exporter{
+		ours("default+rules", 0).scrapedBy(prometheus{rules: true}), ours("default+no-rules", 0).scrapedBy(prometheus{}),
+		ours("compact+rules", 0, compact).scrapedBy(prometheus{rules: true}), ours("compact+no-rules", 0, compact).scrapedBy(prometheus{}),
+		ours("compact+day", 0, compact).scrapedBy(prometheus{rules: true, day: true}),
+	}
+	if *kminion != "" {
+		all = append(all, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
+	}
+	return all
+}
+
+// chosen applies the flag -only.
+func chosen(exporters []*exporter) []*exporter {
+	return slices.DeleteFunc(exporters, func(e *exporter) bool { return *only != "" && !slices.Contains(strings.Split(*only, ","), e.name) })
+}
+
 func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -91,7 +111,7 @@ func main() {
 		if run.length == 0 {
 			continue
 		}
-		chosen := slices.DeleteFunc(run.exporters, func(e *exporter) bool { return *only != "" && !slices.Contains(strings.Split(*only, ","), e.name) })
+		chosen := chosen(run.exporters)
 		if err := measure(ctx, run.size, run.length, chosen); err != nil {
 			log.Fatalf("cluster %s: %v", run.name, err)
 		}
@@ -102,6 +122,12 @@ func main() {
 		}
 	}
 	printRatios(results)
+	if all := chosen(systems()); *withPrometheus > 0 && len(all) > 0 {
+		if err := measure(ctx, size{1000, 1000}, *withPrometheus, all); err != nil {
+			log.Fatalf("cluster B with Prometheus: %v", err)
+		}
+		printSystems(all)
+	}
 }
 
 func shown(d, unit time.Duration) string {
@@ -115,6 +141,14 @@ func shown(d, unit time.Duration) string {
 // or the second half of a short run. That excludes the first fetches of readable lag, which
 // take five minutes on B. Everything else covers the whole run.
 func measure(ctx context.Context, s size, length time.Duration, exporters []*exporter) error {
+	for _, e := range exporters {
+		if p := e.prometheus; p != nil {
+			defer func() { os.RemoveAll(p.dir) }()
+			if err := p.prepare(ctx, s.groups); err != nil {
+				return err
+			}
+		}
+	}
 	cluster, err := simbroker.Start(simbroker.Config{Brokers: brokers, ListenAddress: "127.0.0.1:0", Properties: properties})
 	if err != nil {
 		return err
@@ -130,7 +164,13 @@ func measure(ctx context.Context, s size, length time.Duration, exporters []*exp
 		if err := cmp.Or(w.advance(), e.start(ctx, cluster.Bootstrap()[0])); err != nil {
 			return err
 		}
-		defer func() { cancel(); _ = e.cmd.Wait() }()    // it reports the kill
+		defer func() { cancel(); _ = e.cmd.Wait() }() // it reports the kill
+		if p := e.prometheus; p != nil {
+			if err := p.watch(ctx, e.url); err != nil {
+				return err
+			}
+			defer func() { cancel(); _ = p.cmd.Wait() }()
+		}
 		time.Sleep(tick / time.Duration(len(exporters))) // spreads the sweeps
 	}
 	steady := min(length/2, 2*time.Minute)
@@ -141,9 +181,17 @@ func measure(ctx context.Context, s size, length time.Duration, exporters []*exp
 		if e.mark, err = e.usage(); err != nil {
 			return err
 		}
+		if p := e.prometheus; p != nil {
+			if p.mark, err = p.usage(); err != nil {
+				return err
+			}
+		}
 	}
 	err = drive(ctx, w, exporters, steady)
 	for _, e := range exporters {
+		if e.prometheus != nil {
+			err = errors.Join(err, e.prometheus.conclude(e.started))
+		}
 		err = errors.Join(err, e.finish())
 	}
 	return err

@@ -1,0 +1,173 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A prometheus scrapes one exporter and evaluates its rules, as a user's would.
+type prometheus struct {
+	exporter // the process
+	rules    bool
+	day      bool // it starts with a day of history
+	dir      string
+
+	slowestGroup, missed, stopped float64
+}
+
+// stoppedWithin is the documented time of KafkaGroupStopped, with its allowance for latency.
+const stoppedWithin = 8 * time.Minute
+
+// scrapedBy gives an exporter a Prometheus, which replaces the benchmark's own scrapes.
+func (e *exporter) scrapedBy(p prometheus) *exporter {
+	e.prometheus, e.every, p.name = &p, 0, "prometheus of "+e.name
+	return e
+}
+
+// prepare creates the folder with rules and history.
+func (p *prometheus) prepare(ctx context.Context, groups int) (err error) {
+	if p.dir, err = os.MkdirTemp("", "prometheus"); err != nil {
+		return err
+	}
+	rules := []byte("groups: []")
+	if p.rules {
+		if rules, err = exec.CommandContext(ctx, *binary, "rules").Output(); err != nil {
+			return fmt.Errorf("print the rules: %w", err)
+		}
+	}
+	if err := os.WriteFile(filepath.Join(p.dir, "rules.yml"), rules, 0o600); err != nil || !p.day {
+		return err
+	}
+	return p.backfill(ctx, groups)
+}
+
+// backfill writes the past of the series that the rules look far back at: every group ran
+// for a day, a tenth of them has a long commit interval, and a tenth has been stopped.
+func (p *prometheus) backfill(ctx context.Context, groups int) error {
+	file, err := os.Create(filepath.Join(p.dir, "past.txt"))
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file.Name())
+	w, end := bufio.NewWriter(file), time.Now()
+	write := func(past time.Duration, format string, values ...any) {
+		series := fmt.Sprintf(format, values...)
+		for at := end.Add(-past); at.Before(end); at = at.Add(scrapeInterval) {
+			fmt.Fprintln(w, series, 1, at.Unix())
+		}
+	}
+	const day, target = 24 * time.Hour, `job="exporter",instance="earlier"`
+	write(day, `lso_exporter_last_sweep_success{%s}`, target)
+	for g := range groups {
+		write(day, `kafka_group_running{%s,group="group-%04d"}`, target, g)
+	}
+	for n := range groups / 10 * 3 {
+		write(day, `kafka_condition_allowance_seconds{%s,allowance="past/%d"}`, target, n)
+	}
+	for n := range groups / 10 * groupTopics {
+		write(day, `kafka_group_usual_unread_seconds{%s,group="past",topic="%d"}`, target, n)
+	}
+	for n := range groups / 10 * groupTopics {
+		write(6*time.Hour, `lso_exporter:start{condition="stopped",group="past",topic="%d",episode="0"}`, n)
+	}
+	fmt.Fprintln(w, "# EOF")
+	if err := errors.Join(w.Flush(), file.Close()); err != nil {
+		return err
+	}
+	output, err := exec.CommandContext(ctx, "promtool", "tsdb", "create-blocks-from", "openmetrics", "--max-block-duration=18h", "--quiet",
+		file.Name(), filepath.Join(p.dir, "data")).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("promtool: %w: %s", err, output)
+	}
+	return nil
+}
+
+// watch starts the process.
+func (p *prometheus) watch(ctx context.Context, target string) error {
+	configuration := fmt.Sprintf(`
+global: {scrape_interval: %[1]v, scrape_timeout: %[1]v, evaluation_interval: %[1]v}
+rule_files: [rules.yml]
+scrape_configs: [{job_name: exporter, honor_labels: true, static_configs: [{targets: [%q]}]}]
+`, scrapeInterval, strings.TrimSuffix(strings.TrimPrefix(target, "http://"), "/metrics"))
+	if err := os.WriteFile(filepath.Join(p.dir, "prometheus.yml"), []byte(configuration), 0o600); err != nil {
+		return err
+	}
+	p.command = func(ctx context.Context, _, port string) *exec.Cmd {
+		return exec.CommandContext(ctx, "prometheus", "--config.file="+filepath.Join(p.dir, "prometheus.yml"),
+			"--storage.tsdb.path="+filepath.Join(p.dir, "data"), "--web.listen-address=127.0.0.1:"+port, "--log.level=warn")
+	}
+	p.every = scrapeInterval // only so that finish does not scrape it
+	return p.start(ctx, "")
+}
+
+// conclude ends the measured period. started is when the exporter started.
+func (p *prometheus) conclude(started time.Time) error {
+	if err := p.finish(); err != nil || !p.rules {
+		return err
+	}
+	own, err := http.Get(p.url)
+	if err != nil {
+		return err
+	}
+	defer own.Body.Close()
+	for lines := bufio.NewScanner(own.Body); lines.Scan(); {
+		line := lines.Text()
+		value, _ := strconv.ParseFloat(line[strings.LastIndexByte(line, ' ')+1:], 64)
+		switch {
+		case strings.HasPrefix(line, "prometheus_rule_group_iterations_missed_total"):
+			p.missed += value
+		case strings.HasPrefix(line, `prometheus_rule_group_duration_seconds{quantile="0.99"}`):
+			p.slowestGroup = value
+		}
+	}
+	query := url.Values{
+		"query": {`count(ALERTS{alertname="KafkaGroupStopped",alertstate="firing"})`}, "time": {fmt.Sprint(started.Add(stoppedWithin).Unix())},
+	}
+	response, err := http.Get(strings.TrimSuffix(p.url, "/metrics") + "/api/v1/query?" + query.Encode())
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	var answer struct {
+		Data struct {
+			Result []struct{ Value [2]json.Number }
+		}
+	}
+	err = json.NewDecoder(response.Body).Decode(&answer)
+	for _, r := range answer.Data.Result {
+		p.stopped, err = r.Value[1].Float64()
+	}
+	return err
+}
+
+// printSystems prints the cost of each exporter together with its Prometheus.
+func printSystems(exporters []*exporter) {
+	fmt.Println("\n| | series | exporter CPU s/min | Prometheus CPU s/min | exporter MiB | Prometheus MiB | rule group, 99th percentile | missed | stopped alerts in time |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|")
+	byName := make(map[string]*exporter)
+	for _, e := range exporters {
+		p := e.prometheus
+		byName[e.name] = e
+		fmt.Printf("| %s | %d | %.2f | %.2f | %.0f | %.0f | %.2f s | %.0f | %.0f |\n", e.name, e.series, e.cpu, p.cpu, e.rss, p.rss, p.slowestGroup, p.missed, p.stopped)
+	}
+	fmt.Println("\n| ratio | Prometheus CPU | total CPU | total memory | exporter CPU |\n|---|--:|--:|--:|--:|")
+	for _, pair := range [][2]string{
+		{"default+rules", "default+no-rules"}, {"compact+rules", "compact+no-rules"}, {"compact+day", "compact+rules"},
+		{"compact+rules", "kminion+no-rules"}, {"default+rules", "kminion+no-rules"},
+	} {
+		if x, y := byName[pair[0]], byName[pair[1]]; x != nil && y != nil {
+			p, q := x.prometheus, y.prometheus
+			fmt.Printf("| %s / %s | %.2f | %.2f | %.2f | %.2f |\n", pair[0], pair[1], p.cpu/q.cpu, (x.cpu+p.cpu)/(y.cpu+q.cpu), (x.rss+p.rss)/(y.rss+q.rss), x.cpu/y.cpu)
+		}
+	}
+}
