@@ -56,6 +56,12 @@ func TestAlertScenariosOnVictoriaMetrics(t *testing.T) {
 		// A scenario's series end with it, and its exporters then count as gone.
 		if _, err := fmt.Sscan(suffix, &number); err == nil && minute(slices.Min(series.Timestamps)) <= replayed[number].minutes {
 			l := series.Metric
+			if len(slices.Compact(series.Timestamps)) == 1 {
+				// Each query of a replay still spans two steps. Where the application changes between
+				// them, a join gives both steps the same one.
+				t.Logf("%s: ignored for its single step: %v", replayed[number].name, l)
+				continue
+			}
 			l["cluster"] = cluster
 			maps.DeleteFunc(l, func(name, _ string) bool {
 				return slices.Contains([]string{"__name__", "alertstate", "alertgroup", "severity"}, name)
@@ -111,31 +117,42 @@ func (s *story) export(w io.Writer, number int, origin time.Time) {
 // they are ordered by what they read.
 func replay(t *testing.T, server string, origin time.Time) {
 	var records []Record
-	var all Group
+	var instant, pending Group
 	for _, g := range All("", (&story{settings: []string{"ALERTS_KEEP_FIRING=0s"}}).config(t).Alerts) {
 		records = append(records, g.Records...)
 		for _, a := range g.Alerts {
 			records, a.Records = append(records, a.Records...), nil
 			a.Summary, a.Description, a.NextStep, a.Extra = "", "", "", nil // replay cannot run their queries
-			all.Alerts = append(all.Alerts, a)
+			if a.For > 0 {
+				pending.Alerts = append(pending.Alerts, a)
+			} else {
+				instant.Alerts = append(instant.Alerts, a)
+			}
 		}
 	}
 	for len(records) > 0 {
 		i := slices.IndexFunc(records, func(r Record) bool {
 			return !slices.ContainsFunc(records, func(read Record) bool { return regexp.MustCompile(read.Name + `\b`).MatchString(r.Expr) })
 		})
-		all.Name, all.Records, records = "all", append(all.Records, records[i]), slices.Delete(records, i, i+1)
+		instant.Records, records = append(instant.Records, records[i]), slices.Delete(records, i, i+1)
 	}
-	all.Interval = time.Minute / ticksPerMinute
+	// Over a range, MetricsQL's "or" fills the gaps of its left series, which no live
+	// evaluation does. Only "for" needs a range.
+	replayGroup(t, server, origin, instant, 1)
+	replayGroup(t, server, origin, pending, 1000)
+}
+
+func replayGroup(t *testing.T, server string, origin time.Time, g Group, stepsPerQuery int) {
+	g.Name, g.Interval = "all", 30*time.Second
 	file := filepath.Join(t.TempDir(), "rules.yml")
-	if err := os.WriteFile(file, PrometheusRules([]Group{all}), 0o600); err != nil {
+	if err := os.WriteFile(file, PrometheusRules([]Group{g}), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	flush := func() { call(t, server+"/internal/force_flush", nil) }
 	flush()
 	command := exec.Command("vmalert", "-rule="+file, "-datasource.url="+server, "-remoteWrite.url="+server, "-remoteWrite.flushInterval=200ms",
-		"-replay.rulesDelay=3s", "-replay.disableProgressBar", "-httpListenAddr=127.0.0.1:0",
-		"-replay.timeFrom="+origin.UTC().Format(time.RFC3339), "-replay.timeTo="+origin.Add(2*time.Hour).UTC().Format(time.RFC3339))
+		"-datasource.queryStep=30s", fmt.Sprint("-replay.maxDatapointsPerQuery=", stepsPerQuery), "-replay.rulesDelay=2s", "-replay.disableProgressBar", "-httpListenAddr=127.0.0.1:0",
+		"-replay.timeFrom="+origin.UTC().Format(time.RFC3339), "-replay.timeTo="+origin.Add(101*time.Minute).UTC().Format(time.RFC3339))
 	var output bytes.Buffer
 	command.Stdout, command.Stderr = &output, &output
 	done := make(chan error)

@@ -442,3 +442,17 @@ func TestHistoryDropsUnneededEntries(t *testing.T) {
 		t.Errorf("points %+v, want the last one", h.points)
 	}
 }
+
+// A lasting collection error delays the cleanup of histories, but does not stop it.
+func TestLastingErrorStopsNoCleanup(t *testing.T) {
+	tracker := NewTracker(tick)
+	for n := range 2000 {
+		now, end := float64(10*n), Offset(n*n)
+		s := sampled(now, topic(1, four(now, 0, 0, end, end, end)), committed(end))
+		s.Missed = []Miss{{Kind: MissUnauthorized, Count: 1}}
+		tracker.Observe(s)
+	}
+	if points := len(tracker.topics["t"].partitions[0].history.points); points > 2*historyGrace+2 {
+		t.Errorf("the history of a group that is caught up has %d points", points)
+	}
+}

@@ -377,10 +377,10 @@ groups:
   - alert: LSOExporterShardMissing
     expr: |
       max by (cluster, shards, shard) (
-        lso_exporter:past_shard
-        unless on (cluster, shards, shard) lso_exporter_shard_info
+        lso_exporter:past_shard unless on (cluster, shards, shard) lso_exporter_shard_info
         and on (cluster, shards) lso_exporter:shards_incomplete
-        or on (cluster, shards) lso_exporter:shards_incomplete
+        or lso_exporter:shards_incomplete
+        unless on (cluster, shards) (lso_exporter:past_shard unless on (cluster, shards, shard) lso_exporter_shard_info)
       )
     for: 5m
     labels: {severity: critical}

@@ -70,24 +70,30 @@ var thresholds = []string{
 // begin starts demo, Prometheus and Alertmanager.
 func begin(t *testing.T) *site {
 	t.Helper()
-	folder := t.TempDir()
-	program := program.Path(t)
-	rules := filepath.Join(folder, "rules.yml")
-	write(t, rules, run(t, nil, program, append([]string{"rules"}, thresholds...)...))
-
 	s := &site{webhook: newWebhook(t)}
+	demo := start(t, program.Path(t), "demo", "--web.listen-address=127.0.0.1:0")
+	s.exporter = demo.await(t, `metrics  http://(\S+)/metrics\n`)[1]
+	s.brokers = strings.Split(demo.await(t, `brokers  (\S+)\n`)[1], ",")
+	s.monitor(t, "group_wait: 30s", "group_wait: 1s", "group_interval: 5m", "group_interval: 1s")
+	s.crowd = s.startCrowd(t, t.TempDir(), program.Path(t))
+	return s
+}
+
+// monitor starts Prometheus with the rules, and Alertmanager with the example configuration
+// after some replacements.
+func (s *site) monitor(t *testing.T, replacements ...string) {
+	t.Helper()
+	folder := t.TempDir()
+	rules := filepath.Join(folder, "rules.yml")
+	write(t, rules, run(t, nil, program.Path(t), append([]string{"rules"}, thresholds...)...))
 	example, err := os.ReadFile("../../../docs/alertmanager.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	routing := filepath.Join(folder, "alertmanager.yml")
-	write(t, routing, replaced(t, string(example),
-		"http://127.0.0.1:9095", s.webhook.url, "group_wait: 30s", "group_wait: 1s", "group_interval: 5m", "group_interval: 1s"))
+	write(t, routing, replaced(t, string(example), append(replacements, "http://127.0.0.1:9095", s.webhook.url)...))
 	alertmanager := start(t, "prometheus-alertmanager", "--config.file="+routing, "--storage.path="+filepath.Join(folder, "alertmanager"),
 		"--web.listen-address=127.0.0.1:0", "--cluster.listen-address=")
-	demo := start(t, program, "demo", "--web.listen-address=127.0.0.1:0")
-	s.exporter = demo.await(t, `metrics  http://(\S+)/metrics\n`)[1]
-	s.brokers = strings.Split(demo.await(t, `brokers  (\S+)\n`)[1], ",")
 
 	configuration := filepath.Join(folder, "prometheus.yml")
 	write(t, configuration, fmt.Sprintf(`
@@ -99,8 +105,6 @@ scrape_configs: [{job_name: lso-exporter, honor_labels: true, static_configs: [{
 	prometheus := start(t, "prometheus", "--config.file="+configuration, "--storage.tsdb.path="+filepath.Join(folder, "prometheus"),
 		"--web.listen-address=127.0.0.1:0")
 	s.prometheus = prometheus.await(t, `msg="Listening on" address=(\S+)`)[1]
-	s.crowd = s.startCrowd(t, folder, program)
-	return s
 }
 
 // replaced replaces substrings, which must exist.
@@ -154,7 +158,7 @@ func (s *site) rulesAreHealthy(t *testing.T) (firing []string) {
 	for _, g := range answer.Data.Groups {
 		for _, r := range g.Rules {
 			rules++
-			if r.Health != "ok" {
+			if r.Health == "err" { // the rules that look back have a longer interval
 				t.Errorf("rule %s is %s: %s", r.Name, r.Health, r.LastError)
 			}
 			for _, a := range r.Alerts {

@@ -11,10 +11,11 @@ import (
 
 // An alert is one alert in an Alertmanager notification.
 type alert struct {
-	Status      string
-	Labels      map[string]string
-	Annotations map[string]string
-	receiver    string // the path of the webhook
+	Status       string
+	Labels       map[string]string
+	Annotations  map[string]string
+	receiver     string // the path of the webhook
+	notification int    // the same for the alerts that came together
 }
 
 // is reports whether the alert has the given name, status and topic.
@@ -46,8 +47,9 @@ func (w *webhook) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	first := len(w.alerts)
 	for _, a := range message.Alerts {
-		a.receiver = r.URL.Path
+		a.receiver, a.notification = r.URL.Path, first
 		w.alerts = append(w.alerts, a)
 	}
 	close(w.grown)

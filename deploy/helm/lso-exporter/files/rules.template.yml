@@ -374,10 +374,10 @@ groups:
   - alert: LSOExporterShardMissing
     expr: |
       max by (__cluster__, shards, shard) (
-        lso_exporter:past_shard
-        unless on (__cluster__, shards, shard) lso_exporter_shard_info
+        lso_exporter:past_shard unless on (__cluster__, shards, shard) lso_exporter_shard_info
         and on (__cluster__, shards) lso_exporter:shards_incomplete
-        or on (__cluster__, shards) lso_exporter:shards_incomplete
+        or lso_exporter:shards_incomplete
+        unless on (__cluster__, shards) (lso_exporter:past_shard unless on (__cluster__, shards, shard) lso_exporter_shard_info)
       )
     for: __duration/alerts.exporter_down/100/0/0__
     labels: {severity: critical}
