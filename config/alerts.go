@@ -87,7 +87,10 @@ func (a Alerts) Absolute() map[string]time.Duration {
 
 // Absolute reports whether the objective differs from the default one. The operator chose
 // it, so cadence does not extend it.
-func (o LagObjective) Absolute() bool { return o.String() != defaultObjective.String() }
+func (o LagObjective) Absolute() bool {
+	d := defaultObjective
+	return o.Offsets != d.Offsets || o.Age != d.Age || o.Pattern() != d.Pattern()
+}
 
 var defaultObjective = LagObjective{Groups: regexp.MustCompile(matchAll), Offsets: 100_000, Age: 10 * time.Minute}
 

@@ -6,22 +6,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 )
 
-const (
-	// OtherApplication is the application of transactional IDs that match no pattern or
-	// exceed maxApplications.
-	OtherApplication = "other"
-
-	// maxApplications limits the number of distinct application names.
-	maxApplications = 200
-
-	// nameRetention is how long an unused name counts towards maxApplications. It is
-	// longer than any transactions.census_interval.
-	nameRetention = 48 * time.Hour
-)
+// OtherApplication is the application of transactional IDs that match no pattern. The
+// exporter also uses it beyond its limit on distinct names.
+const OtherApplication = "other"
 
 // withUUID matches a name, a random UUID and any counters after it.
 const withUUID = `(.+?)[-._:]?(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})[-._:\d]*`
@@ -58,14 +47,9 @@ func defaultApplications() *Applications {
 	return a
 }
 
-// Applications maps unbounded transactional IDs to a bounded set of application names.
-// It is safe for concurrent use.
+// Applications maps transactional IDs to application names. It is immutable.
 type Applications struct {
 	patterns []applicationPattern
-
-	mu     sync.Mutex
-	names  map[string]*time.Time // when each was last used
-	pruned time.Time
 }
 
 // applicationPattern is one entry of the setting.
@@ -76,7 +60,7 @@ type applicationPattern struct {
 
 // parseApplications compiles the entries of the setting.
 func parseApplications(entries []string) (*Applications, error) {
-	a := &Applications{names: make(map[string]*time.Time)}
+	a := &Applications{}
 	for _, text := range entries {
 		p := applicationPattern{text: text}
 		expressions, ready := builtinPatterns[text]
@@ -103,27 +87,6 @@ func parseApplications(entries []string) (*Applications, error) {
 // Of returns the application of a transactional ID: the capture group of the first
 // matching pattern.
 func (a *Applications) Of(id string) string {
-	name := a.match(id)
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	now := time.Now()
-	if now.Sub(a.pruned) > time.Hour {
-		maps.DeleteFunc(a.names, func(_ string, used *time.Time) bool { return now.Sub(*used) > nameRetention })
-		a.pruned = now
-	}
-	switch used := a.names[name]; {
-	case used != nil:
-		*used = now
-	case len(a.names) >= maxApplications:
-		return OtherApplication
-	default:
-		a.names[strings.Clone(name)] = new(now)
-	}
-	return name
-}
-
-// match is Of without the limit on names.
-func (a *Applications) match(id string) string {
 	for _, p := range a.patterns {
 		for _, re := range p.all {
 			if at := re.FindStringSubmatchIndex(id); at != nil && at[2] >= 0 && at[3] > at[2] {

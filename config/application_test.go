@@ -1,10 +1,7 @@
 package config
 
 import (
-	"fmt"
 	"testing"
-	"testing/synctest"
-	"time"
 )
 
 // The built-in patterns extract the application name from the IDs that clients
@@ -54,35 +51,4 @@ func TestOwnPatterns(t *testing.T) {
 			t.Errorf("%q is of %q, want %q", id, got, want)
 		}
 	}
-}
-
-// The number of application names is bounded for any number of IDs.
-func TestApplicationsAreBounded(t *testing.T) {
-	a, err := parseApplications([]string{"(.*)"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	names := map[string]bool{}
-	for i := range 10 * maxApplications {
-		names[a.Of(fmt.Sprint("id", i))] = true
-	}
-	if len(names) != maxApplications+1 || !names[OtherApplication] {
-		t.Errorf("%d names, want %d and %s", len(names), maxApplications, OtherApplication)
-	}
-	if got := a.Of("id0"); got != "id0" {
-		t.Errorf("one of the first is of %q later", got)
-	}
-}
-
-func TestUnusedApplicationsAreEvicted(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a := defaultApplications()
-		for i := range 3 * maxApplications {
-			want := fmt.Sprintf("job%dx", i)
-			if got := a.Of(want + "-0-1"); got != want {
-				t.Fatalf("got %q, want %q", got, want)
-			}
-			time.Sleep(time.Hour)
-		}
-	})
 }

@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"net"
-	"slices"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/collector"
@@ -19,15 +18,12 @@ func collectorOptions(c config.Config) collector.Options {
 	options := collector.Options{
 		Period:         c.Sweep.Interval,
 		ConnectTimeout: c.Kafka.ConnectTimeout,
-		ReplicaOffsets: c.Collectors.ReplicaOffsets,
-		LogDirs:        c.Collectors.LogDirs,
 		Shard:          c.Shard,
 		TopicNames:     literalNames(c.Topics),
 		GroupNames:     literalNames(c.Groups),
 		LookUpAfter:    c.Transactions.LookUpAfter,
 		CensusPeriod:   c.Transactions.CensusInterval,
-		TransactionLog: c.Collectors.TransactionLog,
-		Application:    c.Transactions.Applications.Of,
+		Application:    newApplicationNames(c.Transactions.Applications.Of).of,
 		AuditPeriod:    c.Audit.Interval,
 		StillAfter:     c.GroupStates.StillAfter,
 		Topics:         matcher(c.Topics),
@@ -59,25 +55,8 @@ func collectorOptions(c config.Config) collector.Options {
 	if re := c.GroupStates.ReadUncommitted; re != nil {
 		options.ReadUncommitted = re.MatchString
 	}
-	for _, each := range []struct {
-		name    collector.Collector
-		enabled bool
-	}{
-		{collector.Offsets, c.Collectors.Offsets},
-		{collector.Groups, c.Collectors.Groups},
-		{collector.Transactions, c.Collectors.Transactions},
-		{collector.Replicas, c.Collectors.Replicas},
-		{collector.Audits, c.Collectors.Audit},
-	} {
-		if !each.enabled {
-			options.Disabled = append(options.Disabled, each.name)
-		}
-	}
-	// A scoped exporter leaves cluster-wide data to a standalone one.
-	others := []collector.Collector{collector.Audits}
+	registerCollectors(c, &options)
 	switch c.Scope.Kind {
-	case config.ScopeAll:
-		return options
 	case config.ScopeAuto:
 		options.Auto = &collector.AutoScope{
 			AtAddress: atAddress(c.Scope.Host), Pod: c.Scope.Pod, ClientID: c.Scope.ClientID,
@@ -90,13 +69,6 @@ func collectorOptions(c config.Config) collector.Options {
 	case config.ScopeTransactionalID:
 		options.TransactionalIDs = c.Scope.TransactionalIDs
 		options.SightID = config.Filter{Include: c.Scope.TransactionalIDs}.Example()
-		others = append(others, collector.Groups)
-	}
-	options.TransactionLog, options.ReplicaOffsets, options.LogDirs = false, false, false
-	for _, name := range others {
-		if !slices.Contains(options.Disabled, name) {
-			options.Disabled = append(options.Disabled, name)
-		}
 	}
 	return options
 }
@@ -128,44 +100,37 @@ func matcher(f config.Filter) func(string) bool {
 	return f.Match
 }
 
+// policyOf returns the part of the policy of conditions that group states have too.
+func policyOf(o collector.Options) condition.Policy {
+	return condition.Policy{
+		HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter,
+		FixedStillAfter: o.Policy.FixedStillAfter, TransactionDuration: o.Policy.TransactionDuration,
+	}
+}
+
 // Policy maps the configuration to the policy of conditions.
 func Policy(c config.Config) condition.Policy {
-	return condition.Policy{
-		HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter, StoppedAlertsAfter: c.Alerts.GroupStopped,
-		Absolute: c.Alerts.Absolute(), FixedStillAfter: c.GroupStates.Fixed, TransactionDuration: c.Transactions.Durations.Of,
-		Objective: func(group string) condition.Objective {
-			for _, o := range c.Alerts.GroupLag {
-				if o.Groups.MatchString(group) {
-					return condition.Objective{Offsets: o.Offsets, Age: o.Age, Absolute: o.Absolute()}
-				}
+	policy := policyOf(collectorOptions(c))
+	policy.StoppedAlertsAfter, policy.Absolute = c.Alerts.GroupStopped, c.Alerts.Absolute()
+	policy.Objective = func(group string) condition.Objective {
+		for _, o := range c.Alerts.GroupLag {
+			if o.Groups.MatchString(group) {
+				return condition.Objective{Offsets: o.Offsets, Age: o.Age, Absolute: o.Absolute()}
 			}
-			return condition.Objective{}
-		},
+		}
+		return condition.Objective{}
 	}
+	return policy
 }
 
 // expositionOptions maps the configuration to the metrics options.
 func expositionOptions(c config.Config) metrics.Options {
-	options := collectorOptions(c)
-	var without []string
-	for _, each := range options.Disabled {
-		without = append(without, string(each))
-	}
-	if !options.TransactionLog {
-		without = append(without, string(collector.TransactionLog))
-	}
-	if !options.ReplicaOffsets {
-		without = append(without, string(collector.ReplicaOffsets))
-	}
-	if !options.LogDirs {
-		without = append(without, string(collector.LogDirs))
-	}
 	return metrics.Options{
 		Cluster:      c.Cluster,
 		ClusterLabel: c.Alerts.ClusterLabel,
 		Granularity:  metrics.Granularity(c.Granularity),
 		Shard:        c.Shard,
-		Without:      without,
+		Without:      registerCollectors(c, &collector.Options{}),
 		Build:        version.Build(),
 		Fingerprint:  c.Fingerprint(),
 		Process:      metrics.Process(),
@@ -178,10 +143,11 @@ func expositionOptions(c config.Config) metrics.Options {
 
 // diagnoseOptions maps the configuration and the client's principal to report options.
 func diagnoseOptions(c config.Config, kafka *collector.Kafka) diagnose.Options {
+	o := collectorOptions(c)
 	return diagnose.Options{
 		Bootstrap: strings.Join(c.Kafka.Brokers, ","), Principal: kafka.Principal, CommandConfig: commandConfig(c.Kafka),
-		HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter, ReadUncommitted: collectorOptions(c).ReadUncommitted,
-		TopicsFiltered: !c.Topics.All(), GroupsFiltered: !c.Groups.All(),
+		HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter, ReadUncommitted: o.ReadUncommitted,
+		TopicsFiltered: o.Topics != nil, GroupsFiltered: o.Groups != nil,
 		LikelyFilters: map[lag.Selection]string{lag.SelectTopics: likelyFilter(c.Topics), lag.SelectGroups: likelyFilter(c.Groups)},
 	}
 }

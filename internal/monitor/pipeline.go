@@ -37,9 +37,7 @@ type Pipeline struct {
 // page.Judge.
 func NewPipeline(client collector.Client, options collector.Options, page metrics.Options) *Pipeline {
 	p := &Pipeline{Activity: web.NewActivity(), warn: func(string) {}}
-	p.conditions = condition.NewTracker(condition.Policy{
-		HeldAfter: options.LookUpAfter, StillAfter: options.StillAfter, TransactionDuration: options.Policy.TransactionDuration,
-	})
+	p.conditions = condition.NewTracker(policyOf(options))
 	page.Judge = p.Judge
 	p.exposition = metrics.NewExposition(page)
 	p.connect(collector.NewRunner, client, options)
