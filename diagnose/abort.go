@@ -46,8 +46,14 @@ func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *Abort {
 
 // explainOldBroker gives the advice for a broker that describes producers but not
 // transactions, such as Kafka 2.8. No verdict is possible there, so the operator confirms
-// the hang.
+// the hang unless the coordinator's log does.
 func (r *reporter) explainOldBroker(t *Transaction) {
+	if t.Outcome == lag.OutcomeCommitted || t.Merged {
+		t.remedy("Do not abort it: records that were acknowledged as committed lack their marker. %s", dryRun)
+		t.Commands = append(t.Commands, r.repairCommand(*t))
+		return
+	}
+	t.remedy("Try the repair command first. It works here if %s shows that the transaction has completed. Otherwise continue.", stateTopic)
 	t.remedy("Confirm that it hangs. While %s has its in-sync replicas, Kafka ends every live transaction within transaction.max.timeout.ms (15 minutes by default). "+
 		"It hangs if the LSO is still the same after that time.", stateTopic)
 	if t.endangered {

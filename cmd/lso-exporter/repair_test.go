@@ -317,6 +317,9 @@ func TestAdviceWithoutTransactionAPIs(t *testing.T) {
 			t.Errorf("%s\n%s", advice, command)
 		}
 		s.command(0, save, "Records saved to open-orders-0-0.jsonl: 1")
+		s.command(0, "repair --all --execute --backup saved.jsonl --producer-stopped", "Wrote the ABORT marker")
+		s.command(0, "restore --backup saved.jsonl --include aborted --execute")
+		s.mustShow("orders", 0, "v")
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -90,13 +91,22 @@ func (r *Restorer) Execute(ctx context.Context, req Request, beforeCommit func()
 
 // fence ends the transaction of an interrupted run, unless an earlier run has committed.
 func fence(ctx context.Context, client *kgo.Client, id string) error {
-	resp, err := (&kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}}).RequestWith(ctx, client)
+	versions, err := kadm.NewClient(client).ApiVersions(ctx)
 	if err != nil {
 		return err
 	}
-	for _, t := range resp.TransactionStates {
-		if t.State == "PrepareCommit" || t.State == "CompleteCommit" {
-			return ErrRepeated
+	if slices.ContainsFunc(versions.Sorted(), func(v kadm.BrokerApiVersions) bool {
+		_, supported := v.KeyMaxVersion(kmsg.DescribeTransactions.Int16()) // since Kafka 3.0
+		return supported
+	}) {
+		resp, err := (&kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}}).RequestWith(ctx, client)
+		if err != nil {
+			return err
+		}
+		for _, t := range resp.TransactionStates {
+			if t.State == "PrepareCommit" || t.State == "CompleteCommit" {
+				return ErrRepeated
+			}
 		}
 	}
 	_, _, err = client.ProducerID(ctx)
