@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -42,7 +43,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		tracker: t, view: view, sample: s, group: g, result: v, tracked: t.trackGroup(g),
 		readUncommitted: t.settings.ReadUncommitted(g.Name), ephemeral: policy.Ephemeral(g.Name),
 	}
-	v.CommitsLastRecord = t.skipped(g.Name) > 0
+	v.CommitsLastRecord, v.ReadUncommitted = t.skipped(g.Name) > 0, c.readUncommitted
 	c.recordCommits(v)
 	usual := policy.CommitInterval(g.Name)
 	if c.configured = usual > 0; !c.configured {
@@ -152,12 +153,21 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	read, tracked := c.partition(topic.Topic, row.Partition)
 	row.setAges(&s, c.history(tracked, read, position), tracked.readAt, c.tracker.settings.Period)
-	if row.LSOLagFor.known && m.readableFrom > position {
-		// The oldest readable record lies after the markers and aborted records.
-		if age, known := tracked.history.age(m.readableFrom, tracked.readAt, c.tracker.settings.Period); known {
+	next := position
+	if m.readableFrom > position {
+		// The oldest readable record lies after the markers, aborted records and gaps.
+		noneAborted := s.found.all == s.found.committed && s.found.committed > 0
+		if noneAborted || !s.readUncommitted {
+			next = m.readableFrom
+		}
+		if age, known := tracked.history.age(m.readableFrom, tracked.readAt, c.tracker.settings.Period); known && row.LSOLagFor.known {
 			row.LSOLagFor = Known(min(age, row.LSOLagFor.value))
+			if noneAborted {
+				row.HWMLagFor = row.LSOLagFor
+			}
 		}
 	}
+	row.Empty = uint32(min(max(0, next-max(row.Committed.value, s.logStart)), math.MaxUint32))
 	m.setUnread(!s.nothingReadable())
 	row.HasUnread, row.WaitingFor = m.unread, m.waited
 	if age, known := row.LSOLagFor.Get(); known && c.configured {
@@ -204,7 +214,10 @@ func (c *classifier) inputs(topic string, p *PartitionView, m *commitTracker, re
 
 	read, tracked := c.partition(topic, p.Number)
 	for i := range read.Fetches {
-		m.fetched.record(&read.Fetches[i], &s, c.tracker.sweeps)
+		f, none := &read.Fetches[i], m.fetched.found(&s).committed == 0
+		if m.fetched.record(f, &s, c.tracker.sweeps) && none && f.Committed > 0 {
+			m.readableFrom = f.From + Offset(f.Empty)
+		}
 	}
 	s.found, s.recordAhead = m.fetched.found(&s), tracked.hasRecordFrom(s.position())
 	if m.fetched.covers(&s) && !s.recordSeen() && m.fetched.from <= max(m.committed, m.emptyUntil) {

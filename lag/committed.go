@@ -59,7 +59,7 @@ type commitTracker struct {
 	fetched   fetchTracker
 	// emptyUntil is the end of a range after committed that is known to hold no record.
 	emptyUntil Offset
-	// readableFrom is emptyUntil as of the last sweep with a readable lag of 0.
+	// readableFrom is the first offset that may hold a committed record, or 0.
 	readableFrom Offset
 	// end is the LSO of the previous sweep. left is how much the last commit left unread.
 	end          Offset

@@ -10,6 +10,8 @@ type Fetch struct {
 	// to the sample's last stable offset. All includes aborted records. Control
 	// records count in neither.
 	Committed, All Count
+	// Empty counts the offsets from From to the first record in Committed.
+	Empty Count
 	// Large means that the response was too small for the batch at From.
 	Large bool
 	// Failed is why there is no response; empty if there is one.
@@ -70,11 +72,11 @@ func (m *fetchTracker) next(s *stateInputs) Offset {
 }
 
 // record applies a Fetch if it starts at the group's position or continues the
-// remembered range.
-func (m *fetchTracker) record(f *Fetch, s *stateInputs, sweep uint64) {
+// remembered range. It reports whether it did.
+func (m *fetchTracker) record(f *Fetch, s *stateInputs, sweep uint64) bool {
 	end, unstable := s.fetchEnd()
 	if f.From >= end || f.From != s.position() && f.From != m.next(s) {
-		return
+		return false
 	}
 	switch f.Failed {
 	case "":
@@ -88,6 +90,7 @@ func (m *fetchTracker) record(f *Fetch, s *stateInputs, sweep uint64) {
 		m.retry = sweep + fetchRetry
 	}
 	m.asked = sweep
+	return true
 }
 
 // found returns what is known for the group's current position.

@@ -274,6 +274,9 @@ func (s span) width() time.Duration { return time.Duration(s.to-s.from) * time.M
 // appended returns when an offset was appended. ok is false unless both bounds are
 // known.
 func (h *history) appended(offset Offset) (s span, ok bool) {
+	if len(h.points) > 0 && h.points[0].exact && h.points[0].before <= 0 {
+		offset = max(offset, h.points[0].offset) // the oldest record: compaction removed those before it
+	}
 	i := h.floor(offset)
 	if i < 0 || i+1 == len(h.points) {
 		return span{}, false
@@ -327,7 +330,7 @@ func (s span) age(at time.Time) time.Duration {
 // be accurate to a second or a sixteenth. An age from observation only has to be known.
 func (h *history) settled(offset Offset, at time.Time, period time.Duration) bool {
 	age, ok := h.age(offset, at, period)
-	if !ok || !h.points[h.floor(offset)].exact {
+	if !ok || !h.points[max(0, h.floor(offset))].exact {
 		return ok
 	}
 	s, _ := h.appended(offset)

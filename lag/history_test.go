@@ -413,7 +413,7 @@ func TestHistoryOfALogWhoseLeadersFail(t *testing.T) {
 // If timestamp lookups yield nothing, they are tried a bounded number of times
 // and then once a minute.
 func TestHistoryGivesUp(t *testing.T) {
-	l := &logbook{first: 50}
+	l := &logbook{first: 100}
 	l.append(start, 100, 0) // the log start has moved behind the offset in question
 	var h history
 	h.look(100, start)
@@ -454,5 +454,19 @@ func TestLastingErrorStopsNoCleanup(t *testing.T) {
 	}
 	if points := len(tracker.topics["t"].partitions[0].history.points); points > 2*historyGrace+2 {
 		t.Errorf("the history of a group that is caught up has %d points", points)
+	}
+}
+
+// An offset that compaction removed has the age of the first record that survived.
+func TestHistoryOfACompactedLog(t *testing.T) {
+	l := &logbook{first: 123}
+	for i := range 144 {
+		l.append(start.Add(time.Duration(i-144)*30*time.Minute), 1, 0)
+	}
+	var h history
+	h.look(144, start)
+	h.learn(l, 48, start, tick)
+	if age, known := h.age(48, start, tick); !known || age != 630*time.Minute {
+		t.Errorf("age %v (known: %t), want 10h30m", age, known)
 	}
 }

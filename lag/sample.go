@@ -37,6 +37,9 @@ type Sample struct {
 	// Storage holds replica offsets and log directories, if they are collected.
 	Storage Storage
 
+	// Retention holds the topics on which a group is behind, by name.
+	Retention map[string]Retention
+
 	// Coverage is what the sweep was meant to read.
 	Coverage Coverage
 

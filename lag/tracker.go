@@ -141,7 +141,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	view := &View{
 		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
 		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
-		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, Storage: s.Storage,
+		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, Storage: s.Storage, Retention: s.Retention,
 	}
 	t.observeTopics(view, s)
 	t.observeCensus(view, s.Census)

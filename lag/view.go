@@ -34,6 +34,9 @@ type View struct {
 	// Storage holds replica offsets and log directories, if they are collected.
 	Storage Storage
 
+	// Retention holds the topics on which a group is behind, by name.
+	Retention map[string]Retention
+
 	// Coverage is what the sweep was meant to read.
 	Coverage Coverage
 
@@ -216,6 +219,8 @@ type GroupView struct {
 	// record, by configuration or by evidence. Its states and time lags start after that
 	// record. Its lags in offsets include it.
 	CommitsLastRecord bool
+	// ReadUncommitted means that the group is configured as read_uncommitted.
+	ReadUncommitted bool
 
 	// Pending holds the offset commits in open transactions, sorted by topic and
 	// partition.
@@ -269,6 +274,10 @@ type GroupTopicView struct {
 // GroupPartitionView holds a group's lag and state on one partition.
 type GroupPartitionView struct {
 	Partition int32
+
+	// Empty counts the offsets at the start of the lag that are known to hold no record for
+	// the group: markers, aborted records and gaps. Its next record lies after them.
+	Empty uint32
 
 	// Committed is unknown if the broker returned an error for this partition.
 	Committed Optional[Offset]

@@ -258,7 +258,8 @@ func (v *verdict) lsoAge(s sample) {
 	// Offsets that were shown to hold no readable record count only for the other age.
 	commit, _ := v.page.get(committed, r)
 	at, shown := v.life.unreadable[r]
-	if age, ok := v.page.get(hwmAge, r); v.show(hwmAge) && (!ok || s.value > age || s.value < age && !(shown && at == commit)) {
+	unreadable := shown && at == commit || looked && n < lag
+	if age, ok := v.page.get(hwmAge, r); v.show(hwmAge) && (!ok || s.value > age || s.value < age && !unreadable) {
 		v.wrong(s, fmt.Sprint(age), "two ages of one record differ")
 	}
 }

@@ -111,6 +111,9 @@ func count(result *kmsg.FetchResponseTopicPartition, want lag.WantedFetch, p *la
 		all, _ = decode(result, int64(want.From), kgo.ReadUncommitted())
 	}
 	f := lag.Fetch{From: want.From, Until: want.From, Committed: below(committed.Records, lso), All: below(all.Records, lso)}
+	if f.Committed > 0 {
+		f.Empty = lag.Count(committed.Records[0].Offset) - lag.Count(want.From)
+	}
 	if want.Uncommitted {
 		f.All = below(all.Records, p.HighWatermark.Offset)
 	}
