@@ -11,6 +11,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
+	"github.com/lso-exporter/lso-exporter/internal/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -198,6 +199,7 @@ func (r *Runner) Sweep(ctx context.Context) {
 	sample.Coverage = r.coverage
 	r.tracker.Reconfigure(r.trackerSettings())
 	view := r.tracker.Observe(sample)
+	r.sweeper.waiting = forecast.Waits(view, r.sweeper.waiting)
 	r.view.Store(view)
 	r.report(view)
 	for _, f := range r.subscribers {

@@ -22,6 +22,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/replicas"
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
+	"github.com/lso-exporter/lso-exporter/internal/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -31,7 +32,8 @@ type Sweeper struct {
 	brokers  *broker.Pool
 	metadata *metadata.Reader
 	readers  *readers
-	advisor  advisor // nil disables the lookups that it selects
+	advisor  advisor         // nil disables the lookups that it selects
+	waiting  []forecast.Wait // in the last view
 	scope    scopeReader
 	shard    shardTopics
 }
@@ -159,6 +161,7 @@ func (s *Sweeper) readGroupDetails(ctx context.Context, round *broker.Round, top
 	if s.advisor != nil && !s.options.NoTimeIndex {
 		next := s.advisor.SearchDates(soFar())
 		s.readers.records.ReadTimestamps(ctx, round, topo, func() []lag.WantedDate { return next(soFar()) })
+		soFar().Retention = s.readers.records.ReadRetention(ctx, round, topo, s.waiting)
 	}
 }
 

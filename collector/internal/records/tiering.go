@@ -37,6 +37,8 @@ const (
 type Reader struct {
 	tiered  map[string]lag.Optional[bool] // unknown if the broker did not return the property
 	expires time.Time
+
+	retention map[string]*retention // of the topics on which a group is behind
 }
 
 // learnTiering reads the property for the topics of some partitions. It sends nothing

@@ -23,7 +23,6 @@ const (
 // ReadTimestamps adds Datings to the partitions of topo, calling wants before each pass.
 // ListOffsets maps a time to an offset (KIP-79), so the time of an offset takes a search.
 func (r *Reader) ReadTimestamps(ctx context.Context, round *broker.Round, topo *topology.Topology, wants func() []lag.WantedDate) {
-	c := round.Caller(broker.Optional, broker.Groups).As(lag.APITimestamps)
 	open := make(map[int]time.Time) // requested and not answered, so not requested again
 	for pass := 0; pass < maxPasses && (pass == 0 || round.Unhurried()); pass++ {
 		var indexes []int
@@ -38,19 +37,27 @@ func (r *Reader) ReadTimestamps(ctx context.Context, round *broker.Round, topo *
 		if len(indexes) == 0 {
 			return
 		}
-		r.learnTiering(ctx, round, topo, indexes)
-		requests := r.batch(topo, indexes, func(batch []int) kmsg.Request {
-			var query kafka.OffsetQuery
-			for _, i := range slices.Sorted(slices.Values(batch)) {
-				open[i] = r.timestamp(wanted[i])
-				query = query.With(wanted[i].Topic, wanted[i].Partition, topo.Partitions[i].LeaderEpoch, open[i].UnixMilli())
-			}
-			return query.Request(kafka.ReplicaConsumer, 0)
-		})
-		broker.SendAll(ctx, c, requests, func(resp *kmsg.ListOffsetsResponse, from broker.Origin) {
-			applyTimestamps(c, topo, from.Broker, resp, open)
-		})
+		r.lookUp(ctx, round, topo, indexes, open, func(i int) time.Time { return r.timestamp(wanted[i]) },
+			func(i int, d lag.Dating) { topo.Partitions[i].Datings = append(topo.Partitions[i].Datings, d) })
 	}
+}
+
+// lookUp makes one timestamp lookup for each of some partitions. Those without a result
+// remain in open.
+func (r *Reader) lookUp(ctx context.Context, round *broker.Round, topo *topology.Topology, indexes []int, open map[int]time.Time, timestamp func(i int) time.Time, found func(i int, d lag.Dating)) {
+	c := round.Caller(broker.Optional, broker.Groups).As(lag.APITimestamps)
+	r.learnTiering(ctx, round, topo, indexes)
+	requests := r.batch(topo, indexes, func(batch []int) kmsg.Request {
+		var query kafka.OffsetQuery
+		for _, i := range slices.Sorted(slices.Values(batch)) {
+			open[i] = timestamp(i)
+			query = query.With(topo.TopicAt(i).Name, topo.Partitions[i].Number, topo.Partitions[i].LeaderEpoch, open[i].UnixMilli())
+		}
+		return query.Request(kafka.ReplicaConsumer, 0)
+	})
+	broker.SendAll(ctx, c, requests, func(resp *kmsg.ListOffsetsResponse, from broker.Origin) {
+		applyTimestamps(c, topo, from.Broker, resp, open, found)
+	})
 }
 
 // timestamp returns the time to look up. On a topic that is or may be tiered, a search
@@ -62,7 +69,7 @@ func (r *Reader) timestamp(want lag.WantedDate) time.Time {
 	return want.Timestamp
 }
 
-func applyTimestamps(c broker.Caller, topo *topology.Topology, leader int32, resp *kmsg.ListOffsetsResponse, open map[int]time.Time) {
+func applyTimestamps(c broker.Caller, topo *topology.Topology, leader int32, resp *kmsg.ListOffsetsResponse, open map[int]time.Time, found func(int, lag.Dating)) {
 	for topic, result := range kafka.Offsets(resp) {
 		i, led := topo.LedBy(leader, topic, result.Partition)
 		switch asked, requested := open[i]; {
@@ -74,7 +81,7 @@ func applyTimestamps(c broker.Caller, topo *topology.Topology, leader int32, res
 			if result.Offset >= 0 {
 				d.Offset, d.Dated = lag.Known(lag.Offset(result.Offset)), time.UnixMilli(result.Timestamp)
 			}
-			topo.Partitions[i].Datings = append(topo.Partitions[i].Datings, d)
+			found(i, d)
 			delete(open, i)
 		}
 	}

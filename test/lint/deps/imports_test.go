@@ -27,11 +27,15 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "lag is pure arithmetic: it must not depend on Prometheus or on the Kafka client, whose types carry sentinels such as -1",
 	},
 	{
-		packages: []string{"internal/condition"}, own: []string{"lag", "internal/cadence"},
+		packages: []string{"internal/forecast"}, own: []string{"lag", "internal/cadence"},
+		why: "forecasts follow from views alone",
+	},
+	{
+		packages: []string{"internal/condition"}, own: []string{"lag", "internal/cadence", "internal/forecast"},
 		why: "conditions follow from views and a policy alone, so that every presenter can import them",
 	},
 	{
-		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "collector/security", "internal/shard"), others: []string{"github.com/twmb/franz-go"},
+		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/forecast", "collector/security", "internal/shard"), others: []string{"github.com/twmb/franz-go"},
 		why: "the collector reads Kafka and returns only samples",
 	},
 	{
@@ -40,15 +44,15 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:    "it only opens connections, and its callers supply the secrets",
 	},
 	{
-		packages: []string{"metrics"}, own: []string{"lag", "internal/condition", "internal/shard"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
+		packages: []string{"metrics"}, own: []string{"lag", "internal/forecast", "internal/condition", "internal/shard"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"web"}, own: []string{"lag", "diagnose", "internal/api", "internal/incident", "internal/socket"}, others: []string{"github.com/prometheus/exporter-toolkit"},
+		packages: []string{"web"}, own: []string{"lag", "internal/forecast", "diagnose", "internal/api", "internal/incident", "internal/recent", "internal/socket"}, others: []string{"github.com/prometheus/exporter-toolkit"},
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"lag", "internal/cadence", "internal/condition"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"lag", "internal/forecast", "internal/cadence", "internal/condition"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
@@ -118,7 +122,7 @@ var collectorLayers = [][]string{
 func layerBoundaries() (rules []boundary) {
 	for i, layer := range collectorLayers {
 		rules = append(rules, boundary{
-			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "collector/security", "internal/shard", "internal/tunnel"), others: []string{"github.com/twmb/franz-go"},
+			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/forecast", "collector/security", "internal/shard", "internal/tunnel"), others: []string{"github.com/twmb/franz-go"},
 			why: "a package of the collector imports only lower layers, so no reader depends on another",
 		})
 	}

@@ -1,0 +1,40 @@
+package forecast
+
+import "github.com/lso-exporter/lso-exporter/lag"
+
+// Backlog returns the work that more replicas of a group could do on a topic. It is unknown
+// if any partition is, because an autoscaler would take a partial sum for less work.
+func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown lag.Optional[lag.Count]) {
+	topic := topicOf(view, t.Topic)
+	if topic == nil || topic.Unreadable || view.Coverage.Scoped {
+		return unknown
+	}
+	var total lag.Count
+	rows, readUncommitted := t.Partitions, g.ReadUncommitted || t.ReadUncommitted
+	for i := range topic.Partitions {
+		p := &topic.Partitions[i]
+		if !p.LogStart.IsKnown() || !p.LastStable.IsKnown() {
+			return unknown
+		}
+		if len(rows) == 0 || rows[0].Partition != p.Number {
+			// Its lag depends on auto.offset.reset. One is enough to start a consumer.
+			if p.LastStable != p.LogStart || readUncommitted && p.HighWatermark != p.LogStart {
+				total++
+			}
+			continue
+		}
+		switch row := &rows[0]; {
+		case row.State == "":
+			return unknown
+		case !row.HasUnread:
+		case readUncommitted:
+			total += value(row.HWMLag) - lag.Count(row.Empty)
+		case row.Readable.IsKnown():
+			total += value(row.Readable)
+		default:
+			total += max(0, value(row.LSOLag)-lag.Count(row.Empty))
+		}
+		rows = rows[1:]
+	}
+	return lag.Known(total)
+}

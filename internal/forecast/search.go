@@ -1,0 +1,159 @@
+package forecast
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Wait is a record that a group has yet to read.
+type Wait struct {
+	Topic     string
+	Partition int32
+	offset    lag.Offset
+	appended  int64 // by the time lag, in Unix milliseconds
+}
+
+// Waits returns the next record of each group on each partition where it is behind. A view
+// that failed to read any group keeps the previous result, whose memory is otherwise reused.
+func Waits(view *lag.View, previous []Wait) []Wait {
+	if len(view.Groups) == 0 && !view.Complete() {
+		return previous
+	}
+	waits := previous[:0]
+	for i := range view.Groups {
+		for j := range view.Groups[i].Topics {
+			t := &view.Groups[i].Topics[j]
+			for k := range t.Partitions {
+				if row := &t.Partitions[k]; behind(row) {
+					waits = append(waits, waitOf(view, t.Topic, row))
+				}
+			}
+		}
+	}
+	return waits
+}
+
+func waitOf(view *lag.View, topic string, row *lag.GroupPartitionView) Wait {
+	return Wait{topic, row.Partition, next(row), view.Ended.Add(-max(value(age(row)), row.WaitingFor)).UnixMilli()}
+}
+
+// Search finds the timestamps by which retention deletes some records of one partition.
+//
+// The time lag cannot serve: it mostly comes from observed append times, but retention
+// follows record timestamps, which are older in a backfill. Kafka deletes segments in order,
+// each by its newest timestamp. So the timestamp of any record up to an offset bounds that
+// offset's deletion, and timestamp lookups find the newest of those.
+type Search struct {
+	Waits     []Wait
+	Retention time.Duration
+	// Stamps may be shared with views. The methods never modify it in place.
+	Stamps []lag.Stamp
+}
+
+// precision is the least error that a search tolerates, in milliseconds.
+const precision = 10_000
+
+// bracket holds the stamps closest to a record.
+type bracket struct {
+	low, high *lag.Stamp // nil if there is none
+	exact     bool       // low is the record itself
+}
+
+func bracketOf(stamps []lag.Stamp, offset lag.Offset) (b bracket) {
+	for i := range stamps {
+		switch s := &stamps[i]; {
+		case s.Timestamp.IsKnown() && (s.Offset == offset || s.Offset > offset && s.Asked == 0): // or the first one that compaction left
+			return bracket{low: s, exact: true}
+		case s.Offset > offset && (b.high == nil || s.Asked < b.high.Asked):
+			b.high = s
+		case s.Offset < offset && s.Timestamp.IsKnown() && (b.low == nil || s.Offset > b.low.Offset):
+			b.low = s
+		}
+	}
+	return b
+}
+
+// timestamp returns the bound of a record's timestamp. ok is false while it may be much too
+// early, which would raise a false alert.
+func (w Wait) timestamp(stamps []lag.Stamp, retention time.Duration, now int64) (timestamp int64, ok bool) {
+	b := bracketOf(stamps, w.offset)
+	if b.low == nil {
+		return 0, false
+	}
+	low, likely := value(b.low.Timestamp), w.appended
+	if b.high != nil {
+		likely = min(likely, b.high.Asked)
+	}
+	return low, b.exact || likely-low <= max(6*precision, (now-low)/8, 2*tolerance(low, retention, now))
+}
+
+// tolerance returns by how much a bound may be early: a hundredth of the time left, so that a
+// distant deadline costs few lookups.
+func tolerance(timestamp int64, retention time.Duration, now int64) int64 {
+	return max(precision, (min(timestamp, now)+retention.Milliseconds()-now)/100)
+}
+
+// Trim drops the stamps that no wait needs, and those outside the log.
+func (s *Search) Trim(logStart, highWatermark lag.Offset) {
+	var kept []lag.Stamp
+	for _, w := range s.Waits {
+		b := bracketOf(s.Stamps, max(w.offset, logStart))
+		for _, stamp := range []*lag.Stamp{b.low, b.high} {
+			if stamp != nil && stamp.Offset >= logStart && stamp.Offset <= highWatermark && !slices.Contains(kept, *stamp) {
+				kept = append(kept, *stamp)
+			}
+		}
+	}
+	s.Stamps = kept
+	for i := range s.Waits {
+		s.Waits[i].offset = max(s.Waits[i].offset, logStart)
+	}
+	s.Waits = slices.DeleteFunc(s.Waits, func(w Wait) bool { return w.offset >= highWatermark })
+}
+
+// Add records the result of a lookup.
+func (s *Search) Add(d lag.Dating, highWatermark lag.Offset) {
+	stamp := lag.Stamp{Asked: d.Asked.UnixMilli(), Offset: highWatermark}
+	if offset, found := d.Offset.Get(); found {
+		stamp.Offset, stamp.Timestamp = offset, lag.Known(d.Dated.UnixMilli())
+	}
+	s.Stamps = append(slices.Clip(s.Stamps), stamp)
+}
+
+// Next returns the timestamp of the next lookup, for the oldest record that needs one.
+func (s *Search) Next(now time.Time) (timestamp time.Time, wanted bool) {
+	oldest := lag.Offset(math.MaxInt64)
+	for _, w := range s.Waits {
+		if probe, ok := s.probe(w, now.UnixMilli()); ok && w.offset < oldest {
+			oldest, timestamp, wanted = w.offset, time.UnixMilli(max(0, probe)), true
+		}
+	}
+	return timestamp, wanted
+}
+
+// probe returns the next lookup for one record.
+func (s *Search) probe(w Wait, now int64) (timestamp int64, wanted bool) {
+	b := bracketOf(s.Stamps, w.offset)
+	switch {
+	case b.exact:
+		return 0, false
+	case b.low == nil && b.high == nil:
+		return w.appended - precision/2, true
+	case b.low == nil && w.appended-b.high.Asked < 2*precision:
+		return b.high.Asked - max(precision, (now-b.high.Asked)/8), b.high.Asked > 0
+	case b.low == nil: // a backfill
+		return now - 8*max(precision, now-b.high.Asked), b.high.Asked > 0
+	}
+	low := value(b.low.Timestamp)
+	tolerance := tolerance(low, s.Retention, now)
+	if b.high == nil {
+		// The time lag is accurate to an eighth.
+		return max(w.appended-precision/2, low+max(precision, (now-low)/16)), w.appended+(now-w.appended)/8-low > tolerance
+	}
+	width := b.high.Asked - low
+	guess := low + int64(float64(width)*float64(w.offset-b.low.Offset)/float64(b.high.Offset-b.low.Offset))
+	return min(max(guess, low+width/8), b.high.Asked-width/8), width > tolerance
+}
