@@ -38,6 +38,9 @@ func golden(t *testing.T, file, got string) {
 
 // told lists the scenarios whose final alerts are rendered.
 var told = []story{
+	{name: "retention nears a stopped group", minutes: 11, settings: lenient, exporters: forecastStories[0].exporters},
+	{name: "a group skips records", minutes: 4, settings: lenient, exporters: forecastStories[2].exporters},
+	{name: "a group falls behind", minutes: 22, settings: lenient, exporters: forecastStories[3].exporters},
 	{name: "an old exporter", minutes: 6, exporters: []*exporter{{of: clusterOf(blue, nil), instance: "a:10308", without: []string{"lso_exporter_conditions_info"}}}},
 	{name: "a missing shard", minutes: 8, exporters: []*exporter{shardOf("0", "2", always), shardOf("1", "2", between(0, 2))}},
 	{name: "a sidecar without a valid configuration", minutes: 8, exporters: withRejectedSidecar()},

@@ -24,7 +24,10 @@ var subjects = map[condition.Level]string{
 
 // inhibitors is the length of the chain of alerts that can inhibit an alert
 // (docs/alertmanager.yml).
-var inhibitors = map[*condition.Kind]int{condition.Stalled: 1, condition.Blocked: 2, condition.LagSeconds: 1, condition.LagOffsets: 2}
+var inhibitors = map[*condition.Kind]int{
+	condition.Stalled: 1, condition.Blocked: 2, condition.LagSeconds: 1, condition.LagOffsets: 2,
+	condition.RetentionImminent: 1, condition.RetentionNear: 2, condition.FallingBehind: 3,
+}
 
 // alertsOf returns the alerts of the kinds that pass a test.
 func (s scope) alertsOf(test func(*condition.Kind) bool) (alerts []Alert) {

@@ -77,7 +77,7 @@ func (s scope) conditionRecords() []Record {
 	}, {
 		Name: start,
 		Expr: fmt.Sprintf("time() - %s", s.most(ofCondition+", application, allowance", s.fresh(s.series(conditions, `condition!~"lag_.*"`))+
-			fmt.Sprintf("\nunless (%s and on (%s) %s)", s.series(conditions, `condition=~"stopped|lost"`), s.by("group"), s.series(abandoned)))),
+			fmt.Sprintf("\nunless (%s and on (%s) %s)", s.series(conditions, `condition=~"stopped|lost|retention_.*"`), s.by("group"), s.series(abandoned)))),
 	}, {
 		Name: age,
 		Expr: comment("How long a condition has held, across restarts of the exporter.",

@@ -102,6 +102,8 @@ type cluster struct {
 	// if there never is one.
 	completing course
 	extra      []extra
+	// amend changes the view of a minute. It may be nil.
+	amend func(minute float64, view *lag.View)
 	// log returns the transaction log between two minutes. It may be nil.
 	log func(from, to float64) *lag.TransactionLog
 }
@@ -322,6 +324,9 @@ func (e *exporter) view(m float64) *lag.View {
 	slices.SortFunc(v.Groups, func(a, b lag.GroupView) int { return strings.Compare(a.Name, b.Name) })
 	if c := e.of.completing; c != nil && c(m) >= 0 {
 		v.Completing = []lag.Completion{{Broker: 2, Longest: min(minutes(c(m)/60), e.lasted(m, true, "completing"))}}
+	}
+	if e.of.amend != nil {
+		e.of.amend(m, v)
 	}
 	if e.of.log != nil {
 		v.TransactionLog = e.of.log(m-1.0/ticksPerMinute, m)

@@ -1,7 +1,9 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -227,9 +229,51 @@ func (r *reporter) conditions() {
 		// group should run.
 		asked := c.Dormant && r.Unending && len(r.Groups) > 0
 		if (c.Holds() || asked) && r.concerns(c, entries[subject]) {
-			r.report.Conditions = append(r.report.Conditions, newCondition(c, entries[subject] && slices.Contains(inEntries, c.Kind)))
+			out := newCondition(c, entries[subject] && slices.Contains(inEntries, c.Kind))
+			r.advise(&out, c)
+			r.report.Conditions = append(r.report.Conditions, out)
 		}
 	}
+}
+
+// advise adds figures and commands to the conditions that follow from forecasts.
+func (r *reporter) advise(out *Condition, c *condition.Condition) {
+	f, retention := r.judged.Forecasts.Of(c.Group, c.Topic), r.view.Retention[c.Topic]
+	switch c.Kind {
+	case condition.Skipped:
+		out.Meaning = append(out.Meaning, skipSentences(f.Skips)...)
+		out.NextStep = "Increase the retention, or make the group faster. Only the source can restore the deleted records."
+		for _, arguments := range rewinds(f, func(partition int32) (start lag.Offset) {
+			if p := r.partition(c.Topic, partition); p != nil {
+				start, _ = p.LogStart.Get()
+			}
+			return start
+		}) {
+			out.Commands = append(out.Commands, r.tool("kafka-consumer-groups.sh")+" "+arguments)
+		}
+		if len(out.Commands) > 0 {
+			out.NextStep += " To read those that still exist, stop the consumers and rewind. The group then also processes every later record again."
+		}
+	case condition.RetentionNear, condition.RetentionImminent:
+		out.Explained = c.Kind == condition.RetentionNear && r.judged.Holds(condition.RetentionImminent, c.Subject)
+		out.Meaning = append(out.Meaning, cmp.Or(newForecast(f, retention).Sentence, "The deadline of some partitions is unknown."))
+		out.NextStep += " Check the free disk space first: this command at least doubles what the topic keeps."
+		out.Commands = []string{r.tool("kafka-configs.sh") + " " + extension(c.Topic, retention)}
+	}
+}
+
+// forecasts lists the outlook of the selected groups.
+func (r *reporter) forecasts() {
+	for _, f := range r.judged.Forecasts.All {
+		blocked := func(c Condition) bool { return c.Group == f.Group && c.Topic == f.Topic }
+		if len(f.Behind) > 0 && selected(r.Groups, f.Group) && selected(r.Topics, f.Topic) && (!r.ofProducers() || slices.ContainsFunc(r.report.Conditions, blocked)) {
+			r.report.Forecasts = append(r.report.Forecasts, newForecast(f, r.view.Retention[f.Topic]))
+		}
+	}
+	never := new(math.Inf(1))
+	slices.SortStableFunc(r.report.Forecasts, func(a, b Forecast) int {
+		return cmp.Compare(*cmp.Or(a.RetentionHeadroomSeconds, never), *cmp.Or(b.RetentionHeadroomSeconds, never))
+	})
 }
 
 // inEntries are the kinds that add nothing to an entry on the same subject.

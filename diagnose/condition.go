@@ -28,6 +28,8 @@ type Condition struct {
 	Headline string   `json:"headline"`
 	Meaning  []string `json:"meaning"`
 	NextStep string   `json:"next_step"`
+	// Commands carry out NextStep.
+	Commands []string `json:"commands,omitempty"`
 	Runbook  string   `json:"runbook"`
 	// Explained means that an entry in Transactions or Groups describes it in more detail.
 	Explained bool `json:"explained,omitempty"`

@@ -126,6 +126,8 @@ type Report struct {
 	Transactions []Transaction `json:"transactions"`
 	// Groups are the findings on groups, worst first.
 	Groups []Group `json:"groups"`
+	// Forecasts has the outlook of the groups that are behind, earliest deadline first.
+	Forecasts []Forecast `json:"forecasts,omitempty"`
 	// Missing lists the missing ACLs.
 	Missing []Missing `json:"missing_rights"`
 	// Untold lists the other collection errors.
@@ -211,6 +213,7 @@ func (r *reporter) build() *Report {
 	r.transactions()
 	r.groups()
 	r.conditions()
+	r.forecasts()
 	r.collectMissingACLs()
 	r.collectionErrors()
 	r.coverage()

@@ -32,6 +32,7 @@ func (r *Report) Text(w io.Writer, colours bool) error {
 	t := &text{colours: colours}
 	t.status(r)
 	t.held(r)
+	t.forecasts(r)
 	t.unconfirmed(r)
 	t.missingACLs(r)
 	t.remarks(r)
@@ -108,9 +109,9 @@ func (t *text) held(r *Report) {
 		c := &others[i]
 		t.headline(c.Headline)
 		t.fact("Details", c.Meaning...)
-		t.steps([]string{c.NextStep}, nil)
+		t.steps([]string{c.NextStep}, c.Commands)
 		t.fact("Runbook", c.Runbook)
-	}, func(i int) { t.headline(others[i].Headline) }, func(int) bool { return false })
+	}, func(i int) { t.headline(others[i].Headline) }, func(i int) bool { return len(others[i].Commands) > 0 })
 }
 
 func (t *text) transactions(list []Transaction, now time.Time) {
@@ -129,6 +130,22 @@ func (t *text) groups(list []Group) {
 		t.steps(g.Remedy, g.Commands)
 		t.fact("Runbook", g.Runbook)
 	}, func(i int) { t.headline(list[i].Headline) }, func(i int) bool { return len(list[i].Commands) > 0 })
+}
+
+// forecasts writes the most urgent forecasts.
+func (t *text) forecasts(r *Report) {
+	list := slices.DeleteFunc(slices.Clone(r.Forecasts), func(f Forecast) bool { return f.Sentence == "" })
+	if len(list) == 0 {
+		return
+	}
+	t.section(bold, "FORECASTS")
+	t.WriteString("\n")
+	for _, f := range list[:min(len(list), maxPartitions)] {
+		t.prose("- ", fmt.Sprintf("group %s on %s: %s", name(f.Group), name(f.Topic), f.Sentence))
+	}
+	if len(list) > maxPartitions {
+		t.prose("- ", omitted(len(list)-maxPartitions))
+	}
 }
 
 // unconfirmed writes pending verdicts and collection errors other than missing ACLs.

@@ -55,6 +55,21 @@ inhibit_rules:
     target_matchers: [alertname =~ "KafkaGroupLSOLag.*"]
     equal: [cluster, group, topic]
 
+  # A page on the retention includes its warning.
+  - source_matchers: [alertname = "KafkaGroupRetentionImminent"]
+    target_matchers: [alertname = "KafkaGroupRetentionNear"]
+    equal: [cluster, group, topic]
+
+  # The deadline has passed for a group that has lost records.
+  - source_matchers: [alertname =~ "KafkaGroupCommitsLost|KafkaGroupSkippedRecords"]
+    target_matchers: [alertname =~ "KafkaGroupRetention.*"]
+    equal: [cluster, group, topic]
+
+  # A growing lag adds nothing to these.
+  - source_matchers: [alertname =~ "KafkaGroupStopped|KafkaGroupSkippedRecords|KafkaGroupRetention.*|KafkaGroupLSOLag.*"]
+    target_matchers: [alertname = "KafkaGroupFallingBehind"]
+    equal: [cluster, group, topic]
+
   # Report lag once, as time.
   - source_matchers: [alertname = "KafkaGroupLSOLagSeconds"]
     target_matchers: [alertname = "KafkaGroupLSOLagOffsets"]

@@ -76,6 +76,7 @@ func TestCatalogueMatchesScrapes(t *testing.T) {
 	compact := at(0, Options{Cluster: "blue", Granularity: Compact})
 	compact.Publish(view)
 	maps.Copy(shown, familiesOf(t, text(t, compact)))
+	maps.Copy(shown, familiesOf(t, text(t, forecasting(Options{Cluster: "blue"}, func(*lag.View) {}))))
 	maps.Copy(shown, familiesOf(t, text(t, e)))
 	for _, m := range Catalogue() {
 		family := shown[m.Name]

@@ -37,6 +37,7 @@ type objects struct {
 
 	conditions *condition.Set
 	scoped     bool
+	compact    bool
 	shard      shard.Shard
 
 	// altered counts the altered values by label.
@@ -62,7 +63,7 @@ func objectsOf(view *lag.View, options *Options) *objects {
 		}
 	}
 	compact := options.Granularity == Compact
-	if !compact {
+	if o.compact = compact; !compact {
 		o.reserve(view)
 	}
 	for i := range view.Topics {

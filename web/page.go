@@ -39,6 +39,7 @@ type page struct {
 	Blockers      []blocker
 	Findings      []diagnose.Group
 	Conditions    []diagnose.Condition // those that no finding or table explains
+	Charts        []*chart
 	SeriesAdvice  string
 	Scope         *scopeSection
 
@@ -99,6 +100,13 @@ func (p *page) load(data api.Snapshot) error {
 		loadTable(p, &p.Groups, "groups", p.Kind != "transaction", data.Groups),
 		loadTable(p, &p.Topics, "topics", p.Kind == "" && p.Query.Search != "", data.Topics),
 		loadTable(p, &p.Partitions, "partitions", p.Kind != "", data.Partitions))
+	if p.Kind != "" && p.View == "" && p.Groups != nil && p.Exporter.Recent != nil {
+		for _, g := range p.Groups.Items[:min(maxCharts, len(p.Groups.Items))] {
+			if c := newChart(g.Group, g.Topic, p.Exporter.Recent(g.Group, g.Topic)); c != nil {
+				p.Charts = append(p.Charts, c)
+			}
+		}
+	}
 	if p.Kind != "" && p.View == "" && p.Transactions != nil {
 		for _, t := range p.Transactions.Items[:min(maxBlockers, len(p.Transactions.Items))] {
 			i := slices.IndexFunc(t.Partitions, func(h diagnose.HeldPartition) bool {

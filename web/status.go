@@ -10,10 +10,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/api"
 	"github.com/lso-exporter/lso-exporter/internal/incident"
+	"github.com/lso-exporter/lso-exporter/internal/recent"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Incident is an abnormal stall in the status page's history.
+// Incident is an abnormal stall or a skip in the status page's history.
 type Incident = incident.Incident
 
 // Status holds the sources of the status page and its API.
@@ -33,6 +34,8 @@ type Status struct {
 	SeriesAdvice func() string
 	// Incidents returns the recent incidents. It may be nil.
 	Incidents func() []Incident
+	// Recent returns the recent lag of a group on a topic. It may be nil.
+	Recent func(group, topic string) []recent.Point
 	// Activity counts sweeps and errors.
 	Activity *Activity
 	// TelemetryPath is the route of the metrics.

@@ -8,6 +8,8 @@ import (
 const (
 	lsoLag, hwmLag         = "_lso_lag", "_hwm_lag"
 	lsoSeconds, hwmSeconds = "_max_lso_lag_seconds", "_max_hwm_lag_seconds"
+	retentionHeadroom      = "kafka_group_topic_retention_headroom_seconds"
+	catchUpSeconds         = "kafka_group_topic_catch_up_seconds"
 	committed              = "kafka_group_partition_committed_offset"
 )
 
@@ -17,6 +19,8 @@ func groupRow() row {
 	behind := func(lag string) string {
 		return top(graphSeries, byGroupTopic, "("+groupLag(lag, "")+")", groupLag(lag, end))
 	}
+	least := func(name, at string) string { return "min by (" + byGroupTopic + ") (" + of(name) + at + ")" }
+	headroom, catchUp := least(retentionHeadroom, ""), most(byGroupTopic, of(catchUpSeconds))
 	// A row for each group and topic with a state or a lag.
 	rows := groupStates() + "\nor on (" + byGroupTopic + ") (" + groupLag(hwmLag, "") + ")"
 	return row{title: "Consumer groups", panels: []cog.Builder[dashboard.Panel]{
@@ -32,6 +36,8 @@ func groupRow() row {
 				{value: groupLag(hwmLag, ""), title: "HWM lag", unit: unitExact, width: 120},
 				{value: groupLag(lsoSeconds, ""), title: "LSO lag in time", unit: unitSeconds, width: 140},
 				{value: groupLag(hwmSeconds, ""), title: "HWM lag in time", unit: unitSeconds, width: 140},
+				{value: headroom, title: "retention left", unit: unitSeconds, width: 120},
+				{value: catchUp, title: "catches up in", unit: unitSeconds, width: 120},
 				{value: each(most(byGroupTopic, rows)) + "\n* on (" + byGroup + ") group_left () " + most(byGroup, of("kafka_group_members")),
 					title: "members", unit: unitExact, width: 90},
 			}),
@@ -47,6 +53,12 @@ func groupRow() row {
 		graph("HWM lag in time", "runbooks/group-blocked.md",
 			"Age of the next unread record below the high watermark.",
 			halfWidth, unitSeconds, over(behind(hwmSeconds), legend)),
+		graph("Retention left", "runbooks/retention-deadline.md",
+			"Lower bound of the time until retention.ms deletes a record that the group has not read. Only groups that are behind have one. Lowest 10.",
+			halfWidth, unitSeconds, over(top(graphSeries, byGroupTopic, "("+headroom+")", "-"+least(retentionHeadroom, end)), legend)),
+		graph("Time to catch up", "runbooks/falling-behind.md",
+			"Time until the group's slowest partition has caught up, at the current rates. A group that does not catch up has no line. Top 10.",
+			halfWidth, unitSeconds, over(top(graphSeries, byGroupTopic, catchUp, atTheEnd(catchUpSeconds)), legend)),
 		graph("Produce rate", "concepts/offsets-and-lag.md",
 			"Growth of the high watermark in offsets per second, including transaction markers and aborted records. Top 10 topics.",
 			halfWidth, unitPerSec, over(throughput(byTopic, "kafka_topic_high_watermark_offsets", "kafka_partition_high_watermark"), "{{topic}} {{cluster}}")),

@@ -17,7 +17,7 @@ groups:
       time() - max by (cluster, condition, group, topic, partition, broker, episode, application, allowance) (
         kafka_condition_seconds{condition!~"lag_.*"}
         unless on (cluster, job, instance) lso_exporter:stale_seconds
-        unless (kafka_condition_seconds{condition=~"stopped|lost"} and on (cluster, group) lso_exporter:abandoned)
+        unless (kafka_condition_seconds{condition=~"stopped|lost|retention_.*"} and on (cluster, group) lso_exporter:abandoned)
       )
   - record: lso_exporter:age
     expr: |
@@ -277,6 +277,50 @@ groups:
       next_step: 'Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records. Run: lso-exporter diagnose --exporter=HOST:PORT --group=''{{ reReplaceAll `''` `''\''''` $labels.group }}'''
       runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-lost.md
       summary: 'Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} in {{ . }}{{ end }} has lost records: they were deleted before it read them'
+  - alert: KafkaGroupSkippedRecords
+    expr: |
+      time() - max by (cluster, group, topic) (max_over_time(lso_exporter:start{condition="skipped"}[10m])) < 600
+    keep_firing_for: 5m
+    labels: {severity: critical}
+    annotations:
+      description: Deletion overtook the group, and it continued after the gap.
+      detail: *detail_2
+      next_step: 'Increase the retention. Rewind to the records that still exist. Run: lso-exporter diagnose --exporter=HOST:PORT --group=''{{ reReplaceAll `''` `''\''''` $labels.group }}'''
+      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/skipped-records.md
+      summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} in {{ . }}{{ end }} skipped records
+  - alert: KafkaGroupRetentionNear
+    expr: |
+      max by (cluster, group, topic) (lso_exporter:unusual_age{condition="retention_near"})
+    keep_firing_for: 4m
+    labels: {severity: warning}
+    annotations:
+      description: Kafka deletes them whether or not they were read.
+      detail: *detail_2
+      next_step: &next_step_3 'Increase the retention, then find out why the group is behind. Run: lso-exporter diagnose --exporter=HOST:PORT --group=''{{ reReplaceAll `''` `''\''''` $labels.group }}'''
+      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/retention-deadline.md
+      summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} in {{ . }}{{ end }} has unread records near the end of their retention
+  - alert: KafkaGroupRetentionImminent
+    expr: |
+      max by (cluster, group, topic) (lso_exporter:unusual_age{condition="retention_imminent"})
+    keep_firing_for: 4m30s
+    labels: {severity: critical}
+    annotations:
+      description: Kafka deletes them whether or not they were read.
+      detail: *detail_2
+      next_step: *next_step_3
+      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/retention-deadline.md
+      summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} in {{ . }}{{ end }} is about to lose unread records to retention
+  - alert: KafkaGroupFallingBehind
+    expr: |
+      max by (cluster, group, topic) (lso_exporter:unusual_age{condition="falling_behind"})
+    keep_firing_for: 3m30s
+    labels: {severity: warning}
+    annotations:
+      description: It reads more slowly than records arrive.
+      detail: *detail_2
+      next_step: 'Add consumers, or look for a hot key. Run: lso-exporter diagnose --exporter=HOST:PORT --group=''{{ reReplaceAll `''` `''\''''` $labels.group }}'''
+      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/falling-behind.md
+      summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} in {{ . }}{{ end }} is falling behind
 - name: lso-exporter-lag-1
   rules:
   - alert: KafkaGroupLSOLagOffsets
@@ -294,7 +338,7 @@ groups:
     annotations:
       description: No transaction blocks these records. The group is too slow or has stopped.
       detail: *detail_2
-      next_step: &next_step_3 'Compare the group''s consume rate with the topic''s produce rate. Run: lso-exporter diagnose --exporter=HOST:PORT --group=''{{ reReplaceAll `''` `''\''''` $labels.group }}'''
+      next_step: &next_step_4 'Compare the group''s consume rate with the topic''s produce rate. Run: lso-exporter diagnose --exporter=HOST:PORT --group=''{{ reReplaceAll `''` `''\''''` $labels.group }}'''
       runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
       summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} in {{ . }}{{ end }} is {{ $value }} offsets behind the last stable offset; its objective is 100000
   - alert: KafkaGroupLSOLagSeconds
@@ -311,7 +355,7 @@ groups:
     annotations:
       description: No transaction blocks these records. The group is too slow or has stopped.
       detail: *detail_2
-      next_step: *next_step_3
+      next_step: *next_step_4
       runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
       summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} in {{ . }}{{ end }} has a readable record that is {{ $value | humanizeDuration }} old; its objective is 10m
 - name: lso-exporter-exporter

@@ -16,6 +16,8 @@ type Transaction struct {
 	Name   string   `json:"name"`
 	Topics []string `json:"topics"`
 	Groups []string `json:"blocked_groups"`
+	// RetentionHeadroom is the least headroom of the blocked groups.
+	RetentionHeadroom *float64 `json:"retention_headroom_seconds,omitempty"`
 	diagnose.Transaction
 }
 
@@ -32,11 +34,13 @@ func transactionName(id string, producer *lag.ProducerID) string {
 // Transactions lists the transactions that hold partitions for longer than normal.
 func (s Snapshot) Transactions(q Query) (*Page[Transaction], error) {
 	var items []Transaction
+	forecasts := s.forecasts()
 	for _, reported := range s.Report.Transactions {
 		t := Transaction{Name: transactionName(reported.TransactionalID, reported.ProducerID), Groups: []string{}, Transaction: reported}
 		for _, p := range t.Partitions {
 			t.Topics, t.Groups = append(t.Topics, p.Topic), append(t.Groups, p.Groups...)
 		}
+		t.RetentionHeadroom = headroom(forecasts, t.Partitions)
 		slices.Sort(t.Groups)
 		t.Topics, t.Groups = slices.Compact(t.Topics), slices.Compact(t.Groups)
 		if q.involves(t.Name, t.Verdict, t.Topics, t.Groups) {
@@ -64,7 +68,7 @@ func (q Query) involves(name string, verdict lag.Verdict, topics, groups []strin
 		q.finds(slices.Concat([]string{name, string(verdict)}, topics, groups)...)
 }
 
-// Incidents lists the recent abnormal stalls. It needs no view.
+// Incidents lists the recent abnormal stalls and skips. It needs no view.
 func (s Snapshot) Incidents(q Query) (*Page[incident.Incident], error) {
 	var items []incident.Incident
 	for _, i := range s.History {
@@ -72,7 +76,11 @@ func (s Snapshot) Incidents(q Query) (*Page[incident.Incident], error) {
 		for _, p := range i.Partitions {
 			topics = append(topics, p.Topic)
 		}
-		if q.involves(i.TransactionalID, i.Verdict, topics, i.Groups) {
+		groups := i.Groups
+		if len(i.Skipped) > 0 {
+			groups = []string{i.Skipped[0].Group}
+		}
+		if q.involves(i.TransactionalID, i.Verdict, topics, groups) {
 			items = append(items, i)
 		}
 	}

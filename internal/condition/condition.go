@@ -16,6 +16,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/lso-exporter/lso-exporter/internal/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -137,6 +138,8 @@ type Set struct {
 	Allowances map[string]time.Duration
 	// UsualLags are the time lags that cadence explains, by group and topic.
 	UsualLags map[Subject]time.Duration
+	// Forecasts holds what is expected to happen to each group on each topic.
+	Forecasts *forecast.Set
 	// Observed is the time since the tracker's first view.
 	Observed time.Duration
 

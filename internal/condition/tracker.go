@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -13,15 +14,17 @@ func Kinds() []*Kind {
 		Stalled, NearTimeout, Hanging, Ownerless, Overdue, Completing, Blocked,
 		TimedOut, Aborting, Fencing, CoordinatorCompleting,
 		Stopped, NotRecovered, PendingCommit, Ahead, Lost, LagOffsets, LagSeconds,
+		Skipped, RetentionNear, RetentionImminent, FallingBehind,
 	}
 }
 
 // Tracker judges the consecutive views of one cluster. It is not safe for concurrent use.
 type Tracker struct {
-	policy   Policy
-	finders  []func(*sweep) // by Kinds
-	episodes map[key]*episode
-	first    time.Time
+	policy    Policy
+	finders   []func(*sweep) // by Kinds
+	episodes  map[key]*episode
+	first     time.Time
+	forecasts forecast.Tracker
 
 	view *lag.View // the last one
 	set  *Set
@@ -50,7 +53,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 	}
 	s := &sweep{View: view, policy: &t.policy, episodes: t.episodes, set: &Set{
 		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration),
-		Observed: view.Ended.Sub(t.first), index: make(map[key]int),
+		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: t.forecasts.Observe(view),
 	}}
 	for i, kind := range Kinds() {
 		if s.kind = kind; view.Failure == "" { // a failed sweep knows nothing, and the state waits for the next

@@ -1,4 +1,4 @@
-// Package incident keeps a bounded, in-memory history of abnormal stalls.
+// Package incident keeps a bounded, in-memory history of abnormal stalls and skipped records.
 package incident
 
 import (
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/internal/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -16,6 +17,7 @@ const (
 	maxEnded = 200  // ended incidents
 	maxOpen  = 1000 // open incidents; further ones start when there is space
 	maxNames = 100  // partitions, and groups, listed per incident
+	maxSkips = 1000 // ranges per incident
 )
 
 // Ending is how an incident ended.
@@ -30,6 +32,8 @@ const (
 	// MarkerWritten: a repair or a later transaction ended a hanging one.
 	MarkerWritten Ending = "marker_written"
 	Unknown       Ending = "unknown"
+	// RecordsSkipped: the incident is no stall, but a group that skipped records.
+	RecordsSkipped Ending = "records_skipped"
 )
 
 // Partition names a partition.
@@ -38,17 +42,19 @@ type Partition struct {
 	Partition int32  `json:"partition"`
 }
 
-// Incident is one transaction that held partitions for abnormally long.
+// Incident is one transaction that held partitions for abnormally long, or the records that
+// one group skipped on a topic.
 type Incident struct {
-	ID              int         `json:"id"`
-	Start           time.Time   `json:"start"`
-	End             time.Time   `json:"end,omitzero"`
-	Ending          Ending      `json:"ending,omitempty"`
-	TransactionalID string      `json:"transactional_id,omitempty"`
-	Verdict         lag.Verdict `json:"verdict"`
-	Deadline        time.Time   `json:"deadline,omitzero"`
-	Partitions      []Partition `json:"partitions"`
-	Groups          []string    `json:"blocked_groups"`
+	ID              int             `json:"id"`
+	Start           time.Time       `json:"start"`
+	End             time.Time       `json:"end,omitzero"`
+	Ending          Ending          `json:"ending,omitempty"`
+	TransactionalID string          `json:"transactional_id,omitempty"`
+	Verdict         lag.Verdict     `json:"verdict,omitempty"`
+	Deadline        time.Time       `json:"deadline,omitzero"`
+	Partitions      []Partition     `json:"partitions"`
+	Groups          []string        `json:"blocked_groups"`
+	Skipped         []forecast.Skip `json:"skipped,omitempty"`
 
 	application string
 	state       lag.TransactionState
@@ -135,6 +141,7 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 	}
 	h.open = slices.DeleteFunc(h.open, func(i *Incident) bool { return i.holding == 0 })
 	h.ended = slices.DeleteFunc(h.ended, func(i *Incident) bool { return i.wasCheckpoint(usual[i.application]) })
+	changed = append(changed, h.addSkips(judged.Forecasts.Skips)...)
 	h.ended = slices.Delete(h.ended, 0, max(0, len(h.ended)-maxEnded))
 	return changed
 }

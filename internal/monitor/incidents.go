@@ -11,6 +11,13 @@ import (
 // logIncidents writes one line for each incident that started or ended.
 func logIncidents(logger zerolog.Logger, changed []incident.Incident) {
 	for _, i := range changed {
+		for _, k := range i.Skipped {
+			logger.Warn().Int("incident", i.ID).Str("group", k.Group).Str("topic", k.Topic).Int32("partition", k.Partition).
+				Str("reason", string(k.Cause)).Int64("from", int64(k.From)).Int64("to", int64(k.To)).Msg("records skipped")
+		}
+		if i.Ending == incident.RecordsSkipped {
+			continue
+		}
 		partitions := make([]string, len(i.Partitions))
 		for n, p := range i.Partitions {
 			partitions[n] = fmt.Sprintf("%s-%d", p.Topic, p.Partition)

@@ -16,6 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/incident"
+	"github.com/lso-exporter/lso-exporter/internal/recent"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
@@ -35,6 +36,7 @@ type Monitor struct {
 	pipeline  *Pipeline
 	reports   *reports
 	incidents incident.History
+	recent    recent.History
 	cost      seriesCost
 
 	sweeps     sync.WaitGroup
@@ -77,7 +79,7 @@ func (m *Monitor) subscribe() {
 	if view := p.View(); view != nil {
 		m.reports.see(view)
 	}
-	p.subscribers = append(p.subscribers, m.reports.see, m.sweepLog.observe, func(view *lag.View) {
+	p.subscribers = append(p.subscribers, m.reports.see, m.recent.Observe, m.sweepLog.observe, func(view *lag.View) {
 		logIncidents(m.logger, m.incidents.Observe(view, p.Judge(view), threshold))
 		m.cost.observe(m.logger, view, p.Exposition())
 	})
@@ -148,7 +150,7 @@ func (m *Monitor) Status(printConfig func(io.Writer) error) web.Status {
 	return web.Status{
 		Cluster: m.config.Cluster, Brokers: m.config.Kafka.Brokers, Version: version.Text(),
 		View: m.pipeline.View, Report: m.reports.report, ReportOn: m.reports.reportOn, SeriesAdvice: m.cost.advice(m.config),
-		Incidents: m.incidents.List, Activity: m.pipeline.Activity,
+		Incidents: m.incidents.List, Recent: m.recent.Of, Activity: m.pipeline.Activity,
 		TelemetryPath: m.config.Web.TelemetryPath, Configuration: printConfig,
 	}
 }

@@ -240,6 +240,11 @@ var rules = map[string]func(*verdict, sample){
 	// Conclusions over many sweeps: scenarios assert the values, and test/e2e/alertoracle their effect.
 	"kafka_condition_seconds":                              nil,
 	"kafka_condition_allowance_seconds":                    nil,
+	"kafka_group_skipped_offsets_total":                    nil,
+	"kafka_group_topic_backlog":                            nil,
+	"kafka_group_topic_catch_up_seconds":                   nil,
+	"kafka_group_topic_retention_headroom_seconds":         nil,
+	"kafka_group_topic_size_headroom_estimate_seconds":     nil,
 	"kafka_group_dormant":                                  nil,
 	"kafka_group_running":                                  nil,
 	"kafka_group_unread_offsets":                           nil,

@@ -43,7 +43,7 @@ func (h *history) expectations(p *pipeline) []expectation {
 		}
 	case consumerSlow: // it consumes at most a sixth of the records
 		due := h.after(p.from+allowed(10*time.Minute, commit+time.Minute)*6/5, pending)
-		return []expectation{{alert: "KafkaGroupLSOLagSeconds", due: due, end: p.to, over: recovered}}
+		return []expectation{{alert: "KafkaGroupLSOLagSeconds", due: due, end: p.to, over: recovered}, {alert: "KafkaGroupFallingBehind", over: recovered}}
 	case producerKilled:
 		near, deadline := p.opened+max(transactionTimeout*6/10, checkpoint+90*time.Second), p.opened+transactionTimeout
 		blocked := max(p.opened+commit, min(near, p.opened+allowed(5*time.Minute, checkpoint)))

@@ -1,0 +1,85 @@
+package metrics
+
+import (
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/internal/forecast"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// ofForecast declares a metric of each group that is behind on a topic. A scoped exporter
+// has it too, for its own partitions.
+func ofForecast(m Metric, samples func(*objects, *forecast.Forecast, emit), extra ...string) source {
+	m.Collector, m.Section = "groups", 5
+	s := declare(m, nil, slices.Concat(groupTopicLabels, extra), func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} },
+		func(o *objects, add emit) {
+			for _, f := range o.conditions.Forecasts.All {
+				samples(o, f, func(value float64, values ...string) { add(value, append([]string{f.Group, f.Topic}, values...)...) })
+			}
+		})
+	s.level, s.everyScope = perTopic, true
+	return s
+}
+
+// atRisk reports whether a group may soon skip records.
+func (o *objects) atRisk(f *forecast.Forecast) bool {
+	return o.conditions.Holds(condition.RetentionNear, condition.Subject{Group: f.Group, Topic: f.Topic})
+}
+
+// worthWatching reports whether the compact profile shows a partition's deadline.
+func worthWatching(p forecast.Partition) bool {
+	d, known := p.ByTime.Get()
+	return known && (d.Left <= d.Of/2 || p.Row.State == lag.StateStopped || p.Row.State == lag.StateBlocked)
+}
+
+// forecastSources are the metrics of docs/concepts/forecasts.md.
+var forecastSources = []source{
+	ofForecast(Metric{
+		Name: "kafka_group_skipped_offsets_total", Type: Counter, Unit: "offsets",
+		Meaning: "Offsets that the group passed without reading them. The reason deleted is an upper bound. The reason reset counts records that still existed when the group jumped to the end.",
+		Sparse:  "after a skip, and as 0 while retention is near",
+	}, func(o *objects, f *forecast.Forecast, add emit) {
+		if f.Deleted > 0 || o.atRisk(f) {
+			add(float64(f.Deleted), string(forecast.Deleted))
+			add(float64(f.Reset), string(forecast.Reset))
+		}
+	}, "reason"),
+
+	ofForecast(Metric{
+		Name: "kafka_group_topic_retention_headroom_seconds", Type: Gauge, Unit: "seconds, as of the sweep",
+		Meaning: "Lower bound of the time until retention.ms deletes a record that the group has not read, by record timestamps. 0 if that can happen now.",
+		Sparse:  "while the group is a minute behind, stopped or blocked; with granularity compact, only in those two states or after half the retention",
+	}, func(o *objects, f *forecast.Forecast, add emit) {
+		if !o.compact || slices.ContainsFunc(f.Behind, worthWatching) {
+			seconds(f.Headroom, add)
+		}
+	}),
+
+	ofForecast(Metric{
+		Name: "kafka_group_topic_size_headroom_estimate_seconds", Type: Gauge, Unit: "seconds, as of the sweep",
+		Meaning: "Estimated time until retention.bytes deletes a record that the group has not read, at the current produce rate and average record size.",
+		Sparse:  "while the group is behind, with the logdirs collector",
+	}, func(_ *objects, f *forecast.Forecast, add emit) { seconds(f.SizeHeadroom, add) }),
+
+	ofForecast(Metric{
+		Name: "kafka_group_topic_catch_up_seconds", Type: Gauge, Unit: "seconds, as of the sweep",
+		Meaning: "Time until the group has caught up on its slowest partition, at the current rates.",
+		Sparse:  "while the backlog shrinks on every partition that is behind",
+	}, func(_ *objects, f *forecast.Forecast, add emit) { seconds(f.CatchUp, add) }),
+
+	atLevel(perTopic, declare(Metric{
+		Name: "kafka_group_topic_backlog", Type: Gauge, Unit: "offsets", Section: 5, Collector: "groups",
+		Meaning: "Work that more replicas could do, for autoscalers. Records behind an open transaction and known markers count 0. A partition with records and no committed offset counts 1. Absent if any partition is unknown.",
+	}, nil, groupTopicLabels, func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} }, func(o *objects, add emit) {
+		for _, l := range o.groups {
+			for _, topics := range [][]lag.GroupTopicView{l.object.Topics, l.object.UncommittedTopics} {
+				for i := range topics {
+					if backlog, known := forecast.Backlog(o.views[0].object, l.object, &topics[i]).Get(); known {
+						add(float64(backlog), l.object.Name, topics[i].Topic)
+					}
+				}
+			}
+		}
+	})),
+}

@@ -1,0 +1,256 @@
+package alertoracle
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
+)
+
+var retentionCount = flag.Int("retention", 5, "number of histories with retention; five cover every workload")
+
+// conduct is how a consumer of a topic with a short retention behaves.
+type conduct string
+
+const (
+	keepsUp   conduct = "keeps up"
+	trails    conduct = "keeps a constant distance"
+	recovers  conduct = "pauses and catches up"
+	replays   conduct = "replays the log"
+	purges    conduct = "deletes what it has committed"
+	halts     conduct = "stops until records are deleted"
+	crawls    conduct = "is too slow"
+	isBlocked conduct = "waits for a hanging transaction"
+	backfills conduct = "stops during a backfill"
+	isCut     conduct = "is slow and overtaken by DeleteRecords"
+)
+
+var (
+	harmless = []conduct{keepsUp, trails, recovers, replays, purges}
+	harmful  = []conduct{halts, crawls, isBlocked, backfills, isCut}
+)
+
+// reader is a producer and a consumer on partition 0 of a topic. It knows what really happens.
+type reader struct {
+	client
+	name, topic string
+	conduct     conduct
+	member      member
+	retention   time.Duration
+	from        time.Duration // when its conduct begins
+	commits     rhythm
+	batch       int64 // records per step
+	latest      bool  // auto.offset.reset
+	speed       int64 // records per step while it catches up
+
+	end, hung, position, committed int64
+	lost, jumped                   int64         // records, as of the last commit
+	unsaved                        [2]int64      // the same since then
+	overtaken, warned, paged       time.Duration // when that first happened
+	promises                       map[int64]time.Duration
+	estimates                      map[time.Duration]time.Duration
+}
+
+func newReader(c client, name string, h conduct, random *rand.Rand) *reader {
+	r := &reader{
+		client: c, name: name, topic: name, conduct: h, retention: between(random, 30*time.Minute, 45*time.Minute),
+		from: between(random, 10*time.Minute, 15*time.Minute), batch: 10 + random.Int64N(20), latest: random.IntN(2) == 0,
+		promises: make(map[int64]time.Duration), estimates: make(map[time.Duration]time.Duration),
+	}
+	r.speed, r.commits.cycle = r.batch*(15+random.Int64N(15))/10, []time.Duration{0, 30 * time.Second, time.Minute, 3 * time.Minute}[random.IntN(4)]
+	switch h {
+	case keepsUp:
+		r.commits.cycle = cycles[random.IntN(len(cycles))]
+	case replays:
+		r.from, r.speed = 50*time.Minute, 5*r.batch
+	case purges:
+		r.topic = name + []string{"-repartition", "-queue"}[random.IntN(2)]
+	case crawls, isCut:
+		r.commits.cycle, r.speed = 0, r.batch/5
+	}
+	send(c, &kmsg.CreateTopicsRequest{Version: 5, TimeoutMillis: 5000, Topics: []kmsg.CreateTopicsRequestTopic{{
+		Topic: r.topic, NumPartitions: partitions, ReplicationFactor: 1, Configs: []kmsg.CreateTopicsRequestTopicConfig{
+			{Name: "retention.ms", Value: new(fmt.Sprint(r.retention.Milliseconds()))},
+			{Name: "segment.ms", Value: new(fmt.Sprint(between(random, 10*time.Second, 4*time.Minute).Milliseconds()))},
+		},
+	}}}, func(r *kmsg.CreateTopicsResponse) int16 { return r.Topics[0].ErrorCode })
+	r.member = c.join(name, r.topic)
+	return r
+}
+
+func (r *reader) String() string {
+	return fmt.Sprintf("%s from %v (retention %v, commits every %v, latest %t)", r.conduct, r.from, r.retention, r.commits.cycle, r.latest)
+}
+
+func (r *reader) logStart() int64 {
+	return send(r.client, &kmsg.ListOffsetsRequest{Version: 6, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{
+		Topic: r.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: -2}},
+	}}}, func(r *kmsg.ListOffsetsResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }).Topics[0].Partitions[0].Offset
+}
+
+func (r *reader) deleteBefore(offset int64) {
+	send(r.client, &kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: 5000, Topics: []kmsg.DeleteRecordsRequestTopic{{
+		Topic: r.topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: offset}},
+	}}}, func(r *kmsg.DeleteRecordsResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+}
+
+func (r *reader) write(now time.Duration) {
+	timestamp := r.sim.Now()
+	switch {
+	case r.conduct == backfills:
+		timestamp = timestamp.Add(-10 * time.Minute)
+	case r.conduct == isBlocked && now >= r.from && r.hung == 0:
+		r.hung = r.produce(r.topic, 0, r.initProducer("zombie").as, new("zombie")) - 1
+	case r.conduct == isCut && now >= r.from+10*time.Minute && r.overtaken == 0:
+		r.deleteBefore((r.position + r.end) / 2)
+	}
+	records := make([]commitlog.Record, r.batch)
+	for i := range records {
+		records[i].TimestampMs = timestamp.UnixMilli()
+	}
+	r.end = r.batch + send(r.client, &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 5000, Topics: []kmsg.ProduceRequestTopic{{
+		Topic: r.topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: commitlog.Build(commitlog.Plainly(), records).Raw}},
+	}}}, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }).Topics[0].Partitions[0].BaseOffset
+}
+
+func (r *reader) read(now time.Duration) {
+	start, target, begun := r.logStart(), r.end, now >= r.from
+	for offset, until := range r.promises {
+		if offset < start && now < until && r.conduct != isCut && r.conduct != purges {
+			r.t.Errorf("%v: offset %d is deleted at %v, before its deadline %v", r, offset, now, until)
+		}
+		if offset < start {
+			delete(r.promises, offset)
+		}
+	}
+	if r.position < start && r.overtaken == 0 && r.conduct != replays {
+		r.overtaken = now
+	}
+	stopped := begun && (r.overtaken == 0 || now < r.overtaken+2*time.Minute)
+	switch {
+	case (r.conduct == halts || r.conduct == backfills) && stopped, r.conduct == recovers && begun && now < r.from+10*time.Minute, r.conduct == replays && !begun:
+		return
+	case r.conduct == replays && r.committed == 0:
+		r.position, target = start, start+r.speed
+	case r.conduct == trails:
+		target = max(0, r.end-30*r.batch)
+	case r.conduct == isBlocked && r.hung >= start && r.hung > 0:
+		target = r.hung
+	case r.position < start && r.latest:
+		r.unsaved[0], r.unsaved[1], r.position = r.unsaved[0]+start-r.position, r.unsaved[1]+r.end-start, r.end
+	case r.position < start:
+		r.unsaved[0], r.position, target = r.unsaved[0]+start-r.position, start, start+r.speed
+	case begun && r.conduct != keepsUp:
+		target = r.position + r.speed
+	}
+	if r.position = min(r.end, target); r.position != r.committed && r.commits.due(now) {
+		r.commit(r.name, r.member, r.topic, 0, r.position)
+		r.committed, r.lost, r.jumped, r.unsaved = r.position, r.lost+r.unsaved[0], r.jumped+r.unsaved[1], [2]int64{}
+		if r.conduct == purges {
+			r.deleteBefore(r.committed)
+		}
+	}
+}
+
+// judge compares a sweep's results with what is known so far.
+func (r *reader) judge(now time.Duration, set *condition.Set) {
+	holds := func(kind *condition.Kind) bool {
+		return set.Holds(kind, condition.Subject{Group: r.name, Topic: r.topic})
+	}
+	for _, kind := range []*condition.Kind{condition.Skipped, condition.RetentionNear, condition.RetentionImminent, condition.FallingBehind} {
+		if holds(kind) && (r.name == "healthy" || now < r.from || kind == condition.Skipped && r.lost == 0) {
+			r.t.Fatalf("%v: %s at %v", r, kind.Name, now)
+		}
+	}
+	if r.warned == 0 && holds(condition.RetentionNear) {
+		r.warned = now
+	}
+	if r.paged == 0 && holds(condition.RetentionImminent) {
+		r.paged = now
+	}
+	f := set.Forecasts.Of(r.name, r.topic)
+	if f == nil {
+		return
+	}
+	if left, known := f.Headroom.Get(); known && left > 0 && r.committed >= r.logStart() {
+		r.promises[r.committed] = max(r.promises[r.committed], now+left)
+	}
+	if left, known := f.CatchUp.Get(); known && r.conduct == recovers {
+		steps := time.Duration(r.end-r.position) * sweepInterval / time.Duration(r.speed-r.batch)
+		r.estimates[left] = steps
+	}
+}
+
+// conclude checks a finished history.
+func (r *reader) conclude(set *condition.Set) {
+	var deleted, reset lag.Count
+	if f := set.Forecasts.Of(r.name, r.topic); f != nil {
+		deleted, reset = f.Deleted, f.Reset
+	}
+	// Sweeps see only commits. A range includes what was read since the previous one, and a
+	// loss within one commit's progress looks like reading.
+	slack := lag.Count(r.speed * int64(r.commits.cycle/sweepInterval+1) * 2)
+	if r.lost > 0 && deleted == 0 || deleted < lag.Count(r.lost)-slack || deleted+reset < lag.Count(r.lost+r.jumped)-slack || deleted+reset > lag.Count(r.lost+r.jumped)*11/10+slack {
+		r.t.Errorf("%v: counted %d deleted and %d reset, want %d and %d", r, deleted, reset, r.lost, r.jumped)
+	}
+	if r.name == "failing" && r.lost == 0 {
+		r.t.Errorf("%v: nothing was lost", r)
+	}
+	if r.overtaken > 0 && r.conduct != isCut && (r.paged == 0 || r.overtaken-r.paged < 5*time.Minute || r.warned > r.paged) {
+		r.t.Errorf("%v: overtaken at %v, warned at %v, paged at %v", r, r.overtaken, r.warned, r.paged)
+	}
+	for estimate, actual := range r.estimates {
+		if (estimate - actual).Abs() > max(actual/5, 2*sweepInterval) {
+			r.t.Errorf("%v: catches up in %v, estimated %v", r, actual, estimate)
+		}
+	}
+	if r.conduct == recovers && r.commits.cycle < time.Minute && len(r.estimates) == 0 {
+		r.t.Errorf("%v: no time to catch up", r)
+	}
+}
+
+// Losses are announced and counted, deadlines are never late, and healthy groups raise nothing.
+func TestRetentionHistories(t *testing.T) {
+	for seed := *first; seed < *first+*retentionCount; seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { runRetention(t, seed) }) })
+	}
+}
+
+func runRetention(t *testing.T, seed int) {
+	h := &history{client: startCluster(t), config: settings(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 1))}
+	readers := []*reader{
+		newReader(h.client, "healthy", harmless[seed%len(harmless)], h.random),
+		newReader(h.client, "failing", harmful[(seed+seed/len(harmless))%len(harmful)], h.random),
+	}
+	gaps, e := 0.05*h.random.Float64(), h.newExporter("")
+	h.start = h.sim.Now()
+	const length = 90 * time.Minute
+	for now := time.Duration(0); now <= length; now += sweepInterval {
+		h.sim.Advance(max(0, h.start.Add(now).Sub(h.sim.Now())))
+		for _, r := range readers {
+			r.write(now)
+			r.read(now)
+		}
+		if h.gaps = gaps; now == length {
+			h.gaps = 0
+		}
+		e.sweep()
+		for _, r := range readers {
+			r.judge(now, e.Judge(e.View()))
+		}
+	}
+	for _, r := range readers {
+		r.conclude(e.Judge(e.View()))
+	}
+	if err := h.sim.Close(); err != nil {
+		t.Error(err)
+	}
+}
