@@ -28,9 +28,6 @@ const (
 
 	// localBatch limits the other partitions in one request, so that it does not time out.
 	localBatch = 1000
-
-	remoteStorageProperty = "remote.storage.enable"
-	tieringAge            = 10 * time.Minute
 )
 
 // A Reader looks into the logs behind groups, and caches which topics are tiered.
