@@ -56,7 +56,7 @@ func TestAlertScenariosOnVictoriaMetrics(t *testing.T) {
 		// A scenario's series end with it, and its exporters then count as gone.
 		if _, err := fmt.Sscan(suffix, &number); err == nil && minute(slices.Min(series.Timestamps)) <= replayed[number].minutes {
 			l := series.Metric
-			if len(slices.Compact(series.Timestamps)) == 1 {
+			if slices.Min(series.Timestamps) == slices.Max(series.Timestamps) {
 				// Each query of a replay still spans two steps. Where the application changes between
 				// them, a join gives both steps the same one.
 				t.Logf("%s: ignored for its single step: %v", replayed[number].name, l)
