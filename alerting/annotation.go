@@ -19,7 +19,11 @@ func (s scope) query(format, labels, then, otherwise string) string {
 	var matchers []string
 	arguments := ""
 	for _, label := range s.subject(labels) {
-		matchers, arguments = append(matchers, label+"=%q"), arguments+" $labels."+label
+		argument := "$labels." + label
+		if label == s.ClusterLabel || labels == ofSubject && label != "topic" {
+			argument = "(or " + argument + ` "")` // an absent label is nil in older versions of vmalert
+		}
+		matchers, arguments = append(matchers, label+"=%q"), arguments+" "+argument
 	}
 	if otherwise != "" {
 		otherwise = "{{ else }}" + otherwise
@@ -35,10 +39,13 @@ func list(label, value string) string {
 // first prints a label of the first sample.
 func first(label string) string { return "{{ (first .).Labels." + label + " }}" }
 
-// cause prints a label of the transaction behind the alert. Sorting by verdict prefers an
-// exporter that knows it, because "unknown" comes last.
+// best prints a label of the sample of an exporter that knows the verdict, because
+// "unknown" is sorted last.
+func best(label string) string { return "{{ (first (sortByLabel `verdict` .)).Labels." + label + " }}" }
+
+// cause prints a label of the transaction behind the alert.
 func (s scope) cause(label string) string {
-	return s.query(conditions+`{%s,verdict!=""}`, ofSubject, "{{ (first (sortByLabel `verdict` .)).Labels."+label+" }}", "unknown")
+	return s.query(conditions+`{%s,verdict!=""}`, ofSubject, best(label), "unknown")
 }
 
 // subjectText names the subject of a kind's alert at the start of a sentence.
@@ -77,7 +84,7 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 		a.Extra["blocked_groups"] = s.query("topk(10, max by (group) ("+conditions+"{%s,"+named(condition.Blocked)+"}))", "topic", list("group", group), "none known")
 	}
 	if k.Level == condition.Partition && k.Critical {
-		a.Description += " " + s.query(conditions+`{%s,group=""}`, subjects[k.Level], first("detail"), "")
+		a.Description += " " + s.query(conditions+`{%s,group=""}`, subjects[k.Level], best("detail"), "")
 	}
 	if k == condition.Blocked {
 		a.Extra["detail"] = s.cause("detail")

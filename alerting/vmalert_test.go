@@ -3,6 +3,7 @@ package alerting
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"math"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"os/exec"
@@ -17,6 +19,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -56,10 +59,10 @@ func TestAlertScenariosOnVictoriaMetrics(t *testing.T) {
 		// A scenario's series end with it, and its exporters then count as gone.
 		if _, err := fmt.Sscan(suffix, &number); err == nil && minute(slices.Min(series.Timestamps)) <= replayed[number].minutes {
 			l := series.Metric
-			if slices.Min(series.Timestamps) == slices.Max(series.Timestamps) {
+			if slices.Max(series.Timestamps)-slices.Min(series.Timestamps) <= 30_000 {
 				// Each query of a replay still spans two steps. Where the application changes between
 				// them, a join gives both steps the same one.
-				t.Logf("%s: ignored for its single step: %v", replayed[number].name, l)
+				t.Logf("%s: ignored, because it spans one query: %v", replayed[number].name, l)
 				continue
 			}
 			l["cluster"] = cluster
@@ -92,6 +95,54 @@ func TestAlertScenariosOnVictoriaMetrics(t *testing.T) {
 	t.Logf("%d of %d scenarios", len(replayed), len(stories))
 }
 
+// A replay cannot run the queries in annotations, and vmalert drops an alert whose
+// annotation fails. This test evaluates the unchanged rules live, in minute 15 of each scenario.
+func TestAlertScenariosNotifyFromVictoriaMetrics(t *testing.T) {
+	if os.Getenv("LSO_VMALERT") == "" {
+		t.Skip("not run: use make rulers")
+	}
+	server, origin := startVictoriaMetrics(t), time.Now().Add(-15*time.Minute)
+	var samples, log bytes.Buffer
+	for i := range stories {
+		if stories[i].replayable() {
+			stories[i].export(&samples, i, origin)
+		}
+	}
+	call(t, server+"/api/v1/import/prometheus", &samples)
+	var notified atomic.Bool
+	alertmanager := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); bytes.Contains(body, []byte(`"verdict":"hanging"`)) {
+			notified.Store(true)
+		}
+	}))
+	defer alertmanager.Close()
+	file := filepath.Join(t.TempDir(), "rules.yml")
+	if err := os.WriteFile(file, PrometheusRules(withoutKeepFiring(t)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	ctx, stop := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer stop()
+	command := exec.CommandContext(ctx, "vmalert", "-rule="+file, "-datasource.url="+server, "-remoteWrite.url="+server, "-remoteWrite.flushInterval=200ms",
+		"-notifier.url="+alertmanager.URL, "-evaluationInterval=5s", "-httpListenAddr=127.0.0.1:0", "-loggerLevel=ERROR")
+	command.Stderr = &log
+	if err := command.Start(); err != nil {
+		t.Fatal(err)
+	}
+	for !notified.Load() && ctx.Err() == nil {
+		time.Sleep(time.Second)
+	}
+	stop()
+	_ = command.Wait() // it reports the kill
+	if !notified.Load() || log.Len() > 0 {
+		t.Errorf("a hanging transaction was sent: %t; vmalert's errors:\n%.3000s", notified.Load(), &log)
+	}
+}
+
+// withoutKeepFiring returns the default rules for Debian's vmalert, which has no keep_firing_for.
+func withoutKeepFiring(t *testing.T) []Group {
+	return All("", (&story{settings: []string{"ALERTS_KEEP_FIRING=0s"}}).config(t).Alerts)
+}
+
 // replayable reports whether a scenario can share a database and a rule file with others.
 func (s *story) replayable() bool {
 	return s.settings == nil && s.exporters != nil && !slices.ContainsFunc(s.exporters, func(e *exporter) bool { return e.of.name == "" })
@@ -118,7 +169,7 @@ func (s *story) export(w io.Writer, number int, origin time.Time) {
 func replay(t *testing.T, server string, origin time.Time) {
 	var records []Record
 	var instant, pending Group
-	for _, g := range All("", (&story{settings: []string{"ALERTS_KEEP_FIRING=0s"}}).config(t).Alerts) {
+	for _, g := range withoutKeepFiring(t) {
 		records = append(records, g.Records...)
 		for _, a := range g.Alerts {
 			records, a.Records = append(records, a.Records...), nil

@@ -62,14 +62,14 @@ groups:
     keep_firing_for: __duration/alerts.keep_firing/90/0/0__
     labels: {severity: critical}
     annotations:
-      blocked_groups: &blocked_groups_1 '{{ with printf `topk(10, max by (group) (kafka_condition_seconds{__cluster__=%q,topic=%q,condition="blocked"}))` $labels.__cluster__ $labels.topic | query }}{{ range $i, $s := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group }}{{ end }}{{ else }}none known{{ end }}'
-      description: read_committed consumers and log compaction cannot get past the last stable offset. {{ with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,group=""}` $labels.__cluster__ $labels.topic $labels.partition | query }}{{ (first .).Labels.detail }}{{ end }}
-      last_stable_offset: &last_stable_offset_1 '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""}` $labels.__cluster__ $labels.group $labels.topic $labels.partition | query }}{{ (first (sortByLabel `verdict` .)).Labels.episode }}{{ else }}unknown{{ end }}'
+      blocked_groups: &blocked_groups_1 '{{ with printf `topk(10, max by (group) (kafka_condition_seconds{__cluster__=%q,topic=%q,condition="blocked"}))` (or $labels.__cluster__ "") $labels.topic | query }}{{ range $i, $s := sortByLabel `group` . }}{{ if $i }}, {{ end }}{{ printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group }}{{ end }}{{ else }}none known{{ end }}'
+      description: read_committed consumers and log compaction cannot get past the last stable offset. {{ with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,group=""}` (or $labels.__cluster__ "") $labels.topic $labels.partition | query }}{{ (first (sortByLabel `verdict` .)).Labels.detail }}{{ end }}
+      last_stable_offset: &last_stable_offset_1 '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""}` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query }}{{ (first (sortByLabel `verdict` .)).Labels.episode }}{{ else }}unknown{{ end }}'
       next_step: &next_step_1 'If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records. Run: lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{ $labels.topic }}'
       runbook_url: __runbooks__lso-stalled.md
       summary: '{{ $labels.topic }}-{{ $labels.partition }}{{ with $labels.__cluster__ }} in {{ . }}{{ end }} is stalled by an open transaction ({{ $value | humanizeDuration }})'
-      transactional_id: &transactional_id_1 '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""}` $labels.__cluster__ $labels.group $labels.topic $labels.partition | query }}{{ (first (sortByLabel `verdict` .)).Labels.transactional_id }}{{ else }}unknown{{ end }}'
-      verdict: &verdict_1 '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""}` $labels.__cluster__ $labels.group $labels.topic $labels.partition | query }}{{ (first (sortByLabel `verdict` .)).Labels.verdict }}{{ else }}unknown{{ end }}'
+      transactional_id: &transactional_id_1 '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""}` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query }}{{ (first (sortByLabel `verdict` .)).Labels.transactional_id }}{{ else }}unknown{{ end }}'
+      verdict: &verdict_1 '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""}` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query }}{{ (first (sortByLabel `verdict` .)).Labels.verdict }}{{ else }}unknown{{ end }}'
   - alert: KafkaTransactionNearTimeout
     expr: |
       max by (__cluster__, topic, partition) (lso_exporter:unusual_age{condition="near_timeout"})
@@ -78,8 +78,8 @@ groups:
     labels: {severity: critical}
     annotations:
       blocked_groups: *blocked_groups_1
-      deadline: '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""}` $labels.__cluster__ $labels.group $labels.topic $labels.partition | query }}{{ (first (sortByLabel `verdict` .)).Labels.deadline }}{{ else }}unknown{{ end }}'
-      description: The coordinator aborts the transaction at its deadline. If that has passed, check for missing records. {{ with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,group=""}` $labels.__cluster__ $labels.topic $labels.partition | query }}{{ (first .).Labels.detail }}{{ end }}
+      deadline: '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""}` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query }}{{ (first (sortByLabel `verdict` .)).Labels.deadline }}{{ else }}unknown{{ end }}'
+      description: The coordinator aborts the transaction at its deadline. If that has passed, check for missing records. {{ with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,group=""}` (or $labels.__cluster__ "") $labels.topic $labels.partition | query }}{{ (first (sortByLabel `verdict` .)).Labels.detail }}{{ end }}
       last_stable_offset: *last_stable_offset_1
       next_step: *next_step_1
       runbook_url: __runbooks__transaction-near-timeout.md
@@ -94,7 +94,7 @@ groups:
     labels: {severity: critical}
     annotations:
       blocked_groups: *blocked_groups_1
-      description: Its coordinator no longer tracks it here, so it will never time out. The producer's next transaction on this partition would end it with its own outcome. {{ with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,group=""}` $labels.__cluster__ $labels.topic $labels.partition | query }}{{ (first .).Labels.detail }}{{ end }}
+      description: Its coordinator no longer tracks it here, so it will never time out. The producer's next transaction on this partition would end it with its own outcome. {{ with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,group=""}` (or $labels.__cluster__ "") $labels.topic $labels.partition | query }}{{ (first (sortByLabel `verdict` .)).Labels.detail }}{{ end }}
       last_stable_offset: *last_stable_offset_1
       next_step: &next_step_2 'Do not abort it yet: its records may have been acknowledged as committed. Run: lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{ $labels.topic }}'
       runbook_url: __runbooks__hanging-transaction.md
@@ -109,7 +109,7 @@ groups:
     labels: {severity: critical}
     annotations:
       blocked_groups: *blocked_groups_1
-      description: It will never time out. {{ with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,group=""}` $labels.__cluster__ $labels.topic $labels.partition | query }}{{ (first .).Labels.detail }}{{ end }}
+      description: It will never time out. {{ with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,group=""}` (or $labels.__cluster__ "") $labels.topic $labels.partition | query }}{{ (first (sortByLabel `verdict` .)).Labels.detail }}{{ end }}
       last_stable_offset: *last_stable_offset_1
       next_step: *next_step_2
       runbook_url: __runbooks__ownerless-transaction.md
@@ -124,7 +124,7 @@ groups:
     labels: {severity: critical}
     annotations:
       blocked_groups: *blocked_groups_1
-      description: Its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state. {{ with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,group=""}` $labels.__cluster__ $labels.topic $labels.partition | query }}{{ (first .).Labels.detail }}{{ end }}
+      description: Its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state. {{ with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,group=""}` (or $labels.__cluster__ "") $labels.topic $labels.partition | query }}{{ (first (sortByLabel `verdict` .)).Labels.detail }}{{ end }}
       last_stable_offset: *last_stable_offset_1
       next_step: 'A two-phase sink such as Flink loses these records in the abort, which follows as soon as the coordinator recovers. Save them first, as the runbook describes. Run: lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{ $labels.topic }}'
       runbook_url: __runbooks__overdue-transaction.md
@@ -154,7 +154,7 @@ groups:
     labels: {severity: warning}
     annotations:
       description: The group has read everything up to the last stable offset.
-      detail: '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""}` $labels.__cluster__ $labels.group $labels.topic $labels.partition | query }}{{ (first (sortByLabel `verdict` .)).Labels.detail }}{{ else }}unknown{{ end }}'
+      detail: '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""}` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query }}{{ (first (sortByLabel `verdict` .)).Labels.detail }}{{ else }}unknown{{ end }}'
       next_step: 'Do not restart its consumers, which would not help. Run: lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{ $labels.topic }}'
       runbook_url: __runbooks__group-blocked.md
       summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.__cluster__ }} in {{ . }}{{ end }} is blocked by an open transaction
@@ -169,7 +169,7 @@ groups:
     labels: {severity: warning}
     annotations:
       description: The coordinator aborted it. A two-phase sink such as Flink has lost its records if they were part of a completed checkpoint.
-      detail: &detail_1 '{{ with printf `kafka_condition_seconds{__cluster__=%q,application=%q,topic=""}` $labels.__cluster__ $labels.application | query }}Exporter: {{ (first .).Labels.instance }}.{{ end }}'
+      detail: &detail_1 '{{ with printf `kafka_condition_seconds{__cluster__=%q,application=%q,topic=""}` (or $labels.__cluster__ "") $labels.application | query }}Exporter: {{ (first .).Labels.instance }}.{{ end }}'
       next_step: 'Check that the application is running. For a two-phase sink, check its output for missing records. Run: lso-exporter diagnose --exporter=HOST:PORT --application=''{{ reReplaceAll `''` `''\''''` $labels.application }}'''
       runbook_url: __runbooks__transaction-timed-out.md
       summary: Application {{ printf "%q" $labels.application }}{{ with $labels.__cluster__ }} in {{ . }}{{ end }} had a transaction time out
@@ -238,7 +238,7 @@ groups:
     labels: {severity: critical}
     annotations:
       description: It does not commit in time, and no transaction blocks it.
-      detail: &detail_2 '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,verdict="",detail!=""}` $labels.__cluster__ $labels.group $labels.topic | query }}{{ (first .).Labels.detail }} Exporter: {{ (first .).Labels.instance }}.{{ end }}'
+      detail: &detail_2 '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,verdict="",detail!=""}` (or $labels.__cluster__ "") $labels.group $labels.topic | query }}{{ (first .).Labels.detail }} Exporter: {{ (first .).Labels.instance }}.{{ end }}'
       next_step: 'Check the application and its log. On a partition without a committed offset, a restart can skip records. If it is idle by design, add it to groups.commit_intervals; if it is retired, to alerts.ephemeral_groups. Run: lso-exporter diagnose --exporter=HOST:PORT --group=''{{ reReplaceAll `''` `''\''''` $labels.group }}'''
       runbook_url: __runbooks__group-stopped.md
       summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.__cluster__ }} in {{ . }}{{ end }} has stopped with records to read
@@ -449,7 +449,7 @@ groups:
     for: __duration/alerts.exporter_incomplete/100/0/0__
     labels: {severity: warning}
     annotations:
-      description: 'The affected partitions and groups cannot alert. Errors: {{ with printf `topk(10, sum by (kind) (increase(lso_exporter_errors_total{__cluster__=%q,job=%q,instance=%q}[10m])) > 0)` $labels.__cluster__ $labels.job $labels.instance | query }}{{ range $i, $s := sortByLabel `kind` . }}{{ if $i }}, {{ end }}{{ $s.Labels.kind }}{{ end }}{{ else }}none recently{{ end }}.'
+      description: 'The affected partitions and groups cannot alert. Errors: {{ with printf `topk(10, sum by (kind) (increase(lso_exporter_errors_total{__cluster__=%q,job=%q,instance=%q}[10m])) > 0)` (or $labels.__cluster__ "") $labels.job $labels.instance | query }}{{ range $i, $s := sortByLabel `kind` . }}{{ if $i }}, {{ end }}{{ $s.Labels.kind }}{{ end }}{{ else }}none recently{{ end }}.'
       next_step: Check the exporter's log for the failing broker, topic or group.
       runbook_url: __runbooks__exporter-incomplete.md
       summary: Exporter {{ $labels.instance }}{{ with $labels.__cluster__ }} in {{ . }}{{ end }} has incomplete data
@@ -460,7 +460,7 @@ groups:
     for: __duration/alerts.exporter_down/100/0/0__
     labels: {severity: warning}
     annotations:
-      description: 'A certificate is not accepted, or the credentials are rejected or unavailable. Broker IDs: {{ with printf `topk(10, sum by (broker) (increase(lso_exporter_requests_total{error=~"authentication|tls",__cluster__=%q,job=%q,instance=%q}[10m])) > 0)` $labels.__cluster__ $labels.job $labels.instance | query }}{{ range $i, $s := sortByLabel `broker` . }}{{ if $i }}, {{ end }}{{ $s.Labels.broker }}{{ end }}{{ else }}none contacted{{ end }}.'
+      description: 'A certificate is not accepted, or the credentials are rejected or unavailable. Broker IDs: {{ with printf `topk(10, sum by (broker) (increase(lso_exporter_requests_total{error=~"authentication|tls",__cluster__=%q,job=%q,instance=%q}[10m])) > 0)` (or $labels.__cluster__ "") $labels.job $labels.instance | query }}{{ range $i, $s := sortByLabel `broker` . }}{{ if $i }}, {{ end }}{{ $s.Labels.broker }}{{ end }}{{ else }}none contacted{{ end }}.'
       next_step: Find the error in the exporter's log, or run lso-exporter diagnose with its configuration.
       runbook_url: __runbooks__exporter-authentication-failed.md
       summary: Exporter {{ $labels.instance }}{{ with $labels.__cluster__ }} in {{ . }}{{ end }} fails SASL authentication or the TLS handshake
