@@ -202,7 +202,7 @@ func harm(page string) (faults []string) {
 	if !found {
 		fault("the page has no style")
 	}
-	elements := strings.Fields("!DOCTYPE html head meta title style body header h1 h2 h3 nav a p b span link form input button main footer article div ol svg rect pre ul li table tr th td dl dt dd")
+	elements := strings.Fields("!DOCTYPE html head meta title style body header h1 h2 h3 nav a p b span link form input button main footer article div ol svg rect pre ul li table tr th td dl dt dd details summary")
 	for _, m := range tag.FindAllStringSubmatch(before+after, -1) {
 		if !slices.Contains(elements, strings.TrimPrefix(m[1], "/")) {
 			fault("the page has the element %s", m[0])

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"html/template"
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
@@ -40,6 +41,7 @@ var (
 		"name":    diagnose.Name,
 		"clock":   func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") },
 		"bar":     bar,
+		"clauses": func(headline string) []string { return strings.SplitN(headline, ": ", 2) },
 	}).ParseFS(templateFiles, "templates/*.html"))
 
 	// statusPolicy allows only the page's own style and script, by their hashes.
