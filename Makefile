@@ -9,7 +9,7 @@ STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint workflows generate kafka model hangs parity suites frameworks alerts oracle rulers browser chart image kubernetes bench bench-process vuln ci judge
+.PHONY: help build test race lint workflows generate kafka model hangs parity suites frameworks alerts oracle rulers browser pictures chart image kubernetes bench bench-process vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -67,6 +67,9 @@ rulers: ## Run the rule scenarios on Prometheus 3 and vmalert; needs Debian's vi
 browser: ## Drive the status page in Chromium; needs Debian's chromium and npm.
 	modules=$$(mktemp -d) && trap 'rm -rf "$$modules"' EXIT && npm install --silent --prefix "$$modules" playwright-core@1.66.1 && \
 		NODE_PATH=$$modules/node_modules LSO_BROWSER=1 go test -count=1 -run Chromium ./web
+
+pictures: ## Draw the pictures in docs/images (7 minutes; Prometheus, npm, Debian's chromium).
+	test/pictures/run
 
 chart: ## Validate the charts with Helm and Kubernetes (the first build takes 15 minutes).
 	cd test/deploy/chart && go test -timeout 60m ./...
