@@ -788,3 +788,14 @@ func TestSummaryNamesTheShard(t *testing.T) {
 		t.Errorf("summary %q, want %q", got, want)
 	}
 }
+
+func TestAnUnconfirmedOldTransactionHasOneStep(t *testing.T) {
+	r := once(func(v *lag.View) {
+		b := blocker(lag.Unknown, "", time.Hour)
+		b.Reason = lag.ReasonNotYetConfirmed
+		held(v, "orders", 3, b).StalledFor = 0
+	}).watch().Report()
+	if got := r.Transactions[0].Remedy; !slices.Equal(got, []string{waitLonger}) {
+		t.Errorf("got the steps %q", got)
+	}
+}

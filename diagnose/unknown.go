@@ -35,7 +35,9 @@ func (r *reporter) explainUnknown(t *Transaction) {
 		whose = " by the producer's timestamps, which a backfill can distort"
 	}
 	t.meaning("It has been open for %s%s. The stall was observed for %s, and confirming it takes %s.", span(age), whose, span(t.stalled()), span(r.HeldAfter))
-	t.remedy("Run diagnose again with a longer --wait.")
+	if e.remedy != waitLonger {
+		t.remedy(waitLonger)
+	}
 }
 
 // normalAgeFactor is the multiple of HeldAfter up to which an age is unremarkable.
@@ -54,8 +56,9 @@ func (t *Transaction) stalled() time.Duration {
 type explanation struct{ meaning, remedy string }
 
 const (
-	runAgain = "Run diagnose again."
-	grantACL = "Grant the missing ACL listed below, then run diagnose again."
+	runAgain   = "Run diagnose again."
+	waitLonger = "Run diagnose again with a longer --wait."
+	grantACL   = "Grant the missing ACL listed below, then run diagnose again."
 )
 
 // unknownReasons explains every reason for an unknown verdict.
@@ -66,7 +69,7 @@ var unknownReasons = map[lag.Reason]explanation{
 	},
 	lag.ReasonNotYetConfirmed: {
 		"The transaction appears to be hanging. Confirmation needs a second sweep, and a majority of the brokers must agree on the leaders.",
-		"Run diagnose again with a longer --wait.",
+		waitLonger,
 	},
 	lag.ReasonStaleAnswer: {
 		"The leader's producer state does not match its offsets.",
