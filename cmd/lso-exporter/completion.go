@@ -8,6 +8,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
+// addBootstrapServer offers the alias that the examples use. kingpin omits it, because
+// aliases are hidden flags.
+const addBootstrapServer = `sed 's/^--kafka.brokers$/& --bootstrap-server/'`
+
 // completionScripts ask the binary for candidates, so they stay valid after an upgrade.
 // They pass only the command's name: kingpin's own scripts also pass the unfinished word,
 // which is a usage error. Anything that is no command or flag completes as a file.
@@ -23,7 +27,7 @@ var completionScripts = map[string]string{
   elif ((${#command[@]} < COMP_CWORD - 1)); then
     return
   fi
-  COMPREPLY=($(compgen -W "$("${COMP_WORDS[0]}" --completion-bash "${command[@]}" 2> /dev/null)" -- "$current"))
+  COMPREPLY=($(compgen -W "$("${COMP_WORDS[0]}" --completion-bash "${command[@]}" 2> /dev/null | ` + addBootstrapServer + `)" -- "$current"))
 }
 complete -o default -F _lso_exporter lso-exporter
 `,
@@ -40,7 +44,7 @@ elif (($#command < CURRENT - 2)); then
   _files
   return
 fi
-compadd -- $("$words[1]" --completion-bash "${(@)command}" 2> /dev/null) || _files
+compadd -- $("$words[1]" --completion-bash "${(@)command}" 2> /dev/null | ` + addBootstrapServer + `) || _files
 `,
 }
 
