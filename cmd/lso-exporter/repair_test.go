@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -151,7 +152,7 @@ func play(t *testing.T, name string) *site {
 	s := &site{t: t}
 	text, err := os.ReadFile(scenarios + name + ".txt")
 	s.must(err)
-	story, err := scenario.Parse(name, string(text))
+	story, err := scenario.Parse(path.Base(name), string(text))
 	s.must(err)
 	config, err := simulated.Config(story)
 	s.must(err)
@@ -241,6 +242,35 @@ func TestOneCommandRepairsAnIncident(t *testing.T) {
 		s.mustShow("orders", 0, "0", "2", "v")
 		s.command(0, command+" --execute --backup saved.jsonl", "Nothing to repair")
 		s.command(1, "restore --backup saved.jsonl --execute", "already visible", "was aborted")
+	})
+}
+
+// The repair guide's exercise ends as the guide says.
+func TestRepairExercise(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := play(t, "../../../docs/guides/hanging-commit")
+		s.command(0, "repair --all", "Outcome: committed", "Ready: 1.")
+		s.command(0, "repair --all --execute --backup saved.jsonl", "Wrote the COMMIT marker")
+		if got := len(s.visible("hanging-commit-t1", 0)); got != 3 {
+			t.Errorf("%d records are visible, want 3", got)
+		}
+	})
+}
+
+// A plan that does nothing gives a reason that matches the request.
+func TestPlansExplainWhyNothingHappens(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newFragile(t, "")
+		s.create("orders", fragile)
+		s.command(0, "repair --all --save --backup saved.jsonl", "Nothing to save: no open transaction")
+		old := connect(t, s.cluster, kgo.TransactionalID("old"), kgo.MaxVersions(kversion.V3_9_0()))
+		s.begin(old, "orders", 0, 1)
+		s.end(old, kgo.TryAbort)
+		s.leaveOpen(old, kgo.TryAbort, record("orders", 0, "withdrawn"))
+		s.command(0, "repair --topic orders --partition 0 --start-offset 0", "no transaction is open at offset 0")
+		s.command(0, "repair --all", "Not ready: the epoch would not fence", "Refused: 0.")
+		s.command(0, "repair --all --save --backup saved.jsonl")
+		s.command(0, "restore --backup saved.jsonl", "the transaction was aborted")
 	})
 }
 

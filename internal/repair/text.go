@@ -45,9 +45,21 @@ func (p *Plan) Text() string {
 		fmt.Fprintf(&out, "Left alone because they are live: %d. Run diagnose to see whether one continues the records of a hanging transaction.\n", p.live)
 	}
 	if len(p.Transactions) == 0 {
-		out.WriteString("Nothing to repair: no hanging transaction was found in the selection.\n")
+		out.WriteString(p.request.nothingFound())
 	}
 	return out.String()
+}
+
+// nothingFound explains an empty plan.
+func (req Request) nothingFound() string {
+	verb, kind := "repair", "hanging"
+	if req.Save {
+		verb, kind = "save", "open"
+	}
+	if start, restricted := req.StartOffset.Get(); restricted {
+		return fmt.Sprintf("Nothing to %s: no transaction is open at offset %d. Remove --start-offset to look for later ones.\n", verb, start)
+	}
+	return fmt.Sprintf("Nothing to %s: no %s transaction was found in the selection.\n", verb, kind)
 }
 
 func writeGroup(out *strings.Builder, group []*Item) {
@@ -88,7 +100,9 @@ func writeGroup(out *strings.Builder, group []*Item) {
 	if first.Action != None {
 		fact("Plan:", effects[first.Action])
 	}
-	if first.Refusal != nil {
+	if first.Refusal == ErrNotFenced { // DryRunText does not count it as refused
+		fact("Not ready:", first.Refusal.Message+".")
+	} else if first.Refusal != nil {
 		fact("Refused:", first.Refusal.Message+".")
 	}
 	out.WriteString("\n")

@@ -103,8 +103,8 @@ func (c *candidate) reasons() (all []Reason) {
 	add(c.item.Topic == offsetsTopic, Offsets)
 	add(c.visible, Visible)
 	add(c.pending, Pending)
-	add(c.item.open, Open)
 	add(c.Outcome == lag.OutcomeAborted, Aborted)
+	add(c.item.open, Open)
 	add(c.Outcome == lag.OutcomeUnknown, Unknown)
 	add(c.superseded, Superseded)
 	return all

@@ -104,6 +104,7 @@ func (d desk) translate(text string) string {
 	}
 	return strings.NewReplacer(
 		"go run ./cmd/lso-exporter demo", "lso-exporter demo --web.listen-address=127.0.0.1:0",
+		"demo --scenario docs/guides/hanging-commit.txt", "demo --web.listen-address=127.0.0.1:0 --scenario scenario.txt",
 		"curl ", "curl --silent --show-error --fail ",
 		"kafka-1:9092,kafka-2:9092", d.cluster,
 		"kafka-1:9092", d.cluster,
