@@ -125,7 +125,10 @@ func runDemo(p *cli.Process, s clusterSettings, c config.Config, flags *demoFlag
 			}
 		}()
 		if s.scenario != nil {
-			untold = play(ctx, p, s.scenario, cluster, s.cluster.Features)
+			// Ctrl-C and --for are the normal ways to end a demo, also during a step.
+			if err := play(ctx, p, s.scenario, cluster, s.cluster.Features); ctx.Err() == nil {
+				untold = err
+			}
 			return
 		}
 		untold = demo.Play(ctx, cluster)
