@@ -93,8 +93,9 @@ func (s scope) setExpr(a *Alert, k *condition.Kind) {
 	case k == condition.Stopped:
 		both := s.series(unusual, `condition=~"`+k.Name+"|"+condition.NotRecovered.Name+`"`)
 		a.Records = []Record{{Name: late, Expr: both + " - on (" + s.by(ofCondition) + ") " + s.series(allowed) + s.on("or", ofCondition, both)}}
-		a.Expr = s.most(labels, s.series(late)+s.exceeds(k)+"\n"+comment("A new exporter needs time to see a crash loop.", "or "+s.series(late))+
-			s.on("  and", labels, s.last(late, 10*time.Minute, named(condition.NotRecovered))+s.exceeds(k)))
+		a.Expr = s.most(labels, s.series(late)+s.exceeds(k)+"\n"+comment("A new exporter continues a crash loop, unless one has seen it end.", "or "+s.series(late))+
+			s.on("  and", labels, s.over("max_over_time", late, 10*time.Minute, named(condition.NotRecovered))+s.exceeds(k))+
+			s.on("  unless", labels, s.last(conditions, 10*time.Minute, named(condition.NotRecovered))+" == 0"))
 		a.Thresholds = append(a.Thresholds, Threshold{"alerts.group_seen", duration(s.GroupSeen)})
 	case k.Level == condition.GroupTopic:
 		a.Expr = s.most(labels, s.due(k))

@@ -231,9 +231,10 @@ groups:
     expr: |
       max by (cluster, group, topic) (
         lso_exporter:late > 300
-        # A new exporter needs time to see a crash loop.
+        # A new exporter continues a crash loop, unless one has seen it end.
         or lso_exporter:late
-          and on (cluster, group, topic) last_over_time(lso_exporter:late{condition="not_recovered"}[10m]) > 300
+          and on (cluster, group, topic) max_over_time(lso_exporter:late{condition="not_recovered"}[10m]) > 300
+          unless on (cluster, group, topic) last_over_time(kafka_condition_seconds{condition="not_recovered"}[10m]) == 0
       )
     keep_firing_for: 5m
     labels: {severity: critical}

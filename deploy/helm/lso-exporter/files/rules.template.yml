@@ -230,9 +230,10 @@ groups:
     expr: |
       max by (__cluster__, group, topic) (
         lso_exporter:late > __seconds/alerts.group_stopped/100/0/0__
-        # A new exporter needs time to see a crash loop.
+        # A new exporter continues a crash loop, unless one has seen it end.
         or lso_exporter:late
-          and on (__cluster__, group, topic) last_over_time(lso_exporter:late{condition="not_recovered"}[10m]) > __seconds/alerts.group_stopped/100/0/0__
+          and on (__cluster__, group, topic) max_over_time(lso_exporter:late{condition="not_recovered"}[10m]) > __seconds/alerts.group_stopped/100/0/0__
+          unless on (__cluster__, group, topic) last_over_time(kafka_condition_seconds{condition="not_recovered"}[10m]) == 0
       )
     keep_firing_for: __duration/alerts.keep_firing/100/0/0__
     labels: {severity: critical}
