@@ -792,7 +792,7 @@ func TestSummaryNamesTheShard(t *testing.T) {
 func TestAnUnconfirmedOldTransactionHasOneStep(t *testing.T) {
 	r := once(func(v *lag.View) {
 		b := blocker(lag.Unknown, "", time.Hour)
-		b.Reason = lag.ReasonNotYetConfirmed
+		b.Reason, b.AgeSource = lag.ReasonNotYetConfirmed, lag.AgeByProducer
 		held(v, "orders", 3, b).StalledFor = 0
 	}).watch().Report()
 	if got := r.Transactions[0].Remedy; !slices.Equal(got, []string{waitLonger}) {
