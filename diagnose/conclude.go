@@ -37,6 +37,22 @@ func (r *reporter) conclude() {
 	}
 }
 
+// AddDownstream adds the result of following pipelines to a finished report.
+func (r *Report) AddDownstream(groups []Downstream, untraced []Untraced) {
+	r.Downstream, r.Untraced = groups, untraced
+	names := make(map[string]bool)
+	for _, g := range groups {
+		names[g.Group] = true
+	}
+	switch summary := count(len(names), "group") + be(len(names)) + "downstream of a blocked application"; {
+	case len(names) == 0:
+	case r.Status == HeldBack:
+		r.Summary += "; " + summary
+	default:
+		r.Status, r.Summary = HeldBack, summary
+	}
+}
+
 // inactiveWithLag counts the inactive groups that are behind. A job that died before
 // this process started cannot be told from an abandoned group.
 func (r *reporter) inactiveWithLag() int {

@@ -128,6 +128,10 @@ type Report struct {
 	Groups []Group `json:"groups"`
 	// Forecasts has the outlook of the groups that are behind, earliest deadline first.
 	Forecasts []Forecast `json:"forecasts,omitempty"`
+	// Downstream lists the groups that starve behind a blocked application, and Untraced where
+	// a pipeline could not be followed. Only a one-off diagnosis has them.
+	Downstream []Downstream `json:"downstream_groups,omitempty"`
+	Untraced   []Untraced   `json:"untraced_groups,omitempty"`
 	// Missing lists the missing ACLs.
 	Missing []Missing `json:"missing_rights"`
 	// Untold lists the other collection errors.

@@ -32,6 +32,7 @@ func (r *Report) Text(w io.Writer, colours bool) error {
 	t := &text{colours: colours}
 	t.status(r)
 	t.held(r)
+	t.downstream(r)
 	t.forecasts(r)
 	t.unconfirmed(r)
 	t.missingACLs(r)
@@ -130,6 +131,35 @@ func (t *text) groups(list []Group) {
 		t.steps(g.Remedy, g.Commands)
 		t.fact("Runbook", g.Runbook)
 	}, func(i int) { t.headline(list[i].Headline) }, func(i int) bool { return len(list[i].Commands) > 0 })
+}
+
+// downstream writes the starved groups, and where a pipeline could not be followed.
+func (t *text) downstream(r *Report) {
+	if len(r.Downstream)+len(r.Untraced) == 0 {
+		return
+	}
+	t.section(bold, "DOWNSTREAM")
+	t.entries(len(r.Downstream), func(i int) {
+		d := &r.Downstream[i]
+		t.headline(d.headline())
+		t.fact("Cause", d.cause())
+		t.fact("Path", d.path())
+	}, func(i int) { t.headline(r.Downstream[i].headline()) }, func(int) bool { return false })
+	t.WriteString("\n")
+	if len(r.Downstream) > 0 {
+		t.prose("", "Restarting these groups does not help. Run diagnose with --topic "+shell(r.Downstream[0].Root.Topic)+" for advice on the transaction.")
+	}
+	byReason := make(map[string][]string)
+	for _, u := range r.Untraced {
+		byReason[u.Reason] = append(byReason[u.Reason], name(u.Group))
+	}
+	for _, reason := range slices.Sorted(keys(byReason)) {
+		noun := "group "
+		if len(byReason[reason]) > 1 {
+			noun = "groups "
+		}
+		t.prose("- ", "The output of "+noun+enumerate(byReason[reason])+" is not followed: "+printable(reason)+".")
+	}
 }
 
 // forecasts writes the most urgent forecasts.

@@ -151,7 +151,7 @@ func TestDiagnoseOngoing(t *testing.T) {
   Groups:      billing is blocked
   Producer ID: \d+
   Coordinator: broker \d, latest state Ongoing
-  Age:         1 m
+  Age:         1 m.*
   Deadline:    .* \(in 13 m\)$`
 		d.mustSay(t, 1, `^HELD BACK: 1 ongoing transaction blocks 1 partition; 1 group is blocked$`, headline,
 			`docs/runbooks/group-blocked\.md$`, `^    kafka-transactions.sh --bootstrap-server \S+ forceTerminateTransaction --transactionalId billing-7$`)

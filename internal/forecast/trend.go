@@ -152,10 +152,10 @@ func (t *trend) heading(now time.Duration, r rhythm) Heading {
 	switch draining := drained(t.from, t.last, r); {
 	case draining && t.last.age <= t.from.age:
 		return Gaining
-	case now-t.began < 2*r.usual() && now-t.began < 2*r.window():
-		return Undecided
-	case t.aligned && t.last.age > max(least+2*r.period, r.usual()):
+	case t.aligned && least > 0 && t.last.age > max(least+2*r.period, r.usual()):
 		return Losing
+	case now-t.began < 2*r.usual():
+		return Undecided
 	}
 	return Holding
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/internal/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/forecast"
 	"github.com/lso-exporter/lso-exporter/internal/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -62,7 +63,8 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	defer kafka.Close()
 	about := diagnoseOptions(c, kafka)
 	about.Groups, about.Topics, about.TransactionalIDs = d.Groups, d.Topics, d.TransactionalIDs
-	about.Connection, about.Judge = d.Connection, condition.NewTracker(Policy(c)).Judge
+	seen := &observed{tracker: condition.NewTracker(Policy(c))}
+	about.Connection, about.Judge = d.Connection, seen.judge
 	watch := diagnose.NewWatch(about)
 	if !d.watch(ctx, watch, kafka, c) {
 		return nil, errors.New("interrupted before the first sweep finished")
@@ -72,7 +74,9 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	}
 	// An interrupt ends the wait for verdicts, but the report still needs outcomes.
 	watch.Investigate(gatherEvidence(context.WithoutCancel(ctx), kafka))
-	return watch.Report(), nil
+	report := watch.Report()
+	d.trace(ctx, kafka, c, seen, report)
+	return report, nil
 }
 
 func gatherEvidence(ctx context.Context, client collector.Client) func(*lag.View) map[*lag.Blocker]lag.Evidence {
@@ -90,6 +94,7 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 	runner := collector.NewRunner(kafka, options)
 	preview := diagnose.Preview{Colours: d.Colours}
 	var begun time.Time
+	repeated := false
 	for n := 1; ; n++ {
 		d.Progress("reading the cluster")
 		runner.Sweep(ctx)
@@ -105,6 +110,11 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 			if a := auditOnce(ctx, kafka, options); a != nil {
 				watch.Audited(a)
 			}
+		}
+		// A sweep reads the retention for the groups that the previous one found behind.
+		if !repeated && len(view.Retention) == 0 && len(forecast.Waits(view, nil)) > 0 && len(watch.Pending()) == 0 {
+			repeated = true
+			continue
 		}
 		pending := watch.Pending()
 		spent := time.Since(begun)

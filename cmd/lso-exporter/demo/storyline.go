@@ -74,7 +74,11 @@ func (s script) createTopics(ctx context.Context) error {
 	}
 	defer cl.Close()
 	for _, t := range s.Topics {
-		_, err := kadm.NewClient(cl).CreateTopic(ctx, int32(t.Partitions), int16(t.Replicas), nil, t.Name)
+		properties := make(map[string]*string)
+		if retention, set := s.Retention[t.Name]; set {
+			properties["retention.ms"] = new(fmt.Sprint(retention.Milliseconds()))
+		}
+		_, err := kadm.NewClient(cl).CreateTopic(ctx, int32(t.Partitions), int16(t.Replicas), properties, t.Name)
 		if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
 			return fmt.Errorf("create topic %s: %w", t.Name, err)
 		}
@@ -84,7 +88,7 @@ func (s script) createTopics(ctx context.Context) error {
 
 // applications returns the applications with a steady workload.
 func (s script) applications() []workload.App {
-	apps := []workload.App{s.Invoicing, s.Mailer}
+	apps := []workload.App{s.Invoicing, s.Bookkeeping, s.Mailer}
 	for _, p := range s.Producers {
 		apps = append(apps, p)
 	}
@@ -94,13 +98,33 @@ func (s script) applications() []workload.App {
 	return apps
 }
 
-// hang creates a hanging transaction in ledger, after group bookkeeping has committed.
+// hang commits a transaction whose marker does not reach ledger, after group bookkeeping has committed.
 func (s script) hang(ctx context.Context) error {
 	if !wait(ctx, s.Readable) {
 		return nil
 	}
 	h := s.LedgerImport
-	return workload.Hang(ctx, s.cluster.Bootstrap(), h.Topic, h.Partition, h.TransactionalID, h.Records)
+	cl, err := kgo.NewClient(kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.ClientID(h.TransactionalID),
+		kgo.TransactionalID(h.TransactionalID), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	defer s.cluster.Install(simbroker.DropMarkers{Topic: h.Topic})()
+	records := make([]*kgo.Record, h.Records)
+	for i := range records {
+		records[i] = &kgo.Record{Topic: h.Topic, Partition: h.Partition, Value: fmt.Append(nil, "imported entry ", i)}
+	}
+	if err := errors.Join(cl.BeginTransaction(), cl.ProduceSync(ctx, records...).FirstErr(), cl.EndTransaction(ctx, kgo.TryCommit)); err != nil {
+		return fmt.Errorf("commit a transaction in %s: %w", h.Topic, err)
+	}
+	// The response precedes the markers.
+	for wait(ctx, 100*time.Millisecond) {
+		if described, _ := kadm.NewClient(cl).DescribeTransactions(ctx, h.TransactionalID); described[h.TransactionalID].State == "CompleteCommit" {
+			break
+		}
+	}
+	return nil
 }
 
 // leave leaves transactions open in shipments, after group dispatch has committed.

@@ -20,7 +20,8 @@ var Chapters = []Chapter{
 	{"orders", "an exactly-once pipeline turns orders into invoices: healthy"},
 	{"payments", "group settlement is slow, then catches up: its LSO lag is real"},
 	{"shipments", "transaction carrier-sync is left open: it blocks group dispatch"},
-	{"ledger", "transaction ledger-import hangs: it blocks group bookkeeping indefinitely"},
+	{"ledger", "ledger-import committed, but hangs: it blocks group bookkeeping until retention"},
+	{"balances", "bookkeeping writes it exactly once: group reporting starves, and looks caught up"},
 	{"returns", "group refunds is stuck on one record: no transaction blocks it"},
 	{"campaigns", "an application aborts half its transactions: offsets with nothing to read"},
 	{"audit", "the follower periodically stops fetching: HWM stays behind LEO"},
@@ -54,6 +55,10 @@ type Story struct {
 	Consumers []workload.Consumer
 	Invoicing workload.Pipeline
 	Mailer    workload.Transactor
+	// Bookkeeping is the pipeline that LedgerImport blocks.
+	Bookkeeping workload.Pipeline
+	// Retention holds retention.ms of the topics that do not have the default.
+	Retention map[string]time.Duration
 
 	// Readable is the initial period in which ledger and shipments can be
 	// consumed, so that their groups commit offsets. After it, CarrierSync starts
@@ -74,7 +79,7 @@ type Topic struct {
 	Partitions, Replicas int
 }
 
-// Hang describes a hanging transaction in a partition (workload.Hang).
+// Hang describes a hanging transaction in a partition.
 type Hang struct {
 	Topic           string
 	Partition       int32
@@ -112,6 +117,7 @@ func Of(brokers int, seeds []string) Story {
 		Topics: []Topic{
 			{"orders", 3, replicas}, {"invoices", 3, replicas}, {"payments", 1, replicas}, {"shipments", 1, replicas},
 			{"ledger", 1, replicas}, {"returns", 1, replicas}, {"campaigns", 1, replicas}, {"audit", 1, min(replicas, 2)},
+			{"balances", 1, replicas},
 		},
 		Producers: []workload.Producer{
 			{Seeds: seeds, Topic: "orders", Every: 20 * time.Millisecond},
@@ -123,7 +129,7 @@ func Of(brokers int, seeds []string) Story {
 		},
 		Consumers: []workload.Consumer{
 			{Seeds: seeds, Group: "dispatch", Topic: "shipments"},
-			{Seeds: seeds, Group: "bookkeeping", Topic: "ledger"},
+			{Seeds: seeds, Group: "reporting", Topic: "balances"},
 			{Seeds: seeds, Group: "mailing", Topic: "campaigns"},
 			{Seeds: seeds, Group: "compliance", Topic: "audit"},
 		},
@@ -131,6 +137,8 @@ func Of(brokers int, seeds []string) Story {
 			Seeds: seeds, Group: "invoicing", From: "orders", To: "invoices",
 			TransactionalID: "invoicing-0", Work: 50 * time.Millisecond,
 		},
+		Bookkeeping: workload.Pipeline{Seeds: seeds, Group: "bookkeeping", From: "ledger", To: "balances", TransactionalID: "bookkeeping-0"},
+		Retention:   map[string]time.Duration{"ledger": 6 * time.Hour},
 		Mailer: workload.Transactor{
 			Seeds: seeds, Topic: "campaigns", TransactionalID: "mailer", Records: 5,
 			Work: 200 * time.Millisecond, Pause: 300 * time.Millisecond, AbortEvery: 2,

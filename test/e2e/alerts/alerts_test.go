@@ -280,4 +280,5 @@ func TestAlertsArrive(t *testing.T) {
 	}
 	t.Logf("from start to resolution in %v", time.Since(begun).Round(time.Second))
 	t.Run("dashboard", func(t *testing.T) { s.dashboardHasData(t, begun, held) })
+	t.Run("autoscalers", func(t *testing.T) { s.autoscalersSeeTheBacklog(t, held) })
 }

@@ -1,0 +1,118 @@
+package monitor
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/internal/downstream"
+	"github.com/lso-exporter/lso-exporter/internal/logread"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// surveySweeps is how many sweeps show that a group is blocked: the stall needs two, and a
+// lag of transaction markers one more.
+const surveySweeps = 3
+
+// observed is the first and last of some views, and the conditions of the last.
+type observed struct {
+	tracker     *condition.Tracker
+	first, last *lag.View
+	judged      *condition.Set
+}
+
+func (o *observed) judge(view *lag.View) *condition.Set {
+	if o.first == nil {
+		o.first = view
+	}
+	o.last, o.judged = view, o.tracker.Judge(view)
+	return o.judged
+}
+
+// trace adds the groups downstream of blocked ones to a report.
+func (d Diagnosis) trace(ctx context.Context, kafka *collector.Kafka, c config.Config, seen *observed, report *diagnose.Report) {
+	roots, narrowed := downstream.Roots(seen.last, seen.judged), len(d.Groups)+len(d.Topics) > 0
+	if ctx.Err() != nil || seen.last.Failure != "" || len(roots) == 0 && !narrowed {
+		return
+	}
+	d.Progress("following the pipeline")
+	ctx, cancel := context.WithTimeout(ctx, 2*evidenceTimeout)
+	defer cancel()
+	cluster, err := logread.Source{Client: kafka}.Connect(ctx)
+	if err != nil {
+		for _, root := range roots {
+			report.Untraced = append(report.Untraced, diagnose.Untraced{Group: root.Group, Reason: err.Error()})
+		}
+		return
+	}
+	if narrowed {
+		if len(roots) == 0 && !downstream.FedByTransactions(ctx, cluster, seen.last) {
+			return
+		}
+		if whole := d.survey(ctx, cluster.Source, kafka, c); whole.last != nil && whole.last.Failure == "" {
+			seen, roots = whole, downstream.Roots(whole.last, whole.judged)
+		}
+	}
+	if len(roots) > 0 {
+		report.AddDownstream(d.concerned(downstream.Walk(seen.last, roots, downstream.ReadLogs(ctx, cluster, seen.first, seen.last))))
+	}
+}
+
+// survey sweeps the cluster without the selection, which hides the other stages.
+func (d Diagnosis) survey(ctx context.Context, source logread.Source, kafka *collector.Kafka, c config.Config) *observed {
+	d.Groups, d.Topics = nil, nil
+	options := d.options(c)
+	options.NoTimeIndex = true
+	runner, seen := collector.NewRunner(kafka, options), &observed{tracker: condition.NewTracker(Policy(c))}
+	for n := 0; n < surveySweeps && (n == 0 || source.Wait(ctx, min(time.Second, c.Sweep.Interval)) == nil); n++ {
+		if runner.Sweep(ctx); ctx.Err() != nil {
+			break
+		}
+		seen.judge(runner.View())
+		if !slices.ContainsFunc(seen.last.Topics, func(t lag.TopicView) bool {
+			return slices.ContainsFunc(t.Partitions, func(p lag.PartitionView) bool { return p.Below })
+		}) {
+			break
+		}
+	}
+	return seen
+}
+
+// concerned returns the paths that pass through the selection. If none does, any gap may hide one.
+func (d Diagnosis) concerned(r downstream.Result) (groups []diagnose.Downstream, untraced []diagnose.Untraced) {
+	passes := func(p downstream.Path) bool {
+		groups, topics := []string{p.Group}, []string{p.Root.Topic}
+		for _, link := range p.Links {
+			groups, topics = append(groups, link.Group), append(topics, link.Topic)
+		}
+		return meets(d.Groups, groups...) && meets(d.Topics, topics...) && meets(d.TransactionalIDs, p.Root.Cause.TransactionalID)
+	}
+	for _, s := range r.Starved {
+		if !passes(s.Path) {
+			continue
+		}
+		g := diagnose.Downstream{Group: s.Group, Topic: s.Links[len(s.Links)-1].Topic, InputStopped: s.Stopped, Root: diagnose.Root{
+			Topic: s.Root.Topic, Partition: s.Root.Partition, TransactionalID: s.Root.Cause.TransactionalID, Verdict: s.Root.Cause.Verdict, Seconds: s.Root.For.Seconds(),
+		}}
+		for _, link := range s.Links {
+			g.Via = append(g.Via, diagnose.Hop{Group: link.Group, Topic: link.Topic, ProducerID: lag.ProducerID(link.Producer)})
+		}
+		groups = append(groups, g)
+	}
+	unrelated := len(groups)+len(d.TransactionalIDs) == 0 && !slices.ContainsFunc(r.Gaps, func(g downstream.Gap) bool { return passes(g.Path) })
+	for _, g := range r.Gaps {
+		if u := (diagnose.Untraced{Group: g.Group, Reason: g.Reason}); (unrelated || passes(g.Path)) && !slices.Contains(untraced, u) {
+			untraced = append(untraced, u)
+		}
+	}
+	return groups, untraced
+}
+
+// meets reports whether a selection has one of some names. An empty one has all.
+func meets(selection []string, names ...string) bool {
+	return len(selection) == 0 || slices.ContainsFunc(names, func(name string) bool { return slices.Contains(selection, name) })
+}
