@@ -282,7 +282,7 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 func (r *reporter) forecasts() {
 	for _, f := range r.judged.Forecasts.All {
 		blocked := func(c Condition) bool { return c.Group == f.Group && c.Topic == f.Topic }
-		if len(f.Behind) > 0 && selected(r.Groups, f.Group) && selected(r.Topics, f.Topic) && (!r.ofProducers() || slices.ContainsFunc(r.report.Conditions, blocked)) {
+		if f.Behind && selected(r.Groups, f.Group) && selected(r.Topics, f.Topic) && (!r.ofProducers() || slices.ContainsFunc(r.report.Conditions, blocked)) {
 			r.report.Forecasts = append(r.report.Forecasts, newForecast(f, r.view.Retention[f.Topic]))
 		}
 	}

@@ -27,12 +27,6 @@ func (o *objects) atRisk(f *forecast.Forecast) bool {
 	return o.conditions.Holds(condition.RetentionNear, condition.Subject{Group: f.Group, Topic: f.Topic})
 }
 
-// worthWatching reports whether the compact profile shows a partition's deadline.
-func worthWatching(p forecast.Partition) bool {
-	d, known := p.ByTime.Get()
-	return known && (d.Left <= d.Of/2 || p.Row.State == lag.StateStopped || p.Row.State == lag.StateBlocked)
-}
-
 // forecastSources are the metrics of docs/concepts/forecasts.md.
 var forecastSources = []source{
 	ofForecast(Metric{
@@ -49,9 +43,9 @@ var forecastSources = []source{
 	ofForecast(Metric{
 		Name: "kafka_group_topic_retention_headroom_seconds", Type: Gauge, Unit: "seconds, as of the sweep",
 		Meaning: "Lower bound of the time until retention.ms deletes a record that the group has not read, by record timestamps. 0 if that can happen now.",
-		Sparse:  "while the group is a minute behind, stopped or blocked; with granularity compact, only in those two states or after half the retention",
+		Sparse:  "while the group is a minute behind, stopped or blocked; with granularity compact, only in those two states, while falling behind, or after half the retention",
 	}, func(o *objects, f *forecast.Forecast, add emit) {
-		if !o.compact || slices.ContainsFunc(f.Behind, worthWatching) {
+		if !o.compact || f.Waiting || len(f.Notable) > 0 {
 			seconds(f.Headroom, add)
 		}
 	}),

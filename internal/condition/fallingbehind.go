@@ -14,7 +14,7 @@ var FallingBehind = &Kind{
 		for _, f := range s.set.Forecasts.All {
 			var affected []*lag.GroupPartitionView
 			c := Condition{Subject: Subject{Group: f.Group, Topic: f.Topic}}
-			for _, p := range f.Behind {
+			for _, p := range f.Notable {
 				if p.FallingFor > 0 {
 					affected, c.For = append(affected, p.Row), max(c.For, p.FallingFor)
 				}

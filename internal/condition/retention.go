@@ -35,7 +35,7 @@ var RetentionImminent = &Kind{
 }
 
 // endangered returns the finder of groups whose heading is at least as bad as worst, and
-// whose deadline is within a margin.
+// whose deadline is within a margin of at most half the retention.
 func endangered(worst forecast.Heading, margin func(retention time.Duration) time.Duration) func() func(*sweep) {
 	return func() func(*sweep) {
 		since := make(starts)
@@ -43,7 +43,7 @@ func endangered(worst forecast.Heading, margin func(retention time.Duration) tim
 			since.expire(s)
 			for _, f := range s.set.Forecasts.All {
 				var affected []*lag.GroupPartitionView
-				for _, p := range f.Behind {
+				for _, p := range f.Notable {
 					near := func(deadline lag.Optional[forecast.Deadline]) bool {
 						d, known := deadline.Get()
 						// A group that works off a burst loses ground, but may finish in time.

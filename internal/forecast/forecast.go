@@ -40,8 +40,11 @@ type Forecast struct {
 	// GroupView and TopicView are the subject in the view.
 	GroupView *lag.GroupView
 	TopicView *lag.GroupTopicView
-	// Behind holds the partitions on which the group is behind, by number.
-	Behind []Partition
+	// Behind means that the group is behind on some partition, and Waiting that it is stopped
+	// or blocked on one.
+	Behind, Waiting bool
+	// Notable holds the partitions that fall behind or have used half their retention, by number.
+	Notable []Partition
 
 	// Headroom is a lower bound of the time until retention.ms deletes an unread record.
 	// NoHeadroom says why it is unknown, if the group is behind.
@@ -50,7 +53,7 @@ type Forecast struct {
 	// SizeHeadroom estimates the same for retention.bytes.
 	SizeHeadroom lag.Optional[time.Duration]
 	// CatchUp is the time until the slowest partition has caught up. It is unknown unless
-	// every partition in Behind is on its way.
+	// every partition that is behind is on its way.
 	CatchUp lag.Optional[time.Duration]
 
 	// Deleted and Reset count the offsets skipped since the tracker first saw the subject.
@@ -78,7 +81,7 @@ type Deadline struct {
 }
 
 // Heading is how the age of the next unread record develops.
-type Heading int
+type Heading uint8
 
 // The headings.
 const (

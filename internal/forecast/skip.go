@@ -45,14 +45,12 @@ type position struct {
 	lost      uint32  // offsets between committed and the log start
 	backlog   uint32  // offsets between the position and the high watermark
 	empty     uint32  // offsets after committed that are known to hold no record
-	since     uint32  // when it last moved or had nothing to read, in seconds
+	since     uint32  // when it last moved or had nothing to read, in seconds; 0 before the first view
 	rate      float32 // the recent peak of its progress, in offsets per second
-	number    int32
-	seen      bool
-	record    bool // a record was seen after committed
-	overtaken bool // committed was read while the log start was already above it
-	stuck     bool // it was stopped or blocked
-	purged    bool // deletion follows its commits
+	record    bool    // a record was seen after committed
+	overtaken bool    // committed was read while the log start was already above it
+	stuck     bool    // it was stopped or blocked
+	purged    bool    // deletion follows its commits
 }
 
 // pace is the timing of a group in one view, in seconds.
@@ -69,13 +67,13 @@ type pace struct {
 // observe applies a row whose offsets are known. If its commit skipped offsets, the result
 // has the end of those that were deleted. reset means that the rest was skipped too.
 func (p *position) observe(row *lag.GroupPartitionView, logStart lag.Offset, at *pace) (from, deleted lag.Offset, reset bool) {
-	committed := value(row.Committed)
-	if p.seen && committed > p.committed {
+	committed, seen := value(row.Committed), p.since > 0
+	if seen && committed > p.committed {
 		from, deleted, reset = p.advance(committed, logStart, value(row.LSOLag), at)
 	}
-	lost, moved := saturated(value(row.Lost)), !p.seen || committed != p.committed
+	lost, moved := saturated(value(row.Lost)), !seen || committed != p.committed
 	// An application that deletes what it has committed can do so between the two reads.
-	p.overtaken = lost > 0 && (at.ordered || p.seen && committed < p.committed+lag.Offset(p.lost) || !at.purges && !p.purged)
+	p.overtaken = lost > 0 && (at.ordered || seen && committed < p.committed+lag.Offset(p.lost) || !at.purges && !p.purged)
 	if moved {
 		p.record, p.empty = false, 0
 	}
@@ -88,7 +86,7 @@ func (p *position) observe(row *lag.GroupPartitionView, logStart lag.Offset, at 
 	case row.LostNoRecords:
 		p.empty = max(p.empty, lost)
 	}
-	p.committed, p.lost, p.backlog, p.seen = committed, lost, saturated(value(row.HWMLag)), true
+	p.committed, p.lost, p.backlog = committed, lost, saturated(value(row.HWMLag))
 	p.stuck = row.State == lag.StateBlocked || row.State == lag.StateStopped
 	return from, deleted, reset
 }

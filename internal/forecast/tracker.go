@@ -29,10 +29,13 @@ type Tracker struct {
 
 // subject is the state of a group on a topic.
 type subject struct {
-	id        lag.TopicID
-	seen      time.Time
-	positions []position       // like GroupTopicView.Partitions
-	trends    map[int32]*trend // of the partitions on which it is behind
+	id   lag.TopicID
+	seen time.Time
+	// By partition number. Only a group that is behind has trends, and growths only with
+	// retention.bytes.
+	positions []position
+	trends    []trend
+	growths   map[int32]*growth
 
 	deleted, reset lag.Count
 	skips          []Skip // only appended to, because sets share it
@@ -44,6 +47,7 @@ func (t *Tracker) Observe(view *lag.View) *Set {
 		*t = Tracker{first: view.Ended, cluster: cluster.ID, subjects: make(map[Subject]*subject)}
 	}
 	set := &Set{index: make(map[Subject]*Forecast)}
+	var f Forecast
 	for i := range view.Groups {
 		g := &view.Groups[i]
 		for j := range g.Topics {
@@ -51,10 +55,10 @@ func (t *Tracker) Observe(view *lag.View) *Set {
 			if topic == nil {
 				continue
 			}
-			f := Forecast{Subject: Subject{g.Name, topic.Name}, GroupView: g, TopicView: &g.Topics[j]}
+			f = Forecast{Subject: Subject{g.Name, topic.Name}, GroupView: g, TopicView: &g.Topics[j]}
 			o := observation{view: view, topic: topic, retention: view.Retention[topic.Name], now: view.Ended.Sub(t.first), subject: t.subject(f.Subject, topic.ID)}
 			set.Skips = append(set.Skips, o.apply(&f)...)
-			if len(f.Behind)+len(f.Skips) > 0 {
+			if f.Behind || len(f.Skips) > 0 {
 				set.index[f.Subject] = new(f)
 				set.All = append(set.All, set.index[f.Subject])
 			}
@@ -72,28 +76,17 @@ func (t *Tracker) subject(key Subject, id lag.TopicID) *subject {
 		t.subjects[key] = s
 	}
 	if id != (lag.TopicID{}) && id != s.id {
-		s.id, s.positions, s.trends, s.skips = id, nil, nil, nil
+		s.id, s.positions, s.trends, s.growths, s.skips = id, nil, nil, nil, nil
 	}
 	return s
 }
 
-// align makes the positions match some rows, keeping existing entries.
-func (s *subject) align(rows []lag.GroupPartitionView) {
-	same := len(rows) == len(s.positions)
-	for i := 0; same && i < len(rows); i++ {
-		same = rows[i].Partition == s.positions[i].number
+// grown returns a list with at least n elements, and no spare capacity.
+func grown[T any](list []T, n int) []T {
+	if len(list) >= n {
+		return list
 	}
-	if same {
-		return
-	}
-	aligned := make([]position, len(rows))
-	for i := range rows {
-		aligned[i].number = rows[i].Partition
-		if j, found := slices.BinarySearchFunc(s.positions, rows[i].Partition, func(p position, n int32) int { return int(p.number) - int(n) }); found {
-			aligned[i] = s.positions[j]
-		}
-	}
-	s.positions, s.trends = aligned, nil
+	return append(make([]T, 0, n), list...)[:n]
 }
 
 // An observation is one subject in one view.
@@ -102,17 +95,20 @@ type observation struct {
 	view      *lag.View
 	topic     *lag.TopicView
 	retention lag.Retention
-	now       time.Duration // since the tracker's first view
-	size      lag.Optional[float64]
+	now       time.Duration         // since the tracker's first view
+	size      lag.Optional[float64] // in bytes per offset, once it was needed
+	lagging   bool                  // some partition does not catch up
 }
 
 // apply fills in a forecast and returns the new skips.
 func (o *observation) apply(f *Forecast) (skips []Skip) {
 	rows, interval, complete := f.TopicView.Partitions, value(f.GroupView.CommitInterval), true
 	o.seen = o.view.Ended
-	o.align(rows)
+	if len(rows) > 0 {
+		o.positions = grown(o.positions, int(rows[len(rows)-1].Partition)+1)
+	}
 	at := pace{
-		now: uint32(max(0, o.now) / time.Second), period: o.view.Period.Seconds(), interval: interval.Seconds(),
+		now: 1 + uint32(max(0, o.now)/time.Second), period: o.view.Period.Seconds(), interval: interval.Seconds(),
 		ordered: !o.view.Coverage.Scoped && !slices.Contains(o.view.Coverage.Disabled, "offsets"),
 		purges:  strings.HasSuffix(f.Topic, "-repartition") && strings.HasPrefix(f.Topic, f.Group), // Kafka Streams
 	}
@@ -122,8 +118,8 @@ func (o *observation) apply(f *Forecast) (skips []Skip) {
 			complete = false
 			continue
 		}
-		before, rewound := len(skips), value(row.Committed) < o.positions[i].committed
-		from, deleted, reset := o.positions[i].observe(row, value(p.LogStart), &at)
+		before, rewound := len(skips), value(row.Committed) < o.positions[row.Partition].committed
+		from, deleted, reset := o.positions[row.Partition].observe(row, value(p.LogStart), &at)
 		// Without the policy "delete", only compaction can have removed them.
 		if deleted > from && (o.retention.Deletes || !o.retention.Read) {
 			skips = append(skips, Skip{o.view.Ended, f.Group, f.Topic, row.Partition, Deleted, from, deleted})
@@ -133,32 +129,32 @@ func (o *observation) apply(f *Forecast) (skips []Skip) {
 				o.reset += lag.Count(value(row.Committed) - deleted)
 			}
 		}
-		o.follow(f, row, rhythm{o.view.Period, interval + value(p.UsualTransaction)}, rewound || len(skips) > before)
+		o.follow(f, row, interval+value(p.UsualTransaction), rewound || len(skips) > before)
 	}
 	o.skips = append(o.skips, skips...)
 	o.skips = o.skips[max(0, len(o.skips)-maxSkips):]
 	f.Deleted, f.Reset, f.Skips = o.deleted, o.reset, o.skips
-	f.sum(complete)
+	o.conclude(f, complete)
 	return skips
 }
 
 // follow adds a partition to the forecast, if the group is behind on it.
-func (o *observation) follow(f *Forecast, row *lag.GroupPartitionView, r rhythm, jumped bool) {
-	t, isBehind := o.trends[row.Partition], behind(row)
-	recordAge, aged := age(row).Get()
-	now := reading{o.now, value(row.Committed), value(row.HWMLag) + value(row.Lost), recordAge}
-	// A group that catches up is followed to the end.
-	if !isBehind && (t == nil || !row.HasUnread || aged && (recordAge <= 2*r.period || !t.catchUp(o.now, r).IsKnown())) {
-		delete(o.trends, row.Partition)
+func (o *observation) follow(f *Forecast, row *lag.GroupPartitionView, cycle time.Duration, jumped bool) {
+	isBehind := behind(row)
+	if !isBehind && (int(row.Partition) >= len(o.trends) || !o.trends[row.Partition].followed) {
 		return
 	}
-	if t == nil {
-		if t = newTrend(now); o.trends == nil {
-			o.trends = make(map[int32]*trend)
-		}
-		o.trends[row.Partition] = t
-	}
-	if jumped || stuck(row) {
+	o.trends = grown(o.trends, len(o.positions))
+	t, r := &o.trends[row.Partition], rhythmOf(o.view.Period, cycle)
+	recordAge, aged := age(row).Get()
+	now := reading{ticksOf(o.now), uint32(value(row.Committed)), minima{saturated(value(row.HWMLag) + value(row.Lost)), ticksOf(recordAge)}}
+	switch {
+	case !isBehind && (!row.HasUnread || aged && now.age <= 2*r.period || !drained(t.from, t.last, r)):
+		*t = trend{} // a group that catches up was followed to the end
+		return
+	case !t.followed:
+		*t = newTrend(now)
+	case jumped || stuck(row):
 		t.restart(now)
 	}
 	if aged || stuck(row) {
@@ -167,51 +163,65 @@ func (o *observation) follow(f *Forecast, row *lag.GroupPartitionView, r rhythm,
 	p := Partition{Row: row, Heading: Stuck}
 	switch {
 	case !stuck(row):
-		t.moving = t.heading(o.now, r)
-		p.Heading, p.CatchUp, p.FallingFor = t.moving, t.catchUp(o.now, r), t.fallingFor(o.now, r)
-	case row.State == lag.StateStopped && row.WaitingFor < min(pause, recordAge/2, o.now-3*r.period):
+		t.moving = t.heading(now.at, r)
+		p.Heading, p.CatchUp, p.FallingFor = t.moving, t.catchUp(now.at, r), t.fallingFor(now.at, r)
+	case row.State == lag.StateStopped && row.WaitingFor < min(pause, recordAge/2, o.now-3*o.view.Period):
 		p.Heading = t.moving
 	}
 	if isBehind {
-		o.setDeadlines(f, &p, t.produceRate(now))
+		o.setDeadlines(f, &p, r)
 	}
-	f.Behind = append(f.Behind, p)
+	o.add(f, &p)
 }
 
-func (o *observation) setDeadlines(f *Forecast, p *Partition, produceRate float64) {
+func (o *observation) setDeadlines(f *Forecast, p *Partition, r rhythm) {
 	var why Reason
 	if p.ByTime, why = byTime(o.view, &o.retention, p.Row); why != "" {
 		f.NoHeadroom = why
 	}
 	// Log directories hold only the local part of a tiered topic.
-	if limit, limited := o.retention.Bytes.Get(); limited && o.retention.Read && o.retention.Deletes && !o.retention.Tiered {
-		if !o.size.IsKnown() {
-			o.size = lag.Known(bytesPerOffset(o.view, o.topic))
-		}
-		p.BySize = bySize(limit, value(o.size), produceRate, p.Row)
+	limit, limited := o.retention.Bytes.Get()
+	if !limited || !o.retention.Read || !o.retention.Deletes || o.retention.Tiered || len(o.view.Storage.LogDirs) == 0 {
+		return
+	}
+	if !o.size.IsKnown() {
+		o.size = lag.Known(bytesPerOffset(o.view, o.topic))
+	}
+	if o.growths == nil {
+		o.growths = make(map[int32]*growth)
+	}
+	number := p.Row.Partition
+	now := end{ticksOf(o.now), value(partitionOf(o.topic, number).HighWatermark)}
+	if o.growths[number] == nil {
+		o.growths[number] = &growth{now, now}
+	}
+	p.BySize = bySize(limit, value(o.size), o.growths[number].observe(now, r), p.Row)
+}
+
+// add includes a partition in the values of the topic.
+func (o *observation) add(f *Forecast, p *Partition) {
+	f.Behind, f.Waiting = true, f.Waiting || p.Row.State == lag.StateStopped || p.Row.State == lag.StateBlocked
+	f.Headroom, f.SizeHeadroom = lower(f.Headroom, p.ByTime), lower(f.SizeHeadroom, p.BySize)
+	f.CatchUp, o.lagging = lag.Known(max(value(f.CatchUp), value(p.CatchUp))), o.lagging || !p.CatchUp.IsKnown()
+	halfUsed := func(d lag.Optional[Deadline]) bool { return d.IsKnown() && value(d).Left <= value(d).Of/2 }
+	if p.FallingFor > 0 || halfUsed(p.ByTime) || halfUsed(p.BySize) {
+		f.Notable = append(f.Notable, *p)
 	}
 }
 
-// sum sets the values of the topic. One that lacks a partition would be too optimistic.
-func (f *Forecast) sum(complete bool) {
-	if len(f.Behind) == 0 {
-		return
+// conclude removes the values that lack a partition, because they would be too optimistic.
+func (o *observation) conclude(f *Forecast, complete bool) {
+	var unknown lag.Optional[time.Duration]
+	switch {
+	case !f.Behind && complete:
+		o.trends, o.growths = nil, nil
+	case f.Behind && !complete:
+		f.NoHeadroom, f.SizeHeadroom = Incomplete, unknown
 	}
-	if !complete {
-		f.NoHeadroom = Incomplete
-		return
+	if f.NoHeadroom != "" {
+		f.Headroom = unknown
 	}
-	var longest time.Duration
-	draining := true
-	for i := range f.Behind {
-		p := &f.Behind[i]
-		if f.NoHeadroom == "" {
-			f.Headroom = lower(f.Headroom, p.ByTime)
-		}
-		f.SizeHeadroom = lower(f.SizeHeadroom, p.BySize)
-		longest, draining = max(longest, value(p.CatchUp)), draining && p.CatchUp.IsKnown()
-	}
-	if draining {
-		f.CatchUp = lag.Known(longest)
+	if o.lagging || !complete {
+		f.CatchUp = unknown
 	}
 }

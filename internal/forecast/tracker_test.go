@@ -83,8 +83,8 @@ func TestSkewIsNotHidden(t *testing.T) {
 		n := lag.Offset(sweep)
 		f = tracker.Observe(viewOf(sweep, "orders", 1, log{committed: 8 * n, end: 100 + 10*n}, log{committed: 30 * n, end: 10_000 + 10*n})).Of("app", "orders")
 	}
-	if hot, other := f.Behind[0], f.Behind[1]; hot.FallingFor == 0 || other.FallingFor > 0 || other.CatchUp != lag.Known(3510*time.Second) || f.CatchUp.IsKnown() {
-		t.Errorf("partitions %+v, topic %v", f.Behind, f.CatchUp)
+	if len(f.Notable) != 1 || f.Notable[0].Row.Partition != 0 || f.Notable[0].FallingFor == 0 || f.CatchUp.IsKnown() {
+		t.Errorf("partitions %+v, topic %v", f.Notable, f.CatchUp)
 	}
 }
 

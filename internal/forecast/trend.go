@@ -17,55 +17,60 @@ const (
 	significant = 6
 )
 
+// ticks are tenths of a second. A cluster can have 100,000 trends, so their size matters.
+type ticks uint32
+
+const tick = 100 * time.Millisecond
+
+func ticksOf(d time.Duration) ticks { return ticks(saturated(lag.Count(max(0, d) / tick))) }
+
+func (t ticks) duration() time.Duration { return time.Duration(t) * tick }
+
 // rhythm is what makes the lag of a healthy group vary.
 type rhythm struct {
-	period time.Duration // of sweeps
-	cycle  time.Duration // the commit interval plus the producers' transaction duration
+	period, window ticks
+	usual          ticks // the age that the rhythm explains
 }
 
-func (r rhythm) window() time.Duration { return max(shortestWindow, 3*r.cycle) }
-
-// usual is the age that the rhythm explains.
-func (r rhythm) usual() time.Duration { return cadence.LateAfter(behindAfter, r.cycle) }
+// rhythmOf takes the sweep period, and the commit interval plus the transaction duration.
+func rhythmOf(period, cycle time.Duration) rhythm {
+	return rhythm{max(1, ticksOf(period)), ticksOf(max(shortestWindow, 3*cycle)), ticksOf(cadence.LateAfter(behindAfter, cycle))}
+}
 
 // reading is a group's progress on a partition at one time.
 type reading struct {
-	at        time.Duration // since the tracker's first view
-	committed lag.Offset
-	backlog   lag.Count // to the high watermark, because the LSO moves in steps
-	age       time.Duration
+	at        ticks  // since the tracker's first view
+	committed uint32 // wraps around, so only differences count
+	minima
 }
-
-func (r reading) end() lag.Offset { return r.committed + lag.Offset(r.backlog) }
 
 // minima are the least backlog and age in a window. They cancel a sawtooth.
 type minima struct {
-	backlog lag.Count
-	age     time.Duration
+	backlog uint32 // to the high watermark, because the LSO moves in steps
+	age     ticks
 }
 
 // trend is the state of a partition on which a group is behind. Its readings are taken
 // right after commits, when the lag is at the bottom of its sawtooth.
 type trend struct {
-	began, seen    time.Duration
-	committed      lag.Offset
+	began, seen    ticks
+	committed      uint32 // when it was last seen
 	last           reading
 	from, nextFrom reading // the backlog's drain is measured since from
-	moving         Heading // when it was last not stuck
-	aligned        bool    // last followed a commit
 
-	windowBegan      time.Duration
-	previous, window minima
-	compared         bool // previous is set
-	rises            int
-	risingSince      time.Duration
+	windowBegan, risingSince ticks
+	previous, window         minima // zero before the first
+	rises                    uint8
 
-	// The produce rate is measured since grown.
-	grown, nextGrown reading
+	followed bool    // the trend is in use
+	aligned  bool    // last followed a commit
+	moving   Heading // when it was last not stuck
 }
 
-func newTrend(now reading) *trend {
-	return &trend{began: now.at, seen: now.at, committed: now.committed, last: now, from: now, nextFrom: now, grown: now, nextGrown: now}
+func newTrend(now reading) trend {
+	t := trend{began: now.at, seen: now.at, followed: true}
+	t.restart(now)
+	return t
 }
 
 // restart forgets the drain, after a stop or a jump.
@@ -75,9 +80,6 @@ func (t *trend) restart(now reading) {
 
 // observe applies a reading.
 func (t *trend) observe(now reading, r rhythm) {
-	if now.at-t.nextGrown.at >= r.window() {
-		t.grown, t.nextGrown = t.nextGrown, now
-	}
 	// After a gap, the commit may be older than the reading suggests.
 	fresh := now.committed != t.committed && now.at-t.seen < 2*r.period-r.period/4
 	if t.committed, t.seen = now.committed, now.at; !fresh {
@@ -86,8 +88,8 @@ func (t *trend) observe(now reading, r rhythm) {
 	switch t.last = now; {
 	case !t.aligned || now.backlog >= t.from.backlog:
 		t.from, t.nextFrom, t.aligned = now, now, true // measure from the peak
-	case now.at-t.nextFrom.at < r.window():
-	case drained(t.nextFrom, now, r) || now.at-t.nextFrom.at >= 6*r.window() || now.backlog >= t.nextFrom.backlog:
+	case now.at-t.nextFrom.at < r.window:
+	case drained(t.nextFrom, now, r) || now.at-t.nextFrom.at >= 6*r.window || now.backlog >= t.nextFrom.backlog:
 		t.from, t.nextFrom = t.nextFrom, now
 	}
 	t.compare(now, r)
@@ -96,74 +98,81 @@ func (t *trend) observe(now reading, r rhythm) {
 // compare counts the successive windows whose minima rose. A burst raises the age but not the
 // backlog, and more traffic the backlog but not the age, so both must rise.
 func (t *trend) compare(now reading, r rhythm) {
-	if t.window != (minima{}) && now.at-t.windowBegan < r.window() {
+	if t.window != (minima{}) && now.at-t.windowBegan < r.window {
 		t.window = minima{min(t.window.backlog, now.backlog), min(t.window.age, now.age)}
 		return
 	}
-	if t.window != (minima{}) {
-		if t.compared && t.window.backlog > t.previous.backlog && t.window.age > t.previous.age+r.period {
-			t.rises++
-		} else {
-			t.rises, t.risingSince = 0, t.windowBegan
-		}
-		t.previous, t.compared = t.window, true
+	if t.previous != (minima{}) && t.window.backlog > t.previous.backlog && t.window.age > t.previous.age+r.period {
+		t.rises = min(t.rises+1, rises)
+	} else {
+		t.rises, t.risingSince = 0, t.windowBegan
 	}
-	t.windowBegan, t.window = now.at, minima{now.backlog, now.age}
+	t.previous, t.windowBegan, t.window = t.window, now.at, now.minima
 }
 
 // drained reports whether a backlog shrank by more than sampling explains. A commit can be
 // up to one period old when a sweep reads it.
 func drained(from, to reading, r rhythm) bool {
-	span := to.at - from.at
-	if span <= 0 || to.backlog >= from.backlog {
+	if to.at <= from.at || to.backlog >= from.backlog {
 		return false
 	}
-	perPeriod := float64(to.committed-from.committed) * float64(r.period) / float64(span)
+	perPeriod := float64(to.committed-from.committed) * float64(r.period) / float64(to.at-from.at)
 	return float64(from.backlog-to.backlog) >= significant*perPeriod
 }
 
 // catchUp returns the time until the backlog is gone at the current rates.
-func (t *trend) catchUp(now time.Duration, r rhythm) (d lag.Optional[time.Duration]) {
+func (t *trend) catchUp(now ticks, r rhythm) (d lag.Optional[time.Duration]) {
 	if !drained(t.from, t.last, r) {
 		return d
 	}
-	perSecond := float64(t.from.backlog-t.last.backlog) / (t.last.at - t.from.at).Seconds()
+	perSecond := float64(t.from.backlog-t.last.backlog) / (t.last.at - t.from.at).duration().Seconds()
 	const longest = 365 * 24 * 3600
-	if left := float64(t.last.backlog)/perSecond - (now - t.last.at).Seconds(); left < longest {
+	if left := float64(t.last.backlog)/perSecond - (now - t.last.at).duration().Seconds(); left < longest {
 		return lag.Known(seconds(max(0, left)))
 	}
 	return d
 }
 
 // fallingFor returns how long the lag has grown, or 0 if it has not for long enough.
-func (t *trend) fallingFor(now time.Duration, r rhythm) time.Duration {
-	if t.rises < rises || t.last.age <= r.usual() || drained(t.from, t.last, r) {
+func (t *trend) fallingFor(now ticks, r rhythm) time.Duration {
+	if t.rises < rises || t.last.age <= r.usual || drained(t.from, t.last, r) {
 		return 0
 	}
-	return now - t.risingSince
+	return (now - t.risingSince).duration()
 }
 
 // heading returns the heading of a group that is not stuck.
-func (t *trend) heading(now time.Duration, r rhythm) Heading {
+func (t *trend) heading(now ticks, r rhythm) Heading {
 	least := t.window.age
-	if t.compared {
+	if t.previous != (minima{}) {
 		least = min(least, t.previous.age)
 	}
-	switch draining := drained(t.from, t.last, r); {
-	case draining && t.last.age <= t.from.age:
+	switch {
+	case drained(t.from, t.last, r) && t.last.age <= t.from.age:
 		return Gaining
-	case t.aligned && least > 0 && t.last.age > max(least+2*r.period, r.usual()):
+	case t.aligned && t.last.age > max(least+2*r.period, r.usual):
 		return Losing
-	case now-t.began < 2*r.usual():
+	case now-t.began < 2*r.usual:
 		return Undecided
 	}
 	return Holding
 }
 
-// produceRate returns the growth of the log in offsets per second, or 0 if it is unknown.
-func (t *trend) produceRate(now reading) float64 {
-	if now.at-t.grown.at < behindAfter {
-		return 0
+// growth measures how fast a log grows.
+type growth struct{ from, next end }
+
+type end struct {
+	at     ticks
+	offset lag.Offset
+}
+
+// observe returns the offsets per second, or 0 if that is not known yet.
+func (g *growth) observe(now end, r rhythm) float64 {
+	if now.at-g.next.at >= r.window {
+		g.from, g.next = g.next, now
 	}
-	return float64(now.end()-t.grown.end()) / (now.at - t.grown.at).Seconds()
+	if span := (now.at - g.from.at).duration(); span >= behindAfter {
+		return float64(now.offset-g.from.offset) / span.Seconds()
+	}
+	return 0
 }
