@@ -73,16 +73,29 @@ func Roots(view *lag.View, judged *condition.Set) (roots []Root) {
 				continue
 			}
 			for _, row := range t.Partitions {
-				if stall := judged.Find(condition.Stalled, condition.OfPartition(t.Topic, row.Partition)); row.Waits && stall != nil && stall.For > oldest.For {
+				if stall := judged.Find(condition.Stalled, condition.OfPartition(t.Topic, row.Partition)); row.Waits && stall != nil && stall.For >= oldest.For {
 					oldest = Root{g.Name, t.Topic, row.Partition, stall.Cause, stall.For}
 				}
 			}
 		}
-		if oldest.For > 0 {
+		if oldest.Group != "" {
+			oldest.For = max(oldest.For, blockerAge(view, oldest.Topic, oldest.Partition))
 			roots = append(roots, oldest)
 		}
 	}
 	return roots
+}
+
+// blockerAge returns the age of a partition's blocker, which can exceed the observed stall.
+func blockerAge(view *lag.View, topic string, partition int32) time.Duration {
+	for _, t := range view.Topics {
+		for i := 0; t.Name == topic && i < len(t.Partitions); i++ {
+			if p := &t.Partitions[i]; p.Number == partition && p.Blocker != nil {
+				return p.Blocker.Age
+			}
+		}
+	}
+	return 0
 }
 
 // readers returns the groups that run on each topic.

@@ -23,7 +23,11 @@ import (
 func Play(ctx context.Context, cluster *simbroker.Cluster) error {
 	brokers := len(cluster.Brokers())
 	s := script{Story: storyline.Of(brokers, cluster.Bootstrap()), cluster: cluster}
-	if err := s.createTopics(ctx); ctx.Err() != nil {
+	err := s.createTopics(ctx)
+	if err == nil {
+		err = hang(ctx, cluster, s.LedgerImport)
+	}
+	if ctx.Err() != nil {
 		return nil
 	} else if err != nil {
 		return err
@@ -46,7 +50,6 @@ func Play(ctx context.Context, cluster *simbroker.Cluster) error {
 	for _, app := range s.applications() {
 		tell(app.Run)
 	}
-	tell(s.hang)
 	tell(s.leave)
 	tell(s.settle)
 	tell(s.stick)
@@ -96,35 +99,6 @@ func (s script) applications() []workload.App {
 		apps = append(apps, c)
 	}
 	return apps
-}
-
-// hang commits a transaction whose marker does not reach ledger, after group bookkeeping has committed.
-func (s script) hang(ctx context.Context) error {
-	if !wait(ctx, s.Readable) {
-		return nil
-	}
-	h := s.LedgerImport
-	cl, err := kgo.NewClient(kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.ClientID(h.TransactionalID),
-		kgo.TransactionalID(h.TransactionalID), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	defer s.cluster.Install(simbroker.DropMarkers{Topic: h.Topic})()
-	records := make([]*kgo.Record, h.Records)
-	for i := range records {
-		records[i] = &kgo.Record{Topic: h.Topic, Partition: h.Partition, Value: fmt.Append(nil, "imported entry ", i)}
-	}
-	if err := errors.Join(cl.BeginTransaction(), cl.ProduceSync(ctx, records...).FirstErr(), cl.EndTransaction(ctx, kgo.TryCommit)); err != nil {
-		return fmt.Errorf("commit a transaction in %s: %w", h.Topic, err)
-	}
-	// The response precedes the markers.
-	for wait(ctx, 100*time.Millisecond) {
-		if described, _ := kadm.NewClient(cl).DescribeTransactions(ctx, h.TransactionalID); described[h.TransactionalID].State == "CompleteCommit" {
-			break
-		}
-	}
-	return nil
 }
 
 // leave leaves transactions open in shipments, after group dispatch has committed.

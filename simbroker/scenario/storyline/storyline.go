@@ -60,9 +60,9 @@ type Story struct {
 	// Retention holds retention.ms of the topics that do not have the default.
 	Retention map[string]time.Duration
 
-	// Readable is the initial period in which ledger and shipments can be
-	// consumed, so that their groups commit offsets. After it, CarrierSync starts
-	// abandoning transactions and LedgerImport leaves a hanging transaction.
+	// Readable is the initial period in which shipments can be consumed, so that
+	// its group commits offsets. After it, CarrierSync starts abandoning transactions.
+	// LedgerImport leaves a hanging transaction after the first records of ledger.
 	Readable     time.Duration
 	CarrierSync  workload.Leaver
 	LedgerImport Hang
@@ -73,7 +73,8 @@ type Story struct {
 }
 
 // Topic is a topic to create. The audit topic has two replicas if there are at
-// least two brokers, so that a follower can be stalled.
+// least two brokers, so that a follower can be stalled. The ledger topic has one, so
+// that it can miss a marker.
 type Topic struct {
 	Name                 string
 	Partitions, Replicas int
@@ -116,7 +117,7 @@ func Of(brokers int, seeds []string) Story {
 	return Story{
 		Topics: []Topic{
 			{"orders", 3, replicas}, {"invoices", 3, replicas}, {"payments", 1, replicas}, {"shipments", 1, replicas},
-			{"ledger", 1, replicas}, {"returns", 1, replicas}, {"campaigns", 1, replicas}, {"audit", 1, min(replicas, 2)},
+			{"ledger", 1, 1}, {"returns", 1, replicas}, {"campaigns", 1, replicas}, {"audit", 1, min(replicas, 2)},
 			{"balances", 1, replicas},
 		},
 		Producers: []workload.Producer{

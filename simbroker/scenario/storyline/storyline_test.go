@@ -42,6 +42,9 @@ func TestStoryFitsItsCluster(t *testing.T) {
 			if topic.Name == s.Held.Topic {
 				want = min(brokers, 2)
 			}
+			if topic.Name == s.LedgerImport.Topic {
+				want = 1
+			}
 			if topic.Replicas != want {
 				t.Errorf("of %d brokers, %s has %d replicas, want %d", brokers, topic.Name, topic.Replicas, want)
 			}
