@@ -3,6 +3,7 @@ package diagnose
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -55,7 +56,7 @@ func (d *Downstream) cause() string {
 	if d.Root.TransactionalID != "" {
 		transaction = "transaction " + name(d.Root.TransactionalID)
 	}
-	return fmt.Sprintf("%s (%s) has blocked %s-%d for %s", transaction, d.Root.Verdict, name(d.Root.Topic), d.Root.Partition, spanOfSeconds(d.Root.Seconds))
+	return fmt.Sprintf("%s (%s) has blocked %s-%d for %s", transaction, d.Root.Verdict, name(d.Root.Topic), d.Root.Partition, span(time.Duration(d.Root.Seconds*float64(time.Second))))
 }
 
 func (d *Downstream) path() string {

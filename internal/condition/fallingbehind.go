@@ -3,6 +3,7 @@ package condition
 import "github.com/lso-exporter/lso-exporter/lag"
 
 // FallingBehind holds while a group commits, but its lag keeps growing on some partition.
+// A group that stops again and again has its own alert.
 var FallingBehind = &Kind{
 	Name: "falling_behind", Alert: "KafkaGroupFallingBehind", Level: GroupTopic,
 	Summary:  "is falling behind",
@@ -19,7 +20,7 @@ var FallingBehind = &Kind{
 					affected, c.For = append(affected, p.Row), max(c.For, p.FallingFor)
 				}
 			}
-			if len(affected) > 0 {
+			if len(affected) > 0 && !s.set.Holds(Stopped, c.Subject) && !s.set.Holds(NotRecovered, c.Subject) {
 				c.Detail = owners(f.GroupView, affected)
 				s.add(c)
 			}

@@ -154,7 +154,10 @@ func (o *observation) follow(f *Forecast, row *lag.GroupPartitionView, cycle tim
 		return
 	case !t.followed:
 		*t = newTrend(now)
-	case jumped || stuck(row):
+	case stuck(row):
+		t.restart(now)
+		t.previous, t.window, t.rises = minima{}, minima{}, 0 // a stop is not slowness
+	case jumped:
 		t.restart(now)
 	}
 	if aged || stuck(row) {
