@@ -267,6 +267,7 @@ func TestPlansExplainWhyNothingHappens(t *testing.T) {
 		s.begin(old, "orders", 0, 1)
 		s.end(old, kgo.TryAbort)
 		s.leaveOpen(old, kgo.TryAbort, record("orders", 0, "withdrawn"))
+		s.command(1, "repair --transactional-id old --transactional-id odl", `no coordinator knows the transactional ID "odl"`)
 		s.command(0, "repair --topic orders --partition 0 --start-offset 0", "no transaction is open at offset 0")
 		s.command(0, "repair --all", "Not ready: the epoch would not fence", "Refused: 0.")
 		s.command(0, "repair --all --save --backup saved.jsonl")

@@ -149,6 +149,14 @@ func (c *Cluster) describe(ctx context.Context, broker int32, ids []string) (fou
 	return found, err
 }
 
+// Unknown reports whether the coordinator of a transactional ID responds that it has no such ID.
+func (c *Cluster) Unknown(ctx context.Context, id string) bool {
+	return slices.ContainsFunc(c.brokers, func(broker int32) bool {
+		_, err := c.describe(ctx, broker, []string{id})
+		return errors.Is(err, kerr.TransactionalIDNotFound)
+	})
+}
+
 // Leads reports whether a broker leads a partition, according to the metadata.
 func (c *Cluster) Leads(broker int32, tp TopicPartition) bool {
 	l, err := c.leadership(tp)

@@ -6,6 +6,7 @@ package repair
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -80,6 +81,12 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	}
 	if survey.Unlisted != nil && len(req.TransactionalIDs) > 0 && slices.ContainsFunc(open, func(o *evidence.Open) bool { return o.TransactionalID == "" }) {
 		plan.Unread = append(plan.Unread, survey.Unlisted.Error()) // it may be one of the selected IDs
+	}
+	for _, id := range req.TransactionalIDs {
+		selected := slices.ContainsFunc(plan.Transactions, func(i *Item) bool { return i.TransactionalID == id })
+		if !selected && cluster.Unknown(ctx, id) {
+			return nil, fmt.Errorf("no coordinator knows the transactional ID %q, and no open transaction has it: check its spelling, or select by --topic if it has expired", id)
+		}
 	}
 	if (req.Marker != "" || req.Rewrite) && !single(plan.Transactions) {
 		return nil, ErrSeveral
