@@ -13,6 +13,8 @@ var (
 	count = flag.Int("histories", 7, "number of histories; seven cover every kind of incident and job")
 )
 
+const shipped = "../../../deploy/prometheus/lso-exporter.rules.yml"
+
 // batch is the number of histories that one promtool process evaluates.
 const batch = 4
 
@@ -42,10 +44,17 @@ func check(t *testing.T, rules string, from, to int) (failures []string) {
 func TestShippedRules(t *testing.T) {
 	for from, end := *first, *first+*count; from < end; from += batch {
 		t.Run(fmt.Sprint("from seed ", from), func(t *testing.T) {
-			for _, failure := range check(t, "../../../deploy/prometheus/lso-exporter.rules.yml", from, min(from+batch, end)) {
+			for _, failure := range check(t, shipped, from, min(from+batch, end)) {
 				t.Error(failure)
 			}
 		})
+	}
+}
+
+// In this history, a new exporter sees a crash loop's next commit while the alert fires.
+func TestCrashLoopAcrossARestart(t *testing.T) {
+	for _, failure := range check(t, shipped, 84, 85) {
+		t.Error(failure)
 	}
 }
 
