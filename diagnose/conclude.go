@@ -247,7 +247,21 @@ func (r *reporter) conditions() {
 		if (c.Holds() || asked) && r.concerns(c, entries[subject]) {
 			out := newCondition(c, entries[subject] && slices.Contains(inEntries, c.Kind))
 			r.advise(&out, c)
+			if out.Explained && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds) {
+				r.mention(&out)
+			}
 			r.report.Conditions = append(r.report.Conditions, out)
+		}
+	}
+}
+
+// mention adds a condition to the entry of its group and topic, so that whoever follows its
+// alert finds it there.
+func (r *reporter) mention(c *Condition) {
+	for i := range r.report.Groups {
+		if g := &r.report.Groups[i]; g.HeldBack && g.Group == c.Group && g.Topic == c.Topic {
+			g.meaning("As a result, %s.", c.Headline)
+			return
 		}
 	}
 }

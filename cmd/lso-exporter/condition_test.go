@@ -43,6 +43,8 @@ func TestExporterReportsADeadConsumer(t *testing.T) {
 		if _, body := get(t, s.base+"/api/v1/conditions?topic=orders"); !strings.Contains(body, `"condition":"stopped"`) {
 			t.Errorf("the API lists %s", body)
 		}
+		time.Sleep(5 * time.Minute) // past the default lag objective
+		s.ask("--group=bill'ing").mustSay(t, 1, `^HELD BACK: 1 group is stopped$`, `As a result, group .* on orders .*objective`)
 	})
 }
 
