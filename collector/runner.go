@@ -69,6 +69,7 @@ func (r *Runner) Succeed(client Client, options Options) *Runner {
 	r.tracker.Reconfigure(next.trackerSettings())
 	next.tracker, next.sweeper.advisor = r.tracker, r.tracker
 	next.view.Store(r.view.Load())
+	next.sweeper.waiting = r.sweeper.waiting // so that the first sweep has retention deadlines
 	if next.sweeper.options.enabled(Audits) {
 		next.audit.Store(r.audit.Load())
 	}

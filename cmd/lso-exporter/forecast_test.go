@@ -76,3 +76,27 @@ func TestBlockedGroupHasADeadline(t *testing.T) {
 		}
 	})
 }
+
+// A reload that restarts the sweeps leaves no gap in the deadline.
+func TestReloadKeepsTheDeadline(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		const headroom = `kafka_group_topic_retention_headroom_seconds{group="billing",topic="orders"}`
+		r := newReloading(t, newCluster(t), reloadBase)
+		r.create("orders", everywhere(1))
+		r.produce("orders", 0, 10)
+		r.commit("billing", "orders", 0, 1)
+		r.await(func(p page) string {
+			if p[headroom] == 0 {
+				return headroom
+			}
+			return ""
+		})
+		r.reload(reloadBase+"topics: {exclude: other}\n", reloaded)
+		for i := range 12 {
+			if r.scrape()[headroom] == 0 {
+				t.Fatalf("scrape %d after the reload lacks %s", i, headroom)
+			}
+			time.Sleep(250 * time.Millisecond)
+		}
+	})
+}
