@@ -147,6 +147,21 @@ func TestAutoReportsWrongNames(t *testing.T) {
 	})
 }
 
+// Naming only an application's output hides its input, and the reason says so.
+func TestAutoExplainsAMemberWithoutPartitions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		f.topic("orders", 1)
+		f.topic("out", 1)
+		f.group("billing", 1).commit("orders", 0, 3).assigned = []string{"orders"}
+		sample := NewSweeper(f, autoOptions("127.0.0.1", []string{"billing"}, []string{"out"})).Sweep(t.Context())
+		want := `no partition: a member of group "billing" is recognized by its address, but it is idle or the topic filters hide its topics; out 0: the topic is named`
+		if got := watched(sample); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	})
+}
+
 // A pattern or a missing group needs listings. In a large cluster they become rare.
 func TestAutoRarelyListsALargeCluster(t *testing.T) {
 	pattern := autoOptions("10.0.0.1", []string{"billing"}, nil)

@@ -145,6 +145,8 @@ func (c claim) watches(g *lag.Group) (list []lag.Watch) {
 	switch {
 	case c.whole:
 		w.Reason, w.Why, topics = lag.WatchGroup, fmt.Sprintf("group %q is named and %s", g.Name, c.whyWhole(g)), partitionsOf(g)
+	case c.member && c.by != "" && len(topics) == 0:
+		w.Why = fmt.Sprintf("a member of group %q is recognized by %s, but it is idle or the topic filters hide its topics", g.Name, c.by)
 	case c.member && c.by != "":
 		w.Why = fmt.Sprintf("assigned to a member of group %q, recognized by %s", g.Name, c.by)
 	case c.member:
