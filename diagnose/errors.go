@@ -99,13 +99,13 @@ func (r *reporter) collectionErrors() {
 	}
 	for _, g := range r.Groups {
 		if !r.seesGroup(g) && !r.hasGroupError(g) {
-			r.report.Untold = append(r.report.Untold, notListed("group", g, r.GroupsFiltered))
+			r.report.Untold = append(r.report.Untold, r.notListed("group", g, r.GroupsFiltered))
 		}
 	}
 	r.groupsWithoutCommits()
 	for _, t := range r.Topics {
 		if r.topics[t] == nil {
-			r.report.Untold = append(r.report.Untold, notListed("topic", t, r.TopicsFiltered))
+			r.report.Untold = append(r.report.Untold, r.notListed("topic", t, r.TopicsFiltered))
 		}
 	}
 }
@@ -119,10 +119,16 @@ func subject(m lag.Miss) string {
 }
 
 // notListed returns the error for a selected topic or group that Kafka did not list.
-func notListed(kind, object string, filtered bool) Untold {
+func (r *reporter) notListed(kind, object string, filtered bool) Untold {
 	cause := "it does not exist"
 	if filtered {
 		cause = fmt.Sprintf("%[1]ss.include or %[1]ss.exclude hides it, %[2]s", kind, cause)
+	}
+	if r.Shard != "" {
+		cause = "another shard has it, " + cause
+	}
+	if r.view.Coverage.Scoped {
+		cause = "the exporter's scope hides it, " + cause
 	}
 	return Untold{
 		Kind: "not_listed", Subject: kind + " " + object, Count: 1,

@@ -789,6 +789,21 @@ func TestSummaryNamesTheShard(t *testing.T) {
 	}
 }
 
+// An exporter that sees a part of the cluster cannot say that a group does not exist.
+func TestAnUnlistedGroupMayBeElsewhere(t *testing.T) {
+	for cause, coverage := range map[string]lag.Coverage{
+		"":                                {},
+		"another shard has it, ":          {Shard: "shard 1 of 2"},
+		"the exporter's scope hides it, ": {Scoped: true},
+	} {
+		report := once(func(v *lag.View) { v.Coverage = coverage }).about(func(o *Options) { o.Groups = []string{"absent"} }).watch().Report()
+		want := "group absent is not listed: " + cause + "it does not exist, or this principal may not describe it"
+		if len(report.Untold) != 1 || report.Untold[0].Sentence != want {
+			t.Errorf("got %+v, want %q", report.Untold, want)
+		}
+	}
+}
+
 func TestAnUnconfirmedOldTransactionHasOneStep(t *testing.T) {
 	r := once(func(v *lag.View) {
 		b := blocker(lag.Unknown, "", time.Hour)
