@@ -36,6 +36,10 @@ func (v *verdict) verdictOf(s sample) {
 		}
 	case completing, hanging:
 		for _, t := range candidates {
+			// Records of an earlier transaction that lost its marker hang under a live one too.
+			if said == hanging && p.openBefore(producer, t.first, v.s, v.e) {
+				continue
+			}
 			if t.since <= v.s && t.end.early > v.e && p.open(producer, v.s, v.e) {
 				v.wrong(s, "ongoing: the coordinator counts the partition to an open transaction", "an open transaction is called "+said)
 			}
@@ -52,15 +56,19 @@ func (v *verdict) verdictOf(s sample) {
 type registration struct {
 	*transaction
 	since moment // for certain
+	first int64  // the offset of its first known batch
 }
 
 // register says since when the transactions count the partition, by the batches
 // that were written to it.
 func register(txns []*transaction, batches []written) []registration {
-	since := map[*transaction]moment{}
+	since, first := map[*transaction]moment{}, map[*transaction]int64{}
 	for _, w := range batches {
 		if at, known := since[w.txn]; !known || momentOf(w.act.Answered) < at {
 			since[w.txn] = momentOf(w.act.Answered)
+		}
+		if base, known := first[w.txn]; w.base >= 0 && (!known || w.base < base) {
+			first[w.txn] = w.base
 		}
 	}
 	out := make([]registration, len(txns))
@@ -69,7 +77,7 @@ func register(txns []*transaction, batches []written) []registration {
 		if !known {
 			at = never
 		}
-		out[i] = registration{t, at}
+		out[i] = registration{t, at, first[t]}
 	}
 	return out
 }
@@ -89,8 +97,13 @@ func (p *partition) counted(producer string, s, e moment) []registration {
 // open says whether the producer had a transaction open in the partition for
 // certain all through [s, e].
 func (p *partition) open(producer string, s, e moment) bool {
+	return p.openBefore(producer, beyond, s, e)
+}
+
+// openBefore is open for records that begin below an offset.
+func (p *partition) openBefore(producer string, offset int64, s, e moment) bool {
 	for _, sp := range p.spans {
-		if from, to := sp.surely(); sp.id == producer && from <= s && e < to {
+		if from, to := sp.surely(); sp.id == producer && sp.first < offset && from <= s && e < to {
 			return true
 		}
 	}
