@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -98,11 +99,13 @@ func (s *site) checkAdvice(topic string) time.Time {
 	var report diagnose.Report
 	s.must(json.Unmarshal(out, &report))
 	for _, txn := range report.Transactions {
-		if txn.Deadline != nil && len(txn.Remedy) > 0 && strings.Contains(txn.Remedy[0], "restore it from its checkpoint before the deadline") {
+		// The first step that mentions an abort must be the warning against it.
+		i := slices.IndexFunc(txn.Remedy, func(step string) bool { return strings.Contains(strings.ToLower(step), "abort") })
+		if txn.Deadline != nil && i >= 0 && strings.Contains(txn.Remedy[i], "restore it from its checkpoint before the deadline") {
 			return *txn.Deadline
 		}
 	}
-	s.t.Errorf("diagnose does not start by advising a restore:\n%s", out)
+	s.t.Errorf("diagnose does not advise a restore before any abort:\n%s", out)
 	return time.Time{}
 }
 
