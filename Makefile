@@ -60,9 +60,9 @@ alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanag
 oracle: ## Check the alert rules against 200 seeded histories; needs promtool.
 	LSO_PROMETHEUS=1 go test -timeout 60m ./test/e2e/alertoracle -histories 200
 
-rulers: ## Run the rule scenarios on Prometheus 3 and vmalert; needs Debian's victoria-metrics (compiling promtool takes 8 minutes once).
+rulers: ## Run the rule scenarios on Prometheus 3 and vmalert; needs Debian's victoria-metrics (25 minutes, and 8 to compile promtool).
 	GOBIN=$(CURDIR)/dist go install -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.316.0
-	LSO_PROMETHEUS=1 LSO_PROMTOOL=$(CURDIR)/dist/promtool LSO_VMALERT=1 go test -count=1 -timeout 30m -run AlertScenarios ./alerting
+	LSO_PROMETHEUS=1 LSO_PROMTOOL=$(CURDIR)/dist/promtool go test -count=1 -timeout 40m -run AlertScenarios ./alerting -vmalert 18
 
 browser: ## Drive the status page in Chromium; needs Debian's chromium and npm.
 	modules=$$(mktemp -d) && trap 'rm -rf "$$modules"' EXIT && npm install --silent --prefix "$$modules" playwright-core@1.66.1 && \
