@@ -83,7 +83,7 @@ kubernetes: ## Run sidecars in real pods, with Kafka and Prometheus (15 minutes;
 bench: ## Run the benchmarks.
 	go test -run '^$$' -bench . -benchmem ./...
 
-bench-process: ## Measure whole processes for a quarter of an hour (Linux). Add peers with ARGS="-kminion PATH".
+bench-process: ## Measure whole processes with Prometheus (25 minutes; Linux, 10 GiB). Add peers with ARGS="-kminion PATH".
 	go build -o dist/lso-exporter ./cmd/lso-exporter
 	go run ./test/bench/process $(ARGS)
 
