@@ -77,7 +77,7 @@ func (c *conn) request(ctx context.Context, trace *Trace, req kmsg.Request) (res
 		c.clusterID = String(described.ClusterID)
 		if isMetadata {
 			resp = described
-		} else { // the caller cannot know of this throttle time, so it counts as setup
+		} else if described.ThrottleMillis > 0 { // the caller cannot know of this throttle time, so it counts as setup
 			select {
 			case <-time.After(time.Duration(described.ThrottleMillis) * time.Millisecond):
 			case <-ctx.Done():
