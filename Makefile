@@ -60,7 +60,7 @@ alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanag
 oracle: ## Check the alert rules against 200 seeded histories; needs promtool.
 	LSO_PROMETHEUS=1 go test -timeout 60m ./test/e2e/alertoracle -histories 200
 
-rulers: ## Run the rule scenarios on Prometheus 3 and vmalert; needs Debian's victoria-metrics (25 minutes, and 8 to compile promtool).
+rulers: ## Run the rule scenarios on Prometheus 3 and vmalert; needs Debian's victoria-metrics (vmalert runs for 18 minutes).
 	GOBIN=$(CURDIR)/dist go install -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.316.0
 	LSO_PROMETHEUS=1 LSO_PROMTOOL=$(CURDIR)/dist/promtool go test -count=1 -timeout 40m -run AlertScenarios ./alerting -vmalert 18
 
@@ -68,7 +68,7 @@ browser: ## Drive the status page in Chromium; needs Debian's chromium and npm.
 	modules=$$(mktemp -d) && trap 'rm -rf "$$modules"' EXIT && npm install --silent --prefix "$$modules" playwright-core@1.66.1 && \
 		NODE_PATH=$$modules/node_modules LSO_BROWSER=1 go test -count=1 -run Chromium ./web
 
-pictures: ## Draw the pictures in docs/images (7 minutes; Prometheus, npm, Debian's chromium).
+pictures: ## Draw the pictures in docs/images (Prometheus, npm, Debian's chromium).
 	test/pictures/run
 
 chart: ## Validate the charts with Helm and Kubernetes (the first build takes 15 minutes).
@@ -83,7 +83,7 @@ kubernetes: ## Run sidecars in real pods, with Kafka and Prometheus (15 minutes;
 bench: ## Run the benchmarks.
 	go test -run '^$$' -bench . -benchmem ./...
 
-bench-process: ## Measure whole processes with Prometheus (25 minutes; Linux, 10 GiB). Add peers with ARGS="-kminion PATH".
+bench-process: ## Measure whole processes with Prometheus (Linux). Add peers with ARGS="-kminion PATH".
 	go build -o dist/lso-exporter ./cmd/lso-exporter
 	go run ./test/bench/process $(ARGS)
 
