@@ -108,8 +108,8 @@ func runDemo(p *cli.Process, s clusterSettings, c config.Config, flags *demoFlag
 		}
 	}
 	table := demo.NewTable(p.Stdout, size, header)
-	var unshown error
-	e, err := app.NewExporter([]app.Cluster{{Config: c}}, app.NewLogger(p.Stderr, c.Log), func(v *lag.View) { unshown = errors.Join(unshown, table.Show(v)) })
+	var showErr error
+	e, err := app.NewExporter([]app.Cluster{{Config: c}}, app.NewLogger(p.Stderr, c.Log), func(v *lag.View) { showErr = errors.Join(showErr, table.Show(v)) })
 	if err != nil {
 		return err
 	}
@@ -117,21 +117,21 @@ func runDemo(p *cli.Process, s clusterSettings, c config.Config, flags *demoFlag
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var running sync.WaitGroup
-	var untold error
+	var playErr error
 	running.Go(func() {
 		defer func() {
-			if untold != nil {
+			if playErr != nil {
 				cancel()
 			}
 		}()
 		if s.scenario != nil {
 			// Ctrl-C and --for are the normal ways to end a demo, also during a step.
 			if err := play(ctx, p, s.scenario, cluster, s.cluster.Features); ctx.Err() == nil {
-				untold = err
+				playErr = err
 			}
 			return
 		}
-		untold = demo.Play(ctx, cluster)
+		playErr = demo.Play(ctx, cluster)
 	})
 	err = e.Run(ctx, listeners, nil)
 	cancel()
@@ -139,7 +139,7 @@ func runDemo(p *cli.Process, s clusterSettings, c config.Config, flags *demoFlag
 	if size != nil {
 		fmt.Fprintln(p.Stdout) // after the terminal's own ^C
 	}
-	return errors.Join(err, untold, unshown)
+	return errors.Join(err, playErr, showErr)
 }
 
 // listenForDemo listens on the addresses, with a fallback if demoAddress is in use.
