@@ -177,13 +177,16 @@ func (r *reporter) uncertainty() string {
 		partitions += len(t.Partitions)
 	}
 	add(partitions, "partition", "with a last stable offset that may be stalled")
-	groups := make(map[string]bool)
+	groups, outside := make(map[string]bool), make(map[string]bool)
 	for _, g := range r.report.Groups {
-		if g.doubtful {
+		if g.doubtful && (g.beyond || g.overtaken) {
+			outside[g.Group] = true
+		} else if g.doubtful {
 			groups[g.Group] = true
 		}
 	}
 	add(len(groups), "group", "that may be stopped")
+	add(len(outside), "group", "with a committed offset outside the log")
 	missing := 0
 	var unread []string
 	for _, m := range r.report.Missing {

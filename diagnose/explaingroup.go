@@ -176,6 +176,13 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 		f.remedy("Run again with a longer --wait.")
 		return
 	}
+	if f.overtaken {
+		most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost })
+		f.Headline = fmt.Sprintf("%s on %s may have lost up to %s: its committed offset is below the log start offset", who, where, count(most, "offset"))
+		f.meaning("Its consumers may have fetched these records before they were deleted. The next commit will show that.")
+		f.remedy("Run again with a longer --wait.")
+		return
+	}
 	behind, _ := f.unread()
 	f.Headline = fmt.Sprintf("%s on %s may be stopped: %s behind and no commit for %s", who, where, lagOf(behind, "offset"), span(f.waited()))
 	r.explainOwners(f)

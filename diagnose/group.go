@@ -70,6 +70,7 @@ type Group struct {
 	doubtful    bool // the report cannot be Healthy
 	waiting     bool // another sweep may settle the state
 	beyond      bool // a committed offset is above the HWM, not yet confirmed
+	overtaken   bool // a committed offset is below the log start offset, not yet confirmed
 	uncommitted bool // the group uses read_uncommitted on this topic
 	view        *lag.GroupView
 	pace        float64
@@ -195,7 +196,7 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 	late, _ := r.lagFor(g.Name, t, row).Get()
 	switch state := row.State; {
 	case state == lag.StateAhead, state == lag.StateLost, state == lag.StateBlocked:
-	case beyond(row, p), state == lag.StateCaughtUp && mayHaveLost(row):
+	case beyond(row, p), (state == lag.StateCaughtUp || state == lag.StateConsuming) && mayHaveLost(row):
 		return KindUndetermined // the classifier has yet to confirm it
 	case row.Unassigned && row.HasUnread:
 		return KindUnassigned
@@ -294,6 +295,7 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 	switch f.Kind {
 	case KindUndetermined:
 		f.beyond = f.beyond || beyond(row, r.partition(t.Topic, row.Partition))
+		f.overtaken = f.overtaken || mayHaveLost(row)
 		// An idle partition without a committed offset is harmless.
 		idle := !row.Committed.IsKnown() && !row.HasUnread
 		observed := row.WaitingFor

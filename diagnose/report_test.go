@@ -660,6 +660,19 @@ func TestReportsAgreeWithTheClassifier(t *testing.T) {
 	}
 }
 
+// Until a loss is confirmed, a group below the log start is neither healthy nor merely slow.
+func TestUnconfirmedLossIsReported(t *testing.T) {
+	for _, state := range []lag.GroupState{lag.StateConsuming, lag.StateCaughtUp, lag.StateUndetermined} {
+		r := once(func(v *lag.View) {
+			row := group(v, "billing", "orders", 3, 9000, state)
+			row.Lost, row.LSOLagFor = lag.Known[lag.Count](265), lag.Known(5*time.Minute)
+		}).watch().Report()
+		if r.Status != Unknown || len(r.Groups) != 1 || !strings.Contains(r.Groups[0].Headline, "may have lost up to 265 offsets") {
+			t.Errorf("%s: %s, %+v", state, r.Status, r.Groups)
+		}
+	}
+}
+
 // A backlog that grows without a committed offset is never healthy.
 func TestBacklogWithoutCommittedOffset(t *testing.T) {
 	for want, row := range map[Status]lag.GroupPartitionView{
