@@ -164,17 +164,26 @@ func (o *observation) follow(f *Forecast, row *lag.GroupPartitionView, cycle tim
 		t.observe(now, r)
 	}
 	p := Partition{Row: row, Heading: Stuck}
+	if isBehind {
+		o.setDeadlines(f, &p, r)
+	}
 	switch {
 	case !stuck(row):
 		t.moving = t.heading(now.at, r)
 		p.Heading, p.CatchUp, p.FallingFor = t.moving, t.catchUp(now.at, r), t.fallingFor(now.at, r)
-	case row.State == lag.StateStopped && row.WaitingFor < min(pause, recordAge/2, o.now-3*o.view.Period):
+	case row.State == lag.StateStopped && row.WaitingFor < min(pauseOf(&p, t.moving), recordAge/2, o.now-3*o.view.Period):
 		p.Heading = t.moving
 	}
-	if isBehind {
-		o.setDeadlines(f, &p, r)
-	}
 	o.add(f, &p)
+}
+
+// pauseOf returns for how long a stopped group keeps its heading. One that was not catching up
+// may use only a part of its time left. That cannot apply to a replay, which starts with none.
+func pauseOf(p *Partition, heading Heading) time.Duration {
+	if left, known := lower(lower(lag.Optional[time.Duration]{}, p.ByTime), p.BySize).Get(); known && heading >= Holding {
+		return min(pause, left/3)
+	}
+	return pause
 }
 
 func (o *observation) setDeadlines(f *Forecast, p *Partition, r rhythm) {

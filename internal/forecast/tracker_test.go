@@ -88,6 +88,30 @@ func TestSkewIsNotHidden(t *testing.T) {
 	}
 }
 
+// A group that keeps its distance stops. Its restart may take time only if its records have some.
+func TestPauseEndsBeforeTheDeadline(t *testing.T) {
+	const distance = 3600
+	for left, want := range map[time.Duration]time.Duration{time.Hour: pause, 5 * time.Minute: 80 * time.Second, time.Minute: time.Minute} {
+		var tracker Tracker
+		for sweep := 0; ; sweep++ {
+			waited, l := time.Duration(max(0, sweep-60))*period, log{committed: lag.Offset(10 * min(sweep, 60)), end: lag.Offset(distance + 10*sweep)}
+			if waited >= time.Minute {
+				l.state = lag.StateStopped
+			}
+			view := viewOf(sweep, "orders", 1, l)
+			view.Groups[0].Topics[0].Partitions[0].WaitingFor = waited
+			stamp := lag.Stamp{Offset: l.committed, Timestamp: lag.Known(view.Ended.Add(-distance*time.Second - waited).UnixMilli())}
+			view.Retention = map[string]lag.Retention{"orders": {Read: true, Deletes: true, Time: lag.Known(distance*time.Second + left), Stamps: map[int32][]lag.Stamp{0: {stamp}}}}
+			if tracker.Observe(view).Of("app", "orders").Notable[0].Heading == Stuck {
+				if waited != want {
+					t.Errorf("with %v left: stuck after %v, want %v", left, waited, want)
+				}
+				break
+			}
+		}
+	}
+}
+
 // BenchmarkTracker has 100,000 committed offsets, of which 40% are behind.
 func BenchmarkTracker(b *testing.B) {
 	view := viewOf(0, "orders", 1, make([]log, 20)...)
