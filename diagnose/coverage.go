@@ -54,11 +54,8 @@ func (r *reporter) coverage() {
 // historyNeeded is how long an exporter must have run before it may call a selection
 // healthy. The alerts continue what its predecessor saw.
 func (r *reporter) historyNeeded() time.Duration {
-	behind := slices.ContainsFunc(r.report.Groups, func(g Group) bool {
-		return g.Kind == KindSlow || g.Kind == KindConsuming && g.LagSeconds == nil
-	})
-	if behind || len(r.Applications) > 0 {
-		return condition.EventLasts
+	if len(r.Groups) > 0 || len(r.Applications) > 0 {
+		return condition.EventLasts // a skip or a timeout leaves no trace in Kafka
 	}
 	return r.StillAfter
 }

@@ -29,6 +29,8 @@ func TestExporterReportsADeadConsumer(t *testing.T) {
 		s.commit("bill'ing", "orders", 0, 10)
 		time.Sleep(15 * time.Second)
 		s.ask("--group=bill'ing").mustSay(t, 2, `^UNKNOWN: the exporter has run for only`)
+		time.Sleep(9 * time.Minute) // a skip that its predecessor saw may still alert
+		s.ask("--group=bill'ing").mustSay(t, 2, `^UNKNOWN: the exporter has run for only`)
 		time.Sleep(time.Minute)
 		s.produce("orders", 0, 5)
 		s.commit("bill'ing", "orders", 0, 15)
