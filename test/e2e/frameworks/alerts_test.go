@@ -39,15 +39,25 @@ type firing struct {
 	from, to time.Time
 }
 
-// firings returns every period in the last hour, in order of their start.
-func (s *site) firings(prometheus string) []firing {
-	resp, err := http.Get("http://" + prometheus + "/api/v1/query?query=" + url.QueryEscape(`ALERTS{alertstate="firing"}[1h]`))
+// query decodes the result of an instant query.
+func query[R model.Vector | model.Matrix](s *site, prometheus, expression string, at time.Time) R {
+	resp, err := http.Get("http://" + prometheus + "/api/v1/query?" + url.Values{"query": {expression}, "time": {at.Format(time.RFC3339Nano)}}.Encode())
 	s.must(err)
 	defer resp.Body.Close()
-	var body struct{ Data struct{ Result model.Matrix } }
-	s.must(json.NewDecoder(resp.Body).Decode(&body))
+	var body struct {
+		Error string
+		Data  struct{ Result R }
+	}
+	if s.must(json.NewDecoder(resp.Body).Decode(&body)); body.Error != "" {
+		s.t.Fatalf("%s: %s", expression, body.Error)
+	}
+	return body.Data.Result
+}
+
+// firings returns every period in the last hour, in order of their start.
+func (s *site) firings(prometheus string) []firing {
 	var all []firing
-	for _, series := range body.Data.Result {
+	for _, series := range query[model.Matrix](s, prometheus, `ALERTS{alertstate="firing"}[1h]`, time.Now()) {
 		m := series.Metric
 		for i, sample := range series.Values {
 			at := sample.Timestamp.Time()

@@ -50,10 +50,8 @@ func names(lists ...[]string) (all []string) {
 }
 
 func TestFrameworks(t *testing.T) {
-	if os.Getenv("LSO_FRAMEWORKS") == "" {
-		t.Skip("not run: use make frameworks")
-	}
 	s := newSite(t)
+	t.Parallel()
 	topics := names(survivingFlink, killedFlink, survivingClients, []string{"streams-frozen", "files"})
 	s.startTraffic(topics)
 	prometheus := s.startMonitoring("--collector.txnlog", "--transactions.durations=flink-declared 8m", "--groups.commit-intervals=flink-declared 8m")

@@ -22,6 +22,9 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
+	if os.Getenv("LSO_FRAMEWORKS") == "" {
+		t.Skip("not run: use make frameworks")
+	}
 	version := kafka.Version(t)
 	s := &site{t: t, dir: t.ArtifactDir()}
 	s.run("go", "build", "-o", s.path("lso-exporter"), "../../../cmd/lso-exporter")
@@ -31,6 +34,7 @@ func newSite(t *testing.T) *site {
 	}
 	s.bootstrap = kafka.StartFor(t, kafka.Config{Version: version, Brokers: 1, Parent: kafka.InMemory(), Properties: map[string]string{
 		"offsets.topic.replication.factor": "1", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
+		"log.retention.check.interval.ms": "5000",
 	}}).Bootstrap()[0]
 	return s
 }

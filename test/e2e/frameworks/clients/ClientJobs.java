@@ -37,6 +37,8 @@ public class ClientJobs {
             switch (name) {
                 case "streams-healthy", "streams-frozen" -> streams(name, v -> v);
                 case "streams-poisoned" -> streams(name, ClientJobs::poison);
+                case "stage-0" -> stage(name, "input");
+                case "stage-1", "stage-2", "stage-3" -> stage(name, "stage-" + (Integer.parseInt(name.substring(6)) - 1));
                 case "listener-healthy" -> listener(name, v -> v);
                 case "listener-poisoned" -> listener(name, ClientJobs::poison);
                 case "sender-healthy" -> sender(name, name + "-" + UUID.randomUUID(), () -> true, v -> v);
@@ -65,6 +67,16 @@ public class ClientJobs {
     static void streams(String name, UnaryOperator<String> process) {
         var builder = new StreamsBuilder();
         builder.<String, String>stream("input").mapValues(v -> process.apply(v)).to(name);
+        start(name, builder);
+    }
+
+    static void stage(String name, String input) {
+        var builder = new StreamsBuilder();
+        builder.<String, String>stream(input).selectKey((key, value) -> value).repartition().to(name);
+        start(name, builder);
+    }
+
+    static void start(String name, StreamsBuilder builder) {
         new KafkaStreams(builder.build(), new StreamsConfig(Map.of(
             "bootstrap.servers", bootstrap, "application.id", name, "processing.guarantee", "exactly_once_v2", "state.dir", "state",
             "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class))).start();
