@@ -240,7 +240,7 @@ func (j *journal) await(t *testing.T, message string) map[string]any {
 			return line
 		}
 	}
-	timeout := time.After(10 * time.Second)
+	timeout := time.After(time.Minute) // several sweeps
 	for {
 		select {
 		case line, ok := <-j.lines:
