@@ -3,6 +3,7 @@ package alerting
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/condition"
@@ -23,7 +24,10 @@ func All(cluster string, thresholds config.Alerts) []Group {
 	},
 		{Name: "applications", Title: "Transactional applications (with the txnlog collector)", Alerts: at(condition.Application)},
 		{Name: "coordinators", Title: "Transaction coordinators", Alerts: at(condition.Broker)},
-		{Name: "groups", Title: "Consumer groups", Records: []Record{s.explainedRecord()}, Alerts: at(condition.GroupTopic, condition.GroupPartition)},
+		{
+			Name: "groups", Title: "Consumer groups", Interval: intervalFor(s.GroupStopped, 10),
+			Records: []Record{s.explainedRecord()}, Alerts: at(condition.GroupTopic, condition.GroupPartition),
+		},
 	}, s.lagGroups(), []Group{
 		{Name: "exporter", Title: "The exporter itself", Alerts: s.exporterAlerts()},
 		{Name: "history", Interval: historyInterval, Records: s.historyRecords()},
@@ -38,4 +42,11 @@ func All(cluster string, thresholds config.Alerts) []Group {
 		}
 	}
 	return groups
+}
+
+// intervalFor returns the interval that evaluates a threshold some number of times. Alerts on
+// consumer groups can fire by the thousand, and a ruler expands the annotations of each one in
+// every evaluation. That is most of what the rules cost.
+func intervalFor(threshold time.Duration, evaluations int) time.Duration {
+	return max(min(threshold, 5*time.Minute)/time.Duration(evaluations), 5*time.Second)
 }

@@ -16,6 +16,14 @@ func (s scope) ofCluster() string {
 // does not become a label of the alert. format has %s for matchers that repeat the alert's
 // labels, quoted so that any name is safe. then sees the samples as ".".
 func (s scope) query(format, labels, then, otherwise string) string {
+	if otherwise != "" {
+		otherwise = "{{ else }}" + otherwise
+	}
+	return "{{ with " + s.samples(format, labels) + " }}" + then + otherwise + "{{ end }}"
+}
+
+// samples returns the pipeline of a query.
+func (s scope) samples(format, labels string) string {
 	var matchers []string
 	arguments := ""
 	for _, label := range s.subject(labels) {
@@ -25,10 +33,14 @@ func (s scope) query(format, labels, then, otherwise string) string {
 		}
 		matchers, arguments = append(matchers, label+"=%q"), arguments+" "+argument
 	}
-	if otherwise != "" {
-		otherwise = "{{ else }}" + otherwise
-	}
-	return fmt.Sprintf("{{ with printf `%s`%s | query }}%s%s{{ end }}", fmt.Sprintf(format, strings.Join(matchers, ",")), arguments, then, otherwise)
+	return fmt.Sprintf("printf `%s`%s | query", fmt.Sprintf(format, strings.Join(matchers, ",")), arguments)
+}
+
+// members prints the most specific detail of a group's conditions on a topic, which is sorted
+// last. The template filters, because a matcher on "detail" reads all its values in the index.
+func (s scope) members() string {
+	return "{{ $s := 0 }}{{ range " + s.samples(conditions+"{%s}", ofGroupTopic) + " | sortByLabel `detail` }}" +
+		"{{ if not .Labels.verdict }}{{ $s = .Labels }}{{ end }}{{ end }}{{ with $s }}{{ .detail }} Exporter: {{ .instance }}.{{ end }}"
 }
 
 // list prints a value of all samples, sorted by a label. value is a template of the sample $s.
@@ -76,7 +88,7 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 		a.Extra = map[string]string{"detail": s.query(conditions+`{%s,topic=""}`, "application", "Exporter: "+first("instance")+".", "")}
 	case k.Level != condition.Broker:
 		askExporter("group")
-		a.Extra = map[string]string{"detail": s.query(conditions+`{%s,verdict="",detail!=""}`, ofGroupTopic, first("detail")+" Exporter: "+first("instance")+".", "")}
+		a.Extra = map[string]string{"detail": s.members()}
 	}
 	if k.Level == condition.Partition {
 		const group = "{{ printf (or (and (match `\\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group }}" // quoted if it has control characters

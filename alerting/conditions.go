@@ -22,11 +22,11 @@ var subjects = map[condition.Level]string{
 	condition.Application: "application", condition.Broker: "broker",
 }
 
-// inhibitors is the length of the chain of alerts that can inhibit an alert
-// (docs/alertmanager.yml).
-var inhibitors = map[*condition.Kind]int{
-	condition.Stalled: 1, condition.Blocked: 2, condition.LagSeconds: 1, condition.LagOffsets: 2,
-	condition.RetentionImminent: 1, condition.RetentionNear: 2, condition.FallingBehind: 3,
+// earlier is by how many tenths of alerts.keep_firing an alert resolves early. Each ends one
+// evaluation before the alerts that inhibit it (docs/alertmanager.yml).
+var earlier = map[*condition.Kind]int{
+	condition.Stalled: 1, condition.Blocked: 2, condition.LagSeconds: 2, condition.LagOffsets: 4,
+	condition.RetentionImminent: 1, condition.RetentionNear: 2, condition.FallingBehind: 5,
 }
 
 // alertsOf returns the alerts of the kinds that pass a test.
@@ -47,7 +47,7 @@ func (s scope) alertOf(k *condition.Kind) Alert {
 		Name: k.Alert, Severity: Warning, Subject: s.subject(subjects[k.Level]), Runbook: k.Runbook, Meaning: k.Meaning,
 		// Related conditions do not end at the same instant, and an alert that outlasted its
 		// cause would notify on its own.
-		KeepFiring: s.KeepFiring * time.Duration(10-inhibitors[k]) / 10,
+		KeepFiring: s.KeepFiring * time.Duration(10-earlier[k]) / 10,
 	}
 	if k.Critical {
 		a.Severity = Critical

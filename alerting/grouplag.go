@@ -22,14 +22,17 @@ func (s scope) explainedRecord() Record {
 // lagGroups returns one rule group for each objective, because rulers limit the size of a
 // group.
 func (s scope) lagGroups() (groups []Group) {
-	var earlier []string // matchers that exclude the groups of earlier objectives
+	var taken []string // matchers that exclude the groups of earlier objectives
 	for i, o := range s.GroupLag {
 		var matchers []string
 		if o.Pattern() != ".*" {
 			matchers = append(matchers, "group=~"+quote(o.Pattern()))
 		}
-		groups = append(groups, Group{Name: fmt.Sprint("lag-", i+1), Title: "Lag objectives", Alerts: s.lagAlerts(o, append(matchers, earlier...))})
-		earlier = append(earlier, "group!~"+quote(o.Pattern()))
+		groups = append(groups, Group{
+			Name: fmt.Sprint("lag-", i+1), Title: "Lag objectives", Interval: intervalFor(s.GroupLagFor, 5),
+			Alerts: s.lagAlerts(o, append(matchers, taken...)),
+		})
+		taken = append(taken, "group!~"+quote(o.Pattern()))
 	}
 	return groups
 }

@@ -218,6 +218,7 @@ groups:
       runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/coordinator-completing.md
       summary: Broker {{ $labels.broker }}{{ with $labels.cluster }} in {{ . }}{{ end }} has a transaction that does not complete
 - name: lso-exporter-groups
+  interval: 30s
   rules:
   - record: lso_exporter:explained
     expr: |
@@ -240,7 +241,7 @@ groups:
     labels: {severity: critical}
     annotations:
       description: It does not commit in time, and no transaction blocks it.
-      detail: &detail_2 '{{ with printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q,verdict="",detail!=""}` (or $labels.cluster "") $labels.group $labels.topic | query }}{{ (first .).Labels.detail }} Exporter: {{ (first .).Labels.instance }}.{{ end }}'
+      detail: &detail_2 '{{ $s := 0 }}{{ range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail` }}{{ if not .Labels.verdict }}{{ $s = .Labels }}{{ end }}{{ end }}{{ with $s }}{{ .detail }} Exporter: {{ .instance }}.{{ end }}'
       next_step: 'Check the application and its log. On a partition without a committed offset, a restart can skip records. If it is idle by design, add it to groups.commit_intervals; if it is retired, to alerts.ephemeral_groups. Run: lso-exporter diagnose --exporter=HOST:PORT --group=''{{ reReplaceAll `''` `''\''''` $labels.group }}'''
       runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-stopped.md
       summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} in {{ . }}{{ end }} has stopped with records to read
@@ -314,7 +315,7 @@ groups:
   - alert: KafkaGroupFallingBehind
     expr: |
       max by (cluster, group, topic) (lso_exporter:unusual_age{condition="falling_behind"})
-    keep_firing_for: 3m30s
+    keep_firing_for: 2m30s
     labels: {severity: warning}
     annotations:
       description: It reads more slowly than records arrive.
@@ -323,6 +324,7 @@ groups:
       runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/falling-behind.md
       summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.cluster }} in {{ . }}{{ end }} is falling behind
 - name: lso-exporter-lag-1
+  interval: 1m
   rules:
   - alert: KafkaGroupLSOLagOffsets
     expr: |
@@ -334,7 +336,7 @@ groups:
       unless on (cluster, group) lso_exporter:abandoned
       unless on (cluster, group, topic) lso_exporter:explained
     for: 5m
-    keep_firing_for: 4m
+    keep_firing_for: 3m
     labels: {objective: .* 100000 10m, severity: warning}
     annotations:
       description: No transaction blocks these records. The group is too slow or has stopped.
@@ -351,7 +353,7 @@ groups:
       unless on (cluster, group) lso_exporter:abandoned
       unless on (cluster, group, topic) lso_exporter:explained
     for: 5m
-    keep_firing_for: 4m30s
+    keep_firing_for: 4m
     labels: {objective: .* 100000 10m, severity: warning}
     annotations:
       description: No transaction blocks these records. The group is too slow or has stopped.

@@ -217,6 +217,7 @@ groups:
       runbook_url: __runbooks__coordinator-completing.md
       summary: Broker {{ $labels.broker }}{{ with $labels.__cluster__ }} in {{ . }}{{ end }} has a transaction that does not complete
 - name: lso-exporter-groups
+  interval: __duration/alerts.group_stopped/10/5000/30000__
   rules:
   - record: lso_exporter:explained
     expr: |
@@ -239,7 +240,7 @@ groups:
     labels: {severity: critical}
     annotations:
       description: It does not commit in time, and no transaction blocks it.
-      detail: &detail_2 '{{ with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,verdict="",detail!=""}` (or $labels.__cluster__ "") $labels.group $labels.topic | query }}{{ (first .).Labels.detail }} Exporter: {{ (first .).Labels.instance }}.{{ end }}'
+      detail: &detail_2 '{{ $s := 0 }}{{ range printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query | sortByLabel `detail` }}{{ if not .Labels.verdict }}{{ $s = .Labels }}{{ end }}{{ end }}{{ with $s }}{{ .detail }} Exporter: {{ .instance }}.{{ end }}'
       next_step: 'Check the application and its log. On a partition without a committed offset, a restart can skip records. If it is idle by design, add it to groups.commit_intervals; if it is retired, to alerts.ephemeral_groups. Run: lso-exporter diagnose --exporter=HOST:PORT --group=''{{ reReplaceAll `''` `''\''''` $labels.group }}'''
       runbook_url: __runbooks__group-stopped.md
       summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.__cluster__ }} in {{ . }}{{ end }} has stopped with records to read
@@ -313,7 +314,7 @@ groups:
   - alert: KafkaGroupFallingBehind
     expr: |
       max by (__cluster__, group, topic) (lso_exporter:unusual_age{condition="falling_behind"})
-    keep_firing_for: __duration/alerts.keep_firing/70/0/0__
+    keep_firing_for: __duration/alerts.keep_firing/50/0/0__
     labels: {severity: warning}
     annotations:
       description: It reads more slowly than records arrive.
@@ -322,6 +323,7 @@ groups:
       runbook_url: __runbooks__falling-behind.md
       summary: Group {{ printf "%q" $labels.group }} on {{ $labels.topic }}{{ with $labels.__cluster__ }} in {{ . }}{{ end }} is falling behind
 - name: lso-exporter-lag-1
+  interval: __duration/alerts.group_lag_for/20/5000/60000__
   rules:
   - alert: KafkaGroupLSOLagOffsets
     expr: |
@@ -332,7 +334,7 @@ groups:
       )
       unless on (__cluster__, group) lso_exporter:abandoned
     for: __duration/alerts.group_lag_for/100/0/0__
-    keep_firing_for: __duration/alerts.keep_firing/80/0/0__
+    keep_firing_for: __duration/alerts.keep_firing/60/0/0__
     labels: {objective: __objective__, severity: warning}
     annotations:
       description: No transaction blocks these records. The group is too slow or has stopped.
@@ -348,7 +350,7 @@ groups:
       )
       unless on (__cluster__, group) lso_exporter:abandoned
     for: __duration/alerts.group_lag_for/100/0/0__
-    keep_firing_for: __duration/alerts.keep_firing/90/0/0__
+    keep_firing_for: __duration/alerts.keep_firing/80/0/0__
     labels: {objective: __objective__, severity: warning}
     annotations:
       description: No transaction blocks these records. The group is too slow or has stopped.

@@ -8,7 +8,7 @@ are described in test/deploy/rules_test.go.
 {{- $groups := list -}}
 {{- range (.Files.Get "files/rules.template.yml" | fromYaml).groups -}}
   {{- if eq .name "lso-exporter-lag-1" -}}
-    {{- $groups = concat $groups (include "lso-exporter.objectiveGroups" (list .rules $c) | fromJsonArray) -}}
+    {{- $groups = concat $groups (include "lso-exporter.objectiveGroups" (list . $c) | fromJsonArray) -}}
   {{- else -}}
     {{- $groups = append $groups . -}}
   {{- end -}}
@@ -52,7 +52,7 @@ are described in test/deploy/rules_test.go.
 {{- toJson $c -}}
 {{- end -}}
 
-{{/* Makes a rule group for each lag objective. Takes a list: the rules and the settings. */}}
+{{/* Makes a rule group for each lag objective. Takes a list: the model group and the settings. */}}
 {{- define "lso-exporter.objectiveGroups" -}}
 {{- $all := list -}}
 {{- $earlier := list -}}
@@ -66,7 +66,7 @@ are described in test/deploy/rules_test.go.
   {{- $objective := join " " (list $groups $offsets $age) -}}
   {{- $matchers := eq $groups ".*" | ternary $earlier (prepend $earlier (printf "group=~%q" $groups)) | join ", " -}}
   {{- $earlier = append $earlier (printf "group!~%q" $groups) -}}
-  {{- range first $ -}}
+  {{- range (first $).rules -}}
     {{- if ne "-" (regexMatch "(?i)offsets" .alert | ternary $offsets $age) -}}
       {{- $rule := deepCopy . -}}
       {{- if eq $objective ".* 100000 10m" -}}
@@ -79,7 +79,7 @@ are described in test/deploy/rules_test.go.
     {{- end -}}
   {{- end -}}
   {{- if $rules -}}
-    {{- $all = append $all (dict "name" (print "lso-exporter-lag-" (add1 $i)) "rules" $rules) -}}
+    {{- $all = append $all (dict "name" (print "lso-exporter-lag-" (add1 $i)) "interval" (first $).interval "rules" $rules) -}}
   {{- end -}}
 {{- end -}}
 {{- toJson $all -}}
