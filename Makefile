@@ -58,7 +58,7 @@ alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanag
 	LSO_PROMETHEUS=1 go test -timeout 10m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
 
 oracle: ## Check the alert rules against 200 seeded histories; needs promtool.
-	LSO_PROMETHEUS=1 go test -timeout 60m ./test/e2e/alertoracle -histories 200
+	LSO_PROMETHEUS=1 go test -timeout 60m ./test/e2e/alertoracle -histories 200 -retention 200
 
 rulers: ## Run the rule scenarios on Prometheus 3 and vmalert; needs Debian's victoria-metrics (vmalert runs for 18 minutes).
 	GOBIN=$(CURDIR)/dist go install -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.316.0

@@ -151,7 +151,7 @@ func TestRulesOfOneCluster(t *testing.T) {
 				continue // such a sidecar has no cluster
 			}
 			for _, m := range selector.FindAllStringSubmatch(a.conditions(), -1) {
-				if ofProcess[m[1]] && strings.Contains(a.Expr, "\nand on (job, instance) last_over_time("+m[1]) {
+				if ofProcess[m[1]] && strings.Contains(a.Expr, "\nand on(job,instance) last_over_time("+m[1]) {
 					continue
 				}
 				if !strings.Contains(m[2], `cluster="blue"`) {
@@ -164,7 +164,7 @@ func TestRulesOfOneCluster(t *testing.T) {
 
 // The rules stay cheap and easy to review, and every ruler accepts them.
 func TestRulesAreShort(t *testing.T) {
-	if size := len(PrometheusRules(All("", defaults(t)))); size > 38_500 {
+	if size := len(PrometheusRules(All("", defaults(t)))); size > 35_000 {
 		t.Errorf("the default rule file has %d bytes", size)
 	}
 	many := (&story{settings: []string{"ALERTS_GROUP_LAG=a 1 1m,b 1 1m,c 1 1m,d 1 1m,e 1 1m,f 1 1m,g 1 1m,h 1 1m,i 1 1m,j 1 1m,k 1 1m,.* 100000 10m"}}).config(t)

@@ -9,7 +9,7 @@ import (
 
 // ofCluster appends the cluster name, if the alert has one.
 func (s scope) ofCluster() string {
-	return "{{ with $labels." + s.ClusterLabel + " }} in {{ . }}{{ end }}"
+	return "{{with $labels." + s.ClusterLabel + "}} in {{.}}{{end}}"
 }
 
 // query returns a template that runs a query while the annotation is expanded. The result
@@ -17,9 +17,9 @@ func (s scope) ofCluster() string {
 // labels, quoted so that any name is safe. then sees the samples as ".".
 func (s scope) query(format, labels, then, otherwise string) string {
 	if otherwise != "" {
-		otherwise = "{{ else }}" + otherwise
+		otherwise = "{{else}}" + otherwise
 	}
-	return "{{ with " + s.samples(format, labels) + " }}" + then + otherwise + "{{ end }}"
+	return "{{with " + s.samples(format, labels) + "}}" + then + otherwise + "{{end}}"
 }
 
 // samples returns the pipeline of a query.
@@ -39,21 +39,21 @@ func (s scope) samples(format, labels string) string {
 // members prints the most specific detail of a group's conditions on a topic, which is sorted
 // last. The template filters, because a matcher on "detail" reads all its values in the index.
 func (s scope) members() string {
-	return "{{ $s := 0 }}{{ range " + s.samples(conditions+"{%s}", ofGroupTopic) + " | sortByLabel `detail` }}" +
-		"{{ if not .Labels.verdict }}{{ $s = .Labels }}{{ end }}{{ end }}{{ with $s }}{{ .detail }} Exporter: {{ .instance }}.{{ end }}"
+	return "{{$s := 0}}{{range " + s.samples(conditions+"{%s}", ofGroupTopic) + " | sortByLabel `detail`}}" +
+		"{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}"
 }
 
 // list prints a value of all samples, sorted by a label. value is a template of the sample $s.
 func list(label, value string) string {
-	return "{{ range $i, $s := sortByLabel `" + label + "` . }}{{ if $i }}, {{ end }}" + value + "{{ end }}"
+	return "{{range $i, $s := sortByLabel `" + label + "` .}}{{if $i}}, {{end}}" + value + "{{end}}"
 }
 
 // first prints a label of the first sample.
-func first(label string) string { return "{{ (first .).Labels." + label + " }}" }
+func first(label string) string { return "{{(first .).Labels." + label + "}}" }
 
 // best prints a label of the sample of an exporter that knows the verdict, because
 // "unknown" is sorted last.
-func best(label string) string { return "{{ (first (sortByLabel `verdict` .)).Labels." + label + " }}" }
+func best(label string) string { return "{{(first (sortByLabel `verdict` .)).Labels." + label + "}}" }
 
 // cause prints a label of the transaction behind the alert.
 func (s scope) cause(label string) string {
@@ -62,11 +62,11 @@ func (s scope) cause(label string) string {
 
 // subjectText names the subject of a kind's alert at the start of a sentence.
 func (s scope) subjectText(k *condition.Kind) string {
-	const topic, partition = "{{ $labels.topic }}", "-{{ $labels.partition }}"
-	const group = `Group {{ printf "%q" $labels.group }} on ` + topic
+	const topic, partition = "{{$labels.topic}}", "-{{$labels.partition}}"
+	const group = `Group {{printf "%q" $labels.group}} on ` + topic
 	return map[condition.Level]string{
 		condition.Partition: topic + partition, condition.GroupTopic: group, condition.GroupPartition: group + partition,
-		condition.Application: `Application {{ printf "%q" $labels.application }}`, condition.Broker: "Broker {{ $labels.broker }}",
+		condition.Application: `Application {{printf "%q" $labels.application}}`, condition.Broker: "Broker {{$labels.broker}}",
 	}[k.Level] + s.ofCluster()
 }
 
@@ -75,13 +75,13 @@ func (s scope) subjectText(k *condition.Kind) string {
 func (s scope) annotate(a *Alert, k *condition.Kind) {
 	a.Summary, a.Description, a.NextStep = s.subjectText(k)+" "+k.Summary, k.Impact, k.NextStep
 	// A stall can be examined from Kafka alone. The others need a running exporter's history.
-	const run = " Run: lso-exporter diagnose "
+	const run = " Run lso-exporter diagnose "
 	askExporter := func(label string) {
-		a.NextStep += run + "--exporter=HOST:PORT --" + label + "='{{ reReplaceAll `'` `'\\''` $labels." + label + " }}'"
+		a.NextStep += run + "--exporter=HOST:PORT --" + label + "='{{reReplaceAll `'` `'\\''` $labels." + label + "}}'"
 	}
 	switch {
 	case k.OfTransaction:
-		a.NextStep += run + "--bootstrap-server=HOST:PORT --topic={{ $labels.topic }}" // topic names have no shell metacharacters
+		a.NextStep += run + "--bootstrap-server=HOST:PORT --topic={{$labels.topic}}" // topic names have no shell metacharacters
 		a.Extra = map[string]string{"transactional_id": s.cause("transactional_id"), "verdict": s.cause("verdict")}
 	case k.Level == condition.Application:
 		askExporter("application")
@@ -91,18 +91,21 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 		a.Extra = map[string]string{"detail": s.members()}
 	}
 	if k.Level == condition.Partition {
-		const group = "{{ printf (or (and (match `\\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group }}" // quoted if it has control characters
+		const group = "{{printf (or (and (match `\\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}" // quoted if it has control characters
 		a.Extra["last_stable_offset"] = s.cause("episode")
-		a.Extra["blocked_groups"] = s.query("topk(10, max by (group) ("+conditions+"{%s,"+named(condition.Blocked)+"}))", "topic", list("group", group), "none known")
+		a.Extra["blocked_groups"] = s.query("topk(10, max by(group) ("+conditions+"{%s,"+named(condition.Blocked)+"}))", "topic", list("group", group), "none known")
 	}
 	if k.Level == condition.Partition && k.Critical {
-		a.Description += " " + s.query(conditions+`{%s,group=""}`, subjects[k.Level], best("detail"), "")
+		a.Description = condition.Stalled.Impact + " " + s.query(conditions+`{%s,group=""}`, subjects[k.Level], best("detail"), "")
+		if k != condition.Stalled {
+			a.Extra["impact"] = k.Impact
+		}
 	}
 	if k == condition.Blocked {
 		a.Extra["detail"] = s.cause("detail")
 	}
 	if k == condition.Stalled {
-		a.Summary += " ({{ $value | humanizeDuration }})"
+		a.Summary += " ({{$value | humanizeDuration}})"
 	}
 	if k == condition.NearTimeout {
 		a.Extra["deadline"] = s.cause("deadline")

@@ -83,7 +83,7 @@ func (s scope) setExpr(a *Alert, k *condition.Kind) {
 	labels, threshold := subjects[k.Level], s.Thresholds()[k.Setting]
 	switch {
 	case k.OfTransaction:
-		a.Expr = s.most(labels, s.due(k)) + s.on("*", ofSubject, "group_left (application) "+s.series(applicationOf))
+		a.Expr = s.most(labels, s.due(k)) + s.on("*", ofSubject, "group_left(application) "+s.series(applicationOf))
 		a.Routing = []string{"application"}
 	case k.Event:
 		a.Expr = fmt.Sprintf("time() - %s < %s", s.most(labels, s.over("max_over_time", start, condition.EventLasts, named(k))), seconds(condition.EventLasts))
@@ -92,7 +92,7 @@ func (s scope) setExpr(a *Alert, k *condition.Kind) {
 		a.Expr, a.For = s.most(labels, s.fresh(s.last(conditions, longestGap(threshold), named(k))))+" > 0", threshold
 	case k == condition.Stopped:
 		both := s.series(unusual, `condition=~"`+k.Name+"|"+condition.NotRecovered.Name+`"`)
-		a.Records = []Record{{Name: late, Expr: both + " - on (" + s.by(ofCondition) + ") " + s.series(allowed) + s.on("or", ofCondition, both)}}
+		a.Records = []Record{{Name: late, Expr: both + " - on(" + s.by(ofCondition) + ") " + s.series(allowed) + s.on("or", ofCondition, both)}}
 		a.Expr = s.most(labels, s.series(late)+s.exceeds(k)+"\n"+comment("A new exporter continues a crash loop, unless one has seen it end.", "or "+s.series(late))+
 			s.on("  and", labels, s.over("max_over_time", late, 10*time.Minute, named(condition.NotRecovered))+s.exceeds(k))+
 			s.on("  unless", labels, s.last(conditions, 10*time.Minute, named(condition.NotRecovered))+" == 0"))
@@ -117,13 +117,13 @@ func (s scope) applicationRecords() []Record {
 	}
 	return []Record{{
 		Name: dueSince,
-		Expr: fmt.Sprintf("time() + 0 * (%s or on (%s) %s)", s.last(start, 5*time.Minute, `application!=""`), s.by(ofCondition), s.series(start)) +
+		Expr: fmt.Sprintf("time() + 0 * (%s or on(%s) %s)", s.last(start, 5*time.Minute, `application!=""`), s.by(ofCondition), s.series(start)) +
 			s.on("and", ofCondition, block(strings.Join(due, "\nor "))),
 	}, {
 		// The last line serves an alert whose threshold was edited in the file. The other
 		// conditions of a partition come with one of those that it names.
 		Name: applicationOf,
-		Expr: comment("The application as it was known when the first alert fired.", fmt.Sprintf("group by (%s) (bottomk by (%s) %s)",
+		Expr: comment("The application as it was known when the first alert fired.", fmt.Sprintf("group by(%s) (bottomk by(%s) %s)",
 			s.by(ofSubject+", application"), s.by(ofSubject), block("1, "+s.over("min_over_time", dueSince, episodeMemory)+
 				s.on("and", ofSubject+", episode", s.series(start))+
 				s.on("or", ofSubject, s.series(start, `condition=~"stalled|completing|blocked"`))))),

@@ -26,10 +26,10 @@ func (s scope) exporterAlerts() []Alert {
 	}
 }
 
-func (s scope) ofExporter() string { return "{{ $labels.instance }}" + s.ofCluster() }
+func (s scope) ofExporter() string { return "{{$labels.instance}}" + s.ofCluster() }
 
 func (s scope) toCluster() string {
-	return "{{ with $labels." + s.ClusterLabel + " }}cluster {{ . }}{{ else }}the cluster{{ end }}"
+	return "{{with $labels." + s.ClusterLabel + "}}cluster {{.}}{{else}}the cluster{{end}}"
 }
 
 // latest selects each exporter's latest sample of a metric. A failed scrape then neither
@@ -45,7 +45,7 @@ func (s scope) errors(matcher string) string {
 
 // recent prints a label of the alert's exporter's counters that grew.
 func (s scope) recent(metric, matcher, label, otherwise string) string {
-	return s.query("topk(10, sum by ("+label+") (increase("+metric+"{"+matcher+"%s}[10m])) > 0)", ofTarget, list(label, "{{ $s.Labels."+label+" }}"), otherwise)
+	return s.query("topk(10, sum by("+label+") (increase("+metric+"{"+matcher+"%s}[10m])) > 0)", ofTarget, list(label, "{{$s.Labels."+label+"}}"), otherwise)
 }
 
 func (s scope) exporterDown() Alert {
@@ -53,14 +53,14 @@ func (s scope) exporterDown() Alert {
 	if s.cluster == "" {
 		// The alert for no exporter at all is redundant if recorded series name the
 		// clusters.
-		gone = s.most("", s.series(pastTarget)) + s.on("unless", "", alive) + "\nor on () " + gone
+		gone = s.most("", s.series(pastTarget)) + s.on("unless", "", alive) + "\nor on() " + gone
 	}
 	return Alert{
 		Name: "LSOExporterDown", Severity: Critical, Subject: s.subject(""),
 		Expr: gone, For: s.ExporterDown,
 		Summary:     "No exporter monitors " + s.toCluster(),
-		Description: "Prometheus cannot scrape any of its exporters, so no other alert can fire for it.",
-		NextStep:    "Check the targets in Prometheus, then the exporter's process and log.",
+		Description: "None can be scraped, so no other alert can fire for it.",
+		NextStep:    "Check the target's error in Prometheus, then the exporter's process and log.",
 		Runbook:     "exporter-down",
 		Meaning:     "No exporter of a cluster can be scraped. Without the `cluster` setting, this covers every cluster seen in the last day.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
@@ -70,9 +70,9 @@ func (s scope) exporterDown() Alert {
 func (s scope) exporterTargetDown() Alert {
 	return Alert{
 		Name: "LSOExporterTargetDown", Severity: Warning, Subject: s.subject(ofTarget),
-		Expr: s.most(ofTarget, s.series(pastTarget)) + "\nand on (job, instance) up == 0", For: s.ExporterDown,
+		Expr: s.most(ofTarget, s.series(pastTarget)) + "\nand on(job,instance) up == 0", For: s.ExporterDown,
 		Summary:     "Exporter " + s.ofExporter() + " cannot be scraped",
-		Description: "Its metrics are missing, unless another exporter provides them.",
+		Description: "Its metrics are missing, unless another exporter has them.",
 		NextStep:    "Check the target's error in Prometheus, then the exporter's process and log.",
 		Runbook:     "exporter-down",
 		Meaning:     "Prometheus cannot scrape an exporter that it has scraped within a day.",
@@ -88,7 +88,7 @@ func (s scope) exporterStale() Alert {
 		KeepFiring:  min(s.KeepFiring/5, time.Minute), // outlasts a failed scrape
 		Summary:     "Exporter " + s.ofExporter() + " has stale data",
 		Description: "No sweep has ended in the last " + duration(s.ExporterStale) + ". Other alerts ignore this exporter.",
-		NextStep:    "Compare the clocks of Prometheus and the exporter. Then check the exporter's log and CPU usage.",
+		NextStep:    "Compare the clocks of Prometheus and the exporter. Then check its log and CPU usage.",
 		Runbook:     "exporter-stale",
 		Meaning:     "An exporter's last sweep is older than the threshold and than three of its sweep intervals.",
 		Thresholds:  []Threshold{{"alerts.exporter_stale", duration(s.ExporterStale)}},
@@ -105,7 +105,7 @@ func (s scope) exporterBlind() Alert {
 			fmt.Sprintf("and (%s == 0\n  or %s)", s.most("", s.last(alive, scrapeGap)), s.most("", s.last(selectionEmpty, scrapeGap)))),
 		Summary:     "No exporter reads any offsets of " + s.toCluster(),
 		Description: "The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.",
-		NextStep:    "Check that the brokers are up. The exporter's log and status page name the cause.",
+		NextStep:    "Check that the brokers are up. The exporter's log names the cause.",
 		Runbook:     "exporter-incomplete",
 		Meaning:     "No exporter of a cluster reads the offsets of any partition.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
@@ -118,8 +118,8 @@ func (s scope) exporterSelectsNothing() Alert {
 		Name: "LSOExporterSelectsNothing", Severity: Warning, Subject: s.subject("job, selection"), For: s.ExporterDown,
 		Expr: s.most("job, selection", empty) + "\n# One idle sidecar among several is normal." +
 			s.on("unless", "job", block(s.series(partitionsRead)+" > 0"+s.on("unless", ofTarget, s.series(selectionEmpty)))),
-		Summary:     "Job {{ $labels.job }}" + s.ofCluster() + ": the {{ $labels.selection }} settings select nothing",
-		Description: "No exporter of this job monitors what it was configured for, so its alerts cannot fire.",
+		Summary:     "Job {{$labels.job}}" + s.ofCluster() + ": the {{$labels.selection}} settings select nothing",
+		Description: "The job monitors nothing, so its alerts cannot fire.",
 		NextStep:    "Compare the settings with the rejected names in the exporter's log.",
 		Runbook:     "exporter-selects-nothing",
 		Meaning:     "The topic filter, group filter or scope selects nothing in every exporter of a job.",
@@ -133,7 +133,7 @@ func (s scope) exporterIncomplete() Alert {
 		Expr:        s.latest(alive) + " == 0",
 		Summary:     "Exporter " + s.ofExporter() + " has incomplete data",
 		Description: "The affected partitions and groups cannot alert. Errors: " + s.recent(errorsTotal, "", "kind", "none recently") + ".",
-		NextStep:    "Check the exporter's log for the failing broker, topic or group.",
+		NextStep:    "Find the error in the exporter's log.",
 		Runbook:     "exporter-incomplete",
 		Meaning:     "Every sweep of an exporter has collection errors.",
 		Thresholds:  []Threshold{{"alerts.exporter_incomplete", duration(s.ExporterIncomplete)}},
@@ -147,9 +147,9 @@ func (s scope) exporterAuthenticationFailed() Alert {
 		// early.
 		Expr:    s.errors(`kind=~"authentication|tls"`) + "\nand " + s.latest(alive) + " == 0",
 		Summary: "Exporter " + s.ofExporter() + " fails SASL authentication or the TLS handshake",
-		Description: "A certificate is not accepted, or the credentials are rejected or unavailable. Broker IDs: " +
+		Description: "A certificate or the credentials are rejected or unavailable. Broker IDs: " +
 			s.recent("lso_exporter_requests_total", `error=~"authentication|tls",`, "broker", "none contacted") + ".",
-		NextStep:   "Find the error in the exporter's log, or run lso-exporter diagnose with its configuration.",
+		NextStep:   "Find the error in the exporter's log.",
 		Runbook:    "exporter-authentication-failed",
 		Meaning:    "SASL authentication or the TLS handshake with a broker fails.",
 		Thresholds: []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
@@ -162,7 +162,7 @@ func (s scope) exporterUnauthorized() Alert {
 		Expr: s.errors(`kind="unauthorized"`) + "\nor " +
 			s.latest("kafka_partition_blocking_transaction_info", `reason=~"no_read_on_topic|no_describe_on_.*"`),
 		Summary:     "Exporter " + s.ofExporter() + " is missing a Kafka ACL",
-		Description: "Kafka denies requests of the exporter's principal. The affected topics, groups and transactions cannot alert.",
+		Description: "The affected topics, groups and transactions cannot alert.",
 		NextStep:    "Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.",
 		Runbook:     "exporter-unauthorized",
 		Meaning:     "The exporter's principal is missing an ACL.",
@@ -174,10 +174,10 @@ func (s scope) exporterReloadFailed() Alert {
 	return Alert{
 		Name: "LSOExporterReloadFailed", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterReload,
 		// The reload metric has no cluster label.
-		Expr:        s.latest(alive) + "\nand on (job, instance) " + ofProcess.last(reloadSuccessful, scrapeGap) + " == 0",
+		Expr:        s.latest(alive) + "\nand on(job,instance) " + ofProcess.last(reloadSuccessful, scrapeGap) + " == 0",
 		Summary:     "Exporter " + s.ofExporter() + " could not reload its configuration",
-		Description: "The new configuration is invalid, and the previous one stays in effect. A restart would probably fail.",
-		NextStep:    "Fix the errors in the exporter's log. lso-exporter config check prints them too.",
+		Description: "The previous one stays in effect. A restart would probably fail.",
+		NextStep:    "Fix the errors in the exporter's log.",
 		Runbook:     "exporter-reload-failed",
 		Meaning:     "An exporter rejected a changed configuration and still uses the previous one.",
 		Thresholds:  []Threshold{{"alerts.exporter_reload", duration(s.ExporterReload)}},
@@ -188,10 +188,10 @@ func (s scope) exporterConfigRejected() Alert {
 	return Alert{
 		Name: "LSOExporterConfigRejected", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterDown,
 		// Without a configuration, a sidecar belongs to no cluster.
-		Expr:        s.most(ofTarget, ofProcess.last(reloadSuccessful, scrapeGap)) + " == 0\nunless on (job, instance) " + ofProcess.last(alive, scrapeGap),
+		Expr:        s.most(ofTarget, ofProcess.last(reloadSuccessful, scrapeGap)) + " == 0\nunless on(job,instance) " + ofProcess.last(alive, scrapeGap),
 		Summary:     "Sidecar " + s.ofExporter() + " has no valid configuration",
-		Description: "It keeps running so that its pod stays ready, but it monitors nothing.",
-		NextStep:    "Fix the errors in the log of the lso-exporter container.",
+		Description: "It keeps its pod ready, but monitors nothing.",
+		NextStep:    "Fix the errors in the exporter's log.",
 		Runbook:     "exporter-reload-failed",
 		Meaning:     "A sidecar rejected its configuration at startup and monitors nothing.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},

@@ -55,12 +55,12 @@ func (s scope) lagAlerts(o config.LagObjective, matchers []string) (alerts []Ale
 	if o.Offsets > 0 {
 		// Sidecars report single partitions.
 		add(condition.LagOffsets, s.most(ofGroupTopic, s.fresh(fmt.Sprintf("%s > %d", last(unreadOffsets, `partition=""`), o.Offsets))+
-			fmt.Sprintf("\nor sum by (%s) (%s) > %d", s.by(ofGroupTopic), s.most(ofSubject, last(unreadOffsets, `partition!=""`)), o.Offsets)),
-			fmt.Sprintf(" is {{ $value }} offsets behind the last stable offset; its objective is %d", o.Offsets))
+			fmt.Sprintf("\nor sum by(%s) (%s) > %d", s.by(ofGroupTopic), s.most(ofSubject, last(unreadOffsets, `partition!=""`)), o.Offsets)),
+			fmt.Sprintf(" is {{$value}} offsets behind the last stable offset; its objective is %d", o.Offsets))
 	}
 	if o.Age > 0 {
 		add(condition.LagSeconds, s.most(ofGroupTopic, s.fresh(last(unreadSeconds)+" > "+seconds(o.Age))),
-			" has a readable record that is {{ $value | humanizeDuration }} old; its objective is "+duration(o.Age))
+			" has a readable record that is {{$value | humanizeDuration}} old; its objective is "+duration(o.Age))
 	}
 	return alerts
 }

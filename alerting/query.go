@@ -30,10 +30,12 @@ type scope struct {
 }
 
 // by returns a label list that starts with the cluster's label.
-func (s scope) by(labels string) string { return strings.TrimSuffix(s.ClusterLabel+", "+labels, ", ") }
+func (s scope) by(labels string) string {
+	return strings.TrimSuffix(s.ClusterLabel+","+strings.ReplaceAll(labels, " ", ""), ",")
+}
 
 // subject is by for Alert.Subject.
-func (s scope) subject(labels string) []string { return strings.Split(s.by(labels), ", ") }
+func (s scope) subject(labels string) []string { return strings.Split(s.by(labels), ",") }
 
 // series selects the series of a metric. Matchers are in PromQL, without braces.
 func (s scope) series(metric string, matchers ...string) string {
@@ -59,12 +61,12 @@ func (s scope) last(metric string, window time.Duration, matchers ...string) str
 // most aggregates by maximum. That removes duplicates from several exporters, and any label
 // that a ruler adds to recorded series.
 func (s scope) most(labels, query string) string {
-	return fmt.Sprintf("max by (%s) %s", s.by(labels), block(query))
+	return fmt.Sprintf("max by(%s) %s", s.by(labels), block(query))
 }
 
 // on starts a line with a set or arithmetic operator that matches on some labels.
 func (s scope) on(operator, labels, query string) string {
-	return fmt.Sprintf("\n%s on (%s) %s", operator, s.by(labels), query)
+	return fmt.Sprintf("\n%s on(%s) %s", operator, s.by(labels), query)
 }
 
 // block wraps a query in parentheses, on separate lines if it has several.

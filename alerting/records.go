@@ -27,12 +27,12 @@ const (
 
 // Recorded series of the present.
 const (
-	stale     = "lso_exporter:stale_seconds"
+	stale     = "lso_exporter:stale"
 	abandoned = "lso_exporter:abandoned"
 	start     = "lso_exporter:start"
 	age       = "lso_exporter:age"
 	allowed   = "lso_exporter:allowance"
-	unusual   = "lso_exporter:unusual_age"
+	unusual   = "lso_exporter:unusual"
 )
 
 const (
@@ -53,7 +53,7 @@ func (s scope) fresh(query string) string { return query + s.on("unless", ofTarg
 func (s scope) historyRecords() []Record {
 	return []Record{{
 		Name: firstStart,
-		Expr: fmt.Sprintf("min by (%s) (%s)", s.by(ofCondition), s.over("min_over_time", start, episodeMemory, `episode!=""`)) +
+		Expr: fmt.Sprintf("min by(%s) (%s)", s.by(ofCondition), s.over("min_over_time", start, episodeMemory, `episode!=""`)) +
 			s.on("and", ofCondition, s.last(start, replacement)),
 	},
 		{Name: pastAllowed, Expr: s.most("allowance", s.last(allowances, remembered))},
@@ -77,19 +77,19 @@ func (s scope) conditionRecords() []Record {
 	}, {
 		Name: start,
 		Expr: fmt.Sprintf("time() - %s", s.most(ofCondition+", application, allowance", s.fresh(s.series(conditions, `condition!~"lag_.*"`))+
-			fmt.Sprintf("\nunless (%s and on (%s) %s)", s.series(conditions, `condition=~"stopped|lost|retention_.*"`), s.by("group"), s.series(abandoned)))),
+			fmt.Sprintf("\nunless (%s and on(%s) %s)", s.series(conditions, `condition=~"stopped|lost|retention_.*"`), s.by("group"), s.series(abandoned)))),
 	}, {
 		Name: age,
 		Expr: comment("How long a condition has held, across restarts of the exporter.",
-			fmt.Sprintf("time() - min by (%s) (%s or %s)", s.by(ofCondition), s.series(firstStart), s.series(start))+
+			fmt.Sprintf("time() - min by(%s) (%s or %s)", s.by(ofCondition), s.series(firstStart), s.series(start))+
 				s.on("and", ofCondition, s.series(start))+s.on("and", ofCondition, s.series(conditions))),
 	}, {
 		Name: allowed,
 		Expr: comment("The age that learned cadence excuses.",
-			s.most(ofCondition, "0 * "+s.last(start, 5*time.Minute, `allowance!=""`)+s.on("+", "allowance", "group_left () "+
-				s.most("allowance", s.series(allowances)+" or on ("+s.by("allowance")+") "+s.series(pastAllowed))))),
+			s.most(ofCondition, "0 * "+s.last(start, 5*time.Minute, `allowance!=""`)+s.on("+", "allowance", "group_left() "+
+				s.most("allowance", s.series(allowances)+" or on("+s.by("allowance")+") "+s.series(pastAllowed))))),
 	}, {
 		Name: unusual,
-		Expr: s.series(age) + s.on("unless", ofCondition, s.series(age)) + " <= on (" + s.by(ofCondition) + ") " + s.series(allowed),
+		Expr: s.series(age) + s.on("unless", ofCondition, s.series(age)) + " <= on(" + s.by(ofCondition) + ") " + s.series(allowed),
 	}}
 }

@@ -11,8 +11,7 @@ import (
 )
 
 // fileHeader starts every rule file.
-const fileHeader = `# Alert rules of lso-exporter, printed by "lso-exporter rules". The thresholds come
-# from the "alerts" section of the configuration. See docs/reference/alerts.md.
+const fileHeader = `# Printed by "lso-exporter rules". docs/reference/alerts.md lists the settings.
 `
 
 // PrometheusRules returns a rule file for Prometheus, Thanos or Mimir.
@@ -63,21 +62,23 @@ func groupNodes(groups []Group) *yaml.Node {
 
 // shareAnnotations writes a repeated annotation once and refers to it by a YAML alias.
 func shareAnnotations(groups *yaml.Node) {
-	const shortest = 100 // an alias makes a shorter one harder to read
+	const shortest = 30 // an alias makes a shorter one harder to read
 	first, anchors := make(map[string]*yaml.Node), make(map[string]int)
 	for _, group := range groups.Content {
 		for _, rule := range group.Content[len(group.Content)-1].Content {
 			pairs := rule.Content[len(rule.Content)-1].Content // the annotations, if it has any
 			for i := 0; i < len(pairs); i += 2 {
-				name, value := pairs[i].Value, pairs[i+1]
+				key, value := pairs[i].Value, pairs[i+1]
+				name := key[strings.LastIndexByte(key, '_')+1:]
 				switch original := first[value.Value]; {
 				case len(value.Value) < shortest:
 				case original == nil:
 					first[value.Value] = value
 				default:
 					if original.Anchor == "" {
-						anchors[name]++
-						original.Anchor = name + "_" + strconv.Itoa(anchors[name])
+						if original.Anchor, anchors[name] = name, anchors[name]+1; anchors[name] > 1 {
+							original.Anchor += strconv.Itoa(anchors[name])
+						}
 					}
 					pairs[i+1] = &yaml.Node{Kind: yaml.AliasNode, Value: original.Anchor, Alias: original}
 				}
@@ -158,8 +159,13 @@ func texts(values map[string]string) *yaml.Node {
 	return m
 }
 
-// expression builds the scalar of a query, always in the literal style.
-func expression(query string) *yaml.Node { return text(query + "\n") }
+// expression builds the scalar of a query.
+func expression(query string) *yaml.Node {
+	if strings.Contains(query, "\n") {
+		query += "\n"
+	}
+	return text(query)
+}
 
 // text builds a YAML scalar. A multi-line value uses the literal style.
 func text(value string) *yaml.Node {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 )
 
 // The documented times, with default settings.
@@ -101,13 +103,64 @@ func (h *history) after(from, observe time.Duration) time.Duration {
 	return from + observe
 }
 
-// expect stores the expectations as the series learning, may and must. It returns how
-// many alerts must fire.
-func (h *history) expect(db *database, sidecars bool) (required int) {
-	cluster := h.cluster(sidecars)
-	mark := func(series, alert, subject string, from, to time.Duration) {
-		db.fill(fmt.Sprintf("%s{cluster=%q,alertname=%q,subject=%q}", series, cluster, alert, subject), from, to)
+// marker returns a function that stores the series learning, may or must for a time range.
+func (h *history) marker(db *database, sidecars bool) func(series, alert, subject string, from, to time.Duration) {
+	return func(series, alert, subject string, from, to time.Duration) {
+		db.fill(fmt.Sprintf("%s{cluster=%q,alertname=%q,subject=%q}", series, h.cluster(sidecars), alert, subject), from, to)
 	}
+}
+
+// expectOfReader stores the expectations of a topic with a short retention. It returns how
+// many alerts must fire.
+func (h *history) expectOfReader(db *database, r *reader) (required int) {
+	const skipped = "KafkaGroupSkippedRecords"
+	mark := h.marker(db, false)
+	must := func(alert string, from, to time.Duration) {
+		if from+latency < to {
+			mark("must", alert, r.topic, from+latency, to)
+			required++
+		}
+	}
+	// The other histories check the times of these.
+	others := []string{"KafkaGroupStopped", "KafkaGroupLSOLagSeconds"}
+	if r.conduct == isBlocked {
+		others = append(others, "KafkaLSOStalled", "KafkaTransactionOwnerless", "KafkaTransactionHanging", "KafkaGroupBlockedByTransaction")
+	}
+	for _, alert := range others {
+		mark("may", alert, r.topic, 0, length)
+	}
+	if slices.Contains(harmless, r.conduct) {
+		return 0
+	}
+	mark("may", "KafkaGroupFallingBehind", r.topic, r.from, length)
+	mark("may", "KafkaGroupCommitsLost", r.topic, r.overtaken, length)
+
+	for alert, left := range map[string]time.Duration{"KafkaGroupRetentionNear": r.retention / 2, "KafkaGroupRetentionImminent": r.retention / 3} {
+		for step, age := range r.ages {
+			// The deadline is a lower bound, which may overstate the age by an eighth.
+			if now := time.Duration(step) * sweepInterval; age+age/7+time.Minute >= r.retention-left {
+				mark("may", alert, r.topic, now, now+keepFiring+latency)
+			}
+		}
+		due := time.Duration(slices.IndexFunc(r.ages, func(age time.Duration) bool { return age >= r.retention-left })) * sweepInterval
+		if observe := allowed(time.Minute, r.commits.cycle) + time.Minute; r.conduct != isCut {
+			must(alert, h.after(max(due-observe, r.from), observe), r.overtaken)
+		}
+	}
+	for _, at := range r.skips {
+		mark("may", skipped, r.topic, at, at+condition.EventLasts+keepFiring+latency)
+	}
+	// A new exporter cannot know a skip that began before it.
+	if at := r.skips[0]; h.after(r.overtaken, at-r.overtaken) == at {
+		must(skipped, at, at+condition.EventLasts)
+	}
+	return required
+}
+
+// expect stores the expectations of the pipelines and the job. It returns how many alerts
+// must fire.
+func (h *history) expect(db *database, sidecars bool) (required int) {
+	mark := h.marker(db, sidecars)
 	watched := slices.DeleteFunc(slices.Clone(h.pipelines), func(p *pipeline) bool { return sidecars && p.member == noMember })
 	if j := h.job; j != nil && (!sidecars || j.joins) {
 		mark("learning", "", j.name, 0, j.learned)

@@ -40,6 +40,7 @@ type history struct {
 	gaps      float64 // share of sweeps with a failed request
 	pipelines []*pipeline
 	job       *job // nil for none
+	readers   []*reader
 	restarts  []time.Duration
 
 	sweeps, incomplete int
@@ -59,6 +60,9 @@ func (h *history) String() string {
 	}
 	if h.job != nil {
 		text += "\n  " + h.job.String()
+	}
+	for _, r := range h.readers {
+		text += "\n  " + r.String()
 	}
 	return text
 }
@@ -195,6 +199,9 @@ func (e *exporter) report(db *database, now time.Duration) {
 	}
 	if e.job != nil {
 		names = append(names, e.job.name)
+	}
+	for _, r := range e.readers {
+		names = append(names, r.name)
 	}
 	view, reports := e.Runner.View(), make(map[string]*diagnose.Report)
 	unsure := !view.Complete() || e.Judge(view).Observed < condition.EventLasts

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 )
 
 var (
@@ -18,17 +19,34 @@ const shipped = "../../../deploy/prometheus/lso-exporter.rules.yml"
 // batch is the number of histories that one promtool process evaluates.
 const batch = 4
 
+// A generator stores the history of a seed with its expectations, and returns how many alerts
+// must fire.
+type generator func(t *testing.T, seed int, db *database) (h *history, required int)
+
+func withIncidents(t *testing.T, seed int, db *database) (*history, int) {
+	h := run(t, seed, db)
+	return h, h.expect(db, false) + h.expect(db, true)
+}
+
+func withRetention(t *testing.T, seed int, db *database) (h *history, required int) {
+	synctest.Test(t, func(t *testing.T) { h = runRetention(t, seed, db) })
+	for _, r := range h.readers {
+		required += h.expectOfReader(db, r)
+	}
+	return h, required
+}
+
 // check runs histories against a rule file and describes those with violations.
-func check(t *testing.T, rules string, from, to int) (failures []string) {
+func check(t *testing.T, generate generator, rules string, from, to int) (failures []string) {
 	if os.Getenv("LSO_PROMETHEUS") == "" {
 		t.Skip("needs promtool; set LSO_PROMETHEUS=1")
 	}
 	db := newDatabase(t, rules)
 	var histories []*history
 	for seed := from; seed < to; seed++ {
-		h := run(t, seed, db)
+		h, required := generate(t, seed, db)
 		histories = append(histories, h)
-		t.Logf("seed %d: %d required alerts, %d of %d sweeps incomplete", seed, h.expect(db, false)+h.expect(db, true), h.incomplete, h.sweeps)
+		t.Logf("seed %d: %d required alerts, %d of %d sweeps incomplete", seed, required, h.incomplete, h.sweeps)
 	}
 	for _, violation := range db.violations(t) {
 		for _, h := range histories {
@@ -41,10 +59,14 @@ func check(t *testing.T, rules string, from, to int) (failures []string) {
 	return failures
 }
 
-func TestShippedRules(t *testing.T) {
-	for from, end := *first, *first+*count; from < end; from += batch {
+func TestShippedRules(t *testing.T) { checkSeeds(t, withIncidents, *count) }
+
+func TestShippedRulesWithRetention(t *testing.T) { checkSeeds(t, withRetention, *retentionCount) }
+
+func checkSeeds(t *testing.T, generate generator, count int) {
+	for from, end := *first, *first+count; from < end; from += batch {
 		t.Run(fmt.Sprint("from seed ", from), func(t *testing.T) {
-			for _, failure := range check(t, shipped, from, min(from+batch, end)) {
+			for _, failure := range check(t, generate, shipped, from, min(from+batch, end)) {
 				t.Error(failure)
 			}
 		})
@@ -53,21 +75,21 @@ func TestShippedRules(t *testing.T) {
 
 // In this history, a new exporter sees a crash loop's next commit while the alert fires.
 func TestCrashLoopAcrossARestart(t *testing.T) {
-	for _, failure := range check(t, shipped, 84, 85) {
+	for _, failure := range check(t, withIncidents, shipped, 84, 85) {
 		t.Error(failure)
 	}
 }
 
 // A rule file of an earlier release still works with today's metrics.
 func TestReleasedRules(t *testing.T) {
-	for _, failure := range check(t, "testdata/rules-0.2.0.yml", 1, 3) {
+	for _, failure := range check(t, withIncidents, "testdata/rules-0.2.0.yml", 1, 3) {
 		t.Error(failure)
 	}
 }
 
 // The rules of the first release ignore cadence, gaps and sidecars.
 func TestOracleRejectsTheFirstRules(t *testing.T) {
-	failures := strings.Join(check(t, "testdata/rules-0.1.0.yml", 7, 9), "\n")
+	failures := strings.Join(check(t, withIncidents, "testdata/rules-0.1.0.yml", 7, 9), "\n")
 	for _, kind := range []string{"missing", "unexpected"} {
 		if !strings.Contains(failures, fmt.Sprintf("kind=%q", kind)) {
 			t.Errorf("no %s alert was found:\n%s", kind, failures)

@@ -52,9 +52,11 @@ type reader struct {
 	speed       int64 // records per step while it catches up
 
 	end, hung, position, committed int64
-	lost, jumped                   int64         // records, as of the last commit
-	unsaved                        [2]int64      // the same since then
-	overtaken, warned, paged       time.Duration // when that first happened
+	lost, jumped                   int64           // records, as of the last commit
+	unsaved                        [2]int64        // the same since then
+	overtaken, warned, paged       time.Duration   // when that first happened
+	skips                          []time.Duration // the commits that passed lost records
+	ages                           []time.Duration // of the next record by the commit, in each step
 	promises                       map[int64]time.Duration
 	estimates                      map[time.Duration]time.Duration
 }
@@ -102,11 +104,23 @@ func (r *reader) deleteBefore(offset int64) {
 	}}}, func(r *kmsg.DeleteRecordsResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
 }
 
+// backfillAge is how old the timestamps of a backfill are.
+const backfillAge = 10 * time.Minute
+
+// age returns the age of the record at the committed offset, by its timestamp.
+func (r *reader) age() time.Duration {
+	age := time.Duration((r.end-r.committed)/r.batch) * sweepInterval
+	if r.conduct == backfills {
+		age += backfillAge
+	}
+	return age
+}
+
 func (r *reader) write(now time.Duration) {
 	timestamp := r.sim.Now()
 	switch {
 	case r.conduct == backfills:
-		timestamp = timestamp.Add(-10 * time.Minute)
+		timestamp = timestamp.Add(-backfillAge)
 	case r.conduct == isBlocked && now >= r.from && r.hung == 0:
 		r.hung = r.produce(r.topic, 0, r.initProducer("zombie").as, new("zombie")) - 1
 	case r.conduct == isCut && now >= r.from+10*time.Minute && r.overtaken == 0:
@@ -152,7 +166,9 @@ func (r *reader) read(now time.Duration) {
 		target = r.position + r.speed
 	}
 	if r.position = min(r.end, target); r.position != r.committed && r.commits.due(now) {
-		r.commit(r.name, r.member, r.topic, 0, r.position)
+		if r.commit(r.name, r.member, r.topic, 0, r.position); r.unsaved[0] > 0 {
+			r.skips = append(r.skips, now)
+		}
 		r.committed, r.lost, r.jumped, r.unsaved = r.position, r.lost+r.unsaved[0], r.jumped+r.unsaved[1], [2]int64{}
 		if r.conduct == purges {
 			r.deleteBefore(r.committed)
@@ -220,37 +236,51 @@ func (r *reader) conclude(set *condition.Set) {
 // Losses are announced and counted, deadlines are never late, and healthy groups raise nothing.
 func TestRetentionHistories(t *testing.T) {
 	for seed := *first; seed < *first+*retentionCount; seed++ {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { runRetention(t, seed) }) })
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { runRetention(t, seed, nil) }) })
 	}
 }
 
-func runRetention(t *testing.T, seed int) {
+// runRetention runs the history of a seed. Without a database, one exporter's conditions and
+// counters are checked. With one, the exporter restarts, and its scrapes are stored.
+func runRetention(t *testing.T, seed int, db *database) *history {
 	h := &history{client: startCluster(t), config: settings(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 1))}
-	readers := []*reader{
+	h.readers = []*reader{
 		newReader(h.client, "healthy", harmless[seed%len(harmless)], h.random),
 		newReader(h.client, "failing", harmful[(seed+seed/len(harmless))%len(harmful)], h.random),
 	}
-	gaps, e := 0.05*h.random.Float64(), h.newExporter("")
+	gaps, e, restart := 0.05*h.random.Float64(), h.newExporter(""), 2*length
+	if db != nil {
+		restart = between(h.random, 5*time.Minute, 70*time.Minute).Truncate(sweepInterval)
+	}
 	h.start = h.sim.Now()
-	const length = 90 * time.Minute
 	for now := time.Duration(0); now <= length; now += sweepInterval {
 		h.sim.Advance(max(0, h.start.Add(now).Sub(h.sim.Now())))
-		for _, r := range readers {
+		for _, r := range h.readers {
 			r.write(now)
 			r.read(now)
+			r.ages = append(r.ages, r.age())
 		}
 		if h.gaps = gaps; now == length {
 			h.gaps = 0
 		}
-		e.sweep()
-		for _, r := range readers {
-			r.judge(now, e.Judge(e.View()))
+		if now == restart {
+			h.restarts = append(h.restarts, now)
+			e = h.newExporter("")
 		}
-	}
-	for _, r := range readers {
-		r.conclude(e.Judge(e.View()))
+		switch e.sweep(); {
+		case db == nil:
+			for _, r := range h.readers {
+				if r.judge(now, e.Judge(e.View())); now == length {
+					r.conclude(e.Judge(e.View()))
+				}
+			}
+		case now%scrapeInterval == 0:
+			e.scrape(db, now)
+			e.report(db, now)
+		}
 	}
 	if err := h.sim.Close(); err != nil {
 		t.Error(err)
 	}
+	return h
 }

@@ -19,7 +19,7 @@ are described in test/deploy/rules_test.go.
 {{- range regexFindAll `__age/[a-z_.]+__` $text -1 | uniq -}}
   {{- $key := trimAll "_" . | trimPrefix "age/" -}}
   {{- $default := eq (include "lso-exporter.millis" (get $c $key)) (include "lso-exporter.millis" (get $settings $key).default) -}}
-  {{- $text = replace . (ternary "lso_exporter:unusual_age" "lso_exporter:age" $default) $text -}}
+  {{- $text = replace . (ternary "lso_exporter:unusual" "lso_exporter:age" $default) $text -}}
 {{- end -}}
 {{- $text = regexReplaceAll `,"(for|keep_firing_for)":"0s"` $text "" -}}
 {{- $text = include "lso-exporter.fill" (list $text `"__ephemeral__"` (get $c "alerts.ephemeral_groups" | quote)) -}}
@@ -70,7 +70,7 @@ are described in test/deploy/rules_test.go.
     {{- if ne "-" (regexMatch "(?i)offsets" .alert | ternary $offsets $age) -}}
       {{- $rule := deepCopy . -}}
       {{- if eq $objective ".* 100000 10m" -}}
-        {{- $_ := set $rule "expr" (print .expr "unless on (__cluster__, group, topic) lso_exporter:explained\n") -}}
+        {{- $_ := set $rule "expr" (print .expr "unless on(__cluster__,group,topic) lso_exporter:explained\n") -}}
       {{- end -}}
       {{- $text := include "lso-exporter.fillDurations" (list (toJson $rule) (merge (dict "age" (last $fields)) (last $))) | replace "__offsets__" $offsets -}}
       {{- $text = include "lso-exporter.fill" (list $text `{group=~"__groups__"}` (and $matchers (printf "{%s}" $matchers))) -}}
