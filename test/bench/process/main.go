@@ -22,6 +22,7 @@ import (
 
 var (
 	binary         = flag.String("exporter", "dist/lso-exporter", "path of lso-exporter")
+	baseline       = flag.String("baseline", "", "path of another build of lso-exporter, to compare with on cluster B")
 	kminion        = flag.String("kminion", "", "path of kminion, to compare with")
 	kafkaExporter  = flag.String("kafka-exporter", "", "path of kafka_exporter, to compare with on cluster A")
 	onA            = flag.Duration("a", time.Minute, "time on cluster A (2,000 partitions); 0 skips it")
@@ -34,8 +35,12 @@ var (
 const scrapeInterval = 15 * time.Second
 
 func ours(name string, every time.Duration, flags ...string) *exporter {
+	return build(*binary, name, every, flags...)
+}
+
+func build(path, name string, every time.Duration, flags ...string) *exporter {
 	return &exporter{name: name, every: every, command: func(ctx context.Context, brokers, port string) *exec.Cmd {
-		return exec.CommandContext(ctx, *binary, append(flags, "--log.level=warn", "--kafka.brokers="+brokers, "--web.listen-address=127.0.0.1:"+port)...)
+		return exec.CommandContext(ctx, path, append(flags, "--log.level=warn", "--kafka.brokers="+brokers, "--web.listen-address=127.0.0.1:"+port)...)
 	}}
 }
 
@@ -63,6 +68,9 @@ func lineUp() (a, b, c []*exporter) {
 	b = append(common(), ours("sidecar", 0, scope, client), ours("default-60s", time.Minute), plain, ours("compact", scrapeInterval, "--granularity=compact"))
 	for i := range 4 {
 		c = append(c, ours(fmt.Sprint("shard-", i), scrapeInterval, "--shard.count=4", fmt.Sprint("--shard.index=", i)))
+	}
+	if *baseline != "" {
+		b = append(b, build(*baseline, "baseline", scrapeInterval), build(*baseline, "baseline-compact", scrapeInterval, "--granularity=compact"))
 	}
 	if *kminion != "" {
 		a = append(a, peerKminion("kminion", scrapeInterval))
@@ -217,6 +225,7 @@ func printRatios(results map[string]*exporter) {
 	fmt.Println("\n| ratio | CPU | peak RSS | series | slowest scrape | Kafka bytes |\n|---|--:|--:|--:|--:|--:|")
 	for _, pair := range [][2]string{
 		{"B default", "B kminion"}, {"B default-60s", "B kminion-60s"}, {"B compact", "B kminion"},
+		{"B default", "B baseline"}, {"B compact", "B baseline-compact"},
 		{"C shard-0", "C default"}, {"C shard-1", "C default"}, {"C shard-2", "C default"}, {"C shard-3", "C default"},
 		{"C sidecar-named", "A sidecar-named"}, {"C auto-named", "A auto-named"}, {"C auto-topic", "A auto-topic"}, {"B sidecar", "B sidecar-named"},
 	} {
