@@ -147,12 +147,13 @@ func (h *history) expectOfReader(db *database, r *reader) (required int) {
 			must(alert, h.after(max(due-observe, r.from), observe), r.overtaken)
 		}
 	}
+	// Commits cannot show that a consumer had fetched the deleted records.
 	for _, at := range r.skips {
 		mark("may", skipped, r.topic, at, at+condition.EventLasts+keepFiring+latency)
 	}
 	// A new exporter cannot know a skip that began before it.
 	if at := r.skips[0]; h.after(r.overtaken, at-r.overtaken) == at {
-		must(skipped, at, at+condition.EventLasts)
+		must(skipped, at, at+condition.EventLasts-scrapeInterval)
 	}
 	return required
 }

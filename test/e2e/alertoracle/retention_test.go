@@ -55,7 +55,7 @@ type reader struct {
 	lost, jumped                   int64           // records, as of the last commit
 	unsaved                        [2]int64        // the same since then
 	overtaken, warned, paged       time.Duration   // when that first happened
-	skips                          []time.Duration // the commits that passed lost records
+	skips                          []time.Duration // the commits from below the log start
 	ages                           []time.Duration // of the next record by the commit, in each step
 	promises                       map[int64]time.Duration
 	estimates                      map[time.Duration]time.Duration
@@ -166,7 +166,7 @@ func (r *reader) read(now time.Duration) {
 		target = r.position + r.speed
 	}
 	if r.position = min(r.end, target); r.position != r.committed && r.commits.due(now) {
-		if r.commit(r.name, r.member, r.topic, 0, r.position); r.unsaved[0] > 0 {
+		if r.commit(r.name, r.member, r.topic, 0, r.position); r.committed < start {
 			r.skips = append(r.skips, now)
 		}
 		r.committed, r.lost, r.jumped, r.unsaved = r.position, r.lost+r.unsaved[0], r.jumped+r.unsaved[1], [2]int64{}
