@@ -76,7 +76,7 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 	a.Summary, a.Description, a.NextStep = s.subjectText(k)+" "+k.Summary, k.Impact, k.NextStep
 	// A stall can be examined from Kafka alone. The others need a running exporter's history.
 	const run = " Run lso-exporter diagnose "
-	askExporter := func(label string) {
+	queryExporter := func(label string) {
 		a.NextStep += run + "--exporter=HOST:PORT --" + label + "='{{reReplaceAll `'` `'\\''` $labels." + label + "}}'"
 	}
 	switch {
@@ -84,10 +84,10 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 		a.NextStep += run + "--bootstrap-server=HOST:PORT --topic={{$labels.topic}}" // topic names have no shell metacharacters
 		a.Extra = map[string]string{"transactional_id": s.cause("transactional_id"), "verdict": s.cause("verdict")}
 	case k.Level == condition.Application:
-		askExporter("application")
+		queryExporter("application")
 		a.Extra = map[string]string{"detail": s.query(conditions+`{%s,topic=""}`, "application", "Exporter: "+first("instance")+".", "")}
 	case k.Level != condition.Broker:
-		askExporter("group")
+		queryExporter("group")
 		a.Extra = map[string]string{"detail": s.members()}
 	}
 	if k.Level == condition.Partition {

@@ -16,15 +16,15 @@ import (
 // replays the fake's first response to each request.
 type replay struct {
 	*fake
-	mu      sync.Mutex
-	answers map[string][]byte
+	mu        sync.Mutex
+	responses map[string][]byte
 }
 
 // Request implements Client.
 func (r *replay) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	key := fmt.Sprint(broker, " ", callName(req))
 	r.mu.Lock()
-	body, ok := r.answers[key]
+	body, ok := r.responses[key]
 	r.mu.Unlock()
 	if !ok {
 		resp, err := r.fake.Request(ctx, broker, req)
@@ -33,7 +33,7 @@ func (r *replay) Request(ctx context.Context, broker int32, req kmsg.Request) (k
 		}
 		body = resp.AppendTo(nil)
 		r.mu.Lock()
-		r.answers[key] = body
+		r.responses[key] = body
 		r.mu.Unlock()
 	}
 	resp := req.ResponseKind()
@@ -53,7 +53,7 @@ func large() *replay {
 			g.commit(fmt.Sprintf("topic-%04d", i%2000), n, 3)
 		}
 	}
-	return &replay{fake: f, answers: make(map[string][]byte)}
+	return &replay{fake: f, responses: make(map[string][]byte)}
 }
 
 // BenchmarkSweep measures a sweep of a large cluster without the network:

@@ -34,8 +34,8 @@ func TestBrokersPartitionedTogether(t *testing.T) {
 				t.Errorf("sweep %d: %s, want %s", n, got, want)
 			}
 			calls := f.take()
-			if asked, want := count(calls)["Metadata"], map[int]int{0: 1, 1: 1 + 5}[n]; n < 2 && asked != want {
-				t.Errorf("sweep %d: Metadata was asked %d times, want %d", n, asked, want)
+			if requested, want := count(calls)["Metadata"], map[int]int{0: 1, 1: 1 + 5}[n]; n < 2 && requested != want {
+				t.Errorf("sweep %d: Metadata was asked %d times, want %d", n, requested, want)
 			}
 			if p := partition(t, sample, "orders", 0); n > 1 && p.Leader != 3 {
 				t.Errorf("sweep %d: led by %d", n, p.Leader)
@@ -62,7 +62,7 @@ func TestConfirmation(t *testing.T) {
 		return func(w *watch, broker int32, req *kmsg.MetadataRequest) (kmsg.Response, error) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			resp := w.answer(broker, req).(*kmsg.MetadataResponse)
+			resp := w.respond(broker, req).(*kmsg.MetadataResponse)
 			for _, each := range brokers {
 				for i := range resp.Topics {
 					t := &resp.Topics[i]
@@ -97,10 +97,10 @@ func TestConfirmation(t *testing.T) {
 		}
 	}
 	for _, c := range []struct {
-		reason string
-		lost   bool // no coordinator knows the transaction; else one contradicts
-		answer func(*watch, int32, *kmsg.MetadataRequest) (kmsg.Response, error)
-		want   string
+		reason   string
+		lost     bool // no coordinator knows the transaction; else one contradicts
+		response func(*watch, int32, *kmsg.MetadataRequest) (kmsg.Response, error)
+		want     string
 	}{
 		{"all agree", false, silent(), "hanging none x"},
 		{"three of four respond", false, silent(4), "hanging none x"},
@@ -127,31 +127,31 @@ func TestConfirmation(t *testing.T) {
 			if c.lost {
 				w.transactions = nil
 			}
-			asked := 0
+			requested := 0
 			w.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 				r, ok := req.(*kmsg.MetadataRequest)
 				if !ok || r.Topics == nil {
 					return nil, nil
 				}
-				asked++
-				resp, err := c.answer(w, broker, r)
+				requested++
+				resp, err := c.response(w, broker, r)
 				if resp != nil {
 					resp.SetVersion(req.GetVersion())
 				}
 				return resp, err
 			}
-			if w.sweep(); asked != 0 {
-				t.Errorf("the first sweep asked %d brokers", asked)
+			if w.sweep(); requested != 0 {
+				t.Errorf("the first sweep asked %d brokers", requested)
 			}
 			if got := blocker(w.sweep(), "orders", 0); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)
 			}
-			if asked != 4 {
-				t.Errorf("the second sweep asked %d brokers", asked)
+			if requested != 4 {
+				t.Errorf("the second sweep asked %d brokers", requested)
 			}
-			if before := asked; c.want == "hanging none x" {
-				if w.sweep(); asked != before {
-					t.Errorf("the third sweep asked %d brokers", asked-before)
+			if before := requested; c.want == "hanging none x" {
+				if w.sweep(); requested != before {
+					t.Errorf("the third sweep asked %d brokers", requested-before)
 				}
 			}
 		})
@@ -187,7 +187,7 @@ func TestConfirmationCountsBrokersThatTheSweepDoesNotList(t *testing.T) {
 				}
 				w.mu.Lock()
 				defer w.mu.Unlock()
-				resp := w.answer(broker, req).(*kmsg.MetadataResponse)
+				resp := w.respond(broker, req).(*kmsg.MetadataResponse)
 				resp.SetVersion(req.GetVersion())
 				resp.Brokers = resp.Brokers[:3]
 				return resp, nil

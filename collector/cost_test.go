@@ -69,7 +69,7 @@ func TestRefusedLookupsAreCountedAndBackOff(t *testing.T) {
 			if callName(req) != string(lag.APITimestamps) {
 				return nil, nil
 			}
-			resp := f.answer(broker, req).(*kmsg.ListOffsetsResponse)
+			resp := f.respond(broker, req).(*kmsg.ListOffsetsResponse)
 			resp.Version, resp.Topics[0].Partitions[0].ErrorCode = req.GetVersion(), kerr.UnknownServerError.Code
 			return resp, nil
 		}

@@ -201,13 +201,13 @@ func (f *fake) Address(id int32) string {
 
 // Request implements Client.
 func (f *fake) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	asked := broker
+	requested := broker
 	if broker < 0 {
-		asked = f.brokers[broker+100]
+		requested = f.brokers[broker+100]
 	}
 	f.mu.Lock()
 	f.calls = append(f.calls, call{broker, callName(req)})
-	before, latency, hung, dead := f.before, f.latency, f.hung[asked], f.dead[asked]
+	before, latency, hung, dead := f.before, f.latency, f.hung[requested], f.dead[requested]
 	f.mu.Unlock()
 	if dead {
 		return nil, errRefused
@@ -233,7 +233,7 @@ func (f *fake) Request(ctx context.Context, broker int32, req kmsg.Request) (kms
 	if v, older := f.highest[kmsg.Key(req.Key())]; older {
 		req.SetVersion(min(v, req.GetVersion()))
 	}
-	resp := f.answer(asked, req)
+	resp := f.respond(requested, req)
 	resp.SetVersion(req.GetVersion())
 	return resp, nil
 }
@@ -270,8 +270,8 @@ func stepOf(r *kmsg.ListOffsetsRequest) step {
 	}
 }
 
-// answer handles a request as a broker.
-func (f *fake) answer(broker int32, req kmsg.Request) kmsg.Response {
+// respond handles a request as a broker.
+func (f *fake) respond(broker int32, req kmsg.Request) kmsg.Response {
 	switch r := req.(type) {
 	case *kmsg.ApiVersionsRequest:
 		return r.ResponseKind()
@@ -343,8 +343,8 @@ func (f *fake) answer(broker int32, req kmsg.Request) kmsg.Response {
 
 func (f *fake) topicConfigs(r *kmsg.DescribeConfigsRequest) kmsg.Response {
 	resp := kmsg.NewPtrDescribeConfigsResponse()
-	for _, asked := range r.Resources {
-		resource := kmsg.DescribeConfigsResponseResource{ResourceName: asked.ResourceName, ErrorCode: 29}
+	for _, requested := range r.Resources {
+		resource := kmsg.DescribeConfigsResponseResource{ResourceName: requested.ResourceName, ErrorCode: 29}
 		if f.remoteStorage != "" {
 			resource.ErrorCode = 0
 			resource.Configs = []kmsg.DescribeConfigsResponseResourceConfig{{Name: "remote.storage.enable", Value: &f.remoteStorage}}
@@ -406,14 +406,14 @@ func (f *fake) listOffsets(broker int32, r *kmsg.ListOffsetsRequest) kmsg.Respon
 		topic := kmsg.NewListOffsetsResponseTopic()
 		topic.Topic = t.Topic
 		for _, p := range t.Partitions {
-			answer := kmsg.NewListOffsetsResponseTopicPartition()
-			answer.Partition = p.Partition
+			response := kmsg.NewListOffsetsResponseTopicPartition()
+			response.Partition = p.Partition
 			if stepOf(r) == timeIndex {
-				answer.Offset, answer.Timestamp, answer.ErrorCode = topics[t.Topic].find(broker, p)
+				response.Offset, response.Timestamp, response.ErrorCode = topics[t.Topic].find(broker, p)
 			} else {
-				answer.Offset, answer.ErrorCode = topics[t.Topic].offset(broker, p, stepOf(r))
+				response.Offset, response.ErrorCode = topics[t.Topic].offset(broker, p, stepOf(r))
 			}
-			topic.Partitions = append(topic.Partitions, answer)
+			topic.Partitions = append(topic.Partitions, response)
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}
@@ -513,20 +513,20 @@ func (f *fake) fetchOffsets(broker int32, r *kmsg.OffsetFetchRequest) kmsg.Respo
 	groups := f.byName()
 	if r.Version < 8 {
 		r.Groups = []kmsg.OffsetFetchRequestGroup{f.onlyGroup(r)}
-		defer f.answerOnlyGroup(resp)
+		defer f.describeOnlyGroup(resp)
 	}
-	for _, asked := range r.Groups {
-		answer := kmsg.NewOffsetFetchResponseGroup()
-		answer.Group = asked.Group
-		switch g := groups[asked.Group]; {
+	for _, requested := range r.Groups {
+		response := kmsg.NewOffsetFetchResponseGroup()
+		response.Group = requested.Group
+		switch g := groups[requested.Group]; {
 		case g == nil:
 		case g.coordinator != broker:
-			answer.ErrorCode = 16
+			response.ErrorCode = 16
 		case g.errorCode != 0:
-			answer.ErrorCode = g.errorCode
+			response.ErrorCode = g.errorCode
 		default:
 			if r.RequireStable {
-				answer.Topics = g.stable(asked.Topics)
+				response.Topics = g.stable(requested.Topics)
 				break
 			}
 			for name, commits := range g.commits {
@@ -536,17 +536,17 @@ func (f *fake) fetchOffsets(broker int32, r *kmsg.OffsetFetchRequest) kmsg.Respo
 				topic := kmsg.NewOffsetFetchResponseGroupTopic()
 				topic.Topic = name
 				for number, offset := range commits {
-					if asked.Topics != nil && !named(asked.Topics, name, number) {
+					if requested.Topics != nil && !named(requested.Topics, name, number) {
 						continue
 					}
 					p := kmsg.NewOffsetFetchResponseGroupTopicPartition()
 					p.Partition, p.Offset = number, offset
 					topic.Partitions = append(topic.Partitions, p)
 				}
-				answer.Topics = append(answer.Topics, topic)
+				response.Topics = append(response.Topics, topic)
 			}
 		}
-		resp.Groups = append(resp.Groups, answer)
+		resp.Groups = append(resp.Groups, response)
 	}
 	return resp
 }
@@ -564,8 +564,8 @@ func (f *fake) onlyGroup(r *kmsg.OffsetFetchRequest) kmsg.OffsetFetchRequestGrou
 	return g
 }
 
-// answerOnlyGroup converts a response to the format of old versions.
-func (f *fake) answerOnlyGroup(resp *kmsg.OffsetFetchResponse) {
+// describeOnlyGroup converts a response to the format of old versions.
+func (f *fake) describeOnlyGroup(resp *kmsg.OffsetFetchResponse) {
 	g := resp.Groups[0]
 	resp.Groups, resp.ErrorCode = nil, g.ErrorCode
 	for _, t := range g.Topics {

@@ -53,11 +53,11 @@ func (f *fake) hides(topic string) bool {
 
 // metadataOf returns metadata for the named topics. Hidden topics get an
 // authorization error.
-func (f *fake) metadataOf(asked []kmsg.MetadataRequestTopic) kmsg.Response {
+func (f *fake) metadataOf(requested []kmsg.MetadataRequestTopic) kmsg.Response {
 	all := f.metadata().(*kmsg.MetadataResponse)
 	listed := all.Topics
 	all.Topics = nil
-	for _, t := range asked {
+	for _, t := range requested {
 		i := slices.IndexFunc(listed, func(l kmsg.MetadataResponseTopic) bool { return *l.Topic == *t.Topic })
 		topic := kmsg.NewMetadataResponseTopic()
 		topic.Topic = t.Topic
@@ -174,11 +174,11 @@ func (f *fake) describeStreams(broker int32, r *kmsg.StreamsGroupDescribeRequest
 func (f *fake) shareOffsets(broker int32, r *kmsg.DescribeShareGroupOffsetsRequest) kmsg.Response {
 	resp := kmsg.NewPtrDescribeShareGroupOffsetsResponse()
 	groups := f.byName()
-	for _, asked := range r.Groups {
-		answer := kmsg.NewDescribeShareGroupOffsetsResponseGroup()
-		answer.GroupID = asked.GroupID
-		if g := groups[asked.GroupID]; g != nil {
-			if answer.ErrorCode = f.refusal(broker, g, "share"); answer.ErrorCode == 0 {
+	for _, requested := range r.Groups {
+		response := kmsg.NewDescribeShareGroupOffsetsResponseGroup()
+		response.GroupID = requested.GroupID
+		if g := groups[requested.GroupID]; g != nil {
+			if response.ErrorCode = f.refusal(broker, g, "share"); response.ErrorCode == 0 {
 				for name, shares := range g.shares {
 					topic := kmsg.NewDescribeShareGroupOffsetsResponseGroupTopic()
 					topic.Topic = name
@@ -187,20 +187,20 @@ func (f *fake) shareOffsets(broker int32, r *kmsg.DescribeShareGroupOffsetsReque
 						p.Partition, p.StartOffset, p.Lag = int32(i), s.start, s.lag
 						topic.Partitions = append(topic.Partitions, p)
 					}
-					answer.Topics = append(answer.Topics, topic)
+					response.Topics = append(response.Topics, topic)
 				}
 			}
 		}
-		resp.Groups = append(resp.Groups, answer)
+		resp.Groups = append(resp.Groups, response)
 	}
 	return resp
 }
 
 // stable answers an OffsetFetch that names partitions and requires stable
 // offsets (rule H7).
-func (g *fakeGroup) stable(asked []kmsg.OffsetFetchRequestGroupTopic) []kmsg.OffsetFetchResponseGroupTopic {
+func (g *fakeGroup) stable(requested []kmsg.OffsetFetchRequestGroupTopic) []kmsg.OffsetFetchResponseGroupTopic {
 	var topics []kmsg.OffsetFetchResponseGroupTopic
-	for _, t := range asked {
+	for _, t := range requested {
 		topic := kmsg.NewOffsetFetchResponseGroupTopic()
 		topic.Topic = t.Topic
 		for _, n := range slices.Backward(t.Partitions) {
@@ -220,8 +220,8 @@ func (g *fakeGroup) stable(asked []kmsg.OffsetFetchRequestGroupTopic) []kmsg.Off
 }
 
 // named reports whether an OffsetFetch names a partition.
-func named(asked []kmsg.OffsetFetchRequestGroupTopic, topic string, partition int32) bool {
-	return slices.ContainsFunc(asked, func(t kmsg.OffsetFetchRequestGroupTopic) bool {
+func named(requested []kmsg.OffsetFetchRequestGroupTopic, topic string, partition int32) bool {
+	return slices.ContainsFunc(requested, func(t kmsg.OffsetFetchRequestGroupTopic) bool {
 		return t.Topic == topic && slices.Contains(t.Partitions, partition)
 	})
 }
@@ -234,22 +234,22 @@ func (f *fake) fetch(broker int32, r *kmsg.FetchRequest) kmsg.Response {
 		topic := kmsg.NewFetchResponseTopic()
 		topic.Topic = t.Topic
 		i := slices.IndexFunc(f.topics, func(other *fakeTopic) bool { return other.name == t.Topic })
-		for _, asked := range t.Partitions {
-			p := f.topics[i].partitions[asked.Partition]
-			answer := kmsg.NewFetchResponseTopicPartition()
-			answer.Partition = asked.Partition
-			answer.LastStableOffset, answer.HighWatermark, answer.LogStartOffset = p.lso, p.hwm, p.start
+		for _, requested := range t.Partitions {
+			p := f.topics[i].partitions[requested.Partition]
+			response := kmsg.NewFetchResponseTopicPartition()
+			response.Partition = requested.Partition
+			response.LastStableOffset, response.HighWatermark, response.LogStartOffset = p.lso, p.hwm, p.start
 			switch {
 			case p.leader != broker:
-				answer.ErrorCode = 6
-			case asked.FetchOffset >= p.lso:
-				panic(fmt.Sprintf("the exporter fetches %s-%d at %d, last stable offset %d", t.Topic, asked.Partition, asked.FetchOffset, p.lso))
+				response.ErrorCode = 6
+			case requested.FetchOffset >= p.lso:
+				panic(fmt.Sprintf("the exporter fetches %s-%d at %d, last stable offset %d", t.Topic, requested.Partition, requested.FetchOffset, p.lso))
 			case p.fetchError != 0:
-				answer.ErrorCode = p.fetchError
-			case int32(len(p.records)) <= asked.PartitionMaxBytes || len(resp.Topics)+len(topic.Partitions) == 0:
-				answer.RecordBatches, answer.AbortedTransactions = p.records, p.aborted
+				response.ErrorCode = p.fetchError
+			case int32(len(p.records)) <= requested.PartitionMaxBytes || len(resp.Topics)+len(topic.Partitions) == 0:
+				response.RecordBatches, response.AbortedTransactions = p.records, p.aborted
 			}
-			topic.Partitions = append(topic.Partitions, answer)
+			topic.Partitions = append(topic.Partitions, response)
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}

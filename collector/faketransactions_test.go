@@ -32,24 +32,24 @@ func (f *fake) transaction(id string, coordinator int32, producer int64, topic *
 
 func (f *fake) describeProducers(_ int32, r *kmsg.DescribeProducersRequest) kmsg.Response {
 	resp := kmsg.NewPtrDescribeProducersResponse()
-	for _, asked := range r.Topics {
+	for _, requested := range r.Topics {
 		topic := kmsg.NewDescribeProducersResponseTopic()
-		topic.Topic = asked.Topic
-		i := slices.IndexFunc(f.topics, func(t *fakeTopic) bool { return t.name == asked.Topic })
-		for _, number := range asked.Partitions {
-			answer := kmsg.NewDescribeProducersResponseTopicPartition()
-			answer.Partition = number
+		topic.Topic = requested.Topic
+		i := slices.IndexFunc(f.topics, func(t *fakeTopic) bool { return t.name == requested.Topic })
+		for _, number := range requested.Partitions {
+			response := kmsg.NewDescribeProducersResponseTopicPartition()
+			response.Partition = number
 			p := f.topics[i].partitions[number]
-			answer.ErrorCode = p.producersError
+			response.ErrorCode = p.producersError
 			if p.producersError == 0 {
 				for _, producer := range p.producers { // any replica answers
 					row := kmsg.NewDescribeProducersResponseTopicPartitionActiveProducer()
 					row.ProducerID, row.ProducerEpoch, row.CoordinatorEpoch = producer.id, producer.epoch, -1
 					row.CurrentTxnStartOffset, row.LastTimestamp = producer.start, producer.timestamp
-					answer.ActiveProducers = append(answer.ActiveProducers, row)
+					response.ActiveProducers = append(response.ActiveProducers, row)
 				}
 			}
-			topic.Partitions = append(topic.Partitions, answer)
+			topic.Partitions = append(topic.Partitions, response)
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}
@@ -146,13 +146,13 @@ func (f *fake) describeACLs(r *kmsg.DescribeACLsRequest) kmsg.Response {
 
 func (f *fake) describeConfigs(_ int32, r *kmsg.DescribeConfigsRequest) kmsg.Response {
 	resp := kmsg.NewPtrDescribeConfigsResponse()
-	for _, asked := range r.Resources {
+	for _, requested := range r.Resources {
 		resource := kmsg.NewDescribeConfigsResponseResource()
-		resource.ResourceType, resource.ResourceName = asked.ResourceType, asked.ResourceName
+		resource.ResourceType, resource.ResourceName = requested.ResourceType, requested.ResourceName
 		if f.scanPeriod == "" {
 			resource.ErrorCode = 31
 		} else {
-			for _, name := range asked.ConfigNames {
+			for _, name := range requested.ConfigNames {
 				c := kmsg.NewDescribeConfigsResponseResourceConfig()
 				c.Name, c.Value = name, kmsg.StringPtr(f.scanPeriod)
 				resource.Configs = append(resource.Configs, c)

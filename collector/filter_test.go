@@ -20,18 +20,18 @@ func TestFilters(t *testing.T) {
 		f.group("modern", 1).commit("secret", 1, 4).assigned = []string{"secret"}
 		f.groups[1].groupType = "consumer"
 		f.group("shadow", 2).commit("orders", 1, 3)
-		var asked []string
+		var requested []string
 		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 			switch r := req.(type) {
 			case *kmsg.ListOffsetsRequest:
 				for _, topic := range r.Topics {
-					asked = append(asked, topic.Topic)
+					requested = append(requested, topic.Topic)
 				}
 			case *kmsg.DescribeGroupsRequest:
-				asked = append(asked, r.Groups...)
+				requested = append(requested, r.Groups...)
 			case *kmsg.OffsetFetchRequest:
 				for _, g := range r.Groups {
-					asked = append(asked, g.Group)
+					requested = append(requested, g.Group)
 				}
 			}
 			return nil, nil
@@ -42,8 +42,8 @@ func TestFilters(t *testing.T) {
 			Groups: func(name string) bool { return name != "shadow" },
 		}).Sweep(t.Context())
 
-		if slices.Contains(asked, "secret") || slices.Contains(asked, "shadow") || !slices.Contains(asked, "orders") || !slices.Contains(asked, "billing") {
-			t.Errorf("asked for %v", asked)
+		if slices.Contains(requested, "secret") || slices.Contains(requested, "shadow") || !slices.Contains(requested, "orders") || !slices.Contains(requested, "billing") {
+			t.Errorf("asked for %v", requested)
 		}
 		got := fmt.Sprint(len(sample.Topics), " ", sample.Topics[0].Name)
 		for i := range sample.Groups {

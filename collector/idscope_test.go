@@ -35,28 +35,28 @@ func twoTeams() (*fake, *fakeTransaction, *fakeTransaction) {
 func TestScopeOfIDs(t *testing.T) {
 	f, ours, _ := twoTeams()
 	s := NewSweeper(f, Options{Serial: true, TransactionalIDs: teamA, Disabled: noLookUps})
-	asked := make(map[string]bool)
+	requested := make(map[string]bool)
 	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 		switch r := req.(type) {
 		case *kmsg.ListOffsetsRequest:
-			noteOffsets(asked, r)
+			noteOffsets(requested, r)
 		case *kmsg.ListTransactionsRequest:
 			if p := *r.TransactionalIDPattern; p != teamA.String() {
 				t.Errorf("a broker is sent the expression %q", p)
 			}
 		case *kmsg.DescribeTransactionsRequest:
 			for _, id := range r.TransactionalIDs {
-				asked[id] = true
+				requested[id] = true
 			}
 		}
 		return nil, nil
 	}
 	const first, both = "orders-0 0 5 7 9, ", "orders-0 0 5 7 9, orders-1 0 5 7 9, "
 	for _, step := range []struct {
-		reason string
-		change func()
-		want   string
-		asked  []string
+		reason    string
+		change    func()
+		want      string
+		requested []string
 	}{
 		{"open", func() {}, first, []string{"a-1", "orders-0"}},
 		{"on brokers that list all ids", func() { f.oldLists = true }, first, []string{"a-1", "orders-0"}},
@@ -75,14 +75,14 @@ func TestScopeOfIDs(t *testing.T) {
 	} {
 		step.change()
 		f.take()
-		clear(asked)
+		clear(requested)
 		sample := s.Sweep(t.Context())
 		if got := shownBy(sample); got != step.want {
 			t.Errorf("%s: got %q, want %q", step.reason, got, step.want)
 		}
-		maps.DeleteFunc(asked, func(partition string, _ bool) bool { return strings.HasPrefix(partition, "__") }) // identity checks
-		if got := slices.Sorted(maps.Keys(asked)); !slices.Equal(got, step.asked) {
-			t.Errorf("%s: asked for %v, want %v", step.reason, got, step.asked)
+		maps.DeleteFunc(requested, func(partition string, _ bool) bool { return strings.HasPrefix(partition, "__") }) // identity checks
+		if got := slices.Sorted(maps.Keys(requested)); !slices.Equal(got, step.requested) {
+			t.Errorf("%s: asked for %v, want %v", step.reason, got, step.requested)
 		}
 		if loads := f.coordinators != nil; (len(sample.Missed) > 0) != loads {
 			t.Errorf("%s: missed %s", step.reason, missed(sample))

@@ -58,23 +58,23 @@ func serveOne(r io.Reader, w io.Writer, host string, port int32) error {
 	var resp kmsg.Response
 	switch key {
 	case kmsg.ApiVersions.Int16():
-		answer := kmsg.NewPtrApiVersionsResponse()
-		answer.ApiKeys = []kmsg.ApiVersionsResponseApiKey{
+		response := kmsg.NewPtrApiVersionsResponse()
+		response.ApiKeys = []kmsg.ApiVersionsResponseApiKey{
 			{ApiKey: kmsg.Produce.Int16(), MaxVersion: 8}, // without it franz-go takes the list for none
 			{ApiKey: kmsg.ApiVersions.Int16(), MaxVersion: 2},
 			{ApiKey: kmsg.Metadata.Int16(), MaxVersion: 8},
 			{ApiKey: kmsg.OffsetFetch.Int16(), MaxVersion: 7},
 		}
 		if version > 2 {
-			answer.ErrorCode, version = 35, 0
+			response.ErrorCode, version = 35, 0
 		}
-		resp = answer
+		resp = response
 	case kmsg.Metadata.Int16():
-		answer := kmsg.NewPtrMetadataResponse()
+		response := kmsg.NewPtrMetadataResponse()
 		b := kmsg.NewMetadataResponseBroker()
 		b.NodeID, b.Host, b.Port = 7, host, port
-		answer.Brokers = append(answer.Brokers, b)
-		resp = answer
+		response.Brokers = append(response.Brokers, b)
+		resp = response
 	default:
 		return errors.New("this request should not have been sent")
 	}

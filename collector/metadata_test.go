@@ -24,7 +24,7 @@ func stale(f *fake, others ...int32) {
 	held.lso = 5
 	f.transaction("z", 3, 7, orders, 0, 0)
 	f.transactions[0].state, f.transactions[0].topics = "CompleteCommit", nil
-	told := f.answer(1, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
+	told := f.respond(1, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
 	held.leader, held.epoch, held.lso = int32(len(others)+2), 1, 7
 	led := *held
 	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
@@ -35,7 +35,7 @@ func stale(f *fake, others ...int32) {
 			copied := *told
 			copied.SetVersion(req.GetVersion())
 			copied.Topics = slices.DeleteFunc(slices.Clone(told.Topics), func(t kmsg.MetadataResponseTopic) bool {
-				return r.Topics != nil && !slices.ContainsFunc(r.Topics, func(asked kmsg.MetadataRequestTopic) bool { return *asked.Topic == *t.Topic })
+				return r.Topics != nil && !slices.ContainsFunc(r.Topics, func(requested kmsg.MetadataRequestTopic) bool { return *requested.Topic == *t.Topic })
 			})
 			return &copied, nil
 		}
@@ -44,7 +44,7 @@ func stale(f *fake, others ...int32) {
 		}
 		*held = led
 		held.leader, held.epoch, held.lso = 1, 0, 5
-		resp := f.answer(1, req)
+		resp := f.respond(1, req)
 		resp.SetVersion(req.GetVersion())
 		*held = led
 		return resp, nil
@@ -131,7 +131,7 @@ func newsOf(t *testing.T, brokers int, cutOff []int32) string {
 			t.Fatalf("at first: %s, want %s", got, want)
 		}
 	}
-	told := f.answer(4, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
+	told := f.respond(4, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
 	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 		if req.Key() != kmsg.Metadata.Int16() || !slices.Contains(cutOff, broker) {
 			return nil, nil
@@ -177,8 +177,8 @@ func TestClusterThatIsRestored(t *testing.T) {
 		if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 5 7 9"; got != want || len(sample.Missed) > 0 {
 			t.Errorf("sweep %d: offsets %s, want %s; missed %s", n, got, want, missed(sample))
 		}
-		if n, asked := n, count(f.take())["Metadata"]; n > 0 && asked != 1 {
-			t.Errorf("sweep %d: Metadata was asked %d times", n, asked)
+		if n, requested := n, count(f.take())["Metadata"]; n > 0 && requested != 1 {
+			t.Errorf("sweep %d: Metadata was asked %d times", n, requested)
 		}
 	}
 }

@@ -239,10 +239,10 @@ func TestIdleGroupsAtStartup(t *testing.T) {
 func TestOptionalRequestFailuresAreIsolated(t *testing.T) {
 	f := newFake(2)
 	f.topic("orders", 2)
-	asked := 0
+	requested := 0
 	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 		if broker == 1 && req.Key() == kmsg.Fetch.Int16() {
-			asked++
+			requested++
 			return nil, context.DeadlineExceeded
 		}
 		return nil, nil
@@ -262,7 +262,7 @@ func TestOptionalRequestFailuresAreIsolated(t *testing.T) {
 			t.Errorf("%d Fetches of the other broker", n)
 		}
 	}
-	if want := map[string]int{"[broker 1: suspended 1]": 16, "[broker 1: timeout 1]": 4}; !maps.Equal(sweeps, want) || asked != 4 {
-		t.Errorf("asked %d times, missed %v, want %v", asked, sweeps, want)
+	if want := map[string]int{"[broker 1: suspended 1]": 16, "[broker 1: timeout 1]": 4}; !maps.Equal(sweeps, want) || requested != 4 {
+		t.Errorf("asked %d times, missed %v, want %v", requested, sweeps, want)
 	}
 }

@@ -330,7 +330,7 @@ func TestAuditOfATopicListedLate(t *testing.T) {
 					late--
 					all := f.topics
 					f.topics = all[:1]
-					resp := f.answer(1, req)
+					resp := f.respond(1, req)
 					f.topics = all
 					resp.SetVersion(req.GetVersion())
 					return resp, nil

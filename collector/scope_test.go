@@ -37,10 +37,10 @@ func shownBy(s lag.Sample) string {
 }
 
 // noteOffsets notes which partitions a request asks for.
-func noteOffsets(asked map[string]bool, r *kmsg.ListOffsetsRequest) {
+func noteOffsets(requested map[string]bool, r *kmsg.ListOffsetsRequest) {
 	for _, topic := range r.Topics {
 		for _, p := range topic.Partitions {
-			asked[fmt.Sprint(topic.Topic, "-", p.Partition)] = true
+			requested[fmt.Sprint(topic.Topic, "-", p.Partition)] = true
 		}
 	}
 }
@@ -83,14 +83,14 @@ func TestScope(t *testing.T) {
 		} {
 			step.change()
 			f.take()
-			asked := make(map[string]bool)
+			requested := make(map[string]bool)
 			f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 				switch r := req.(type) {
 				case *kmsg.ListOffsetsRequest:
-					noteOffsets(asked, r)
+					noteOffsets(requested, r)
 				case *kmsg.OffsetFetchRequest:
 					for _, group := range r.Groups {
-						asked[group.Group] = true
+						requested[group.Group] = true
 					}
 				}
 				return nil, nil
@@ -104,8 +104,8 @@ func TestScope(t *testing.T) {
 				may["billing"] = true
 				may[sample.Topics[0].Name+"-0"] = true
 			}
-			if !maps.Equal(asked, may) {
-				t.Errorf("%s: asked for %v, want %v", step.reason, asked, may)
+			if !maps.Equal(requested, may) {
+				t.Errorf("%s: asked for %v, want %v", step.reason, requested, may)
 			}
 			if n := len(f.take()); n > 2+8*2 {
 				t.Errorf("%s: %d requests", step.reason, n)
@@ -124,16 +124,16 @@ func TestOnlyNeededOffsetsAreRead(t *testing.T) {
 		f := newFake(1)
 		f.topic("orders", 2)
 		f.group("g", 1).commit("orders", 1, 3)
-		asked := 0
+		requested := 0
 		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 			if r, ok := req.(*kmsg.ListOffsetsRequest); ok {
-				asked += len(r.Topics[0].Partitions)
+				requested += len(r.Topics[0].Partitions)
 			}
 			return nil, nil
 		}
 		sample := NewSweeper(f, Options{Serial: true, Disabled: []Collector{Offsets, Transactions}}).Sweep(t.Context())
-		if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 -" || asked != 3 {
-			t.Errorf("offsets %s, asked for %d of partitions", got, asked)
+		if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 -" || requested != 3 {
+			t.Errorf("offsets %s, asked for %d of partitions", got, requested)
 		}
 		if got := showOffsets(partition(t, sample, "orders", 0)); got != "- - - -" || len(sample.Missed) > 0 {
 			t.Errorf("offsets %s, missed %s", got, missed(sample))
@@ -152,11 +152,11 @@ func TestScopeLooksUpItsOwnBlockers(t *testing.T) {
 			p.producers = []fakeProducer{{id: int64(100 + i), start: 5, timestamp: 1}}
 		}
 		f.group("billing", 1).commit("orders", 0, 3).assigned = []string{"orders"}
-		var asked []string
+		var requested []string
 		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 			if r, ok := req.(*kmsg.DescribeProducersRequest); ok {
 				for _, topic := range r.Topics {
-					asked = append(asked, fmt.Sprint(topic.Topic, topic.Partitions))
+					requested = append(requested, fmt.Sprint(topic.Topic, topic.Partitions))
 				}
 			}
 			return nil, nil
@@ -174,8 +174,8 @@ func TestScopeLooksUpItsOwnBlockers(t *testing.T) {
 		if p, _ := b.Producer.Get(); p.ID != 100 {
 			t.Errorf("blocker %+v, want producer 100", b)
 		}
-		if slices.Contains(asked, "orders[1]") || !slices.Contains(asked, "orders[0]") {
-			t.Errorf("asked who writes to %v", asked)
+		if slices.Contains(requested, "orders[1]") || !slices.Contains(requested, "orders[0]") {
+			t.Errorf("asked who writes to %v", requested)
 		}
 		if rows := view.Groups[0].Topics[0].Partitions; len(rows) != 1 || rows[0].LSOLag != lag.Known(lag.Count(2)) {
 			t.Errorf("rows %+v", rows)

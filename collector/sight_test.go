@@ -13,11 +13,11 @@ func TestACLProbe(t *testing.T) {
 		noGroups = "groups: unauthorized 1"
 	)
 	for _, c := range []struct {
-		reason  string
-		build   func(*fake)
-		options Options
-		missed  string
-		asked   map[string]int // beyond Metadata and ListGroups, which are always asked
+		reason    string
+		build     func(*fake)
+		options   Options
+		missed    string
+		requested map[string]int // beyond Metadata and ListGroups, which are always asked
 	}{
 		{"an empty cluster", func(*fake) {}, Options{}, "[]", map[string]int{"Metadata": 1}},
 		{"no ACLs at all", func(f *fake) {
@@ -75,7 +75,7 @@ func TestACLProbe(t *testing.T) {
 				if !c.options.enabled(Groups) {
 					delete(want, "ListGroups")
 				}
-				for name, n := range c.asked {
+				for name, n := range c.requested {
 					want[name] += n
 				}
 				if !maps.Equal(got, want) {

@@ -74,9 +74,9 @@ func (c inProcess) Request(ctx context.Context, broker int32, req kmsg.Request) 
 	return resp, err
 }
 
-// ask sends a request to a broker and retries on retriable errors until it
+// send sends a request to a broker and retries on retriable errors until it
 // succeeds.
-func ask[R kmsg.Response](t testing.TB, c *simbroker.Cluster, broker int32, req kmsg.Request, version int16, done func(R) bool) R {
+func send[R kmsg.Response](t testing.TB, c *simbroker.Cluster, broker int32, req kmsg.Request, version int16, done func(R) bool) R {
 	t.Helper()
 	for range 1000 {
 		req.SetVersion(version)
@@ -100,7 +100,7 @@ func createTopic(t testing.TB, c *simbroker.Cluster, name string, partitions int
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, partitions, 1
 	req.Topics = append(req.Topics, topic)
-	ask(t, c, 1, req, 7, func(r *kmsg.CreateTopicsResponse) bool {
+	send(t, c, 1, req, 7, func(r *kmsg.CreateTopicsResponse) bool {
 		if code := r.Topics[0].ErrorCode; code != 0 {
 			t.Fatalf("create topic: error %d", code)
 		}
@@ -114,7 +114,7 @@ func commit(t testing.TB, c *simbroker.Cluster, group, topic string, offset int6
 	t.Helper()
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.CoordinatorKeys = []string{group}
-	found := ask(t, c, 1, find, 4, func(r *kmsg.FindCoordinatorResponse) bool { return r.Coordinators[0].ErrorCode == 0 })
+	found := send(t, c, 1, find, 4, func(r *kmsg.FindCoordinatorResponse) bool { return r.Coordinators[0].ErrorCode == 0 })
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Group, req.Generation = group, -1
 	rt := kmsg.NewOffsetCommitRequestTopic()
@@ -123,7 +123,7 @@ func commit(t testing.TB, c *simbroker.Cluster, group, topic string, offset int6
 	rp.Offset = offset
 	rt.Partitions = append(rt.Partitions, rp)
 	req.Topics = append(req.Topics, rt)
-	ask(t, c, found.Coordinators[0].NodeID, req, 8, func(r *kmsg.OffsetCommitResponse) bool { return r.Topics[0].Partitions[0].ErrorCode == 0 })
+	send(t, c, found.Coordinators[0].NodeID, req, 8, func(r *kmsg.OffsetCommitResponse) bool { return r.Topics[0].Partitions[0].ErrorCode == 0 })
 }
 
 // wire counts the requests that franz-go writes by API, including its internal

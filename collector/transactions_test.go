@@ -456,11 +456,11 @@ func TestBackOff(t *testing.T) {
 		}
 		return nil, nil
 	}
-	var asked []int
+	var requested []int
 	for n := range 18 {
 		v := w.sweep()
 		if strings.Contains(w.lookUps(), "1 DescribeProducers") {
-			asked = append(asked, n)
+			requested = append(requested, n)
 		}
 		if got, want := blocker(v, "orders", 0), "unknown leader_unreachable"; got != want {
 			t.Errorf("sweep %d: %s, want %s", n, got, want)
@@ -469,7 +469,7 @@ func TestBackOff(t *testing.T) {
 			t.Errorf("sweep %d: %s of another leader's partition", n, got)
 		}
 		want := "[{suspended broker 1 1 DescribeProducers: in backoff after a failure (unreachable)}]"
-		if slices.Contains(asked, n) {
+		if slices.Contains(requested, n) {
 			want = "[{unreachable broker 1 1 DescribeProducers: connection refused}]"
 		}
 		if got := showMisses(v.Missed); got != want {
@@ -479,8 +479,8 @@ func TestBackOff(t *testing.T) {
 			t.Errorf("sweep %d: missed %v, and the offsets of the broker are not there", n, v.Missed)
 		}
 	}
-	if want := []int{0, 2, 6, 14}; !slices.Equal(asked, want) {
-		t.Errorf("asked in sweeps %v, want %v", asked, want)
+	if want := []int{0, 2, 6, 14}; !slices.Equal(requested, want) {
+		t.Errorf("asked in sweeps %v, want %v", requested, want)
 	}
 	failing = false
 	for range 32 {
@@ -538,10 +538,10 @@ func TestScanPeriod(t *testing.T) {
 		t.Run(c.reason, func(t *testing.T) {
 			w, _ := pinned(t, Options{})
 			w.scanPeriod = c.period
-			asked := 0
+			requested := 0
 			for n := 1; n <= 14; n++ {
 				v := w.sweep()
-				asked += strings.Count(w.lookUps(), "2 DescribeConfigs")
+				requested += strings.Count(w.lookUps(), "2 DescribeConfigs")
 				want := "ongoing none x"
 				if n >= c.overdue {
 					want = "overdue none x"
@@ -549,15 +549,15 @@ func TestScanPeriod(t *testing.T) {
 				if got := blocker(v, "orders", 0); got != want {
 					t.Errorf("after %d s: %s, want %s", n*10, got, want)
 				}
-				if n < 6 && asked > 0 {
+				if n < 6 && requested > 0 {
 					t.Errorf("asked after %d s, before the deadline", n*10)
 				}
 				if len(v.Missed) > 0 {
 					t.Errorf("missed %v", v.Missed)
 				}
 			}
-			if asked != 1 {
-				t.Errorf("asked %d times, want once", asked)
+			if requested != 1 {
+				t.Errorf("asked %d times, want once", requested)
 			}
 			w.now = w.now.Add(time.Hour)
 			w.sweep()
@@ -729,10 +729,10 @@ func TestCensus(t *testing.T) {
 	}
 	const all = "1 ListTransactions, 2 ListTransactions, 3 ListTransactions, 1 DescribeTransactions, 2 DescribeTransactions, 3 DescribeTransactions"
 	for _, step := range []struct {
-		reason string
-		do     func()
-		want   string
-		asked  string
+		reason    string
+		do        func()
+		want      string
+		requested string
 	}{
 		{"the first", func() {}, "1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit a, 1 PrepareCommit b [{2 0s}]", "1 DescribeTransactions, " + all},
 		{"one completes, and another has started again", func() { w.transactions[1].state = "CompleteCommit"; w.transactions[3].start += 9 },
@@ -749,8 +749,8 @@ func TestCensus(t *testing.T) {
 		step.do()
 		w.resetBrokers()
 		v := w.sweep()
-		if got := w.lookUps(); got != step.asked {
-			t.Errorf("%s: asked %s, want %s", step.reason, got, step.asked)
+		if got := w.lookUps(); got != step.requested {
+			t.Errorf("%s: asked %s, want %s", step.reason, got, step.requested)
 		}
 		for range 5 {
 			if got := census(v); got != step.want {

@@ -19,11 +19,11 @@ func initialize(t *testing.T, c *simbroker.Cluster, id string, times int) {
 	t.Helper()
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.CoordinatorType, find.CoordinatorKeys = 1, []string{id}
-	node := ask(t, c, 1, find, 4, func(r *kmsg.FindCoordinatorResponse) bool { return r.Coordinators[0].ErrorCode == 0 }).Coordinators[0].NodeID
+	node := send(t, c, 1, find, 4, func(r *kmsg.FindCoordinatorResponse) bool { return r.Coordinators[0].ErrorCode == 0 }).Coordinators[0].NodeID
 	for range times {
 		req := kmsg.NewPtrInitProducerIDRequest()
 		req.TransactionalID, req.TransactionTimeoutMillis = &id, 60_000
-		ask(t, c, node, req, 4, func(r *kmsg.InitProducerIDResponse) bool { return r.ErrorCode == 0 })
+		send(t, c, node, req, 4, func(r *kmsg.InitProducerIDResponse) bool { return r.ErrorCode == 0 })
 	}
 }
 

@@ -246,8 +246,8 @@ func (r *reporter) conditions() {
 		}
 		// Whoever asks an exporter about a group by name follows an alert, which knows that the
 		// group should run.
-		asked := c.Dormant && r.Unending && len(r.Groups) > 0
-		if (c.Holds() || asked) && r.concerns(c, entries[subject]) {
+		requested := c.Dormant && r.Unending && len(r.Groups) > 0
+		if (c.Holds() || requested) && r.concerns(c, entries[subject]) {
 			out := newCondition(c, entries[subject] && slices.Contains(inEntries, c.Kind))
 			r.advise(&out, c)
 			if out.Explained && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds) {

@@ -61,24 +61,24 @@ type lookedUp struct {
 	start, lso, hwm Offset
 	again           Offset // the last stable offset again; 0 stands for lso
 
-	producers []Producer
-	found     []Transaction
-	uncovered Reason // ReasonNone if empty, as the others
-	unseen    Reason
-	epochs    []LeaderEpoch // of the coordinators
-	leader    Reason        // why the leader did not describe producers
-	reread    Reason        // why the last stable offset was not read again
-	confirmed Reason        // whether the brokers agree on who leads
-	unasked   bool          // no coordinator was asked
-	not       bool          // nothing was looked up
-	brokers   []Broker      // of the cluster; nil for all
-	unread    bool          // the partition was not read
+	producers   []Producer
+	found       []Transaction
+	uncovered   Reason // ReasonNone if empty, as the others
+	unseen      Reason
+	epochs      []LeaderEpoch // of the coordinators
+	leader      Reason        // why the leader did not describe producers
+	reread      Reason        // why the last stable offset was not read again
+	confirmed   Reason        // whether the brokers agree on who leads
+	unrequested bool          // no coordinator was asked
+	not         bool          // nothing was looked up
+	brokers     []Broker      // of the cluster; nil for all
+	unread      bool          // the partition was not read
 
 	want string // see showBlocker
 }
 
-// unasked means that no broker was asked to confirm the leader.
-const unasked Reason = "unasked"
+// unrequested means that no broker was asked to confirm the leader.
+const unrequested Reason = "unasked"
 
 func orNone(r Reason) Reason {
 	if r == "" {
@@ -95,7 +95,7 @@ func (l lookedUp) sample() Sample {
 	}
 	if !l.not && !l.unread {
 		p.Lookup = &Lookup{ProducersFailed: orNone(l.leader), LastStableFailed: orNone(l.reread), Confirmed: orNone(l.confirmed)}
-		if l.confirmed == unasked {
+		if l.confirmed == unrequested {
 			p.Lookup.Confirmed = ""
 		}
 		if l.leader == "" {
@@ -112,7 +112,7 @@ func (l lookedUp) sample() Sample {
 	if l.brokers != nil {
 		s.Cluster = Known(Cluster{ID: "c", Brokers: l.brokers})
 	}
-	if !l.not && !l.unasked {
+	if !l.not && !l.unrequested {
 		s.Transactions = &Transactions{Found: l.found, Uncovered: orNone(l.uncovered), Unseen: orNone(l.unseen)}
 		for _, epoch := range l.epochs {
 			s.Transactions.Terms = append(s.Transactions.Terms, Term{Leader: 2, Epoch: epoch})
@@ -241,7 +241,7 @@ func TestVerdicts(t *testing.T) {
 		}},
 		{"no transaction is open or preparing", []lookedUp{
 			{at: 20, lso: 3, hwm: 4, producers: []Producer{finished(1, 1)}, want: "completing of 0, 0s observed"},
-			{at: 30, lso: 3, hwm: 4, unasked: true, want: "completing of 0, 10s observed"},
+			{at: 30, lso: 3, hwm: 4, unrequested: true, want: "completing of 0, 10s observed"},
 		}},
 		{"a transaction that prepares elsewhere is not it, nor one that is complete", []lookedUp{
 			{at: 20, lso: 3, hwm: 4, producers: []Producer{finished(1, 1), finished(2, 1)},
@@ -402,7 +402,7 @@ func TestVerdicts(t *testing.T) {
 		}},
 		{"the leader was not confirmed", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
-			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, confirmed: unasked, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 10s observed"},
+			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, confirmed: unrequested, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 10s observed"},
 		}},
 
 		// Ownerless.
@@ -411,7 +411,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, confirmed: ReasonCoordinatorUnavailable, want: "unknown coordinator_unavailable (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 20s observed"},
 			{at: 50, lso: 3, hwm: 7, producers: []Producer{p1}, want: "ownerless (1,0) of 1, 30s observed"},
-			{at: 60, lso: 3, hwm: 7, producers: []Producer{p1}, confirmed: unasked, want: "ownerless (1,0) of 1, 40s observed"},
+			{at: 60, lso: 3, hwm: 7, producers: []Producer{p1}, confirmed: unrequested, want: "ownerless (1,0) of 1, 40s observed"},
 		}},
 		{"no coordinator knows the producer in two sweeps", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
@@ -444,7 +444,7 @@ func TestVerdicts(t *testing.T) {
 		{"ownerless stays while the leader is unresponsive or the budget is exhausted", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, want: "ownerless (1,0) of 1, 10s observed"},
-			{at: 40, lso: 3, hwm: 7, leader: ReasonLeaderUnreachable, reread: ReasonLeaderUnreachable, unasked: true, want: "ownerless (1,0) of -, 20s observed"},
+			{at: 40, lso: 3, hwm: 7, leader: ReasonLeaderUnreachable, reread: ReasonLeaderUnreachable, unrequested: true, want: "ownerless (1,0) of -, 20s observed"},
 			{at: 50, lso: 3, hwm: 7, producers: []Producer{p1}, unseen: ReasonBudget, want: "ownerless (1,0) of 1, 30s observed"},
 		}},
 		{"never ownerless while IDs may be hidden", []lookedUp{
@@ -481,10 +481,10 @@ func TestVerdicts(t *testing.T) {
 
 		// Missing data.
 		{"no Read ACL on the topic", []lookedUp{
-			{at: 20, lso: 10, hwm: 30, leader: ReasonNoReadOnTopic, unasked: true, want: "unknown no_read_on_topic of -, 0s observed"},
-			{at: 32, lso: 10, hwm: 30, leader: ReasonNoReadOnTopic, unasked: true, want: "unknown no_read_on_topic of -, 12s observed"},
+			{at: 20, lso: 10, hwm: 30, leader: ReasonNoReadOnTopic, unrequested: true, want: "unknown no_read_on_topic of -, 0s observed"},
+			{at: 32, lso: 10, hwm: 30, leader: ReasonNoReadOnTopic, unrequested: true, want: "unknown no_read_on_topic of -, 12s observed"},
 		}},
-		{"no time to query coordinators", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, unasked: true, want: "unknown budget (1,0) of 1, 0s observed"}}},
+		{"no time to query coordinators", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, unrequested: true, want: "unknown budget (1,0) of 1, 0s observed"}}},
 		{"the coordinator listed it and did not describe it", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{{ID: "x", Producer: 1, Coordinator: 2, Undescribed: ReasonCoordinatorUnreachable}},
 				want: "unknown coordinator_unreachable x at 2 (1,0) of 1, 0s observed"},
@@ -752,7 +752,7 @@ func TestWantedProducers(t *testing.T) {
 
 // A sweep confirms the leader only when it is about to give a new verdict.
 func TestWantConfirmations(t *testing.T) {
-	hangs := lookedUp{lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, confirmed: unasked}
+	hangs := lookedUp{lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, confirmed: unrequested}
 	unowned, ongoing, another := hangs, hangs, hangs
 	unowned.found = nil
 	ongoing.found = []Transaction{transaction("x", 1, Ongoing, 0, 60, 0)}

@@ -32,7 +32,7 @@ const (
 type fetchTracker struct {
 	from, until    Offset // the range that was read
 	committed, all Count
-	asked          uint64 // sweep of the last request; 0: never
+	requested      uint64 // sweep of the last request; 0: never
 	retry          uint64 // no request before this sweep
 	large          bool
 	short          bool // the last response did not reach the end of the range
@@ -89,7 +89,7 @@ func (m *fetchTracker) record(f *Fetch, s *stateInputs, sweep uint64) bool {
 	case MissUnauthorized, MissOther:
 		m.retry = sweep + fetchRetry
 	}
-	m.asked = sweep
+	m.requested = sweep
 	return true
 }
 

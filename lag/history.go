@@ -87,7 +87,7 @@ type Dating struct {
 // observe records that the log ended at end at some time within the window. With least,
 // end is only a lower bound. end must not be below the last point.
 func (h *history) observe(end Offset, within *Window, least bool) {
-	sent, answered := within.Sent.UnixMilli(), within.Answered.UnixMilli()
+	sent, responded := within.Sent.UnixMilli(), within.Answered.UnixMilli()
 	n := len(h.points)
 	if n == 0 && least {
 		return
@@ -102,11 +102,11 @@ func (h *history) observe(end Offset, within *Window, least bool) {
 			last.exact, last.skewed = false, false // the record may have been truncated
 			return
 		}
-		answered = max(answered, last.after)
+		responded = max(responded, last.after)
 		sent = max(sent, last.after)
 	}
 	h.reserve()
-	h.points = append(h.points, point{offset: end, before: answered, after: sent})
+	h.points = append(h.points, point{offset: end, before: responded, after: sent})
 	for len(h.points) > maxPoints {
 		h.thin()
 	}
@@ -185,16 +185,16 @@ func (h *history) recordLookup(d Dating) bool {
 	}
 	h.tokens--
 	h.lookups++
-	asked := d.Asked.UnixMilli()
+	requested := d.Asked.UnixMilli()
 	offset, found := d.Offset.Get()
 	switch end := h.points[len(h.points)-1].offset; {
 	case !found: // the lookup covers only offsets below the HWM
 		if i := h.at(h.durable); i >= 0 {
-			h.narrow(i, asked)
+			h.narrow(i, requested)
 		}
 		return true
 	case offset >= end:
-		h.narrow(len(h.points)-1, asked)
+		h.narrow(len(h.points)-1, requested)
 		return true
 	}
 	i, at := slices.BinarySearchFunc(h.points, offset, func(p point, o Offset) int { return int(min(max(p.offset-o, -1), 1)) })
@@ -202,7 +202,7 @@ func (h *history) recordLookup(d Dating) bool {
 	if at {
 		upper++
 	}
-	known := point{offset: offset, before: asked, after: d.Dated.UnixMilli(), exact: true}
+	known := point{offset: offset, before: requested, after: d.Dated.UnixMilli(), exact: true}
 	if latest := h.points[upper].before; known.after > latest {
 		known.skewed = known.after-latest > clockTolerance.Milliseconds()
 		known.after = latest

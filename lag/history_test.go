@@ -43,17 +43,17 @@ func (l *logbook) find(timestamp time.Time) Dating {
 
 // learn runs the timestamp lookups that the history requests for an offset, and
 // returns their number.
-func (h *history) learn(l *logbook, offset Offset, at time.Time, period time.Duration) (asked, skewed int) {
+func (h *history) learn(l *logbook, offset Offset, at time.Time, period time.Duration) (requested, skewed int) {
 	h.refill(at)
 	for {
 		if h.settled(offset, at, period) {
-			return asked, skewed
+			return requested, skewed
 		}
 		timestamp, ok := h.probe(offset, at)
 		if !ok {
-			return asked, skewed
+			return requested, skewed
 		}
-		asked++
+		requested++
 		if !h.recordLookup(l.find(timestamp)) {
 			skewed++
 		}
@@ -114,12 +114,12 @@ func TestHistoryFindsTheAgeAtStart(t *testing.T) {
 					offset := Offset(rnd.Int64N(int64(l.end())))
 					var h history
 					h.look(l.end(), now)
-					asked, _ := h.learn(l, offset, now, tick)
-					worst = max(worst, asked)
+					requested, _ := h.learn(l, offset, now, tick)
+					worst = max(worst, requested)
 					age, ok := h.age(offset, now, tick)
 					truth := now.Sub(l.appended[offset])
 					if !ok {
-						t.Fatalf("offset %d of %d: not known after %d questions: %+v", offset, l.end(), asked, h.points)
+						t.Fatalf("offset %d of %d: not known after %d questions: %+v", offset, l.end(), requested, h.points)
 					}
 					if off := (age - truth).Abs(); off > max(2*tick, truth/7) {
 						t.Errorf("offset %d: age %v, in truth %v", offset, age, truth)
@@ -417,13 +417,13 @@ func TestHistoryGivesUp(t *testing.T) {
 	l.append(start, 100, 0) // the log start has moved behind the offset in question
 	var h history
 	h.look(100, start)
-	asked := 0
+	requested := 0
 	for sweep := range 60 {
 		n, _ := h.learn(l, 5, start.Add(time.Duration(sweep)*tick), tick)
-		asked += n
+		requested += n
 	}
-	if asked < maxTokens || asked > maxTokens+10 {
-		t.Errorf("%d questions in 10 minutes, want %d to %d", asked, maxTokens, maxTokens+10)
+	if requested < maxTokens || requested > maxTokens+10 {
+		t.Errorf("%d questions in 10 minutes, want %d to %d", requested, maxTokens, maxTokens+10)
 	}
 }
 

@@ -241,8 +241,8 @@ func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Se
 
 func TestIntervalsUseEachPartitionsResponseTimes(t *testing.T) {
 	tracker := NewTracker(10 * time.Second)
-	late := func(ended, answered float64) Sample {
-		return sampled(ended, topic(1, four(answered, 0, 0, 5, 9, 9)))
+	late := func(ended, responded float64) Sample {
+		return sampled(ended, topic(1, four(responded, 0, 0, 5, 9, 9)))
 	}
 	tracker.Observe(late(1, 0.5))
 	view := tracker.Observe(late(12, 10.25))

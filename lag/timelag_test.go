@@ -75,8 +75,8 @@ func (s *story) play(t *testing.T) {
 			tracker, sinceStart = NewTracker(tick), 1
 		}
 		lso := s.held(i, l.end())
-		row, asked := s.sweep(tracker, l, committed, lso, now)
-		questions += asked
+		row, requested := s.sweep(tracker, l, committed, lso, now)
+		questions += requested
 
 		position := max(committed, l.first)
 		if committed >= l.end() {
@@ -113,7 +113,7 @@ func (s *story) play(t *testing.T) {
 
 // sweep feeds the log to a tracker, with four rounds of timestamp lookups, and
 // returns the group's row.
-func (s *story) sweep(tracker *Tracker, l *logbook, committed, lso Offset, now time.Time) (row GroupPartitionView, asked int) {
+func (s *story) sweep(tracker *Tracker, l *logbook, committed, lso Offset, now time.Time) (row GroupPartitionView, requested int) {
 	w := instant(now)
 	p := Partition{
 		Leader: 1, LogStart: Reading{l.first, w}, LastStable: Reading{lso, w}, HighWatermark: Reading{l.end(), w}, LogEnd: Reading{l.end(), w},
@@ -125,12 +125,12 @@ func (s *story) sweep(tracker *Tracker, l *logbook, committed, lso Offset, now t
 		if len(wants) == 0 || s.deaf {
 			break
 		}
-		asked += len(wants)
+		requested += len(wants)
 		read := &sample.Topics[0].Partitions[0]
 		read.Datings = append(read.Datings, l.find(wants[0].Timestamp))
 	}
 	v := tracker.Observe(sample)
-	return v.Groups[0].Topics[0].Partitions[0], asked
+	return v.Groups[0].Topics[0].Partitions[0], requested
 }
 
 // A consumer that keeps up needs no timestamp lookups. The tracker's history is
@@ -142,8 +142,8 @@ func TestHealthyGroupsNeedNoLookups(t *testing.T) {
 	for i := range 100 {
 		now := start.Add(time.Duration(i) * tick)
 		committed := l.end()
-		if _, asked := s.sweep(tracker, l, committed, l.end(), now); asked > 0 {
-			t.Fatalf("sweep %d: %d questions", i, asked)
+		if _, requested := s.sweep(tracker, l, committed, l.end(), now); requested > 0 {
+			t.Fatalf("sweep %d: %d questions", i, requested)
 		}
 		l.append(now.Add(time.Second), 10, 0)
 	}

@@ -22,8 +22,8 @@ type WantedFetch struct {
 // fetchCandidate is a wanted fetch with its priority.
 type fetchCandidate struct {
 	WantedFetch
-	urgent bool   // the state of a live group depends on it
-	asked  uint64 // sweep of the last request
+	urgent    bool   // the state of a live group depends on it
+	requested uint64 // sweep of the last request
 }
 
 // fairSweeps is how often urgent fetches that were served before queue with all
@@ -50,7 +50,7 @@ func (t *Tracker) WantFetches(s *Sample) []WantedFetch {
 			return 1
 		}
 		// The highest position goes first: a record there serves all lower positions.
-		return cmp.Or(cmp.Compare(a.asked, b.asked), strings.Compare(a.Topic, b.Topic),
+		return cmp.Or(cmp.Compare(a.requested, b.requested), strings.Compare(a.Topic, b.Topic),
 			cmp.Compare(a.Partition, b.Partition), cmp.Compare(b.From, a.From))
 	})
 	wants := make([]WantedFetch, len(candidates))
@@ -79,11 +79,11 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	if !m.fetched.wanted(&s, t.sweeps+1) {
 		return c, false
 	}
-	c = fetchCandidate{asked: m.fetched.asked, WantedFetch: WantedFetch{
+	c = fetchCandidate{requested: m.fetched.requested, WantedFetch: WantedFetch{
 		Topic: u.topic, Partition: u.partition.Number, From: m.fetched.next(&s), Large: m.fetched.large && m.fetched.from == u.position,
 	}}
 	_, c.Uncommitted = s.fetchEnd()
-	c.urgent = u.live && !s.recordSeen() && (m.fetched.asked == 0 || t.sweeps%fairSweeps != 0)
+	c.urgent = u.live && !s.recordSeen() && (m.fetched.requested == 0 || t.sweeps%fairSweeps != 0)
 	return c, true
 }
 

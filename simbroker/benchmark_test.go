@@ -28,7 +28,7 @@ func many(b *testing.B) *simbroker.Cluster {
 	return c
 }
 
-func answer(b *testing.B, c *simbroker.Cluster, at kafka.BrokerID, req kmsg.Request) kmsg.Response {
+func respond(b *testing.B, c *simbroker.Cluster, at kafka.BrokerID, req kmsg.Request) kmsg.Response {
 	b.Helper()
 	resp, err := c.Request(context.Background(), at, req)
 	if err != nil {
@@ -48,7 +48,7 @@ func createTopics(b *testing.B, c *simbroker.Cluster, partitions, replicas int) 
 		topic := kmsg.NewCreateTopicsRequestTopic()
 		topic.Topic, topic.NumPartitions, topic.ReplicationFactor = fmt.Sprintf("topic-%02d", n), int32(min(partitions-n*perTopic, perTopic)), int16(replicas)
 		req.Topics = append(req.Topics, topic)
-		if made := answer(b, c, 1, req).(*kmsg.CreateTopicsResponse).Topics[0]; made.ErrorCode != 0 {
+		if made := respond(b, c, 1, req).(*kmsg.CreateTopicsResponse).Topics[0]; made.ErrorCode != 0 {
 			b.Fatalf("create topic: error %d", made.ErrorCode)
 		}
 	}
@@ -75,7 +75,7 @@ func BenchmarkManyPartitions(b *testing.B) {
 				c.Advance(time.Hour)
 				b.ReportMetric(float64(time.Since(begun).Milliseconds()), "ms/idle-hour")
 				begun = time.Now()
-				answer(b, c, 1, latestOffsets(partitions))
+				respond(b, c, 1, latestOffsets(partitions))
 				b.ReportMetric(float64(time.Since(begun).Milliseconds()), "ms/ListOffsets")
 				b.ReportMetric(produceRound(b, c), "µs/acks=all")
 			}
@@ -110,7 +110,7 @@ func produceRound(b *testing.B, c *simbroker.Cluster) float64 {
 			req.Topics = []kmsg.ProduceRequestTopic{{Topic: "topic-00", Partitions: []kmsg.ProduceRequestTopicPartition{{
 				Partition: int32(i), Records: commitlog.Build(commitlog.Plainly(), []commitlog.Record{{Value: make([]byte, 100)}}).Raw,
 			}}}}
-			answer(b, c, at, req)
+			respond(b, c, at, req)
 		}
 	}
 	return float64(time.Since(begun).Microseconds()) / rounds

@@ -60,11 +60,11 @@ func overTCP(t *testing.T, properties map[string]string) *simbroker.Cluster {
 func giveProducerIDs(t *testing.T, c *simbroker.Cluster) {
 	t.Helper()
 	for _, id := range c.Brokers() {
-		for asked := time.Now(); ; {
+		for requested := time.Now(); ; {
 			req := kmsg.NewPtrInitProducerIDRequest()
 			req.Version = 5
 			resp, err := c.Request(context.Background(), id, req)
-			if err != nil || time.Since(asked) > 10*time.Second {
+			if err != nil || time.Since(requested) > 10*time.Second {
 				t.Fatalf("no producer id at broker %d: %v", id, err)
 			}
 			if resp.(*kmsg.InitProducerIDResponse).ErrorCode == 0 {
@@ -279,7 +279,7 @@ func request(t *testing.T, address string) (net.Conn, error) {
 	return conn, err
 }
 
-func answered(conn net.Conn) error {
+func responded(conn net.Conn) error {
 	var size [4]byte
 	from := bufio.NewReader(conn)
 	if _, err := io.ReadFull(from, size[:]); err != nil {
@@ -301,7 +301,7 @@ func TestPausedBrokerOverTCP(t *testing.T) {
 		t.Fatal(err)
 	}
 	silent.SetReadDeadline(time.Now().Add(50 * time.Millisecond))
-	if err := answered(silent); !errors.Is(err, context.DeadlineExceeded) && !isTimeout(err) {
+	if err := responded(silent); !errors.Is(err, context.DeadlineExceeded) && !isTimeout(err) {
 		t.Errorf("paused broker: %v", err)
 	}
 	other, err := request(t, c.Addr(1))
@@ -309,14 +309,14 @@ func TestPausedBrokerOverTCP(t *testing.T) {
 		t.Fatal(err)
 	}
 	other.SetReadDeadline(time.Now().Add(10 * time.Second))
-	if err := answered(other); err != nil {
+	if err := responded(other); err != nil {
 		t.Errorf("another broker: %v", err)
 	}
 	if err := c.Resume(2); err != nil {
 		t.Fatal(err)
 	}
 	silent.SetReadDeadline(time.Now().Add(10 * time.Second))
-	if err := answered(silent); err != nil {
+	if err := responded(silent); err != nil {
 		t.Errorf("resumed broker: %v", err)
 	}
 }
@@ -343,14 +343,14 @@ func TestKilledBrokerOverTCP(t *testing.T) {
 		t.Fatal(err)
 	}
 	conn.SetReadDeadline(time.Now().Add(10 * time.Second))
-	if err := answered(conn); err != nil {
+	if err := responded(conn); err != nil {
 		t.Fatal(err)
 	}
 	address := c.Addr(1)
 	if err := c.Kill(1); err != nil {
 		t.Fatal(err)
 	}
-	if err := answered(conn); err == nil || isTimeout(err) {
+	if err := responded(conn); err == nil || isTimeout(err) {
 		t.Errorf("open connection: %v", err)
 	}
 	if _, err := net.Dial("tcp", address); err == nil {

@@ -29,7 +29,7 @@ func (s *story) topic(broker kafka.BrokerID, name string) (id [16]byte, ok bool)
 	t := kmsg.NewMetadataRequestTopic()
 	t.Topic = &name
 	req.Topics = append(req.Topics, t)
-	got := ask[*kmsg.MetadataResponse](s, broker, req, 12).Topics[0]
+	got := query[*kmsg.MetadataResponse](s, broker, req, 12).Topics[0]
 	return got.TopicID, got.ErrorCode == 0
 }
 
@@ -43,7 +43,7 @@ func TestDeletionOfATopicThatWasMadeAnew(t *testing.T) {
 	s.must(s.Pause(3))
 	late, err := s.Send(simbroker.Client{ID: "late"}, 3, deletion(first))
 	s.must(err)
-	s.none(ask[*kmsg.DeleteTopicsResponse](s, 1, deletion(first), 6).Topics[0].ErrorCode)
+	s.none(query[*kmsg.DeleteTopicsResponse](s, 1, deletion(first), 6).Topics[0].ErrorCode)
 	s.createTopic("t", 1, 2)
 	second, _ := s.topic(1, "t")
 	s.must(s.Resume(3))

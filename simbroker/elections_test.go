@@ -22,7 +22,7 @@ var replicated = with(small, map[string]string{
 // list returns a broker's ListTransactions response.
 func (s *story) list(broker kafka.BrokerID) string {
 	s.t.Helper()
-	got := ask[*kmsg.ListTransactionsResponse](s, broker, kmsg.NewPtrListTransactionsRequest(), 2)
+	got := query[*kmsg.ListTransactionsResponse](s, broker, kmsg.NewPtrListTransactionsRequest(), 2)
 	if got.ErrorCode != 0 {
 		return kerr.ErrorForCode(got.ErrorCode).(*kerr.Error).Message
 	}
@@ -41,7 +41,7 @@ func (s *story) elect(topic string, partition int32) string {
 	s.t.Helper()
 	req := kmsg.NewPtrElectLeadersRequest()
 	req.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: topic, Partitions: []int32{partition}}}
-	got := ask[*kmsg.ElectLeadersResponse](s, 1, req, 2).Topics[0].Partitions[0]
+	got := query[*kmsg.ElectLeadersResponse](s, 1, req, 2).Topics[0].Partitions[0]
 	if err := kerr.ErrorForCode(got.ErrorCode); err != nil {
 		return err.(*kerr.Error).Message
 	}
@@ -55,7 +55,7 @@ func (s *story) reassign(topic string, partition int32, to kafka.BrokerID) {
 	req.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
 		{Partition: partition, Replicas: []int32{int32(to)}},
 	}}}
-	got := ask[*kmsg.AlterPartitionAssignmentsResponse](s, 1, req, 1)
+	got := query[*kmsg.AlterPartitionAssignmentsResponse](s, 1, req, 1)
 	s.none(got.ErrorCode)
 	s.none(got.Topics[0].Partitions[0].ErrorCode)
 }
@@ -106,7 +106,7 @@ func (s *story) coordinatorFrom(broker kafka.BrokerID, id string) kafka.BrokerID
 	s.t.Helper()
 	req := kmsg.NewPtrFindCoordinatorRequest()
 	req.CoordinatorType, req.CoordinatorKeys = 1, []string{id}
-	got := ask[*kmsg.FindCoordinatorResponse](s, broker, req, 6).Coordinators[0]
+	got := query[*kmsg.FindCoordinatorResponse](s, broker, req, 6).Coordinators[0]
 	s.none(got.ErrorCode)
 	return kafka.BrokerID(got.NodeID)
 }
@@ -195,7 +195,7 @@ func TestGroupCoordinatorMoves(t *testing.T) {
 		for range 100 {
 			find := kmsg.NewPtrFindCoordinatorRequest()
 			find.CoordinatorKeys = []string{"g"}
-			if got := ask[*kmsg.FindCoordinatorResponse](s, 1, find, 6).Coordinators[0]; got.ErrorCode == 0 {
+			if got := query[*kmsg.FindCoordinatorResponse](s, 1, find, 6).Coordinators[0]; got.ErrorCode == 0 {
 				return kafka.BrokerID(got.NodeID)
 			}
 			s.Advance(10 * time.Millisecond)
@@ -208,13 +208,13 @@ func TestGroupCoordinatorMoves(t *testing.T) {
 		req := kmsg.NewPtrOffsetCommitRequest()
 		req.Group, req.Generation = "g", -1
 		req.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: "t", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 7, LeaderEpoch: -1}}}}
-		return fmt.Sprint(ask[*kmsg.OffsetCommitResponse](s, at, req, 9).Topics[0].Partitions[0].ErrorCode)
+		return fmt.Sprint(query[*kmsg.OffsetCommitResponse](s, at, req, 9).Topics[0].Partitions[0].ErrorCode)
 	}
 	s.await("0", commit)
 	fetch := func() string {
 		req := kmsg.NewPtrOffsetFetchRequest()
 		req.Groups = []kmsg.OffsetFetchRequestGroup{{Group: "g", MemberEpoch: -1, Topics: []kmsg.OffsetFetchRequestGroupTopic{{Topic: "t", Partitions: []int32{0}}}}}
-		got := ask[*kmsg.OffsetFetchResponse](s, at, req, 9).Groups[0]
+		got := query[*kmsg.OffsetFetchResponse](s, at, req, 9).Groups[0]
 		if got.ErrorCode != 0 {
 			return kerr.ErrorForCode(got.ErrorCode).(*kerr.Error).Message
 		}

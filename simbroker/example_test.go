@@ -83,7 +83,7 @@ func ExampleSimulated() {
 	}
 	defer cluster.Close()
 	ctx, id := context.Background(), "billing"
-	ask := func(req kmsg.Request) kmsg.Response {
+	query := func(req kmsg.Request) kmsg.Response {
 		resp, err := cluster.Request(ctx, 1, req)
 		if err != nil {
 			panic(err)
@@ -93,7 +93,7 @@ func ExampleSimulated() {
 	state := func() string {
 		req := kmsg.NewPtrDescribeTransactionsRequest()
 		req.TransactionalIDs = []string{id}
-		return ask(req).(*kmsg.DescribeTransactionsResponse).TransactionStates[0].State
+		return query(req).(*kmsg.DescribeTransactionsResponse).TransactionStates[0].State
 	}
 	// Time advances only here, until the condition holds.
 	until := func(done func() bool) {
@@ -104,17 +104,17 @@ func ExampleSimulated() {
 
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorType, find.CoordinatorKeys = 4, 1, []string{id}
-	until(func() bool { return ask(find).(*kmsg.FindCoordinatorResponse).Coordinators[0].ErrorCode == 0 })
+	until(func() bool { return query(find).(*kmsg.FindCoordinatorResponse).Coordinators[0].ErrorCode == 0 })
 	begin := kmsg.NewPtrAddOffsetsToTxnRequest()
 	begin.Version, begin.TransactionalID, begin.Group = 3, id, "invoicing"
 	initialize := kmsg.NewPtrInitProducerIDRequest()
 	initialize.Version, initialize.TransactionalID, initialize.TransactionTimeoutMillis = 4, &id, 60_000
 	until(func() bool {
-		resp := ask(initialize).(*kmsg.InitProducerIDResponse)
+		resp := query(initialize).(*kmsg.InitProducerIDResponse)
 		begin.ProducerID, begin.ProducerEpoch = resp.ProducerID, resp.ProducerEpoch
 		return resp.ErrorCode == 0
 	})
-	until(func() bool { return ask(begin).(*kmsg.AddOffsetsToTxnResponse).ErrorCode == 0 })
+	until(func() bool { return query(begin).(*kmsg.AddOffsetsToTxnResponse).ErrorCode == 0 })
 
 	fmt.Println(state())
 	cluster.Advance(2 * time.Minute)

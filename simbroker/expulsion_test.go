@@ -47,7 +47,7 @@ func TestExpulsionOfAMemberThatHasJoinedAgain(t *testing.T) {
 		find := kmsg.NewPtrFindCoordinatorRequest()
 		find.CoordinatorKeys = []string{"g"}
 		s.Advance(100 * time.Millisecond)
-		if c := ask[*kmsg.FindCoordinatorResponse](s, 1, find, 6).Coordinators[0]; c.ErrorCode == 0 {
+		if c := query[*kmsg.FindCoordinatorResponse](s, 1, find, 6).Coordinators[0]; c.ErrorCode == 0 {
 			coordinator = kafka.BrokerID(c.NodeID)
 			joined = send(coordinator, 0)
 		}

@@ -266,7 +266,7 @@ func TestStreamsStandbys(t *testing.T) {
 	s.await("found", func() string {
 		find := kmsg.NewPtrFindCoordinatorRequest()
 		find.CoordinatorKeys = []string{"G1"}
-		found := ask[*kmsg.FindCoordinatorResponse](s, 1, find, 6).Coordinators[0]
+		found := query[*kmsg.FindCoordinatorResponse](s, 1, find, 6).Coordinators[0]
 		if at = kafka.BrokerID(found.NodeID); found.ErrorCode != 0 {
 			return "not found"
 		}
@@ -290,7 +290,7 @@ func TestStreamsStandbys(t *testing.T) {
 			}}}
 			req.UserEndpoint = &kmsg.StreamsGroupHeartbeatRequestUserEndpoint{Host: m.id, Port: 1}
 		}
-		resp := ask[*kmsg.StreamsGroupHeartbeatResponse](s, at, req, 0)
+		resp := query[*kmsg.StreamsGroupHeartbeatResponse](s, at, req, 0)
 		m.epoch, m.known = resp.MemberEpoch, resp.EndpointInformationEpoch
 		if resp.ActiveTasks != nil {
 			m.tasks = [2][]kmsg.TaskIDs{resp.ActiveTasks, resp.StandbyTasks}
@@ -311,7 +311,7 @@ func TestStreamsStandbys(t *testing.T) {
 	}
 	describe := kmsg.NewPtrStreamsGroupDescribeRequest()
 	describe.Groups = []string{"G1"}
-	members := ask[*kmsg.StreamsGroupDescribeResponse](s, at, describe, 0).Groups[0].Members
+	members := query[*kmsg.StreamsGroupDescribeResponse](s, at, describe, 0).Groups[0].Members
 	if len(members) != 2 || len(members[1].Assignment.StandbyTasks) != 1 || len(members[1].TargetAssignment.StandbyTasks) != 1 || len(members[0].Assignment.StandbyTasks) != 0 {
 		t.Errorf("described as %+v", members)
 	}

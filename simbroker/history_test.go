@@ -351,7 +351,7 @@ func (h *history) read(leader kafka.BrokerID, isolation int8) map[int]bool {
 		partition.FetchOffset, partition.PartitionMaxBytes, partition.CurrentLeaderEpoch, partition.LastFetchedEpoch = offset, 1<<20, -1, -1
 		topic.Partitions = append(topic.Partitions, partition)
 		req.Topics = append(req.Topics, topic)
-		got := ask[*kmsg.FetchResponse](h.story, leader, req, 12).Topics[0].Partitions[0]
+		got := query[*kmsg.FetchResponse](h.story, leader, req, 12).Topics[0].Partitions[0]
 		h.none(got.ErrorCode)
 		if len(got.RecordBatches) == 0 {
 			return values

@@ -42,8 +42,8 @@ func simulated(t testing.TB, properties map[string]string) *story {
 	return &story{Cluster: c, t: t}
 }
 
-// tryAsk sends a request in the given version and records the response.
-func tryAsk[R kmsg.Response](s *story, broker kafka.BrokerID, req kmsg.Request, version int16) (R, error) {
+// tryRequest sends a request in the given version and records the response.
+func tryRequest[R kmsg.Response](s *story, broker kafka.BrokerID, req kmsg.Request, version int16) (R, error) {
 	req.SetVersion(version)
 	resp, err := s.Request(context.Background(), broker, req)
 	fmt.Fprintf(&s.log, "%v broker %d %T: ", s.Now().Sub(epoch), broker, req)
@@ -56,9 +56,9 @@ func tryAsk[R kmsg.Response](s *story, broker kafka.BrokerID, req kmsg.Request, 
 	return resp.(R), nil
 }
 
-func ask[R kmsg.Response](s *story, broker kafka.BrokerID, req kmsg.Request, version int16) R {
+func query[R kmsg.Response](s *story, broker kafka.BrokerID, req kmsg.Request, version int16) R {
 	s.t.Helper()
-	resp, err := tryAsk[R](s, broker, req, version)
+	resp, err := tryRequest[R](s, broker, req, version)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -75,7 +75,7 @@ func (s *story) createTopic(topic string, replicas ...int32) {
 	a.Replicas = replicas
 	t.ReplicaAssignment = append(t.ReplicaAssignment, a)
 	req.Topics = append(req.Topics, t)
-	s.none(ask[*kmsg.CreateTopicsResponse](s, 1, req, 7).Topics[0].ErrorCode)
+	s.none(query[*kmsg.CreateTopicsResponse](s, 1, req, 7).Topics[0].ErrorCode)
 }
 
 // none fails the test on an error code.
@@ -109,7 +109,7 @@ func (s *story) produce(leader kafka.BrokerID, topic string, acks int16, n int, 
 	partition.Records = commitlog.Build(as, records).Raw
 	t.Partitions = append(t.Partitions, partition)
 	req.Topics = append(req.Topics, t)
-	resp, err := tryAsk[*kmsg.ProduceResponse](s, leader, req, 12)
+	resp, err := tryRequest[*kmsg.ProduceResponse](s, leader, req, 12)
 	if err != nil {
 		return -1, err
 	}
@@ -128,7 +128,7 @@ func (s *story) offset(broker kafka.BrokerID, topic string, replica int32, isola
 	p.Timestamp, p.CurrentLeaderEpoch = -1, -1
 	t.Partitions = append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
-	got := ask[*kmsg.ListOffsetsResponse](s, broker, req, 10).Topics[0].Partitions[0]
+	got := query[*kmsg.ListOffsetsResponse](s, broker, req, 10).Topics[0].Partitions[0]
 	if got.ErrorCode != 0 {
 		return kerr.ErrorForCode(got.ErrorCode).(*kerr.Error).Message
 	}
@@ -172,7 +172,7 @@ func (s *story) leader(broker kafka.BrokerID, topic string) string {
 	t := kmsg.NewMetadataRequestTopic()
 	t.Topic = &topic
 	req.Topics = append(req.Topics, t)
-	p := ask[*kmsg.MetadataResponse](s, broker, req, 12).Topics[0].Partitions[0]
+	p := query[*kmsg.MetadataResponse](s, broker, req, 12).Topics[0].Partitions[0]
 	return fmt.Sprintf("leader %d epoch %d ISR %v", p.Leader, p.LeaderEpoch, p.ISR)
 }
 
@@ -190,7 +190,7 @@ func (s *story) coordinator(id string) kafka.BrokerID {
 	for range 100 {
 		req := kmsg.NewPtrFindCoordinatorRequest()
 		req.CoordinatorType, req.CoordinatorKeys = 1, []string{id}
-		if got := ask[*kmsg.FindCoordinatorResponse](s, 1, req, 6).Coordinators[0]; got.ErrorCode == 0 {
+		if got := query[*kmsg.FindCoordinatorResponse](s, 1, req, 6).Coordinators[0]; got.ErrorCode == 0 {
 			return kafka.BrokerID(got.NodeID)
 		}
 		s.Advance(10 * time.Millisecond)
@@ -206,7 +206,7 @@ func (s *story) begin(id string, timeout time.Duration) *transaction {
 	for range 100 {
 		req := kmsg.NewPtrInitProducerIDRequest()
 		req.TransactionalID, req.TransactionTimeoutMillis = &id, int32(timeout.Milliseconds())
-		resp := ask[*kmsg.InitProducerIDResponse](s, p.coordinator, req, 5)
+		resp := query[*kmsg.InitProducerIDResponse](s, p.coordinator, req, 5)
 		if resp.ErrorCode == 0 {
 			p.producer = kafka.Producer{ID: kafka.ProducerID(resp.ProducerID), Epoch: kafka.ProducerEpoch(resp.ProducerEpoch)}
 			return p
@@ -222,7 +222,7 @@ func (s *story) end(p *transaction, commit bool) error {
 	req := kmsg.NewPtrEndTxnRequest()
 	req.TransactionalID, req.Commit = p.id, commit
 	req.ProducerID, req.ProducerEpoch = int64(p.producer.ID), int16(p.producer.Epoch)
-	resp := ask[*kmsg.EndTxnResponse](s, p.coordinator, req, 5)
+	resp := query[*kmsg.EndTxnResponse](s, p.coordinator, req, 5)
 	p.producer, p.sequence = kafka.Producer{ID: kafka.ProducerID(resp.ProducerID), Epoch: kafka.ProducerEpoch(resp.ProducerEpoch)}, 0
 	return kerr.ErrorForCode(resp.ErrorCode)
 }
@@ -232,7 +232,7 @@ func (s *story) describe(p *transaction) string {
 	s.t.Helper()
 	req := kmsg.NewPtrDescribeTransactionsRequest()
 	req.TransactionalIDs = []string{p.id}
-	got := ask[*kmsg.DescribeTransactionsResponse](s, p.coordinator, req, 0).TransactionStates[0]
+	got := query[*kmsg.DescribeTransactionsResponse](s, p.coordinator, req, 0).TransactionStates[0]
 	if got.ErrorCode != 0 {
 		return kerr.ErrorForCode(got.ErrorCode).(*kerr.Error).Message
 	}
@@ -331,7 +331,7 @@ func TestDeposedLeaderThatCannotFollow(t *testing.T) {
 	partition.Offset = 3
 	topic.Partitions = append(topic.Partitions, partition)
 	req.Topics = append(req.Topics, topic)
-	s.none(ask[*kmsg.DeleteRecordsResponse](s, 2, req, 2).Topics[0].Partitions[0].ErrorCode)
+	s.none(query[*kmsg.DeleteRecordsResponse](s, 2, req, 2).Topics[0].Partitions[0].ErrorCode)
 	s.must(s.Resume(1)) // finds the records in its socket, and takes itself for the leader
 	s.Advance(time.Minute)
 	s.mustProduce(2, "t", -1, 1, nil)
@@ -440,14 +440,14 @@ func TestCoordinatorFailsOver(t *testing.T) {
 	s.mustProduce(leader, "t", -1, 3, p)
 	old := p.coordinator
 	s.must(s.Kill(old))
-	if _, err := tryAsk[*kmsg.DescribeTransactionsResponse](s, old, kmsg.NewPtrDescribeTransactionsRequest(), 0); !errors.Is(err, simbroker.ErrConnectionRefused) {
+	if _, err := tryRequest[*kmsg.DescribeTransactionsResponse](s, old, kmsg.NewPtrDescribeTransactionsRequest(), 0); !errors.Is(err, simbroker.ErrConnectionRefused) {
 		t.Errorf("the dead coordinator answers: %v", err)
 	}
 	p.coordinator = leader
 	s.Advance(10 * time.Second)
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.CoordinatorType, find.CoordinatorKeys = 1, []string{"x"}
-	found := ask[*kmsg.FindCoordinatorResponse](s, leader, find, 6).Coordinators[0]
+	found := query[*kmsg.FindCoordinatorResponse](s, leader, find, 6).Coordinators[0]
 	p.coordinator = kafka.BrokerID(found.NodeID)
 	if found.ErrorCode != 0 || p.coordinator == old {
 		t.Fatalf("coordinator is %d, error %d", p.coordinator, found.ErrorCode)

@@ -200,17 +200,17 @@ func TestACLsWithoutAuthorizer(t *testing.T) {
 	s := simulated(t, small)
 	describe := kmsg.NewPtrDescribeACLsRequest()
 	describe.ResourceType, describe.ResourcePatternType, describe.Operation, describe.PermissionType = 1, 1, 1, 1
-	if got := ask[*kmsg.DescribeACLsResponse](s, 1, describe, 3); got.ErrorCode != kerr.SecurityDisabled.Code {
+	if got := query[*kmsg.DescribeACLsResponse](s, 1, describe, 3); got.ErrorCode != kerr.SecurityDisabled.Code {
 		t.Errorf("DescribeAcls: %+v", got)
 	}
 	create := kmsg.NewPtrCreateACLsRequest()
 	create.Creations = []kmsg.CreateACLsRequestCreation{{ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "User:a", Host: "*", Operation: 3, PermissionType: 3}}
-	if got := ask[*kmsg.CreateACLsResponse](s, 1, create, 3); got.Results[0].ErrorCode != kerr.SecurityDisabled.Code {
+	if got := query[*kmsg.CreateACLsResponse](s, 1, create, 3); got.Results[0].ErrorCode != kerr.SecurityDisabled.Code {
 		t.Errorf("CreateAcls: %+v", got)
 	}
 	remove := kmsg.NewPtrDeleteACLsRequest()
 	remove.Filters = []kmsg.DeleteACLsRequestFilter{{ResourceType: 1, ResourcePatternType: 1, Operation: 1, PermissionType: 1}}
-	if got := ask[*kmsg.DeleteACLsResponse](s, 1, remove, 3); got.Results[0].ErrorCode != kerr.SecurityDisabled.Code {
+	if got := query[*kmsg.DeleteACLsResponse](s, 1, remove, 3); got.Results[0].ErrorCode != kerr.SecurityDisabled.Code {
 		t.Errorf("DeleteAcls: %+v", got)
 	}
 }

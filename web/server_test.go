@@ -48,10 +48,10 @@ func serve(t *testing.T, h http.Handler, configFile string) (address string, sto
 
 // A request in flight during shutdown gets a response.
 func TestStopLetsRequestsFinish(t *testing.T) {
-	arrived, answer := make(chan bool), make(chan bool)
+	arrived, reply := make(chan bool), make(chan bool)
 	address, stop := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		close(arrived)
-		<-answer
+		<-reply
 		io.WriteString(w, "late")
 	}), "")
 	body := make(chan string, 1)
@@ -75,7 +75,7 @@ func TestStopLetsRequestsFinish(t *testing.T) {
 		}
 		conn.Close()
 	}
-	close(answer)
+	close(reply)
 	if got := <-body; got != "late" {
 		t.Errorf("the request got %q", got)
 	}

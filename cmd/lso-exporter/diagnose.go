@@ -55,7 +55,7 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	settings := config.AddFlags(command)
 	command.Action(func(parsed *kingpin.ParseContext) error {
 		if flags.exporter != "" {
-			return askExporter(p, settings, flags)
+			return queryExporter(p, settings, flags)
 		}
 		if len(flags.applications) > 0 || flags.httpConfig != "" {
 			return cli.Usage(errors.New("command line: --application and --exporter.http-config are for a running exporter; add --exporter=HOST:PORT"))
@@ -116,8 +116,8 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	return printReport(p, flags, report, err)
 }
 
-// askExporter prints the report of a running exporter.
-func askExporter(p *cli.Process, settings *config.Flags, flags *diagnoseFlags) error {
+// queryExporter prints the report of a running exporter.
+func queryExporter(p *cli.Process, settings *config.Flags, flags *diagnoseFlags) error {
 	loaded, err := config.LoadContext(p.Stop, config.Sources{File: settings.File, Environment: p.Environment, Flags: settings, Offline: true})
 	if err != nil {
 		return err

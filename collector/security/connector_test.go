@@ -169,7 +169,7 @@ func TestBrokersCertificate(t *testing.T) {
 
 // A non-TLS port sends other data or closes the connection.
 func TestPortWithoutTLS(t *testing.T) {
-	for _, answers := range []string{"", "no TLS here"} {
+	for _, responses := range []string{"", "no TLS here"} {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
@@ -177,14 +177,14 @@ func TestPortWithoutTLS(t *testing.T) {
 		go func() {
 			if conn, err := listener.Accept(); err == nil {
 				conn.Read(make([]byte, 1024))
-				conn.Write([]byte(answers))
+				conn.Write([]byte(responses))
 				conn.Close()
 			}
 		}()
 		err = connect(newConnector(t, Settings{TLS: &TLS{}}), listener.Addr().String())
 		var explained *Error
 		if !errors.As(err, &explained) || explained.Kind != KindTLS || !strings.HasSuffix(explained.Text, "connect to a TLS listener, or disable TLS") {
-			t.Errorf("a port that answers %q: %v", answers, err)
+			t.Errorf("a port that answers %q: %v", responses, err)
 		}
 		listener.Close()
 	}
@@ -279,7 +279,7 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 }
 
 func TestWarnings(t *testing.T) {
-	asking := func(url string) Settings {
+	requesting := func(url string) Settings {
 		return Settings{TLS: &TLS{}, Login: &Login{Mechanism: OAuthBearer, OAuth: OAuth{TokenURL: url}}}
 	}
 	for _, test := range []struct {
@@ -292,12 +292,12 @@ func TestWarnings(t *testing.T) {
 		{Settings{TLS: &TLS{Insecure: true}}, []string{"INSECURE: kafka.tls.insecure_skip_verify"}},
 		{Settings{Login: &Login{Mechanism: Plain}}, []string{"kafka.sasl.mechanism PLAIN without kafka.tls.enabled"}},
 		{Settings{Login: &Login{Mechanism: OAuthBearer}}, []string{"kafka.sasl.mechanism OAUTHBEARER without kafka.tls.enabled"}},
-		{asking("http://sso.example/token"), []string{"kafka.sasl.oauth.token_url with http sends the client secret and the token in plaintext"}},
-		{asking("http://10.0.0.1:8080/token"), []string{"kafka.sasl.oauth.token_url with http"}},
-		{asking("https://sso.example/token"), nil},
-		{asking("http://localhost/token"), nil},
-		{asking("http://127.0.0.2:8080/token"), nil},
-		{asking("http://[::1]:8080/token"), nil},
+		{requesting("http://sso.example/token"), []string{"kafka.sasl.oauth.token_url with http sends the client secret and the token in plaintext"}},
+		{requesting("http://10.0.0.1:8080/token"), []string{"kafka.sasl.oauth.token_url with http"}},
+		{requesting("https://sso.example/token"), nil},
+		{requesting("http://localhost/token"), nil},
+		{requesting("http://127.0.0.2:8080/token"), nil},
+		{requesting("http://[::1]:8080/token"), nil},
 	} {
 		var got []string
 		test.settings.Warn = func(message string) { got = append(got, message) }
@@ -337,7 +337,7 @@ func TestPrincipal(t *testing.T) {
 	r := certificates.Request{}
 	r.Subject.CommonName, r.Subject.Organization = "exporter", []string{"Ops"}
 	certificate, key := certificates.NewAuthority(t, "good").Issue(t, r).Write(t, dir, "client")
-	a := newAsker(t)
+	a := newRequester(t)
 	for _, test := range []struct {
 		settings Settings
 		want     string

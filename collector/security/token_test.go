@@ -32,8 +32,8 @@ func (s *text) set(content string) {
 	s.content = content
 }
 
-// asker queries a token endpoint on a manual clock.
-type asker struct {
+// requester queries a token endpoint on a manual clock.
+type requester struct {
 	*cache
 	*hands
 	t      *testing.T
@@ -43,7 +43,7 @@ type asker struct {
 
 const clientSecret = "s3cret &+/%"
 
-func newAsker(t *testing.T) *asker {
+func newRequester(t *testing.T) *requester {
 	t.Helper()
 	issuer := oauthserver.NewIssuer(t)
 	issuer.Clients["exporter"] = clientSecret
@@ -51,7 +51,7 @@ func newAsker(t *testing.T) *asker {
 	t.Cleanup(server.Close)
 	h, secret := &hands{at: time.Now()}, &text{content: clientSecret}
 	settings := OAuth{TokenURL: server.URL + "/token", ClientID: "exporter", ClientSecret: secret, Scopes: []string{"kafka", "read"}}
-	return &asker{unattended(settings, h.now), h, t, issuer, secret}
+	return &requester{unattended(settings, h.now), h, t, issuer, secret}
 }
 
 // unattended returns a token source that renews only on demand.
@@ -92,7 +92,7 @@ func (a *alarm) next() time.Duration {
 // A token is renewed in the background, with retries while the endpoint fails.
 // Renewal stops when the token expires or the client closes.
 func TestTokenIsRenewedInTheBackground(t *testing.T) {
-	a, timer := newAsker(t), &alarm{}
+	a, timer := newRequester(t), &alarm{}
 	a.after = timer.after
 	a.issuer.Lifetime = 100 * time.Second
 	// goesOff fires the timer and waits for the resulting request.
@@ -122,12 +122,12 @@ func TestTokenIsRenewedInTheBackground(t *testing.T) {
 		t.Errorf("%d requests for a token that is there, %v", n, err)
 	}
 	a.issuer.Fail(http.StatusServiceUnavailable, "down")
-	asked := 0
-	for ; timer.next() > 0 && asked < 100; asked++ {
+	sent := 0
+	for ; timer.next() > 0 && sent < 100; sent++ {
 		goesOff()
 	}
-	if asked != 5 { // after 80, 81, 83, 87 and 95 s
-		t.Errorf("%d requests in the rest of a token's life", asked)
+	if sent != 5 { // after 80, 81, 83, 87 and 95 s
+		t.Errorf("%d requests in the rest of a token's life", sent)
 	}
 	a.issuer.Fail(0, "")
 	a.advance(time.Minute)
@@ -141,7 +141,7 @@ func TestTokenIsRenewedInTheBackground(t *testing.T) {
 }
 
 // requests gets a token and returns the number of requests that took.
-func (a *asker) requests() (token string, n int, err error) {
+func (a *requester) requests() (token string, n int, err error) {
 	a.t.Helper()
 	before := a.issuer.Requests()
 	c, err := a.get(context.Background())
@@ -151,7 +151,7 @@ func (a *asker) requests() (token string, n int, err error) {
 
 // All callers share one token until it is renewed before expiry.
 func TestTokenIsKeptAndRenewed(t *testing.T) {
-	a := newAsker(t)
+	a := newRequester(t)
 	a.issuer.Lifetime = 100 * time.Second
 	var wanted sync.WaitGroup
 	got := make([]credential, 20)
@@ -192,7 +192,7 @@ func TestTokenIsKeptAndRenewed(t *testing.T) {
 // A token that is about to expire is still returned to the caller that
 // requested it.
 func TestBriefToken(t *testing.T) {
-	a := newAsker(t)
+	a := newRequester(t)
 	a.issuer.Lifetime = 2 * time.Second
 	for range 2 {
 		if token, n, err := a.requests(); token == "" || n != 1 || err != nil {
@@ -204,7 +204,7 @@ func TestBriefToken(t *testing.T) {
 // While the endpoint fails, the current token is used until it expires, and
 // retries back off.
 func TestTokenEndpointFails(t *testing.T) {
-	a := newAsker(t)
+	a := newRequester(t)
 	a.issuer.Lifetime = 100 * time.Second
 	if _, _, err := a.requests(); err != nil {
 		t.Fatal(err)
@@ -239,7 +239,7 @@ func TestTokenEndpointFails(t *testing.T) {
 
 // A rejected secret is not retried repeatedly. A new secret is tried at once.
 func TestTokenSecret(t *testing.T) {
-	a := newAsker(t)
+	a := newRequester(t)
 	a.secret.set("wrong")
 	for i, want := range []int{1, 0, 0} {
 		_, n, err := a.requests()
@@ -261,7 +261,7 @@ func TestTokenSecret(t *testing.T) {
 // The endpoint's response is not repeated and redirects are not followed,
 // because either could leak the secret.
 func TestTokenEndpointIsNotTrusted(t *testing.T) {
-	a := newAsker(t)
+	a := newRequester(t)
 	for _, test := range []struct {
 		status int
 		body   string
@@ -289,10 +289,10 @@ func TestTokenEndpointIsNotTrusted(t *testing.T) {
 
 // Waiting for a token respects the caller's deadline.
 func TestTokenEndpointHangs(t *testing.T) {
-	answered := make(chan bool)
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-answered }))
+	responded := make(chan bool)
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-responded }))
 	defer server.Close()
-	defer close(answered)
+	defer close(responded)
 	tokens := unattended(OAuth{TokenURL: server.URL}, time.Now)
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()

@@ -193,7 +193,7 @@ func TestEveryWordHasAColour(t *testing.T) {
 
 // A name that is not of the catalogue ends the generation.
 func TestUnknownMetric(t *testing.T) {
-	for name, ask := range map[string]func(){
+	for name, send := range map[string]func(){
 		"no metric":    func() { of("kafka_partition_lso_stalled") },
 		"no histogram": func() { buckets(stalled) },
 	} {
@@ -203,7 +203,7 @@ func TestUnknownMetric(t *testing.T) {
 					t.Errorf("%s: no panic", name)
 				}
 			}()
-			ask()
+			send()
 		}()
 	}
 }

@@ -46,7 +46,7 @@ func (t *Timer) Reset(d time.Duration) {
 		t.loop.events.remove(t.index)
 	}
 	t.stopped = false
-	t.loop.ask(t, d)
+	t.loop.send(t, d)
 }
 
 // Loop runs the events of one cluster, one at a time. Post may be called from
@@ -113,11 +113,11 @@ func (l *Loop) After(d time.Duration, f func()) *Timer { return l.after(d, nil, 
 
 func (l *Loop) after(d time.Duration, on *process, epoch uint64, f func()) *Timer {
 	t := &Timer{event{on: on, epoch: epoch, f: f}, l}
-	l.ask(t, d)
+	l.send(t, d)
 	return t
 }
 
-func (l *Loop) ask(t *Timer, d time.Duration) {
+func (l *Loop) send(t *Timer, d time.Duration) {
 	l.seq++
 	t.at, t.seq = l.elapsed()+max(d, 0), l.seq
 	l.events.add(&t.event)

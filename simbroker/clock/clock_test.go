@@ -79,8 +79,8 @@ func TestRunUntilStopsAsSoonAsDone(t *testing.T) {
 	r := &record{loop: l}
 	l.After(time.Second, r.note("answer"))
 	l.After(2*time.Second, r.note("later"))
-	answered := func() bool { return len(r.got) > 0 }
-	if !l.RunUntil(answered, start.Add(time.Minute)) {
+	responded := func() bool { return len(r.got) > 0 }
+	if !l.RunUntil(responded, start.Add(time.Minute)) {
 		t.Error("no answer")
 	}
 	if got := l.Now().Sub(start); got != time.Second {

@@ -21,9 +21,9 @@ func (e *event) run() {
 		e.f()
 	case e.on.epoch != e.epoch:
 	case e.on.paused:
-		asked := e.seq
+		requested := e.seq
 		e.on.Run(func() {
-			if !e.stopped && e.seq == asked {
+			if !e.stopped && e.seq == requested {
 				e.f()
 			}
 		})

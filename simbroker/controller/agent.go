@@ -184,65 +184,65 @@ func (a *Agent) createAutomatically(topic string) {
 
 // CreateTopics forwards to Controller.CreateTopics.
 func (a *Agent) CreateTopics(topics []NewTopic, validateOnly bool, done func([]CreatedTopic)) {
-	ask(a, func(c *Controller) []CreatedTopic { return c.CreateTopics(topics, validateOnly) }, done)
+	send(a, func(c *Controller) []CreatedTopic { return c.CreateTopics(topics, validateOnly) }, done)
 }
 
 // DeleteTopics forwards to Controller.DeleteTopics.
 func (a *Agent) DeleteTopics(topics []TopicResult, done func([]TopicResult)) {
-	ask(a, func(c *Controller) []TopicResult { return c.DeleteTopics(topics) }, done)
+	send(a, func(c *Controller) []TopicResult { return c.DeleteTopics(topics) }, done)
 }
 
 // CreatePartitions forwards to Controller.CreatePartitions.
 func (a *Agent) CreatePartitions(topics []MorePartitions, validateOnly bool, done func([]TopicResult)) {
-	ask(a, func(c *Controller) []TopicResult { return c.CreatePartitions(topics, validateOnly) }, done)
+	send(a, func(c *Controller) []TopicResult { return c.CreatePartitions(topics, validateOnly) }, done)
 }
 
 // ElectLeaders forwards to Controller.ElectLeaders.
 func (a *Agent) ElectLeaders(kind Election, partitions []kafka.TopicPartition, done func([]PartitionResult)) {
-	ask(a, func(c *Controller) []PartitionResult { return c.ElectLeaders(kind, partitions) }, done)
+	send(a, func(c *Controller) []PartitionResult { return c.ElectLeaders(kind, partitions) }, done)
 }
 
 // Reassign forwards to Controller.Reassign.
 func (a *Agent) Reassign(r []Reassignment, done func([]PartitionResult)) {
-	ask(a, func(c *Controller) []PartitionResult { return c.Reassign(r) }, done)
+	send(a, func(c *Controller) []PartitionResult { return c.Reassign(r) }, done)
 }
 
 // AlterConfigs forwards to Controller.AlterConfigs.
 func (a *Agent) AlterConfigs(alterations []ConfigAlteration, validateOnly bool, done func([]ConfigResult)) {
-	ask(a, func(c *Controller) []ConfigResult { return c.AlterConfigs(alterations, validateOnly) }, done)
+	send(a, func(c *Controller) []ConfigResult { return c.AlterConfigs(alterations, validateOnly) }, done)
 }
 
 // AlterQuotas forwards to Controller.AlterQuotas.
 func (a *Agent) AlterQuotas(alterations []QuotaAlteration, validateOnly bool, done func([]error)) {
-	ask(a, func(c *Controller) []error { return c.AlterQuotas(alterations, validateOnly) }, done)
+	send(a, func(c *Controller) []error { return c.AlterQuotas(alterations, validateOnly) }, done)
 }
 
 // Quotas forwards to Controller.Quotas.
-func (a *Agent) Quotas(done func([]Quota)) { ask(a, (*Controller).Quotas, done) }
+func (a *Agent) Quotas(done func([]Quota)) { send(a, (*Controller).Quotas, done) }
 
 // UpdateFeatures forwards to Controller.UpdateFeatures.
 func (a *Agent) UpdateFeatures(updates []FeatureUpdate, validateOnly bool, done func(error)) {
-	ask(a, func(c *Controller) error { return c.UpdateFeatures(updates, validateOnly) }, done)
+	send(a, func(c *Controller) error { return c.UpdateFeatures(updates, validateOnly) }, done)
 }
 
 // Unregister forwards to Controller.Unregister.
 func (a *Agent) Unregister(id kafka.BrokerID, done func(error)) {
-	ask(a, func(c *Controller) error { return c.Unregister(id) }, done)
+	send(a, func(c *Controller) error { return c.Unregister(id) }, done)
 }
 
 // CreateACLs forwards to Controller.CreateACLs.
 func (a *Agent) CreateACLs(bindings []acl.Binding, done func([]error)) {
-	ask(a, func(c *Controller) []error { return c.CreateACLs(bindings) }, done)
+	send(a, func(c *Controller) []error { return c.CreateACLs(bindings) }, done)
 }
 
 // DeleteACLs forwards to Controller.DeleteACLs.
 func (a *Agent) DeleteACLs(filters []acl.Filter, done func([][]acl.Binding)) {
-	ask(a, func(c *Controller) [][]acl.Binding { return c.DeleteACLs(filters) }, done)
+	send(a, func(c *Controller) [][]acl.Binding { return c.DeleteACLs(filters) }, done)
 }
 
 // AlterCredentials forwards to Controller.AlterCredentials.
 func (a *Agent) AlterCredentials(changes []CredentialChange, done func([]CredentialResult)) {
-	ask(a, func(c *Controller) []CredentialResult { return c.AlterCredentials(changes) }, done)
+	send(a, func(c *Controller) []CredentialResult { return c.AlterCredentials(changes) }, done)
 }
 
 // AlterPartition forwards to Controller.AlterPartition.
@@ -261,7 +261,7 @@ func (a *Agent) AllocateProducerIDs(done func(first kafka.ProducerID, count int6
 	})
 }
 
-func ask[T any](a *Agent, request func(*Controller) T, done func(T)) {
+func send[T any](a *Agent, request func(*Controller) T, done func(T)) {
 	a.link(func(c *Controller) func() {
 		result := request(c)
 		return func() { done(result) }

@@ -29,7 +29,7 @@ type cluster struct {
 	racks  map[kafka.BrokerID]string
 	// verdict gives the coordinator's response; its requests are recorded.
 	verdict func(VerifyRequest) error
-	asked   []VerifyRequest
+	queried []VerifyRequest
 }
 
 type node struct {
@@ -78,7 +78,7 @@ func (c *cluster) Rack(id kafka.BrokerID) string {
 	return c.racks[id]
 }
 func (c *cluster) Verify(r VerifyRequest, f func([]error)) {
-	c.asked = append(c.asked, r)
+	c.queried = append(c.queried, r)
 	errs := make([]error, len(r.Partitions))
 	for i := range errs {
 		errs[i] = c.verdict(r)
@@ -107,9 +107,9 @@ func (n *node) Fetch(leader kafka.BrokerID, req FetchRequest, done func(FetchRes
 		to.host.Run(func() {
 			arrived()
 			to.Broker.Fetch(req, func(r FetchResult) {
-				answered := c.unchanged("answer", r.Partitions)
+				responded := c.unchanged("answer", r.Partitions)
 				c.to(n, life, func() {
-					answered()
+					responded()
 					done(r, nil)
 				})
 			})

@@ -56,18 +56,18 @@ func (f *fetch) wait() {
 			p.readers = append(p.readers, reader{f, i})
 		}
 	}
-	f.timer = f.among.deps.Clock.After(f.req.MaxWait, f.answer)
+	f.timer = f.among.deps.Clock.After(f.req.MaxWait, f.respond)
 }
 
 // ready completes the fetch in the next event, with the data available then.
 func (f *fetch) ready() {
 	if !f.due && f.done != nil {
 		f.due = true
-		f.among.later(f.answer)
+		f.among.later(f.respond)
 	}
 }
 
-func (f *fetch) answer() {
+func (f *fetch) respond() {
 	if f.done == nil {
 		return
 	}

@@ -107,7 +107,7 @@ func (f *fetcher) newExchange() *exchange {
 	e := &exchange{}
 	e.done = func(result FetchResult, err error) {
 		if e == f.exchange { // otherwise it was abandoned
-			f.answered(result, err)
+			f.responded(result, err)
 		}
 	}
 	return e
@@ -144,8 +144,8 @@ func (f *fetcher) send() {
 	}, e.done)
 }
 
-// answered applies the response to the current fetch and fetches again.
-func (f *fetcher) answered(result FetchResult, err error) {
+// responded applies the response to the current fetch and fetches again.
+func (f *fetcher) responded(result FetchResult, err error) {
 	switch {
 	case err != nil:
 		f.session = 0

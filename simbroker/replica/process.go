@@ -14,9 +14,9 @@ type process struct {
 	cfg  Config
 	deps Deps
 
-	due    []func()     // responses and checks for the next event
-	spare  []func()     // the previous due slice, emptied for reuse
-	answer *clock.Timer // that event
+	due      []func()     // responses and checks for the next event
+	spare    []func()     // the previous due slice, emptied for reuse
+	response *clock.Timer // that event
 }
 
 func (p *process) nowMs() int64 { return p.deps.Clock.Now().UnixMilli() }
@@ -30,14 +30,14 @@ func (p *process) later(f func()) {
 	p.due = append(p.due, f)
 	switch {
 	case len(p.due) > 1:
-	case p.answer == nil:
-		p.answer = p.deps.Clock.After(0, p.answerDue)
+	case p.response == nil:
+		p.response = p.deps.Clock.After(0, p.respondDue)
 	default:
-		p.answer.Reset(0)
+		p.response.Reset(0)
 	}
 }
 
-func (p *process) answerDue() {
+func (p *process) respondDue() {
 	due := p.due
 	p.due = p.spare
 	for _, f := range due {
@@ -48,4 +48,4 @@ func (p *process) answerDue() {
 }
 
 // boot discards the in-memory state of the previous process.
-func (p *process) boot() { p.due, p.spare, p.answer = nil, nil, nil }
+func (p *process) boot() { p.due, p.spare, p.response = nil, nil, nil }

@@ -135,8 +135,8 @@ func (r *produce) severalProducers() bool {
 // that the client need not (KIP-890). Each retry starts over, because the
 // previous transaction's marker invalidates the earlier guards (rule G11).
 func (r *produce) verify(giveUp time.Time, next func()) {
-	req, asked := r.guard()
-	if len(asked) == 0 {
+	req, queried := r.guard()
+	if len(queried) == 0 {
 		next()
 		return
 	}
@@ -146,7 +146,7 @@ func (r *produce) verify(giveUp time.Time, next func()) {
 			clk.After(r.broker.cfg.AddPartitionsToTxnRetryBackoff, func() { r.verify(giveUp, next) })
 			return
 		}
-		for j, i := range asked {
+		for j, i := range queried {
 			if err := verificationError(errs[j], r.req.Support); err != nil {
 				r.fail(i, err)
 			}
@@ -158,7 +158,7 @@ func (r *produce) verify(giveUp time.Time, next func()) {
 // guard starts verification in the partitions that need it. It returns the
 // request for the coordinator and those partitions' indexes in the produce
 // request.
-func (r *produce) guard() (req VerifyRequest, asked []int) {
+func (r *produce) guard() (req VerifyRequest, queried []int) {
 	req = VerifyRequest{TransactionalID: r.req.TransactionalID, Add: r.req.Support == AddPartition}
 	if !req.Add && !r.broker.cfg.TransactionPartitionVerification {
 		return req, nil
@@ -179,10 +179,10 @@ func (r *produce) guard() (req VerifyRequest, asked []int) {
 		case r.guards[i].Needed():
 			req.Producer = b.Producer
 			req.Partitions = append(req.Partitions, p.state.Partition)
-			asked = append(asked, i)
+			queried = append(queried, i)
 		}
 	}
-	return req, asked
+	return req, queried
 }
 
 // append writes the batches that are not refused yet.

@@ -68,7 +68,7 @@ func TestA5RefusedRequests(t *testing.T) {
 	r = request(tp, T(1, 0, 0, 1))
 	r.Partitions = append(r.Partitions, request(second, T(2, 0, 0, 1)).Partitions...)
 	c.expect("two producer ids", "INVALID_PRODUCER_ID_MAPPING INVALID_PRODUCER_ID_MAPPING", c.send(r))
-	c.expect("nothing is added", "[]", fmt.Sprint(c.asked))
+	c.expect("nothing is added", "[]", fmt.Sprint(c.queried))
 	r = request(tp, N(1))
 	r.Partitions = append(r.Partitions, request(kafka.TopicPartition{Topic: "T0"}, N(1)).Partitions...)
 	c.expect("unknown topic", "ok @1 UNKNOWN_TOPIC_OR_PARTITION", c.send(r))
@@ -112,8 +112,8 @@ func TestG10VerificationErrors(t *testing.T) {
 			tp := c.topic("T1", one(0))
 			c.verdict = func(VerifyRequest) error { return test.verdict }
 			c.produceAs(versions[i], tp, T(1, 0, 0, 1), want)
-			ask := fmt.Sprint(c.asked[0])
-			c.expect("asked", fmt.Sprintf("{X1 (1,0) [T1-0] %v}", versions[i] == AddPartition), ask)
+			query := fmt.Sprint(c.queried[0])
+			c.expect("asked", fmt.Sprintf("{X1 (1,0) [T1-0] %v}", versions[i] == AddPartition), query)
 		}
 	}
 }
@@ -139,9 +139,9 @@ func TestG10VerificationOff(t *testing.T) {
 	c := newCluster(t, 1, unverified)
 	tp := c.topic("T1", one(0))
 	c.produceAs(GenericErrorSupported, tp, T(1, 0, 0, 1), "ok @0")
-	c.expect("asked", "[]", fmt.Sprint(c.asked))
+	c.expect("asked", "[]", fmt.Sprint(c.queried))
 	c.produce(tp, T(2, 0, 0, 1), "ok @1")
-	c.expect("asked", "[{X1 (2,0) [T1-0] true}]", fmt.Sprint(c.asked))
+	c.expect("asked", "[{X1 (2,0) [T1-0] true}]", fmt.Sprint(c.queried))
 }
 
 // The broker itself waits up to 100 ms for the end of the transaction before
@@ -150,7 +150,7 @@ func TestG10ConcurrentTransactionsAreRetried(t *testing.T) {
 	c := newCluster(t, 1)
 	tp := c.topic("T1", one(0))
 	c.verdict = func(VerifyRequest) error {
-		if len(c.asked) < 4 {
+		if len(c.queried) < 4 {
 			return kafka.ErrConcurrentTransactions
 		}
 		return nil
@@ -172,7 +172,7 @@ func TestG11RetriedVerificationHasAGuardOfItsOwn(t *testing.T) {
 	tp := c.topic("T1", one(0))
 	c.produce(tp, T(1, 0, 0, 1), "ok @0")
 	c.verdict = func(VerifyRequest) error {
-		if len(c.asked) > 2 {
+		if len(c.queried) > 2 {
 			return nil
 		}
 		c.loop.Post(func() {
@@ -192,11 +192,11 @@ func TestC4FirstSequenceOfAVerifiedProducer(t *testing.T) {
 	c := newCluster(t, 1)
 	tp := c.topic("T1", one(0))
 	c.produce(tp, T(1, 0, 5, 1), "OUT_OF_ORDER_SEQUENCE_NUMBER")
-	c.expect("asked", "1", fmt.Sprint(len(c.asked)))
+	c.expect("asked", "1", fmt.Sprint(len(c.queried)))
 	c.produceAs(GenericErrorSupported, tp, T(2, 0, 5, 1), "ok @0")
 	r := request(tp, T(3, 0, 0, 1, start.Add(2*time.Hour).UnixMilli()))
 	c.expect("from the future", "INVALID_TIMESTAMP", c.send(r))
-	c.expect("asked", "3", fmt.Sprint(len(c.asked)))
+	c.expect("asked", "3", fmt.Sprint(len(c.queried)))
 }
 
 // lateVerifier keeps the verdict back.
@@ -312,7 +312,7 @@ func TestCoordinatorsAppend(t *testing.T) {
 	c.settle()
 	c.expect("done", "transactional false <nil>, transactional true <nil>", strings.Join(done, ", "))
 	c.offsets(tp, "2/2/1")
-	c.expect("asked", "[{X1 (1,0) [__consumer_offsets-0] true}]", fmt.Sprint(c.asked))
+	c.expect("asked", "[{X1 (1,0) [__consumer_offsets-0] true}]", fmt.Sprint(c.queried))
 }
 
 // TxnOffsetCommit gets CONCURRENT_TRANSACTIONS raw in every version (rule G10).

@@ -70,7 +70,7 @@ func (ss *sessions) fetch(req FetchRequest, done func(FetchResult)) {
 		s = &followerSession{among: ss.partitions, follower: req.ReplicaID, number: req.Session.Number, followed: table[followed]{}}
 		s.ready = func() {
 			if s.due {
-				s.answer()
+				s.respond()
 			}
 		}
 		ss.ofFollowers[req.ReplicaID] = s
@@ -79,7 +79,7 @@ func (ss *sessions) fetch(req FetchRequest, done func(FetchResult)) {
 		done(FetchResult{Err: kafka.ErrFetchSessionIDNotFound})
 		return
 	}
-	s.answer() // a fetch before, if there is one
+	s.respond() // a fetch before, if there is one
 	s.fetched.atMs = ss.nowMs()
 	for _, tp := range req.Session.Forget {
 		s.forget(tp)
@@ -93,7 +93,7 @@ func (ss *sessions) fetch(req FetchRequest, done func(FetchResult)) {
 	}
 	s.waiting, s.req, s.done = true, req, done
 	if s.timer == nil {
-		s.timer = ss.deps.Clock.After(req.MaxWait, s.answer)
+		s.timer = ss.deps.Clock.After(req.MaxWait, s.respond)
 	} else {
 		s.timer.Reset(req.MaxWait)
 	}
@@ -110,7 +110,7 @@ func (ss *sessions) meet(p *partition) {
 
 // end completes the pending fetch and releases all partitions.
 func (s *followerSession) end() {
-	s.answer()
+	s.respond()
 	for _, of := range s.followed {
 		for _, fp := range of {
 			if fp != nil {
@@ -278,8 +278,8 @@ func (s *followerSession) reported(result FetchResult) FetchResult {
 	return result
 }
 
-// answer completes the pending fetch with the available data.
-func (s *followerSession) answer() {
+// respond completes the pending fetch with the available data.
+func (s *followerSession) respond() {
 	if !s.waiting {
 		return
 	}

@@ -7,7 +7,7 @@ type Exchange interface {
 	// Next returns the response to a client token. If done is true, the client is
 	// authenticated as User once it receives that response. An error is an
 	// *AuthenticationError and ends the exchange.
-	Next(token []byte) (answer []byte, done bool, err error)
+	Next(token []byte) (response []byte, done bool, err error)
 	// User returns the authenticated user.
 	User() string
 }

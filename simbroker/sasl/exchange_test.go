@@ -26,8 +26,8 @@ func TestScramSHA256OfTheRFC(t *testing.T) {
 		Nonce: func() string { return "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0" },
 	})
 	for _, step := range []struct {
-		token, answer string
-		done          bool
+		token, response string
+		done            bool
 	}{
 		{"n,,n=user,r=rOprNGfwEbeRWgbNEkqO", "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", false},
 		{
@@ -35,9 +35,9 @@ func TestScramSHA256OfTheRFC(t *testing.T) {
 			"v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=", true,
 		},
 	} {
-		answer, done, err := e.Next([]byte(step.token))
-		if err != nil || string(answer) != step.answer || done != step.done {
-			t.Fatalf("%s: %s, %v, %v, want %s", step.token, answer, done, err, step.answer)
+		response, done, err := e.Next([]byte(step.token))
+		if err != nil || string(response) != step.response || done != step.done {
+			t.Fatalf("%s: %s, %v, %v, want %s", step.token, response, done, err, step.response)
 		}
 	}
 	if e.User() != "user" {
@@ -51,8 +51,8 @@ func keep(user, password string) func(Mechanism) Users {
 		salt := []byte("salt of " + user)
 		return Users{
 			Passwords: map[string]string{user: password},
-			Credential: func(asked string) (Credential, bool) {
-				return NewCredential(m, SaltPassword(m, password, salt, MinIterations), salt, MinIterations), asked == user
+			Credential: func(requested string) (Credential, bool) {
+				return NewCredential(m, SaltPassword(m, password, salt, MinIterations), salt, MinIterations), requested == user
 			},
 			Nonce: func() string { return "nonce" },
 		}
@@ -67,11 +67,11 @@ func login(t *testing.T, mechanism client.Mechanism, e Exchange) error {
 		t.Fatal(err)
 	}
 	for range 5 {
-		answer, done, err := e.Next(token)
+		response, done, err := e.Next(token)
 		if err != nil {
 			return err
 		}
-		clientDone, next, err := session.Challenge(answer)
+		clientDone, next, err := session.Challenge(response)
 		if err != nil {
 			t.Fatalf("the client does not trust the broker: %v", err)
 		}

@@ -35,7 +35,7 @@ func (o *oauthBearer) Next(message []byte) ([]byte, bool, error) {
 		return nil, false, &AuthenticationError{Message: o.refusal}
 	}
 	o.refusal = ""
-	asked, token, err := parseClientResponse(string(message))
+	requested, token, err := parseClientResponse(string(message))
 	if err != nil {
 		return nil, false, err
 	}
@@ -44,9 +44,9 @@ func (o *oauthBearer) Next(message []byte) ([]byte, bool, error) {
 		o.refusal = refused.document()
 		return []byte(o.refusal), false, nil
 	}
-	if asked != "" && asked != accepted.Principal {
+	if requested != "" && requested != accepted.Principal {
 		return nil, false, &AuthenticationError{Message: fmt.Sprintf(
-			"Authentication failed: Client requested an authorization id (%s) that is different from the token's principal name (%s)", asked, accepted.Principal)}
+			"Authentication failed: Client requested an authorization id (%s) that is different from the token's principal name (%s)", requested, accepted.Principal)}
 	}
 	o.token = accepted
 	return []byte{}, true, nil

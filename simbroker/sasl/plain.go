@@ -22,7 +22,7 @@ func (p *plain) Next(token []byte) ([]byte, bool, error) {
 	if len(parts) != 3 {
 		return refuse("Invalid SASL/PLAIN response: expected 3 tokens, got %d", min(len(parts), 4))
 	}
-	asked, user, password := parts[0], parts[1], parts[2]
+	requested, user, password := parts[0], parts[1], parts[2]
 	switch known, ok := p.passwords[user]; {
 	case user == "":
 		return refuse("Authentication failed: username not specified")
@@ -30,7 +30,7 @@ func (p *plain) Next(token []byte) ([]byte, bool, error) {
 		return refuse("Authentication failed: password not specified")
 	case !ok || subtle.ConstantTimeCompare([]byte(known), []byte(password)) != 1:
 		return refuse("Authentication failed: Invalid username or password")
-	case asked != "" && asked != user:
+	case requested != "" && requested != user:
 		return refuse("Authentication failed: Client requested an authorization id that is different from username")
 	}
 	p.user = user

@@ -43,11 +43,11 @@ var (
 // Next implements Exchange.
 func (s *scram) Next(token []byte) ([]byte, bool, error) {
 	if s.serverFirst == "" {
-		answer, err := s.first(string(token))
-		return answer, false, err
+		response, err := s.first(string(token))
+		return response, false, err
 	}
-	answer, err := s.final(string(token))
-	return answer, err == nil, err
+	response, err := s.final(string(token))
+	return response, err == nil, err
 }
 
 // User implements Exchange.
@@ -67,12 +67,12 @@ func (s *scram) first(message string) ([]byte, error) {
 	if m == nil {
 		return nil, s.refuse("invalid client first message")
 	}
-	asked, user, nonce := unescapeName.Replace(m[1]), unescapeName.Replace(m[3]), m[4]
+	requested, user, nonce := unescapeName.Replace(m[1]), unescapeName.Replace(m[3]), m[4]
 	credential, ok := s.users.Credential(user)
 	switch {
 	case !ok:
 		return nil, s.refuse("no credential of user %s", user)
-	case asked != "" && asked != user:
+	case requested != "" && requested != user:
 		return nil, &AuthenticationError{Message: "Authentication failed: Client requested an authorization id that is different from username"}
 	}
 	s.user, s.credential, s.clientFirst = user, credential, m[2]

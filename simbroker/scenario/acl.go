@@ -120,7 +120,7 @@ func (p *Play) createACL(ctx context.Context, ref aclRef) (string, error) {
 	}
 	req := kmsg.NewPtrCreateACLsRequest()
 	req.Version, req.Creations = p.version(req.Key(), -1), []kmsg.CreateACLsRequestCreation{creation}
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -160,7 +160,7 @@ func (p *Play) deleteACLs(ctx context.Context, creations ...kmsg.CreateACLsReque
 		f.Principal, f.Host, f.Operation, f.PermissionType = &c.Principal, &c.Host, c.Operation, c.PermissionType
 		req.Filters = append(req.Filters, f)
 	}
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return nil, err
 	}
@@ -191,7 +191,7 @@ func (p *Play) awaitACL(ctx context.Context, c kmsg.CreateACLsRequestCreation, p
 			req.ResourceType, req.ResourceName, req.ResourcePatternType = c.ResourceType, &c.ResourceName, c.ResourcePatternType
 			req.Principal, req.Host = &c.Principal, &c.Host
 			req.Operation, req.PermissionType = c.Operation, c.PermissionType
-			resp, err := p.ask(ctx, broker, req)
+			resp, err := p.send(ctx, broker, req)
 			if err != nil {
 				return false, err
 			}

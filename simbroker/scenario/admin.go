@@ -94,7 +94,7 @@ func (p *Play) alterConfig(ctx context.Context, kind kmsg.ConfigResourceType, na
 		resource.Configs = append(resource.Configs, c)
 	}
 	req.Resources = append(req.Resources, resource)
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -174,7 +174,7 @@ func (p *Play) configAt(ctx context.Context, broker int32, kind kmsg.ConfigResou
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName, resource.ConfigNames = kind, resourceName, []string{name}
 	req.Resources = append(req.Resources, resource)
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -211,7 +211,7 @@ func parseElectLeaders(words []string) (Action, error) {
 		topic := kmsg.NewElectLeadersRequestTopic()
 		topic.Topic, topic.Partitions = log.topic, []int32{log.partition}
 		req.Topics = append(req.Topics, topic)
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -259,7 +259,7 @@ func parseReassign(words []string) (Action, error) {
 		}
 		topic.Topic, topic.Partitions = log.topic, append(topic.Partitions, part)
 		req.Topics = append(req.Topics, topic)
-		resp, err := p.ask(ctx, from, req)
+		resp, err := p.send(ctx, from, req)
 		if err != nil {
 			return "", err
 		}

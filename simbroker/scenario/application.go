@@ -452,7 +452,7 @@ func (c performer) Brokers() []int32 { return c.p.brokers }
 func (c performer) Request(ctx context.Context, broker int32, client string, req kmsg.Request) (kmsg.Response, error) {
 	defer func(user string) { c.p.user = user }(c.p.user)
 	c.p.user = c.user
-	return c.p.askAs(ctx, broker, client, req)
+	return c.p.requestAs(ctx, broker, client, req)
 }
 
 func (c performer) Now() time.Time { return c.p.cluster.Now() }

@@ -70,7 +70,7 @@ func Password(user string) string { return "password-of-" + user }
 // ErrNoAnswer is wrapped by the error of a request that received no response.
 var ErrNoAnswer = errors.New("no answer")
 
-const noAnswer = "no answer"
+const noResponse = "no answer"
 
 // ErrNotOffered is wrapped by the error from Run if the cluster does not meet a
 // requirement of the scenario. The error names the requirement.

@@ -38,12 +38,12 @@ func (c Control) Start(ctx context.Context, broker int32) error { return c.act(c
 
 // Inject implements Injector.
 func (c Control) Inject(ctx context.Context, document []byte) (withdraw func(context.Context) error, err error) {
-	answer, err := c.do(ctx, http.MethodPost, "/faults", document)
+	response, err := c.do(ctx, http.MethodPost, "/faults", document)
 	if err != nil {
 		return nil, err
 	}
 	var fault struct{ ID int }
-	if err := json.Unmarshal(answer, &fault); err != nil {
+	if err := json.Unmarshal(response, &fault); err != nil {
 		return nil, fmt.Errorf("POST /faults: %w", err)
 	}
 	return func(ctx context.Context) error {
@@ -57,8 +57,8 @@ func (c Control) act(ctx context.Context, broker int32, act string) error {
 	return err
 }
 
-// maxAnswer is the maximum response size to read.
-const maxAnswer = 1 << 20
+// maxResponse is the maximum response size to read.
+const maxResponse = 1 << 20
 
 func (c Control) do(ctx context.Context, method, path string, document []byte) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(c.URL, "/")+path, bytes.NewReader(document))
@@ -70,7 +70,7 @@ func (c Control) do(ctx context.Context, method, path string, document []byte) (
 		return nil, err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse))
 	if resp.StatusCode/100 != 2 {
 		return nil, fmt.Errorf("%s %s: %s: %s", method, path, resp.Status, strings.TrimSpace(string(body)))
 	}

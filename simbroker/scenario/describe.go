@@ -91,7 +91,7 @@ func description(what string, members []string) string {
 func describeClassic(ctx context.Context, p *Play, broker int32, name string, version int16) (string, error) {
 	req := kmsg.NewPtrDescribeGroupsRequest()
 	req.Version, req.Groups = p.version(req.Key(), version), []string{name}
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -124,7 +124,7 @@ func (p *Play) holding(id string, epoch int32, has, wants string) string {
 func describeConsumer(ctx context.Context, p *Play, broker int32, name string, _ int16) (string, error) {
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
 	req.Version, req.Groups = p.version(req.Key(), -1), []string{name}
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -153,7 +153,7 @@ func describeConsumer(ctx context.Context, p *Play, broker int32, name string, _
 func describeShare(ctx context.Context, p *Play, broker int32, name string, _ int16) (string, error) {
 	req := kmsg.NewPtrShareGroupDescribeRequest()
 	req.Version, req.GroupIDs = p.version(req.Key(), -1), []string{name}
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -176,7 +176,7 @@ func describeShare(ctx context.Context, p *Play, broker int32, name string, _ in
 func describeStreams(ctx context.Context, p *Play, broker int32, name string, _ int16) (string, error) {
 	req := kmsg.NewPtrStreamsGroupDescribeRequest()
 	req.Version, req.Groups = p.version(req.Key(), -1), []string{name}
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -200,7 +200,7 @@ func describeStreams(ctx context.Context, p *Play, broker int32, name string, _ 
 func deleteGroup(ctx context.Context, p *Play, broker int32, name string, _ int16) (string, error) {
 	req := kmsg.NewPtrDeleteGroupsRequest()
 	req.Version, req.Groups = p.version(req.Key(), -1), []string{name}
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -233,7 +233,7 @@ func parseOffsetDelete(words []string) (Action, error) {
 		part.Partition = log.partition
 		topic.Topic, topic.Partitions = log.topic, append(topic.Partitions, part)
 		req.Group, req.Topics = name, append(req.Topics, topic)
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}

@@ -54,7 +54,7 @@ func TestPageIsComplete(t *testing.T) {
 	for _, symbol := range []string{"T1", "X1", "G1", "U1", "F1", "S1", "L1", "P1", "CE1"} {
 		wanted = append(wanted, "| `"+symbol+"`")
 	}
-	for _, row := range append(wanted, "`"+asUser+" U1 ", "`"+noAnswer+"`") {
+	for _, row := range append(wanted, "`"+asUser+" U1 ", "`"+noResponse+"`") {
 		if !strings.Contains(string(content), row) {
 			t.Errorf("%s has no row %s", page, row)
 		}

@@ -36,7 +36,7 @@ func (p *Play) setFeature(ctx context.Context, name string, level int16) error {
 		update.UpgradeType, update.AllowDowngrade = safeDowngrade, true
 	}
 	req.FeatureUpdates = append(req.FeatureUpdates, update)
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return err
 	}

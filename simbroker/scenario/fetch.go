@@ -108,11 +108,11 @@ func (p *Play) fetch(ctx context.Context, tp topicPartition, q fetchQuery) (part
 	want.Partition, want.FetchOffset, want.PartitionMaxBytes, want.CurrentLeaderEpoch = tp.partition, q.offset, q.maxBytes, -1
 	topic.Topic, topic.Partitions = tp.topic, append(topic.Partitions, want)
 	req.Topics = append(req.Topics, topic)
-	answer, err := p.ask(ctx, broker, req)
+	response, err := p.send(ctx, broker, req)
 	if err != nil {
 		return part, "", err
 	}
-	resp := answer.(*kmsg.FetchResponse)
+	resp := response.(*kmsg.FetchResponse)
 	if resp.ErrorCode != 0 {
 		return part, renderError(resp.ErrorCode), nil
 	}

@@ -79,7 +79,7 @@ func parseOffsetCommit(words []string) (Action, error) {
 		part.Partition, part.Offset = log.partition, offset
 		topic.Topic, topic.Partitions = log.topic, append(topic.Partitions, part)
 		req.Topics = append(req.Topics, topic)
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -174,7 +174,7 @@ func (c txnOffsetCommit) run(ctx context.Context, p *Play) (string, error) {
 	part.Partition, part.Offset = log.partition, c.offset
 	topic.Topic, topic.Partitions = log.topic, append(topic.Partitions, part)
 	req.Topics = append(req.Topics, topic)
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}

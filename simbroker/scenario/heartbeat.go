@@ -134,7 +134,7 @@ func parseConsumerHeartbeat(words []string) (Action, error) {
 			return refusal, err
 		}
 		req.Group = name
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -204,7 +204,7 @@ func parseShareHeartbeat(words []string) (Action, error) {
 			return refusal, err
 		}
 		req.GroupID = name
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -253,7 +253,7 @@ func parseStreamsHeartbeat(words []string) (Action, error) {
 			return refusal, err
 		}
 		req.Group = name
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}

@@ -130,12 +130,12 @@ func (p *Play) findCoordinator(ctx context.Context, symbol, name string) (broker
 	user := p.user
 	p.user = ""
 	defer func() { p.user = user }()
-	return p.askCoordinator(ctx, symbol, name)
+	return p.requestCoordinator(ctx, symbol, name)
 }
 
-// askCoordinator sends FindCoordinator for a transactional ID or group. This
+// requestCoordinator sends FindCoordinator for a transactional ID or group. This
 // makes the cluster create the internal topic.
-func (p *Play) askCoordinator(ctx context.Context, symbol, name string) (broker int32, code int16, err error) {
+func (p *Play) requestCoordinator(ctx context.Context, symbol, name string) (broker int32, code int16, err error) {
 	from, err := p.anyBroker()
 	if err != nil {
 		return -1, 0, err
@@ -145,7 +145,7 @@ func (p *Play) askCoordinator(ctx context.Context, symbol, name string) (broker 
 	if symbol[0] == 'X' {
 		req.CoordinatorType = 1
 	}
-	resp, err := p.ask(ctx, from, req)
+	resp, err := p.send(ctx, from, req)
 	if err != nil {
 		return -1, 0, err
 	}
@@ -165,7 +165,7 @@ func (p *Play) coordinatorServes(ctx context.Context, coordinator int32, symbol,
 			return true, nil // the coordinator is known, and no broker can be queried further
 		}
 		req.TransactionalIDs = []string{name}
-		resp, err := p.ask(ctx, coordinator, req)
+		resp, err := p.send(ctx, coordinator, req)
 		if err != nil {
 			return false, err
 		}

@@ -60,7 +60,7 @@ func parseMetadata(words []string) (Action, error) {
 			t.Topic = kmsg.StringPtr(p.topicName(word))
 			req.Topics = append(req.Topics, t)
 		}
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -98,7 +98,7 @@ func parseFindCoordinator(words []string) (Action, error) {
 		if err != nil {
 			return "", err
 		}
-		broker, code, err := p.askCoordinator(ctx, words[0], name)
+		broker, code, err := p.requestCoordinator(ctx, words[0], name)
 		if err != nil || code != 0 {
 			return renderError(code), err
 		}
@@ -123,7 +123,7 @@ func parseListGroups(words []string) (Action, error) {
 			}
 			req := kmsg.NewPtrListGroupsRequest()
 			req.Version, req.StatesFilter, req.TypesFilter = p.version(req.Key(), -1), listed(args.named["state"]), listed(args.named["type"])
-			resp, err := p.ask(ctx, broker, req)
+			resp, err := p.send(ctx, broker, req)
 			if err != nil {
 				return "", err
 			}

@@ -80,7 +80,7 @@ func (c writeMarker) run(ctx context.Context, p *Play) (string, error) {
 	if err != nil || refusal != "" {
 		return refusal, err
 	}
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}

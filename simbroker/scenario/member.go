@@ -119,7 +119,7 @@ func parseJoinGroup(words []string) (Action, error) {
 			return refusal, err
 		}
 		req.Group = name
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -232,7 +232,7 @@ func parseSyncGroup(words []string) (Action, error) {
 			return refusal, err
 		}
 		req.Group = name
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -263,7 +263,7 @@ func heartbeat(ctx context.Context, p *Play, m memberOf, member classicMember) (
 	}
 	req := kmsg.NewPtrHeartbeatRequest()
 	req.Version, req.Group, req.MemberID, req.Generation = p.version(req.Key(), -1), name, member.id, member.generation
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -280,7 +280,7 @@ func leaveGroup(ctx context.Context, p *Play, m memberOf, member classicMember) 
 	leaving := kmsg.NewLeaveGroupRequestMember()
 	leaving.MemberID = member.id
 	req.Members = append(req.Members, leaving)
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}

@@ -123,8 +123,8 @@ func (n *Network) Wait(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// answerWithin is a Network's response timeout.
-const answerWithin = 10 * time.Second
+// respondWithin is a Network's response timeout.
+const respondWithin = 10 * time.Second
 
 // Request implements Cluster. It replaces a connection that the broker has
 // already closed, and discards a connection after an error.
@@ -138,7 +138,7 @@ func (n *Network) request(ctx context.Context, address string, key connKey, req 
 	if address == "" {
 		return nil, fmt.Errorf("unknown broker %d", key.broker)
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, respondWithin)
 	defer cancel()
 	c := n.conns[key]
 	if c == nil || c.stale() {

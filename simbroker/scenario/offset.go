@@ -44,7 +44,7 @@ func (p *Play) listOffsets(ctx context.Context, tps []topicPartition, q offsetQu
 		topic.Partitions = append(topic.Partitions, part)
 	}
 	req.Topics = append(req.Topics, topic)
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return nil, "", err
 	}
@@ -77,7 +77,7 @@ func (p *Play) fetchOffsets(ctx context.Context, broker int32, version int16, st
 		topic.Topic, topic.Partitions = t.Topic, t.Partitions
 		req.Topics = append(req.Topics, topic)
 	}
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return kmsg.OffsetFetchResponseGroup{}, err
 	}

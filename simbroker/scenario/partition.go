@@ -227,7 +227,7 @@ func parseOffsetForLeaderEpoch(words []string) (Action, error) {
 		part.Partition, part.CurrentLeaderEpoch, part.LeaderEpoch = log.partition, -1, int32(epoch)
 		topic.Topic, topic.Partitions = log.topic, append(topic.Partitions, part)
 		req.Topics = append(req.Topics, topic)
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -263,7 +263,7 @@ func parseDeleteRecords(words []string) (Action, error) {
 		part.Partition, part.Offset = log.partition, offset
 		topic.Topic, topic.Partitions = log.topic, append(topic.Partitions, part)
 		req.Topics = append(req.Topics, topic)
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -300,7 +300,7 @@ func parseDescribeProducers(words []string) (Action, error) {
 		topic := kmsg.NewDescribeProducersRequestTopic()
 		topic.Topic, topic.Partitions = log.topic, []int32{log.partition}
 		req.Topics = append(req.Topics, topic)
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}

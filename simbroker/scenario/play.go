@@ -78,11 +78,11 @@ func (p *Play) learnVersions(ctx context.Context) error { return p.learnVersions
 func (p *Play) learnVersionsAt(ctx context.Context, broker int32) error {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = 3, "scenario", "1"
-	answer, err := p.cluster.Request(ctx, broker, clientID, req)
+	response, err := p.cluster.Request(ctx, broker, clientID, req)
 	if err != nil {
 		return fmt.Errorf("%w: ApiVersions to broker %d: %w", ErrNoAnswer, broker, err)
 	}
-	resp := answer.(*kmsg.ApiVersionsResponse)
+	resp := response.(*kmsg.ApiVersionsResponse)
 	p.offered, p.features = map[int16]span{}, map[string]int16{}
 	for _, k := range resp.ApiKeys {
 		p.offered[k.ApiKey] = span{k.MinVersion, k.MaxVersion}
@@ -141,12 +141,12 @@ type Exchange struct {
 	Err        error
 }
 
-// ask sends a request whose version is set and waits for the response.
-func (p *Play) ask(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	return p.askAs(ctx, broker, clientID, req)
+// send sends a request whose version is set and waits for the response.
+func (p *Play) send(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+	return p.requestAs(ctx, broker, clientID, req)
 }
 
-func (p *Play) askAs(ctx context.Context, broker int32, client string, req kmsg.Request) (kmsg.Response, error) {
+func (p *Play) requestAs(ctx context.Context, broker int32, client string, req kmsg.Request) (kmsg.Response, error) {
 	if err := p.count(); err != nil {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func (p *Play) lookUp(ctx context.Context, broker int32, req kmsg.Request) (kmsg
 	user := p.user
 	p.user = ""
 	defer func() { p.user = user }()
-	return p.ask(ctx, broker, req)
+	return p.send(ctx, broker, req)
 }
 
 // broker returns the node ID for a letter.

@@ -97,7 +97,7 @@ func (p *Play) awaitBrokers(ctx context.Context) error {
 				return true, nil
 			}
 			req.Version, req.TransactionTimeoutMillis = p.version(req.Key(), -1), 60000
-			resp, err := p.ask(ctx, broker, req)
+			resp, err := p.send(ctx, broker, req)
 			return err == nil && resp.(*kmsg.InitProducerIDResponse).ErrorCode == 0, err
 		})
 		if err != nil {
@@ -135,7 +135,7 @@ func (p *performance) createTopics(ctx context.Context) error {
 		}
 		req.Topics = append(req.Topics, t)
 	}
-	resp, err := p.ask(ctx, p.brokers[0], req)
+	resp, err := p.send(ctx, p.brokers[0], req)
 	if err != nil {
 		return err
 	}

@@ -256,7 +256,7 @@ func (c produceCommand) run(ctx context.Context, p *Play) (string, error) {
 	if err != nil || refusal != "" {
 		return refusal, err
 	}
-	resp, err := p.askAs(ctx, broker, p.producerClient(first), req)
+	resp, err := p.requestAs(ctx, broker, p.producerClient(first), req)
 	if err != nil {
 		return "", err
 	}

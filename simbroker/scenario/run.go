@@ -102,7 +102,7 @@ func (p *performance) duration(s Step) time.Duration {
 
 // carryOut runs a step's command and returns its output.
 func (p *Play) carryOut(ctx context.Context, s Step) (string, error) {
-	within, missing := ctx, noAnswer
+	within, missing := ctx, noResponse
 	if s.Mode == Send {
 		var cancel context.CancelFunc
 		within, cancel = context.WithTimeout(ctx, sendWithin)

@@ -147,11 +147,11 @@ func TestRequirements(t *testing.T) {
 // A step that sends requests endlessly is aborted, even if each continues where
 // the last one failed.
 func TestRequestsOfAStepAreBounded(t *testing.T) {
-	asks := func(persistent bool) Verb {
+	queries := func(persistent bool) Verb {
 		return Verb{Name: "ask", Usage: "ask", Doc: "asks without end", Parse: func([]string) (Action, error) {
 			return func(ctx context.Context, p *Play) (string, error) {
 				for ctx.Err() == nil {
-					if _, err := p.ask(ctx, 1, kmsg.NewPtrMetadataRequest()); err != nil && !persistent {
+					if _, err := p.send(ctx, 1, kmsg.NewPtrMetadataRequest()); err != nil && !persistent {
 						return "", err
 					}
 				}
@@ -160,7 +160,7 @@ func TestRequestsOfAStepAreBounded(t *testing.T) {
 		}}
 	}
 	for _, persistent := range []bool{false, true} {
-		s, err := Parse("text", "brokers 1\nask", asks(persistent))
+		s, err := Parse("text", "brokers 1\nask", queries(persistent))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -128,7 +128,7 @@ func parseShareFetch(words []string) (Action, error) {
 		part.Partition = log.partition
 		topic.TopicID, topic.Partitions = id, append(topic.Partitions, part)
 		req.Topics = append(req.Topics, topic)
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -193,7 +193,7 @@ func parseShareAcknowledge(words []string) (Action, error) {
 			topic.TopicID, topic.Partitions = id, append(topic.Partitions, named)
 			req.Topics = append(req.Topics, topic)
 		}
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -236,7 +236,7 @@ func parseShareOffsets(words []string) (Action, error) {
 		}
 		g.GroupID = name
 		req.Groups = append(req.Groups, g)
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -320,7 +320,7 @@ func parseAlterShareOffsets(words []string) (Action, error) {
 			return refusal, err
 		}
 		req.GroupID = name
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -363,7 +363,7 @@ func parseDeleteShareOffsets(words []string) (Action, error) {
 			return refusal, err
 		}
 		req.GroupID = name
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}

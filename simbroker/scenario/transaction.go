@@ -148,7 +148,7 @@ func (c initProducerID) run(ctx context.Context, p *Play) (string, error) {
 		return refusal, err
 	}
 	for range c.times - 1 {
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -156,11 +156,11 @@ func (c initProducerID) run(ctx context.Context, p *Play) (string, error) {
 			return renderError(code), nil
 		}
 	}
-	answer, err := p.ask(ctx, broker, req)
+	response, err := p.send(ctx, broker, req)
 	if err != nil {
 		return "", err
 	}
-	resp := answer.(*kmsg.InitProducerIDResponse)
+	resp := response.(*kmsg.InitProducerIDResponse)
 	if resp.ErrorCode != 0 {
 		return renderError(resp.ErrorCode), nil
 	}
@@ -216,7 +216,7 @@ func parseAddPartitions(words []string) (Action, error) {
 			}
 			addTxnPartition(req, log.topicPartition)
 		}
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -237,22 +237,22 @@ func addTxnPartition(req *kmsg.AddPartitionsToTxnRequest, tp topicPartition) {
 }
 
 // renderAddPartitions prints the results in the order of the command.
-func (p *Play) renderAddPartitions(ctx context.Context, resp *kmsg.AddPartitionsToTxnResponse, asked []partitionRef) (string, error) {
+func (p *Play) renderAddPartitions(ctx context.Context, resp *kmsg.AddPartitionsToTxnResponse, requested []partitionRef) (string, error) {
 	codes := map[topicPartition]int16{}
 	for _, t := range resp.Topics {
 		for _, part := range t.Partitions {
 			codes[topicPartition{t.Topic, part.Partition}] = part.ErrorCode
 		}
 	}
-	outputs := make([]string, len(asked))
-	for i, ref := range asked {
+	outputs := make([]string, len(requested))
+	for i, ref := range requested {
 		log, err := p.locate(ctx, ref)
 		if err != nil {
 			return "", err
 		}
-		code, answered := codes[log.topicPartition]
-		if outputs[i] = renderError(code); !answered {
-			outputs[i] = noAnswer
+		code, responded := codes[log.topicPartition]
+		if outputs[i] = renderError(code); !responded {
+			outputs[i] = noResponse
 		}
 	}
 	return strings.Join(outputs, " "), nil
@@ -292,7 +292,7 @@ func parseAddOffsets(words []string) (Action, error) {
 			return "", err
 		}
 		req.TransactionalID, req.ProducerEpoch = name, ref.epoch
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -331,11 +331,11 @@ func parseEndTxn(words []string) (Action, error) {
 			return "", err
 		}
 		req.TransactionalID, req.ProducerEpoch = name, ref.epoch
-		answer, err := p.ask(ctx, broker, req)
+		response, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
-		resp := answer.(*kmsg.EndTxnResponse)
+		resp := response.(*kmsg.EndTxnResponse)
 		if resp.ErrorCode != 0 || version < 5 {
 			return renderError(resp.ErrorCode), nil
 		}
@@ -363,7 +363,7 @@ func parseDescribeTransactions(words []string) (Action, error) {
 		}
 		req := kmsg.NewPtrDescribeTransactionsRequest()
 		req.TransactionalIDs = []string{name}
-		resp, err := p.ask(ctx, broker, req)
+		resp, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -406,11 +406,11 @@ func parseListTransactions(words []string) (Action, error) {
 			}
 			req := kmsg.NewPtrListTransactionsRequest()
 			req.Version, req.StateFilters, req.DurationFilterMillis = p.version(req.Key(), -1), states, -1
-			answer, err := p.ask(ctx, broker, req)
+			response, err := p.send(ctx, broker, req)
 			if err != nil {
 				return "", err
 			}
-			resp := answer.(*kmsg.ListTransactionsResponse)
+			resp := response.(*kmsg.ListTransactionsResponse)
 			if resp.ErrorCode != 0 {
 				return renderError(resp.ErrorCode), nil
 			}
@@ -455,7 +455,7 @@ func parseTombstone(words []string) (Action, error) {
 		if err != nil || refusal != "" {
 			return refusal, err
 		}
-		resp, err := p.askAs(ctx, broker, adminClientID, req)
+		resp, err := p.requestAs(ctx, broker, adminClientID, req)
 		if err != nil {
 			return "", err
 		}

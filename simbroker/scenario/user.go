@@ -60,7 +60,7 @@ func (p *Play) alterCredentials(ctx context.Context, req *kmsg.AlterUserSCRAMCre
 	if err != nil {
 		return err
 	}
-	resp, err := p.ask(ctx, broker, req)
+	resp, err := p.send(ctx, broker, req)
 	if err != nil {
 		return err
 	}

@@ -43,11 +43,11 @@ func TestAcquisitions(t *testing.T) {
 				w.produce(records)
 			}
 		case "fetch":
-			asked, want, _ := strings.Cut(line, ": ")
+			requested, want, _ := strings.Cut(line, ": ")
 			if want == "-" {
 				want = "nothing"
 			}
-			if got := w.fetch(words[1], asking(t, asked)).String(); got != want {
+			if got := w.fetch(words[1], requesting(t, requested)).String(); got != want {
 				t.Fatalf("line %d: %s: got %s, in flight %s", number, line, got, w.inFlight())
 			}
 		case "acknowledge":
@@ -68,8 +68,8 @@ func TestAcquisitions(t *testing.T) {
 	}
 }
 
-// asking parses a line's options for a fetch that does not wait.
-func asking(t *testing.T, line string) func(*FetchRequest) {
+// requesting parses a line's options for a fetch that does not wait.
+func requesting(t *testing.T, line string) func(*FetchRequest) {
 	return func(r *FetchRequest) {
 		var member, mode string
 		scan(t, line, "fetch %s %s max=%d size=%d", &member, &mode, &r.MaxRecords, &r.BatchSize)

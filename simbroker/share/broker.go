@@ -198,17 +198,17 @@ func (b *Broker) load(k Key, tp kafka.TopicPartition, status replica.PartitionSt
 
 // reset returns a group's initial offset in a partition.
 func (b *Broker) reset(group string, tp kafka.TopicPartition) (kafka.Offset, error) {
-	ask := replica.ListOffsetsRequest{ReplicaID: replica.ConsumerReplica, Partition: tp, CurrentLeaderEpoch: -1, Timestamp: replica.Latest}
+	send := replica.ListOffsetsRequest{ReplicaID: replica.ConsumerReplica, Partition: tp, CurrentLeaderEpoch: -1, Timestamp: replica.Latest}
 	switch r := b.env.Settings(group).Reset; {
 	case r.Earliest:
-		ask.Timestamp = replica.Earliest
+		send.Timestamp = replica.Earliest
 	case r.Since > 0:
-		ask.Timestamp = max(0, b.clk.Now().Add(-r.Since).UnixMilli())
+		send.Timestamp = max(0, b.clk.Now().Add(-r.Since).UnixMilli())
 	}
-	at, err := b.env.Replicas.ListOffsets(ask)
+	at, err := b.env.Replicas.ListOffsets(send)
 	if err == nil && at.Offset == kafka.NoOffset { // no record is that recent
-		ask.Timestamp = replica.Latest
-		at, err = b.env.Replicas.ListOffsets(ask)
+		send.Timestamp = replica.Latest
+		at, err = b.env.Replicas.ListOffsets(send)
 	}
 	return at.Offset, err
 }

@@ -146,7 +146,7 @@ func (f *fetch) again() {
 // giveUp completes a pending fetch with no records.
 func (f *fetch) giveUp() {
 	if f.waits() {
-		f.answer(nil)
+		f.respond(nil)
 	}
 }
 
@@ -162,24 +162,24 @@ func (f *fetch) try() {
 		return
 	}
 	round := f.round
-	ask := replica.FetchRequest{
+	send := replica.FetchRequest{
 		ReplicaID: replica.ConsumerReplica,
 		MaxWait:   max(0, f.deadline.Sub(f.broker.clk.Now())),
 		MinBytes:  min(f.req.MinBytes, f.req.MaxBytes),
 		MaxBytes:  f.req.MaxBytes,
 	}
 	if f.broker.env.Settings(f.req.GroupID).ReadCommitted {
-		ask.Isolation = replica.ReadCommitted
+		send.Isolation = replica.ReadCommitted
 	}
 	for _, r := range read {
-		ask.Partitions = append(ask.Partitions, replica.FetchPartition{
+		send.Partitions = append(send.Partitions, replica.FetchPartition{
 			Partition: r.name, Offset: r.partition.position(), MaxBytes: f.req.MaxBytes,
 			CurrentLeaderEpoch: -1, LastFetchedEpoch: -1, LogStartOffset: kafka.NoOffset,
 		})
 	}
-	f.broker.env.Replicas.Fetch(ask, func(result replica.FetchResult) {
+	f.broker.env.Replicas.Fetch(send, func(result replica.FetchResult) {
 		if f.done != nil && f.round == round {
-			f.take(got, read, ask, result)
+			f.take(got, read, send, result)
 		}
 	})
 }
@@ -209,7 +209,7 @@ func (f *fetch) positions() (failed []FetchedPartition, read []reading) {
 
 // take acquires the fetched records. It responds if there are any, or on an
 // error.
-func (f *fetch) take(got []FetchedPartition, read []reading, ask replica.FetchRequest, result replica.FetchResult) {
+func (f *fetch) take(got []FetchedPartition, read []reading, send replica.FetchRequest, result replica.FetchResult) {
 	left, enough := f.req.MaxRecords, false
 	for i, r := range read {
 		from := &result.Partitions[i]
@@ -227,7 +227,7 @@ func (f *fetch) take(got []FetchedPartition, read []reading, ask replica.FetchRe
 			to.Err, enough = from.Err, true
 		default:
 			acquired, count := r.partition.acquire(acquisition{
-				member: f.req.MemberID, from: ask.Partitions[i].Offset, max: left, exact: f.req.Exact, batchSize: f.req.BatchSize,
+				member: f.req.MemberID, from: send.Partitions[i].Offset, max: left, exact: f.req.Exact, batchSize: f.req.BatchSize,
 				records: from.Records, aborted: from.Aborted,
 			})
 			if left -= count; count > 0 {
@@ -245,12 +245,12 @@ func (f *fetch) settle(got []FetchedPartition, enough bool) {
 	left := f.deadline.Sub(f.broker.clk.Now())
 	switch {
 	case enough || left <= 0:
-		f.answer(got)
+		f.respond(got)
 	case len(got) < len(f.wanted): // some are full
 		round := f.round
 		f.broker.clk.After(left, func() {
 			if f.done != nil && f.round == round {
-				f.answer(got)
+				f.respond(got)
 			}
 		})
 	default:
@@ -258,7 +258,7 @@ func (f *fetch) settle(got []FetchedPartition, enough bool) {
 	}
 }
 
-func (f *fetch) answer(got []FetchedPartition) {
+func (f *fetch) respond(got []FetchedPartition) {
 	done := f.done
 	f.done = nil
 	if f.req.Epoch != firstEpoch {

@@ -116,8 +116,8 @@ func TestHole(t *testing.T) {
 	p := w.partitions[key]
 	read := func(from kafka.Offset) (got replica.FetchedPartition) {
 		w.loop.Do(func() {
-			ask := replica.FetchPartition{Partition: jobs, Offset: from, MaxBytes: 1 << 20, CurrentLeaderEpoch: -1, LastFetchedEpoch: -1}
-			w.replicas.Fetch(replica.FetchRequest{ReplicaID: replica.ConsumerReplica, MaxBytes: 1 << 20, Partitions: []replica.FetchPartition{ask}}, func(r replica.FetchResult) { got = r.Partitions[0] })
+			send := replica.FetchPartition{Partition: jobs, Offset: from, MaxBytes: 1 << 20, CurrentLeaderEpoch: -1, LastFetchedEpoch: -1}
+			w.replicas.Fetch(replica.FetchRequest{ReplicaID: replica.ConsumerReplica, MaxBytes: 1 << 20, Partitions: []replica.FetchPartition{send}}, func(r replica.FetchResult) { got = r.Partitions[0] })
 		})
 		return got
 	}

@@ -113,8 +113,8 @@ func (w *world) append(p commitlog.Producing, n int) {
 	})
 }
 
-// asked is a pending fetch.
-type asked struct {
+// requested is a pending fetch.
+type requested struct {
 	w      *world
 	done   bool
 	result FetchResult
@@ -122,7 +122,7 @@ type asked struct {
 }
 
 // fetch lets a member fetch in its session, which begins with it.
-func (w *world) fetch(member string, change ...func(*FetchRequest)) *asked {
+func (w *world) fetch(member string, change ...func(*FetchRequest)) *requested {
 	req := FetchRequest{
 		Member:  Member{GroupID: "G1", MemberID: member, Epoch: w.sessions[member]},
 		MaxWait: time.Second, MinBytes: 1, MaxBytes: 1 << 20, MaxRecords: 500, BatchSize: 500, AckRules: AckRules{KnowsRenew: true},
@@ -133,7 +133,7 @@ func (w *world) fetch(member string, change ...func(*FetchRequest)) *asked {
 	for _, f := range change {
 		f(&req)
 	}
-	a := &asked{w: w}
+	a := &requested{w: w}
 	w.loop.Do(func() { w.Fetch(req, func(r FetchResult, err error) { a.done, a.result, a.err = true, r, err }) })
 	if a.err == nil || !a.done {
 		w.sessions[member] = nextEpoch(req.Epoch)
@@ -142,7 +142,7 @@ func (w *world) fetch(member string, change ...func(*FetchRequest)) *asked {
 }
 
 // String formats the acquired ranges with their delivery counts, as in 0-4*1.
-func (a *asked) String() string {
+func (a *requested) String() string {
 	switch {
 	case !a.done:
 		return "waits"
@@ -166,7 +166,7 @@ func (a *asked) String() string {
 	return strings.Join(words, " ")
 }
 
-func (a *asked) is(want string) {
+func (a *requested) is(want string) {
 	a.w.t.Helper()
 	if got := a.String(); got != want {
 		a.w.t.Errorf("got %s, want %s", got, want)

@@ -176,13 +176,13 @@ func TestG18OwnerChangesDuringAnAppend(t *testing.T) {
 		p := cl.mustInit("X1")
 		cl.mustAdd(TV2, "X1", p, orders0)
 		var err error
-		answered := false
+		responded := false
 		cl.loop.Do(func() {
 			cl.loop.After(latency, func() { test.change(cl, cl.PartitionFor("X1")) }) // just before the log responds
 			cl.EndTxn(EndTxnRequest{TransactionalID: "X1", Producer: p, Commit: true, ClientVersion: TV2},
-				func(_ kafka.Producer, e error) { err, answered = e, true })
+				func(_ kafka.Producer, e error) { err, responded = e, true })
 		})
-		cl.answered(&answered)
+		cl.responded(&responded)
 		expectErr(t, test.name, err, test.want)
 	}
 }

@@ -130,8 +130,8 @@ func (cl *cluster) Block(done func(kafka.ProducerID, int64, error)) {
 	})
 }
 
-// answered runs events until the response arrives.
-func (cl *cluster) answered(done *bool) {
+// responded runs events until the response arrives.
+func (cl *cluster) responded(done *bool) {
 	cl.t.Helper()
 	if !cl.loop.RunUntil(func() bool { return *done }, cl.loop.Now().Add(time.Minute)) {
 		cl.t.Fatal("no answer")
@@ -148,11 +148,11 @@ func (cl *cluster) init(id string, timeout time.Duration, expected ...kafka.Prod
 	for _, e := range expected {
 		req.Expected = e
 	}
-	answered := false
+	responded := false
 	cl.loop.Do(func() {
-		cl.InitProducerID(req, func(q kafka.Producer, e error) { p, err, answered = q, e, true })
+		cl.InitProducerID(req, func(q kafka.Producer, e error) { p, err, responded = q, e, true })
 	})
-	cl.answered(&answered)
+	cl.responded(&responded)
 	return p, err
 }
 
@@ -167,12 +167,12 @@ func (cl *cluster) mustInit(id string) kafka.Producer {
 
 func (cl *cluster) add(v ClientVersion, id string, p kafka.Producer, tps ...kafka.TopicPartition) (err error) {
 	cl.t.Helper()
-	answered := false
+	responded := false
 	cl.loop.Do(func() {
 		cl.AddPartitions(AddPartitionsRequest{TransactionalID: id, Producer: p, Partitions: tps, ClientVersion: v},
-			func(e error) { err, answered = e, true })
+			func(e error) { err, responded = e, true })
 	})
-	cl.answered(&answered)
+	cl.responded(&responded)
 	return err
 }
 
@@ -189,12 +189,12 @@ func (cl *cluster) verify(id string, p kafka.Producer, tps ...kafka.TopicPartiti
 
 func (cl *cluster) end(v ClientVersion, id string, p kafka.Producer, commit bool) (q kafka.Producer, err error) {
 	cl.t.Helper()
-	answered := false
+	responded := false
 	cl.loop.Do(func() {
 		cl.EndTxn(EndTxnRequest{TransactionalID: id, Producer: p, Commit: commit, ClientVersion: v},
-			func(p kafka.Producer, e error) { q, err, answered = p, e, true })
+			func(p kafka.Producer, e error) { q, err, responded = p, e, true })
 	})
-	cl.answered(&answered)
+	cl.responded(&responded)
 	return q, err
 }
 

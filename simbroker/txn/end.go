@@ -116,17 +116,17 @@ func (c *Coordinator) prepare(s *shard, t *transaction, commit bool, v ClientVer
 			done(noProducer, err)
 			return
 		}
-		answer := noProducer
+		response := noProducer
 		if v == TV2 {
-			answer = t.producer
+			response = t.producer
 			if t.nextID != kafka.NoProducerID {
-				answer = kafka.Producer{ID: t.nextID}
+				response = kafka.Producer{ID: t.nextID}
 			}
 		}
 		// Make the transition to Complete pending before responding, so that the
 		// next request sees it. The markers are sent after the response.
 		begin := c.begin(s, t)
-		done(answer, nil)
+		done(response, nil)
 		begin()
 	})
 }
@@ -134,9 +134,9 @@ func (c *Coordinator) prepare(s *shard, t *transaction, commit bool, v ClientVer
 // fence aborts an Ongoing transaction without a client request, using the
 // cluster's finalized protocol (rules G5, G16).
 func (c *Coordinator) fence(s *shard, t *transaction, done func(error)) {
-	answer := func(_ kafka.Producer, err error) { done(err) }
+	response := func(_ kafka.Producer, err error) { done(err) }
 	if c.env.Features.TransactionVersion() >= int16(TV2) {
-		c.prepare(s, t, false, TV2, answer)
+		c.prepare(s, t, false, TV2, response)
 		return
 	}
 	t.fenceInMemory()

@@ -102,11 +102,11 @@ func TestG2Times(t *testing.T) {
 	if e := cl.last("X1"); e.state != CompleteCommit || e.lastUpdate != prepared.UnixMilli() {
 		t.Errorf("%s updated at %d, want %d", e.state, e.lastUpdate, prepared.UnixMilli())
 	}
-	asked := cl.loop.Now().UnixMilli()
+	requested := cl.loop.Now().UnixMilli()
 	cl.mustEnd(TV2, "X1", p, false)
 	cl.settle()
-	if e := cl.last("X1"); e.state != CompleteAbort || e.start != asked {
-		t.Errorf("%s started at %d, want %d", e.state, e.start, asked)
+	if e := cl.last("X1"); e.state != CompleteAbort || e.start != requested {
+		t.Errorf("%s started at %d, want %d", e.state, e.start, requested)
 	}
 }
 

@@ -37,11 +37,11 @@ func TestG0BlockThatDoesNotCome(t *testing.T) {
 	cl.pass(latency)
 	_, err := cl.init("", 0)
 	expectErr(t, "without a block", err, kafka.ErrCoordinatorLoadInProgress)
-	asked := cl.blocks
+	requested := cl.blocks
 	_, err = cl.init("X1", 1)
 	expectErr(t, "a new transactional id without a block", err, kafka.ErrCoordinatorLoadInProgress)
 	cl.expect("X1", "TRANSACTIONAL_ID_NOT_FOUND")
-	if cl.blocks != asked {
+	if cl.blocks != requested {
 		t.Errorf("asked again within the back-off")
 	}
 	cl.blockErr = nil

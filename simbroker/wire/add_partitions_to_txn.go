@@ -116,10 +116,10 @@ func transactionPartitions(t *kmsg.AddPartitionsToTxnRequestTransaction) []kafka
 // addedTopics pairs the partitions of a request with their errors.
 func addedTopics(t *kmsg.AddPartitionsToTxnRequestTransaction, errs []error) []kmsg.AddPartitionsToTxnResponseTransactionTopic {
 	var topics []kmsg.AddPartitionsToTxnResponseTransactionTopic
-	for _, asked := range t.Topics {
+	for _, requested := range t.Topics {
 		topic := kmsg.NewAddPartitionsToTxnResponseTransactionTopic()
-		topic.Topic = asked.Topic
-		for _, number := range asked.Partitions {
+		topic.Topic = requested.Topic
+		for _, number := range requested.Partitions {
 			partition := kmsg.NewAddPartitionsToTxnResponseTransactionTopicPartition()
 			partition.Partition, partition.ErrorCode = number, codeOf(errs[0])
 			topic.Partitions = append(topic.Partitions, partition)
@@ -151,10 +151,10 @@ func repeated(err error, n int) []error {
 func refuseAddPartitionsToTxn(req *kmsg.AddPartitionsToTxnRequest, code int16) kmsg.Response {
 	resp := kmsg.NewPtrAddPartitionsToTxnResponse()
 	resp.ErrorCode = code
-	for _, asked := range req.Topics {
+	for _, requested := range req.Topics {
 		topic := kmsg.NewAddPartitionsToTxnResponseTopic()
-		topic.Topic = asked.Topic
-		for _, number := range asked.Partitions {
+		topic.Topic = requested.Topic
+		for _, number := range requested.Partitions {
 			partition := kmsg.NewAddPartitionsToTxnResponseTopicPartition()
 			partition.Partition, partition.ErrorCode = number, code
 			topic.Partitions = append(topic.Partitions, partition)

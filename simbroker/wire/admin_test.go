@@ -17,7 +17,7 @@ func TestClientQuotas(t *testing.T) {
 		req := kmsg.NewPtrAlterClientQuotasRequest()
 		req.Version, req.ValidateOnly = 1, validate
 		req.Entries = []kmsg.AlterClientQuotasRequestEntry{{Entity: entity, Ops: []kmsg.AlterClientQuotasRequestEntryOp{{Key: key, Value: value, Remove: remove}}}}
-		entry := ask[*kmsg.AlterClientQuotasResponse](c, 2, req).Entries[0]
+		entry := roundTrip[*kmsg.AlterClientQuotasResponse](c, 2, req).Entries[0]
 		if entry.ErrorMessage != nil {
 			return fmt.Sprint(entry.ErrorCode, " ", *entry.ErrorMessage)
 		}
@@ -53,7 +53,7 @@ func TestClientQuotas(t *testing.T) {
 		t.Helper()
 		req := kmsg.NewPtrDescribeClientQuotasRequest()
 		req.Version, req.Strict, req.Components = 1, strict, components
-		resp := ask[*kmsg.DescribeClientQuotasResponse](c, 3, req)
+		resp := roundTrip[*kmsg.DescribeClientQuotasResponse](c, 3, req)
 		got := fmt.Sprint(resp.ErrorCode)
 		for _, e := range resp.Entries {
 			got += ";"
@@ -98,7 +98,7 @@ func TestUpdateFeatures(t *testing.T) {
 		t.Helper()
 		req := kmsg.NewPtrUpdateFeaturesRequest()
 		req.Version, req.ValidateOnly, req.FeatureUpdates = version, validate, updates
-		resp := ask[*kmsg.UpdateFeaturesResponse](c, 2, req)
+		resp := roundTrip[*kmsg.UpdateFeaturesResponse](c, 2, req)
 		got := fmt.Sprint(resp.ErrorCode, " ", len(resp.Results))
 		if resp.ErrorMessage != nil {
 			got += " " + *resp.ErrorMessage
@@ -128,7 +128,7 @@ func TestUpdateFeatures(t *testing.T) {
 		t.Helper()
 		req := kmsg.NewPtrApiVersionsRequest()
 		req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = 4, "test", "1"
-		for _, f := range ask[*kmsg.ApiVersionsResponse](c, 3, req).FinalizedFeatures {
+		for _, f := range roundTrip[*kmsg.ApiVersionsResponse](c, 3, req).FinalizedFeatures {
 			if f.Name == name {
 				return f.MaxVersionLevel
 			}
@@ -162,7 +162,7 @@ func TestAlterConfigsReplaces(t *testing.T) {
 			r.Configs = append(r.Configs, kmsg.AlterConfigsRequestResourceConfig{Name: name, Value: &value})
 		}
 		req.Resources = []kmsg.AlterConfigsRequestResource{r}
-		code := ask[*kmsg.AlterConfigsResponse](c, 1, req).Resources[0].ErrorCode
+		code := roundTrip[*kmsg.AlterConfigsResponse](c, 1, req).Resources[0].ErrorCode
 		c.Advance(time.Second)
 		return code
 	}
@@ -170,7 +170,7 @@ func TestAlterConfigsReplaces(t *testing.T) {
 		req := kmsg.NewPtrDescribeConfigsRequest()
 		req.Version = 4
 		req.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders", ConfigNames: []string{"retention.ms", "segment.ms"}}}
-		for _, config := range ask[*kmsg.DescribeConfigsResponse](c, 1, req).Resources[0].Configs {
+		for _, config := range roundTrip[*kmsg.DescribeConfigsResponse](c, 1, req).Resources[0].Configs {
 			values = append(values, *config.Value)
 		}
 		return values
@@ -185,16 +185,16 @@ func TestAlterConfigsReplaces(t *testing.T) {
 	if got := fmt.Sprint(describe()); got != "[2000000 604800000]" {
 		t.Errorf("set again: %s", got)
 	}
-	for asked, want := range map[bool]string{false: "null", true: "A long, at least -1."} {
+	for requested, want := range map[bool]string{false: "null", true: "A long, at least -1."} {
 		req := kmsg.NewPtrDescribeConfigsRequest()
-		req.Version, req.IncludeDocumentation = 4, asked
+		req.Version, req.IncludeDocumentation = 4, requested
 		req.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders", ConfigNames: []string{"retention.ms"}}}
 		got := "null"
-		if text := ask[*kmsg.DescribeConfigsResponse](c, 1, req).Resources[0].Configs[0].Documentation; text != nil {
+		if text := roundTrip[*kmsg.DescribeConfigsResponse](c, 1, req).Resources[0].Configs[0].Documentation; text != nil {
 			got = *text
 		}
 		if got != want {
-			t.Errorf("documentation, asked for: %v: %s, want %s", asked, got, want)
+			t.Errorf("documentation, asked for: %v: %s, want %s", requested, got, want)
 		}
 	}
 	if code := alter("missing", nil); code != 3 {
@@ -215,7 +215,7 @@ func TestQuorumAndBrokers(t *testing.T) {
 		{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}},
 		{Topic: "orders", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}},
 	}
-	resp := ask[*kmsg.DescribeQuorumResponse](c, 1, quorum)
+	resp := roundTrip[*kmsg.DescribeQuorumResponse](c, 1, quorum)
 	p := resp.Topics[0].Partitions[0]
 	if p.ErrorCode != 0 || p.LeaderID != 0 || len(p.CurrentVoters) != 1 || len(p.Observers) != 3 || p.HighWatermark <= 0 || resp.Topics[1].Partitions[0].ErrorCode != 3 {
 		t.Errorf("got %+v", resp)
@@ -223,7 +223,7 @@ func TestQuorumAndBrokers(t *testing.T) {
 	unregister := func(id int32) int16 {
 		req := kmsg.NewPtrUnregisterBrokerRequest()
 		req.BrokerID = id
-		return ask[*kmsg.UnregisterBrokerResponse](c, 1, req).ErrorCode
+		return roundTrip[*kmsg.UnregisterBrokerResponse](c, 1, req).ErrorCode
 	}
 	if code := unregister(9); code != 102 {
 		t.Errorf("no such broker: error %d", code)

@@ -11,7 +11,7 @@ import (
 func (c *call) alterConfigs(req *kmsg.AlterConfigsRequest) {
 	errs := make([]error, len(req.Resources))
 	var alterations []controller.ConfigAlteration
-	var asked []int // their indexes in the request
+	var requested []int // their indexes in the request
 	for i, r := range req.Resources {
 		set := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: r.ResourceType, ResourceName: r.ResourceName}
 		for _, config := range r.Configs {
@@ -23,11 +23,11 @@ func (c *call) alterConfigs(req *kmsg.AlterConfigsRequest) {
 			continue
 		}
 		alteration.Replace = true
-		alterations, asked = append(alterations, alteration), append(asked, i)
+		alterations, requested = append(alterations, alteration), append(requested, i)
 	}
-	answer := func(results []controller.ConfigResult) {
+	received := func(results []controller.ConfigResult) {
 		for i, r := range results {
-			errs[asked[i]] = r.Err
+			errs[requested[i]] = r.Err
 		}
 		resp := kmsg.NewPtrAlterConfigsResponse()
 		for i, r := range req.Resources {
@@ -39,10 +39,10 @@ func (c *call) alterConfigs(req *kmsg.AlterConfigsRequest) {
 		c.send(resp)
 	}
 	if len(alterations) == 0 {
-		answer(nil)
+		received(nil)
 		return
 	}
-	c.cluster().AlterConfigs(alterations, req.ValidateOnly, answer)
+	c.cluster().AlterConfigs(alterations, req.ValidateOnly, received)
 }
 
 func refuseAlterConfigs(req *kmsg.AlterConfigsRequest, code int16) kmsg.Response {

@@ -23,23 +23,23 @@ func (c *call) alterPartitionReassignments(req *kmsg.AlterPartitionAssignmentsRe
 	resp := kmsg.NewPtrAlterPartitionAssignmentsResponse()
 	resp.AllowReplicationFactorChange = req.AllowReplicationFactorChange
 	var reassignments []controller.Reassignment
-	var asked []*kmsg.AlterPartitionAssignmentsResponseTopicPartition
+	var requested []*kmsg.AlterPartitionAssignmentsResponseTopicPartition
 	for _, t := range req.Topics {
 		topic := kmsg.NewAlterPartitionAssignmentsResponseTopic()
 		topic.Topic = t.Topic
 		topic.Partitions = make([]kmsg.AlterPartitionAssignmentsResponseTopicPartition, len(t.Partitions))
 		for i, p := range t.Partitions {
-			answer := &topic.Partitions[i]
-			answer.Partition = p.Partition
+			received := &topic.Partitions[i]
+			received.Partition = p.Partition
 			r := controller.Reassignment{TopicPartition: kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}}
 			if p.Replicas != nil {
 				r.Replicas = brokerIDs(p.Replicas)
 			}
 			if err := c.checkReplicationFactor(r); err != nil && req.Version >= 1 && !req.AllowReplicationFactorChange {
-				answer.ErrorCode, answer.ErrorMessage = codeOf(err), messageOf(err)
+				received.ErrorCode, received.ErrorMessage = codeOf(err), messageOf(err)
 				continue
 			}
-			reassignments, asked = append(reassignments, r), append(asked, answer)
+			reassignments, requested = append(reassignments, r), append(requested, received)
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}
@@ -48,7 +48,7 @@ func (c *call) alterPartitionReassignments(req *kmsg.AlterPartitionAssignmentsRe
 	}
 	c.cluster().Reassign(reassignments, func(results []controller.PartitionResult) {
 		for i, r := range results {
-			asked[i].ErrorCode, asked[i].ErrorMessage = codeOf(r.Err), messageOf(r.Err)
+			requested[i].ErrorCode, requested[i].ErrorMessage = codeOf(r.Err), messageOf(r.Err)
 		}
 		c.send(resp)
 	})

@@ -93,14 +93,14 @@ func TestNothingIsDoneWithoutRights(t *testing.T) {
 			return
 		}
 		adapt(req, topic.ID)
-		answered := false
+		responded := false
 		server.Handle(ConnInfo{}, req, func(resp kmsg.Response) {
-			answered = true
+			responded = true
 			if !refusesRights(resp) {
 				t.Errorf("%s v%d answered %+v", name, req.GetVersion(), resp)
 			}
 		})
-		if !answered {
+		if !responded {
 			t.Errorf("%s v%d: no answer", name, req.GetVersion())
 		}
 	})

@@ -49,12 +49,12 @@ func distinctEntities(entity []kmsg.AlterClientQuotasRequestEntryEntity) []kmsg.
 func alteredQuotas(req *kmsg.AlterClientQuotasRequest, errs []error) *kmsg.AlterClientQuotasResponse {
 	resp := kmsg.NewPtrAlterClientQuotasResponse()
 	for i, entry := range req.Entries {
-		answer := kmsg.NewAlterClientQuotasResponseEntry()
-		answer.ErrorCode, answer.ErrorMessage = codeOf(errs[i]), messageOf(errs[i])
+		received := kmsg.NewAlterClientQuotasResponseEntry()
+		received.ErrorCode, received.ErrorMessage = codeOf(errs[i]), messageOf(errs[i])
 		for _, e := range distinctEntities(entry.Entity) {
-			answer.Entity = append(answer.Entity, kmsg.AlterClientQuotasResponseEntryEntity(e))
+			received.Entity = append(received.Entity, kmsg.AlterClientQuotasResponseEntryEntity(e))
 		}
-		resp.Entries = append(resp.Entries, answer)
+		resp.Entries = append(resp.Entries, received)
 	}
 	return resp
 }

@@ -57,7 +57,7 @@ func newCluster(t *testing.T, properties map[string]string) *cluster {
 		topic.ReplicaAssignment = assignment
 		create.Topics = append(create.Topics, topic)
 	}
-	for _, made := range ask[*kmsg.CreateTopicsResponse](c, 1, create).Topics {
+	for _, made := range roundTrip[*kmsg.CreateTopicsResponse](c, 1, create).Topics {
 		if made.ErrorCode != 0 {
 			t.Fatalf("create topic %s: error %d", made.Topic, made.ErrorCode)
 		}
@@ -66,8 +66,8 @@ func newCluster(t *testing.T, properties map[string]string) *cluster {
 	return c
 }
 
-// ask sends a request to a broker; its version must be set.
-func ask[R kmsg.Response](c *cluster, broker kafka.BrokerID, req kmsg.Request) R {
+// roundTrip sends a request to a broker; its version must be set.
+func roundTrip[R kmsg.Response](c *cluster, broker kafka.BrokerID, req kmsg.Request) R {
 	c.t.Helper()
 	resp, err := c.Request(context.Background(), broker, req)
 	if err != nil {
@@ -85,7 +85,7 @@ func (c *cluster) topicID(name string) [16]byte {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Version = 12
 	req.Topics = []kmsg.MetadataRequestTopic{{Topic: &name}}
-	return ask[*kmsg.MetadataResponse](c, 1, req).Topics[0].TopicID
+	return roundTrip[*kmsg.MetadataResponse](c, 1, req).Topics[0].TopicID
 }
 
 // coordinator finds the broker that coordinates a key.
@@ -94,7 +94,7 @@ func (c *cluster) coordinator(kind int8, key string) kafka.BrokerID {
 	req := kmsg.NewPtrFindCoordinatorRequest()
 	req.Version, req.CoordinatorType, req.CoordinatorKeys = 4, kind, []string{key}
 	for range 10 {
-		found := ask[*kmsg.FindCoordinatorResponse](c, 1, req).Coordinators[0]
+		found := roundTrip[*kmsg.FindCoordinatorResponse](c, 1, req).Coordinators[0]
 		if found.ErrorCode == 0 {
 			c.Advance(time.Second) // until it has loaded
 			return kafka.BrokerID(found.NodeID)
@@ -141,7 +141,7 @@ func TestMetadataForms(t *testing.T) {
 		req := kmsg.NewPtrMetadataRequest()
 		req.Version, req.Topics = test.version, test.topics
 		var got []int16
-		for _, topic := range ask[*kmsg.MetadataResponse](c, 1, req).Topics {
+		for _, topic := range roundTrip[*kmsg.MetadataResponse](c, 1, req).Topics {
 			got = append(got, topic.ErrorCode)
 		}
 		if !slices.Equal(got, test.want) {
@@ -165,7 +165,7 @@ func TestMetadataCreatesTopicsIfAllowed(t *testing.T) {
 		req := kmsg.NewPtrMetadataRequest()
 		req.Version, req.AllowAutoTopicCreation = 12, test.allow
 		req.Topics = []kmsg.MetadataRequestTopic{{Topic: &name}}
-		topic := ask[*kmsg.MetadataResponse](c, 1, req).Topics[0]
+		topic := roundTrip[*kmsg.MetadataResponse](c, 1, req).Topics[0]
 		if topic.ErrorCode != test.want || test.want == 0 && len(topic.Partitions) != 2 {
 			t.Errorf("%s: error %d, %d partitions", test.why, topic.ErrorCode, len(topic.Partitions))
 		}
@@ -185,8 +185,8 @@ func TestAnyLiveBrokerIsNamedAsController(t *testing.T) {
 	for range 10 {
 		metadata, cluster := kmsg.NewPtrMetadataRequest(), kmsg.NewPtrDescribeClusterRequest()
 		metadata.Version = 13
-		named[ask[*kmsg.MetadataResponse](c, 2, metadata).ControllerID]++
-		named[ask[*kmsg.DescribeClusterResponse](c, 2, cluster).ControllerID]++
+		named[roundTrip[*kmsg.MetadataResponse](c, 2, metadata).ControllerID]++
+		named[roundTrip[*kmsg.DescribeClusterResponse](c, 2, cluster).ControllerID]++
 	}
 	if named[2] == 0 || named[3] == 0 || len(named) != 2 {
 		t.Errorf("named as controller: %v, of brokers 2 and 3", named)
@@ -205,7 +205,7 @@ func TestMetadataWithoutALeader(t *testing.T) {
 	for _, version := range []int16{0, 1, 5, 13} {
 		req := kmsg.NewPtrMetadataRequest()
 		req.Version, req.Topics = version, []kmsg.MetadataRequestTopic{{Topic: &orders}, {Topic: &single}}
-		resp := ask[*kmsg.MetadataResponse](c, 1, req)
+		resp := roundTrip[*kmsg.MetadataResponse](c, 1, req)
 		if len(resp.Brokers) != 2 || slices.ContainsFunc(resp.Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == 2 }) {
 			t.Errorf("v%d: brokers %v", version, resp.Brokers)
 		}
@@ -230,11 +230,11 @@ func TestFindCoordinatorForms(t *testing.T) {
 	}
 	old := kmsg.NewPtrFindCoordinatorRequest()
 	old.Version, old.CoordinatorKey = 3, "g"
-	if resp := ask[*kmsg.FindCoordinatorResponse](c, 1, old); resp.ErrorCode != 0 || resp.NodeID < 1 {
+	if resp := roundTrip[*kmsg.FindCoordinatorResponse](c, 1, old); resp.ErrorCode != 0 || resp.NodeID < 1 {
 		t.Errorf("v3: %+v", resp)
 	}
 	old.CoordinatorType = 2
-	if resp := ask[*kmsg.FindCoordinatorResponse](c, 1, old); resp.ErrorCode != 42 || resp.NodeID != -1 {
+	if resp := roundTrip[*kmsg.FindCoordinatorResponse](c, 1, old); resp.ErrorCode != 42 || resp.NodeID != -1 {
 		t.Errorf("v3, a share coordinator: %+v", resp)
 	}
 	share := kmsg.NewPtrFindCoordinatorRequest()
@@ -244,18 +244,18 @@ func TestFindCoordinatorForms(t *testing.T) {
 		"g:AAAAAAAAAAAAAAAAAAAAAQ": 42, "g:AAAA:0": 42, "g:AA/AAAAAAAAAAAAAAAAAAQ:0": 42, "g:AAAAAAAAAAAAAAAAAAAAAQ:x": 42, "": 42,
 	}
 	share.CoordinatorKeys = slices.Collect(maps.Keys(want))
-	for _, found := range ask[*kmsg.FindCoordinatorResponse](c, 1, share).Coordinators {
+	for _, found := range roundTrip[*kmsg.FindCoordinatorResponse](c, 1, share).Coordinators {
 		if found.ErrorCode != want[found.Key] || found.NodeID != -1 {
 			t.Errorf("v6, a share coordinator: %+v", found)
 		}
 	}
 	share.Version, share.CoordinatorKeys = 5, share.CoordinatorKeys[:1]
-	if found := ask[*kmsg.FindCoordinatorResponse](c, 1, share).Coordinators[0]; found.ErrorCode != 42 {
+	if found := roundTrip[*kmsg.FindCoordinatorResponse](c, 1, share).Coordinators[0]; found.ErrorCode != 42 {
 		t.Errorf("v5, a share coordinator: %+v", found)
 	}
 	many := kmsg.NewPtrFindCoordinatorRequest()
 	many.Version, many.CoordinatorKeys = 6, []string{"g", "h"}
-	resp := ask[*kmsg.FindCoordinatorResponse](c, 2, many)
+	resp := roundTrip[*kmsg.FindCoordinatorResponse](c, 2, many)
 	if len(resp.Coordinators) != 2 || resp.Coordinators[0].Key != "g" || resp.Coordinators[1].Key != "h" {
 		t.Errorf("v6: %+v", resp.Coordinators)
 	}
@@ -282,7 +282,7 @@ func TestProduceForms(t *testing.T) {
 		{"an internal topic", 1, produceRequest(12, "__consumer_offsets", [16]byte{}, 0, records(1)), 17, -1, -1},
 		{"zstd before v7", 1, produceRequest(6, "orders", [16]byte{}, 0, withCodec(records(1), 4)), 76, -1, -1},
 	} {
-		resp := ask[*kmsg.ProduceResponse](c, test.broker, test.req)
+		resp := roundTrip[*kmsg.ProduceResponse](c, test.broker, test.req)
 		p := resp.Topics[0].Partitions[0]
 		if p.ErrorCode != test.code || p.BaseOffset != test.base || p.CurrentLeader.LeaderID != test.leader {
 			t.Errorf("%s: %+v", test.why, p)
@@ -311,13 +311,13 @@ func TestProduceSilences(t *testing.T) {
 	if _, err := c.Request(context.Background(), 1, produceRequest(12, "orders", [16]byte{}, 0, nil)); !errors.Is(err, simbroker.ErrTimeout) {
 		t.Errorf("null records: %v", err)
 	}
-	resp := ask[*kmsg.ProduceResponse](c, 1, produceRequest(12, "missing", [16]byte{}, 0, nil))
+	resp := roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(12, "missing", [16]byte{}, 0, nil))
 	if code := resp.Topics[0].Partitions[0].ErrorCode; code != 3 {
 		t.Errorf("null records for a topic that does not exist: error %d", code)
 	}
 	again := produceRequest(12, "orders", [16]byte{}, 0, records(1))
 	for _, base := range []int64{1, 2} { // the log keeps no memory of the caller's
-		if p := ask[*kmsg.ProduceResponse](c, 1, again).Topics[0].Partitions[0]; p.ErrorCode != 0 || p.BaseOffset != base {
+		if p := roundTrip[*kmsg.ProduceResponse](c, 1, again).Topics[0].Partitions[0]; p.ErrorCode != 0 || p.BaseOffset != base {
 			t.Errorf("the same request again: %+v", p)
 		}
 	}
@@ -335,7 +335,7 @@ func fetchRequest(version int16, topic string, id [16]byte, offset int64) *kmsg.
 func TestFetchForms(t *testing.T) {
 	c := newCluster(t, nil)
 	id := c.topicID("orders")
-	ask[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(3)))
+	roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(3)))
 	c.Advance(time.Second)
 	for _, test := range []struct {
 		why    string
@@ -355,7 +355,7 @@ func TestFetchForms(t *testing.T) {
 		{"v10: a follower does not", 2, fetchRequest(10, "orders", [16]byte{}, 0), 6, -1, -1},
 		{"v16: no replica, names the leader (KIP-951)", 3, fetchRequest(16, "", id, 0), 6, -1, 1},
 	} {
-		resp := ask[*kmsg.FetchResponse](c, test.broker, test.req)
+		resp := roundTrip[*kmsg.FetchResponse](c, test.broker, test.req)
 		p := resp.Topics[0].Partitions[0]
 		if p.ErrorCode != test.code || p.HighWatermark != test.high || p.CurrentLeader.LeaderID != test.leader {
 			t.Errorf("%s: %+v", test.why, p)
@@ -366,12 +366,12 @@ func TestFetchForms(t *testing.T) {
 	}
 	committed := fetchRequest(12, "orders", [16]byte{}, 0)
 	committed.IsolationLevel = 1
-	if p := ask[*kmsg.FetchResponse](c, 1, committed).Topics[0].Partitions[0]; p.AbortedTransactions == nil || len(p.AbortedTransactions) != 0 {
+	if p := roundTrip[*kmsg.FetchResponse](c, 1, committed).Topics[0].Partitions[0]; p.AbortedTransactions == nil || len(p.AbortedTransactions) != 0 {
 		t.Errorf("read_committed: aborted %v, want none rather than null", p.AbortedTransactions)
 	}
 	session := fetchRequest(12, "orders", [16]byte{}, 0)
 	session.SessionID, session.SessionEpoch = 5, 1
-	if resp := ask[*kmsg.FetchResponse](c, 1, session); resp.ErrorCode != 70 || len(resp.Topics) != 0 {
+	if resp := roundTrip[*kmsg.FetchResponse](c, 1, session); resp.ErrorCode != 70 || len(resp.Topics) != 0 {
 		t.Errorf("a session that was never made: %+v", resp)
 	}
 }
@@ -384,7 +384,7 @@ func initProducer(c *cluster, at kafka.BrokerID, id string) *kmsg.InitProducerID
 	req.Version, req.TransactionalID, req.TransactionTimeoutMillis = 5, &id, 60_000
 	req.ProducerID, req.ProducerEpoch = -1, -1
 	for range 10 {
-		if resp := ask[*kmsg.InitProducerIDResponse](c, at, req); resp.ErrorCode == 0 {
+		if resp := roundTrip[*kmsg.InitProducerIDResponse](c, at, req); resp.ErrorCode == 0 {
 			return resp
 		}
 		c.Advance(time.Second)
@@ -403,32 +403,32 @@ func TestFencedProducerIsToldByVersion(t *testing.T) {
 		req := kmsg.NewPtrInitProducerIDRequest()
 		req.Version, req.TransactionalID, req.TransactionTimeoutMillis = version, &id, 60_000
 		req.ProducerID, req.ProducerEpoch = made.ProducerID, 9
-		if resp := ask[*kmsg.InitProducerIDResponse](c, at, req); resp.ErrorCode != want || resp.ProducerID != -1 {
+		if resp := roundTrip[*kmsg.InitProducerIDResponse](c, at, req); resp.ErrorCode != want || resp.ProducerID != -1 {
 			t.Errorf("InitProducerId v%d: %+v, want error %d", version, resp, want)
 		}
 	}
 	for version, want := range map[int16]int16{1: 47, 2: 90} {
 		end := kmsg.NewPtrEndTxnRequest()
 		end.Version, end.TransactionalID, end.ProducerID, end.ProducerEpoch = version, id, made.ProducerID, 9
-		if resp := ask[*kmsg.EndTxnResponse](c, at, end); resp.ErrorCode != want {
+		if resp := roundTrip[*kmsg.EndTxnResponse](c, at, end); resp.ErrorCode != want {
 			t.Errorf("EndTxn v%d: error %d, want %d", version, resp.ErrorCode, want)
 		}
 		add := kmsg.NewPtrAddPartitionsToTxnRequest()
 		add.Version, add.TransactionalID, add.ProducerID, add.ProducerEpoch = version, id, made.ProducerID, 9
 		add.Topics = []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "orders", Partitions: []int32{0}}}
-		if resp := ask[*kmsg.AddPartitionsToTxnResponse](c, at, add); resp.Topics[0].Partitions[0].ErrorCode != want {
+		if resp := roundTrip[*kmsg.AddPartitionsToTxnResponse](c, at, add); resp.Topics[0].Partitions[0].ErrorCode != want {
 			t.Errorf("AddPartitionsToTxn v%d: error %d, want %d", version, resp.Topics[0].Partitions[0].ErrorCode, want)
 		}
 		offsets := kmsg.NewPtrAddOffsetsToTxnRequest()
 		offsets.Version, offsets.TransactionalID, offsets.ProducerID, offsets.ProducerEpoch, offsets.Group = version, id, made.ProducerID, 9, "g"
-		if resp := ask[*kmsg.AddOffsetsToTxnResponse](c, at, offsets); resp.ErrorCode != want {
+		if resp := roundTrip[*kmsg.AddOffsetsToTxnResponse](c, at, offsets); resp.ErrorCode != want {
 			t.Errorf("AddOffsetsToTxn v%d: error %d, want %d", version, resp.ErrorCode, want)
 		}
 	}
 	half := kmsg.NewPtrInitProducerIDRequest()
 	half.Version, half.TransactionalID, half.TransactionTimeoutMillis = 5, &id, 60_000
 	half.ProducerID, half.ProducerEpoch = made.ProducerID, -1
-	if resp := ask[*kmsg.InitProducerIDResponse](c, at, half); resp.ErrorCode != 42 {
+	if resp := roundTrip[*kmsg.InitProducerIDResponse](c, at, half); resp.ErrorCode != 42 {
 		t.Errorf("a producer id without its epoch: error %d", resp.ErrorCode)
 	}
 }
@@ -452,7 +452,7 @@ func TestAddPartitionsToTxnOfBrokers(t *testing.T) {
 		verify bool
 		want   int16
 	}{{true, 120}, {false, 0}, {true, 0}} {
-		topic := ask[*kmsg.AddPartitionsToTxnResponse](c, at, transaction(step.verify)).Transactions[0].Topics[0]
+		topic := roundTrip[*kmsg.AddPartitionsToTxnResponse](c, at, transaction(step.verify)).Transactions[0].Topics[0]
 		for _, p := range topic.Partitions {
 			if p.ErrorCode != step.want {
 				t.Errorf("verify only %v: partition %d error %d, want %d", step.verify, p.Partition, p.ErrorCode, step.want)
@@ -476,10 +476,10 @@ func TestOffsetForms(t *testing.T) {
 			topic.Partitions = append(topic.Partitions, p)
 		}
 		commit.Topics = []kmsg.OffsetCommitRequestTopic{topic}
-		resp := ask[*kmsg.OffsetCommitResponse](c, at, commit)
+		resp := roundTrip[*kmsg.OffsetCommitResponse](c, at, commit)
 		got := make(map[int32]int16)
-		for _, answered := range resp.Topics {
-			for _, p := range answered.Partitions {
+		for _, responded := range resp.Topics {
+			for _, p := range responded.Partitions {
 				got[p.Partition] = p.ErrorCode
 			}
 		}
@@ -497,7 +497,7 @@ func TestOffsetForms(t *testing.T) {
 	g.Group, g.MemberEpoch = "g", -1
 	g.Topics = []kmsg.OffsetFetchRequestGroupTopic{{TopicID: [16]byte{1}, Partitions: []int32{0}}}
 	unknown.Groups = []kmsg.OffsetFetchRequestGroup{g}
-	if p := ask[*kmsg.OffsetFetchResponse](c, at, unknown).Groups[0].Topics[0].Partitions[0]; p.ErrorCode != 100 || p.Offset != -1 {
+	if p := roundTrip[*kmsg.OffsetFetchResponse](c, at, unknown).Groups[0].Topics[0].Partitions[0]; p.ErrorCode != 100 || p.Offset != -1 {
 		t.Errorf("OffsetFetch v10 of an unknown id: %+v", p)
 	}
 	other := at%3 + 1
@@ -519,7 +519,7 @@ func fetchOffset(c *cluster, at kafka.BrokerID, version int16, id [16]byte) (off
 	g := kmsg.NewOffsetFetchRequestGroup()
 	g.Group, g.MemberEpoch = "g", -1
 	req.Groups = []kmsg.OffsetFetchRequestGroup{g}
-	resp := ask[*kmsg.OffsetFetchResponse](c, at, req)
+	resp := roundTrip[*kmsg.OffsetFetchResponse](c, at, req)
 	if version < 8 {
 		if resp.ErrorCode != 0 {
 			return -1, resp.ErrorCode
@@ -544,7 +544,7 @@ func TestDescribeGroupsOfNoGroup(t *testing.T) {
 	for version, want := range map[int16]int16{0: 0, 5: 0, 6: 69} {
 		req := kmsg.NewPtrDescribeGroupsRequest()
 		req.Version, req.Groups = version, []string{"nobody"}
-		g := ask[*kmsg.DescribeGroupsResponse](c, at, req).Groups[0]
+		g := roundTrip[*kmsg.DescribeGroupsResponse](c, at, req).Groups[0]
 		if g.ErrorCode != want || g.State != "Dead" {
 			t.Errorf("v%d: error %d, state %s", version, g.ErrorCode, g.State)
 		}
@@ -562,7 +562,7 @@ func TestTopicAdministration(t *testing.T) {
 		topic.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "retention.ms", Value: &retention}}
 		create.Topics = append(create.Topics, topic)
 	}
-	created := ask[*kmsg.CreateTopicsResponse](c, 3, create)
+	created := roundTrip[*kmsg.CreateTopicsResponse](c, 3, create)
 	if len(created.Topics) != 2 || created.Topics[0].Topic != "new" || created.Topics[0].ErrorCode != 0 || created.Topics[1].ErrorCode != 42 {
 		t.Fatalf("create: %+v", created.Topics)
 	}
@@ -574,7 +574,7 @@ func TestTopicAdministration(t *testing.T) {
 	grow := kmsg.NewPtrCreatePartitionsRequest()
 	grow.Version = 3
 	grow.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: "new", Count: 3}, {Topic: "missing", Count: 3}}
-	grown := ask[*kmsg.CreatePartitionsResponse](c, 2, grow)
+	grown := roundTrip[*kmsg.CreatePartitionsResponse](c, 2, grow)
 	if grown.Topics[0].ErrorCode != 0 || grown.Topics[1].ErrorCode != 3 {
 		t.Errorf("create partitions: %+v", grown.Topics)
 	}
@@ -596,7 +596,7 @@ func TestTopicAdministration(t *testing.T) {
 		remove := kmsg.NewPtrDeleteTopicsRequest()
 		remove.Version, remove.Topics = 6, test.topics
 		var got []int16
-		for _, topic := range ask[*kmsg.DeleteTopicsResponse](c, 2, remove).Topics {
+		for _, topic := range roundTrip[*kmsg.DeleteTopicsResponse](c, 2, remove).Topics {
 			got = append(got, topic.ErrorCode)
 		}
 		if !slices.Equal(got, test.want) {
@@ -625,7 +625,7 @@ func TestConfigs(t *testing.T) {
 		resource(kmsg.ConfigResourceTypeBrokerLogger, "1", "x", &value),
 	}
 	var codes []int16
-	for _, r := range ask[*kmsg.IncrementalAlterConfigsResponse](c, 1, alter).Resources {
+	for _, r := range roundTrip[*kmsg.IncrementalAlterConfigsResponse](c, 1, alter).Resources {
 		codes = append(codes, r.ErrorCode)
 	}
 	if want := []int16{0, 3, 42, 42, 40}; !slices.Equal(codes, want) {
@@ -642,7 +642,7 @@ func TestConfigs(t *testing.T) {
 		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1", ConfigNames: []string{"broker.id"}},
 		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "2"},
 	}
-	described := ask[*kmsg.DescribeConfigsResponse](c, 1, describe).Resources
+	described := roundTrip[*kmsg.DescribeConfigsResponse](c, 1, describe).Resources
 	retention := described[0].Configs[0]
 	if *retention.Value != "5000" || retention.Source != kmsg.ConfigSourceDynamicTopicConfig || retention.ConfigType != kmsg.ConfigTypeLong || len(retention.ConfigSynonyms) < 2 {
 		t.Errorf("retention.ms of orders: %+v", retention)
@@ -674,12 +674,12 @@ func TestThreadPoolsChangeByHalves(t *testing.T) {
 		}
 		r.Configs = []kmsg.IncrementalAlterConfigsRequestResourceConfig{config}
 		req.Resources = []kmsg.IncrementalAlterConfigsRequestResource{r}
-		answer := ask[*kmsg.IncrementalAlterConfigsResponse](c, 1, req).Resources[0]
+		received := roundTrip[*kmsg.IncrementalAlterConfigsResponse](c, 1, req).Resources[0]
 		c.Advance(time.Second)
-		if answer.ErrorCode == 0 {
+		if received.ErrorCode == 0 {
 			return ""
 		}
-		return *answer.ErrorMessage
+		return *received.ErrorMessage
 	}
 	for _, step := range []struct{ broker, name, value, reason string }{
 		{"1", "num.io.threads", "17", "num.io.threads=17, value should not be greater than double the current value 8 "},
@@ -713,12 +713,12 @@ func TestElectionsAndReassignments(t *testing.T) {
 	elect := kmsg.NewPtrElectLeadersRequest()
 	elect.Version = 2
 	elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: "orders", Partitions: []int32{0, 9}}}
-	elected := ask[*kmsg.ElectLeadersResponse](c, 3, elect).Topics[0].Partitions
+	elected := roundTrip[*kmsg.ElectLeadersResponse](c, 3, elect).Topics[0].Partitions
 	if elected[0].ErrorCode != 84 || elected[1].ErrorCode != 3 {
 		t.Errorf("elect: %+v", elected)
 	}
 	elect.Topics = nil
-	all := ask[*kmsg.ElectLeadersResponse](c, 3, elect)
+	all := roundTrip[*kmsg.ElectLeadersResponse](c, 3, elect)
 	if all.ErrorCode != 0 || len(all.Topics) != 2 || len(all.Topics[0].Partitions)+len(all.Topics[1].Partitions) != 0 {
 		t.Errorf("elect all where nothing is to be elected: %+v", all)
 	}
@@ -728,19 +728,19 @@ func TestElectionsAndReassignments(t *testing.T) {
 	move.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: "orders", Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
 		{Partition: 0, Replicas: []int32{1, 2, 3}}, {Partition: 1, Replicas: []int32{3, 1}}, {Partition: 9, Replicas: []int32{3}},
 	}}}
-	moved := ask[*kmsg.AlterPartitionAssignmentsResponse](c, 3, move).Topics[0].Partitions
+	moved := roundTrip[*kmsg.AlterPartitionAssignmentsResponse](c, 3, move).Topics[0].Partitions
 	if moved[0].ErrorCode != 38 || moved[1].ErrorCode != 0 || moved[2].ErrorCode != 3 {
 		t.Errorf("reassign: %+v", moved)
 	}
 	c.Advance(5 * time.Second)
 	list := kmsg.NewPtrListPartitionReassignmentsRequest()
-	if still := ask[*kmsg.ListPartitionReassignmentsResponse](c, 3, list).Topics; len(still) != 0 {
+	if still := roundTrip[*kmsg.ListPartitionReassignmentsResponse](c, 3, list).Topics; len(still) != 0 {
 		t.Errorf("reassignments under way: %+v", still)
 	}
 	name := "orders"
 	metadata := kmsg.NewPtrMetadataRequest()
 	metadata.Version, metadata.Topics = 12, []kmsg.MetadataRequestTopic{{Topic: &name}}
-	if p := ask[*kmsg.MetadataResponse](c, 3, metadata).Topics[0].Partitions[1]; !slices.Equal(p.Replicas, []int32{3, 1}) || p.Leader != 3 {
+	if p := roundTrip[*kmsg.MetadataResponse](c, 3, metadata).Topics[0].Partitions[1]; !slices.Equal(p.Replicas, []int32{3, 1}) || p.Leader != 3 {
 		t.Errorf("reassigned partition: %+v", p)
 	}
 }
@@ -752,7 +752,7 @@ func TestDescribeTopicPartitionsGoesByCursor(t *testing.T) {
 	req.ResponsePartitionLimit = 2
 	var seen []string
 	for range 10 {
-		resp := ask[*kmsg.DescribeTopicPartitionsResponse](c, 1, req)
+		resp := roundTrip[*kmsg.DescribeTopicPartitionsResponse](c, 1, req)
 		for _, topic := range resp.Topics {
 			for _, p := range topic.Partitions {
 				seen = append(seen, kafka.TopicPartition{Topic: *topic.Topic, Partition: p.Partition}.String())
@@ -771,14 +771,14 @@ func TestDescribeTopicPartitionsGoesByCursor(t *testing.T) {
 	named := kmsg.NewPtrDescribeTopicPartitionsRequest()
 	named.ResponsePartitionLimit = 100
 	named.Topics = []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: "missing"}}
-	if resp := ask[*kmsg.DescribeTopicPartitionsResponse](c, 1, named); resp.Topics[0].ErrorCode != 3 {
+	if resp := roundTrip[*kmsg.DescribeTopicPartitionsResponse](c, 1, named); resp.Topics[0].ErrorCode != 3 {
 		t.Errorf("a topic that does not exist: %+v", resp.Topics)
 	}
 }
 
 func TestDescribeClusterAndLogDirs(t *testing.T) {
 	c := newCluster(t, nil)
-	ask[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(1)))
+	roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(1)))
 	if err := c.Kill(3); err != nil {
 		t.Fatal(err)
 	}
@@ -786,19 +786,19 @@ func TestDescribeClusterAndLogDirs(t *testing.T) {
 	for _, fenced := range []bool{false, true} {
 		req := kmsg.NewPtrDescribeClusterRequest()
 		req.Version, req.EndpointType, req.IncludeFencedBrokers = 2, 1, fenced
-		resp := ask[*kmsg.DescribeClusterResponse](c, 1, req)
+		resp := roundTrip[*kmsg.DescribeClusterResponse](c, 1, req)
 		if want := map[bool]int{false: 2, true: 3}[fenced]; len(resp.Brokers) != want || resp.ClusterID == "" {
 			t.Errorf("fenced %v: %+v", fenced, resp)
 		}
 	}
 	controllers := kmsg.NewPtrDescribeClusterRequest()
 	controllers.Version, controllers.EndpointType = 2, 2
-	if resp := ask[*kmsg.DescribeClusterResponse](c, 1, controllers); resp.ErrorCode != 114 {
+	if resp := roundTrip[*kmsg.DescribeClusterResponse](c, 1, controllers); resp.ErrorCode != 114 {
 		t.Errorf("endpoints of controllers: error %d", resp.ErrorCode)
 	}
 	dirs := kmsg.NewPtrDescribeLogDirsRequest()
 	dirs.Version = 4
-	dir := ask[*kmsg.DescribeLogDirsResponse](c, 1, dirs).Dirs[0]
+	dir := roundTrip[*kmsg.DescribeLogDirsResponse](c, 1, dirs).Dirs[0]
 	if len(dir.Topics) != 1 || dir.Topics[0].Topic != "orders" || dir.Topics[0].Partitions[0].Size == 0 || dir.TotalBytes != 1<<40 || dir.UsableBytes != dir.TotalBytes-dir.Topics[0].Partitions[0].Size {
 		t.Errorf("log directory: %+v", dir)
 	}

@@ -41,11 +41,11 @@ func newConnection(d *dispatcher, listener Listener, socket net.Conn, running *s
 		raw:        socket,
 		info:       ConnInfo{Principal: AnonymousPrincipal, Listener: listener.Name},
 		writer: writer{
-			socket:  socket,
-			slots:   make(chan struct{}, maxUnanswered),
-			answers: make(chan answer, maxUnanswered+1),
-			closed:  make(chan struct{}),
-			loop:    d.broker.Loop,
+			socket:    socket,
+			slots:     make(chan struct{}, maxUnanswered),
+			responses: make(chan received, maxUnanswered+1),
+			closed:    make(chan struct{}),
+			loop:      d.broker.Loop,
 		},
 	}
 	c.relieved = func() { c.post(c.next) }
@@ -238,7 +238,7 @@ func (c *connection) reply(req request, resp kmsg.Response) {
 	}
 	c.busy = false
 	c.touch()
-	a := answer{correlationID: req.correlationID, response: resp}
+	a := received{correlationID: req.correlationID, response: resp}
 	if resp != nil {
 		a.size = int64(roomFor(resp))
 		if shape := c.broker().Shape; shape != nil {
@@ -254,7 +254,7 @@ func (c *connection) reply(req request, resp kmsg.Response) {
 func (c *connection) hangUp() {
 	c.waiting = nil
 	c.busy = true // permanently
-	c.put(answer{last: true})
+	c.put(received{last: true})
 }
 
 // serve writes responses until the connection closes, and then cleans up.

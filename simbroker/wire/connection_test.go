@@ -80,8 +80,8 @@ func (d *doorman) quiet(why string) {
 	}
 }
 
-// answer fails the nth started request.
-func (d *doorman) answer(n int, err error) {
+// respond fails the nth started request.
+func (d *doorman) respond(n int, err error) {
 	d.event(func() {
 		d.mu.Lock()
 		refuse := d.refuses[n]
@@ -162,16 +162,16 @@ func TestOneRequestOfAConnectionAtATime(t *testing.T) {
 
 	second.send(9, heartbeat())
 	d.await()
-	d.answer(1, kafka.ErrUnknownMemberID)
+	d.respond(1, kafka.ErrUnknownMemberID)
 	second.read(9, 25)
 
-	d.answer(0, kafka.ErrIllegalGeneration)
+	d.respond(0, kafka.ErrIllegalGeneration)
 	first.read(1, 22)
 	d.await()
-	d.answer(2, nil)
+	d.respond(2, nil)
 	first.read(2, 0)
 	d.await()
-	d.answer(3, nil)
+	d.respond(3, nil)
 	first.read(3, 0)
 }
 
@@ -183,7 +183,7 @@ func TestPausedBrokerIsSilentUntilResumed(t *testing.T) {
 	c.send(1, heartbeat())
 	d.await()
 	d.event(d.host.Pause)
-	d.answer(0, nil)
+	d.respond(0, nil)
 
 	late := d.dial()
 	late.send(7, heartbeat())
@@ -199,8 +199,8 @@ func TestPausedBrokerIsSilentUntilResumed(t *testing.T) {
 	c.read(1, 0)
 	d.await()
 	d.await()
-	d.answer(1, nil)
-	d.answer(2, nil)
+	d.respond(1, nil)
+	d.respond(2, nil)
 	c.read(2, 0)
 	late.read(7, 0)
 }
@@ -218,7 +218,7 @@ func TestKilledBrokerResetsAndRefuses(t *testing.T) {
 		d.host.Kill()
 	})
 	c.closed(true)
-	d.answer(0, nil) // from a component that has not noticed yet
+	d.respond(0, nil) // from a component that has not noticed yet
 	d.quiet("at a killed broker")
 	if _, err := net.Dial("tcp", d.addr); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("dial a killed broker: %v", err)
@@ -229,7 +229,7 @@ func TestKilledBrokerResetsAndRefuses(t *testing.T) {
 	again := d.dial()
 	again.send(3, heartbeat())
 	d.await()
-	d.answer(1, nil)
+	d.respond(1, nil)
 	again.read(3, 0)
 }
 
@@ -263,7 +263,7 @@ func TestUnservableRequestsCloseTheConnection(t *testing.T) {
 			c.send(1, heartbeat())
 			c.Write(test.bytes)
 			d.await()
-			d.answer(0, nil)
+			d.respond(0, nil)
 			c.read(1, 0)
 			c.closed(false)
 		})
@@ -279,10 +279,10 @@ func TestRequestsBeforeAHalfCloseAreAnswered(t *testing.T) {
 	c.send(2, heartbeat())
 	c.Conn.(*net.TCPConn).CloseWrite()
 	d.await()
-	d.answer(0, nil)
+	d.respond(0, nil)
 	c.read(1, 0)
 	d.await()
-	d.answer(1, nil)
+	d.respond(1, nil)
 	c.read(2, 0)
 	c.closed(false)
 }

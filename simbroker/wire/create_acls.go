@@ -17,8 +17,8 @@ func (c *call) createACLs(req *kmsg.CreateACLsRequest) {
 		return
 	}
 	bindings := make([]acl.Binding, len(req.Creations))
-	for i, asked := range req.Creations {
-		b, ok := aclWords(asked.ResourceType, asked.ResourcePatternType, asked.Operation, asked.PermissionType)
+	for i, requested := range req.Creations {
+		b, ok := aclWords(requested.ResourceType, requested.ResourcePatternType, requested.Operation, requested.PermissionType)
 		if !ok {
 			c.hangUp()
 			return
@@ -27,7 +27,7 @@ func (c *call) createACLs(req *kmsg.CreateACLsRequest) {
 			c.refuse(kafka.ErrUnknownServerError)
 			return
 		}
-		b.Name, b.Principal, b.Host = asked.ResourceName, asked.Principal, asked.Host
+		b.Name, b.Principal, b.Host = requested.ResourceName, requested.Principal, requested.Host
 		bindings[i] = b
 	}
 	c.cluster().CreateACLs(bindings, func(errs []error) {

@@ -49,11 +49,11 @@ func (c *call) createTopics(req *kmsg.CreateTopicsRequest) {
 		return
 	}
 	c.cluster().CreateTopics(topics, req.ValidateOnly, func(created []controller.CreatedTopic) {
-		answers := make([]kmsg.CreateTopicsResponseTopic, 0, len(req.Topics))
+		responses := make([]kmsg.CreateTopicsResponseTopic, 0, len(req.Topics))
 		for i, t := range created {
-			answers = append(answers, c.createdTopic(topics[i].Name, t))
+			responses = append(responses, c.createdTopic(topics[i].Name, t))
 		}
-		resp.Topics = append(answers, resp.Topics...)
+		resp.Topics = append(responses, resp.Topics...)
 		c.send(resp)
 	})
 }

@@ -17,7 +17,7 @@ func (c *call) deleteACLs(req *kmsg.DeleteACLsRequest) {
 	resp := kmsg.NewPtrDeleteACLsResponse()
 	resp.Results = make([]kmsg.DeleteACLsResponseResult, len(req.Filters))
 	var filters []acl.Filter
-	var asked []int // their indexes in the request
+	var requested []int // their indexes in the request
 	for i, f := range req.Filters {
 		words, ok := aclWords(f.ResourceType, f.ResourcePatternType, f.Operation, f.PermissionType)
 		if !ok {
@@ -28,11 +28,11 @@ func (c *call) deleteACLs(req *kmsg.DeleteACLsRequest) {
 			resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = codeOf(err), messageOf(err)
 			continue
 		}
-		filters, asked = append(filters, filterOf(words, f.ResourceName, f.Principal, f.Host)), append(asked, i)
+		filters, requested = append(filters, filterOf(words, f.ResourceName, f.Principal, f.Host)), append(requested, i)
 	}
 	c.cluster().DeleteACLs(filters, func(deleted [][]acl.Binding) {
 		for i, bindings := range deleted {
-			resp.Results[asked[i]].MatchingACLs = matchingACLs(bindings)
+			resp.Results[requested[i]].MatchingACLs = matchingACLs(bindings)
 		}
 		c.send(resp)
 	})

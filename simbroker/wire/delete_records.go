@@ -16,7 +16,7 @@ func (c *call) deleteRecords(req *kmsg.DeleteRecordsRequest) {
 	}, func(p *kmsg.DeleteRecordsRequestTopicPartition) int32 { return p.Partition })
 	resp := refuseDeleteRecords(&kmsg.DeleteRecordsRequest{Topics: topics}, 0).(*kmsg.DeleteRecordsResponse)
 	var partitions []replica.DeleteRecordsPartition
-	var asked []place
+	var requested []place
 	for i, t := range topics {
 		for j, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
@@ -25,7 +25,7 @@ func (c *call) deleteRecords(req *kmsg.DeleteRecordsRequest) {
 				continue
 			}
 			partitions = append(partitions, replica.DeleteRecordsPartition{Partition: tp, Offset: kafka.Offset(p.Offset)})
-			asked = append(asked, place{i, j})
+			requested = append(requested, place{i, j})
 		}
 	}
 	if len(partitions) == 0 {
@@ -34,8 +34,8 @@ func (c *call) deleteRecords(req *kmsg.DeleteRecordsRequest) {
 	}
 	c.broker.Replicas.DeleteRecords(partitions, milliseconds(req.TimeoutMillis), func(deleted []replica.DeletedRecords) {
 		for k, d := range deleted {
-			answer := &resp.Topics[asked[k].topic].Partitions[asked[k].partition]
-			answer.LowWatermark, answer.ErrorCode = int64(d.LowWatermark), codeOf(d.Err)
+			received := &resp.Topics[requested[k].topic].Partitions[requested[k].partition]
+			received.LowWatermark, received.ErrorCode = int64(d.LowWatermark), codeOf(d.Err)
 		}
 		c.send(resp)
 	})

@@ -26,7 +26,7 @@ func (c *call) deleteTopics(req *kmsg.DeleteTopicsRequest) {
 	var topics []controller.TopicResult
 	for _, t := range c.distinctDeletions(deletableTopics(req)) {
 		if t.err != nil {
-			resp.Topics = append(resp.Topics, deletedTopic(t.shown(), t.asked.TopicID, t.err))
+			resp.Topics = append(resp.Topics, deletedTopic(t.shown(), t.requested.TopicID, t.err))
 		} else {
 			topics = append(topics, t.target())
 		}
@@ -60,15 +60,15 @@ func deletableTopics(req *kmsg.DeleteTopicsRequest) []kmsg.DeleteTopicsRequestTo
 
 // deletion is the request to delete one topic.
 type deletion struct {
-	asked kmsg.DeleteTopicsRequestTopic
-	name  string
-	err   error
+	requested kmsg.DeleteTopicsRequestTopic
+	name      string
+	err       error
 }
 
 // target returns the topic as the request identified it, by name or by ID.
 func (d *deletion) target() controller.TopicResult {
-	if d.asked.Topic == nil {
-		return controller.TopicResult{ID: d.asked.TopicID}
+	if d.requested.Topic == nil {
+		return controller.TopicResult{ID: d.requested.TopicID}
 	}
 	return controller.TopicResult{Name: d.name}
 }
@@ -76,10 +76,10 @@ func (d *deletion) target() controller.TopicResult {
 // shown returns the topic name for an error response. For a request by ID, it
 // is set only if the client is authorized to see it.
 func (d *deletion) shown() *string {
-	if d.asked.Topic == nil && d.name != "" {
+	if d.requested.Topic == nil && d.name != "" {
 		return &d.name
 	}
-	return d.asked.Topic
+	return d.requested.Topic
 }
 
 // distinctDeletions merges duplicate deletions of a topic into one and fails it
@@ -88,14 +88,14 @@ func (c *call) distinctDeletions(topics []kmsg.DeleteTopicsRequestTopic) []*dele
 	var distinct []*deletion
 	first := make(map[topicKey]*deletion)
 	for _, t := range topics {
-		d := &deletion{asked: t}
+		d := &deletion{requested: t}
 		d.name, d.err = c.deletableTopic(t)
 		key := topicKey{name: d.name}
 		if d.err != nil {
 			key = topicKey{stringOf(t.Topic), t.TopicID}
 		}
 		if before := first[key]; before != nil && domainError(d.err) != kafka.ErrInvalidRequest {
-			before.err = duplicateDeletion(before.asked, t)
+			before.err = duplicateDeletion(before.requested, t)
 			continue
 		}
 		first[key] = d

@@ -47,20 +47,20 @@ func (c *call) describeConfigs(req *kmsg.DescribeConfigsRequest) {
 	resp := kmsg.NewPtrDescribeConfigsResponse()
 	for _, r := range req.Resources {
 		entries, err := c.configsOf(r)
-		answer := kmsg.NewDescribeConfigsResponseResource()
-		answer.ResourceType, answer.ResourceName = r.ResourceType, r.ResourceName
-		answer.ErrorCode, answer.ErrorMessage = codeOf(err), messageOf(err)
-		if answer.ErrorMessage == nil {
-			answer.ErrorMessage = new(string) // Kafka has no null here
+		received := kmsg.NewDescribeConfigsResponseResource()
+		received.ResourceType, received.ResourceName = r.ResourceType, r.ResourceName
+		received.ErrorCode, received.ErrorMessage = codeOf(err), messageOf(err)
+		if received.ErrorMessage == nil {
+			received.ErrorMessage = new(string) // Kafka has no null here
 		}
 		for _, e := range entries {
 			config := describedConfig(e, req.IncludeSynonyms)
 			if d, ok := property.Lookup(resourceTypes[r.ResourceType], e.Name); ok && req.IncludeDocumentation {
 				config.Documentation = kmsg.StringPtr(d.Documentation())
 			}
-			answer.Configs = append(answer.Configs, config)
+			received.Configs = append(received.Configs, config)
 		}
-		resp.Resources = append(resp.Resources, answer)
+		resp.Resources = append(resp.Resources, received)
 	}
 	c.send(resp)
 }
@@ -143,9 +143,9 @@ func describedConfig(e property.Entry, synonyms bool) kmsg.DescribeConfigsRespon
 func refuseDescribeConfigs(req *kmsg.DescribeConfigsRequest, code int16) kmsg.Response {
 	resp := kmsg.NewPtrDescribeConfigsResponse()
 	for _, r := range req.Resources {
-		answer := kmsg.NewDescribeConfigsResponseResource()
-		answer.ResourceType, answer.ResourceName, answer.ErrorCode = r.ResourceType, r.ResourceName, code
-		resp.Resources = append(resp.Resources, answer)
+		received := kmsg.NewDescribeConfigsResponseResource()
+		received.ResourceType, received.ResourceName, received.ErrorCode = r.ResourceType, r.ResourceName, code
+		resp.Resources = append(resp.Resources, received)
 	}
 	return resp
 }

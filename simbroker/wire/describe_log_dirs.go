@@ -63,7 +63,7 @@ func (c *call) logDirTopics(req *kmsg.DescribeLogDirsRequest) []kmsg.DescribeLog
 	var topics []kmsg.DescribeLogDirsResponseDirTopic
 	for _, tp := range c.broker.Replicas.Partitions() { // in order, hence by topic
 		status, ok := c.broker.Replicas.Status(tp)
-		if !ok || !asksForLogDir(req, tp) {
+		if !ok || !requestsLogDir(req, tp) {
 			continue
 		}
 		if n := len(topics); n == 0 || topics[n-1].Topic != tp.Topic {
@@ -80,7 +80,7 @@ func (c *call) logDirTopics(req *kmsg.DescribeLogDirsRequest) []kmsg.DescribeLog
 	return topics
 }
 
-func asksForLogDir(req *kmsg.DescribeLogDirsRequest, tp kafka.TopicPartition) bool {
+func requestsLogDir(req *kmsg.DescribeLogDirsRequest, tp kafka.TopicPartition) bool {
 	return req.Topics == nil || slices.ContainsFunc(req.Topics, func(t kmsg.DescribeLogDirsRequestTopic) bool {
 		return t.Topic == tp.Topic && slices.Contains(t.Partitions, tp.Partition)
 	})

@@ -35,10 +35,10 @@ func (c *call) describeShareGroupOffsets(req *kmsg.DescribeShareGroupOffsetsRequ
 }
 
 // describeShareOffsets describes one group.
-func (c *call) describeShareOffsets(asked *kmsg.DescribeShareGroupOffsetsRequestGroup, done func(kmsg.DescribeShareGroupOffsetsResponseGroup)) {
+func (c *call) describeShareOffsets(requested *kmsg.DescribeShareGroupOffsetsRequestGroup, done func(kmsg.DescribeShareGroupOffsetsResponseGroup)) {
 	g := kmsg.NewDescribeShareGroupOffsetsResponseGroup()
-	g.GroupID = asked.GroupID
-	shared, err := c.describableShared(asked)
+	g.GroupID = requested.GroupID
+	shared, err := c.describableShared(requested)
 	if err != nil {
 		g.ErrorCode, g.ErrorMessage = codeOf(err), messageOf(err)
 		done(g)
@@ -59,16 +59,16 @@ func (c *call) describeShareOffsets(asked *kmsg.DescribeShareGroupOffsetsRequest
 
 // describableShared returns the requested partitions of a group or, if none are
 // named, all that the client may describe.
-func (c *call) describableShared(asked *kmsg.DescribeShareGroupOffsetsRequestGroup) ([]group.AssignedTopic, error) {
+func (c *call) describableShared(requested *kmsg.DescribeShareGroupOffsetsRequestGroup) ([]group.AssignedTopic, error) {
 	switch {
 	case !c.finalized("share.version", ""):
 		return nil, kafka.ErrUnsupportedVersion
-	case !c.may(acl.Describe, acl.Group, asked.GroupID):
+	case !c.may(acl.Describe, acl.Group, requested.GroupID):
 		return nil, kafka.ErrGroupAuthorizationFailed
-	case asked.Topics != nil: // which needs no coordinator
-		return c.namedShared(asked.Topics), nil
+	case requested.Topics != nil: // which needs no coordinator
+		return c.namedShared(requested.Topics), nil
 	}
-	shared, err := c.broker.Groups.SharedPartitions(asked.GroupID)
+	shared, err := c.broker.Groups.SharedPartitions(requested.GroupID)
 	return slices.DeleteFunc(shared, func(t group.AssignedTopic) bool { return !c.may(acl.Describe, acl.Topic, t.Topic) }), err
 }
 

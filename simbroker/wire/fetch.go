@@ -27,7 +27,7 @@ func (c *call) fetch(req *kmsg.FetchRequest) {
 		c.refuse(err)
 		return
 	}
-	answer := &fetchAnswer{version: req.Version, resp: kmsg.NewPtrFetchResponse()}
+	received := &fetchResponse{version: req.Version, resp: kmsg.NewPtrFetchResponse()}
 	query := replica.FetchRequest{
 		ReplicaID:     fetchingReplica(req),
 		Isolation:     replica.IsolationLevel(req.IsolationLevel),
@@ -39,24 +39,24 @@ func (c *call) fetch(req *kmsg.FetchRequest) {
 		MaxBytes:      int(req.MaxBytes),
 	}
 	for i := range topics {
-		c.fetchTopic(&topics[i], &query, answer)
+		c.fetchTopic(&topics[i], &query, received)
 	}
 	if len(query.Partitions) == 0 {
-		context.finish(answer.resp)
-		c.send(answer.resp)
+		context.finish(received.resp)
+		c.send(received.resp)
 		return
 	}
 	c.broker.Replicas.Fetch(query, func(result replica.FetchResult) {
 		for k := range result.Partitions {
 			p := &result.Partitions[k]
-			answer.set(answer.asked[k], p)
+			received.set(received.requested[k], p)
 			if req.Version >= 16 && leaderMoved(p.Err) {
-				answer.name(answer.asked[k], c.presentLeader(p.Partition, p.Leader, p.LeaderEpoch))
+				received.name(received.requested[k], c.presentLeader(p.Partition, p.Leader, p.LeaderEpoch))
 			}
 		}
-		answer.resp.Brokers = c.endpoints(answer.leaders)
-		context.finish(answer.resp)
-		c.send(answer.resp)
+		received.resp.Brokers = c.endpoints(received.leaders)
+		context.finish(received.resp)
+		c.send(received.resp)
 	})
 }
 
@@ -81,11 +81,11 @@ func fetchingReplica(req *kmsg.FetchRequest) kafka.BrokerID {
 
 // fetchTopic adds a topic to the response, and its fetchable partitions to the
 // replica manager's request.
-func (c *call) fetchTopic(t *kmsg.FetchRequestTopic, query *replica.FetchRequest, answer *fetchAnswer) {
+func (c *call) fetchTopic(t *kmsg.FetchRequestTopic, query *replica.FetchRequest, received *fetchResponse) {
 	topic := kmsg.NewFetchResponseTopic()
 	topic.Topic, topic.TopicID = t.Topic, t.TopicID
 	topic.Partitions = make([]kmsg.FetchResponseTopicPartition, len(t.Partitions))
-	name, topicErr := c.topicName(t.Topic, t.TopicID, answer.version >= 13)
+	name, topicErr := c.topicName(t.Topic, t.TopicID, received.version >= 13)
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
 		tp := kafka.TopicPartition{Topic: name, Partition: p.Partition}
@@ -99,9 +99,9 @@ func (c *call) fetchTopic(t *kmsg.FetchRequestTopic, query *replica.FetchRequest
 			continue
 		}
 		query.Partitions = append(query.Partitions, fetchPosition(tp, t.TopicID, p))
-		answer.asked = append(answer.asked, place{len(answer.resp.Topics), i})
+		received.requested = append(received.requested, place{len(received.resp.Topics), i})
 	}
-	answer.resp.Topics = append(answer.resp.Topics, topic)
+	received.resp.Topics = append(received.resp.Topics, topic)
 }
 
 // checkFetch returns the error for a partition that cannot be fetched by a
@@ -131,39 +131,39 @@ func fetchPosition(tp kafka.TopicPartition, id kafka.TopicID, p *kmsg.FetchReque
 	}
 }
 
-// fetchAnswer is a Fetch response under construction.
-type fetchAnswer struct {
-	version int16
-	resp    *kmsg.FetchResponse
-	asked   []place // positions of the partitions passed to the replica manager
+// fetchResponse is a Fetch response under construction.
+type fetchResponse struct {
+	version   int16
+	resp      *kmsg.FetchResponse
+	requested []place // positions of the partitions passed to the replica manager
 	// leaders are those whose addresses the client needs.
 	leaders []kafka.BrokerID
 }
 
-func (a *fetchAnswer) set(at place, p *replica.FetchedPartition) {
-	answer := unfetchedPartition(p.Partition.Partition, codeOf(p.Err))
+func (a *fetchResponse) set(at place, p *replica.FetchedPartition) {
+	received := unfetchedPartition(p.Partition.Partition, codeOf(p.Err))
 	switch domainError(p.Err) {
 	case "":
-		answer.HighWatermark, answer.LastStableOffset = int64(p.HighWatermark), int64(p.LastStableOffset)
-		answer.LogStartOffset, answer.PreferredReadReplica = int64(p.LogStartOffset), int32(p.Preferred)
-		answer.RecordBatches = p.Records.Bytes()
-		answer.AbortedTransactions = abortedTransactions(p)
-		if answer.RecordBatches == nil {
-			answer.RecordBatches = []byte{}
+		received.HighWatermark, received.LastStableOffset = int64(p.HighWatermark), int64(p.LastStableOffset)
+		received.LogStartOffset, received.PreferredReadReplica = int64(p.LogStartOffset), int32(p.Preferred)
+		received.RecordBatches = p.Records.Bytes()
+		received.AbortedTransactions = abortedTransactions(p)
+		if received.RecordBatches == nil {
+			received.RecordBatches = []byte{}
 		}
 		if p.Diverging != nil {
-			answer.DivergingEpoch.Epoch, answer.DivergingEpoch.EndOffset = int32(p.Diverging.Epoch), int64(p.Diverging.EndOffset)
+			received.DivergingEpoch.Epoch, received.DivergingEpoch.EndOffset = int32(p.Diverging.Epoch), int64(p.Diverging.EndOffset)
 		}
 	case kafka.ErrKafkaStorageError:
 		if a.version <= 5 { // which does not know it
-			answer.ErrorCode = codeOf(kafka.ErrNotLeaderOrFollower)
+			received.ErrorCode = codeOf(kafka.ErrNotLeaderOrFollower)
 		}
 	}
-	a.resp.Topics[at.topic].Partitions[at.partition] = answer
+	a.resp.Topics[at.topic].Partitions[at.partition] = received
 }
 
 // name adds a partition's leader to the response.
-func (a *fetchAnswer) name(at place, leader leadership) {
+func (a *fetchResponse) name(at place, leader leadership) {
 	p := &a.resp.Topics[at.topic].Partitions[at.partition]
 	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = int32(leader.id), int32(leader.epoch)
 	a.leaders = append(a.leaders, leader.id)

@@ -214,14 +214,14 @@ func (p *fetchedInSession) turn() int {
 
 // update reports whether a partition's response has anything new for the client,
 // and records it as sent.
-func (p *fetchedInSession) update(answer *kmsg.FetchResponseTopicPartition) (news bool) {
+func (p *fetchedInSession) update(received *kmsg.FetchResponseTopicPartition) (news bool) {
 	if p == nil {
 		return true // forgotten meanwhile
 	}
-	news = len(answer.RecordBatches) > 0 || answer.ErrorCode != 0 || answer.DivergingEpoch.EndOffset >= 0 || answer.PreferredReadReplica >= 0 ||
-		answer.HighWatermark != p.toldHighWatermark || answer.LogStartOffset != p.toldLogStart
-	p.toldHighWatermark, p.toldLogStart = answer.HighWatermark, answer.LogStartOffset
-	if answer.ErrorCode != 0 {
+	news = len(received.RecordBatches) > 0 || received.ErrorCode != 0 || received.DivergingEpoch.EndOffset >= 0 || received.PreferredReadReplica >= 0 ||
+		received.HighWatermark != p.toldHighWatermark || received.LogStartOffset != p.toldLogStart
+	p.toldHighWatermark, p.toldLogStart = received.HighWatermark, received.LogStartOffset
+	if received.ErrorCode != 0 {
 		p.toldHighWatermark = -1 // resend it after the error, whatever its value
 	}
 	return news

@@ -38,7 +38,7 @@ func (c *sessionClient) fetch(words ...string) string {
 		t.Topic, t.Partitions = topic, []kmsg.FetchRequestTopicPartition{p}
 		req.Topics = append(req.Topics, t)
 	}
-	resp := ask[*kmsg.FetchResponse](c.cluster, 2, req)
+	resp := roundTrip[*kmsg.FetchResponse](c.cluster, 2, req)
 	if resp.ErrorCode != 0 {
 		return fmt.Sprintf("error %d", resp.ErrorCode)
 	}
@@ -73,7 +73,7 @@ func TestFetchSessions(t *testing.T) {
 	c := &sessionClient{cluster: newCluster(t, nil), version: 12}
 	produce := func(topic string, partition int32) {
 		t.Helper()
-		if p := ask[*kmsg.ProduceResponse](c.cluster, 2, produceRequest(12, topic, [16]byte{}, partition, records(1))).Topics[0].Partitions[0]; p.ErrorCode != 0 {
+		if p := roundTrip[*kmsg.ProduceResponse](c.cluster, 2, produceRequest(12, topic, [16]byte{}, partition, records(1))).Topics[0].Partitions[0]; p.ErrorCode != 0 {
 			t.Fatalf("error %d", p.ErrorCode)
 		}
 		c.Advance(time.Second)

@@ -39,14 +39,14 @@ func FuzzRequests(f *testing.F) {
 		g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), topics: [][16]byte{c.topicID("orders"), c.topicID("single")}}
 		coordinator := c.coordinator(0, "g")
 		c.coordinator(1, "0")
-		served := ask[*kmsg.ApiVersionsResponse](c, 1, &kmsg.ApiVersionsRequest{}).ApiKeys
+		served := roundTrip[*kmsg.ApiVersionsResponse](c, 1, &kmsg.ApiVersionsRequest{}).ApiKeys
 		for range 3000 {
 			req := g.request(served, themes[seed%uint64(len(themes))])
 			broker := oneOf(g, 1, 2, 3, 2, coordinator, coordinator)
 			_, _ = c.Send(simbroker.Client{}, broker, req) // some versions are shown and not served
 			c.Advance(oneOf[time.Duration](g, 0, 10, 50) * time.Millisecond)
 			if req.Key() == kmsg.JoinGroup.Int16() {
-				g.members = ask[*kmsg.DescribeGroupsResponse](c, coordinator, &kmsg.DescribeGroupsRequest{Groups: []string{"g"}}).Groups[0].Members
+				g.members = roundTrip[*kmsg.DescribeGroupsResponse](c, coordinator, &kmsg.DescribeGroupsRequest{Groups: []string{"g"}}).Groups[0].Members
 			}
 			if g.IntN(500) == 0 {
 				if err := c.Kill(broker); err != nil {

@@ -27,7 +27,7 @@ func (c *call) incrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest)
 	}
 	errs := make([]error, len(req.Resources))
 	var alterations []controller.ConfigAlteration
-	var asked []int // their indexes in the request
+	var requested []int // their indexes in the request
 	for i, r := range req.Resources {
 		if times[identity{r.ResourceType, r.ResourceName}] > 1 {
 			errs[i] = invalidRequest("Each resource must appear at most once.")
@@ -42,18 +42,18 @@ func (c *call) incrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest)
 			errs[i] = err
 			continue
 		}
-		alterations, asked = append(alterations, alteration), append(asked, i)
+		alterations, requested = append(alterations, alteration), append(requested, i)
 	}
 	c.cluster().AlterConfigs(alterations, req.ValidateOnly, func(results []controller.ConfigResult) {
 		for i, r := range results {
-			errs[asked[i]] = r.Err
+			errs[requested[i]] = r.Err
 		}
 		resp := kmsg.NewPtrIncrementalAlterConfigsResponse()
 		for i, r := range req.Resources {
-			answer := kmsg.NewIncrementalAlterConfigsResponseResource()
-			answer.ResourceType, answer.ResourceName = r.ResourceType, r.ResourceName
-			answer.ErrorCode, answer.ErrorMessage = codeOf(errs[i]), messageOf(errs[i])
-			resp.Resources = append(resp.Resources, answer)
+			received := kmsg.NewIncrementalAlterConfigsResponseResource()
+			received.ResourceType, received.ResourceName = r.ResourceType, r.ResourceName
+			received.ErrorCode, received.ErrorMessage = codeOf(errs[i]), messageOf(errs[i])
+			resp.Resources = append(resp.Resources, received)
 		}
 		c.send(resp)
 	})
@@ -127,9 +127,9 @@ func unknownConfigOp(kind property.Resource, op kmsg.IncrementalAlterConfigOp) e
 func refuseIncrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest, code int16) kmsg.Response {
 	resp := kmsg.NewPtrIncrementalAlterConfigsResponse()
 	for _, r := range req.Resources {
-		answer := kmsg.NewIncrementalAlterConfigsResponseResource()
-		answer.ResourceType, answer.ResourceName, answer.ErrorCode = r.ResourceType, r.ResourceName, code
-		resp.Resources = append(resp.Resources, answer)
+		received := kmsg.NewIncrementalAlterConfigsResponseResource()
+		received.ResourceType, received.ResourceName, received.ErrorCode = r.ResourceType, r.ResourceName, code
+		resp.Resources = append(resp.Resources, received)
 	}
 	return resp
 }

@@ -112,15 +112,15 @@ func TestConnectionsOfABroker(t *testing.T) {
 	first, second := connect(t, cluster), connect(t, cluster)
 	served := func(socket net.Conn) chan struct{} {
 		request(t, socket)
-		answered := make(chan struct{})
+		responded := make(chan struct{})
 		go func() {
-			defer close(answered)
+			defer close(responded)
 			var prefix [4]byte
 			if _, err := io.ReadFull(socket, prefix[:]); err == nil {
 				io.CopyN(io.Discard, socket, int64(binary.BigEndian.Uint32(prefix[:])))
 			}
 		}()
-		return answered
+		return responded
 	}
 	<-served(first)
 	waits := served(second)

@@ -33,8 +33,8 @@ func (c *call) listOffsets(req *kmsg.ListOffsetsRequest) {
 		topic.Topic = req.Topics[i].Topic
 		for _, p := range req.Topics[i].Partitions {
 			tp := kafka.TopicPartition{Topic: topic.Topic, Partition: p.Partition}
-			answered, twice := repeated[tp]
-			if answered {
+			responded, twice := repeated[tp]
+			if responded {
 				continue
 			}
 			listed, err := c.listOffset(req, tp, p, twice)

@@ -23,7 +23,7 @@ func (c *call) listPartitionReassignments(req *kmsg.ListPartitionReassignmentsRe
 		topic := kmsg.NewListPartitionReassignmentsResponseTopic()
 		topic.Topic = t.Name
 		for i, p := range t.Partitions {
-			if len(p.Adding)+len(p.Removing) > 0 && asksForReassignment(req, t.Name, int32(i)) {
+			if len(p.Adding)+len(p.Removing) > 0 && requestsReassignment(req, t.Name, int32(i)) {
 				topic.Partitions = append(topic.Partitions, reassignedPartition(int32(i), p))
 			}
 		}
@@ -34,7 +34,7 @@ func (c *call) listPartitionReassignments(req *kmsg.ListPartitionReassignmentsRe
 	c.send(resp)
 }
 
-func asksForReassignment(req *kmsg.ListPartitionReassignmentsRequest, topic string, partition int32) bool {
+func requestsReassignment(req *kmsg.ListPartitionReassignmentsRequest, topic string, partition int32) bool {
 	return req.Topics == nil || slices.ContainsFunc(req.Topics, func(t kmsg.ListPartitionReassignmentsRequestTopic) bool {
 		return t.Topic == topic && slices.Contains(t.Partitions, partition)
 	})

@@ -88,7 +88,7 @@ func (l *login) handle(content []byte) {
 		return
 	}
 	l.handleRequest(l.call(req, func(resp kmsg.Response) {
-		l.conn.put(answer{correlationID: req.correlationID, response: resp})
+		l.conn.put(received{correlationID: req.correlationID, response: resp})
 	}))
 }
 
@@ -217,14 +217,14 @@ func (l *login) failure(err error) *string {
 
 // handleToken passes a bare token to the mechanism. A failure gets no response.
 func (l *login) handleToken(token []byte) {
-	answered, done, err := l.exchange.Next(token)
+	responded, done, err := l.exchange.Next(token)
 	if err != nil {
 		l.fail(func() {})
 		return
 	}
 	l.passed(done)
-	bare := binary.BigEndian.AppendUint32(nil, uint32(len(answered)))
-	l.conn.put(answer{bare: append(bare, answered...)})
+	bare := binary.BigEndian.AppendUint32(nil, uint32(len(responded)))
+	l.conn.put(received{bare: append(bare, responded...)})
 	l.settled(!done)
 }
 
@@ -238,11 +238,11 @@ func (l *login) passed(done bool) {
 
 // fail responds and closes the connection, after a delay that slows password
 // guessing.
-func (l *login) fail(answer func()) {
+func (l *login) fail(received func()) {
 	broker := l.conn.broker()
 	broker.Host.After(broker.Cluster.Config().Duration("connection.failed.authentication.delay.ms"), func() {
 		l.conn.waiting = nil // it is not handled any more
-		answer()
+		received()
 		l.conn.hangUp()
 	})
 }

@@ -79,8 +79,8 @@ func authenticateRequest(version int16, password string) *kmsg.SASLAuthenticateR
 	return req
 }
 
-// ask sends a request and reads its response.
-func ask[R kmsg.Response](c *client, req kmsg.Request) R {
+// roundTrip sends a request and reads its response.
+func roundTrip[R kmsg.Response](c *client, req kmsg.Request) R {
 	c.t.Helper()
 	c.send(1, req)
 	content, err := readFrame(c.from, maxRequestSize)
@@ -100,10 +100,10 @@ func ask[R kmsg.Response](c *client, req kmsg.Request) R {
 
 func (c *client) logIn() {
 	c.t.Helper()
-	if code := ask[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "PLAIN")).ErrorCode; code != 0 {
+	if code := roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "PLAIN")).ErrorCode; code != 0 {
 		c.t.Fatalf("handshake: %d", code)
 	}
-	if got := ask[*kmsg.SASLAuthenticateResponse](c, authenticateRequest(2, "secret")); got.ErrorCode != 0 || got.SessionLifetimeMillis != 0 {
+	if got := roundTrip[*kmsg.SASLAuthenticateResponse](c, authenticateRequest(2, "secret")); got.ErrorCode != 0 || got.SessionLifetimeMillis != 0 {
 		c.t.Fatalf("authenticate: %+v", got)
 	}
 }
@@ -119,17 +119,17 @@ func TestLogin(t *testing.T) {
 
 	t.Run("after it, requests are served", func(t *testing.T) {
 		c := g.dial()
-		if got := ask[*kmsg.ApiVersionsResponse](c, versionsRequest(4)); got.ErrorCode != 0 {
+		if got := roundTrip[*kmsg.ApiVersionsResponse](c, versionsRequest(4)); got.ErrorCode != 0 {
 			t.Fatalf("ApiVersions: %d", got.ErrorCode)
 		}
 		c.logIn()
-		if got := ask[*kmsg.ApiVersionsResponse](c, versionsRequest(4)); got.ErrorCode != 0 {
+		if got := roundTrip[*kmsg.ApiVersionsResponse](c, versionsRequest(4)); got.ErrorCode != 0 {
 			t.Errorf("ApiVersions after the login: %d", got.ErrorCode)
 		}
-		if got := ask[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "PLAIN")); got.ErrorCode != 34 {
+		if got := roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "PLAIN")); got.ErrorCode != 34 {
 			t.Errorf("a second handshake: %d, want ILLEGAL_SASL_STATE(34)", got.ErrorCode)
 		}
-		if got := ask[*kmsg.SASLAuthenticateResponse](c, authenticateRequest(2, "secret")); got.ErrorCode != 34 {
+		if got := roundTrip[*kmsg.SASLAuthenticateResponse](c, authenticateRequest(2, "secret")); got.ErrorCode != 34 {
 			t.Errorf("a second authentication: %d, want ILLEGAL_SASL_STATE(34)", got.ErrorCode)
 		}
 	})
@@ -143,35 +143,35 @@ func TestLogin(t *testing.T) {
 		if content, err := readFrame(c.from, maxRequestSize); err != nil || binary.BigEndian.Uint16(content[4:]) != 35 {
 			t.Fatalf("v99: %x, %v", content, err)
 		}
-		if got := ask[*kmsg.ApiVersionsResponse](c, versionsRequest(3)); got.ErrorCode != 0 {
+		if got := roundTrip[*kmsg.ApiVersionsResponse](c, versionsRequest(3)); got.ErrorCode != 0 {
 			t.Errorf("v3: %d", got.ErrorCode)
 		}
 		c.logIn()
 	})
 	t.Run("without Kafka's header", func(t *testing.T) {
 		c := g.dial()
-		if code := ask[*kmsg.SASLHandshakeResponse](c, handshakeRequest(0, "PLAIN")).ErrorCode; code != 0 {
+		if code := roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(0, "PLAIN")).ErrorCode; code != 0 {
 			t.Fatalf("handshake: %d", code)
 		}
 		c.token("\x00alice\x00secret")
-		if answer, err := readFrame(c.from, maxRequestSize); err != nil || len(answer) != 0 {
-			t.Fatalf("token: %x, %v", answer, err)
+		if received, err := readFrame(c.from, maxRequestSize); err != nil || len(received) != 0 {
+			t.Fatalf("token: %x, %v", received, err)
 		}
-		if got := ask[*kmsg.ApiVersionsResponse](c, versionsRequest(4)); got.ErrorCode != 0 {
+		if got := roundTrip[*kmsg.ApiVersionsResponse](c, versionsRequest(4)); got.ErrorCode != 0 {
 			t.Errorf("ApiVersions after the login: %d", got.ErrorCode)
 		}
 	})
 	t.Run("without Kafka's header, with a wrong password", func(t *testing.T) {
 		c := g.dial()
-		ask[*kmsg.SASLHandshakeResponse](c, handshakeRequest(0, "PLAIN"))
+		roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(0, "PLAIN"))
 		c.token("\x00alice\x00wrong")
 		c.closed(false)
 	})
 	t.Run("with a wrong password", func(t *testing.T) {
 		c := g.dial()
-		ask[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "PLAIN"))
+		roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "PLAIN"))
 		begun := time.Now()
-		got := ask[*kmsg.SASLAuthenticateResponse](c, authenticateRequest(1, "wrong"))
+		got := roundTrip[*kmsg.SASLAuthenticateResponse](c, authenticateRequest(1, "wrong"))
 		if got.ErrorCode != 58 || got.ErrorMessage == nil || *got.ErrorMessage != "Authentication failed: Invalid username or password" {
 			t.Errorf("%+v", got)
 		}
@@ -182,7 +182,7 @@ func TestLogin(t *testing.T) {
 	})
 	t.Run("by a mechanism that there is not", func(t *testing.T) {
 		c := g.dial()
-		got := ask[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "SCRAM-SHA-256"))
+		got := roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "SCRAM-SHA-256"))
 		if got.ErrorCode != 33 || len(got.SupportedMechanisms) != 1 || got.SupportedMechanisms[0] != "PLAIN" {
 			t.Errorf("%+v", got)
 		}
@@ -205,7 +205,7 @@ func TestLoginOutOfTurn(t *testing.T) {
 	c.closed(false)
 
 	c = g.dial()
-	ask[*kmsg.ApiVersionsResponse](c, versionsRequest(4))
+	roundTrip[*kmsg.ApiVersionsResponse](c, versionsRequest(4))
 	c.send(2, versionsRequest(4))
 	c.closed(false)
 
@@ -216,8 +216,8 @@ func TestLoginOutOfTurn(t *testing.T) {
 	c.closed(false)
 
 	c = g.dial()
-	ask[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "PLAIN"))
-	if got := ask[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "PLAIN")); got.ErrorCode != 34 {
+	roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "PLAIN"))
+	if got := roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "PLAIN")); got.ErrorCode != 34 {
 		t.Errorf("SaslHandshake twice: %d, want ILLEGAL_SASL_STATE(34)", got.ErrorCode)
 	}
 	c.closed(false)
@@ -248,7 +248,7 @@ func TestLoginMeetsFaults(t *testing.T) {
 	}
 
 	g.dispatcher.broker.Loop.Do(func() { refuseLogin = true })
-	if got := ask[*kmsg.SASLAuthenticateResponse](c, authenticateRequest(2, "secret")); got.ErrorCode != -1 {
+	if got := roundTrip[*kmsg.SASLAuthenticateResponse](c, authenticateRequest(2, "secret")); got.ErrorCode != -1 {
 		t.Errorf("%+v", got)
 	}
 	c.closed(false)

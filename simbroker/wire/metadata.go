@@ -48,11 +48,11 @@ func (c *call) metadata(req *kmsg.MetadataRequest) {
 		}
 	}
 	mayCreate := req.AllowAutoTopicCreation || req.Version < 4
-	for _, asked := range distinctTopics(req.Topics) {
-		if asked.TopicID != [16]byte{} {
-			resp.Topics = append(resp.Topics, c.metadataByID(asked.TopicID, req))
-		} else if asked.Topic != nil {
-			resp.Topics = append(resp.Topics, c.metadataByName(*asked.Topic, mayCreate, req))
+	for _, requested := range distinctTopics(req.Topics) {
+		if requested.TopicID != [16]byte{} {
+			resp.Topics = append(resp.Topics, c.metadataByID(requested.TopicID, req))
+		} else if requested.Topic != nil {
+			resp.Topics = append(resp.Topics, c.metadataByName(*requested.Topic, mayCreate, req))
 		}
 	}
 	if req.IncludeClusterAuthorizedOperations && req.Version >= 8 && req.Version <= 10 {

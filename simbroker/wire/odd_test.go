@@ -20,24 +20,24 @@ func TestFetchCutsAtTheLimit(t *testing.T) {
 	c := newCluster(t, nil)
 	one := len(records(1))
 	for range 3 {
-		ask[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(1)))
+		roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(1)))
 	}
 	c.Advance(time.Second)
 	for limit, want := range map[int]int{1: one, one: one, one + 10: one + 10, 2 * one: 2 * one, 1 << 20: 3 * one} {
 		req := fetchRequest(12, "orders", [16]byte{}, 0)
 		req.Topics[0].Partitions[0].PartitionMaxBytes = int32(limit)
-		if got := ask[*kmsg.FetchResponse](c, 1, req).Topics[0].Partitions[0].RecordBatches; len(got) != want {
+		if got := roundTrip[*kmsg.FetchResponse](c, 1, req).Topics[0].Partitions[0].RecordBatches; len(got) != want {
 			t.Errorf("limit %d: %d bytes, want %d", limit, len(got), want)
 		}
 		whole := fetchRequest(12, "orders", [16]byte{}, 0)
 		whole.MaxBytes = int32(limit)
-		if got := ask[*kmsg.FetchResponse](c, 1, whole).Topics[0].Partitions[0].RecordBatches; len(got) != want {
+		if got := roundTrip[*kmsg.FetchResponse](c, 1, whole).Topics[0].Partitions[0].RecordBatches; len(got) != want {
 			t.Errorf("limit %d of the answer: %d bytes, want %d", limit, len(got), want)
 		}
 	}
 	// Nothing at the high watermark or beyond it is in the cut.
 	bounded := fetchRequest(12, "orders", [16]byte{}, 2)
-	if got := ask[*kmsg.FetchResponse](c, 1, bounded).Topics[0].Partitions[0].RecordBatches; len(got) != one {
+	if got := roundTrip[*kmsg.FetchResponse](c, 1, bounded).Topics[0].Partitions[0].RecordBatches; len(got) != one {
 		t.Errorf("at the end: %d bytes", len(got))
 	}
 }
@@ -45,23 +45,23 @@ func TestFetchCutsAtTheLimit(t *testing.T) {
 // Odd fields of requests for offsets, as a real Kafka takes them.
 func TestOddOffsetRequests(t *testing.T) {
 	c := newCluster(t, nil)
-	ask[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(3)))
+	roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(3)))
 	c.Advance(time.Second)
 
 	diverging := fetchRequest(12, "orders", [16]byte{}, 9)
 	diverging.Topics[0].Partitions[0].LastFetchedEpoch = 0
-	p := ask[*kmsg.FetchResponse](c, 1, diverging).Topics[0].Partitions[0]
+	p := roundTrip[*kmsg.FetchResponse](c, 1, diverging).Topics[0].Partitions[0]
 	if p.ErrorCode != 0 || p.DivergingEpoch.EndOffset != 3 || p.HighWatermark != 3 || p.LastStableOffset != 3 || p.LogStartOffset != 0 {
 		t.Errorf("diverging: %+v", p)
 	}
 	negative := fetchRequest(12, "orders", [16]byte{}, 0)
 	negative.Topics[0].Partitions[0].CurrentLeaderEpoch = -5
-	if p := ask[*kmsg.FetchResponse](c, 1, negative).Topics[0].Partitions[0]; p.ErrorCode != 0 {
+	if p := roundTrip[*kmsg.FetchResponse](c, 1, negative).Topics[0].Partitions[0]; p.ErrorCode != 0 {
 		t.Errorf("leader epoch -5 in a fetch: error %d", p.ErrorCode)
 	}
 	isolation := fetchRequest(12, "orders", [16]byte{}, 0)
 	isolation.IsolationLevel = 2
-	if resp := ask[*kmsg.FetchResponse](c, 1, isolation); resp.ErrorCode != -1 || resp.Topics[0].Partitions[0].ErrorCode != -1 {
+	if resp := roundTrip[*kmsg.FetchResponse](c, 1, isolation); resp.ErrorCode != -1 || resp.Topics[0].Partitions[0].ErrorCode != -1 {
 		t.Errorf("isolation level 2 in a fetch: %+v", resp)
 	}
 	for _, test := range []struct {
@@ -79,7 +79,7 @@ func TestOddOffsetRequests(t *testing.T) {
 		at := kmsg.NewListOffsetsRequestTopicPartition()
 		at.Timestamp, at.CurrentLeaderEpoch = -1, test.epoch
 		req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: "orders", Partitions: []kmsg.ListOffsetsRequestTopicPartition{at}}}
-		if p := ask[*kmsg.ListOffsetsResponse](c, 1, req).Topics[0].Partitions[0]; p.ErrorCode != test.code {
+		if p := roundTrip[*kmsg.ListOffsetsResponse](c, 1, req).Topics[0].Partitions[0]; p.ErrorCode != test.code {
 			t.Errorf("%s: error %d, want %d", test.why, p.ErrorCode, test.code)
 		}
 	}
@@ -112,7 +112,7 @@ func TestOffsetsOfOnePartitionTwice(t *testing.T) {
 			req := kmsg.NewPtrListOffsetsRequest()
 			req.Version, req.ReplicaID, req.Topics = 7, -1, test.topics
 			got := ""
-			for _, t := range ask[*kmsg.ListOffsetsResponse](c, 1, req).Topics {
+			for _, t := range roundTrip[*kmsg.ListOffsetsResponse](c, 1, req).Topics {
 				for _, p := range t.Partitions {
 					got += fmt.Sprintf("%s-%d:%d ", t.Topic, p.Partition, p.ErrorCode)
 				}
@@ -130,7 +130,7 @@ func TestMetadataOfNothing(t *testing.T) {
 	for version, code := range map[int16]int16{12: 0, 13: -1} {
 		req := kmsg.NewPtrMetadataRequest()
 		req.Version, req.Topics = version, []kmsg.MetadataRequestTopic{{}}
-		resp := ask[*kmsg.MetadataResponse](c, 1, req)
+		resp := roundTrip[*kmsg.MetadataResponse](c, 1, req)
 		decoded := &kmsg.MetadataResponse{Version: version}
 		if err := decoded.ReadFrom(resp.AppendTo(nil)); err != nil {
 			t.Fatal(err)
@@ -152,7 +152,7 @@ func TestCollidingNamesInOneRequest(t *testing.T) {
 			topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, 1, 1
 			req.Topics = append(req.Topics, topic)
 		}
-		for _, made := range ask[*kmsg.CreateTopicsResponse](c, 1, req).Topics {
+		for _, made := range roundTrip[*kmsg.CreateTopicsResponse](c, 1, req).Topics {
 			codes = append(codes, made.ErrorCode)
 		}
 		return codes
@@ -186,11 +186,11 @@ func TestMarkersWithoutAProducer(t *testing.T) {
 		marker.ProducerID, marker.ProducerEpoch, marker.Committed = test.id, test.epoch, true
 		marker.Topics = []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: test.topic, Partitions: []int32{0}}}
 		req.Markers = append(req.Markers, marker)
-		if got := ask[*kmsg.WriteTxnMarkersResponse](c, 1, req).Markers[0].Topics[0].Partitions[0].ErrorCode; got != test.code {
+		if got := roundTrip[*kmsg.WriteTxnMarkersResponse](c, 1, req).Markers[0].Topics[0].Partitions[0].ErrorCode; got != test.code {
 			t.Errorf("(%d,%d) in %s: error %d, want %d", test.id, test.epoch, test.topic, got, test.code)
 		}
 	}
-	if p := ask[*kmsg.FetchResponse](c, 1, fetchRequest(12, "orders", [16]byte{}, 0)).Topics[0].Partitions[0]; p.HighWatermark != 0 {
+	if p := roundTrip[*kmsg.FetchResponse](c, 1, fetchRequest(12, "orders", [16]byte{}, 0)).Topics[0].Partitions[0]; p.HighWatermark != 0 {
 		t.Errorf("high watermark %d", p.HighWatermark)
 	}
 }
@@ -198,7 +198,7 @@ func TestMarkersWithoutAProducer(t *testing.T) {
 // A deletion that times out returns the initial low watermark.
 func TestDeleteRecordsTimesOut(t *testing.T) {
 	c := newCluster(t, nil)
-	ask[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(3)))
+	roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(3)))
 	c.Advance(time.Second)
 	if err := c.Pause(2); err != nil { // the follower
 		t.Fatal(err)
@@ -206,7 +206,7 @@ func TestDeleteRecordsTimesOut(t *testing.T) {
 	req := kmsg.NewPtrDeleteRecordsRequest()
 	req.Version, req.TimeoutMillis = 2, 100
 	req.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: "orders", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: 0, Offset: 2}}}}
-	if p := ask[*kmsg.DeleteRecordsResponse](c, 1, req).Topics[0].Partitions[0]; p.ErrorCode != 7 || p.LowWatermark != 0 {
+	if p := roundTrip[*kmsg.DeleteRecordsResponse](c, 1, req).Topics[0].Partitions[0]; p.ErrorCode != 7 || p.LowWatermark != 0 {
 		t.Errorf("got %+v", p)
 	}
 }
@@ -273,12 +273,12 @@ func TestSlowReaders(t *testing.T) {
 	var before, during runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
-	const asked = 12
+	const requested = 12
 	fetch := fetchRequest(12, name, [16]byte{}, 0)
 	fetch.MaxBytes = 50 << 20
 	fetch.Topics[0].Partitions[0].PartitionMaxBytes = 50 << 20
 	var all []byte
-	for i := range int32(asked) {
+	for i := range int32(requested) {
 		all = append(all, kmsg.NewRequestFormatter().AppendRequest(nil, fetch, i)...)
 	}
 	if _, err := socket.Write(all); err != nil {
@@ -290,7 +290,7 @@ func TestSlowReaders(t *testing.T) {
 	if grown := int64(during.HeapAlloc) - int64(before.HeapAlloc); grown > 60<<20 {
 		t.Errorf("the heap has grown by %d MiB", grown>>20)
 	}
-	for i := range int32(asked) {
+	for i := range int32(requested) {
 		content := readFrame(t, socket)
 		if got := int32(content[3]); got != i || len(content) < 10_000_000 {
 			t.Fatalf("answer %d: correlation id %d, %d bytes", i, got, len(content))

@@ -23,16 +23,16 @@ func (c *call) offsetFetch(req *kmsg.OffsetFetchRequest) {
 	if req.Version < 8 {
 		groups = []kmsg.OffsetFetchRequestGroup{singleGroup(req)}
 	}
-	answers := make([]kmsg.OffsetFetchResponseGroup, len(groups))
+	responses := make([]kmsg.OffsetFetchResponseGroup, len(groups))
 	outstanding := len(groups)
 	if outstanding == 0 {
 		c.send(kmsg.NewPtrOffsetFetchResponse())
 	}
 	for i := range groups {
-		c.fetchGroup(&groups[i], req, func(answer kmsg.OffsetFetchResponseGroup) {
-			answers[i] = answer
+		c.fetchGroup(&groups[i], req, func(received kmsg.OffsetFetchResponseGroup) {
+			responses[i] = received
 			if outstanding--; outstanding == 0 {
-				c.send(offsetFetchResponse(answers, req.Version))
+				c.send(offsetFetchResponse(responses, req.Version))
 			}
 		})
 	}
@@ -82,15 +82,15 @@ func (c *call) fetchGroup(g *kmsg.OffsetFetchRequestGroup, req *kmsg.OffsetFetch
 			done(fetchedGroupError(g, codeOf(err), req.Version))
 			return
 		}
-		answer := kmsg.NewOffsetFetchResponseGroup()
-		answer.Group = g.Group
+		received := kmsg.NewOffsetFetchResponseGroup()
+		received.Group = g.Group
 		for _, t := range topics {
 			if id, ok := c.visibleCommit(t, g.Topics == nil, req.Version); ok {
-				answer.Topics = append(answer.Topics, fetchedTopic(t, id))
+				received.Topics = append(received.Topics, fetchedTopic(t, id))
 			}
 		}
-		answer.Topics = append(answer.Topics, refused...)
-		done(answer)
+		received.Topics = append(received.Topics, refused...)
+		done(received)
 	})
 }
 
@@ -152,14 +152,14 @@ func fetchedTopicError(t kmsg.OffsetFetchRequestGroupTopic, code int16) kmsg.Off
 
 // fetchedGroupError returns an error for a group as a whole.
 func fetchedGroupError(g *kmsg.OffsetFetchRequestGroup, code int16, version int16) kmsg.OffsetFetchResponseGroup {
-	answer := kmsg.NewOffsetFetchResponseGroup()
-	answer.Group, answer.ErrorCode = g.Group, code
+	received := kmsg.NewOffsetFetchResponseGroup()
+	received.Group, received.ErrorCode = g.Group, code
 	if version < 2 {
 		for _, t := range g.Topics {
-			answer.Topics = append(answer.Topics, fetchedTopicError(t, code))
+			received.Topics = append(received.Topics, fetchedTopicError(t, code))
 		}
 	}
-	return answer
+	return received
 }
 
 func offsetFetchResponse(groups []kmsg.OffsetFetchResponseGroup, version int16) *kmsg.OffsetFetchResponse {
@@ -185,9 +185,9 @@ func refuseOffsetFetch(req *kmsg.OffsetFetchRequest, code int16) kmsg.Response {
 	if req.Version < 8 {
 		groups = []kmsg.OffsetFetchRequestGroup{singleGroup(req)}
 	}
-	answers := make([]kmsg.OffsetFetchResponseGroup, len(groups))
+	responses := make([]kmsg.OffsetFetchResponseGroup, len(groups))
 	for i := range groups {
-		answers[i] = fetchedGroupError(&groups[i], code, req.Version)
+		responses[i] = fetchedGroupError(&groups[i], code, req.Version)
 	}
-	return offsetFetchResponse(answers, req.Version)
+	return offsetFetchResponse(responses, req.Version)
 }

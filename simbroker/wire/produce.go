@@ -34,7 +34,7 @@ func (c *call) produce(req *kmsg.ProduceRequest) {
 	req = distinctPartitions(req)
 	transactional, corrupt := hasTransactionalRecords(req)
 	if corrupt != nil {
-		c.produced(corruptAnswer(req, corrupt))
+		c.produced(corruptResponse(req, corrupt))
 		return
 	}
 	if transactional {
@@ -43,7 +43,7 @@ func (c *call) produce(req *kmsg.ProduceRequest) {
 			return
 		}
 	}
-	answer := newProduceAnswer(req)
+	received := newProduceReply(req)
 	query := replica.ProduceRequest{
 		TransactionalID: stringOf(req.TransactionID),
 		Support:         transactionSupport(req.Version),
@@ -52,22 +52,22 @@ func (c *call) produce(req *kmsg.ProduceRequest) {
 		InternalTopics:  c.conn.ClientID == adminClientID,
 	}
 	for i := range req.Topics {
-		if !c.produceTopic(req, i, &query, answer) {
+		if !c.produceTopic(req, i, &query, received) {
 			return
 		}
 	}
 	if len(query.Partitions) == 0 {
-		c.produced(answer)
+		c.produced(received)
 		return
 	}
 	c.broker.Replicas.Produce(query, func(result replica.ProduceResult) {
 		for k, p := range result.Partitions {
-			answer.set(answer.asked[k], p)
+			received.set(received.requested[k], p)
 			if req.Version >= 10 && domainError(p.Err) == kafka.ErrNotLeaderOrFollower {
-				answer.name(answer.asked[k], c.presentLeader(p.Partition, p.Leader, p.LeaderEpoch))
+				received.name(received.requested[k], c.presentLeader(p.Partition, p.Leader, p.LeaderEpoch))
 			}
 		}
-		c.produced(answer)
+		c.produced(received)
 	})
 }
 
@@ -81,20 +81,20 @@ func distinctPartitions(req *kmsg.ProduceRequest) *kmsg.ProduceRequest {
 	return &distinct
 }
 
-// corruptAnswer rejects a whole request because one batch is corrupt.
-func corruptAnswer(req *kmsg.ProduceRequest, err error) *produceAnswer {
-	answer := newProduceAnswer(req)
+// corruptResponse rejects a whole request because one batch is corrupt.
+func corruptResponse(req *kmsg.ProduceRequest, err error) *produceReply {
+	received := newProduceReply(req)
 	for i := range req.Topics {
 		for j := range req.Topics[i].Partitions {
-			answer.fail(place{i, j}, err)
+			received.fail(place{i, j}, err)
 		}
 	}
-	return answer
+	return received
 }
 
 // produceTopic adds a topic's writable partitions to the replica manager's
 // request. It returns false if the request must never get a response.
-func (c *call) produceTopic(req *kmsg.ProduceRequest, i int, query *replica.ProduceRequest, answer *produceAnswer) bool {
+func (c *call) produceTopic(req *kmsg.ProduceRequest, i int, query *replica.ProduceRequest, received *produceReply) bool {
 	t := &req.Topics[i]
 	name, topicErr := c.topicName(t.Topic, t.TopicID, req.Version >= 13)
 	for j := range t.Partitions {
@@ -111,11 +111,11 @@ func (c *call) produceTopic(req *kmsg.ProduceRequest, i int, query *replica.Prod
 			err = errUnsupportedCompressionType
 		}
 		if err != nil {
-			answer.fail(place{i, j}, err)
+			received.fail(place{i, j}, err)
 			continue
 		}
 		query.Partitions = append(query.Partitions, replica.ProducePartition{Partition: tp, Records: c.ownRecords(p.Records)})
-		answer.asked = append(answer.asked, place{i, j})
+		received.requested = append(received.requested, place{i, j})
 	}
 	return true
 }
@@ -139,26 +139,26 @@ func transactionSupport(version int16) replica.TransactionSupport {
 	return replica.AddPartition
 }
 
-// produceAnswer is a Produce response under construction.
-type produceAnswer struct {
-	resp   *kmsg.ProduceResponse
-	asked  []place // positions of the partitions passed to the replica manager
-	acks   int16
-	failed bool
+// produceReply is a Produce response under construction.
+type produceReply struct {
+	resp      *kmsg.ProduceResponse
+	requested []place // positions of the partitions passed to the replica manager
+	acks      int16
+	failed    bool
 	// leaders are those whose addresses the client needs.
 	leaders []kafka.BrokerID
 }
 
-func newProduceAnswer(req *kmsg.ProduceRequest) *produceAnswer {
-	return &produceAnswer{resp: refuseProducePartitions(req, 0), acks: req.Acks}
+func newProduceReply(req *kmsg.ProduceRequest) *produceReply {
+	return &produceReply{resp: refuseProducePartitions(req, 0), acks: req.Acks}
 }
 
-func (a *produceAnswer) partition(at place) *kmsg.ProduceResponseTopicPartition {
+func (a *produceReply) partition(at place) *kmsg.ProduceResponseTopicPartition {
 	return &a.resp.Topics[at.topic].Partitions[at.partition]
 }
 
 // fail records a partition's error.
-func (a *produceAnswer) fail(at place, err error) {
+func (a *produceReply) fail(at place, err error) {
 	p := a.partition(at)
 	p.ErrorCode, p.ErrorMessage = codeOf(err), messageOf(err)
 	var refused *commitlog.RecordErrors
@@ -172,23 +172,23 @@ func (a *produceAnswer) fail(at place, err error) {
 
 // set records a partition's result. Some errors also include the records'
 // offset (rule F8).
-func (a *produceAnswer) set(at place, p replica.ProducedPartition) {
+func (a *produceReply) set(at place, p replica.ProducedPartition) {
 	if p.Err != nil {
 		a.fail(at, p.Err)
 	}
-	answer := a.partition(at)
-	answer.BaseOffset, answer.LogAppendTime, answer.LogStartOffset = int64(p.BaseOffset), p.LogAppendTimeMs, int64(p.LogStartOffset)
+	received := a.partition(at)
+	received.BaseOffset, received.LogAppendTime, received.LogStartOffset = int64(p.BaseOffset), p.LogAppendTimeMs, int64(p.LogStartOffset)
 }
 
 // name adds a partition's leader to the response.
-func (a *produceAnswer) name(at place, leader leadership) {
+func (a *produceReply) name(at place, leader leadership) {
 	p := a.partition(at)
 	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = int32(leader.id), int32(leader.epoch)
 	a.leaders = append(a.leaders, leader.id)
 }
 
 // produced sends the response, if the client expects one.
-func (c *call) produced(a *produceAnswer) {
+func (c *call) produced(a *produceReply) {
 	switch {
 	case a.acks != 0:
 		for _, b := range c.endpoints(a.leaders) {

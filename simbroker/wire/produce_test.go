@@ -65,7 +65,7 @@ func TestProduceOddForms(t *testing.T) {
 		req := produceRequest(12, "", [16]byte{}, 0, nil)
 		req.Topics = test.topics
 		before := len(req.Topics[0].Partitions)
-		if got := produced(ask[*kmsg.ProduceResponse](c, 1, req)); got != test.want {
+		if got := produced(roundTrip[*kmsg.ProduceResponse](c, 1, req)); got != test.want {
 			t.Errorf("%s:\ngot  %s\nwant %s", test.why, got, test.want)
 		}
 		if len(req.Topics[0].Partitions) != before {
@@ -88,7 +88,7 @@ func TestProduceTellsWhatIsWrong(t *testing.T) {
 		7: "orders-0 error 87 base -1 start 0",
 		8: "orders-0 error 87 base -1 start 0: " + all + " [1 " + text + "]",
 	} {
-		resp := ask[*kmsg.ProduceResponse](c, 1, produceRequest(version, "orders", [16]byte{}, 0, refused()))
+		resp := roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(version, "orders", [16]byte{}, 0, refused()))
 		decoded := &kmsg.ProduceResponse{Version: version} // as a client sees it
 		if err := decoded.ReadFrom(resp.AppendTo(nil)); err != nil {
 			t.Fatal(err)
@@ -98,7 +98,7 @@ func TestProduceTellsWhatIsWrong(t *testing.T) {
 		}
 	}
 	broken := withCodec(slices.Clone(records(1)), 1) // its checksum is wrong, too
-	if got := produced(ask[*kmsg.ProduceResponse](c, 1, produceRequest(9, "orders", [16]byte{}, 0, broken))); got != "orders-0 error 2 base -1 start -1" {
+	if got := produced(roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(9, "orders", [16]byte{}, 0, broken))); got != "orders-0 error 2 base -1 start -1" {
 		t.Error(got)
 	}
 }
@@ -113,14 +113,14 @@ func TestCompressionType(t *testing.T) {
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
 		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "compression.type", Value: &value}},
 	}}
-	ask[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(1)))
-	if code := ask[*kmsg.IncrementalAlterConfigsResponse](c, 1, alter).Resources[0].ErrorCode; code != 0 {
+	roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(1)))
+	if code := roundTrip[*kmsg.IncrementalAlterConfigsResponse](c, 1, alter).Resources[0].ErrorCode; code != 0 {
 		t.Fatalf("error %d", code)
 	}
 	c.Advance(time.Second)
-	ask[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(1)))
+	roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(1)))
 	c.Advance(time.Second)
-	fetched := ask[*kmsg.FetchResponse](c, 1, fetchRequest(12, "orders", [16]byte{}, 0)).Topics[0].Partitions[0].RecordBatches
+	fetched := roundTrip[*kmsg.FetchResponse](c, 1, fetchRequest(12, "orders", [16]byte{}, 0)).Topics[0].Partitions[0].RecordBatches
 	var codecs []commitlog.Codec
 	for len(fetched) > 0 {
 		raw, rest, err := commitlog.Split(fetched)

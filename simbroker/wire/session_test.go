@@ -24,12 +24,12 @@ func lasting(t *testing.T) *guarded {
 // again reauthenticates an authenticated connection.
 func again(c *client, mechanism, token string) (handshake int16, authenticated *kmsg.SASLAuthenticateResponse) {
 	c.t.Helper()
-	if code := ask[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, mechanism)).ErrorCode; code != 0 {
+	if code := roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, mechanism)).ErrorCode; code != 0 {
 		return code, nil
 	}
 	req := authenticateRequest(2, "")
 	req.SASLAuthBytes = []byte(token)
-	return 0, ask[*kmsg.SASLAuthenticateResponse](c, req)
+	return 0, roundTrip[*kmsg.SASLAuthenticateResponse](c, req)
 }
 
 const (
@@ -42,7 +42,7 @@ const (
 func TestSessions(t *testing.T) {
 	served := func(t *testing.T, c *client) {
 		t.Helper()
-		if got := ask[*kmsg.ApiVersionsResponse](c, versionsRequest(4)); got.ErrorCode != 0 {
+		if got := roundTrip[*kmsg.ApiVersionsResponse](c, versionsRequest(4)); got.ErrorCode != 0 {
 			t.Errorf("ApiVersions: %d", got.ErrorCode)
 		}
 	}

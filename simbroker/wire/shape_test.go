@@ -95,7 +95,7 @@ func TestSkewedClock(t *testing.T) {
 	appendTime := func() time.Duration {
 		t.Helper()
 		batch := commitlog.Build(commitlog.Plainly(), []commitlog.Record{{Value: []byte("v")}}).Raw
-		p := ask[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, batch)).Topics[0].Partitions[0]
+		p := roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, batch)).Topics[0].Partitions[0]
 		return time.UnixMilli(p.LogAppendTime).Sub(c.Now()).Round(time.Second)
 	}
 	remove := c.Install(simbroker.SkewClock{Broker: 1, By: time.Hour})

@@ -10,16 +10,16 @@ import (
 // unregisterBroker serves UnregisterBroker, of a broker that is fenced. It
 // requires ALTER on the cluster.
 func (c *call) unregisterBroker(req *kmsg.UnregisterBrokerRequest) {
-	answer := func(err error) {
+	received := func(err error) {
 		resp := kmsg.NewPtrUnregisterBrokerResponse()
 		resp.ErrorCode, resp.ErrorMessage = codeOf(err), fullMessageOf(err)
 		c.send(resp)
 	}
 	if !c.mayCluster(acl.Alter) {
-		answer(kafka.ErrClusterAuthorizationFailed)
+		received(kafka.ErrClusterAuthorizationFailed)
 		return
 	}
-	c.cluster().Unregister(kafka.BrokerID(req.BrokerID), answer)
+	c.cluster().Unregister(kafka.BrokerID(req.BrokerID), received)
 }
 
 func refuseUnregisterBroker(_ *kmsg.UnregisterBrokerRequest, code int16) kmsg.Response {

@@ -37,11 +37,11 @@ func TestVendors(t *testing.T) {
 			defer cluster.Close()
 			req := kmsg.NewPtrApiVersionsRequest()
 			req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = 3, "test", "1"
-			answered, err := cluster.Request(context.Background(), 1, req)
+			responded, err := cluster.Request(context.Background(), 1, req)
 			if err != nil {
 				t.Fatal(err)
 			}
-			resp := answered.(*kmsg.ApiVersionsResponse)
+			resp := responded.(*kmsg.ApiVersionsResponse)
 			for key, want := range test.highest {
 				got := int16(-1)
 				if i := slices.IndexFunc(resp.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(key) }); i >= 0 {
@@ -85,7 +85,7 @@ func TestFeaturesOfVendors(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer cluster.Close()
-			ask := func(req kmsg.Request) kmsg.Response {
+			roundTrip := func(req kmsg.Request) kmsg.Response {
 				t.Helper()
 				resp, err := cluster.Request(t.Context(), 1, req)
 				if err != nil {
@@ -98,7 +98,7 @@ func TestFeaturesOfVendors(t *testing.T) {
 			if test.levels != nil {
 				versions.Version = 4
 			}
-			sent := ask(versions).(*kmsg.ApiVersionsResponse)
+			sent := roundTrip(versions).(*kmsg.ApiVersionsResponse)
 			levels, supported := map[string]int16{}, map[string]int16{}
 			for _, f := range sent.FinalizedFeatures {
 				levels[f.Name] = f.MaxVersionLevel
@@ -115,7 +115,7 @@ func TestFeaturesOfVendors(t *testing.T) {
 			if test.share >= 0 {
 				beat := kmsg.NewPtrShareGroupHeartbeatRequest()
 				beat.Version, beat.GroupID, beat.MemberID, beat.SubscribedTopicNames = 1, "s", "m", []string{"t"}
-				if got := ask(beat).(*kmsg.ShareGroupHeartbeatResponse).ErrorCode; got != test.share {
+				if got := roundTrip(beat).(*kmsg.ShareGroupHeartbeatResponse).ErrorCode; got != test.share {
 					t.Errorf("ShareGroupHeartbeat: error %d, want %d", got, test.share)
 				}
 			}
@@ -125,7 +125,7 @@ func TestFeaturesOfVendors(t *testing.T) {
 			feature.Feature, feature.MaxVersionLevel, feature.UpgradeType = "share.version", 1, 1
 			update.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{feature}
 			_, known := test.supported["share.version"]
-			if got := ask(update).(*kmsg.UpdateFeaturesResponse).ErrorCode; (got == 0) != known {
+			if got := roundTrip(update).(*kmsg.UpdateFeaturesResponse).ErrorCode; (got == 0) != known {
 				t.Errorf("UpdateFeatures of share.version: error %d, and that it is supported is %v", got, known)
 			}
 		})

@@ -74,9 +74,9 @@ func TestNarrowedVersions(t *testing.T) {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.Version = 4
 	server.Handle(ConnInfo{}, req, func(resp kmsg.Response) {
-		answer := resp.(*kmsg.ApiVersionsResponse)
-		if answer.Version != 0 || answer.ErrorCode != 35 || len(answer.ApiKeys) != 1 || answer.ApiKeys[0].MaxVersion != 3 {
-			t.Errorf("ApiVersions v4 where v3 is the newest: %+v", answer)
+		received := resp.(*kmsg.ApiVersionsResponse)
+		if received.Version != 0 || received.ErrorCode != 35 || len(received.ApiKeys) != 1 || received.ApiKeys[0].MaxVersion != 3 {
+			t.Errorf("ApiVersions v4 where v3 is the newest: %+v", received)
 		}
 	})
 }

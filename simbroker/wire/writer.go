@@ -28,21 +28,21 @@ const (
 // writer encodes and writes a connection's responses on its own goroutine, so
 // that a client that does not read blocks only itself.
 type writer struct {
-	socket  net.Conn
-	slots   chan struct{} // one per request that is read and has no response yet
-	answers chan answer   // large enough that events never block
-	unsent  atomic.Int64  // approximate size of the queued responses
-	taken   atomic.Int64  // bytes that the client has read
-	closed  chan struct{} // with the connection
-	loop    *clock.Loop
+	socket    net.Conn
+	slots     chan struct{} // one per request that is read and has no response yet
+	responses chan received // large enough that events never block
+	unsent    atomic.Int64  // approximate size of the queued responses
+	taken     atomic.Int64  // bytes that the client has read
+	closed    chan struct{} // with the connection
+	loop      *clock.Loop
 	// relieved is called when blocked requests can proceed.
 	relieved func()
 }
 
-// answer is one item for the writer: a response, raw SASL bytes, the end of the
+// received is one item for the writer: a response, raw SASL bytes, the end of the
 // connection, or an empty item that frees the slot of a request without a
 // response.
-type answer struct {
+type received struct {
 	correlationID int32
 	response      kmsg.Response
 	bare          []byte // with its length in front
@@ -52,9 +52,9 @@ type answer struct {
 }
 
 // put queues an item for writing.
-func (w *writer) put(a answer) {
+func (w *writer) put(a received) {
 	w.unsent.Add(a.size)
-	w.answers <- a
+	w.responses <- a
 }
 
 // crowded reports whether the unsent responses are large enough to block the
@@ -66,7 +66,7 @@ func (w *writer) write() {
 	var buffer []byte
 	for {
 		select {
-		case a := <-w.answers:
+		case a := <-w.responses:
 			if a.shape != (Shape{}) {
 				if !w.sendShaped(a) {
 					return
@@ -90,7 +90,7 @@ func (w *writer) write() {
 
 // collect encodes a response and any that are queued after it. It also returns
 // the size that was counted for them.
-func (w *writer) collect(buffer []byte, a answer) (encoded []byte, size int64, last bool) {
+func (w *writer) collect(buffer []byte, a received) (encoded []byte, size int64, last bool) {
 	for {
 		if a.last {
 			return buffer, size, true
@@ -106,7 +106,7 @@ func (w *writer) collect(buffer []byte, a answer) (encoded []byte, size int64, l
 			return buffer, size, false
 		}
 		select {
-		case a = <-w.answers:
+		case a = <-w.responses:
 			if a.shape != (Shape{}) { // written separately
 				if !w.send(buffer) || !w.sendShaped(a) {
 					return nil, size, true
@@ -121,7 +121,7 @@ func (w *writer) collect(buffer []byte, a answer) (encoded []byte, size int64, l
 
 // sendShaped writes a single response according to its Shape and reports
 // whether the connection stays open.
-func (w *writer) sendShaped(a answer) bool {
+func (w *writer) sendShaped(a received) bool {
 	rest := appendResponse(nil, a.correlationID, a.response)
 	<-w.slots
 	defer w.sent(a.size)

@@ -298,17 +298,17 @@ func listAll(cl *kgo.Client, topics []string, partitions int) error {
 	if err != nil {
 		return err
 	}
-	answered := 0
+	responded := 0
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return fmt.Errorf("%s-%d: %w", t.Topic, p.Partition, err)
 			}
-			answered++
+			responded++
 		}
 	}
-	if want := len(topics) * partitions; answered != want {
-		return fmt.Errorf("%d of %d partitions are answered", answered, want)
+	if want := len(topics) * partitions; responded != want {
+		return fmt.Errorf("%d of %d partitions are answered", responded, want)
 	}
 	return nil
 }

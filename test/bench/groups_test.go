@@ -29,9 +29,9 @@ func BenchmarkManyGroups(b *testing.B) {
 	for b.Loop() {
 		for before := sweeps; sweeps == before; sweeps = value(page, "lso_exporter_sweep_duration_seconds_count") {
 			time.Sleep(500 * time.Millisecond)
-			asked := time.Now()
+			requested := time.Now()
 			get(b, url+"/healthz")
-			health = max(health, time.Since(asked))
+			health = max(health, time.Since(requested))
 			page = get(b, url+"/metrics")
 			resident = max(resident, value(page, "process_resident_memory_bytes"))
 		}

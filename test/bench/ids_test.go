@@ -75,15 +75,15 @@ func newKnown(b *testing.B) *known {
 	}
 	topic := kmsg.NewPtrCreateTopicsRequest()
 	topic.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: "t", NumPartitions: 1, ReplicationFactor: 1}}
-	ask(k, 1, topic, 5, func(r *kmsg.CreateTopicsResponse) int16 { return r.Topics[0].ErrorCode })
+	send(k, 1, topic, 5, func(r *kmsg.CreateTopicsResponse) int16 { return r.Topics[0].ErrorCode })
 	return k
 }
 
 // groupOf is one of two groups, kept by different partitions.
 func groupOf(n int) string { return "g" + string(rune('0'+n%2)) }
 
-// ask sends a request until it is answered without one of the errors that pass.
-func ask[R kmsg.Response](k *known, node int32, req kmsg.Request, version int16, code func(R) int16) R {
+// send sends a request until it is answered without one of the errors that pass.
+func send[R kmsg.Response](k *known, node int32, req kmsg.Request, version int16, code func(R) int16) R {
 	for range 1000 {
 		req.SetVersion(version)
 		resp, err := k.sim.Request(context.Background(), kafka.BrokerID(node), req)
@@ -100,7 +100,7 @@ func ask[R kmsg.Response](k *known, node int32, req kmsg.Request, version int16,
 func (k *known) coordinator(kind int8, key string) int32 {
 	req := kmsg.NewPtrFindCoordinatorRequest()
 	req.CoordinatorType, req.CoordinatorKeys = kind, []string{key}
-	return ask(k, 1, req, 4, func(r *kmsg.FindCoordinatorResponse) int16 { return r.Coordinators[0].ErrorCode }).Coordinators[0].NodeID
+	return send(k, 1, req, 4, func(r *kmsg.FindCoordinatorResponse) int16 { return r.Coordinators[0].ErrorCode }).Coordinators[0].NodeID
 }
 
 func (k *known) of(id string) int32 { return k.nodes[int(lag.Keeper(id, statePartitions))] }
@@ -108,7 +108,7 @@ func (k *known) of(id string) int32 { return k.nodes[int(lag.Keeper(id, statePar
 func (k *known) initialize(id string) (producer int64, epoch int16) {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.TransactionTimeoutMillis = &id, 600_000
-	r := ask(k, k.of(id), req, 4, func(r *kmsg.InitProducerIDResponse) int16 { return r.ErrorCode })
+	r := send(k, k.of(id), req, 4, func(r *kmsg.InitProducerIDResponse) int16 { return r.ErrorCode })
 	return r.ProducerID, r.ProducerEpoch
 }
 
@@ -122,11 +122,11 @@ func (k *known) hold(n int) (end func()) {
 	p := kmsg.NewTxnOffsetCommitRequestTopicPartition()
 	p.Offset = 1
 	req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: "t", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}}}
-	ask(k, k.groups[n%2], req, 5, func(r *kmsg.TxnOffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+	send(k, k.groups[n%2], req, 5, func(r *kmsg.TxnOffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
 	return func() {
 		req := kmsg.NewPtrEndTxnRequest()
 		req.TransactionalID, req.ProducerID, req.ProducerEpoch = id, producer, epoch
-		ask(k, k.of(id), req, 5, func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
+		send(k, k.of(id), req, 5, func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
 		k.sim.Advance(50 * time.Millisecond) // its marker is written
 	}
 }

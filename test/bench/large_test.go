@@ -42,7 +42,7 @@ func BenchmarkLargeCluster(b *testing.B) {
 	for _, tt := range []struct {
 		name   string
 		client collector.Client
-	}{{"TCP", tcp}, {"in process", inProcess{sim}}, {"answers kept", &kept{client: inProcess{sim}, answers: map[string]kmsg.Response{}}}} {
+	}{{"TCP", tcp}, {"in process", inProcess{sim}}, {"answers kept", &kept{client: inProcess{sim}, responses: map[string]kmsg.Response{}}}} {
 		b.Run(tt.name, func(b *testing.B) { sweepLarge(b, tt.client) })
 	}
 }
@@ -119,10 +119,10 @@ func (c inProcess) Request(ctx context.Context, broker int32, req kmsg.Request) 
 }
 
 // kept is a client of a cluster on which nothing happens: what was asked before
-// has its answer. It keeps them for good.
+// has its response. It keeps them for good.
 type kept struct {
-	client  collector.Client
-	answers map[string]kmsg.Response
+	client    collector.Client
+	responses map[string]kmsg.Response
 }
 
 // Seeds implements collector.Client.
@@ -130,13 +130,13 @@ func (k *kept) Seeds() []int32 { return k.client.Seeds() }
 
 // Request implements collector.Client.
 func (k *kept) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	asked := fmt.Sprintf("%d %d %d %x", broker, req.Key(), req.GetVersion(), req.AppendTo(nil))
-	if resp := k.answers[asked]; resp != nil {
+	requested := fmt.Sprintf("%d %d %d %x", broker, req.Key(), req.GetVersion(), req.AppendTo(nil))
+	if resp := k.responses[requested]; resp != nil {
 		return resp, nil
 	}
 	resp, err := k.client.Request(ctx, broker, req)
 	if err == nil {
-		k.answers[asked] = resp
+		k.responses[requested] = resp
 	}
 	return resp, err
 }

@@ -95,18 +95,18 @@ func TestScanPeriodIsRequestedOnce(t *testing.T) {
 		w.produce(1, "t", 0, 1, 1, p)
 		e, client := w.exporter(collector.Options{}, metrics.Options{})
 		e.judged = false
-		asked := 0
+		requested := 0
 		for n := range 8 {
 			clear(client.counts)
 			e.sweep()
-			asked += client.counts["DescribeConfigs"]
-			if n < 3 && asked > 0 {
+			requested += client.counts["DescribeConfigs"]
+			if n < 3 && requested > 0 {
 				t.Errorf("sweep %d, before the deadline, asks for the scan period", n)
 			}
 			w.wait(period)
 		}
-		if asked != 1 {
-			t.Errorf("the scan period was asked for %d times, want once", asked)
+		if requested != 1 {
+			t.Errorf("the scan period was asked for %d times, want once", requested)
 		}
 		if page := parsePage(e.scrape()); value(t, page, "kafka_partition_blocking_transaction_info", "verdict", "ongoing") != 1 {
 			t.Error("the transaction is not ongoing, though its coordinator looks once an hour")

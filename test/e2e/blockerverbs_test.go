@@ -139,7 +139,7 @@ func (s *stage) configTransactionState(words []string) (scenario.Action, error) 
 		resource.Configs = append(resource.Configs, config)
 		req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		req.Version, req.Resources = 1, append(req.Resources, resource)
-		resp, err := ask[*kmsg.IncrementalAlterConfigsResponse](ctx, s, s.controller(), req)
+		resp, err := send[*kmsg.IncrementalAlterConfigsResponse](ctx, s, s.controller(), req)
 		if err != nil {
 			return "", err
 		}

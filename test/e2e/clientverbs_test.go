@@ -47,8 +47,8 @@ func outcome(code int16) string {
 	return fmt.Sprint(code)
 }
 
-// ask sends a request to a broker and returns the response.
-func ask[R kmsg.Response](ctx context.Context, s *stage, broker int32, req kmsg.Request) (R, error) {
+// send sends a request to a broker and returns the response.
+func send[R kmsg.Response](ctx context.Context, s *stage, broker int32, req kmsg.Request) (R, error) {
 	resp, err := s.cluster.Request(ctx, broker, "verbs", req)
 	if err != nil {
 		var none R
@@ -62,7 +62,7 @@ func (s *stage) coordinator(ctx context.Context, group string) (int32, error) {
 	req := kmsg.NewPtrFindCoordinatorRequest()
 	req.Version, req.CoordinatorKeys = 4, []string{group}
 	for {
-		resp, err := ask[*kmsg.FindCoordinatorResponse](ctx, s, s.cluster.Brokers()[0], req)
+		resp, err := send[*kmsg.FindCoordinatorResponse](ctx, s, s.cluster.Brokers()[0], req)
 		if err != nil {
 			return 0, err
 		}
@@ -92,7 +92,7 @@ func (s *stage) leave(ctx context.Context, p *scenario.Play, words []string) (st
 		return "", err
 	}
 	if modern := s.members[group].modern; modern != nil {
-		resp, err := ask[kmsg.Response](ctx, s, broker, modern(-1))
+		resp, err := send[kmsg.Response](ctx, s, broker, modern(-1))
 		if err != nil {
 			return "", err
 		}
@@ -103,7 +103,7 @@ func (s *stage) leave(ctx context.Context, p *scenario.Play, words []string) (st
 	m := kmsg.NewLeaveGroupRequestMember()
 	m.MemberID = s.members[group].id
 	req.Members = append(req.Members, m)
-	resp, err := ask[*kmsg.LeaveGroupResponse](ctx, s, broker, req)
+	resp, err := send[*kmsg.LeaveGroupResponse](ctx, s, broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -124,7 +124,7 @@ func (s *stage) createTopic(ctx context.Context, p *scenario.Play, words []strin
 	a.Replicas = []int32{int32(words[1][0]-'A') + 1}
 	t.ReplicaAssignment = append(t.ReplicaAssignment, a)
 	req.Topics = append(req.Topics, t)
-	resp, err := ask[*kmsg.CreateTopicsResponse](ctx, s, s.controller(), req)
+	resp, err := send[*kmsg.CreateTopicsResponse](ctx, s, s.controller(), req)
 	if err != nil {
 		return "", err
 	}
@@ -134,7 +134,7 @@ func (s *stage) createTopic(ctx context.Context, p *scenario.Play, words []strin
 func (s *stage) deleteTopic(ctx context.Context, p *scenario.Play, words []string) (string, error) {
 	req := kmsg.NewPtrDeleteTopicsRequest()
 	req.Version, req.TopicNames, req.TimeoutMillis = 5, []string{p.Name(words[0])}, 10_000
-	resp, err := ask[*kmsg.DeleteTopicsResponse](ctx, s, s.controller(), req)
+	resp, err := send[*kmsg.DeleteTopicsResponse](ctx, s, s.controller(), req)
 	if err != nil {
 		return "", err
 	}
@@ -149,7 +149,7 @@ func (s *stage) deleteGroup(ctx context.Context, p *scenario.Play, words []strin
 	}
 	req := kmsg.NewPtrDeleteGroupsRequest()
 	req.Version, req.Groups = 2, []string{group}
-	resp, err := ask[*kmsg.DeleteGroupsResponse](ctx, s, broker, req)
+	resp, err := send[*kmsg.DeleteGroupsResponse](ctx, s, broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -173,7 +173,7 @@ func (s *stage) offsetDelete(ctx context.Context, p *scenario.Play, words []stri
 	}
 	t.Partitions = append(t.Partitions, part)
 	req.Topics = append(req.Topics, t)
-	resp, err := ask[*kmsg.OffsetDeleteResponse](ctx, s, broker, req)
+	resp, err := send[*kmsg.OffsetDeleteResponse](ctx, s, broker, req)
 	if err != nil {
 		return "", err
 	}

@@ -255,7 +255,7 @@ func (s *stage) writeAbort(ctx context.Context, h *diagnose.HeldPartition) (stri
 	marker.Topics = append(marker.Topics, topic)
 	req := kmsg.NewPtrWriteTxnMarkersRequest()
 	req.Version, req.Markers = 1, append(req.Markers, marker)
-	resp, err := ask[*kmsg.WriteTxnMarkersResponse](ctx, s, int32(h.Leader), req)
+	resp, err := send[*kmsg.WriteTxnMarkersResponse](ctx, s, int32(h.Leader), req)
 	if err != nil {
 		return "", err
 	}

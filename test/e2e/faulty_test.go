@@ -65,9 +65,9 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 			func(c collector.Client) collector.Client {
 				return &twisted{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 					if isLatest(req, 1) {
-						asked := *req.(*kmsg.ListOffsetsRequest)
-						asked.IsolationLevel = 0
-						req = &asked
+						requested := *req.(*kmsg.ListOffsetsRequest)
+						requested.IsolationLevel = 0
+						req = &requested
 					}
 					return c.Request(ctx, broker, req)
 				}}
@@ -168,9 +168,9 @@ func TestOracleFindsHighWatermarkAsLogEnd(t *testing.T) {
 		client := &inProcess{cluster: w.sim}
 		asConsumer := &twisted{client, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 			if r, is := req.(*kmsg.ListOffsetsRequest); is && r.ReplicaID == -2 {
-				asked := *r
-				asked.ReplicaID, asked.IsolationLevel = -1, 0
-				req = &asked
+				requested := *r
+				requested.ReplicaID, requested.IsolationLevel = -1, 0
+				req = &requested
 			}
 			return client.Request(ctx, broker, req)
 		}}

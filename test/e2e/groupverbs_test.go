@@ -165,7 +165,7 @@ func (s *stage) commitAsMember(ctx context.Context, p *scenario.Play, words []st
 	}
 	t.Partitions = append(t.Partitions, part)
 	req.Topics = append(req.Topics, t)
-	resp, err := ask[*kmsg.OffsetCommitResponse](ctx, s, broker, req)
+	resp, err := send[*kmsg.OffsetCommitResponse](ctx, s, broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -190,7 +190,7 @@ func (s *stage) joinConsumer(ctx context.Context, p *scenario.Play, words []stri
 	first.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	var req kmsg.Request = first
 	for range 1000 {
-		resp, err := ask[*kmsg.ConsumerGroupHeartbeatResponse](ctx, s, broker, req)
+		resp, err := send[*kmsg.ConsumerGroupHeartbeatResponse](ctx, s, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -206,7 +206,7 @@ func (s *stage) joinConsumer(ctx context.Context, p *scenario.Play, words []stri
 				topic.TopicID, topic.Partitions = t.TopicID, t.Partitions
 				owned.Topics = append(owned.Topics, topic)
 			}
-			if resp, err = ask[*kmsg.ConsumerGroupHeartbeatResponse](ctx, s, broker, owned); err != nil {
+			if resp, err = send[*kmsg.ConsumerGroupHeartbeatResponse](ctx, s, broker, owned); err != nil {
 				return "", err
 			}
 			s.members[group] = member{id: memberID, generation: resp.MemberEpoch, modern: beat}
@@ -241,7 +241,7 @@ func (s *stage) joinClassic(ctx context.Context, group, protocolType, protocol s
 	join.Protocols = append(join.Protocols, offer)
 	var joined *kmsg.JoinGroupResponse
 	for {
-		if joined, err = ask[*kmsg.JoinGroupResponse](ctx, s, broker, join); err != nil {
+		if joined, err = send[*kmsg.JoinGroupResponse](ctx, s, broker, join); err != nil {
 			return "", err
 		}
 		if joined.ErrorCode != kerr.MemberIDRequired.Code {
@@ -257,7 +257,7 @@ func (s *stage) joinClassic(ctx context.Context, group, protocolType, protocol s
 	own := kmsg.NewSyncGroupRequestGroupAssignment()
 	own.MemberID, own.MemberAssignment = joined.MemberID, assignment
 	sync.GroupAssignment = append(sync.GroupAssignment, own)
-	synced, err := ask[*kmsg.SyncGroupResponse](ctx, s, broker, sync)
+	synced, err := send[*kmsg.SyncGroupResponse](ctx, s, broker, sync)
 	if err != nil {
 		return "", err
 	}
@@ -307,7 +307,7 @@ func (s *stage) joinShare(ctx context.Context, p *scenario.Play, words []string)
 	first.SubscribedTopicNames = []string{p.Name(words[1])}
 	var req kmsg.Request = first
 	for range 1000 {
-		resp, err := ask[*kmsg.ShareGroupHeartbeatResponse](ctx, s, broker, req)
+		resp, err := send[*kmsg.ShareGroupHeartbeatResponse](ctx, s, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -352,7 +352,7 @@ func (s *stage) acquire(ctx context.Context, p *scenario.Play, words []string) (
 	part.Partition = partition
 	t.Partitions = append(t.Partitions, part)
 	req.Topics = append(req.Topics, t)
-	resp, err := ask[*kmsg.ShareFetchResponse](ctx, s, session.broker, req)
+	resp, err := send[*kmsg.ShareFetchResponse](ctx, s, session.broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -399,7 +399,7 @@ func (s *stage) acknowledge(ctx context.Context, p *scenario.Play, words []strin
 	part.AcknowledgementBatches = append(part.AcknowledgementBatches, batch)
 	t.Partitions = append(t.Partitions, part)
 	req.Topics = append(req.Topics, t)
-	resp, err := ask[*kmsg.ShareAcknowledgeResponse](ctx, s, session.broker, req)
+	resp, err := send[*kmsg.ShareAcknowledgeResponse](ctx, s, session.broker, req)
 	if err != nil {
 		return "", err
 	}
@@ -417,7 +417,7 @@ func (s *stage) locate(ctx context.Context, topic string, partition int32) (id [
 	t := kmsg.NewMetadataRequestTopic()
 	t.Topic = &topic
 	req.Topics = append(req.Topics, t)
-	resp, err := ask[*kmsg.MetadataResponse](ctx, s, s.cluster.Brokers()[0], req)
+	resp, err := send[*kmsg.MetadataResponse](ctx, s, s.cluster.Brokers()[0], req)
 	if err != nil {
 		return id, 0, err
 	}
@@ -453,7 +453,7 @@ func (s *stage) joinStreams(ctx context.Context, p *scenario.Play, words []strin
 	first.Topology = &topology
 	var req kmsg.Request = first
 	for range 1000 {
-		resp, err := ask[*kmsg.StreamsGroupHeartbeatResponse](ctx, s, broker, req)
+		resp, err := send[*kmsg.StreamsGroupHeartbeatResponse](ctx, s, broker, req)
 		if err != nil {
 			return "", err
 		}
@@ -464,7 +464,7 @@ func (s *stage) joinStreams(ctx context.Context, p *scenario.Play, words []strin
 		if len(resp.ActiveTasks) > 0 {
 			owned := beat(resp.MemberEpoch).(*kmsg.StreamsGroupHeartbeatRequest)
 			owned.ActiveTasks, owned.StandbyTasks, owned.WarmupTasks = resp.ActiveTasks, []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
-			if resp, err = ask[*kmsg.StreamsGroupHeartbeatResponse](ctx, s, broker, owned); err != nil {
+			if resp, err = send[*kmsg.StreamsGroupHeartbeatResponse](ctx, s, broker, owned); err != nil {
 				return "", err
 			}
 			s.members[group] = member{id: memberID, generation: resp.MemberEpoch, modern: beat}

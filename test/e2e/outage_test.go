@@ -19,16 +19,16 @@ import (
 // outage breaks connections from one request on.
 type outage struct {
 	collector.Client
-	now   func() time.Time
-	after int           // requests that are answered before it
-	lasts time.Duration // 0: it costs one request
-	asked int
-	over  time.Time // zero before it has begun
+	now       func() time.Time
+	after     int           // requests that are answered before it
+	lasts     time.Duration // 0: it costs one request
+	requested int
+	over      time.Time // zero before it has begun
 }
 
 // Request implements collector.Client.
 func (o *outage) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	if o.asked++; o.asked-1 == o.after {
+	if o.requested++; o.requested-1 == o.after {
 		o.over = o.now().Add(o.lasts)
 		return nil, io.ErrUnexpectedEOF
 	}
@@ -54,7 +54,7 @@ func TestDiagnosisOutlastsAnOutage(t *testing.T) {
 			}
 			play(t, "both", name, text, s, opts, false)
 			for _, o := range all {
-				most = max(most, o.asked)
+				most = max(most, o.requested)
 			}
 		})
 		return most

@@ -29,7 +29,7 @@ func (p *pipeline) joinConsumers() error {
 }
 
 // beat sends a heartbeat of the consumer protocol: with epoch 0 it joins. It says
-// everything of the member when what it owns has changed, or an answer may have been
+// everything of the member when what it owns has changed, or a response may have been
 // lost: only then is it told its assignment again. What it is to give up it gives up
 // at once, as it is between two transactions.
 func (p *pipeline) beat() error {

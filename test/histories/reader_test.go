@@ -49,7 +49,7 @@ func (c *client) fetch(at partition, from int64, committed bool) (records []chec
 	return records, next, nil
 }
 
-// offsetOf asks a leader for one of a partition's offsets, and checks the answer.
+// offsetOf asks a leader for one of a partition's offsets, and checks the response.
 func (c *client) offsetOf(at partition, what string, epoch int32) (int64, error) {
 	leader := c.leader(at)
 	if leader < 0 {

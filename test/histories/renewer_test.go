@@ -89,29 +89,29 @@ func (c *client) deleteFleeting() bool {
 }
 
 // change does something to a topic until it is told that it is done. The error done,
-// after a request without an answer, says that this had done it: then it is recorded.
+// after a request without a response, says that this had done it: then it is recorded.
 func (c *client) change(act oracle.Act, done error, do func() error) bool {
-	unanswered := false
+	withoutResponse := false
 	for ; !c.over; c.pause(c.some(20*time.Millisecond, time.Second)) {
-		if !unanswered {
+		if !withoutResponse {
 			act.Sent = c.sim.Now()
 		}
 		err := do()
 		switch {
 		case err == nil:
 			return true
-		case err == done && unanswered:
+		case err == done && withoutResponse:
 			act.Answered = c.sim.Now()
 			c.witness.Add(act)
 			return true
-		case errors.Is(err, errNoAnswer), err == kerr.RequestTimedOut:
-			unanswered = true
+		case errors.Is(err, errNoResponse), err == kerr.RequestTimedOut:
+			withoutResponse = true
 		case !later(err):
 			c.t.Errorf("%s: %s: %v", c.name, act.Kind, err)
 			return false
 		}
 	}
-	if unanswered {
+	if withoutResponse {
 		c.witness.Add(act)
 	}
 	return false

@@ -30,7 +30,7 @@ type stage struct {
 	sim     *simbroker.Cluster
 	witness *witness.Witness
 	actors  []*actor
-	// transcript tells every request with its answer, everything that was done to
+	// transcript tells every request with its response, everything that was done to
 	// brokers, and every page of the exporter.
 	transcript bytes.Buffer
 	// begun is when the history began by the clock of package time, which stands
@@ -118,7 +118,7 @@ func (s *stage) run() {
 		if !playing {
 			return
 		}
-		s.sim.RunUntil(s.answered, max(soonest.Sub(now), 0))
+		s.sim.RunUntil(s.responded, max(soonest.Sub(now), 0))
 	}
 }
 
@@ -126,8 +126,8 @@ func (a *actor) due(now time.Time) bool {
 	return a.call != nil && a.call.Done() || !a.till.After(now)
 }
 
-// answered says whether an answer has come that somebody waits for.
-func (s *stage) answered() bool {
+// responded says whether a response has come that somebody waits for.
+func (s *stage) responded() bool {
 	for _, a := range s.actors {
 		if !a.ended && a.call != nil && a.call.Done() {
 			return true
@@ -155,14 +155,14 @@ func (a *actor) some(least, most time.Duration) time.Duration {
 // chance is true one time in n.
 func (a *actor) chance(n int) bool { return a.random.IntN(n) == 0 }
 
-// errNoAnswer is what request returns when there was no answer in time, and errRefused
+// errNoResponse is what request returns when there was no response in time, and errRefused
 // when nobody was there to take the request.
 var (
-	errNoAnswer = errors.New("no answer")
-	errRefused  = errors.New("connection refused")
+	errNoResponse = errors.New("no answer")
+	errRefused    = errors.New("connection refused")
 )
 
-// request sends a request on a way that takes its time, and waits for the answer.
+// request sends a request on a way that takes its time, and waits for the response.
 func (a *actor) request(broker int32, version int16, req kmsg.Request, timeout time.Duration) (kmsg.Response, error) {
 	req.SetVersion(version)
 	name := kmsg.NameForKey(req.Key())
@@ -188,14 +188,14 @@ func (a *actor) request(broker int32, version int16, req kmsg.Request, timeout t
 		if refused {
 			return nil, fmt.Errorf("%w: %w", errRefused, err)
 		}
-		return nil, fmt.Errorf("%w: %w", errNoAnswer, err)
+		return nil, fmt.Errorf("%w: %w", errNoResponse, err)
 	}
 	a.tell("%s ← %d %s %s", a.name, broker, name, short(resp.AppendTo(nil)))
 	a.pause(a.way())
 	return resp, nil
 }
 
-// way is how long a request or an answer is on its way between a client and a
+// way is how long a request or a response is on its way between a client and a
 // broker.
 func (a *actor) way() time.Duration { return a.some(100*time.Microsecond, 3*time.Millisecond) }
 
@@ -210,7 +210,7 @@ func short(b []byte) string {
 
 // later says whether an error means that a client is to try again.
 func later(err error) bool {
-	return errors.Is(err, errNoAnswer) || errors.Is(err, errRefused) || errors.Is(err, errNowhere) ||
+	return errors.Is(err, errNoResponse) || errors.Is(err, errRefused) || errors.Is(err, errNowhere) ||
 		kerr.IsRetriable(err) || errors.Is(err, kerr.ConcurrentTransactions)
 }
 
@@ -226,10 +226,10 @@ func (a *actor) client(p *play) *client {
 	return &client{actor: a, play: p, leaders: map[string][]int32{}, seat: map[string]int32{}}
 }
 
-// patience is how long clients wait for an answer.
+// patience is how long clients wait for a response.
 const patience = 3 * time.Second
 
-// send sends a request to a broker. The error says that there was no answer.
+// send sends a request to a broker. The error says that there was no response.
 func send[R kmsg.Response](c *client, broker int32, version int16, req kmsg.Request) (R, error) {
 	return sendWithin[R](c, broker, version, req, patience)
 }

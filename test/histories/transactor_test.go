@@ -113,7 +113,7 @@ func (t *transactor) join(at partition) error {
 	return err
 }
 
-// retry does something until it has an answer that is not "later".
+// retry does something until it has a response that is not "later".
 func (t *transactor) retry(do func() error) error {
 	var err error
 	for range 12 {
@@ -121,7 +121,7 @@ func (t *transactor) retry(do func() error) error {
 		if !later(err) {
 			return err
 		}
-		t.late = t.late || errors.Is(err, errNoAnswer)
+		t.late = t.late || errors.Is(err, errNoResponse)
 		t.pause(t.some(20*time.Millisecond, 500*time.Millisecond))
 	}
 	return err
@@ -163,7 +163,7 @@ func (t *transactor) end(commit bool) error {
 	}
 	t.begin()
 	if t.late && !t.second && !t.initialise() {
-		return errNoAnswer
+		return errNoResponse
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func TestOnKafka(t *testing.T) {
 			if !strings.HasPrefix(version, "4.3.") {
 				t.Skip("not run: the expected responses are from Kafka 4.3")
 			}
-			askOddly(t, network)
+			sendOddly(t, network)
 		})
 		for _, s := range scenarios(t) {
 			if does := later[s.Name]; does != "" && strings.HasPrefix(version, "4.4.") {

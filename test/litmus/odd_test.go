@@ -18,7 +18,7 @@ import (
 // oddTopic has one partition, at broker 1.
 const oddTopic = "odd"
 
-// oddRequest is one that texts have no words for, with every error code of its answer
+// oddRequest is one that texts have no words for, with every error code of its response
 // in their order.
 type oddRequest struct {
 	name  string
@@ -86,22 +86,22 @@ func TestOddRequests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	askOddly(t, simulated.New(cluster))
+	sendOddly(t, simulated.New(cluster))
 	if err := cluster.Close(); err != nil {
 		t.Error(err)
 	}
 }
 
-// askOddly puts the odd requests to broker 1.
-func askOddly(t *testing.T, c scenario.Cluster) {
-	ask := func(req kmsg.Request) kmsg.Response {
+// sendOddly puts the odd requests to broker 1.
+func sendOddly(t *testing.T, c scenario.Cluster) {
+	send := func(req kmsg.Request) kmsg.Response {
 		resp, err := c.Request(t.Context(), 1, "odd", req)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return resp
 	}
-	created := ask(&kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 30_000, Topics: []kmsg.CreateTopicsRequestTopic{{
+	created := send(&kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 30_000, Topics: []kmsg.CreateTopicsRequestTopic{{
 		Topic: oddTopic, NumPartitions: -1, ReplicationFactor: -1,
 		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{1}}}}}}).(*kmsg.CreateTopicsResponse)
 	for _, ready := range []kmsg.Request{
@@ -109,20 +109,20 @@ func askOddly(t *testing.T, c scenario.Cluster) {
 		&kmsg.ListOffsetsRequest{Version: 1, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{
 			{Topic: oddTopic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Timestamp: -1}}}}},
 	} {
-		for end := c.Now().Add(time.Minute); errorCodes(reflect.ValueOf(ask(ready)))[0] != 0; {
+		for end := c.Now().Add(time.Minute); errorCodes(reflect.ValueOf(send(ready)))[0] != 0; {
 			if err := c.Wait(t.Context(), 50*time.Millisecond); err != nil || c.Now().After(end) {
 				t.Fatalf("%T is not served: %v", ready, err)
 			}
 		}
 	}
 	for _, odd := range oddRequests(created.Topics[0].TopicID) {
-		if got := errorCodes(reflect.ValueOf(ask(odd.req))); !slices.Equal(got, odd.codes) {
+		if got := errorCodes(reflect.ValueOf(send(odd.req))); !slices.Equal(got, odd.codes) {
 			t.Errorf("%s: errors %v, want %v", odd.name, got, odd.codes)
 		}
 	}
 }
 
-// errorCodes are those of an answer, at whatever depth.
+// errorCodes are those of a response, at whatever depth.
 func errorCodes(v reflect.Value) (codes []int16) {
 	switch v = reflect.Indirect(v); v.Kind() {
 	case reflect.Slice:

@@ -64,7 +64,7 @@ const (
 	// DeleteOffset removes a group's commit: Group, Topic, Partition.
 	DeleteOffset Kind = "delete_offset"
 	// DeleteRecords: Topic, Partition, Offset (the low watermark that was
-	// answered: every live replica's log starts there). Without an answer it may
+	// answered: every live replica's log starts there). Without a response it may
 	// have been done by the leader alone, whose successor's log may start lower.
 	DeleteRecords Kind = "delete_records"
 	// LogStart is an observation of a log start that no DeleteRecords is known to have

@@ -37,10 +37,10 @@ func (c *commitLog) settle() {
 		ev := &c.events[i]
 		if t := ev.txn; t != nil {
 			ev.effect = t.end
-			if !t.ended || t.answered && !t.committed {
+			if !t.ended || t.responded && !t.committed {
 				ev.effect = window{never, never}
 			}
-			if !t.answered {
+			if !t.responded {
 				ev.effect.late = never // it may have been aborted
 			}
 		}

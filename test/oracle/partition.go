@@ -79,14 +79,14 @@ func (w written) before(t *transaction) (before, known bool) {
 	if w.txn != nil && !t.byHand {
 		return w.txn.number <= t.number, true
 	}
-	sent, answered := momentOf(w.act.Sent), momentOf(w.act.Answered)
+	sent, responded := momentOf(w.act.Sent), momentOf(w.act.Answered)
 	switch {
-	case answered < t.end.early || w.txn == nil && sent < t.end.early:
+	case responded < t.end.early || w.txn == nil && sent < t.end.early:
 		return true, true
 	case sent > t.end.late:
 		return false, true
 	}
-	return false, t.byHand && !t.answered
+	return false, t.byHand && !t.responded
 }
 
 // closing is an end marker that a transaction leaves in one partition.
@@ -185,7 +185,7 @@ func (p *partition) closings(acts, known []written, markers map[string][]int64, 
 		if !touched || t.end.early == never {
 			continue
 		}
-		c := closing{txn: t, id: t.id, hi: beyond, exact: -1, maybe: !certain || t.byHand && !t.answered}
+		c := closing{txn: t, id: t.id, hi: beyond, exact: -1, maybe: !certain || t.byHand && !t.responded}
 		for _, w := range byID[t.id] {
 			switch before, known := w.before(t); {
 			case !known:
@@ -531,7 +531,7 @@ func (p *partition) pin(acts []written, log []logEntry, known []written, closing
 			w := closedWithin(c, log, tail)
 			s.closed = window{min(s.closed.early, w.early), w.late}
 			open[id] = s
-			if c.txn.end.late != never || c.txn.answered {
+			if c.txn.end.late != never || c.txn.responded {
 				p.spans = append(p.spans, s)
 				delete(open, id)
 			}

@@ -13,11 +13,11 @@ type transaction struct {
 	partitions map[placeKey]bool
 	byHand     bool // no transaction: a marker that a client wrote
 
-	begun    moment // when its first partition may have been added
-	sure     moment // and when one was for certain
-	timeout  moment // from when on the coordinator may abort it
-	ended    bool   // an end was asked for
-	answered bool   // and granted
+	begun     moment // when its first partition may have been added
+	sure      moment // and when one was for certain
+	timeout   moment // from when on the coordinator may abort it
+	ended     bool   // an end was asked for
+	responded bool   // and granted
 	// end is when its markers are written: after the end was asked for, or the
 	// timeout ran out, and before it was seen complete.
 	end       window
@@ -88,7 +88,7 @@ func (l *ledger) end(a Act) {
 	if t == nil {
 		return // nothing was written: no marker (rule G14)
 	}
-	if t.ended && t.answered {
+	if t.ended && t.responded {
 		return // a retry
 	}
 	if a.Maybe {
@@ -101,14 +101,14 @@ func (l *ledger) end(a Act) {
 	t.ended = true
 	t.end.early = min(t.end.early, momentOf(a.Sent))
 	t.committed = a.Committed
-	t.answered = !a.Answered.IsZero()
+	t.responded = !a.Answered.IsZero()
 }
 
 // mayHaveEnded says whether the transaction may have been ended by a moment; if
 // not, what was seen complete then is the one before. So it is where neither its
 // beginning nor its end is certain.
 func (t *transaction) mayHaveEnded(at moment) bool {
-	if t.sure > at && !t.answered {
+	if t.sure > at && !t.responded {
 		return false
 	}
 	timedOut := t.timeout != never && t.begun != never && t.begun+t.timeout <= at
@@ -127,7 +127,7 @@ func (l *ledger) mark(a Act, key placeKey) {
 	l.all = append(l.all, &transaction{
 		id: a.TransactionalID, number: l.count(a.TransactionalID) - 1, byHand: true,
 		partitions: map[placeKey]bool{key: true}, begun: never, timeout: never,
-		ended: true, answered: !a.Answered.IsZero(), end: a.window(), committed: a.Committed,
+		ended: true, responded: !a.Answered.IsZero(), end: a.window(), committed: a.Committed,
 	})
 }
 

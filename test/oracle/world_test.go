@@ -155,7 +155,7 @@ func (w *world) append(index int, id string, n int64, acks int16, done func()) {
 		}
 		l.leo += n
 		l.settle(w.now)
-		answer := func() {
+		response := func() {
 			w.after(w.some(time.Millisecond), func() {
 				a.Answered = stampAt(w.now)
 				w.rec.Add(a)
@@ -163,10 +163,10 @@ func (w *world) append(index int, id string, n int64, acks int16, done func()) {
 			})
 		}
 		if acks == 1 {
-			answer()
-			answer = nil
+			response()
+			response = nil
 		}
-		w.replicate(l, answer)
+		w.replicate(l, response)
 	})
 }
 

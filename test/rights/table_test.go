@@ -18,20 +18,20 @@ import (
 // one after the other.
 type row struct {
 	name string // what is asked for, beyond the API's name
-	ask  func(*world) kmsg.Request
-	// show is what matters of the answer; all error codes unless it says
+	send func(*world) kmsg.Request
+	// show is what matters of the response; all error codes unless it says
 	// otherwise.
 	show func(kmsg.Response) string
-	want []answer
+	want []response
 	// feature must be finalised by the cluster; empty for none.
 	feature string
 }
 
-// answer is what comes once the user has one right more, which is empty at
+// response is what comes once the user has one right more, which is empty at
 // first. Several rights of one step have commas between them.
-type answer struct{ right, shown string }
+type response struct{ right, shown string }
 
-// codes are the error codes of an answer, in the order of its fields.
+// codes are the error codes of a response, in the order of its fields.
 func codes(resp kmsg.Response) string {
 	var found []string
 	collectCodes(reflect.ValueOf(resp).Elem(), &found)
@@ -74,7 +74,7 @@ func play(t *testing.T, w *world) {
 	for i, r := range table {
 		t.Run(r.title(), func(t *testing.T) {
 			w.t = t
-			if req := r.ask(w); !w.offers(req, r.feature) {
+			if req := r.send(w); !w.offers(req, r.feature) {
 				t.Skipf("not run: not offered by this cluster: %s v%d %s", kmsg.NameForKey(req.Key()), req.GetVersion(), r.feature)
 			}
 			show := r.show
@@ -87,7 +87,7 @@ func play(t *testing.T, w *world) {
 						w.grant(userOf(i), right)
 					}
 				}
-				if got := settle(func() string { return show(w.ask(userOf(i), r.ask(w))) }); got != a.shown {
+				if got := settle(func() string { return show(w.send(userOf(i), r.send(w))) }); got != a.shown {
 					t.Errorf("with %q: %s, want %s", a.right, got, a.shown)
 				}
 			}
@@ -96,10 +96,10 @@ func play(t *testing.T, w *world) {
 }
 
 // settle asks again while a coordinator is not ready.
-func settle(ask func() string) string {
-	got := ask()
+func settle(send func() string) string {
+	got := send()
 	for deadline := time.Now().Add(30 * time.Second); (got == "14" || got == "15" || got == "0 15") && time.Now().Before(deadline); {
-		got = ask()
+		got = send()
 	}
 	return got
 }
@@ -107,7 +107,7 @@ func settle(ask func() string) string {
 func userOf(row int) string { return fmt.Sprintf("user-%d", row) }
 
 func (r row) title() string {
-	name := kmsg.NameForKey(r.ask(&world{ids: map[string][16]byte{}}).Key())
+	name := kmsg.NameForKey(r.send(&world{ids: map[string][16]byte{}}).Key())
 	if r.name != "" {
 		name += " " + r.name
 	}
@@ -118,7 +118,7 @@ func (r row) title() string {
 func TestTableIsComplete(t *testing.T) {
 	has := map[int16]bool{}
 	for _, r := range table {
-		has[r.ask(&world{ids: map[string][16]byte{}}).Key()] = true
+		has[r.send(&world{ids: map[string][16]byte{}}).Key()] = true
 	}
 	for _, key := range wire.Kafka43().Keys() {
 		if !has[key] {

@@ -111,11 +111,11 @@ func furnish(t *testing.T, network *scenario.Secured, seeds []string) *world {
 	w := &world{t: t, ctx: ctx, cluster: network, seeds: seeds, ids: map[string][16]byte{}, offered: map[int16]int16{}, levels: map[string]int16{}}
 	versions := kmsg.NewPtrApiVersionsRequest()
 	versions.Version, versions.ClientSoftwareName, versions.ClientSoftwareVersion = 3, "rights", "1"
-	answer := w.ask("", versions).(*kmsg.ApiVersionsResponse)
-	for _, k := range answer.ApiKeys {
+	response := w.send("", versions).(*kmsg.ApiVersionsResponse)
+	for _, k := range response.ApiKeys {
 		w.offered[k.ApiKey] = k.MaxVersion
 	}
-	for _, f := range answer.FinalizedFeatures {
+	for _, f := range response.FinalizedFeatures {
 		w.levels[f.Name] = f.MaxVersionLevel
 	}
 	w.transact()
@@ -164,9 +164,9 @@ func (w *world) commit() {
 	}
 }
 
-// ask sends a request as a user, "" for one who may do everything, in the
+// send sends a request as a user, "" for one who may do everything, in the
 // version that is set, or in the highest.
-func (w *world) ask(user string, req kmsg.Request) kmsg.Response {
+func (w *world) send(user string, req kmsg.Request) kmsg.Response {
 	w.t.Helper()
 	if req.GetVersion() == 0 {
 		if highest, known := w.offered[req.Key()]; known {
@@ -239,12 +239,12 @@ func (w *world) grant(user, right string) {
 	c.ResourceType, c.ResourceName, c.ResourcePatternType = kind, name, kmsg.ACLResourcePatternTypeLiteral
 	c.Principal, c.Host, c.Operation, c.PermissionType = "User:"+user, "*", operation, kmsg.ACLPermissionTypeAllow
 	create.Creations = append(create.Creations, c)
-	w.must(kerr.ErrorForCode(w.ask("", create).(*kmsg.CreateACLsResponse).Results[0].ErrorCode))
+	w.must(kerr.ErrorForCode(w.send("", create).(*kmsg.CreateACLsResponse).Results[0].ErrorCode))
 	for {
 		describe := kmsg.NewPtrDescribeACLsRequest()
 		describe.ResourceType, describe.ResourceName, describe.ResourcePatternType = kind, &name, kmsg.ACLResourcePatternTypeLiteral
 		describe.Principal, describe.Operation, describe.PermissionType = &c.Principal, operation, kmsg.ACLPermissionTypeAllow
-		if len(w.ask("", describe).(*kmsg.DescribeACLsResponse).Resources) > 0 {
+		if len(w.send("", describe).(*kmsg.DescribeACLsResponse).Resources) > 0 {
 			return
 		}
 		w.must(w.ctx.Err())

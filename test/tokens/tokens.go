@@ -85,7 +85,7 @@ func (i *Issuer) Fail(status int, body string) {
 func (i *Issuer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.URL.Path {
 	case "/keys":
-		answer(w, http.StatusOK, i.keys())
+		respond(w, http.StatusOK, i.keys())
 	case "/token":
 		i.serveToken(w, r)
 	default:
@@ -110,7 +110,7 @@ func (i *Issuer) serveToken(w http.ResponseWriter, r *http.Request) {
 	id, _ = url.QueryUnescape(id)
 	secret, _ = url.QueryUnescape(secret)
 	if known := i.Clients[id]; !ok || known == "" || known != secret || r.FormValue("grant_type") != "client_credentials" {
-		answer(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
+		respond(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
 		return
 	}
 	claims := map[string]any{"sub": id}
@@ -124,10 +124,10 @@ func (i *Issuer) serveToken(w http.ResponseWriter, r *http.Request) {
 	i.mu.Lock()
 	i.issued = append(i.issued, token)
 	i.mu.Unlock()
-	answer(w, http.StatusOK, map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": int(i.Lifetime.Seconds())})
+	respond(w, http.StatusOK, map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": int(i.Lifetime.Seconds())})
 }
 
-func answer(w http.ResponseWriter, status int, document any) {
+func respond(w http.ResponseWriter, status int, document any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(document) // a client that went away

@@ -55,9 +55,9 @@ const (
 // commit records a commit that was granted, or not answered, or whose answer leaves
 // open whether it was written.
 func (x exchange) commit(act oracle.Act, at topicPartition, codes map[topicPartition]int16) {
-	code, answered := codes[at]
+	code, responded := codes[at]
 	act.Maybe = code == coordinatorNotAvailable || code == notCoordinator
-	if !x.silent() && (!answered || code != 0 && !act.Maybe) {
+	if !x.silent() && (!responded || code != 0 && !act.Maybe) {
 		return
 	}
 	act.Topic, act.Partition = at.topic, at.partition

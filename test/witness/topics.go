@@ -27,13 +27,13 @@ func (x exchange) createTopics(req *kmsg.CreateTopicsRequest, resp *kmsg.CreateT
 		x.partCount[t.Topic] = 0
 		delete(x.unplaced, t.Topic)
 		act := oracle.Act{Kind: oracle.CreateTopic, Topic: t.Topic}
-		for _, asked := range req.Topics {
-			if asked.Topic == t.Topic {
-				act.Replicas = assignments(asked.ReplicaAssignment)
-				act.MinInSync = minInSync(asked.Configs)
+		for _, requested := range req.Topics {
+			if requested.Topic == t.Topic {
+				act.Replicas = assignments(requested.ReplicaAssignment)
+				act.MinInSync = minInSync(requested.Configs)
 			}
 		}
-		act.Sent, act.Answered = x.sent, x.answered
+		act.Sent, act.Answered = x.sent, x.responded
 		x.place(act)
 	}
 }
@@ -82,10 +82,10 @@ func (x exchange) createPartitions(req *kmsg.CreatePartitionsRequest, resp *kmsg
 		if t.ErrorCode != 0 {
 			continue
 		}
-		act := oracle.Act{Kind: oracle.CreatePartitions, Topic: t.Topic, Sent: x.sent, Answered: x.answered}
-		for _, asked := range req.Topics {
-			if asked.Topic == t.Topic {
-				for _, a := range asked.Assignment {
+		act := oracle.Act{Kind: oracle.CreatePartitions, Topic: t.Topic, Sent: x.sent, Answered: x.responded}
+		for _, requested := range req.Topics {
+			if requested.Topic == t.Topic {
+				for _, a := range requested.Assignment {
 					act.Replicas = append(act.Replicas, a.Replicas)
 				}
 			}
@@ -147,11 +147,11 @@ func (x exchange) deleteTopics(req *kmsg.DeleteTopicsRequest, resp *kmsg.DeleteT
 // come along in time has done it alone; one that has lost the partition meanwhile, or
 // did not answer, may have.
 func (x exchange) deleteRecords(req *kmsg.DeleteRecordsRequest, resp *kmsg.DeleteRecordsResponse) {
-	answers := map[topicPartition]kmsg.DeleteRecordsResponseTopicPartition{}
+	responses := map[topicPartition]kmsg.DeleteRecordsResponseTopicPartition{}
 	if resp != nil {
 		for _, t := range resp.Topics {
 			for _, p := range t.Partitions {
-				answers[topicPartition{t.Topic, p.Partition}] = p
+				responses[topicPartition{t.Topic, p.Partition}] = p
 			}
 		}
 	}
@@ -160,19 +160,19 @@ func (x exchange) deleteRecords(req *kmsg.DeleteRecordsRequest, resp *kmsg.Delet
 		for _, p := range t.Partitions {
 			at := topicPartition{t.Topic, p.Partition}
 			act := oracle.Act{Kind: oracle.DeleteRecords, Topic: at.topic, Partition: at.partition, Offset: p.Offset}
-			answer, answered := answers[at]
+			reply, responded := responses[at]
 			switch {
-			case answered && answer.ErrorCode == 0 && (p.Offset == toHighWatermark || p.Offset == answer.LowWatermark):
-				act.Offset = answer.LowWatermark
+			case responded && reply.ErrorCode == 0 && (p.Offset == toHighWatermark || p.Offset == reply.LowWatermark):
+				act.Offset = reply.LowWatermark
 				x.record(act)
-				x.starts[at] = start{act.Offset, x.answered}
-			case answered && answer.ErrorCode == 0: // something had moved it further before
-				x.sawStart(at, answer.LowWatermark)
+				x.starts[at] = start{act.Offset, x.responded}
+			case responded && reply.ErrorCode == 0: // something had moved it further before
+				x.sawStart(at, reply.LowWatermark)
 			case p.Offset == toHighWatermark: // a later observation determines it
-			case answered && answer.ErrorCode == requestTimedOut:
+			case responded && reply.ErrorCode == requestTimedOut:
 				act.Kind = oracle.LogStart
 				x.record(act)
-			case x.silent(), answered && answer.ErrorCode == notLeaderOrFollower:
+			case x.silent(), responded && reply.ErrorCode == notLeaderOrFollower:
 				i := x.record(act)
 				x.acts[i].Answered = time.Time{}
 			}
@@ -184,7 +184,7 @@ func (x exchange) deleteRecords(req *kmsg.DeleteRecordsRequest, resp *kmsg.Delet
 // known to have made: retention moved it since the previous observation.
 func (x exchange) sawStart(at topicPartition, offset int64) {
 	if before := x.starts[at]; offset != before.offset && !kafka.IsInternal(at.topic) {
-		x.acts = append(x.acts, oracle.Act{Kind: oracle.LogStart, Sent: x.since(at), Answered: x.answered,
+		x.acts = append(x.acts, oracle.Act{Kind: oracle.LogStart, Sent: x.since(at), Answered: x.responded,
 			Topic: at.topic, Partition: at.partition, Offset: offset})
 	}
 	x.starts[at] = start{offset, x.sent}
@@ -219,15 +219,15 @@ func (x exchange) listOffsets(req *kmsg.ListOffsetsRequest, resp *kmsg.ListOffse
 	if resp == nil || req.ReplicaID != consumer {
 		return
 	}
-	asked := map[topicPartition]bool{}
+	requested := map[topicPartition]bool{}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			asked[topicPartition{t.Topic, p.Partition}] = p.Timestamp == earliest
+			requested[topicPartition{t.Topic, p.Partition}] = p.Timestamp == earliest
 		}
 	}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			if at := (topicPartition{t.Topic, p.Partition}); p.ErrorCode == 0 && asked[at] {
+			if at := (topicPartition{t.Topic, p.Partition}); p.ErrorCode == 0 && requested[at] {
 				x.sawStart(at, p.Offset)
 			}
 		}
@@ -269,7 +269,7 @@ func (x exchange) electLeaders(req *kmsg.ElectLeadersRequest, resp *kmsg.ElectLe
 	}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			if code, answered := codes[topicPartition{t.Topic, p}]; x.silent() || answered && (code == 0 || code == requestTimedOut) {
+			if code, responded := codes[topicPartition{t.Topic, p}]; x.silent() || responded && (code == 0 || code == requestTimedOut) {
 				i := x.record(oracle.Act{Kind: oracle.ElectLeader, Topic: t.Topic, Partition: p})
 				if code != 0 {
 					x.acts[i].Answered = time.Time{}

@@ -27,11 +27,11 @@ const (
 const implicitRegistration = 12
 
 func (x exchange) produce(req *kmsg.ProduceRequest, resp *kmsg.ProduceResponse) {
-	answers := map[topicPartition]kmsg.ProduceResponseTopicPartition{}
+	responses := map[topicPartition]kmsg.ProduceResponseTopicPartition{}
 	if resp != nil {
 		for _, t := range resp.Topics {
 			for _, p := range t.Partitions {
-				answers[topicPartition{x.topic(t.Topic, t.TopicID), p.Partition}] = p
+				responses[topicPartition{x.topic(t.Topic, t.TopicID), p.Partition}] = p
 			}
 		}
 	}
@@ -42,14 +42,14 @@ func (x exchange) produce(req *kmsg.ProduceRequest, resp *kmsg.ProduceResponse) 
 			if !ok || kafka.IsInternal(at.topic) {
 				continue
 			}
-			answer, answered := answers[at]
-			x.batch(req, at, h, answer, answered)
+			reply, responded := responses[at]
+			x.batch(req, at, h, reply, responded)
 		}
 	}
 }
 
 // batch records what became of one batch.
-func (x exchange) batch(req *kmsg.ProduceRequest, at topicPartition, h header, answer kmsg.ProduceResponseTopicPartition, answered bool) {
+func (x exchange) batch(req *kmsg.ProduceRequest, at topicPartition, h header, reply kmsg.ProduceResponseTopicPartition, responded bool) {
 	act := oracle.Act{Kind: oracle.Append, Topic: at.topic, Partition: at.partition, Offset: -1, Records: h.records, Acks: req.Acks}
 	if h.transactional {
 		t := x.transaction(h.producer)
@@ -58,13 +58,13 @@ func (x exchange) batch(req *kmsg.ProduceRequest, at topicPartition, h header, a
 	}
 	certain := false
 	switch {
-	case !answered || req.Acks == 0:
-	case answer.ErrorCode == 0:
-		act.Offset, certain = answer.BaseOffset, true
-	case answer.ErrorCode == requestTimedOut, answer.ErrorCode == notEnoughReplicasAfter, answer.ErrorCode == notLeaderOrFollower && req.Acks == -1:
+	case !responded || req.Acks == 0:
+	case reply.ErrorCode == 0:
+		act.Offset, certain = reply.BaseOffset, true
+	case reply.ErrorCode == requestTimedOut, reply.ErrorCode == notEnoughReplicasAfter, reply.ErrorCode == notLeaderOrFollower && req.Acks == -1:
 	default:
 		behind := []int16{messageTooLarge, invalidTimestamp, outOfOrderSequenceNumber}
-		if h.transactional && req.Version >= implicitRegistration && slices.Contains(behind, answer.ErrorCode) {
+		if h.transactional && req.Version >= implicitRegistration && slices.Contains(behind, reply.ErrorCode) {
 			x.register(h.producer, at)
 			x.record(oracle.Act{Kind: oracle.AddPartition, TransactionalID: act.TransactionalID, Topic: at.topic, Partition: at.partition})
 		}
@@ -82,7 +82,7 @@ func (x exchange) keep(act oracle.Act, at topicPartition, h header, certain bool
 	if h.producer >= 0 && h.sequence >= 0 {
 		if i, again := x.batches[key]; again {
 			if before := &x.acts[i]; certain && before.Answered.IsZero() {
-				before.Offset, before.Answered, before.Acks = act.Offset, x.answered, act.Acks
+				before.Offset, before.Answered, before.Acks = act.Offset, x.responded, act.Acks
 			}
 			return
 		}
@@ -135,7 +135,7 @@ func (x exchange) initProducerID(req *kmsg.InitProducerIDRequest, resp *kmsg.Ini
 		if t := x.transaction(producer); len(t.registered) > 0 && !t.ended {
 			t.ended = resp != nil
 			i := x.record(oracle.Act{Kind: oracle.EndTransaction, TransactionalID: ProducerKey(producer)})
-			if t.asked { // it may be on its way to be committed
+			if t.requested { // it may be on its way to be committed
 				x.acts[i].Answered = time.Time{}
 			}
 			return
@@ -178,7 +178,7 @@ func (x exchange) endTxn(req *kmsg.EndTxnRequest, resp *kmsg.EndTxnResponse) {
 	if t := x.transaction(req.ProducerID); resp != nil {
 		t.ended = true
 	} else if req.Commit {
-		t.asked = true
+		t.requested = true
 	}
 	x.record(oracle.Act{Kind: oracle.EndTransaction, TransactionalID: ProducerKey(req.ProducerID), Committed: req.Commit})
 }

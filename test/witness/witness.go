@@ -52,7 +52,7 @@ type start struct {
 type transaction struct {
 	registered map[topicPartition]bool
 	ended      bool
-	asked      bool // to commit, without an answer
+	requested  bool // to commit, without an answer
 }
 
 // batchKey is how a broker knows a batch that is sent again (rule C2).
@@ -93,13 +93,13 @@ func (w *Witness) Acts() []oracle.Act {
 // producer id: markers carry it, not the transactional id.
 func ProducerKey(id int64) string { return fmt.Sprintf("producer %d", id) }
 
-// Exchange records a request with its answer; resp is nil when there was none.
-func (w *Witness) Exchange(sent, answered time.Time, req kmsg.Request, resp kmsg.Response) {
+// Exchange records a request with its response; resp is nil when there was none.
+func (w *Witness) Exchange(sent, responded time.Time, req kmsg.Request, resp kmsg.Response) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	x := exchange{w, sent, answered}
+	x := exchange{w, sent, responded}
 	if resp == nil {
-		x.answered = time.Time{}
+		x.responded = time.Time{}
 	}
 	switch req := req.(type) {
 	case *kmsg.CreateTopicsRequest:
@@ -161,21 +161,21 @@ func as[T kmsg.Response](resp kmsg.Response) T {
 	return t
 }
 
-// exchange is one request with its answer, on its way into the record.
+// exchange is one request with its response, on its way into the record.
 type exchange struct {
 	*Witness
-	sent, answered time.Time
+	sent, responded time.Time
 }
 
 // record adds an act with the exchange's moments and returns its index.
 func (x exchange) record(a oracle.Act) int {
-	a.Sent, a.Answered = x.sent, x.answered
+	a.Sent, a.Answered = x.sent, x.responded
 	x.acts = append(x.acts, a)
 	return len(x.acts) - 1
 }
 
-// silent says whether there was no answer.
-func (x exchange) silent() bool { return x.answered.IsZero() }
+// silent says whether there was no response.
+func (x exchange) silent() bool { return x.responded.IsZero() }
 
 // topic is a topic's name, given by name or by id.
 func (x exchange) topic(name string, id [16]byte) string {

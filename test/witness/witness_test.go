@@ -99,18 +99,18 @@ func TestClientUnderWatch(t *testing.T) {
 	}
 }
 
-// TestCommitsByTheirAnswers: a commit that was refused is no act, unless the answer
+// TestCommitsByTheirAnswers: a commit that was refused is no act, unless the response
 // leaves open whether it was written.
 func TestCommitsByTheirAnswers(t *testing.T) {
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Group = "g"
 	req.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: "t", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: 1, Offset: 5}}}}
 	sent := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	answered := sent.Add(time.Second)
+	responded := sent.Add(time.Second)
 	act := oracle.Act{Kind: oracle.CommitOffset, Sent: sent, Group: "g", Topic: "t", Partition: 1, Offset: 5}
 	certain, maybe := act, act
-	certain.Answered = answered
-	maybe.Answered, maybe.Maybe = answered, true
+	certain.Answered = responded
+	maybe.Answered, maybe.Maybe = responded, true
 	for _, tt := range []struct {
 		name string
 		code int16
@@ -125,11 +125,11 @@ func TestCommitsByTheirAnswers(t *testing.T) {
 	} {
 		w := witness.New([]int32{1}, oracle.Timing{}, sent)
 		if tt.code < 0 {
-			w.Exchange(sent, answered, req, nil)
+			w.Exchange(sent, responded, req, nil)
 		} else {
 			resp := kmsg.NewPtrOffsetCommitResponse()
 			resp.Topics = []kmsg.OffsetCommitResponseTopic{{Topic: "t", Partitions: []kmsg.OffsetCommitResponseTopicPartition{{Partition: 1, ErrorCode: tt.code}}}}
-			w.Exchange(sent, answered, req, resp)
+			w.Exchange(sent, responded, req, resp)
 		}
 		if got := w.Acts()[1:]; !reflect.DeepEqual(got, tt.want) && len(got)+len(tt.want) > 0 {
 			t.Errorf("%s: recorded %+v, want %+v", tt.name, got, tt.want)
@@ -137,11 +137,11 @@ func TestCommitsByTheirAnswers(t *testing.T) {
 	}
 }
 
-// TestBatchesByTheirAnswers: a batch that was refused is no act, unless the answer
+// TestBatchesByTheirAnswers: a batch that was refused is no act, unless the response
 // leaves open whether it was appended.
 func TestBatchesByTheirAnswers(t *testing.T) {
 	sent := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	answered := sent.Add(time.Second)
+	responded := sent.Add(time.Second)
 	for _, tt := range []struct {
 		name string
 		acks int16
@@ -161,7 +161,7 @@ func TestBatchesByTheirAnswers(t *testing.T) {
 		req.Topics = []kmsg.ProduceRequestTopic{{Topic: "t", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: make([]byte, 61)}}}}
 		resp.Topics = []kmsg.ProduceResponseTopic{{Topic: "t", Partitions: []kmsg.ProduceResponseTopicPartition{{ErrorCode: tt.code, BaseOffset: 7}}}}
 		w := witness.New([]int32{1}, oracle.Timing{}, sent)
-		w.Exchange(sent, answered, req, resp)
+		w.Exchange(sent, responded, req, resp)
 		got := "none"
 		for _, a := range w.Acts()[1:] {
 			got = fmt.Sprint("at ", a.Offset)
@@ -178,10 +178,10 @@ func TestBatchesByTheirAnswers(t *testing.T) {
 // TestElectionsByTheirAnswers: an election that was not held is no act.
 func TestElectionsByTheirAnswers(t *testing.T) {
 	sent := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	answered := sent.Add(time.Second)
+	responded := sent.Add(time.Second)
 	act := oracle.Act{Kind: oracle.ElectLeader, Sent: sent, Topic: "t", Partition: 1}
 	held := act
-	held.Answered = answered
+	held.Answered = responded
 	for _, tt := range []struct {
 		name string
 		code int16
@@ -197,9 +197,9 @@ func TestElectionsByTheirAnswers(t *testing.T) {
 		resp.Topics = []kmsg.ElectLeadersResponseTopic{{Topic: "t", Partitions: []kmsg.ElectLeadersResponseTopicPartition{{Partition: 1, ErrorCode: tt.code}}}}
 		w := witness.New([]int32{1}, oracle.Timing{}, sent)
 		if tt.code < 0 {
-			w.Exchange(sent, answered, req, nil)
+			w.Exchange(sent, responded, req, nil)
 		} else {
-			w.Exchange(sent, answered, req, resp)
+			w.Exchange(sent, responded, req, resp)
 		}
 		if got := w.Acts()[1:]; !reflect.DeepEqual(got, tt.want) && len(got)+len(tt.want) > 0 {
 			t.Errorf("%s: recorded %+v, want %+v", tt.name, got, tt.want)
@@ -211,8 +211,8 @@ func TestElectionsByTheirAnswers(t *testing.T) {
 // perhaps, or not at all.
 func TestDeletionsByTheirAnswers(t *testing.T) {
 	sent := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	answered := sent.Add(time.Second)
-	everywhere := oracle.Act{Kind: oracle.DeleteRecords, Sent: sent, Answered: answered, Topic: "t", Partition: 1, Offset: 8}
+	responded := sent.Add(time.Second)
+	everywhere := oracle.Act{Kind: oracle.DeleteRecords, Sent: sent, Answered: responded, Topic: "t", Partition: 1, Offset: 8}
 	perhaps, alone, observed := everywhere, everywhere, everywhere
 	perhaps.Answered = time.Time{}
 	alone.Kind = oracle.LogStart
@@ -238,9 +238,9 @@ func TestDeletionsByTheirAnswers(t *testing.T) {
 		resp.Topics = []kmsg.DeleteRecordsResponseTopic{{Topic: "t", Partitions: []kmsg.DeleteRecordsResponseTopicPartition{{Partition: 1, ErrorCode: tt.code, LowWatermark: tt.low}}}}
 		w := witness.New([]int32{1}, oracle.Timing{}, sent)
 		if tt.code < 0 {
-			w.Exchange(sent, answered, req, nil)
+			w.Exchange(sent, responded, req, nil)
 		} else {
-			w.Exchange(sent, answered, req, resp)
+			w.Exchange(sent, responded, req, resp)
 		}
 		if got := w.Acts()[1:]; !reflect.DeepEqual(got, tt.want) && len(got)+len(tt.want) > 0 {
 			t.Errorf("%s: recorded %+v, want %+v", tt.name, got, tt.want)

@@ -37,9 +37,9 @@ type exchange struct {
 
 // result is a response or an error.
 type result struct {
-	resp     kmsg.Response
-	err      error
-	answered time.Time
+	resp    kmsg.Response
+	err     error
+	replied time.Time
 }
 
 // errOutOfTime is the error of a request that the round had no time for.
@@ -74,9 +74,9 @@ func (x *exchange) run(ctx context.Context) (kmsg.Response, error) {
 		p.background.Go(func() { done <- x.transmit(lifetime) })
 		r = x.await(ctx, done)
 	}
-	x.window.Answered = r.answered
+	x.window.Answered = r.replied
 	if !errors.Is(r.err, security.ErrHeld) { // otherwise nothing was sent
-		p.options.OnRequest(string(family(x.api)), x.broker, r.answered.Sub(x.window.Sent), kafka.KindOfError(r.err))
+		p.options.OnRequest(string(family(x.api)), x.broker, r.replied.Sub(x.window.Sent), kafka.KindOfError(r.err))
 	}
 	return r.resp, r.err
 }
@@ -103,7 +103,7 @@ func (x *exchange) await(ctx context.Context, done <-chan result) result {
 	for {
 		own, round := x.timeLeft()
 		if own <= 0 || round <= 0 {
-			return result{err: x.expired(own > 0), answered: x.caller.Now()}
+			return result{err: x.expired(own > 0), replied: x.caller.Now()}
 		}
 		select {
 		case r := <-done:
@@ -112,7 +112,7 @@ func (x *exchange) await(ctx context.Context, done <-chan result) result {
 			}
 			return r
 		case <-ctx.Done():
-			return result{err: errOutOfTime, answered: x.caller.Now()}
+			return result{err: errOutOfTime, replied: x.caller.Now()}
 		case <-time.After(min(own, round, x.timeout)): // the limits may have changed by then
 		}
 	}
@@ -202,9 +202,9 @@ func (x *exchange) transmit(lifetime time.Duration) result {
 }
 
 // latency returns how long the response took, without connection setup.
-func (x *exchange) latency(answered time.Time) time.Duration {
+func (x *exchange) latency(replied time.Time) time.Duration {
 	setup, _ := x.trace.Setup()
-	return max(answered.Sub(x.window.Sent)-setup, 0)
+	return max(replied.Sub(x.window.Sent)-setup, 0)
 }
 
 // record updates the broker's health from a result, whether timely or late.
@@ -217,7 +217,7 @@ func (x *exchange) record(r result, throttle time.Duration) {
 	if setup, connecting := x.trace.Setup(); setup > 0 && !connecting {
 		h.setup, p.setup = setup, setup
 	}
-	latency := x.latency(r.answered)
+	latency := x.latency(r.replied)
 	if r.err != nil && !errors.Is(r.err, kafka.ErrAPIMissing) {
 		if latency >= maxRequestTimeout {
 			a.latency = peak{} // it hangs now, so waiting longer is useless
@@ -232,7 +232,7 @@ func (x *exchange) record(r result, throttle time.Duration) {
 			a.backoff = Backoff{} // the next attempt gets more time
 		}
 	} else {
-		a.answered = x.caller.Number
+		a.replied = x.caller.Number
 	}
 	h.suspended = false
 	if x.trace.Pipeline == 0 { // otherwise it includes the time in the queue
@@ -246,7 +246,7 @@ func (x *exchange) record(r result, throttle time.Duration) {
 	if throttle > 0 {
 		h.throttledRound = p.rounds
 		if x.req.Key() != kmsg.Fetch.Int16() { // Fetch has its own socket and quota
-			h.throttledUntil = r.answered.Add(throttle)
+			h.throttledUntil = r.replied.Add(throttle)
 		}
 	}
 }
@@ -260,7 +260,7 @@ func (x *exchange) log(ctx context.Context, r result, throttle time.Duration) {
 	if setup, connecting := x.trace.Setup(); setup > 0 && !connecting {
 		logger.Debug("connected", "took", setup.String())
 	}
-	logger = logger.With("api", string(x.api), "took", x.latency(r.answered).String(), "timeout", x.timeout.String())
+	logger = logger.With("api", string(x.api), "took", x.latency(r.replied).String(), "timeout", x.timeout.String())
 	if r.err != nil {
 		logger.Debug("request failed", "reason", r.err.Error())
 		return

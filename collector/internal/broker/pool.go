@@ -43,10 +43,10 @@ type apiHealth struct {
 	optional bool
 	inFlight int
 
-	backoff  Backoff
-	failure  lag.MissKind // the cause of the backoff
-	failed   int          // the round of the last failure
-	answered int          // the round of the last response
+	backoff Backoff
+	failure lag.MissKind // the cause of the backoff
+	failed  int          // the round of the last failure
+	replied int          // the round of the last response
 
 	batch, batchUntil int // requests have at most batch items before round batchUntil
 }

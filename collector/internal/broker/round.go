@@ -49,7 +49,7 @@ func (p *Pool) Begin(ctx context.Context) *Round {
 	defer p.mu.Unlock()
 	for _, h := range p.brokers {
 		for _, a := range h.apis {
-			if a.answered > a.failed {
+			if a.replied > a.failed {
 				a.backoff = Backoff{}
 			}
 		}

@@ -117,7 +117,7 @@ func (p *Pass) identify(ctx context.Context, id int32, leaderships map[int32]lea
 	own, other := false, int32(-1)
 	broker.Send(ctx, p.caller.Budgeted(true), id, query.Request(kafka.ReplicaConsumer, 0), func(resp *kmsg.ListOffsetsResponse, _ broker.Origin) {
 		for topic, result := range kafka.Offsets(resp) {
-			if leader, asked := leaders[topology.Key{Topic: topic, Partition: result.Partition}]; asked && result.ErrorCode == 0 {
+			if leader, requested := leaders[topology.Key{Topic: topic, Partition: result.Partition}]; requested && result.ErrorCode == 0 {
 				own, other = own || leader == id, leader
 			}
 		}

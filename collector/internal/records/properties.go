@@ -27,13 +27,13 @@ const (
 // retention is the state of one topic.
 type retention struct {
 	lag.Retention
-	id                lag.TopicID
-	asked, read, used time.Time
+	id               lag.TopicID
+	sent, read, used time.Time
 }
 
 // due reports whether to read the properties. The broker logs every topic that it denies.
 func (t *retention) due(now time.Time) bool {
-	return now.Sub(t.asked) >= tieringAge || !t.Denied && now.Sub(t.asked) >= retentionAge
+	return now.Sub(t.sent) >= tieringAge || !t.Denied && now.Sub(t.sent) >= retentionAge
 }
 
 func (t *retention) apply(resource kmsg.DescribeConfigsResponseResource, now time.Time) {

@@ -68,7 +68,7 @@ func (r *Reader) readProperties(ctx context.Context, round *broker.Round, now ti
 	slices.Sort(names)
 	for part := range slices.Chunk(names, kafka.MaxConfigs) {
 		for _, name := range part {
-			r.retention[name].asked = now
+			r.retention[name].sent = now
 		}
 		req := kafka.DescribeConfigs(kmsg.ConfigResourceTypeTopic, part, policyProperty, timeProperty, bytesProperty, remoteStorageProperty)
 		broker.Send(ctx, round.Caller(broker.Lookup, broker.Groups), round.Any(), req, func(resp *kmsg.DescribeConfigsResponse, _ broker.Origin) {

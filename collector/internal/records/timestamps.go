@@ -72,12 +72,12 @@ func (r *Reader) timestamp(want lag.WantedDate) time.Time {
 func applyTimestamps(c broker.Caller, topo *topology.Topology, leader int32, resp *kmsg.ListOffsetsResponse, open map[int]time.Time, found func(int, lag.Dating)) {
 	for topic, result := range kafka.Offsets(resp) {
 		i, led := topo.LedBy(leader, topic, result.Partition)
-		switch asked, requested := open[i]; {
+		switch sent, requested := open[i]; {
 		case !led || !requested:
 		case result.ErrorCode != 0:
 			reportRefusal(c, leader, topic, lag.APITimestamps, result.ErrorCode)
 		default:
-			d := lag.Dating{Asked: asked}
+			d := lag.Dating{Asked: sent}
 			if result.Offset >= 0 {
 				d.Offset, d.Dated = lag.Known(lag.Offset(result.Offset)), time.UnixMilli(result.Timestamp)
 			}

@@ -100,8 +100,8 @@ func (g *Group) Kill(now int64) {
 // SendAway fails the pending requests with err.
 func (g *Group) SendAway(err error) {
 	for _, m := range slices.Clone(g.Members) {
-		m.answerJoin(group.RefusedJoin(m.ID), err)
-		m.answerSync(group.SyncResult{}, err)
+		m.respondToJoin(group.RefusedJoin(m.ID), err)
+		m.respondToSync(group.SyncResult{}, err)
 	}
 }
 
@@ -192,8 +192,8 @@ func (g *Group) replaceStatic(m *Member, id string) {
 	if g.leader == m.ID {
 		g.leader = id
 	}
-	m.answerJoin(group.RefusedJoin(m.ID), kafka.ErrFencedInstanceID)
-	m.answerSync(group.SyncResult{}, kafka.ErrFencedInstanceID)
+	m.respondToJoin(group.RefusedJoin(m.ID), kafka.ErrFencedInstanceID)
+	m.respondToSync(group.SyncResult{}, kafka.ErrFencedInstanceID)
 	m.ID = id
 }
 

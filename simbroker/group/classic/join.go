@@ -73,7 +73,7 @@ func (p Protocol) create(id string, tombstones []group.Record) (*Group, error) {
 		}
 		for _, m := range slices.Clone(g.Members) {
 			if err != nil {
-				m.answerJoin(group.RefusedJoin(""), err)
+				m.respondToJoin(group.RefusedJoin(""), err)
 			}
 		}
 	})
@@ -179,11 +179,11 @@ func (p Protocol) rejoinStatic(g *Group, m *Member, id string, req group.JoinReq
 		}
 		if err != nil {
 			m.Protocols, m.RebalanceTimeout, m.SessionTimeout = before.Protocols, before.RebalanceTimeout, before.SessionTimeout
-			m.answerJoin(group.RefusedJoin(""), err)
+			m.respondToJoin(group.RefusedJoin(""), err)
 			g.replaceStatic(m, before.ID)
 			return
 		}
-		m.answerJoin(g.rejoined(m, leader, req.SupportsSkipAssignment), nil)
+		m.respondToJoin(g.rejoined(m, leader, req.SupportsSkipAssignment), nil)
 	})
 }
 

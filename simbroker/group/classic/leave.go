@@ -42,7 +42,7 @@ func (p Protocol) leaveOne(g *Group, leaving group.LeavingMember) error {
 		return err
 	}
 	p.drop(g, m)
-	m.answerSync(group.SyncResult{}, kafka.ErrUnknownMemberID)
+	m.respondToSync(group.SyncResult{}, kafka.ErrUnknownMemberID)
 	return nil
 }
 

@@ -56,16 +56,16 @@ func (m *Member) update(req group.JoinRequest, done func(group.JoinResult, error
 // excused reports whether the member is currently exempt from heartbeats.
 func (m *Member) excused() bool { return !m.fresh && (m.join != nil || m.sync != nil) }
 
-// answerJoin completes a member's pending JoinGroup.
-func (m *Member) answerJoin(r group.JoinResult, err error) {
+// respondToJoin completes a member's pending JoinGroup.
+func (m *Member) respondToJoin(r group.JoinResult, err error) {
 	if done := m.join; done != nil {
 		m.join = nil
 		done(r, err)
 	}
 }
 
-// answerSync completes a member's pending SyncGroup.
-func (m *Member) answerSync(r group.SyncResult, err error) {
+// respondToSync completes a member's pending SyncGroup.
+func (m *Member) respondToSync(r group.SyncResult, err error) {
 	if done := m.sync; done != nil {
 		m.sync = nil
 		done(r, err)

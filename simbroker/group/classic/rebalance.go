@@ -100,7 +100,7 @@ func (p Protocol) completeJoin(g *Group) {
 	for _, m := range slices.Clone(g.Members) {
 		p.expectHeartbeat(g, m, m.SessionTimeout)
 		m.fresh = false
-		m.answerJoin(g.joinResult(m), nil)
+		m.respondToJoin(g.joinResult(m), nil)
 	}
 }
 
@@ -128,7 +128,7 @@ func (p Protocol) assign(g *Group, assignment map[string][]byte, err error) {
 		if m.sync != nil {
 			// Session expiry was ignored while the member waited.
 			p.expectHeartbeat(g, m, m.SessionTimeout)
-			m.answerSync(result, err)
+			m.respondToSync(result, err)
 		}
 	}
 }
@@ -165,7 +165,7 @@ func (p Protocol) missingNobody(g *Group) {
 // rejoin.
 func (p Protocol) drop(g *Group, m *Member) {
 	g.remove(m.ID)
-	m.answerJoin(group.RefusedJoin(""), kafka.ErrUnknownMemberID)
+	m.respondToJoin(group.RefusedJoin(""), kafka.ErrUnknownMemberID)
 }
 
 // Resume starts the session timers of a loaded group's members.

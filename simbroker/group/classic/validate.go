@@ -77,7 +77,9 @@ func (g *Group) ExpiresFrom(topic string, stored *offsets.Commit) (int64, bool) 
 }
 
 func (g *Group) validateSync(req group.SyncRequest) (*Member, error) {
-	differs := func(asked, chosen *string) bool { return asked != nil && chosen != nil && *asked != *chosen }
+	differs := func(requested, chosen *string) bool {
+		return requested != nil && chosen != nil && *requested != *chosen
+	}
 	m, err := g.validate(req.MemberID, req.InstanceID)
 	switch {
 	case err != nil:

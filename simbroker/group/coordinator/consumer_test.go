@@ -63,11 +63,11 @@ func (b *beater) request() group.ConsumerHeartbeatRequest {
 // heartbeat sends one heartbeat and waits for its response.
 func (cl *cluster) heartbeat(req group.ConsumerHeartbeatRequest) (result group.ConsumerHeartbeatResult, err error) {
 	cl.t.Helper()
-	answered := false
+	responded := false
 	cl.loop.Do(func() {
-		cl.ConsumerHeartbeat(req, func(r group.ConsumerHeartbeatResult, e error) { result, err, answered = r, e, true })
+		cl.ConsumerHeartbeat(req, func(r group.ConsumerHeartbeatResult, e error) { result, err, responded = r, e, true })
 	})
-	cl.answered(&answered)
+	cl.responded(&responded)
 	return result, err
 }
 
@@ -719,18 +719,18 @@ func TestH3AnswerWaitsForReplication(t *testing.T) {
 	cl.topic("orders", 1)
 	a := cl.joined("G1", "a", "orders")
 	cl.stalled = true
-	answered := 0
+	responded := 0
 	cl.loop.Do(func() {
-		cl.ConsumerHeartbeat(cl.beater("G1", "b", "orders").request(), func(group.ConsumerHeartbeatResult, error) { answered++ })
-		cl.ConsumerHeartbeat(a.request(), func(group.ConsumerHeartbeatResult, error) { answered++ })
+		cl.ConsumerHeartbeat(cl.beater("G1", "b", "orders").request(), func(group.ConsumerHeartbeatResult, error) { responded++ })
+		cl.ConsumerHeartbeat(a.request(), func(group.ConsumerHeartbeatResult, error) { responded++ })
 	})
 	cl.pass(time.Second)
-	if answered != 0 {
-		t.Errorf("%d answers before", answered)
+	if responded != 0 {
+		t.Errorf("%d answers before", responded)
 	}
 	cl.resume()
-	if answered != 2 {
-		t.Errorf("%d answers after", answered)
+	if responded != 2 {
+		t.Errorf("%d answers after", responded)
 	}
 }
 

@@ -168,10 +168,10 @@ func (cl *cluster) replicate(p int32, timeout time.Duration, done func(error)) {
 		done(nil)
 		return
 	}
-	answered := false
+	responded := false
 	once := func(err error) {
-		if !answered {
-			answered = true
+		if !responded {
+			responded = true
 			done(err)
 		}
 	}
@@ -229,8 +229,8 @@ func (cl *cluster) Delete(groupID string, done func(error)) {
 	cl.loop.After(latency, func() { done(cl.sharesErr) })
 }
 
-// answered runs events until the response arrives.
-func (cl *cluster) answered(done *bool) {
+// responded runs events until the response arrives.
+func (cl *cluster) responded(done *bool) {
 	cl.t.Helper()
 	if !cl.loop.RunUntil(func() bool { return *done }, cl.loop.Now().Add(time.Minute)) {
 		cl.t.Fatal("no answer")
@@ -253,11 +253,11 @@ func offsetsOf(offsets ...kafka.Offset) []group.CommitTopic {
 // partition.
 func (cl *cluster) commit(req group.CommitRequest) (err error) {
 	cl.t.Helper()
-	answered := false
+	responded := false
 	cl.loop.Do(func() {
-		cl.Commit(req, func(topics []group.TopicResult, e error) { err, answered = firstError(topics, e), true })
+		cl.Commit(req, func(topics []group.TopicResult, e error) { err, responded = firstError(topics, e), true })
 	})
-	cl.answered(&answered)
+	cl.responded(&responded)
 	return err
 }
 
@@ -271,11 +271,11 @@ func (cl *cluster) simple(groupID string, offsets ...kafka.Offset) {
 
 func (cl *cluster) txnCommit(req group.TxnCommitRequest) (err error) {
 	cl.t.Helper()
-	answered := false
+	responded := false
 	cl.loop.Do(func() {
-		cl.TxnCommit(req, func(topics []group.TopicResult, e error) { err, answered = firstError(topics, e), true })
+		cl.TxnCommit(req, func(topics []group.TopicResult, e error) { err, responded = firstError(topics, e), true })
 	})
-	cl.answered(&answered)
+	cl.responded(&responded)
 	return err
 }
 
@@ -291,12 +291,12 @@ func (cl *cluster) pending(groupID string, p kafka.Producer, offsets ...kafka.Of
 // mark writes a transaction marker where a group's offsets are.
 func (cl *cluster) mark(groupID string, p kafka.Producer, commit bool) (err error) {
 	cl.t.Helper()
-	answered := false
+	responded := false
 	m := group.Marker{Producer: p, Commit: commit, TransactionVersion: 2, Timeout: 5 * time.Second}
 	cl.loop.Do(func() {
-		cl.CompleteTransaction(cl.PartitionFor(groupID), m, func(e error) { err, answered = e, true })
+		cl.CompleteTransaction(cl.PartitionFor(groupID), m, func(e error) { err, responded = e, true })
 	})
-	cl.answered(&answered)
+	cl.responded(&responded)
 	return err
 }
 
@@ -313,10 +313,10 @@ func (cl *cluster) fetch(groupID string, stable bool, partitions ...int32) strin
 func (cl *cluster) fetchRequest(req group.FetchRequest) string {
 	cl.t.Helper()
 	var lines []string
-	answered := false
+	responded := false
 	cl.loop.Do(func() {
 		cl.FetchOffsets(req, func(topics []group.FetchedTopic, err error) {
-			answered = true
+			responded = true
 			if err != nil {
 				lines = []string{err.Error()}
 			}
@@ -331,7 +331,7 @@ func (cl *cluster) fetchRequest(req group.FetchRequest) string {
 			}
 		})
 	})
-	cl.answered(&answered)
+	cl.responded(&responded)
 	return strings.Join(lines, " ")
 }
 
@@ -344,20 +344,20 @@ func (cl *cluster) expectFetch(what, groupID string, stable bool, want string, p
 
 func (cl *cluster) deleteOffsets(groupID string, topics ...group.FetchTopic) (err error) {
 	cl.t.Helper()
-	answered := false
+	responded := false
 	cl.loop.Do(func() {
 		cl.DeleteOffsets(group.DeleteOffsetsRequest{GroupID: groupID, Topics: topics},
-			func(topics []group.TopicResult, e error) { err, answered = firstError(topics, e), true })
+			func(topics []group.TopicResult, e error) { err, responded = firstError(topics, e), true })
 	})
-	cl.answered(&answered)
+	cl.responded(&responded)
 	return err
 }
 
 func (cl *cluster) deleteGroups(groups ...string) (errs []error) {
 	cl.t.Helper()
-	answered := false
-	cl.loop.Do(func() { cl.DeleteGroups(groups, func(e []error) { errs, answered = e, true }) })
-	cl.answered(&answered)
+	responded := false
+	cl.loop.Do(func() { cl.DeleteGroups(groups, func(e []error) { errs, responded = e, true }) })
+	cl.responded(&responded)
 	return errs
 }
 

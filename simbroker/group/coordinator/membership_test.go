@@ -52,8 +52,8 @@ func (cl *cluster) stableFor(groupID string, session time.Duration) *consumers {
 // joining is a JoinGroup that may still be pending.
 type joining struct {
 	group.JoinResult
-	err      error
-	answered bool
+	err       error
+	responded bool
 }
 
 // request returns a member's join request.
@@ -72,7 +72,7 @@ func (c *consumers) request(i int) group.JoinRequest {
 func (c *consumers) send(req group.JoinRequest) *joining {
 	j := new(joining)
 	c.cl.loop.Do(func() {
-		c.cl.Join(req, func(r group.JoinResult, err error) { j.JoinResult, j.err, j.answered = r, err, true })
+		c.cl.Join(req, func(r group.JoinResult, err error) { j.JoinResult, j.err, j.responded = r, err, true })
 	})
 	return j
 }
@@ -96,8 +96,8 @@ func (c *consumers) joinAll() []*joining {
 	}
 	c.cl.pass(10 * time.Second)
 	for i, j := range joins {
-		if !j.answered || j.err != nil {
-			c.cl.t.Fatalf("member %d: answered %t, %v", i, j.answered, j.err)
+		if !j.responded || j.err != nil {
+			c.cl.t.Fatalf("member %d: answered %t, %v", i, j.responded, j.err)
 		}
 		c.members[i], c.generation, c.leader = j.MemberID, j.GenerationID, j.Leader
 	}
@@ -107,8 +107,8 @@ func (c *consumers) joinAll() []*joining {
 // syncing is a SyncGroup that may still be pending.
 type syncing struct {
 	group.SyncResult
-	err      error
-	answered bool
+	err       error
+	responded bool
 }
 
 // sync syncs one member; the leader gives everybody an assignment of the
@@ -126,7 +126,7 @@ func (c *consumers) sync(i int) *syncing {
 func (c *consumers) sendSync(req group.SyncRequest) *syncing {
 	s := new(syncing)
 	c.cl.loop.Do(func() {
-		c.cl.Sync(req, func(r group.SyncResult, err error) { s.SyncResult, s.err, s.answered = r, err, true })
+		c.cl.Sync(req, func(r group.SyncResult, err error) { s.SyncResult, s.err, s.responded = r, err, true })
 	})
 	return s
 }
@@ -139,8 +139,8 @@ func (c *consumers) syncAll() {
 	}
 	c.cl.settle()
 	for i, s := range syncs {
-		if !s.answered || s.err != nil || string(s.Assignment) != c.members[i] {
-			c.cl.t.Fatalf("member %d: answered %t, %v, assignment %q", i, s.answered, s.err, s.Assignment)
+		if !s.responded || s.err != nil || string(s.Assignment) != c.members[i] {
+			c.cl.t.Fatalf("member %d: answered %t, %v, assignment %q", i, s.responded, s.err, s.Assignment)
 		}
 	}
 }
@@ -164,10 +164,10 @@ func (c *consumers) keepAlive(d time.Duration) {
 // leave sends one LeaveGroup and waits for its response.
 func (cl *cluster) leave(req group.LeaveRequest) (left []group.LeftMember, err error) {
 	cl.t.Helper()
-	answered := false
-	cl.loop.Do(func() { cl.Leave(req, func(l []group.LeftMember, e error) { left, err, answered = l, e, true }) })
+	responded := false
+	cl.loop.Do(func() { cl.Leave(req, func(l []group.LeftMember, e error) { left, err, responded = l, e, true }) })
 	cl.pass(latency)
-	if !answered {
+	if !responded {
 		cl.t.Fatal("LeaveGroup was not answered")
 	}
 	return left, err
@@ -198,7 +198,7 @@ func TestH2FirstGeneration(t *testing.T) {
 	cl.pass(2 * time.Second)
 	k := c.join(1)
 	cl.pass(900 * time.Millisecond)
-	if j.answered {
+	if j.responded {
 		t.Error("answered within group.initial.rebalance.delay.ms")
 	}
 	cl.pass(100*time.Millisecond + 3*time.Second) // a second member extends the delay once
@@ -212,11 +212,11 @@ func TestH2FirstGeneration(t *testing.T) {
 	c.members, c.generation, c.leader = []string{j.MemberID, k.MemberID}, 1, j.Leader
 	follower := c.sync(1)
 	cl.settle()
-	if follower.answered {
+	if follower.responded {
 		t.Error("a follower was answered before the leader came")
 	}
 	leader := c.sync(0)
-	if leader.answered {
+	if leader.responded {
 		t.Error("the leader was answered before its assignment was replicated")
 	}
 	cl.settle()
@@ -225,7 +225,7 @@ func TestH2FirstGeneration(t *testing.T) {
 		t.Errorf("assignments %q and %q", leader.Assignment, follower.Assignment)
 	}
 	again := c.sync(1)
-	if !again.answered || string(again.Assignment) != k.MemberID {
+	if !again.responded || string(again.Assignment) != k.MemberID {
 		t.Errorf("a second sync: %+v", again)
 	}
 }
@@ -365,7 +365,7 @@ func TestH2SessionExpires(t *testing.T) {
 	expectErr(t, "the survivor", c.heartbeat(1), kafka.ErrRebalanceInProgress)
 	expectErr(t, "the silent one", c.heartbeat(0), kafka.ErrUnknownMemberID)
 	j := c.join(1)
-	if !j.answered || j.err != nil || j.GenerationID != 2 || j.Leader != c.members[1] || len(j.Members) != 1 {
+	if !j.responded || j.err != nil || j.GenerationID != 2 || j.Leader != c.members[1] || len(j.Members) != 1 {
 		t.Errorf("the survivor's generation: %+v", j)
 	}
 }
@@ -378,11 +378,11 @@ func TestH2UnusedMemberID(t *testing.T) {
 	stranger := cl.consumers("G1", 1)
 	expectErr(t, "stranger", stranger.send(stranger.request(0)).err, kafka.ErrMemberIDRequired)
 	j := c.join(0) // the leader wants a rebalance
-	if j.answered {
+	if j.responded {
 		t.Error("the generation did not wait for the id that was given out")
 	}
 	cl.pass(10 * time.Second)
-	if !j.answered || j.err != nil || j.GenerationID != 2 {
+	if !j.responded || j.err != nil || j.GenerationID != 2 {
 		t.Errorf("after the id's session: %+v", j)
 	}
 }
@@ -397,11 +397,11 @@ func TestH2RebalanceTimeout(t *testing.T) {
 	c.syncAll()
 	j := c.join(0)
 	cl.pass(59 * time.Second)
-	if j.answered {
+	if j.responded {
 		t.Fatal("the generation did not wait for the other member")
 	}
 	cl.pass(2 * time.Second)
-	if !j.answered || j.GenerationID != 2 || len(j.Members) != 1 {
+	if !j.responded || j.GenerationID != 2 || len(j.Members) != 1 {
 		t.Errorf("without the other member: %+v", j)
 	}
 	expectErr(t, "the other member", c.heartbeat(1), kafka.ErrUnknownMemberID)
@@ -418,7 +418,7 @@ func TestH2SyncTimeout(t *testing.T) {
 	expectErr(t, "the follower", follower.err, kafka.ErrRebalanceInProgress)
 	expectErr(t, "the leader that did not come", c.heartbeat(0), kafka.ErrUnknownMemberID)
 	cl.expectState("without a leader", "G1", group.PreparingRebalance)
-	if j := c.join(1); !j.answered || j.Leader != c.members[1] {
+	if j := c.join(1); !j.responded || j.Leader != c.members[1] {
 		t.Errorf("the follower's next generation: %+v", j)
 	}
 }
@@ -429,12 +429,12 @@ func TestH2Rejoin(t *testing.T) {
 	c := cl.consumers("G1", 2)
 	c.joinAll()
 	missed := c.join(0)
-	if !missed.answered || missed.GenerationID != 1 || len(missed.Members) != 2 {
+	if !missed.responded || missed.GenerationID != 1 || len(missed.Members) != 2 {
 		t.Errorf("the leader, while completing, with nothing new: %+v", missed)
 	}
 	c.syncAll()
 	same := c.join(1)
-	if !same.answered || same.GenerationID != 1 || len(same.Members) != 0 {
+	if !same.responded || same.GenerationID != 1 || len(same.Members) != 0 {
 		t.Errorf("a follower with nothing new: %+v", same)
 	}
 	cl.expectState("nothing new", "G1", group.Stable)
@@ -447,7 +447,7 @@ func TestH2Rejoin(t *testing.T) {
 	sync := c.sync(0)
 	expectErr(t, "SyncGroup while preparing", sync.err, kafka.ErrRebalanceInProgress)
 	c.join(0)
-	if !changed.answered || changed.GenerationID != 2 {
+	if !changed.responded || changed.GenerationID != 2 {
 		t.Errorf("the follower: %+v", changed)
 	}
 }
@@ -482,7 +482,7 @@ func TestH2AssignmentIsNotWritten(t *testing.T) {
 	cl.stalled = true
 	leader = c.sync(0)
 	cl.pass(4 * time.Second)
-	if leader.answered {
+	if leader.responded {
 		t.Error("answered before the assignment was replicated")
 	}
 	cl.pass(time.Second)
@@ -522,11 +522,11 @@ func TestH2StaticMember(t *testing.T) {
 		req := c.request(0)
 		req.MemberID, req.SupportsSkipAssignment = "", skips
 		j := c.send(req)
-		if j.answered {
+		if j.responded {
 			t.Error("answered before the new id was replicated")
 		}
 		cl.settle()
-		if !j.answered || j.err != nil || j.GenerationID != 1 || j.MemberID == old || !strings.HasPrefix(j.MemberID, "i1-") {
+		if !j.responded || j.err != nil || j.GenerationID != 1 || j.MemberID == old || !strings.HasPrefix(j.MemberID, "i1-") {
 			t.Fatalf("the one that came back: %+v", j)
 		}
 		if skips && (!j.SkipAssignment || j.Leader != j.MemberID || len(j.Members) != 2) {
@@ -573,7 +573,7 @@ func TestH2StaticMemberRebalances(t *testing.T) {
 	j := c.send(req)
 	cl.expectState("a twin while the others sync", "G1", group.PreparingRebalance)
 	k = c.join(1)
-	if !j.answered || !k.answered || j.GenerationID != 2 {
+	if !j.responded || !k.responded || j.GenerationID != 2 {
 		t.Fatalf("generation %+v, %+v", j, k)
 	}
 	c.members, c.generation, c.leader = []string{j.MemberID, k.MemberID}, 2, j.Leader
@@ -596,7 +596,7 @@ func TestH2StaticLeaderIsAway(t *testing.T) {
 	c.topics = []string{"sales"}
 	j := c.join(1)
 	cl.pass(time.Minute)
-	if !j.answered || j.GenerationID != 2 || j.Leader != c.members[1] || len(j.Members) != 2 {
+	if !j.responded || j.GenerationID != 2 || j.Leader != c.members[1] || len(j.Members) != 2 {
 		t.Errorf("without the leader: %+v", j)
 	}
 	c.generation, c.leader = 2, j.Leader
@@ -653,7 +653,7 @@ func TestH2Leave(t *testing.T) {
 		expectErr(t, fmt.Sprint("leaving member ", i), left[i].Err, want)
 	}
 	cl.expectState("two have left", "G1", group.PreparingRebalance)
-	if j := c.join(1); !j.answered || len(j.Members) != 1 {
+	if j := c.join(1); !j.responded || len(j.Members) != 1 {
 		t.Errorf("the last one's generation: %+v", j)
 	}
 	expectErr(t, "the last one", c.leave(1), nil)
@@ -669,7 +669,7 @@ func TestH2LeaveWhileWaiting(t *testing.T) {
 	expectErr(t, "leave", c.leave(0), nil)
 	expectErr(t, "its JoinGroup", j.err, kafka.ErrUnknownMemberID)
 	cl.pass(10 * time.Second)
-	if !k.answered || len(k.Members) != 1 || k.Leader != k.MemberID {
+	if !k.responded || len(k.Members) != 1 || k.Leader != k.MemberID {
 		t.Errorf("the other: %+v", k)
 	}
 	c.members, c.generation = []string{"", k.MemberID}, k.GenerationID
@@ -688,7 +688,7 @@ func TestH2NewMemberWaits(t *testing.T) {
 	c := cl.consumers("G1", 1)
 	j := c.join(0)
 	cl.pass(4 * time.Minute)
-	if j.answered {
+	if j.responded {
 		t.Errorf("within four minutes: %+v", j)
 	}
 	cl.pass(2 * time.Minute)

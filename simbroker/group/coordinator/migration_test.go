@@ -83,8 +83,8 @@ func (c *consumers) rejoins(i int, partitions ...int32) string {
 	c.cl.t.Helper()
 	j := c.send(c.owning(i, partitions...))
 	c.cl.settle()
-	if j.err != nil || !j.answered {
-		c.cl.t.Fatalf("member %d rejoins: answered %t, %v", i, j.answered, j.err)
+	if j.err != nil || !j.responded {
+		c.cl.t.Fatalf("member %d rejoins: answered %t, %v", i, j.responded, j.err)
 	}
 	c.generation = j.GenerationID
 	return c.synced(i)
@@ -95,8 +95,8 @@ func (c *consumers) synced(i int) string {
 	c.cl.t.Helper()
 	s := c.sendSync(group.SyncRequest{GroupID: c.group, GenerationID: c.generation, MemberID: c.members[i]})
 	c.cl.settle()
-	if s.err != nil || !s.answered {
-		c.cl.t.Fatalf("member %d syncs: answered %t, %v", i, s.answered, s.err)
+	if s.err != nil || !s.responded {
+		c.cl.t.Fatalf("member %d syncs: answered %t, %v", i, s.responded, s.err)
 	}
 	topics, _, err := embedded.DecodeAssignment(s.Assignment)
 	if err != nil {

@@ -29,11 +29,11 @@ func (cl *cluster) sharer(groupID, id string, topics ...string) *sharer {
 
 func (cl *cluster) shareBeat(req group.ShareHeartbeatRequest) (result group.ShareHeartbeatResult, err error) {
 	cl.t.Helper()
-	answered := false
+	responded := false
 	cl.loop.Do(func() {
-		cl.ShareHeartbeat(req, func(r group.ShareHeartbeatResult, e error) { result, err, answered = r, e, true })
+		cl.ShareHeartbeat(req, func(r group.ShareHeartbeatResult, e error) { result, err, responded = r, e, true })
 	})
-	cl.answered(&answered)
+	cl.responded(&responded)
 	return result, err
 }
 

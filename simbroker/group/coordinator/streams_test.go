@@ -40,11 +40,11 @@ func (cl *cluster) streamer(groupID, id string, topology *group.Topology) *strea
 
 func (cl *cluster) streamsBeat(req group.StreamsHeartbeatRequest) (result group.StreamsHeartbeatResult, err error) {
 	cl.t.Helper()
-	answered := false
+	responded := false
 	cl.loop.Do(func() {
-		cl.StreamsHeartbeat(req, func(r group.StreamsHeartbeatResult, e error) { result, err, answered = r, e, true })
+		cl.StreamsHeartbeat(req, func(r group.StreamsHeartbeatResult, e error) { result, err, responded = r, e, true })
 	})
-	cl.answered(&answered)
+	cl.responded(&responded)
 	return result, err
 }
 

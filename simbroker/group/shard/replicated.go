@@ -8,17 +8,17 @@ import (
 
 // WhenReplicated calls answer when the high watermark has passed all writes so
 // far, or with NOT_COORDINATOR after offsets.commit.timeout.ms.
-func (s *Shard) WhenReplicated(answer func(error)) {
+func (s *Shard) WhenReplicated(response func(error)) {
 	if s.Env.Log.HighWatermark(s.Partition) >= s.end {
-		answer(nil)
+		response(nil)
 		return
 	}
-	r := &stableRead{until: s.end, answer: answer}
+	r := &stableRead{until: s.end, response: response}
 	r.timer = s.Clock.After(s.Config.OffsetCommitTimeout, func() {
 		s.wake()
 		if i := slices.Index(s.waiting, r); i >= 0 {
 			s.waiting = slices.Delete(s.waiting, i, i+1)
-			answer(kafka.ErrNotCoordinator)
+			response(kafka.ErrNotCoordinator)
 		}
 	})
 	s.waiting = append(s.waiting, r)
@@ -37,7 +37,7 @@ func (s *Shard) wake() {
 			s.waiting = append(s.waiting, r)
 		} else {
 			r.timer.Stop()
-			r.answer(nil)
+			r.response(nil)
 		}
 	}
 }

@@ -34,9 +34,9 @@ type Shard struct {
 // stableRead is a read of stable offsets that waits until all that was written
 // before it is replicated.
 type stableRead struct {
-	until  kafka.Offset
-	answer func(error)
-	timer  *clock.Timer // of its wait
+	until    kafka.Offset
+	response func(error)
+	timer    *clock.Timer // of its wait
 }
 
 // New returns a shard that has not loaded its log yet.
@@ -82,7 +82,7 @@ func (s *Shard) GiveUp() {
 	s.waiting = nil
 	for _, r := range waiting {
 		r.timer.Stop()
-		r.answer(kafka.ErrNotCoordinator)
+		r.response(kafka.ErrNotCoordinator)
 	}
 }
 

@@ -33,14 +33,14 @@ func (s *Shard) append(b group.Batch, apply func(base kafka.Offset), done func(e
 	applied := false
 	var early func()
 	base, err := s.Env.Log.Append(s.Partition, b, func(err error) {
-		answer := func() {
+		response := func() {
 			done(CoordinatorError(err))
 			s.wake()
 		}
 		if applied {
-			answer()
+			response()
 		} else {
-			early = answer
+			early = response
 		}
 	})
 	if err != nil {

@@ -45,19 +45,19 @@ const groupNotEmpty = "The group is not empty."
 // both as a list and by topic.
 func (p Protocol) alterable(topics []group.ShareStart, now int64) (results []group.TopicResult, partitions []group.SharePartition, named map[kafka.TopicID]sharedTopic) {
 	named = make(map[kafka.TopicID]sharedTopic)
-	for _, asked := range topics {
-		known, ok := p.Env.Topics.Topic(asked.Topic)
-		result := group.TopicResult{Topic: asked.Topic, TopicID: known.ID}
-		topic := sharedTopic{name: asked.Topic, since: now}
-		for _, wanted := range asked.Partitions {
-			answer := group.PartitionResult{Partition: wanted.Partition}
+	for _, requested := range topics {
+		known, ok := p.Env.Topics.Topic(requested.Topic)
+		result := group.TopicResult{Topic: requested.Topic, TopicID: known.ID}
+		topic := sharedTopic{name: requested.Topic, since: now}
+		for _, wanted := range requested.Partitions {
+			response := group.PartitionResult{Partition: wanted.Partition}
 			if ok && wanted.Partition >= 0 && wanted.Partition < known.Partitions {
 				topic.partitions = append(topic.partitions, wanted.Partition)
 				partitions = append(partitions, group.SharePartition{TopicID: known.ID, Partition: wanted.Partition, Start: wanted.Start})
 			} else {
-				answer.Err = kafka.ErrUnknownTopicOrPartition
+				response.Err = kafka.ErrUnknownTopicOrPartition
 			}
-			result.Partitions = append(result.Partitions, answer)
+			result.Partitions = append(result.Partitions, response)
 		}
 		results = append(results, result)
 		if len(topic.partitions) > 0 {

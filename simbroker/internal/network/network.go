@@ -31,8 +31,8 @@ type Port struct {
 	Host  *clock.Host
 	Alive bool
 	// waiting holds the calls that this node has not answered, keyed by arrival number.
-	waiting map[uint64]*Call
-	asked   uint64
+	waiting   map[uint64]*Call
+	requested uint64
 	// partitioned blocks traffic between this node and the controller. updates and
 	// requests queue the blocked messages in order.
 	partitioned       bool
@@ -92,22 +92,22 @@ func (n *Network) Call(from, to *Port, timeout time.Duration, serve func(reply f
 
 // Call is a request between two nodes and its response.
 type Call struct {
-	network *Network
-	from    clock.Life // only the process that sent the request gets the response
-	To      *Port
-	Serve   func()       // runs on the receiver and must lead to a Reply
-	Lost    func(error)  // runs on the caller if the call fails
-	answer  func()       // runs on the caller; nil before Reply
-	settle  func()       // delivers the response unless the call has timed out
-	message *clock.Timer // delivers the request, then the response
-	timer   *clock.Timer // response timeout
-	number  uint64       // arrival number at the receiver
-	settled bool
+	network  *Network
+	from     clock.Life // only the process that sent the request gets the response
+	To       *Port
+	Serve    func()       // runs on the receiver and must lead to a Reply
+	Lost     func(error)  // runs on the caller if the call fails
+	response func()       // runs on the caller; nil before Reply
+	settle   func()       // delivers the response unless the call has timed out
+	message  *clock.Timer // delivers the request, then the response
+	timer    *clock.Timer // response timeout
+	number   uint64       // arrival number at the receiver
+	settled  bool
 }
 
 // Send sends the request. A call can be sent again after its response has arrived.
 func (c *Call) Send(n *Network, from *Port) {
-	c.network, c.from, c.answer, c.settled = n, from.Host.Life(), nil, false
+	c.network, c.from, c.response, c.settled = n, from.Host.Life(), nil, false
 	if c.message != nil {
 		c.message.Reset(n.latency)
 		return
@@ -117,7 +117,7 @@ func (c *Call) Send(n *Network, from *Port) {
 		if !c.settled {
 			c.settled = true
 			c.timer.Stop()
-			c.answer()
+			c.response()
 		}
 	}
 }
@@ -128,13 +128,13 @@ func (c *Call) Settled() bool { return c.settled }
 // arrive delivers the call's current message: first the request, then the response.
 func (c *Call) arrive() {
 	switch {
-	case c.answer != nil:
+	case c.response != nil:
 		c.from.Run(c.settle)
 	case !c.To.Alive:
 		c.reset()
 	default:
-		c.To.asked++
-		c.number = c.To.asked
+		c.To.requested++
+		c.number = c.To.requested
 		c.To.waiting[c.number] = c
 		c.To.Host.Run(c.Serve)
 	}
@@ -142,11 +142,11 @@ func (c *Call) arrive() {
 
 // Reply sends the response. Only the first reply counts.
 func (c *Call) Reply(f func()) {
-	if c.answer != nil {
+	if c.response != nil {
 		return
 	}
 	delete(c.To.waiting, c.number)
-	c.answer = f
+	c.response = f
 	c.message.Reset(c.network.latency)
 }
 

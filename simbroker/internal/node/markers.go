@@ -39,7 +39,7 @@ func (b markerChannel) Write(leader kafka.BrokerID, m txn.Marker, done func([]er
 func (n *Node) writeMarker(m txn.Marker, done func([]error)) {
 	results := make([]error, len(m.Partitions))
 	left := len(m.Partitions)
-	answer := func(i int) func(error) {
+	response := func(i int) func(error) {
 		return func(err error) {
 			results[i] = err
 			if left--; left == 0 {
@@ -49,10 +49,10 @@ func (n *Node) writeMarker(m txn.Marker, done func([]error)) {
 	}
 	timeout := n.agent.Config().Duration("request.timeout.ms")
 	for i, tp := range m.Partitions {
-		answered := answer(i)
+		responded := response(i)
 		switch _, hosted := n.Replicas.Status(tp); {
 		case !hosted:
-			answered(kafka.ErrUnknownTopicOrPartition)
+			responded(kafka.ErrUnknownTopicOrPartition)
 		case tp.Topic == kafka.ConsumerOffsetsTopic:
 			n.Groups.CompleteTransaction(tp.Partition, group.Marker{
 				Producer:           m.Producer,
@@ -60,7 +60,7 @@ func (n *Node) writeMarker(m txn.Marker, done func([]error)) {
 				CoordinatorEpoch:   m.CoordinatorEpoch,
 				TransactionVersion: m.TransactionVersion,
 				Timeout:            timeout,
-			}, answered)
+			}, responded)
 		default:
 			n.Replicas.WriteMarkers(replica.MarkersRequest{
 				Producer:           m.Producer,
@@ -69,7 +69,7 @@ func (n *Node) writeMarker(m txn.Marker, done func([]error)) {
 				TransactionVersion: int8(m.TransactionVersion),
 				Timeout:            timeout,
 				Partitions:         []kafka.TopicPartition{tp},
-			}, func(r []replica.MarkerResult) { answered(r[0].Err) })
+			}, func(r []replica.MarkerResult) { responded(r[0].Err) })
 		}
 	}
 }

@@ -58,10 +58,10 @@ type fetchCall struct {
 
 func newFetchCall(leader *Node) *fetchCall {
 	c := &fetchCall{Call: network.Call{To: leader.Port}}
-	answer := func() { c.done(c.result, nil) }
+	response := func() { c.done(c.result, nil) }
 	fetched := func(r replica.FetchResult) {
 		c.result = r
-		c.Reply(answer)
+		c.Reply(response)
 	}
 	c.Serve = func() { leader.Replicas.Fetch(c.req, fetched) }
 	c.Lost = func(err error) { c.done(replica.FetchResult{}, err) }

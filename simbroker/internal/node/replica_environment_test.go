@@ -33,27 +33,27 @@ func TestFetchesBetweenBrokers(t *testing.T) {
 	}
 	follower, leader := brokers.all[0], brokers.all[1]
 	p := peers{follower, brokers, fault.NewSet(0), map[kafka.BrokerID]*fetchCall{}}
-	var answers []string
+	var responses []string
 	fetch := func(topic string) {
 		at := replica.FetchPartition{Partition: kafka.TopicPartition{Topic: topic}}
 		p.Fetch(leader.ID, replica.FetchRequest{ReplicaID: follower.ID, Partitions: []replica.FetchPartition{at}}, func(r replica.FetchResult, err error) {
 			if err != nil {
-				answers = append(answers, fmt.Sprint(topic, " ", err))
+				responses = append(responses, fmt.Sprint(topic, " ", err))
 				return
 			}
-			answers = append(answers, fmt.Sprint(topic, " ", r.Partitions[0].Partition, " ", r.Partitions[0].Err))
+			responses = append(responses, fmt.Sprint(topic, " ", r.Partitions[0].Partition, " ", r.Partitions[0].Err))
 		})
 	}
 	expect := func(step string, want ...string) {
 		t.Helper()
 		loop.Advance(10 * time.Millisecond)
-		if !slices.Equal(answers, want) {
-			t.Errorf("%s: got answers %q, want %q", step, answers, want)
+		if !slices.Equal(responses, want) {
+			t.Errorf("%s: got answers %q, want %q", step, responses, want)
 		}
 		if leader.Pending() > 0 && !leader.Host.Paused() {
 			t.Errorf("%s: %d calls wait for an answer", step, leader.Pending())
 		}
-		answers = nil
+		responses = nil
 	}
 	fetch("a")
 	expect("a fetch", "a a-0 UNKNOWN_TOPIC_OR_PARTITION")

@@ -47,11 +47,11 @@ func (c *client) learn() error {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = 3, clientID, "1"
 	return c.retried("ApiVersions", func() (int16, error) {
-		answer, err := c.toAny(req)
+		response, err := c.toAny(req)
 		if err != nil {
 			return 0, err
 		}
-		resp := answer.(*kmsg.ApiVersionsResponse)
+		resp := response.(*kmsg.ApiVersionsResponse)
 		c.offered = map[int16]int16{}
 		for _, k := range resp.ApiKeys {
 			c.offered[k.ApiKey] = k.MaxVersion
@@ -133,11 +133,11 @@ func (c *client) metadata(topic string) (t kmsg.MetadataResponseTopic, err error
 	want := kmsg.NewMetadataRequestTopic()
 	want.Topic = &topic
 	req.Topics = append(req.Topics, want)
-	answer, err := c.toAny(req)
+	response, err := c.toAny(req)
 	if err != nil {
 		return t, err
 	}
-	t = answer.(*kmsg.MetadataResponse).Topics[0]
+	t = response.(*kmsg.MetadataResponse).Topics[0]
 	return t, kerr.ErrorForCode(t.ErrorCode)
 }
 
@@ -173,11 +173,11 @@ func (c *client) toCoordinator(kind int8, key string, req kmsg.Request) (kmsg.Re
 	}
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorType, find.CoordinatorKey, find.CoordinatorKeys = c.version(find.Key()), kind, key, []string{key}
-	answer, err := c.toAny(find)
+	response, err := c.toAny(find)
 	if err != nil {
 		return nil, err
 	}
-	resp := answer.(*kmsg.FindCoordinatorResponse)
+	resp := response.(*kmsg.FindCoordinatorResponse)
 	node, code := resp.NodeID, resp.ErrorCode
 	if len(resp.Coordinators) > 0 {
 		node, code = resp.Coordinators[0].NodeID, resp.Coordinators[0].ErrorCode

@@ -31,11 +31,11 @@ func (c *client) join(group, topic string, partitions []int32) (member, error) {
 	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{topic}}
 	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.AppendTo(nil)}}
 	err := c.retried("JoinGroup", func() (int16, error) {
-		answer, err := c.toCoordinator(ofGroup, group, join)
+		response, err := c.toCoordinator(ofGroup, group, join)
 		if err != nil {
 			return 0, err
 		}
-		joined := answer.(*kmsg.JoinGroupResponse)
+		joined := response.(*kmsg.JoinGroupResponse)
 		if joined.ErrorCode != 0 {
 			return joined.ErrorCode, nil
 		}
@@ -45,10 +45,10 @@ func (c *client) join(group, topic string, partitions []int32) (member, error) {
 		sync.ProtocolType, sync.Protocol = joined.ProtocolType, joined.Protocol
 		all := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: topic, Partitions: partitions}}}
 		sync.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{{MemberID: m.id, MemberAssignment: all.AppendTo(nil)}}
-		if answer, err = c.toCoordinator(ofGroup, group, sync); err != nil {
+		if response, err = c.toCoordinator(ofGroup, group, sync); err != nil {
 			return 0, err
 		}
-		return answer.(*kmsg.SyncGroupResponse).ErrorCode, nil
+		return response.(*kmsg.SyncGroupResponse).ErrorCode, nil
 	})
 	return m, err
 }
@@ -59,10 +59,10 @@ func (c *client) leave(m member) error {
 	req.Version, req.Group, req.MemberID = c.version(req.Key()), m.group, m.id
 	req.Members = []kmsg.LeaveGroupRequestMember{{MemberID: m.id, InstanceID: m.instanceID}}
 	return c.retried("LeaveGroup", func() (int16, error) {
-		answer, err := c.toCoordinator(ofGroup, m.group, req)
+		response, err := c.toCoordinator(ofGroup, m.group, req)
 		if err != nil {
 			return 0, err
 		}
-		return answer.(*kmsg.LeaveGroupResponse).ErrorCode, nil
+		return response.(*kmsg.LeaveGroupResponse).ErrorCode, nil
 	})
 }

@@ -43,17 +43,17 @@ func (c *client) transactionalProducer(id string, timeout time.Duration) (*produ
 	return p, p.initialize(req, func(req kmsg.Request) (kmsg.Response, error) { return c.toCoordinator(ofTransaction, id, req) })
 }
 
-func (p *producer) initialize(req *kmsg.InitProducerIDRequest, ask func(kmsg.Request) (kmsg.Response, error)) error {
+func (p *producer) initialize(req *kmsg.InitProducerIDRequest, query func(kmsg.Request) (kmsg.Response, error)) error {
 	if err := p.learn(); err != nil {
 		return err
 	}
 	req.Version = p.version(req.Key())
 	return p.retried("InitProducerId", func() (int16, error) {
-		answer, err := ask(req)
+		response, err := query(req)
 		if err != nil {
 			return 0, err
 		}
-		resp := answer.(*kmsg.InitProducerIDResponse)
+		resp := response.(*kmsg.InitProducerIDResponse)
 		p.goOn(resp.ProducerID, resp.ProducerEpoch)
 		return resp.ErrorCode, nil
 	})
@@ -91,11 +91,11 @@ func (p *producer) request(to Partition, keys []string) *kmsg.ProduceRequest {
 
 // once sends a Produce request one time.
 func (p *producer) once(to Partition, req *kmsg.ProduceRequest) (int16, error) {
-	answer, err := p.toLeader(to, req)
+	response, err := p.toLeader(to, req)
 	if err != nil {
 		return 0, err
 	}
-	return answer.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode, nil
+	return response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode, nil
 }
 
 // send writes records, whose keys are given, in one batch, and waits until every
@@ -123,11 +123,11 @@ func (p *producer) add(to Partition) error {
 	req.Topics = append(req.Topics, topic)
 	p.added[to] = true
 	return p.retried("AddPartitionsToTxn", func() (int16, error) {
-		answer, err := p.toCoordinator(ofTransaction, p.transactionalID, req)
+		response, err := p.toCoordinator(ofTransaction, p.transactionalID, req)
 		if err != nil {
 			return 0, err
 		}
-		return answer.(*kmsg.AddPartitionsToTxnResponse).Topics[0].Partitions[0].ErrorCode, nil
+		return response.(*kmsg.AddPartitionsToTxnResponse).Topics[0].Partitions[0].ErrorCode, nil
 	})
 }
 
@@ -144,11 +144,11 @@ func (p *producer) sendOffset(by member, of Partition, offset int64) error {
 	topic.Topic, topic.Partitions = of.Topic, append(topic.Partitions, part)
 	req.Topics = append(req.Topics, topic)
 	return p.retried("TxnOffsetCommit", func() (int16, error) {
-		answer, err := p.toCoordinator(ofGroup, by.group, req)
+		response, err := p.toCoordinator(ofGroup, by.group, req)
 		if err != nil {
 			return 0, err
 		}
-		return answer.(*kmsg.TxnOffsetCommitResponse).Topics[0].Partitions[0].ErrorCode, nil
+		return response.(*kmsg.TxnOffsetCommitResponse).Topics[0].Partitions[0].ErrorCode, nil
 	})
 }
 
@@ -162,11 +162,11 @@ func (p *producer) addGroup(group string) error {
 	req.Group = group
 	p.groups[group] = true
 	return p.retried("AddOffsetsToTxn", func() (int16, error) {
-		answer, err := p.toCoordinator(ofTransaction, p.transactionalID, req)
+		response, err := p.toCoordinator(ofTransaction, p.transactionalID, req)
 		if err != nil {
 			return 0, err
 		}
-		return answer.(*kmsg.AddOffsetsToTxnResponse).ErrorCode, nil
+		return response.(*kmsg.AddOffsetsToTxnResponse).ErrorCode, nil
 	})
 }
 
@@ -176,11 +176,11 @@ func (p *producer) end(commit bool) error {
 	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch = p.version(req.Key()), p.transactionalID, p.producerID, p.epoch
 	req.Commit = commit
 	return p.retried("EndTxn", func() (int16, error) {
-		answer, err := p.toCoordinator(ofTransaction, p.transactionalID, req)
+		response, err := p.toCoordinator(ofTransaction, p.transactionalID, req)
 		if err != nil {
 			return 0, err
 		}
-		resp := answer.(*kmsg.EndTxnResponse)
+		resp := response.(*kmsg.EndTxnResponse)
 		if resp.ErrorCode != 0 {
 			return resp.ErrorCode, nil
 		}

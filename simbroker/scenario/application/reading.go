@@ -57,11 +57,11 @@ func (r *reader) fetch() (end bool, err error) {
 		want.Partition, want.FetchOffset, want.PartitionMaxBytes, want.CurrentLeaderEpoch = r.from.Number, r.position, fetchBytes, -1
 		topic.Topic, topic.Partitions = r.from.Topic, append(topic.Partitions, want)
 		req.Topics = append(req.Topics, topic)
-		answer, err := r.toLeader(r.from, req)
+		response, err := r.toLeader(r.from, req)
 		if err != nil {
 			return 0, err
 		}
-		resp := answer.(*kmsg.FetchResponse)
+		resp := response.(*kmsg.FetchResponse)
 		if resp.ErrorCode != 0 {
 			return resp.ErrorCode, nil
 		}
@@ -93,11 +93,11 @@ func (r *reader) reset() (int16, error) {
 	earliest := kmsg.NewListOffsetsRequestTopicPartition()
 	earliest.Partition, earliest.Timestamp = r.from.Number, -2
 	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: r.from.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{earliest}}}
-	answer, err := r.toLeader(r.from, req)
+	response, err := r.toLeader(r.from, req)
 	if err != nil {
 		return 0, err
 	}
-	part := answer.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0]
+	part := response.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0]
 	switch {
 	case part.ErrorCode != 0:
 		return part.ErrorCode, nil
@@ -119,11 +119,11 @@ func (r *reader) begin(group string) error {
 		}
 		req.Version, req.RequireStable = r.version(req.Key()), true
 		req.Group, req.Topics = group, []kmsg.OffsetFetchRequestTopic{{Topic: r.from.Topic, Partitions: []int32{r.from.Number}}}
-		answer, err := r.toCoordinator(ofGroup, group, req)
+		response, err := r.toCoordinator(ofGroup, group, req)
 		if err != nil {
 			return 0, err
 		}
-		resp := answer.(*kmsg.OffsetFetchResponse)
+		resp := response.(*kmsg.OffsetFetchResponse)
 		if resp.ErrorCode != 0 {
 			return resp.ErrorCode, nil
 		}
@@ -143,11 +143,11 @@ func (c *client) commit(group string, of Partition, offset int64) error {
 	topic.Topic, topic.Partitions = of.Topic, append(topic.Partitions, part)
 	req.Topics = append(req.Topics, topic)
 	return c.retried("OffsetCommit", func() (int16, error) {
-		answer, err := c.toCoordinator(ofGroup, group, req)
+		response, err := c.toCoordinator(ofGroup, group, req)
 		if err != nil {
 			return 0, err
 		}
-		return answer.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode, nil
+		return response.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode, nil
 	})
 }
 

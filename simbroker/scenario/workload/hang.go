@@ -71,11 +71,11 @@ type hang struct {
 
 func (h *hang) setVerification(ctx context.Context, on bool) error {
 	value := fmt.Sprint(on)
-	answers, err := kadm.NewClient(h.cl).AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: verification, Value: &value}})
+	responses, err := kadm.NewClient(h.cl).AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: verification, Value: &value}})
 	if err != nil {
 		return err
 	}
-	for _, a := range answers {
+	for _, a := range responses {
 		if a.Err != nil {
 			return fmt.Errorf("set %s=%s: %w", verification, value, a.Err)
 		}

@@ -78,7 +78,7 @@ func produce(b *testing.B, s *site) {
 	}
 }
 
-// commit is how long one transaction takes from its beginning to the answer to
+// commit is how long one transaction takes from its beginning to the response to
 // its commit, with one record in each of some partitions, beside the same records
 // sent and acknowledged.
 func commit(b *testing.B, s *site) {

@@ -139,13 +139,13 @@ func (p *prometheus) conclude(started time.Time) error {
 		return err
 	}
 	defer response.Body.Close()
-	var answer struct {
+	var reply struct {
 		Data struct {
 			Result []struct{ Value [2]json.Number }
 		}
 	}
-	err = json.NewDecoder(response.Body).Decode(&answer)
-	for _, r := range answer.Data.Result {
+	err = json.NewDecoder(response.Body).Decode(&reply)
+	for _, r := range reply.Data.Result {
 		p.stopped, err = r.Value[1].Float64()
 	}
 	return err

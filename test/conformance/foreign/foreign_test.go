@@ -211,7 +211,7 @@ func (p program) run(place string, bootstrap []string, watching *exporter) (prin
 	if err != nil {
 		return nil, err
 	}
-	answers, err := cmd.StdinPipe()
+	responses, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +220,7 @@ func (p program) run(place string, bootstrap []string, watching *exporter) (prin
 	}
 	stop := context.AfterFunc(ctx, func() { _ = cmd.Process.Kill() })
 	defer stop()
-	printed, err = follow(ctx, output, answers, watching, newWords(bootstrap))
+	printed, err = follow(ctx, output, responses, watching, newWords(bootstrap))
 	if ended := cmd.Wait(); ended != nil {
 		err = errors.Join(err, fmt.Errorf("%w after %q: %s", ended, lineOf(printed, len(printed)-1), said.String()))
 	}
@@ -232,7 +232,7 @@ var belief = regexp.MustCompile(`^client: (group (\S+), (\S+)-(\d+): committed .
 
 // follow reads what a program prints, and lets it go on where it waits. The error
 // tells where the exporter's figures are others.
-func follow(ctx context.Context, printed io.Reader, answers io.Writer, watching *exporter, w words) (lines []string, err error) {
+func follow(ctx context.Context, printed io.Reader, responses io.Writer, watching *exporter, w words) (lines []string, err error) {
 	for scanner := bufio.NewScanner(printed); scanner.Scan(); {
 		line := scanner.Text()
 		if clientLog.MatchString(line) {
@@ -247,7 +247,7 @@ func follow(ctx context.Context, printed io.Reader, answers io.Writer, watching 
 		if shown := watching.figures(ctx, m[2], m[3], int32(partition)); shown != m[1] {
 			err = errors.Join(err, fmt.Errorf("the client says %q, the exporter %q", m[1], shown))
 		}
-		if _, writing := io.WriteString(answers, "\n"); writing != nil {
+		if _, writing := io.WriteString(responses, "\n"); writing != nil {
 			return lines, writing
 		}
 	}

@@ -68,8 +68,8 @@ func (s suite) all() map[string]string {
 // the programs are written on.
 const version = "4.3.1"
 
-// asked skips the test unless the environment asks for that version.
-func asked(t *testing.T) {
+// requested skips the test unless the environment asks for that version.
+func requested(t *testing.T) {
 	t.Helper()
 	if v := kafka.Version(t); v != version {
 		t.Skipf("not run: the golden files were recorded with Kafka %s, not %s", version, v)
@@ -78,7 +78,7 @@ func asked(t *testing.T) {
 
 // Every program prints on the simulator what its text says.
 func TestOnSimulator(t *testing.T) {
-	asked(t)
+	requested(t)
 	classes := compile(t, version)
 	for _, s := range suites {
 		t.Run(s.name, func(t *testing.T) {
@@ -104,7 +104,7 @@ func TestOnSimulator(t *testing.T) {
 
 // Every program prints on a real Kafka what its text says.
 func TestOnKafka(t *testing.T) {
-	asked(t)
+	requested(t)
 	if !*update {
 		kafka.Long(t)
 	}

@@ -13,7 +13,7 @@ const valuesFile = "../../../simbroker/property/testdata/values.txt"
 
 // Kafka's own classes say to values of configuration what is written down.
 func TestValues(t *testing.T) {
-	asked(t)
+	requested(t)
 	if !*update {
 		kafka.Long(t)
 	}

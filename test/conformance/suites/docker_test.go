@@ -72,7 +72,7 @@ func dockerCompose(args []string) (int, error) {
 
 func brokerID(service string) string { return strings.TrimPrefix(service, "kafka-") }
 
-// keeper asks whoever keeps the cluster, and prints the answer.
+// keeper asks whoever keeps the cluster, and prints the response.
 func keeper(command string, values url.Values) (int, error) {
 	resp, err := http.PostForm(os.Getenv(dockerControl)+"/"+command, values)
 	if err != nil {

@@ -138,7 +138,7 @@ func get(t *testing.T, url string) []byte {
 // names of the firing alerts, with their topics.
 func (s *site) rulesAreHealthy(t *testing.T) (firing []string) {
 	t.Helper()
-	var answer struct {
+	var reply struct {
 		Data struct {
 			Groups []struct {
 				Rules []struct {
@@ -151,11 +151,11 @@ func (s *site) rulesAreHealthy(t *testing.T) (firing []string) {
 			}
 		}
 	}
-	if err := json.Unmarshal(get(t, "http://"+s.prometheus+"/api/v1/rules"), &answer); err != nil {
+	if err := json.Unmarshal(get(t, "http://"+s.prometheus+"/api/v1/rules"), &reply); err != nil {
 		t.Fatal(err)
 	}
 	rules := 0
-	for _, g := range answer.Data.Groups {
+	for _, g := range reply.Data.Groups {
 		for _, r := range g.Rules {
 			rules++
 			if r.Health == "err" { // the rules that look back have a longer interval

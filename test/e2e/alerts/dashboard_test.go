@@ -112,8 +112,8 @@ func (p picks) filled(expression string) string {
 	return strings.NewReplacer(values...).Replace(expression)
 }
 
-// ask runs a range query, or an instant query at the end time.
-func ask(t *testing.T, prometheus, expression string, instant bool, from, to time.Time) []series {
+// send runs a range query, or an instant query at the end time.
+func send(t *testing.T, prometheus, expression string, instant bool, from, to time.Time) []series {
 	t.Helper()
 	path, values := "query_range", url.Values{"query": {expression}, "step": {"1"}}
 	seconds := func(at time.Time) string { return strconv.FormatFloat(float64(at.UnixMilli())/1000, 'f', 3, 64) }
@@ -123,13 +123,13 @@ func ask(t *testing.T, prometheus, expression string, instant bool, from, to tim
 		path = "query"
 		values.Set("time", seconds(to))
 	}
-	var answer struct {
+	var reply struct {
 		Data struct{ Result []series }
 	}
-	if err := json.Unmarshal(get(t, "http://"+prometheus+"/api/v1/"+path+"?"+values.Encode()), &answer); err != nil {
+	if err := json.Unmarshal(get(t, "http://"+prometheus+"/api/v1/"+path+"?"+values.Encode()), &reply); err != nil {
 		t.Fatal(err)
 	}
-	return answer.Data.Result
+	return reply.Data.Result
 }
 
 var inLegend = regexp.MustCompile(`\{\{([a-z_]+)\}\}`)
@@ -180,15 +180,15 @@ func (s *site) dashboardHasData(t *testing.T, begun, held time.Time) {
 	for _, cluster := range slices.AppendSeq([]string{".*", "demo", ""}, maps.Keys(deployments)) {
 		t.Run("cluster="+cluster, func(t *testing.T) {
 			query := func(expression string, instant bool) []series {
-				return ask(t, s.crowd, picks{"cluster": cluster}.filled(expression), instant, begun, held)
+				return send(t, s.crowd, picks{"cluster": cluster}.filled(expression), instant, begun, held)
 			}
 			b.checkPanels(t, cluster, func(expression string, instant bool) []series {
-				if answer := query(expression, instant); len(answer) > 0 {
-					return answer
+				if reply := query(expression, instant); len(reply) > 0 {
+					return reply
 				}
 				// Transactional IDs are counted once a minute. The first count fails if a
 				// coordinator is still loading.
-				return ask(t, s.crowd, picks{"cluster": cluster}.filled(expression), false, begun, time.Now())
+				return send(t, s.crowd, picks{"cluster": cluster}.filled(expression), false, begun, time.Now())
 			})
 			s.checkVariables(t, b, cluster)
 			if cluster != ".*" {
@@ -199,7 +199,7 @@ func (s *site) dashboardHasData(t *testing.T, begun, held time.Time) {
 	// Exporters with granularity group have no series per topic.
 	for _, title := range []string{"Group state and lag", "LSO lag", "HWM lag", "LSO lag in time", "HWM lag in time"} {
 		expression := strings.ReplaceAll(picks{"cluster": "demo"}.filled(b.query(title)), "kafka_group_topic_", "absent_")
-		if len(ask(t, s.crowd, expression, true, begun, held)) == 0 {
+		if len(send(t, s.crowd, expression, true, begun, held)) == 0 {
 			t.Errorf("%s has no data at granularity group", title)
 		}
 	}
@@ -214,13 +214,13 @@ func (b board) checkPanels(t *testing.T, cluster string, query func(string, bool
 			if cluster == "sidecars" && strings.Contains(target.Expr, "kafka_group_members") {
 				excuse = "members is empty"
 			}
-			answer := query(target.Expr, target.Instant)
+			reply := query(target.Expr, target.Instant)
 			late := strings.Contains(target.Expr, "catch_up_seconds") // no group of the demo is a minute behind and catching up
-			if len(answer) == 0 && !late && (excuse == "" || !strings.Contains(p.Description, excuse)) {
+			if len(reply) == 0 && !late && (excuse == "" || !strings.Contains(p.Description, excuse)) {
 				t.Errorf("%s, query %s: no data", p.Title, target.RefID)
 			}
 			for _, label := range inLegend.FindAllStringSubmatch(target.LegendFormat, -1) {
-				if label[1] != "cluster" && slices.ContainsFunc(answer, func(s series) bool { return s.Metric[label[1]] == "" }) {
+				if label[1] != "cluster" && slices.ContainsFunc(reply, func(s series) bool { return s.Metric[label[1]] == "" }) {
 					t.Errorf("%s, query %s: a series lacks the legend's label %s", p.Title, target.RefID, label[1])
 				}
 			}
@@ -231,8 +231,8 @@ func (b board) checkPanels(t *testing.T, cluster string, query func(string, bool
 // checkValues requires the same incident, counted once, in every deployment.
 func (b board) checkValues(t *testing.T, query func(string, bool) []series) {
 	for title, want := range map[string]float64{"Stalled partitions": 2, "Hanging transactions": 1, "Groups blocked": 2, "Groups stopped or lost": 0} {
-		if answer := query(b.query(title), true); len(answer) != 1 || answer[0].last(t) != want {
-			t.Errorf("%s is %v, want %v", title, answer, want)
+		if reply := query(b.query(title), true); len(reply) != 1 || reply[0].last(t) != want {
+			t.Errorf("%s is %v, want %v", title, reply, want)
 		}
 	}
 	for title, want := range map[string]string{

@@ -81,9 +81,9 @@ func (c *cluster) offers(feature string) bool {
 	c.t.Helper()
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.ClientSoftwareName, req.ClientSoftwareVersion = "clients", "1"
-	answer, err := req.RequestWith(c.context(), c.client())
+	response, err := req.RequestWith(c.context(), c.client())
 	c.must(err)
-	return slices.ContainsFunc(answer.FinalizedFeatures, func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
+	return slices.ContainsFunc(response.FinalizedFeatures, func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
 		return f.Name == feature && f.MaxVersionLevel > 0
 	})
 }
@@ -163,9 +163,9 @@ func (c *cluster) commit(group, topic string, partition int32, offset int64) {
 	c.t.Helper()
 	var offsets kadm.Offsets
 	offsets.Add(kadm.Offset{Topic: topic, Partition: partition, At: offset, LeaderEpoch: -1})
-	answers, err := c.admin.CommitOffsets(c.context(), group, offsets)
+	responses, err := c.admin.CommitOffsets(c.context(), group, offsets)
 	c.must(err)
-	c.must(answers.Error())
+	c.must(responses.Error())
 }
 
 // pendingCommit commits an offset in a transaction that stays open.
@@ -189,7 +189,7 @@ func (c *cluster) pendingCommit(id, group, topic string, partition int32, offset
 	of.Topic, of.TopicID, at.Partition, at.Offset = topic, topics[topic].ID, partition, offset
 	of.Partitions = append(of.Partitions, at)
 	commit.Topics = append(commit.Topics, of)
-	answer, err := commit.RequestWith(c.context(), client)
+	response, err := commit.RequestWith(c.context(), client)
 	c.must(err)
-	c.must(kerr.ErrorForCode(answer.Topics[0].Partitions[0].ErrorCode))
+	c.must(kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
 }

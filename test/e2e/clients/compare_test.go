@@ -69,7 +69,7 @@ func compare(t *testing.T, c *cluster) {
 		running, stops = append(running, one), append(stops, stop)
 	}
 	await(e, running)
-	same(t, "at work", c.ask("--state", "--members", "--offsets"), e, running)
+	same(t, "at work", c.send("--state", "--members", "--offsets"), e, running)
 
 	var all sync.WaitGroup
 	for _, stop := range stops {
@@ -81,7 +81,7 @@ func compare(t *testing.T, c *cluster) {
 	furnish(c)
 	e.sweep()
 	e.sweep() // a commit above the high watermark is ahead from the second sweep on
-	told := c.ask("--state", "--offsets")
+	told := c.send("--state", "--offsets")
 	same(t, "gone", told, e, running)
 	differ(t, told["--offsets"], e)
 }
@@ -111,7 +111,7 @@ func await(e *exporter, running []consumer) {
 }
 
 // same compares the last sweep with the tool's output.
-func same(t *testing.T, when string, told answers, e *exporter, running []consumer) {
+func same(t *testing.T, when string, told responses, e *exporter, running []consumer) {
 	for _, one := range running {
 		t.Run(one.group()+" "+when, func(t *testing.T) {
 			printed, shown := told.of(one.group()), e.of(one.group())

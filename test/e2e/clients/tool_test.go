@@ -14,12 +14,12 @@ import (
 // row is a line of a table that the tool prints, by column.
 type row map[string]string
 
-// answers holds the output of kafka-consumer-groups.sh --describe --all-groups,
+// responses holds the output of kafka-consumer-groups.sh --describe --all-groups,
 // by extra option and group.
-type answers map[string]map[string][]row
+type responses map[string]map[string][]row
 
-// ask runs the tool once for each option.
-func (c *cluster) ask(options ...string) answers {
+// send runs the tool once for each option.
+func (c *cluster) send(options ...string) responses {
 	c.t.Helper()
 	rows, errs := make([]map[string][]row, len(options)), make([]error, len(options))
 	var all sync.WaitGroup
@@ -28,7 +28,7 @@ func (c *cluster) ask(options ...string) answers {
 	}
 	all.Wait()
 	c.must(errors.Join(errs...))
-	told := answers{}
+	told := responses{}
 	for i, option := range options {
 		told[option] = rows[i]
 	}
@@ -88,7 +88,7 @@ func parseRow(titles, words []string) row {
 
 // of renders the tool's output for a group: state, members and committed
 // offsets.
-func (a answers) of(group string) []string {
+func (a responses) of(group string) []string {
 	var lines []string
 	for _, r := range a["--state"][group] {
 		lines = append(lines, fmt.Sprintf("group %s, %s members, coordinator %s", r["STATE"], r["#MEMBERS"], coordinatorID(r["COORDINATOR(ID)"])))

@@ -40,8 +40,8 @@ func (w *world) dial(t *testing.T, listener string) *line {
 	return &line{conn, t}
 }
 
-// ask sends a request and reads the response. It returns connection errors.
-func ask[R kmsg.Response](l *line, req kmsg.Request) (R, error) {
+// send sends a request and reads the response. It returns connection errors.
+func send[R kmsg.Response](l *line, req kmsg.Request) (R, error) {
 	l.t.Helper()
 	var none R
 	frame := kmsg.NewRequestFormatter(kmsg.FormatterClientID("secured")).AppendRequest(nil, req, 7)
@@ -72,7 +72,7 @@ func (l *line) login(mechanism string, messages ...string) string {
 	l.t.Helper()
 	handshake := kmsg.NewPtrSASLHandshakeRequest()
 	handshake.Version, handshake.Mechanism = 1, mechanism
-	shaken, err := ask[*kmsg.SASLHandshakeResponse](l, handshake)
+	shaken, err := send[*kmsg.SASLHandshakeResponse](l, handshake)
 	if err != nil {
 		return end(err)
 	}
@@ -84,18 +84,18 @@ func (l *line) login(mechanism string, messages ...string) string {
 	for _, message := range messages {
 		token := kmsg.NewPtrSASLAuthenticateRequest()
 		token.Version, token.SASLAuthBytes = 2, []byte(message)
-		answer, err := ask[*kmsg.SASLAuthenticateResponse](l, token)
+		reply, err := send[*kmsg.SASLAuthenticateResponse](l, token)
 		if err != nil {
 			return strings.Join(append(said, end(err)), ", ")
 		}
 		message := "without a message"
-		if answer.ErrorMessage != nil {
-			message = *answer.ErrorMessage
+		if reply.ErrorMessage != nil {
+			message = *reply.ErrorMessage
 		}
-		if answer.ErrorCode == 0 {
-			said = append(said, fmt.Sprintf("ok %q%s lasts %s", answer.SASLAuthBytes, message, roughly(answer.SessionLifetimeMillis)))
+		if reply.ErrorCode == 0 {
+			said = append(said, fmt.Sprintf("ok %q%s lasts %s", reply.SASLAuthBytes, message, roughly(reply.SessionLifetimeMillis)))
 		} else {
-			said = append(said, fmt.Sprintf("%d %s", answer.ErrorCode, message))
+			said = append(said, fmt.Sprintf("%d %s", reply.ErrorCode, message))
 		}
 	}
 	return strings.Join(said, ", ")
@@ -122,15 +122,15 @@ func end(err error) string {
 func (l *line) serves() string {
 	versions := kmsg.NewPtrApiVersionsRequest()
 	versions.Version, versions.ClientSoftwareName, versions.ClientSoftwareVersion = 3, "secured", "1"
-	answer, err := ask[*kmsg.ApiVersionsResponse](l, versions)
+	reply, err := send[*kmsg.ApiVersionsResponse](l, versions)
 	if err != nil {
 		return end(err)
 	}
-	return fmt.Sprintf("served %d", answer.ErrorCode)
+	return fmt.Sprintf("served %d", reply.ErrorCode)
 }
 
-// answers records a broker's responses, byte for byte where possible.
-func (w *world) answers(t *testing.T) {
+// responses records a broker's responses, byte for byte where possible.
+func (w *world) responses(t *testing.T) {
 	plain := func(user, secret string) string { return "\x00" + user + "\x00" + w.secrets[secret] }
 	bearer := func(token string) string { return "n,,\x01auth=Bearer " + token + "\x01\x01" }
 	unsignedFor := func(name string) string {

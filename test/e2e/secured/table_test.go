@@ -158,7 +158,7 @@ func (w *world) tryAll(t *testing.T) {
 	})
 	t.Run("passwords in addresses", w.misplace)
 	t.Run("secrets", w.search)
-	t.Run("answers", w.answers)
+	t.Run("answers", w.responses)
 }
 
 func TestOnSimulator(t *testing.T) { onSimulator(t).tryAll(t) }

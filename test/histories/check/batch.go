@@ -59,18 +59,18 @@ type Record struct {
 	Value  string
 }
 
-// Consume returns what a consumer that asked for an offset makes of the answer
+// Consume returns what a consumer that asked for an offset makes of the response
 // (rule D6): the records that it surfaces, and where it asks next. In isolation
-// read_committed it leaves out those of transactions that the answer calls
+// read_committed it leaves out those of transactions that the response calls
 // aborted. The error tells of bytes that are no batches.
-func Consume(answer *kmsg.FetchResponseTopicPartition, from int64, committed bool) (records []Record, next int64, err error) {
-	begun := slices.Clone(answer.AbortedTransactions)
+func Consume(response *kmsg.FetchResponseTopicPartition, from int64, committed bool) (records []Record, next int64, err error) {
+	begun := slices.Clone(response.AbortedTransactions)
 	slices.SortFunc(begun, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
 		return cmp.Compare(a.FirstOffset, b.FirstOffset)
 	})
 	aborted := map[int64]bool{}
 	next = from
-	for raw := answer.RecordBatches; len(raw) > 0; {
+	for raw := response.RecordBatches; len(raw) > 0; {
 		var b kmsg.RecordBatch
 		size := 12
 		if len(raw) < size {

@@ -33,12 +33,12 @@ func batchAt(offset int64, p Producer, inTransaction bool, values ...string) []b
 	return raw
 }
 
-// What a consumer is to leave out is what the answer calls aborted, and no more: a
+// What a consumer is to leave out is what the response calls aborted, and no more: a
 // batch that the limit of bytes cut off is neither.
 func TestConsume(t *testing.T) {
 	one, two := Producer{ID: 1}, Producer{ID: 2}
 	cut := batchAt(5, two, true, "e")
-	answer := kmsg.FetchResponseTopicPartition{
+	response := kmsg.FetchResponseTopicPartition{
 		RecordBatches:       slices.Concat(batchAt(0, one, true, "a", "b"), batchAt(2, two, true, "c"), batchAt(3, NoProducer, false, "d", "d2"), cut[:len(cut)-1]),
 		AbortedTransactions: []kmsg.FetchResponseTopicPartitionAbortedTransaction{{ProducerID: 1, FirstOffset: 0}, {ProducerID: 2, FirstOffset: 4}},
 	}
@@ -51,7 +51,7 @@ func TestConsume(t *testing.T) {
 		{0, true, "[{2 c} {3 d} {4 d2}] 5"},
 		{4, true, "[{4 d2}] 5"},
 	} {
-		records, next, err := Consume(&answer, c.from, c.committed)
+		records, next, err := Consume(&response, c.from, c.committed)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,16 +59,16 @@ func TestConsume(t *testing.T) {
 			t.Errorf("from %d, committed %v: %s, want %s", c.from, c.committed, got, c.want)
 		}
 	}
-	answer.RecordBatches[len(answer.RecordBatches)-len(cut)] ^= 1 // the last value of the batch before
-	if _, _, err := Consume(&answer, 0, false); err == nil {
+	response.RecordBatches[len(response.RecordBatches)-len(cut)] ^= 1 // the last value of the batch before
+	if _, _, err := Consume(&response, 0, false); err == nil {
 		t.Error("a wrong CRC went unnoticed")
 	}
 }
 
 func TestOffsets(t *testing.T) {
 	o := NewOffsets()
-	see := func(epoch int32, what string, offset, sent, answered int64) {
-		o.See(at, Sight{epoch, what, offset, sent, answered})
+	see := func(epoch int32, what string, offset, sent, responded int64) {
+		o.See(at, Sight{epoch, what, offset, sent, responded})
 	}
 	see(1, HighWatermark, 10, 1, 2)
 	see(1, LogEnd, 10, 3, 4)
