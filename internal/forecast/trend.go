@@ -80,6 +80,9 @@ func (t *trend) restart(now reading) {
 
 // observe applies a reading.
 func (t *trend) observe(now reading, r rhythm) {
+	if !t.aligned && now.committed != t.committed {
+		t.began = now.at // without a reading to compare with, nothing shows that it does not gain
+	}
 	// After a gap, the commit may be older than the reading suggests.
 	fresh := now.committed != t.committed && now.at-t.seen < 2*r.period-r.period/4
 	if t.committed, t.seen = now.committed, now.at; !fresh {
