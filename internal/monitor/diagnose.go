@@ -90,7 +90,7 @@ func gatherEvidence(ctx context.Context, client collector.Client) func(*lag.View
 // watch audits the cluster once and sweeps it until nothing is pending, the wait ends
 // or ctx is done. It reports whether any sweep finished.
 func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *collector.Kafka, c config.Config) bool {
-	options := d.options(c)
+	options := d.Options(c)
 	runner := collector.NewRunner(kafka, options)
 	preview := diagnose.Preview{Colours: d.Colours}
 	var begun time.Time
@@ -145,9 +145,9 @@ func auditOnce(ctx context.Context, kafka *collector.Kafka, options collector.Op
 	return sample.Judge()
 }
 
-// options returns the collector options for the selected names. A topic selection also
+// Options returns the collector options for the selected names. A topic selection also
 // includes __consumer_offsets, where pending offset commits show.
-func (d Diagnosis) options(c config.Config) collector.Options {
+func (d Diagnosis) Options(c config.Config) collector.Options {
 	options := collectorOptions(c)
 	options.Policy.HeldAfter, options.Policy.FetchEarly = options.LookUpAfter, true
 	options.LookUpAfter = atOnce

@@ -65,7 +65,7 @@ func (d Diagnosis) trace(ctx context.Context, kafka *collector.Kafka, c config.C
 // survey sweeps the cluster without the selection, which hides the other stages.
 func (d Diagnosis) survey(ctx context.Context, source logread.Source, kafka *collector.Kafka, c config.Config) *observed {
 	d.Groups, d.Topics = nil, nil
-	options := d.options(c)
+	options := d.Options(c)
 	options.NoTimeIndex = true
 	runner, seen := collector.NewRunner(kafka, options), &observed{tracker: condition.NewTracker(Policy(c))}
 	for n := 0; n < surveySweeps && (n == 0 || source.Wait(ctx, min(time.Second, c.Sweep.Interval)) == nil); n++ {

@@ -16,7 +16,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
@@ -115,6 +114,9 @@ func run(t *testing.T, seed int, db *database) *history {
 		if h.job != nil {
 			h.job.step(now, exporters != nil)
 		}
+		for _, p := range h.pipelines {
+			h.diagnoseOnce(db, p, now)
+		}
 		for _, e := range exporters {
 			if (now-up)%sweepInterval == 0 {
 				e.sweep()
@@ -183,46 +185,6 @@ func (e *exporter) sweep() {
 	e.Runner.Sweep(e.t.Context())
 	if e.sweeps++; !e.Runner.View().Complete() {
 		e.incomplete++
-	}
-}
-
-// report stores what the commands in the alerts' next_step would report now: the series
-// reported exists if the report has the alert's condition. Just after a restart or in an
-// incomplete sweep, any result but healthy will do.
-func (e *exporter) report(db *database, now time.Duration) {
-	if e.reports == nil {
-		return
-	}
-	names := []string{}
-	for _, p := range e.pipelines {
-		names = append(names, p.name)
-	}
-	if e.job != nil {
-		names = append(names, e.job.name)
-	}
-	for _, r := range e.readers {
-		names = append(names, r.name)
-	}
-	view, reports := e.Runner.View(), make(map[string]*diagnose.Report)
-	unsure := !view.Complete() || e.Judge(view).Observed < condition.EventLasts
-	db.add(fmt.Sprintf("reporting{cluster=%q}", e.cluster(false)), now, 1)
-	for _, name := range names {
-		for _, k := range condition.Kinds() {
-			selection := diagnose.Selection{Groups: []string{name}}
-			if k.OfTransaction {
-				selection = diagnose.Selection{Topics: []string{name}}
-			} else if k.Level == condition.Application {
-				selection = diagnose.Selection{Applications: []string{name}}
-			}
-			key := fmt.Sprint(selection)
-			if reports[key] == nil {
-				reports[key] = e.reports.ReportOn(selection)
-			}
-			r := reports[key]
-			if slices.ContainsFunc(r.Conditions, func(c diagnose.Condition) bool { return c.Alert == k.Alert }) || r.Status != diagnose.Healthy && unsure {
-				db.add(fmt.Sprintf("reported{cluster=%q,alertname=%q,subject=%q}", e.cluster(false), k.Alert, name), now, 1)
-			}
-		}
 	}
 }
 

@@ -80,6 +80,13 @@ func TestCrashLoopAcrossARestart(t *testing.T) {
 	}
 }
 
+// In this history, incomplete sweeps hide the first commits of a replay.
+func TestReplayWithGaps(t *testing.T) {
+	for _, failure := range check(t, withRetention, shipped, 163, 164) {
+		t.Error(failure)
+	}
+}
+
 // A rule file of an earlier release still works with today's metrics.
 func TestReleasedRules(t *testing.T) {
 	for _, failure := range check(t, withIncidents, "testdata/rules-0.2.0.yml", 1, 3) {

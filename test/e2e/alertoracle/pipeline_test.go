@@ -74,6 +74,8 @@ type pipeline struct {
 	opened            time.Duration // when the last transaction before the incident began
 	written, readable int64
 	committed         [partitions]int64
+
+	diagnosis *diagnosis // nil unless the command runs
 }
 
 func newPipeline(c client, name string, what incident, random *rand.Rand) *pipeline {
