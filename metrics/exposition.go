@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
@@ -23,7 +22,7 @@ type Exposition struct {
 	options Options
 	page    atomic.Pointer[page]
 	own     prometheus.Gatherers
-	scraped [encodings]atomic.Pointer[time.Time] // the last compressed scrape
+	scrapes [encodings]schedule // of compressed scrapes
 }
 
 // NewExposition returns an exposition that has no view yet.
@@ -69,12 +68,9 @@ func newExposition(options Options, self *Self) *Exposition {
 // Withdraw stops serving the last view.
 func (e *Exposition) Withdraw() { e.page.Store(nil) }
 
-// longestScrapeInterval is how long views are compressed ahead of the next scrape.
-const longestScrapeInterval = 5 * time.Minute
-
 // Publish replaces the view that is served. Views must be published in order. It
-// compresses the view in the formats of recent scrapes before it returns. It panics
-// if the view holds an object twice.
+// compresses the view before it returns, in the formats of the scrapes that it expects
+// before the next view. It panics if the view holds an object twice.
 func (e *Exposition) Publish(view *lag.View) {
 	cut := e.show(view)
 	if !slices.Contains(e.options.Without, "transactions") {
@@ -89,7 +85,7 @@ func (e *Exposition) Publish(view *lag.View) {
 func (e *Exposition) show(view *lag.View) (cut int) {
 	next := newPage(view, &e.options)
 	for format := range encodings {
-		if at := e.scraped[format].Load(); at != nil && e.options.Now().Sub(*at) < longestScrapeInterval {
+		if e.scrapes[format].expects(e.options.Now(), view.Period) {
 			next.compressed[format]()
 		}
 	}

@@ -45,6 +45,8 @@ func declare[T any](m Metric, base, extra []string, pick func(*objects) []labell
 	m.Labels, m.Cluster = slices.Concat(base, extra), true
 	return source{Metric: m, each: func(o *objects, yield func([]*label, float64)) {
 		var labels, extended []*label
+		// Consecutive samples share most values, and a new label allocates.
+		previous, pairs := make([]string, len(extra)), make([]*label, len(extra))
 		add := func(value float64, values ...string) {
 			if len(values) != len(extra) {
 				panic(fmt.Sprintf("metrics: %s has %d values for the labels %v", m.Name, len(values), extra))
@@ -53,10 +55,12 @@ func declare[T any](m Metric, base, extra []string, pick func(*objects) []labell
 				yield(labels, value)
 				return
 			}
-			extended = append(extended[:0], labels...)
 			for i, v := range values {
-				extended = append(extended, o.pair(extra[i], v))
+				if pairs[i] == nil || v != previous[i] {
+					previous[i], pairs[i] = v, o.pair(extra[i], v)
+				}
 			}
+			extended = append(append(extended[:0], labels...), pairs...)
 			sortPairs(extended)
 			yield(extended, value)
 		}

@@ -96,7 +96,7 @@ func (c combined) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	for _, exposition := range c {
-		exposition.scraped[e].Store(new(exposition.options.Now()))
+		exposition.scrapes[e].record(exposition.options.Now())
 	}
 	w.Header().Set("Content-Encoding", "gzip")
 	writeGzip(write, append(segmentsOf(pages, e), compressBytes(own)))
