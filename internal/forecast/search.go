@@ -98,7 +98,7 @@ func tolerance(timestamp int64, retention time.Duration, now int64) int64 {
 
 // Trim drops the stamps that no wait needs, and those outside the log.
 func (s *Search) Trim(logStart, highWatermark lag.Offset) {
-	var kept []lag.Stamp
+	kept := make([]lag.Stamp, 0, 8) // on the stack
 	for _, w := range s.Waits {
 		b := bracketOf(s.Stamps, max(w.offset, logStart))
 		for _, stamp := range []*lag.Stamp{b.low, b.high} {
@@ -107,7 +107,9 @@ func (s *Search) Trim(logStart, highWatermark lag.Offset) {
 			}
 		}
 	}
-	s.Stamps = kept
+	if !slices.Equal(kept, s.Stamps) {
+		s.Stamps = slices.Clone(kept)
+	}
 	for i := range s.Waits {
 		s.Waits[i].offset = max(s.Waits[i].offset, logStart)
 	}

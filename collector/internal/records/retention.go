@@ -23,21 +23,7 @@ func (r *Reader) ReadRetention(ctx context.Context, round *broker.Round, topo *t
 	if r.retention == nil {
 		r.retention = make(map[string]*retention)
 	}
-	searches := make(map[int]*forecast.Search)
-	for _, w := range waits {
-		i, ok := topo.Index(w.Topic, w.Partition)
-		if !ok {
-			continue
-		}
-		if searches[i] == nil {
-			searches[i] = &forecast.Search{}
-			if id, t := topo.TopicAt(i).ID, r.retention[w.Topic]; t == nil || t.id != id {
-				r.retention[w.Topic] = &retention{id: id}
-			}
-			r.retention[w.Topic].used = now
-		}
-		searches[i].Waits = append(searches[i].Waits, w)
-	}
+	searches := r.searchesOf(topo, waits, now)
 	r.readProperties(ctx, round, now)
 	r.readStamps(ctx, round, topo, searches)
 	if len(r.retention) == 0 {
@@ -48,6 +34,39 @@ func (r *Reader) ReadRetention(ctx context.Context, round *broker.Round, topo *t
 		result[name] = t.Retention
 	}
 	return result
+}
+
+// A search is that of one partition, with its topic's properties.
+type search struct {
+	forecast.Search
+	topic *retention // nil if no group waits on the partition
+}
+
+// searchesOf sorts waits into searches, by the partitions of the topology. It marks their
+// topics as used.
+func (r *Reader) searchesOf(topo *topology.Topology, waits []forecast.Wait, now time.Time) []search {
+	if len(waits) == 0 {
+		return nil
+	}
+	searches := make([]search, len(topo.Partitions))
+	var topic *topology.Topic
+	var t *retention
+	for _, w := range waits {
+		if topic == nil || topic.Name != w.Topic { // a group's waits on a topic are adjacent
+			if topic = topo.Topic(w.Topic); topic == nil {
+				continue
+			}
+			if t = r.retention[w.Topic]; t == nil || t.id != topic.ID {
+				t = &retention{id: topic.ID}
+				r.retention[w.Topic] = t
+			}
+			t.used = now
+		}
+		if i, ok := topo.IndexIn(topic, w.Partition); ok {
+			searches[i].topic, searches[i].Waits = t, append(searches[i].Waits, w)
+		}
+	}
+	return searches
 }
 
 // readProperties reads the topics in use together, once one of them is due.
@@ -83,10 +102,13 @@ func (r *Reader) readProperties(ctx context.Context, round *broker.Round, now ti
 
 // readStamps continues the searches and stores their results. Views share the old maps of
 // stamps, so it builds new ones.
-func (r *Reader) readStamps(ctx context.Context, round *broker.Round, topo *topology.Topology, searches map[int]*forecast.Search) {
+func (r *Reader) readStamps(ctx context.Context, round *broker.Round, topo *topology.Topology, searches []search) {
 	var active []int
-	for i, s := range searches {
-		t, p := r.retention[topo.TopicAt(i).Name], &topo.Partitions[i]
+	for i := range searches {
+		s, t, p := &searches[i], searches[i].topic, &topo.Partitions[i]
+		if t == nil {
+			continue
+		}
 		limit, limited := t.Time.Get()
 		s.Retention, s.Stamps = limit, t.Stamps[p.Number]
 		if t.Read && t.Deletes && limited && p.LogStart.OK() && p.HighWatermark.OK() {
@@ -94,7 +116,6 @@ func (r *Reader) readStamps(ctx context.Context, round *broker.Round, topo *topo
 			active = append(active, i)
 		}
 	}
-	slices.Sort(active)
 	open := make(map[int]time.Time)
 	for pass := 0; pass < maxPasses && len(active) > 0 && (pass == 0 || round.Unhurried()); pass++ {
 		next, perLeader, now := make(map[int]time.Time), make(map[lag.BrokerID]int), round.Now()
@@ -110,12 +131,15 @@ func (r *Reader) readStamps(ctx context.Context, round *broker.Round, topo *topo
 		r.lookUp(ctx, round, topo, active, open, func(i int) time.Time { return next[i] },
 			func(i int, d lag.Dating) { searches[i].Add(d, topo.Partitions[i].HighWatermark.Offset) })
 	}
-	replaced := make(map[*retention]bool)
-	for i, s := range searches {
-		t := r.retention[topo.TopicAt(i).Name]
-		if !replaced[t] {
-			replaced[t], t.Stamps = true, make(map[int32][]lag.Stamp, len(t.Stamps))
+	var replaced *retention // the partitions of a topic are adjacent
+	for i := range searches {
+		t := searches[i].topic
+		if t == nil {
+			continue
 		}
-		t.Stamps[topo.Partitions[i].Number] = s.Stamps
+		if t != replaced {
+			replaced, t.Stamps = t, make(map[int32][]lag.Stamp, len(t.Stamps))
+		}
+		t.Stamps[topo.Partitions[i].Number] = searches[i].Stamps
 	}
 }

@@ -209,6 +209,11 @@ func (t *Topology) Index(name string, number int32) (int, bool) {
 	if topic == nil {
 		return 0, false
 	}
+	return t.IndexIn(topic, number)
+}
+
+// IndexIn is Index for a topic of this topology.
+func (t *Topology) IndexIn(topic *Topic, number int32) (int, bool) {
 	if i := topic.First + int(number); number >= 0 && i < topic.End && t.Partitions[i].Number == number {
 		return i, true
 	}
