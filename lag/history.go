@@ -59,22 +59,6 @@ type history struct {
 	refilled time.Time
 }
 
-// point bounds append times around an offset. Times are Unix milliseconds.
-type point struct {
-	offset Offset
-
-	// Lower offsets were appended no later than before. This offset and higher ones were
-	// appended no earlier than after.
-	before, after int64
-
-	// exact means that after is the timestamp of the record at offset.
-	exact bool
-
-	// skewed means that the record's timestamp is later than its observation. Later
-	// offsets appear equally young, because the time index returns this record first.
-	skewed bool
-}
-
 // Dating is the result of a timestamp lookup: ListOffsets returns the first record
 // whose timestamp is at least Asked.
 type Dating struct {
@@ -95,18 +79,17 @@ func (h *history) observe(end Offset, within *Window, least bool) {
 	if n > 0 {
 		last := &h.points[n-1]
 		if least {
-			sent = last.after
+			sent = last.after()
 		}
 		if last.offset == end {
-			last.after = max(last.after, sent)
-			last.exact, last.skewed = false, false // the record may have been truncated
+			last.setAfter(max(last.after(), sent), observed) // the record may have been truncated
 			return
 		}
-		responded = max(responded, last.after)
-		sent = max(sent, last.after)
+		responded = max(responded, last.after())
+		sent = max(sent, last.after())
 	}
 	h.reserve()
-	h.points = append(h.points, point{offset: end, before: responded, after: sent})
+	h.points = append(h.points, newPoint(end, responded, sent, observed))
 	for len(h.points) > maxPoints {
 		h.thin()
 	}
@@ -120,7 +103,7 @@ func (h *history) reserve() {
 		return
 	}
 	if n > 2 {
-		now, kept := h.points[n-1].after, h.points[:1]
+		now, kept := h.points[n-1].after(), h.points[:1]
 		for i := 1; i < n; i++ {
 			if i == n-1 || !h.points[i].redundant(kept[len(kept)-1], h.points[i+1], now) {
 				kept = append(kept, h.points[i])
@@ -140,12 +123,12 @@ func (h *history) grow() {
 
 // redundant reports whether p lies close to the line between its neighbours.
 func (p point) redundant(low, high point, now int64) bool {
-	gap := high.before - low.after
-	if p.exact || low.exact || p.skewed || low.skewed || gap > (now-high.before)/8 {
+	gap := high.before - low.after()
+	if p.exact() || low.exact() || p.skewed() || low.skewed() || gap > (now-high.before)/8 {
 		return false
 	}
-	onLine := low.after + int64(float64(gap)*float64(p.offset-low.offset)/float64(high.offset-low.offset))
-	return max(p.before, p.after)-onLine <= gap/8 && onLine-min(p.before, p.after) <= gap/8
+	onLine := low.after() + int64(float64(gap)*float64(p.offset-low.offset)/float64(high.offset-low.offset))
+	return max(p.before, p.after())-onLine <= gap/8 && onLine-min(p.before, p.after()) <= gap/8
 }
 
 // truncate records that the log may have been truncated to from or above since the last
@@ -156,12 +139,12 @@ func (h *history) truncate(from, end Offset, now int64) {
 		h.points = h.points[:n-1]
 	}
 	if i >= 0 && i < len(h.points) && h.points[i].offset == from {
-		h.points[i].exact, h.points[i].skewed = false, false // the record may have been truncated
+		h.points[i].setAfter(h.points[i].after(), observed) // the record may have been truncated
 	}
 	for i++; i < len(h.points); i++ {
 		p := &h.points[i]
-		p.before = max(now, p.after)
-		p.exact, p.skewed = false, false
+		p.before = max(now, p.after())
+		p.setAfter(p.after(), observed)
 	}
 }
 
@@ -173,7 +156,7 @@ func (h *history) at(offset Offset) int {
 		return i
 	}
 	low, high := &h.points[i], &h.points[i+1]
-	h.points = slices.Insert(h.points, i+1, point{offset: offset, before: high.before, after: low.after, skewed: low.skewed})
+	h.points = slices.Insert(h.points, i+1, newPoint(offset, high.before, low.after(), low.origin()&skewed))
 	return i + 1
 }
 
@@ -202,22 +185,22 @@ func (h *history) recordLookup(d Dating) bool {
 	if at {
 		upper++
 	}
-	known := point{offset: offset, before: requested, after: d.Dated.UnixMilli(), exact: true}
-	if latest := h.points[upper].before; known.after > latest {
-		known.skewed = known.after-latest > clockTolerance.Milliseconds()
-		known.after = latest
+	after, origin := d.Dated.UnixMilli(), exact
+	if latest := h.points[upper].before; after > latest {
+		if after-latest > clockTolerance.Milliseconds() {
+			origin |= skewed
+		}
+		after = latest
 	}
-	earliest := int64(math.MinInt64)
 	if upper > 0 {
-		earliest = h.points[upper-1].after
+		after = max(after, h.points[upper-1].after())
 	}
-	known.after = max(known.after, earliest)
+	known := newPoint(offset, requested, after, origin)
 	if at {
-		p := &h.points[i]
-		p.after, p.exact, p.skewed = known.after, true, known.skewed
+		h.points[i].setAfter(after, origin)
 		h.narrow(i, known.before)
 	} else {
-		if len(h.points) < maxPoints && !known.skewed {
+		if len(h.points) < maxPoints && !known.skewed() {
 			h.tokens++ // the lookup made progress
 		}
 		h.grow()
@@ -227,7 +210,7 @@ func (h *history) recordLookup(d Dating) bool {
 			h.thin()
 		}
 	}
-	return !known.skewed
+	return !known.skewed()
 }
 
 // narrow lowers the before bound of point i, but not below the previous point's after
@@ -235,7 +218,7 @@ func (h *history) recordLookup(d Dating) bool {
 func (h *history) narrow(i int, before int64) {
 	p := &h.points[i]
 	if i > 0 {
-		before = max(before, h.points[i-1].after)
+		before = max(before, h.points[i-1].after())
 	}
 	p.before = min(p.before, before)
 }
@@ -254,11 +237,11 @@ func (h *history) forgetBelow(offset Offset) {
 // thin drops the point that leaves the smallest gap relative to its age. It keeps the
 // first and last points.
 func (h *history) thin() {
-	now := h.points[len(h.points)-1].after
+	now := h.points[len(h.points)-1].after()
 	drop, least := 1, math.Inf(1)
 	for i := 1; i < len(h.points)-1; i++ {
-		gap := h.points[i+1].before - h.points[i-1].after
-		if loss := float64(gap) / float64(max(1, now-h.points[i].after)); loss < least {
+		gap := h.points[i+1].before - h.points[i-1].after()
+		if loss := float64(gap) / float64(max(1, now-h.points[i].after())); loss < least {
 			drop, least = i, loss
 		}
 	}
@@ -266,7 +249,10 @@ func (h *history) thin() {
 }
 
 // span is a time range with a best estimate.
-type span struct{ from, to, best int64 }
+type span struct {
+	from, to, best int64
+	lookedUp       bool // from is a record's timestamp
+}
 
 // width returns the maximum error of the estimate.
 func (s span) width() time.Duration { return time.Duration(s.to-s.from) * time.Millisecond }
@@ -274,7 +260,7 @@ func (s span) width() time.Duration { return time.Duration(s.to-s.from) * time.M
 // appended returns when an offset was appended. ok is false unless both bounds are
 // known.
 func (h *history) appended(offset Offset) (s span, ok bool) {
-	if len(h.points) > 0 && h.points[0].exact && h.points[0].before <= 0 {
+	if len(h.points) > 0 && h.points[0].exact() && h.points[0].before <= 0 {
 		offset = max(offset, h.points[0].offset) // the oldest record: compaction removed those before it
 	}
 	i := h.floor(offset)
@@ -282,15 +268,13 @@ func (h *history) appended(offset Offset) (s span, ok bool) {
 		return span{}, false
 	}
 	low, high := &h.points[i], &h.points[i+1]
-	if low.exact && low.offset == offset {
-		return span{low.after, low.after, low.after}, true
+	s = span{from: low.after(), to: low.after(), best: low.after(), lookedUp: low.exact()}
+	if low.skewed() || low.exact() && low.offset == offset {
+		return s, true
 	}
-	if low.skewed {
-		return span{low.after, low.after, low.after}, true
-	}
-	s = span{from: low.after, to: max(low.after, high.before)}
+	s.to = max(low.after(), high.before)
 	part := float64(offset - low.offset)
-	if !low.exact {
+	if !low.exact() {
 		part += 0.5 // assume the middle of the offset's interval
 	}
 	s.best = s.from + int64(part/float64(high.offset-low.offset)*float64(s.to-s.from))
@@ -316,7 +300,11 @@ func (h *history) age(offset Offset, at time.Time, period time.Duration) (age ti
 		return 0, false
 	}
 	age = s.age(at)
-	return age, s.width() <= max(2*period, age/8) && age < plausibleAge
+	return age, s.accurate(age, period)
+}
+
+func (s span) accurate(age, period time.Duration) bool {
+	return s.width() <= max(2*period, age/8) && age < plausibleAge
 }
 
 // age returns the time since the best estimate, at least 0. It is in whole
@@ -329,12 +317,12 @@ func (s span) age(at time.Time) time.Duration {
 // settled reports whether an offset needs no further lookup. An age from lookups must
 // be accurate to a second or a sixteenth. An age from observation only has to be known.
 func (h *history) settled(offset Offset, at time.Time, period time.Duration) bool {
-	age, ok := h.age(offset, at, period)
-	if !ok || !h.points[max(0, h.floor(offset))].exact {
-		return ok
+	s, bounded := h.appended(offset)
+	if !bounded {
+		return false
 	}
-	s, _ := h.appended(offset)
-	return s.width() <= max(time.Second, age/16)
+	age := s.age(at)
+	return s.accurate(age, period) && (!s.lookedUp || s.width() <= max(time.Second, age/16))
 }
 
 // probe returns the timestamp of the next lookup for an offset. ok is false if no
@@ -345,15 +333,15 @@ func (h *history) settled(offset Offset, at time.Time, period time.Duration) boo
 // which converges on any log.
 func (h *history) probe(offset Offset, at time.Time) (timestamp time.Time, ok bool) {
 	i := h.floor(offset)
-	if h.tokens <= 0 || i+1 == len(h.points) || i >= 0 && h.points[i].skewed {
+	if h.tokens <= 0 || i+1 == len(h.points) || i >= 0 && h.points[i].skewed() {
 		return time.Time{}, false
 	}
 	if i < 0 {
 		return time.UnixMilli(0), true
 	}
 	low, high := &h.points[i], &h.points[i+1]
-	from, to := low.after, high.before
-	if low.exact && low.offset == offset || to-from <= 1 {
+	from, to := low.after(), high.before
+	if low.exact() && low.offset == offset || to-from <= 1 {
 		return time.Time{}, false
 	}
 	guess := from + int64(float64(offset-low.offset+1)/float64(high.offset-low.offset+1)*float64(to-from))
