@@ -3,6 +3,7 @@ package backup
 import (
 	"bytes"
 	"errors"
+	"io/fs"
 	"iter"
 	"os"
 	"path/filepath"
@@ -84,5 +85,12 @@ func TestDamagedFilesAreRejected(t *testing.T) {
 	}
 	if _, err := Read(strings.NewReader(`{"type":"header","version":3}` + "\n")); err == nil || !strings.Contains(err.Error(), "newer") {
 		t.Errorf("a later version: %v", err)
+	}
+}
+
+func TestMissingDirectoryIsNamed(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "missing", "backup.jsonl")
+	if _, err := Create(path); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), path+": ") {
+		t.Error(err)
 	}
 }

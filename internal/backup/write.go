@@ -27,6 +27,9 @@ func Create(path string) (*Writer, error) {
 		return nil, existsError(path)
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".partial-*")
+	if cause, failed := errors.AsType[*fs.PathError](err); failed { // it names the temporary file
+		return nil, fmt.Errorf("cannot create %s: %w: choose a directory that exists and is writable", path, cause.Err)
+	}
 	return &Writer{path: path, file: file}, err
 }
 
