@@ -260,10 +260,10 @@ func (s span) width() time.Duration { return time.Duration(s.to-s.from) * time.M
 // appended returns when an offset was appended. ok is false unless both bounds are
 // known.
 func (h *history) appended(offset Offset) (s span, ok bool) {
-	if len(h.points) > 0 && h.points[0].exact() && h.points[0].before <= 0 {
-		offset = max(offset, h.points[0].offset) // the oldest record: compaction removed those before it
-	}
 	i := h.floor(offset)
+	if i < 0 && len(h.points) > 0 && h.points[0].exact() && h.points[0].before <= 0 {
+		i, offset = 0, h.points[0].offset // the oldest record: compaction removed those before it
+	}
 	if i < 0 || i+1 == len(h.points) {
 		return span{}, false
 	}
