@@ -285,7 +285,7 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 			out.Commands = append(out.Commands, r.tool("kafka-consumer-groups.sh")+" "+arguments)
 		}
 		if len(out.Commands) > 0 {
-			out.NextStep += " To read those that still exist, stop the consumers and rewind. The group then also processes every later record again."
+			out.NextStep += " If the consumers' log confirms a reset to the end, stop them and rewind. The group then also processes every later record again."
 		}
 	case condition.RetentionNear, condition.RetentionImminent:
 		out.Explained = c.Kind == condition.RetentionNear && r.judged.Holds(condition.RetentionImminent, c.Subject)

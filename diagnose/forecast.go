@@ -57,7 +57,7 @@ func skipSentences(skips []forecast.Skip) (sentences []string) {
 	for _, k := range skips[max(0, len(skips)-latest):] {
 		what := "were deleted first. It may have fetched some of them before"
 		if k.Cause == forecast.Reset {
-			what = "still existed, but its commit jumped over them"
+			what = "still existed. Its commit passed them so fast that it probably reset to the end"
 		}
 		sentences = append(sentences, fmt.Sprintf("Partition %d: offsets %d to %d (%s) %s.", k.Partition, k.From, k.To-1, number(k.Offsets()), what))
 	}
