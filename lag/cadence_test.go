@@ -31,6 +31,9 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 		for offset, cycle := range slices.Concat([]int{10}, c.cycles, []int{10}) {
 			for until := now + cycle; now < until; now += 10 {
 				end := Offset(1000)
+				if c.wait > 0 {
+					end = Offset(offset + 1) // a backlog that grows and is not read would be a crash loop
+				}
 				if c.idle || c.wait > 0 && offset <= 1 && (offset == 0 || until-now > c.wait) {
 					end = Offset(offset)
 				}

@@ -81,13 +81,18 @@ func (m *commitTracker) observe(committed Offset, at time.Time, s *Settings, out
 	switch {
 	case m.read.IsZero():
 	case committed != m.committed:
-		left := Count(max(0, m.end-committed))
+		left, progress := Count(max(0, m.end-committed)), Count(max(0, committed-m.committed))
 		// A tenth of the progress and one marker are noise.
-		grew := left > m.left+Count(max(0, committed-m.committed))/10+1
+		grew := left > m.left+progress/10+1
 		if m.cycled && (outageAfter == 0 || m.waited < outageAfter) {
 			m.learn(elapsed, grew, s.StillAfter)
 		}
-		m.left, m.oneLeft, m.oneLeftAgain = left, false, m.oneLeft
+		// A commit that reads almost nothing does not make a grown backlog normal. A crash
+		// loop would otherwise be learned between two bursts of input.
+		if !grew || progress >= left/10 {
+			m.left = left
+		}
+		m.oneLeft, m.oneLeftAgain = false, m.oneLeft
 		moved, m.works, m.cycled = true, true, true
 		m.watched, m.waited, m.emptyUntil, m.readableFrom = 0, 0, 0, 0
 	default:

@@ -107,6 +107,29 @@ func crashLoop(backoff time.Duration, perRestart lag.Offset) func(*consumer) {
 	}
 }
 
+// backsOff is a consumer that is down for five minutes, and then reads for some time.
+func backsOff(up time.Duration, perSweep lag.Offset) func(*consumer) {
+	return func(c *consumer) {
+		if c.members = 0; (c.now-30*time.Minute)%(5*time.Minute+up) >= 5*time.Minute {
+			c.members, c.committed = 1, min(c.end, c.committed+perSweep)
+		}
+	}
+}
+
+// inBursts is degrades with input that arrives all at once.
+func inBursts(period time.Duration, then func(*consumer)) func(*consumer) {
+	return func(c *consumer) {
+		if c.every(period) {
+			c.end += 1000
+		}
+		if c.now <= 30*time.Minute {
+			c.catchUp()
+		} else if c.committed < c.end {
+			then(c)
+		}
+	}
+}
+
 // batch is a job that runs until it dies, on a busy topic.
 func batch(period, dies time.Duration) func(*consumer) {
 	return func(c *consumer) {
@@ -142,6 +165,24 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 				c.members, c.committed = 1, min(c.end, c.committed+30) // the backlog takes two hours
 			}
 		}), want: spans{{36, 90}}},
+		"a crash loop that is up for 90 seconds":        {behave: degrades(backsOff(90*time.Second, 1)), want: spans{{38, 300}}},
+		"a crash loop that gains ground while it is up": {behave: degrades(backsOff(90*time.Second, 30)), want: spans{{38, 300}}},
+		"a crash loop that is up for four minutes":      {behave: degrades(backsOff(4*time.Minute, 25)), want: spans{{41, 300}}},
+		"a crash loop that catches up while it is up":   {behave: degrades(backsOff(2*time.Minute, 200))},
+		"a crash loop with input every 15 minutes":      {behave: inBursts(15*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{61, 300}}},
+		"a crash loop with input every 30 minutes":      {behave: inBursts(30*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{91, 94}, {96, 300}}},
+		"a crash loop that was up for long and is fixed": {behave: degrades(func(c *consumer) {
+			if c.now < 90*time.Minute {
+				backsOff(90*time.Second, 30)(c)
+			} else {
+				c.members, c.committed = 1, min(c.end, c.committed+30)
+			}
+		}), want: spans{{38, 93}}},
+		"two short pauses, and slow recoveries": {behave: degrades(func(c *consumer) {
+			if minute := c.now / time.Minute; minute >= 32 && minute < 36 || minute >= 38 {
+				c.committed = min(c.end, c.committed+21)
+			}
+		})},
 		"commits degrade to every 15 minutes": {behave: degrades(func(c *consumer) {
 			if c.every(15 * time.Minute) {
 				c.catchUp()

@@ -20,6 +20,9 @@ var NotRecovered = &Kind{
 	finder:   func() func(*sweep) { return make(outages).find },
 }
 
+// longestRun is the longest time between two stops that can be part of a crash loop.
+const longestRun = 5 * time.Minute
+
 // outages holds the groups and topics that stopped and have not recovered.
 type outages map[Subject]*outage
 
@@ -35,6 +38,10 @@ type outage struct {
 	drained  time.Time
 	over     bool
 	reported time.Time // when the condition last held
+
+	first    lag.Count     // the backlog when the group first stopped
+	caughtUp bool          // since its last stop
+	longest  time.Duration // of the runs that ended in a relapse, with the wait that showed it
 }
 
 func (m outages) find(s *sweep) {
@@ -45,13 +52,16 @@ func (m outages) find(s *sweep) {
 		stopped := stop != nil && stop.Holds()
 		if (o == nil || o.over) && stopped && t.HWMLag.IsKnown() {
 			late := max(0, stop.For-s.set.Allowances[stop.Allowance])
-			o = &outage{since: s.Ended.Add(-late), position: position(t), backlog: value(t.HWMLag), measured: s.Ended, reported: m.reported(subject)}
-			m[subject] = o
+			if o == nil || !o.relapses(s, s.Ended.Add(-late), value(t.HWMLag)) {
+				o = &outage{since: s.Ended.Add(-late), first: value(t.HWMLag), reported: m.reported(subject)}
+				m[subject] = o
+			}
+			o.position, o.backlog, o.measured = position(t), value(t.HWMLag), s.Ended
 		}
 		if o == nil || t.State == "" || !t.HWMLag.IsKnown() {
 			continue
 		}
-		if !o.over {
+		if o.caughtUp = !stopped && (o.caughtUp || caughtUp(s, g, t)); !o.over {
 			o.seen, o.over = s.Ended, !o.lasts(s, g, t, stopped)
 		}
 		c := Condition{Subject: subject, Detail: owners(g, nil)}
@@ -76,6 +86,24 @@ func (m outages) reported(subject Subject) time.Time {
 	return time.Time{}
 }
 
+// relapses continues an outage that seemed to be over, if the group stopped again at a time
+// without having caught up. One run of a crash loop can look like a recovery, so only the
+// backlog over the whole cycle counts. The run is not part of the outage's duration.
+func (o *outage) relapses(s *sweep, at time.Time, backlog lag.Count) bool {
+	ran := at.Sub(o.resumed)
+	if o.caughtUp || o.resumed.IsZero() || ran > longestRun+s.policy.StillAfter || backlog <= o.first+o.first/2 {
+		return false
+	}
+	o.since, o.longest, o.over = o.since.Add(ran), max(o.longest, ran), false
+	return true
+}
+
+// caughtUp reports whether a group has no more to read than its cadence explains.
+func caughtUp(s *sweep, g *lag.GroupView, t *lag.GroupTopicView) bool {
+	age, aged := t.LSOLagFor.Get()
+	return t.State != lag.StateConsuming && t.State != lag.StateUndetermined || aged && age <= s.lateAfter(g)+usualTransaction(s, t.Topic)
+}
+
 // lasts applies a sweep and reports whether the outage continues.
 func (o *outage) lasts(s *sweep, g *lag.GroupView, t *lag.GroupTopicView, stopped bool) bool {
 	committed, wasStopped := position(t) != o.position, o.stopped
@@ -90,6 +118,8 @@ func (o *outage) lasts(s *sweep, g *lag.GroupView, t *lag.GroupTopicView, stoppe
 		return true
 	case Dormant(g), left(t):
 		return false
+	case alerted && !o.caughtUp && s.Ended.Sub(o.resumed) < o.longest:
+		return true // it has run for this long before, and stopped again
 	case !o.drained.IsZero():
 		return !committed && s.Ended.Sub(o.drained) < late+s.policy.StillAfter
 	case committed && !alerted && s.Ended.Sub(o.resumed) >= s.policy.StillAfter:
@@ -97,12 +127,10 @@ func (o *outage) lasts(s *sweep, g *lag.GroupView, t *lag.GroupTopicView, stoppe
 	case !committed:
 		return t.State == lag.StateConsuming || t.State == lag.StateUndetermined
 	}
-	age, aged := t.LSOLagFor.Get()
-	caughtUp := t.State != lag.StateConsuming && t.State != lag.StateUndetermined || aged && age <= late+usualTransaction(s, t.Topic)
-	if !caughtUp && s.Ended.Sub(o.measured) < s.policy.StillAfter {
+	if !o.caughtUp && s.Ended.Sub(o.measured) < s.policy.StillAfter {
 		return true // too early for a trend
 	}
-	if !caughtUp && value(t.HWMLag) > o.backlog {
+	if !o.caughtUp && value(t.HWMLag) > o.backlog {
 		o.backlog, o.measured = value(t.HWMLag), s.Ended
 		return true
 	}
