@@ -213,6 +213,9 @@ func drive(ctx context.Context, w *workload, exporters []*exporter, length time.
 			if err == nil && e.every > 0 && time.Now().After(e.due) {
 				e.due, err = e.due.Add(e.every), e.scrape()
 			}
+			if p := e.prometheus; err == nil && p != nil && p.rules && time.Since(p.polled) > tick {
+				p.polled, err = time.Now(), p.poll()
+			}
 			if err != nil {
 				return err
 			}

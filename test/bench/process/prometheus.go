@@ -22,6 +22,7 @@ type prometheus struct {
 	rules    bool
 	day      bool // it starts with a day of history
 	dir      string
+	polled   time.Time
 
 	slowestGroup, missed, stopped float64
 }
@@ -107,29 +108,37 @@ scrape_configs: [{job_name: exporter, honor_labels: true, static_configs: [{targ
 		return exec.CommandContext(ctx, "prometheus", "--config.file="+filepath.Join(p.dir, "prometheus.yml"),
 			"--storage.tsdb.path="+filepath.Join(p.dir, "data"), "--web.listen-address=127.0.0.1:"+port, "--log.level=warn")
 	}
-	p.every = scrapeInterval // only so that finish does not scrape it
+	p.every = scrapeInterval                  // only so that finish does not scrape it
+	p.polled = time.Now().Add(scrapeInterval) // it takes a moment to listen
 	return p.start(ctx, "")
+}
+
+// poll reads the durations of the last evaluations. It must run more often than they do.
+func (p *prometheus) poll() error {
+	own, err := http.Get(p.url)
+	if err != nil {
+		return err
+	}
+	defer own.Body.Close()
+	p.missed = 0
+	lines := bufio.NewScanner(own.Body)
+	for lines.Scan() {
+		line := lines.Text()
+		value, _ := strconv.ParseFloat(line[strings.LastIndexByte(line, ' ')+1:], 64)
+		switch {
+		case strings.HasPrefix(line, "prometheus_rule_group_iterations_missed_total"):
+			p.missed += value
+		case strings.HasPrefix(line, "prometheus_rule_group_last_duration_seconds"):
+			p.slowestGroup = max(p.slowestGroup, value)
+		}
+	}
+	return lines.Err()
 }
 
 // conclude ends the measured period. started is when the exporter started.
 func (p *prometheus) conclude(started time.Time) error {
 	if err := p.finish(); err != nil || !p.rules {
 		return err
-	}
-	own, err := http.Get(p.url)
-	if err != nil {
-		return err
-	}
-	defer own.Body.Close()
-	for lines := bufio.NewScanner(own.Body); lines.Scan(); {
-		line := lines.Text()
-		value, _ := strconv.ParseFloat(line[strings.LastIndexByte(line, ' ')+1:], 64)
-		switch {
-		case strings.HasPrefix(line, "prometheus_rule_group_iterations_missed_total"):
-			p.missed += value
-		case strings.HasPrefix(line, `prometheus_rule_group_duration_seconds{quantile="0.99"}`):
-			p.slowestGroup = value
-		}
 	}
 	query := url.Values{
 		"query": {`count(ALERTS{alertname="KafkaGroupStopped",alertstate="firing"})`}, "time": {fmt.Sprint(started.Add(stoppedWithin).Unix())},
@@ -153,7 +162,7 @@ func (p *prometheus) conclude(started time.Time) error {
 
 // printSystems prints the cost of each exporter together with its Prometheus.
 func printSystems(exporters []*exporter) {
-	fmt.Println("\n| | series | exporter CPU s/min | Prometheus CPU s/min | exporter MiB | Prometheus MiB | rule group, 99th percentile | missed | stopped alerts in time |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|")
+	fmt.Println("\n| | series | exporter CPU s/min | Prometheus CPU s/min | exporter MiB | Prometheus MiB | slowest rule group | missed | stopped alerts in time |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|")
 	byName := make(map[string]*exporter)
 	for _, e := range exporters {
 		p := e.prometheus
