@@ -78,9 +78,11 @@ func runRestore(p *cli.Process, c config.Config, f *restoreFlags) (err error) {
 		return errors.Join(err, writeJSON(p.Stdout, plan))
 	}
 	text := plan.Text()
-	switch {
+	switch obstacle := f.Obstacle(plan); {
 	case plan.Executed:
 		text += fmt.Sprintf("Records restored: %d\n", plan.Records)
+	case !f.execute && obstacle != nil:
+		text += fmt.Sprintf("Dry run: --execute would restore nothing, because %v.\n", obstacle)
 	case !f.execute && plan.Records > 0:
 		text += "Dry run: nothing was written. To apply the plan, add --execute\n"
 	case !f.execute:

@@ -81,12 +81,7 @@ func TestRestoreKeepsEveryField(t *testing.T) {
 
 func TestRestoreToACompactedTopic(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
-		s := newFragile(t, "")
-		s.create("orders", fragile)
-		s.configure("orders", "cleanup.policy", "compact")
-		keyed := func(key, value string) *kgo.Record {
-			return &kgo.Record{Topic: "orders", Key: []byte(key), Value: []byte(value)}
-		}
+		s := newCompacted(t)
 		s.must(s.client.ProduceSync(t.Context(), keyed("b", "earlier")).FirstErr())
 		s.lose(keyed("a", "old"), keyed("b", "first"), keyed("b", "second"))
 		s.must(s.client.ProduceSync(t.Context(), keyed("a", "new")).FirstErr())

@@ -12,13 +12,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/backup"
 	"github.com/lso-exporter/lso-exporter/internal/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/logread"
-	"github.com/lso-exporter/lso-exporter/internal/restore"
 )
 
 var errChanged = errors.New("the transaction changed during the repair: run repair again with a new backup file")
 
 // Execute carries out a plan and records the results in it. A failure costs only its own
-// transaction. The error includes [Plan.Err].
+// transaction, or the rewrites of its partition. The error includes [Plan.Err].
 func (r *Repairer) Execute(ctx context.Context, plan *Plan, backupPath string) error {
 	plan.Executed, plan.Backup = true, backupPath
 	cluster, err := r.Source.Connect(ctx)
@@ -40,7 +39,7 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan, backupPath string) e
 	if err := r.recheck(ctx, plan); err != nil {
 		return fmt.Errorf("no marker was written: %w", err)
 	}
-	// Rewrites come last: an open record of another producer would count as a newer value.
+	// Rewrites come last: they wait for open transactions that have a newer value for a key.
 	for _, i := range plan.pending() {
 		if i.Action != Rewrite {
 			r.finish(i, r.end(ctx, cluster, i))
@@ -51,8 +50,8 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan, backupPath string) e
 		if err != nil {
 			return err
 		}
-		for _, i := range rewrites {
-			r.finish(i, r.rewrite(ctx, cluster, i, i.in(saved)))
+		for _, items := range byPartition(rewrites) {
+			r.rewrite(ctx, cluster, items, saved)
 		}
 	}
 	return plan.Err()
@@ -148,28 +147,4 @@ func (r *Repairer) awaitClosed(ctx context.Context, cluster *logread.Cluster, i 
 			return err
 		}
 	}
-}
-
-// rewrite replaces an item's records with copies of the committed ones. The copies are
-// committed first and wait behind the LSO until the ABORT marker is written. In the
-// other order, an interrupted run would leave nothing for the next one to find.
-func (r *Repairer) rewrite(ctx context.Context, cluster *logread.Cluster, i *Item, saved *backup.Transaction) error {
-	req := restore.Request{Transactions: []*backup.Transaction{saved}, Aborting: true}
-	done, err := r.Restorer.Execute(ctx, req, func() error { return i.checkUnchanged(ctx, cluster) })
-	switch {
-	case errors.Is(err, restore.ErrRepeated):
-		r.logf("An earlier run has produced the committed records of %s again.", i)
-	case err == nil, errors.Is(err, restore.ErrNothing) && done.Transactions[0].Skipped[restore.Pending] == 0:
-		i.Rewritten = &done.Records
-		r.logf("Records of %s produced again: %d", i, done.Records)
-		for _, line := range slices.Concat(done.Transactions[0].Details(), done.Warnings) {
-			r.logf("  %s", line)
-		}
-	default:
-		return fmt.Errorf("no marker was written: %w", err)
-	}
-	if err := r.end(ctx, cluster, i); err != nil {
-		return fmt.Errorf("the copies are committed, so the originals must be aborted: %w", err)
-	}
-	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/logread"
+	"github.com/lso-exporter/lso-exporter/internal/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -66,6 +67,8 @@ var (
 	ErrPartlyKnown    = &Refusal{"partly_known", "some records are committed, and the outcome of the others is unknown: pass --rewrite to abort all and produce the committed ones again; the others then exist only in the backup"}
 	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set"}
 	ErrNotFenced      = &Refusal{"not_fenced", "the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped"}
+	ErrContested      = &Refusal{"contested", restore.ErrContested.Error()}
+	ErrExpired        = &Refusal{"expired", restore.ErrExpired.Error()}
 )
 
 // ErrSeveral rejects a choice that would apply to more than one transaction.
@@ -102,6 +105,9 @@ type Item struct {
 	// Action is taken unless there is a Refusal.
 	Action  Action   `json:"action"`
 	Refusal *Refusal `json:"refusal,omitempty"`
+	// Restore and Warnings describe the copies of a rewrite.
+	Restore  *restore.Item `json:"restore,omitempty"`
+	Warnings []string      `json:"warnings,omitempty"`
 
 	// The results of an execution.
 	Saved     *int   `json:"saved_records,omitempty"`

@@ -94,6 +94,7 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	for _, i := range plan.Transactions {
 		i.Action, i.Refusal = req.decide(i)
 	}
+	r.previewRewrites(ctx, cluster, plan)
 	return plan, nil
 }
 

@@ -51,7 +51,7 @@ func (r *Repairer) save(ctx context.Context, cluster *logread.Cluster, plan *Pla
 
 func (i *Item) header(clusterID string, p *logread.Partition) backup.Header {
 	return backup.Header{
-		ClusterID: clusterID, Topic: i.Topic, Partition: i.Partition, TransactionalID: i.TransactionalID, ProducerID: i.ProducerID,
+		Version: backup.Version, ClusterID: clusterID, Topic: i.Topic, Partition: i.Partition, TransactionalID: i.TransactionalID, ProducerID: i.ProducerID,
 		StartOffset: i.StartOffset, LogStartOffset: p.LogStart, Outcome: i.Outcome, Marker: i.Action.marker(),
 	}
 }

@@ -100,6 +100,11 @@ func writeGroup(out *strings.Builder, group []*Item) {
 	if first.Action != None {
 		fact("Plan:", effects[first.Action])
 	}
+	for _, i := range group {
+		if i.Restore != nil {
+			fact("Rewrite:", append([]string{fmt.Sprintf("Records of %s to produce again: %d", i, i.Restore.Records)}, i.restoreDetails()...)...)
+		}
+	}
 	if first.Refusal == ErrNotFenced { // DryRunText does not count it as refused
 		fact("Not ready:", first.Refusal.Message+".")
 	} else if first.Refusal != nil {

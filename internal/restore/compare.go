@@ -47,8 +47,8 @@ type match struct {
 }
 
 // compare marks the candidates that a partition already shows, or has a newer value for.
-// They are sorted by offset.
-func compare(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition, compacted bool, candidates []*candidate) error {
+// They are sorted by offset. An open transaction counts as ended if it has a planned marker.
+func compare(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition, compacted bool, candidates []*candidate, planned map[int64]logread.Marker) error {
 	if len(candidates) == 0 {
 		return nil
 	}
@@ -80,6 +80,9 @@ func compare(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPart
 			return err
 		}
 	}
+	for producer, marker := range planned {
+		c.end(producer, marker)
+	}
 	for _, matches := range c.awaiting {
 		for _, m := range matches {
 			c.apply(m, true)
@@ -88,14 +91,19 @@ func compare(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPart
 	return nil
 }
 
+// end applies a marker to a producer's open transaction.
+func (c *comparison) end(producer int64, marker logread.Marker) {
+	for _, m := range c.awaiting[producer] {
+		if marker != logread.Abort {
+			c.apply(m, false)
+		}
+	}
+	delete(c.awaiting, producer)
+}
+
 func (c *comparison) read(b *logread.Batch) error {
 	if b.Control() {
-		for _, m := range c.awaiting[b.ProducerID] {
-			if b.Marker != logread.Abort {
-				c.apply(m, false)
-			}
-		}
-		delete(c.awaiting, b.ProducerID)
+		c.end(b.ProducerID, b.Marker)
 		return nil
 	}
 	if c.local && !b.Transactional() && !c.compacted {
@@ -143,9 +151,17 @@ func (c *comparison) apply(m match, open bool) {
 	}
 	// One copy accounts for one candidate, so that equal records are all restored.
 	if i := slices.IndexFunc(m.copies, func(each *candidate) bool { return !each.visible && !each.pending }); i >= 0 {
-		m.copies[i].visible, m.copies[i].pending = !open, open
+		if m.copies[i].visible, m.copies[i].pending = !open, open; open {
+			return // it can be from an interrupted run, which the next one aborts
+		}
 	}
 	for _, each := range m.older {
-		each.superseded = each.superseded || !c.local || each.Offset < m.offset
+		switch {
+		case c.local && each.Offset >= m.offset:
+		case open:
+			each.contested = true
+		default:
+			each.superseded = true
+		}
 	}
 }

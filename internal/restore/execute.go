@@ -28,8 +28,12 @@ const (
 
 // Reasons for refusing a restore.
 var (
-	ErrRepeated = errors.New("this restore has already been committed")
-	ErrNothing  = errors.New("no record qualifies for a restore")
+	ErrRepeated  = errors.New("this restore has already been committed")
+	ErrNothing   = errors.New("no record qualifies for a restore")
+	ErrPending   = errors.New("some records have a copy in another open transaction, which may still abort: try again once it has ended")
+	ErrContested = errors.New("the only newer value of some keys is in another open transaction, whose outcome decides whether to produce them again: " +
+		"wait until it has ended, or repair it if it hangs (diagnose shows which), then try again")
+	ErrExpired = errors.New("retention could delete the copies at once, because they keep their timestamps: raise the topic's retention.ms until consumers have read them, then try again")
 )
 
 // transactionalID is the same for every run of a request, so that a run fences an
@@ -53,8 +57,9 @@ func (r *Restorer) Execute(ctx context.Context, req Request, beforeCommit func()
 	if err != nil {
 		return nil, err
 	}
-	if plan.Records == 0 && !slices.ContainsFunc(plan.Transactions, func(i *Item) bool { return i.Skipped[Pending] > 0 }) {
-		return plan, ErrNothing
+	// Pending copies can be those of an interrupted run, which fence aborts.
+	if err := req.refusal(plan); err != nil && !errors.Is(err, ErrPending) {
+		return plan, err
 	}
 	id := req.transactionalID()
 	client, closeClient, err := r.Connect(kgo.TransactionalID(id), kgo.TransactionTimeout(transactionTimeout),
@@ -69,8 +74,8 @@ func (r *Restorer) Execute(ctx context.Context, req Request, beforeCommit func()
 	// Only now can no earlier run commit any more.
 	if plan, err = r.Plan(ctx, req); err != nil {
 		return nil, err
-	} else if plan.Records == 0 {
-		return plan, ErrNothing
+	} else if err := req.refusal(plan); err != nil {
+		return plan, err
 	}
 	if err = produce(ctx, client, plan); err == nil && beforeCommit != nil {
 		err = beforeCommit()
@@ -87,6 +92,18 @@ func (r *Restorer) Execute(ctx context.Context, req Request, beforeCommit func()
 	}
 	plan.Executed = true
 	return plan, nil
+}
+
+// refusal returns the reason against producing a plan's records, if there is one.
+func (req Request) refusal(plan *Plan) error {
+	switch err := req.Obstacle(plan); {
+	case plan.skips(Pending):
+		return ErrPending
+	case err == nil && plan.Records == 0:
+		return ErrNothing
+	default:
+		return err
+	}
 }
 
 // fence ends the transaction of an interrupted run, unless an earlier run has committed.

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/backup"
@@ -20,6 +21,7 @@ const (
 	Superseded Reason = "superseded"
 	Visible    Reason = "visible"
 	Pending    Reason = "pending"
+	Contested  Reason = "contested" // overridden together with Superseded
 	Offsets    Reason = "consumer_offsets"
 )
 
@@ -34,6 +36,7 @@ var explanations = []struct {
 	{Aborted, "the transaction was aborted; restore --include aborted produces them anyway"},
 	{Unknown, "the outcome is unknown; if the application committed them, use restore --include unknown"},
 	{Superseded, "the key has a newer value in the compacted topic; restore --include superseded overwrites it"},
+	{Contested, "the key has a newer value in an open transaction, which may still abort"},
 	{Offsets, "clients cannot write to " + offsetsTopic},
 }
 
@@ -51,6 +54,9 @@ type Request struct {
 	Include []Reason
 	// Aborting reports that the caller is about to abort the transactions.
 	Aborting bool
+	// Planned has the markers, by producer ID, that the caller will write for other
+	// transactions before it restores. It is for a request with one partition.
+	Planned map[int64]logread.Marker
 }
 
 // Plan is what a restore would do. docs/guides/restore.md documents its JSON fields.
@@ -60,6 +66,8 @@ type Plan struct {
 	Records      int      `json:"records"`
 	Transactions []*Item  `json:"transactions"`
 	Warnings     []string `json:"warnings,omitempty"`
+
+	expires bool // retention can delete a restored record at once
 }
 
 // Item is the plan for one saved transaction.
@@ -82,9 +90,9 @@ type Item struct {
 // candidate is a selected record with what the destination holds.
 type candidate struct {
 	backup.Record
-	item                         *Item
-	visible, pending, superseded bool
-	restore                      bool
+	item                                    *Item
+	visible, pending, superseded, contested bool
+	restore                                 bool
 }
 
 func (i *Item) destination() logread.TopicPartition {
@@ -107,7 +115,25 @@ func (c *candidate) reasons() (all []Reason) {
 	add(c.item.open, Open)
 	add(c.Outcome == lag.OutcomeUnknown, Unknown)
 	add(c.superseded, Superseded)
+	add(c.contested, Contested)
 	return all
+}
+
+// skips reports whether any record is skipped for a reason.
+func (p *Plan) skips(r Reason) bool {
+	return slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Skipped[r] > 0 })
+}
+
+// Obstacle returns ErrContested or ErrExpired if the request must not be executed yet.
+// A request commits only once, so it cannot leave records for a later run.
+func (req Request) Obstacle(p *Plan) error {
+	switch {
+	case p.skips(Contested):
+		return ErrContested
+	case req.Aborting && p.expires:
+		return ErrExpired
+	}
+	return nil
 }
 
 // Details explains the skipped records, followed by the notes.

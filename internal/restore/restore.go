@@ -53,7 +53,7 @@ func (r *Restorer) Plan(ctx context.Context, req Request) (*Plan, error) {
 				return nil, err
 			}
 		}
-		if err := compare(ctx, cluster, tp, topics[tp.Topic].Compacted, plan.candidatesIn(tp)); err != nil {
+		if err := compare(ctx, cluster, tp, topics[tp.Topic].Compacted, plan.candidatesIn(tp), req.Planned); err != nil {
 			return nil, err
 		}
 	}
@@ -158,7 +158,9 @@ func (p *Plan) candidatesIn(tp logread.TopicPartition) []*candidate {
 // choose decides on each record.
 func (i *Item) choose(include []Reason) {
 	for _, c := range i.candidates {
-		reasons := slices.DeleteFunc(c.reasons(), func(r Reason) bool { return slices.Contains(include, r) })
+		reasons := slices.DeleteFunc(c.reasons(), func(r Reason) bool {
+			return slices.Contains(include, r) || r == Contested && slices.Contains(include, Superseded)
+		})
 		if c.restore = len(reasons) == 0; c.restore {
 			i.Records++
 		} else {
@@ -184,6 +186,7 @@ func (p *Plan) warnOfTimestamps(item *Item, topic logread.TopicConfig) {
 	case item.Records > 0 && topic.LogAppendTime:
 		p.warn("%s uses LogAppendTime, so the broker replaces the saved timestamps.", item.Topic)
 	case slices.ContainsFunc(item.candidates, expired):
+		p.expires = true
 		p.warn("Some timestamps are older than the retention.ms of %s (%d). Retention can delete those records at once; raise it first.", item.Topic, topic.RetentionMs)
 	}
 }
