@@ -118,3 +118,15 @@ func TestRewriteIsRefusedBeyondRetention(t *testing.T) {
 		s.mustShow("orders", 0, "old")
 	})
 }
+
+// The copy of an earlier record is not a newer value for a later one.
+func TestACopyIsAsOldAsItsOriginal(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newCompacted(t)
+		s.merge("app", keyed("a", "old"))
+		s.command(0, repairAll)
+		s.mustShow("orders", 0, "old")
+		s.command(0, "restore --backup saved.jsonl --include aborted --execute", "Records restored: 1")
+		s.mustShow("orders", 0, "old", "withdrawn")
+	})
+}

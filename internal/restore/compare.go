@@ -154,6 +154,7 @@ func (c *comparison) apply(m match, open bool) {
 		if m.copies[i].visible, m.copies[i].pending = !open, open; open {
 			return // it can be from an interrupted run, which the next one aborts
 		}
+		m.offset = m.copies[i].Offset // a copy is as old as its original
 	}
 	for _, each := range m.older {
 		switch {
