@@ -183,3 +183,18 @@ func TestRestoreChecksAVersion1BackupAgain(t *testing.T) {
 		s.mustShow(topic, 0, "record", "record", "record")
 	})
 }
+
+// The repair of a committed transaction releases the originals.
+func TestRestoreDoesNotDuplicateAHangingCommit(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newFragile(t, "")
+		s.create("orders", fragile)
+		s.create("copies", fragile)
+		s.leaveOpen(s.writer("app"), kgo.TryCommit, record("orders", 0, "a"))
+		s.command(0, "repair --all --save --backup open.jsonl")
+		s.command(1, "restore --backup open.jsonl --include open --execute", "would deliver them twice; repair it")
+		s.command(0, "restore --backup open.jsonl --include open --topic copies", "copies-0: 1", "WARNING: The transaction in orders-0 has not ended")
+		s.command(0, repairAll)
+		s.mustShow("orders", 0, "a")
+	})
+}

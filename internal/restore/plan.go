@@ -21,6 +21,7 @@ const (
 	Superseded Reason = "superseded"
 	Visible    Reason = "visible"
 	Pending    Reason = "pending"
+	Unrepaired Reason = "unrepaired"
 	Contested  Reason = "contested" // overridden together with Superseded
 	Offsets    Reason = "consumer_offsets"
 )
@@ -32,7 +33,8 @@ var explanations = []struct {
 }{
 	{Visible, "already visible to read_committed consumers"},
 	{Pending, "a copy is in an open transaction; try again once that has ended"},
-	{Open, "the transaction has not ended and may still commit; repair it first, or use restore --include open"},
+	{Unrepaired, "they are committed, but their transaction has not ended here, so a copy would deliver them twice; repair it, or let the producer's live transaction end"},
+	{Open, "the transaction has not ended and may still commit; repair it first. If it commits, restore --include open duplicates the records"},
 	{Aborted, "the transaction was aborted; restore --include aborted produces them anyway"},
 	{Unknown, "the outcome is unknown; if the application committed them, use restore --include unknown"},
 	{Superseded, "the key has a newer value in the compacted topic; restore --include superseded overwrites it"},
@@ -112,6 +114,7 @@ func (c *candidate) reasons() (all []Reason) {
 	add(c.visible, Visible)
 	add(c.pending, Pending)
 	add(c.Outcome == lag.OutcomeAborted, Aborted)
+	add(c.item.open && c.Outcome == lag.OutcomeCommitted && c.item.Topic == c.item.SourceTopic, Unrepaired)
 	add(c.item.open, Open)
 	add(c.Outcome == lag.OutcomeUnknown, Unknown)
 	add(c.superseded, Superseded)

@@ -61,6 +61,9 @@ func (r *Restorer) Plan(ctx context.Context, req Request) (*Plan, error) {
 		item.open = item.open && !req.Aborting
 		item.choose(req.Include)
 		plan.Records += item.Records
+		if item.open && item.Records > 0 {
+			plan.warn("The transaction in %s has not ended. If it commits, or repair commits it, consumers receive both the originals and the copies.", item.saved.TopicPartition())
+		}
 		plan.warnOfTimestamps(item, topics[item.Topic])
 	}
 	return plan, nil
