@@ -198,3 +198,11 @@ func TestRestoreDoesNotDuplicateAHangingCommit(t *testing.T) {
 		s.mustShow("orders", 0, "a")
 	})
 }
+
+func TestRestoreUnderALowMaximumTimeout(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := play(t, "low-maximum-timeout")
+		s.command(0, repairAll, "produced again: 3", "Wrote the ABORT marker")
+		s.mustShow("low-maximum-timeout-t1", 0, "record", "record", "record")
+	})
+}

@@ -22,6 +22,8 @@ const IDPrefix = "lso-exporter-restore-"
 const (
 	// transactionTimeout is how long a killed restore stalls its partitions at most.
 	transactionTimeout = 5 * time.Minute
+	// leastTimeout ends the search for a timeout that the brokers accept.
+	leastTimeout = time.Second
 	// batchBytes stays below the default of max.message.bytes.
 	batchBytes = 512 << 10
 )
@@ -61,16 +63,11 @@ func (r *Restorer) Execute(ctx context.Context, req Request, beforeCommit func()
 	if err := req.refusal(plan); err != nil && !errors.Is(err, ErrPending) {
 		return plan, err
 	}
-	id := req.transactionalID()
-	client, closeClient, err := r.Connect(kgo.TransactionalID(id), kgo.TransactionTimeout(transactionTimeout),
-		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(req.batchBytes()))
+	client, closeClient, err := r.producer(ctx, req)
 	if err != nil {
-		return plan, err
-	}
-	defer closeClient()
-	if err := fence(ctx, client, id); err != nil {
 		return plan, explain(err)
 	}
+	defer closeClient()
 	// Only now can no earlier run commit any more.
 	if plan, err = r.Plan(ctx, req); err != nil {
 		return nil, err
@@ -103,6 +100,26 @@ func (req Request) refusal(plan *Plan) error {
 		return ErrNothing
 	default:
 		return err
+	}
+}
+
+// producer returns a client that has fenced earlier runs. It halves the timeout until the
+// coordinator accepts it, because reading transaction.max.timeout.ms needs another ACL.
+func (r *Restorer) producer(ctx context.Context, req Request) (*kgo.Client, func(), error) {
+	id := req.transactionalID()
+	for timeout := transactionTimeout; ; timeout = max(timeout/2, leastTimeout) {
+		client, closeClient, err := r.Connect(kgo.TransactionalID(id), kgo.TransactionTimeout(timeout),
+			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(req.batchBytes()))
+		if err != nil {
+			return nil, nil, err
+		}
+		if err = fence(ctx, client, id); err == nil {
+			return client, closeClient, nil
+		}
+		closeClient()
+		if !errors.Is(err, kerr.InvalidTransactionTimeout) || timeout == leastTimeout {
+			return nil, nil, err
+		}
 	}
 }
 
@@ -193,7 +210,7 @@ func explain(err error) error {
 	case errors.Is(err, kerr.MessageTooLarge):
 		return errors.New("the topic rejects a batch as too large: raise its max.message.bytes")
 	case errors.Is(err, kerr.InvalidTransactionTimeout):
-		return fmt.Errorf("the brokers reject a transaction timeout of %v: raise transaction.max.timeout.ms", transactionTimeout)
+		return fmt.Errorf("the brokers reject a transaction timeout of %v: raise transaction.max.timeout.ms", leastTimeout)
 	}
 	return err
 }
