@@ -118,6 +118,9 @@ func TestRestoreRefusals(t *testing.T) {
 		s.must(os.WriteFile("cut.jsonl", []byte(strings.Join(strings.SplitAfter(string(content), "\n")[:3], "")), 0o600))
 		s.command(1, "restore --backup cut.jsonl --execute", "incomplete")
 		s.command(2, "restore --backup saved.jsonl --include visible", "must be unknown")
+		for _, topic := range []string{"__consumer_offsets", "__transaction_state", "__share_group_state"} {
+			s.command(0, "restore --backup saved.jsonl --source-partition 0 --topic "+topic, "clients cannot write to", "nothing to restore")
+		}
 		s.command(2, "restore", "--backup FILE is required")
 
 		s.must(os.WriteFile("foreign.jsonl", regexp.MustCompile(`"cluster_id":"`).ReplaceAll(content, []byte(`"cluster_id":"x`)), 0o600))

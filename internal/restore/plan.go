@@ -24,6 +24,7 @@ const (
 	Unrepaired Reason = "unrepaired"
 	Contested  Reason = "contested" // overridden together with Superseded
 	Offsets    Reason = "consumer_offsets"
+	Internal   Reason = "internal_topic"
 )
 
 // explanations are in the order of the output.
@@ -40,6 +41,7 @@ var explanations = []struct {
 	{Superseded, "the key has a newer value in the compacted topic; restore --include superseded overwrites it"},
 	{Contested, "the key has a newer value in an open transaction, which may still abort"},
 	{Offsets, "clients cannot write to " + offsetsTopic},
+	{Internal, "clients cannot write to Kafka's internal topics; choose another --topic"},
 }
 
 // Request is the operator's input.
@@ -111,6 +113,7 @@ func (c *candidate) reasons() (all []Reason) {
 		}
 	}
 	add(c.item.Topic == offsetsTopic, Offsets)
+	add(internal(c.item.Topic), Internal)
 	add(c.visible, Visible)
 	add(c.pending, Pending)
 	add(c.Outcome == lag.OutcomeAborted, Aborted)

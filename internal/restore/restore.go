@@ -42,7 +42,7 @@ func (r *Restorer) Plan(ctx context.Context, req Request) (*Plan, error) {
 		if err := plan.checkOrigin(ctx, cluster, item); err != nil {
 			return nil, err
 		}
-		if item.Topic != offsetsTopic && !slices.Contains(partitions, item.destination()) {
+		if !internal(item.Topic) && !slices.Contains(partitions, item.destination()) {
 			partitions = append(partitions, item.destination())
 		}
 	}
