@@ -249,7 +249,7 @@ func TestOneCommandRepairsAnIncident(t *testing.T) {
 func TestRepairExercise(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		s := play(t, "../../../docs/guides/hanging-commit")
-		s.command(0, "repair --all", "Outcome: committed", "Ready: 1.")
+		s.command(0, "repair --all", "Outcome: committed", "wrote to no other partition", "Ready: 1.")
 		s.command(0, "repair --all --execute --backup saved.jsonl", "Wrote the COMMIT marker")
 		if got := len(s.visible("hanging-commit-t1", 0)); got != 3 {
 			t.Errorf("%d records are visible, want 3", got)

@@ -226,7 +226,7 @@ func (o *observations) corroborate(all, owners []transaction) {
 	}
 	switch {
 	case len(others) == 0:
-		o.note("Other partitions: the transaction has none.")
+		o.note("Other partitions: the transaction wrote to no other partition.")
 	case failure != nil:
 		o.note("Other partitions: not all of %s could be read: %v.", partitionList(others), failure)
 	default:
