@@ -53,7 +53,8 @@ func (r *reporter) explainOldBroker(t *Transaction) {
 		t.Commands = append(t.Commands, r.repairCommand(*t))
 		return
 	}
-	t.remedy("Try the repair command first. It works here if %s shows that the transaction has completed. Otherwise continue.", stateTopic)
+	t.remedy("Try the repair command first. It works here if %s shows that the transaction has completed. Otherwise continue with the next step. %s\n%s",
+		stateTopic, dryRun, r.repairCommand(*t))
 	t.remedy("Confirm that it hangs. While %s has its in-sync replicas, Kafka ends every live transaction within transaction.max.timeout.ms (15 minutes by default). "+
 		"It hangs if the LSO is still the same after that time.", stateTopic)
 	if t.endangered {

@@ -68,7 +68,11 @@ func (t *text) steps(steps, commands []string) {
 		t.prose("", "What to do:")
 	}
 	for i, s := range steps {
+		s, command, has := strings.Cut(s, "\n")
 		t.prose(fmt.Sprintf("%d. ", i+1), s)
+		if has {
+			t.command(command)
+		}
 	}
 	for _, c := range commands[:min(len(commands), maxPartitions)] {
 		t.command(c)

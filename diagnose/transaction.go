@@ -48,7 +48,7 @@ type Transaction struct {
 	// Meaning explains the finding, and Remedy lists the steps to take.
 	Meaning []string `json:"meaning"`
 	Remedy  []string `json:"remedy"`
-	// Commands belong to the last step of Remedy.
+	// Commands belong to the last step of Remedy. An earlier step has its command after a newline.
 	Commands []string `json:"commands,omitempty"`
 	// Runbook is the URL of the runbook.
 	Runbook string `json:"runbook"`

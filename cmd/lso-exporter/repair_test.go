@@ -347,6 +347,11 @@ func TestAdviceWithoutTransactionAPIs(t *testing.T) {
 			!regexp.MustCompile(`transaction.max.timeout.ms .* Kafka 3.0 or later.* WARNING`).MatchString(advice) || strings.Contains(advice, "deadline") {
 			t.Errorf("%s\n%s", advice, command)
 		}
+		_, dryRun, _ := strings.Cut(r.Transactions[0].Remedy[0], "\n")
+		s.command(0, dryRun, "Write the ABORT marker", "Dry run")
+		if text := s.command(1, "diagnose"); !strings.Contains(text, "\n    "+dryRun+"\n  2. ") {
+			t.Errorf("step 1 lacks its command:\n%s", text)
+		}
 		s.command(0, save, "Records saved to open-orders-0-0.jsonl: 1")
 		s.command(0, "repair --all --execute --backup saved.jsonl --producer-stopped", "Wrote the ABORT marker")
 		s.command(0, "restore --backup saved.jsonl --include aborted --execute")
