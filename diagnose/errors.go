@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -27,8 +28,8 @@ var errorSentences = map[lag.MissKind]string{
 	lag.MissOther:              "%s returned an error",
 }
 
-// apiGap is the data that an unsupported API hides. It is harmless if the status does
-// not depend on it, or if the affected finding already says so.
+// apiGap is the data that an unsupported API hides. It is harmless if a report
+// without findings does not depend on it.
 type apiGap struct {
 	hides    string
 	harmless bool
@@ -67,6 +68,12 @@ func gapOf(m *lag.Miss) (gap apiGap, known bool) {
 	return gap, known
 }
 
+// hidesVerdict reports whether the lack of an API leaves a reported transaction unknown.
+func (r *reporter) hidesVerdict(api lag.API) bool {
+	return (api == lag.APIDescribeProducers || api == lag.APIListTransactions || api == lag.APIDescribeTransactions) &&
+		slices.ContainsFunc(r.report.Transactions, func(t Transaction) bool { return t.Reason == lag.ReasonAPIMissing })
+}
+
 // collectionErrors lists the errors other than missing ACLs.
 func (r *reporter) collectionErrors() {
 	if r.view.Failure != "" {
@@ -94,7 +101,7 @@ func (r *reporter) collectionErrors() {
 		}
 		r.report.Untold = append(r.report.Untold, Untold{
 			Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence,
-			Harmless: gap.harmless || r.elsewhere(m.Resource),
+			Harmless: gap.harmless && !r.hidesVerdict(m.API) || r.elsewhere(m.Resource),
 		})
 	}
 	for _, g := range r.Groups {

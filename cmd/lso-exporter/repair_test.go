@@ -347,6 +347,9 @@ func TestAdviceWithoutTransactionAPIs(t *testing.T) {
 			!regexp.MustCompile(`transaction.max.timeout.ms .* Kafka 3.0 or later.* WARNING`).MatchString(advice) || strings.Contains(advice, "deadline") {
 			t.Errorf("%s\n%s", advice, command)
 		}
+		if len(r.Untold) == 0 || slices.ContainsFunc(r.Untold, func(u diagnose.Untold) bool { return u.Harmless }) {
+			t.Errorf("the missing APIs make the verdict unknown, but got %+v", r.Untold)
+		}
 		_, dryRun, _ := strings.Cut(r.Transactions[0].Remedy[0], "\n")
 		s.command(0, dryRun, "Write the ABORT marker", "Dry run")
 		if text := s.command(1, "diagnose"); !strings.Contains(text, "\n    "+dryRun+"\n  2. ") {
