@@ -36,6 +36,10 @@ func (r *reporter) coverage() {
 		}
 		add("nothing_selected", string(u.Selection), sentence)
 	}
+	if r.awaitsTransaction() {
+		add("nothing_selected", string(lag.SelectScope), "no partition was read, because the scope's transactional IDs have had no open transaction; "+
+			"to find one that already hangs, name their topics with --topic, or in the topics.include of a sidecar")
+	}
 	for _, collector := range r.Disabled {
 		add("disabled", "collector "+collector, fmt.Sprintf("the %[1]s collector is disabled; enable it with --collector.%[1]s", collector))
 	}
@@ -49,6 +53,13 @@ func (r *reporter) coverage() {
 		add("starting", "exporter", fmt.Sprintf("the exporter has run for only %s, so an alert may rest on what it has not seen", span(observed)))
 	}
 	r.report.Untold = append(r.report.Untold, r.missingIDs...)
+}
+
+// awaitsTransaction reports whether the scope has no partition until one of its
+// transactional IDs opens a transaction.
+func (r *reporter) awaitsTransaction() bool {
+	watches, _ := r.view.Scope.Get()
+	return r.report.Cluster.Partitions == 0 && slices.ContainsFunc(watches, func(w lag.Watch) bool { return w.Reason == lag.WatchTransactionalID })
 }
 
 // historyNeeded is how long an exporter must have run before it may call a selection

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/lso-exporter/lso-exporter/internal/cli"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
@@ -166,5 +167,40 @@ func TestSidecarInventsNoGroupState(t *testing.T) {
 				t.Errorf("%s is another pod's", name)
 			}
 		}
+	})
+}
+
+// diagnoseInPod runs the command as kubectl exec does in a sidecar's container.
+func (s *site) diagnoseInPod(settings []string, arguments ...string) diagnosis {
+	var out, errs strings.Builder
+	environment := append([]string{"POD_IP=10.0.0.1", "POD_NAME=app-0", "LSO_EXPORTER_KAFKA_BROKERS=" + strings.Join(s.cluster.Bootstrap(), ",")}, settings...)
+	status := runProgram(&cli.Process{Stop: s.t.Context(), Stdout: &out, Stderr: &errs, Environment: environment}, append([]string{"diagnose"}, arguments...))
+	return diagnosis{status, out.String(), errs.String()}
+}
+
+// An ID without an open transaction may be idle or may have left one hanging. That raises no
+// alert, but it is not healthy either.
+func TestScopeOfIdleTransactionalIDs(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		shop := newShop(t)
+		producer := shop.writer("billing-1")
+		shop.begin(producer, "invoices", 0, 1)
+		shop.end(producer, kgo.TryCommit)
+		time.Sleep(time.Second)
+		const unknown = `^UNKNOWN: no partition was read.*name their topics`
+		for _, kind := range []string{"auto", "transactional-id"} {
+			shop.diagnoseInPod([]string{"LSO_EXPORTER_SCOPE_TRANSACTIONAL_IDS=billing-1"}, "--scope.kind="+kind).mustSay(t, 2, unknown)
+		}
+		s := newSidecar(t, shop.cluster, "app-0", "--scope.transactional-ids=billing-1")
+		time.Sleep(6 * time.Minute)
+		s.send().mustSay(t, 2, unknown)
+		if _, alerts := s.scrape()[`lso_exporter_selection_empty{selection="scope"}`]; alerts || s.logged("level:warn") != 0 || s.logged("name their topics") != 1 {
+			t.Errorf("alerts: %v; log: %v", alerts, s.log.seen)
+		}
+		shop.begin(producer, "invoices", 0, 1)
+		s.await(scopeCounts(0, 0, 0, 1))
+		shop.end(producer, kgo.TryCommit)
+		time.Sleep(time.Minute)
+		s.send().mustSay(t, 0, `^HEALTHY`)
 	})
 }

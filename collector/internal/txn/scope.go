@@ -90,7 +90,10 @@ func (s *Scope) Read(ctx context.Context, round *broker.Round, topo *topology.To
 	case len(s.writers) > 0:
 		return s.watches(), nil
 	case len(listed) > 0:
-		return []lag.Watch{{Reason: lag.WatchTransactionalID, Why: "named transactional IDs exist, but no open transaction has been seen"}}, nil
+		// This is not reported as unmatched, which would alert on every idle producer. To
+		// its coordinator, the ID of a hanging transaction looks idle too.
+		const why = "named transactional IDs exist, but no open transaction has been seen; name their topics in topics.include to find one that already hangs"
+		return []lag.Watch{{Reason: lag.WatchTransactionalID, Why: why}}, nil
 	case round.Errors.Failed(broker.Transactions):
 		return nil, nil
 	}
