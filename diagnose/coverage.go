@@ -18,6 +18,22 @@ func (w *Watch) IDNotFound(id string, cause error) {
 	})
 }
 
+// ReportOnSeen is ReportOn for a caller that knows which applications exist. The report is
+// not healthy if the selection has one that seen rejects.
+func (w *Watch) ReportOnSeen(s Selection, seen func(application string) bool) *Report {
+	own := *w
+	own.missingIDs = slices.Clone(w.missingIDs)
+	for _, application := range s.Applications {
+		if !seen(application) {
+			own.missingIDs = append(own.missingIDs, Untold{
+				Kind: "not_listed", Subject: "application " + application, Count: 1,
+				Sentence: fmt.Sprintf("the exporter has not seen the application %s; use the value of the application label, or --transactional-id for an ID", name(application)),
+			})
+		}
+	}
+	return own.ReportOn(s)
+}
+
 // coverage lists what was not examined although no request failed.
 func (r *reporter) coverage() {
 	if r.view.Failure != "" {

@@ -2,6 +2,9 @@ package main
 
 import (
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
@@ -33,5 +36,20 @@ func TestDiagnoseFindsAStallWithoutLookups(t *testing.T) {
 		s.create("ledger", everywhere(1))
 		s.begin(s.writer("ledger-import"), "ledger", 0, 3)
 		s.diagnose("--no-collector.transactions").mustSay(t, 1, `1 partition is stalled by an unknown transaction`)
+	})
+}
+
+func TestExporterHasNotSeenAnApplication(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s := newSite(t, newCluster(t), "--collector.txnlog")
+		s.create("orders", everywhere(1))
+		sink := s.writer("sink-0-1")
+		s.begin(sink, "orders", 0, 1)
+		s.end(sink, kgo.TryCommit)
+		time.Sleep(11 * time.Minute)
+		for _, wrong := range []string{"snik", "sink-0-1"} {
+			s.send("--application=sink", "--application="+wrong).mustSay(t, 2, `^UNKNOWN: the exporter has not seen the application `+wrong+`;`)
+		}
+		s.send("--application=sink").mustSay(t, 0, `^HEALTHY`)
 	})
 }

@@ -1,7 +1,9 @@
 package monitor
 
 import (
+	"maps"
 	"sync"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
@@ -16,13 +18,15 @@ type reports struct {
 	watch *diagnose.Watch
 	seen  bool
 	last  *diagnose.Report // nil until the last view's report is requested
+
+	applications map[string]time.Time // when a view last had each
 }
 
 // newReports returns a reports without a view.
 func newReports(c config.Config, kafka *collector.Kafka, judge func(*lag.View) *condition.Set) *reports {
 	o := diagnoseOptions(c, kafka)
 	o.Unending, o.Judge = true, judge
-	return &reports{watch: diagnose.NewWatch(o)}
+	return &reports{watch: diagnose.NewWatch(o), applications: make(map[string]time.Time)}
 }
 
 // see records the view of the next sweep.
@@ -31,6 +35,29 @@ func (r *reports) see(view *lag.View) {
 	defer r.mu.Unlock()
 	r.watch.See(view)
 	r.seen, r.last = true, nil
+	r.recordApplications(view)
+}
+
+// recordApplications remembers a view's applications. One view is not enough to tell an idle
+// application from a wrong name.
+func (r *reports) recordApplications(view *lag.View) {
+	maps.DeleteFunc(r.applications, func(_ string, at time.Time) bool { return view.Ended.Sub(at) > nameRetention })
+	counts, _ := view.TransactionalIDs.Get()
+	for _, count := range counts {
+		r.applications[count.Application] = view.Ended
+	}
+	if log := view.TransactionLog; log != nil {
+		for _, name := range log.Applications {
+			r.applications[name] = view.Ended
+		}
+	}
+	for _, topic := range view.Topics {
+		for i := range topic.Partitions {
+			if name := topic.Partitions[i].Application; name != "" {
+				r.applications[name] = view.Ended
+			}
+		}
+	}
 }
 
 // report returns the report of the last view, or nil before the first.
@@ -50,5 +77,5 @@ func (r *reports) reportOn(s diagnose.Selection) *diagnose.Report {
 	if !r.seen {
 		return nil
 	}
-	return r.watch.ReportOn(s)
+	return r.watch.ReportOnSeen(s, func(application string) bool { return !r.applications[application].IsZero() })
 }
