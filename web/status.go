@@ -123,6 +123,10 @@ func (s *Status) servePage(w http.ResponseWriter, r *http.Request) {
 
 func (s *Status) serveReport(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
+	if name := q.Get("cluster"); name != "" && name != s.Cluster {
+		fleet{*s}.unknownCluster(w, name)
+		return
+	}
 	report := s.Report()
 	if selects := q.Has("group") || q.Has("topic") || q.Has("transaction") || q.Has("application"); selects && s.ReportOn != nil {
 		report = s.ReportOn(diagnose.Selection{Groups: q["group"], Topics: q["topic"], TransactionalIDs: q["transaction"], Applications: q["application"]})

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -51,5 +52,24 @@ func TestExporterHasNotSeenAnApplication(t *testing.T) {
 			s.send("--application=sink", "--application="+wrong).mustSay(t, 2, `^UNKNOWN: the exporter has not seen the application `+wrong+`;`)
 		}
 		s.send("--application=sink").mustSay(t, 0, `^HEALTHY`)
+	})
+}
+
+func TestExporterMonitorsAnotherCluster(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		cluster := newCluster(t)
+		named := newSite(t, cluster, "--cluster=demo")
+		several := newReloading(t, cluster, "clusters: [{cluster: demo, kafka: {brokers: BROKERS}}, {cluster: test, kafka: {brokers: BROKERS}}]\n").site
+		unnamed := newSite(t, cluster)
+		named.create("orders", everywhere(1))
+		time.Sleep(time.Minute)
+		for names, s := range map[string]*site{"demo": named, "demo, test": several, "one cluster without a name": unnamed} {
+			if d := s.send("--cluster=prod"); d.status != 2 || d.stdout != "" || !strings.Contains(d.stderr, "unknown cluster prod: this exporter monitors "+names) {
+				t.Errorf("%s: %+v", names, d)
+			}
+		}
+		named.send().mustSay(t, 0, `^HEALTHY`)
+		named.send("--cluster=demo").mustSay(t, 0, `^HEALTHY`)
+		several.send("--cluster=demo").mustSay(t, 0, `^HEALTHY`)
 	})
 }

@@ -57,12 +57,12 @@ func HTTPClient(file string) (*http.Client, error) {
 	return promconfig.NewClientFromConfig(*settings, "exporter")
 }
 
-// AskExporter returns a running exporter's report on a selection. cluster selects one of
-// several clusters in that process, and may be empty.
+// AskExporter returns a running exporter's report on a selection. Unless cluster is empty,
+// the exporter must monitor a cluster of that name.
 func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluster string, s diagnose.Selection) (*diagnose.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, remoteTimeout)
 	defer cancel()
-	query := url.Values{"group": s.Groups, "topic": s.Topics, "transaction": s.TransactionalIDs, "application": s.Applications}.Encode()
+	query := url.Values{"group": s.Groups, "topic": s.Topics, "transaction": s.TransactionalIDs, "application": s.Applications, "cluster": {cluster}}.Encode()
 	root := strings.TrimSuffix(base.String(), "/")
 	status, body, err := get(ctx, client, root+"/api/report?"+query)
 	if err == nil && status == http.StatusNotFound && strings.Contains(string(body), "several clusters") {
