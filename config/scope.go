@@ -18,7 +18,13 @@ type Scope struct {
 	Pod string
 	// TransactionalIDs matches whole IDs; nil for none.
 	TransactionalIDs *regexp.Regexp
+
+	autoWithSidecar bool // --sidecar would have made ScopeAuto the default
 }
+
+// NamedByFilters reports whether the topic and group filters name a sidecar's application.
+// That also holds for another command that runs with the sidecar's settings in its pod.
+func (s Scope) NamedByFilters() bool { return s.Kind == ScopeAuto || s.autoWithSidecar }
 
 // ScopeKind is the way a scope selects partitions.
 type ScopeKind string
@@ -81,6 +87,8 @@ func (l *Loaded) applyScopeDefaults(names []assignment) (problems Problems) {
 			fill("scope.kind", string(ScopeAssigned), origin)
 		case l.sidecar || named:
 			fill("scope.kind", string(ScopeAuto), origin)
+		default:
+			s.autoWithSidecar = !explicit
 		}
 	}
 	// The kind assigned with a client ID is complete without an address. It gets one only

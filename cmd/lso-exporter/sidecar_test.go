@@ -204,3 +204,18 @@ func TestScopeOfIdleTransactionalIDs(t *testing.T) {
 		s.send().mustSay(t, 0, `^HEALTHY`)
 	})
 }
+
+// A sidecar's filters name its application, so they hide nothing that is asked for by name.
+func TestDiagnoseOverridesTheNamesOfASidecar(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		shop := newShop(t)
+		shop.create("refunds", everywhere(1))
+		shop.commit("support", "refunds", 0, 0)
+		names := []string{"LSO_EXPORTER_GROUPS_INCLUDE=billing", "LSO_EXPORTER_TOPICS_INCLUDE=invoices"}
+		for _, settings := range [][]string{names, append(names, "LSO_EXPORTER_SCOPE_KIND=auto")} {
+			shop.diagnoseInPod(settings, "--topic=refunds").mustSay(t, 0, `^HEALTHY`)
+			shop.diagnoseInPod(settings, "--group=support").mustSay(t, 0, `^HEALTHY`)
+		}
+		shop.diagnoseInPod(append(names, "LSO_EXPORTER_SCOPE_KIND=all"), "--topic=refunds").mustSay(t, 2, `topics.exclude hides it`)
+	})
+}

@@ -54,7 +54,11 @@ const evidenceTimeout = 30 * time.Second
 // Run sweeps the cluster until no verdict is pending and returns the report.
 func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, error) {
 	if len(d.Groups)+len(d.Topics)+len(d.TransactionalIDs) > 0 {
-		c.Scope = config.Scope{Kind: config.ScopeAll} // a sidecar's scope must not hide what is asked for by name
+		// A sidecar's scope must not hide what is asked for by name.
+		if c.Scope.NamedByFilters() {
+			c.Topics, c.Groups = config.NoFilter(), config.NoFilter()
+		}
+		c.Scope = config.Scope{Kind: config.ScopeAll}
 	}
 	kafka, err := NewKafka(c, d.Warn)
 	if err != nil {
