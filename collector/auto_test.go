@@ -205,3 +205,18 @@ func TestAutoRarelyListsALargeCluster(t *testing.T) {
 		})
 	}
 }
+
+// The same holds for a group without a recognized member.
+func TestAutoExplainsAGroupWithoutPartitions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		f.topic("orders", 1)
+		f.topic("out", 1)
+		f.group("billing", 1).commit("orders", 0, 3).assigned = []string{"orders"}
+		sample := NewSweeper(f, autoOptions("10.0.0.1", []string{"billing"}, []string{"out"})).Sweep(t.Context())
+		want := `no partition: group "billing" is named, but the topic filters hide its topics or it has none yet; out 0: the topic is named`
+		if got := watched(sample); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	})
+}

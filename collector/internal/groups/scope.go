@@ -145,6 +145,9 @@ func (c claim) watches(g *lag.Group) (list []lag.Watch) {
 	switch {
 	case c.whole:
 		w.Reason, w.Why, topics = lag.WatchGroup, fmt.Sprintf("group %q is named and %s", g.Name, c.whyWhole(g)), partitionsOf(g)
+		if len(topics) == 0 && g.CommitsRead {
+			w.Why = fmt.Sprintf("group %q is named, but the topic filters hide its topics or it has none yet", g.Name)
+		}
 	case c.member && c.by != "" && len(topics) == 0:
 		w.Why = fmt.Sprintf("a member of group %q is recognized by %s, but it is idle or the topic filters hide its topics", g.Name, c.by)
 	case c.member && c.by != "":
