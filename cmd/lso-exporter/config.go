@@ -8,6 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app"
 	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
 )
 
 // configCommand adds the commands that check and print the configuration. They read the
@@ -19,11 +20,15 @@ func configCommand(root *kingpin.Application, p *cli.Process) {
 	checkFlags := config.AddFlags(check)
 	check.Action(func(*kingpin.ParseContext) error {
 		loaded, err := loadConfig(p, checkFlags)
-		if err == nil {
-			_, err = app.Validate(loaded)
-		}
 		if err != nil {
 			return err
+		}
+		clusters, err := app.Validate(loaded)
+		if err != nil {
+			return err
+		}
+		for _, cluster := range clusters {
+			printWarnings(p, cluster.Config)
 		}
 		fmt.Fprintln(p.Stdout, "the configuration is valid")
 		return nil
@@ -43,4 +48,11 @@ func configCommand(root *kingpin.Application, p *cli.Process) {
 		}
 		return cli.Failed(loaded.Print(p.Stdout))
 	})
+}
+
+// printWarnings reports the settings that have no effect.
+func printWarnings(p *cli.Process, c config.Config) {
+	for _, warning := range monitor.Warnings(c) {
+		warnTo(p)(warning)
+	}
 }

@@ -64,6 +64,7 @@ func rulesCommand(app *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
+		printWarnings(p, c)
 		_, err = p.Stdout.Write(rules)
 		return cli.Failed(err)
 	})

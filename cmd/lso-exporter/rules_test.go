@@ -67,3 +67,24 @@ func TestRulesErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningAboutAnObjectiveThatNeverApplies(t *testing.T) {
+	for list, dead := range map[string]bool{
+		".* 100000 10m,pay 1 1m":         true,
+		".* 100000 10m,.*-pay 1 1m":      true,
+		".+ 100000 10m,.* 1 1m":          true,
+		"pay.* 5 5m,payments-.* 1 1m":    true,
+		"a 5 5m,b.* 5 5m,a|billing 1 1m": true,
+		"pay 1 1m,.* 100000 10m":         false,
+		"payments-.* 5 5m,pay.* 1 1m":    false,
+		"pay.* 5 5m,pay-.*|ship-.* 1 1m": false,
+		"a 5 5m,a|b 1 1m":                false,
+	} {
+		for _, command := range []string{"rules", "config check --kafka.brokers=kafka:9092"} {
+			status, _, stderr := execute(t, append(strings.Fields(command), "--alerts.group-lag="+list)...)
+			if status != cli.ExitOK || strings.Contains(stderr, ` 1 1m" never applies`) != dead {
+				t.Errorf("%s with %s: status %d, %q", command, list, status, stderr)
+			}
+		}
+	}
+}

@@ -61,6 +61,9 @@ func New(c config.Config, logger zerolog.Logger, onView func(*lag.View)) (*Monit
 	m.pipeline.warn = m.warn
 	m.pipeline.SetPolicy(Policy(c))
 	m.subscribe()
+	for _, warning := range Warnings(c) {
+		m.warn(warning)
+	}
 	return m, nil
 }
 
