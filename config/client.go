@@ -181,7 +181,7 @@ func (f *clientFile) refuseUnused(pattern *regexp.Regexp) {
 		return
 	}
 	for key, p := range f.unused {
-		if pattern.MatchString(key) && !tuning.MatchString(key) && p.Value != "" {
+		if pattern.MatchString(key) && !tuning.MatchString(key) && p.Value != "" && !isJavaDefault(key, p.Value) {
 			fix := cmp.Or(alternativeTo(key), Suggestion(key, f.supported, ""), "; remove it from a copy of the file if the connection works without it")
 			f.refuse(clientValue{key: key, line: p.Line}, "is not supported"+fix)
 		}

@@ -1,6 +1,9 @@
 package config
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // alternatives gives the way forward for the unsupported properties that start with a
 // prefix. docs/reference/client-properties.md lists them too.
@@ -26,4 +29,18 @@ func alternativeTo(key string) string {
 		}
 	}
 	return ""
+}
+
+// javaDefaults holds the values of unsupported properties that select what Java's client uses
+// without them.
+var javaDefaults = map[string][]string{
+	"ssl.provider":             {"SunJSSE"},
+	"ssl.engine.factory.class": {kafkaSecurity + "ssl.DefaultSslEngineFactory"},
+	"sasl.login.class":         {kafkaSecurity + "authenticator.DefaultLogin", kafkaSecurity + "kerberos.KerberosLogin"},
+}
+
+// isJavaDefault also accepts a class that Flink or Spark relocated under a prefix.
+func isJavaDefault(key, value string) bool {
+	value = strings.TrimSpace(value)
+	return slices.ContainsFunc(javaDefaults[key], func(name string) bool { return value == name || strings.HasSuffix(value, "."+name) })
 }

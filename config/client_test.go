@@ -192,3 +192,19 @@ func FuzzProviderReferences(f *testing.F) {
 		}
 	})
 }
+
+func TestJavaDefaultsAreIgnored(t *testing.T) {
+	for property, ignored := range map[string]bool{
+		"ssl.provider=SunJSSE": true,
+		"ssl.engine.factory.class=" + kafkaSecurity + "ssl.DefaultSslEngineFactory": true,
+		"sasl.login.class=" + kafkaSecurity + "authenticator.DefaultLogin":          true,
+		"sasl.login.class=shaded." + kafkaSecurity + "kerberos.KerberosLogin":       true,
+		"ssl.provider=BCJSSE": false,
+		"ssl.engine.factory.class=com.example.DefaultSslEngineFactory": false,
+		"sasl.login.class=SunJSSE":                                     false,
+	} {
+		if _, err := Load(clientSources(t, scramClient+"username=u password=p;\n"+property)); (err == nil) != ignored {
+			t.Errorf("%s: %v", property, err)
+		}
+	}
+}
