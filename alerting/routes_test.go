@@ -1,0 +1,78 @@
+package alerting
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"gopkg.in/yaml.v3"
+)
+
+// A route is a node of Alertmanager's routing tree.
+type route struct {
+	Matchers []string
+	GroupBy  []string `yaml:"group_by"`
+	Routes   []route
+}
+
+var routeMatcher = regexp.MustCompile(`^(\w+) (=~?) "(.*)"$`)
+
+func (r route) matches(t *testing.T, labels map[string]string) bool {
+	return !slices.ContainsFunc(r.Matchers, func(matcher string) bool {
+		m := routeMatcher.FindStringSubmatch(matcher)
+		if m == nil {
+			t.Fatalf("unsupported matcher %s", matcher)
+		}
+		if m[2] == "=" {
+			return labels[m[1]] != m[3]
+		}
+		return !regexp.MustCompile("^(?:" + m[3] + ")$").MatchString(labels[m[1]])
+	})
+}
+
+// groupBy returns the labels by which the route that takes an alert groups it.
+func (r route) groupBy(t *testing.T, labels map[string]string) []string {
+	for _, child := range r.Routes {
+		if child.matches(t, labels) {
+			if child.GroupBy == nil {
+				child.GroupBy = r.GroupBy
+			}
+			return child.groupBy(t, labels)
+		}
+	}
+	return r.GroupBy
+}
+
+// An alert that joins another's notification waits for its group_interval. So each group and
+// each application has its own, and only one for all its topics.
+func TestNotificationsAreSeparatePerGroupAndApplication(t *testing.T) {
+	content, err := os.ReadFile("../docs/alertmanager.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var example struct{ Route route }
+	if err := yaml.Unmarshal(content, &example); err != nil {
+		t.Fatal(err)
+	}
+	checked := make(map[string]bool)
+	for _, a := range allAlerts(t) {
+		labels := slices.Concat(a.Subject, a.Routing)
+		owner := "application" // a blocked group belongs to the incident of its blocker
+		if !slices.Contains(labels, owner) {
+			owner = "group"
+		}
+		if !slices.Contains(labels, owner) {
+			continue
+		}
+		checked[owner] = true
+		got := example.Route.groupBy(t, map[string]string{"alertname": a.Name, "severity": string(a.Severity)})
+		if want := []string{"cluster", owner}; !slices.Equal(got, want) {
+			t.Errorf("%s is grouped by %s, want %s", a.Name, strings.Join(got, ", "), strings.Join(want, ", "))
+		}
+	}
+	if len(checked) != 2 {
+		t.Errorf("only the alerts with these labels were checked: %v", checked)
+	}
+}
