@@ -33,6 +33,8 @@ type Observer interface {
 }
 
 // ThrottleObserver is an optional extension of Observer.
+//
+// Deprecated: set [Options.OnThrottle], which takes precedence.
 type ThrottleObserver interface {
 	// Throttle reports the throttle time of one response.
 	Throttle(broker int32, throttle time.Duration)

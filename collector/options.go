@@ -122,6 +122,10 @@ type Options struct {
 	// Observer receives events for the exporter's own metrics. Default: Unobserved.
 	Observer Observer
 
+	// OnThrottle, unless nil, receives the throttle time of each response that has one. It is
+	// called like the methods of Observer.
+	OnThrottle func(broker int32, throttle time.Duration)
+
 	// Logger receives connections and requests at debug level, and failed audits as
 	// warnings. Default: none.
 	Logger *slog.Logger
@@ -223,7 +227,9 @@ func (o Options) resolve() (Options, broker.Options) {
 		Serial:         o.Serial, Now: full.Now, Logger: full.Logger,
 		OnRequest: full.Observer.Request, OnThrottle: func(int32, time.Duration) {},
 	}
-	if t, ok := o.Observer.(ThrottleObserver); ok {
+	if o.OnThrottle != nil {
+		policy.OnThrottle = o.OnThrottle
+	} else if t, ok := o.Observer.(ThrottleObserver); ok {
 		policy.OnThrottle = t.Throttle
 	}
 	return full, policy

@@ -79,7 +79,8 @@ func (p *Pipeline) Exposition() *metrics.Exposition {
 
 // connect replaces the runner. The previous one must have stopped.
 func (p *Pipeline) connect(newRunner func(collector.Client, collector.Options) *collector.Runner, client collector.Client, options collector.Options) {
-	options.Observer = observer{p.Exposition().Self, p}
+	self := p.Exposition().Self
+	options.Observer, options.OnThrottle = observer{self, p}, self.Throttle
 	p.Activity.ForgetCollectors()
 	p.Runner, p.subscribers = newRunner(client, options), nil
 	p.Runner.Subscribe(p.publish)
@@ -131,8 +132,6 @@ type observer struct {
 	*metrics.Self
 	pipeline *Pipeline
 }
-
-var _ collector.ThrottleObserver = observer{}
 
 // Collector implements collector.Observer.
 func (o observer) Collector(name collector.Collector, success bool, took time.Duration) {
