@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write golden files and docs/reference/alerts.md anew")
+var update = flag.Bool("update", false, "rewrite golden files and docs/reference/alerts.md")
 
 // golden compares got with the file, or writes it there with -update.
 func golden(t *testing.T, file, got string) {
@@ -36,8 +36,8 @@ func golden(t *testing.T, file, got string) {
 	}
 }
 
-// told lists the scenarios whose final alerts are rendered.
-var told = []story{
+// annotated lists the scenarios whose final alerts are rendered.
+var annotated = []story{
 	{name: "retention nears a stopped group", minutes: 11, settings: lenient, exporters: forecastStories[0].exporters},
 	{name: "a group skips records", minutes: 4, settings: lenient, exporters: forecastStories[2].exporters},
 	{name: "a group falls behind", minutes: 22, settings: lenient, exporters: forecastStories[3].exporters},
@@ -153,8 +153,8 @@ func TestAnnotations(t *testing.T) {
 	tool := promtool(t)
 	var page strings.Builder
 	said := make(map[string]bool)
-	for i := range told {
-		s := &told[i]
+	for i := range annotated {
+		s := &annotated[i]
 		c := s.config(t)
 		groups := All(c.Cluster, c.Alerts)
 		var alerts []alertTest

@@ -200,7 +200,7 @@ func TestScopeReportsOnlyItsOwnIDs(t *testing.T) {
 	ours.state, ours.topics = "CompleteCommit", nil
 	runner.Sweep(t.Context())
 	if b := blocker(); b != nil {
-		t.Errorf("told of another team's %+v", b)
+		t.Errorf("reported another team's %+v", b)
 	}
 	if p := runner.View().Topics[0].Partitions[0]; !p.Below {
 		t.Errorf("partition %+v is not below", p)

@@ -24,7 +24,7 @@ func stale(f *fake, others ...int32) {
 	held.lso = 5
 	f.transaction("z", 3, 7, orders, 0, 0)
 	f.transactions[0].state, f.transactions[0].topics = "CompleteCommit", nil
-	told := f.respond(1, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
+	original := f.respond(1, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
 	held.leader, held.epoch, held.lso = int32(len(others)+2), 1, 7
 	led := *held
 	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
@@ -32,9 +32,9 @@ func stale(f *fake, others ...int32) {
 		defer f.mu.Unlock()
 		leads := broker == 1 || broker == -100
 		if r, ok := req.(*kmsg.MetadataRequest); ok && (leads || slices.Contains(others, broker)) {
-			copied := *told
+			copied := *original
 			copied.SetVersion(req.GetVersion())
-			copied.Topics = slices.DeleteFunc(slices.Clone(told.Topics), func(t kmsg.MetadataResponseTopic) bool {
+			copied.Topics = slices.DeleteFunc(slices.Clone(original.Topics), func(t kmsg.MetadataResponseTopic) bool {
 				return r.Topics != nil && !slices.ContainsFunc(r.Topics, func(requested kmsg.MetadataRequestTopic) bool { return *requested.Topic == *t.Topic })
 			})
 			return &copied, nil
@@ -131,14 +131,14 @@ func newsOf(t *testing.T, brokers int, cutOff []int32) string {
 			t.Fatalf("at first: %s, want %s", got, want)
 		}
 	}
-	told := f.respond(4, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
+	original := f.respond(4, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
 	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 		if req.Key() != kmsg.Metadata.Int16() || !slices.Contains(cutOff, broker) {
 			return nil, nil
 		}
-		copied := *told
+		copied := *original
 		copied.SetVersion(req.GetVersion())
-		copied.Topics = slices.Clone(told.Topics)
+		copied.Topics = slices.Clone(original.Topics)
 		return &copied, nil
 	}
 	f.topics = slices.DeleteFunc(f.topics, func(topic *fakeTopic) bool { return topic.name == "old" })

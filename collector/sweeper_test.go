@@ -172,7 +172,7 @@ func TestPreparedRequestsFollowMetadata(t *testing.T) {
 	s.Sweep(t.Context())
 	s.Sweep(t.Context())
 	if prepared[0] != prepared[1] {
-		t.Error("requests were prepared anew though nothing had changed")
+		t.Error("requests were prepared again though nothing had changed")
 	}
 	topic.partitions[0].leader, topic.partitions[0].epoch = 2, 1
 	sample := s.Sweep(t.Context())

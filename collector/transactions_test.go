@@ -646,7 +646,7 @@ func TestLookUpWithinTheDeadline(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 	if v := w.sweep(); !v.Complete() {
-		t.Errorf("a broker is spared look-ups for the sweep's deadline: %v", v.Missed)
+		t.Errorf("the sweep's deadline put a broker's lookups in backoff: %v", v.Missed)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write golden files and docs/reference/configuration.md anew")
+var update = flag.Bool("update", false, "rewrite golden files and docs/reference/configuration.md")
 
 // golden compares got with the file, or writes it there with -update.
 func golden(t *testing.T, file, got string) {

@@ -307,7 +307,7 @@ func TestStreamsStandbys(t *testing.T) {
 		return fmt.Sprint(a.tasks[0], a.tasks[1], "/", b.tasks[0], b.tasks[1])
 	})
 	if want := "b active 0 standby 1"; b.endpoint != want {
-		t.Errorf("the endpoint told last is %q, want %q", b.endpoint, want)
+		t.Errorf("the last reported endpoint is %q, want %q", b.endpoint, want)
 	}
 	describe := kmsg.NewPtrStreamsGroupDescribeRequest()
 	describe.Groups = []string{"G1"}

@@ -93,7 +93,7 @@ func TestLoginOverTCP(t *testing.T) {
 		cl := login(t, c, mechanism)
 		for _, b := range awaitBrokers(t, ctx, kadm.NewClient(cl), user) {
 			if address := fmt.Sprintf("%s:%d", b.Host, b.Port); !slices.Contains(c.BootstrapOf("SASL"), address) {
-				t.Errorf("%s is told of %s, listeners are at %v", user, address, c.BootstrapOf("SASL"))
+				t.Errorf("%s receives %s, listeners are at %v", user, address, c.BootstrapOf("SASL"))
 			}
 			if _, err := cl.Broker(int(b.NodeID)).Request(ctx, kmsg.NewPtrApiVersionsRequest()); err != nil {
 				t.Errorf("%s at broker %d: %v", user, b.NodeID, err)
@@ -316,6 +316,6 @@ func TestAdvertisedListeners(t *testing.T) {
 	}
 	_, port, _ := net.SplitHostPort(c.Addr(3))
 	if want := []string{"kafka.example:9092", "kafka.example:9093", "localhost:" + port}; !slices.Equal(got, want) {
-		t.Errorf("told of %v, want %v", got, want)
+		t.Errorf("received %v, want %v", got, want)
 	}
 }

@@ -24,7 +24,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-var update = flag.Bool("update", false, "write the golden pages anew")
+var update = flag.Bool("update", false, "rewrite the golden pages")
 
 // golden compares a page with the one in testdata.
 func golden(t *testing.T, name, got string) {

@@ -24,7 +24,7 @@ func TestOtherBrokers(t *testing.T) {
 	)
 	for vendor, offers := range map[string]struct {
 		transactions bool   // producers can begin any
-		groupType    string // as it is told
+		groupType    string // as the broker reports it
 		blocker      string // what is said of the transaction that holds the partition
 		lacking      bool   // APIs are counted as missing
 	}{

@@ -327,7 +327,7 @@ func TestBrokerErrorsDoNotLeakSecrets(t *testing.T) {
 	} {
 		err := errors.New("SASL_AUTHENTICATION_FAILED: SASL Authentication failed.: " + message)
 		if got := c.brokerMessage(err); got != want {
-			t.Errorf("of %q is told %q, want %q", message, got, want)
+			t.Errorf("%q is reported as %q, want %q", message, got, want)
 		}
 	}
 }

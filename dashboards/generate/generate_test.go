@@ -25,7 +25,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-var update = flag.Bool("update", false, "write the dashboard anew")
+var update = flag.Bool("update", false, "rewrite the dashboard")
 
 // The committed files are the generated ones.
 func TestDashboardsAreGenerated(t *testing.T) {
@@ -106,7 +106,7 @@ var (
 	braces   = regexp.MustCompile(`\{\{([a-z_]+)\}\}`)
 )
 
-// Every metric is one of the catalogue, and is matched, told apart and named in
+// Every metric is one of the catalogue, and is matched, distinguished and named in
 // legends by labels that it has, and by values that those take.
 func TestQueriesAreOfTheCatalogue(t *testing.T) {
 	values := map[string][]string{

@@ -25,7 +25,7 @@ func (s *stage) blockerVerbs() []scenario.Verb {
 		{Name: "ConfigTransactionState", Usage: "ConfigTransactionState NAME=VALUE", Parse: s.configTransactionState},
 		{Name: "bootstrap", Usage: "bootstrap BROKER", Parse: s.bootstrap},
 		{Name: "cut", Usage: "cut BROKER", Parse: s.cut},
-		{Name: "mend", Usage: "mend BROKER", Parse: s.mend},
+		{Name: "reconnect", Usage: "reconnect BROKER", Parse: s.reconnect},
 		{Name: "fetches", Usage: "fetches BROKER yes|no", Parse: s.fetches},
 		{Name: "unmarked", Usage: "unmarked PRODUCER PARTITION", Parse: s.unmarked},
 	}
@@ -195,8 +195,8 @@ func (s *stage) cut(words []string) (scenario.Action, error) {
 	})
 }
 
-// mend reconnects it.
-func (s *stage) mend(words []string) (scenario.Action, error) {
+// reconnect ends the network partition.
+func (s *stage) reconnect(words []string) (scenario.Action, error) {
 	return ofBroker(words, func(broker int32) error {
 		s.faults[words[0]]()
 		delete(s.faults, words[0])

@@ -90,7 +90,7 @@ func newStage() *stage {
 //	CreateTopic, DeleteTopic, DeleteGroup, OffsetDelete
 //	                             as the requests of these names
 //	bootstrap BROKER             restarts the exporter with that broker as its only seed
-//	cut BROKER                   (simulator) partitions the broker from the controller; mend BROKER
+//	cut BROKER                   (simulator) partitions the broker from the controller; reconnect BROKER
 //	                             ends it
 //	fetches BROKER yes|no        tells the oracle that the broker stops or resumes fetching
 //	lossy PARTITION              tells the oracle that records of the partition are about to be lost

@@ -24,19 +24,19 @@ func (p *pipeline) joinConsumers() error {
 	if p.member == "" {
 		p.member, p.heard = fmt.Sprintf("%s-%016x", p.name, p.random.Uint64()), p.sim.Now()
 	}
-	p.generation, p.position, p.told = 0, map[partition]int64{}, false
+	p.generation, p.position, p.reported = 0, map[partition]int64{}, false
 	return p.beat()
 }
 
 // beat sends a heartbeat of the consumer protocol: with epoch 0 it joins. It says
 // everything of the member when what it owns has changed, or a response may have been
-// lost: only then is it told its assignment again. What it is to give up it gives up
+// lost: only then does it receive its assignment again. What it is to give up it gives up
 // at once, as it is between two transactions.
 func (p *pipeline) beat() error {
 	req := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	req.Group, req.MemberID, req.MemberEpoch = pipelineGroup, p.member, p.generation
 	joins := p.generation == 0
-	if joins || !p.told {
+	if joins || !p.reported {
 		req.RebalanceTimeoutMillis = int32((2 * sessionTimeout).Milliseconds())
 		req.SubscribedTopicNames = []string{inputTopic}
 		req.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
@@ -58,13 +58,13 @@ func (p *pipeline) beat() error {
 		err = p.settle(ofGroup, pipelineGroup, resp.ErrorCode)
 	}
 	if err != nil {
-		p.told = false
+		p.reported = false
 		if joins { // it may have
 			p.witness.Add(oracle.Act{Kind: oracle.JoinGroup, Group: pipelineGroup, Member: p.member, Topics: []string{inputTopic}, Sent: sent})
 		}
 		return err
 	}
-	p.told = true
+	p.reported = true
 	p.generation = resp.MemberEpoch
 	p.known()
 	p.heard = sent // the answer may have waited
@@ -82,13 +82,13 @@ func (p *pipeline) beat() error {
 	}
 	for at := range target {
 		if _, owned := p.position[at]; !owned {
-			p.position[at], p.told = -1, false
+			p.position[at], p.reported = -1, false
 		}
 	}
 	for at := range p.position {
 		if !target[at] {
 			delete(p.position, at)
-			p.told = false
+			p.reported = false
 		}
 	}
 	return nil
@@ -98,7 +98,7 @@ func (p *pipeline) beat() error {
 // something to tell, as what was given up.
 func (p *pipeline) consumerHeartbeat() error {
 	for range 4 {
-		if p.told && p.sim.Now().Sub(p.heard) < sessionTimeout/4 {
+		if p.reported && p.sim.Now().Sub(p.heard) < sessionTimeout/4 {
 			break
 		}
 		err := p.beat()

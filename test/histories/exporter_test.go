@@ -72,7 +72,7 @@ func (e *exporter) Request(ctx context.Context, broker int32, req kmsg.Request) 
 }
 
 // observe sweeps and is scraped until the history is over, and once more then. It is
-// started anew now and then.
+// restarted now and then.
 func (a *actor) observe(scrapes *[]oracle.Scrape) {
 	e := a.newExporter(0, scrapes)
 	for n := 1; ; {

@@ -47,7 +47,7 @@ const (
 	gentle temper = iota
 	// rough: brokers go and come as they like, and partitions may be without a
 	// leader when a marker is due: their transactions may hang, or end otherwise
-	// than they were told (rule G17).
+	// than was reported to them (rule G17).
 	rough
 	// unclean: elections of a topic may lose records besides (rule F6).
 	unclean
@@ -175,17 +175,17 @@ func TestHistories(t *testing.T) {
 	}
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			var told []byte
+			var recorded []byte
 			synctest.Test(t, func(t *testing.T) {
 				h := playHistory(t, seed)
-				told = h.transcript.Bytes()
+				recorded = h.transcript.Bytes()
 				h.judge()
 				h.write(t)
 				if t.Failed() {
 					t.Logf("the end of the history:\n%s\n%s", tail(h.transcript.Bytes(), 40), h.again())
 				}
 			})
-			synctest.Test(t, func(t *testing.T) { sameStory(t, told, playHistory(t, seed).transcript.Bytes()) })
+			synctest.Test(t, func(t *testing.T) { sameStory(t, recorded, playHistory(t, seed).transcript.Bytes()) })
 		})
 	}
 }

@@ -26,7 +26,7 @@ type pipeline struct {
 	consumer   bool // it is a member by the consumer protocol (KIP-848)
 	member     string
 	generation int32               // or epoch
-	told       bool                // the coordinator what it owns, by the consumer protocol
+	reported   bool                // its partitions to the coordinator, by the consumer protocol
 	position   map[partition]int64 // of what it is assigned
 	heard      time.Time           // when a coordinator last knew it
 }
@@ -35,7 +35,7 @@ type pipeline struct {
 var errRejoin = errors.New("the group has moved on")
 
 // run lives until the history is over and everything is read. It crashes now and
-// then: it is silent for a while, or until its session is over, and begins anew.
+// then: it is silent for a while, or until its session is over, and restarts.
 func (p *pipeline) run() {
 	for !p.finished {
 		if !p.join() {
@@ -286,8 +286,8 @@ func (p *pipeline) heartbeat() error {
 	return errRejoin
 }
 
-// process reads, writes and commits until something makes it begin anew, which is
-// told by an error but for a crash.
+// process reads, writes and commits until something makes it restart, which is
+// reported as an error, except for a crash.
 func (p *pipeline) process() error {
 	for !p.finished {
 		if err := p.heartbeat(); err != nil {

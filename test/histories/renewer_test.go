@@ -88,7 +88,7 @@ func (c *client) deleteFleeting() bool {
 	})
 }
 
-// change does something to a topic until it is told that it is done. The error done,
+// change does something to a topic until a response confirms it. The error done,
 // after a request without a response, says that this had done it: then it is recorded.
 func (c *client) change(act oracle.Act, done error, do func() error) bool {
 	withoutResponse := false

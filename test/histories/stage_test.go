@@ -317,7 +317,7 @@ func (c *client) coordinator(kind int8, key string) int32 {
 	return resp.Coordinators[0].NodeID
 }
 
-// forgetCoordinator has the next request find the coordinator anew.
+// forgetCoordinator has the next request find the coordinator again.
 func (c *client) forgetCoordinator(kind int8, key string) { delete(c.seat, fmt.Sprint(kind, key)) }
 
 // errNowhere: nobody is known to send a request to.
@@ -337,7 +337,7 @@ func toCoordinator[R kmsg.Response](c *client, kind int8, key string, version in
 	return resp, err
 }
 
-// settle finds a coordinator anew if a code says that it is another.
+// settle finds a coordinator again if a code says that it is another.
 func (c *client) settle(kind int8, key string, code int16) error {
 	err := kerr.ErrorForCode(code)
 	switch err {

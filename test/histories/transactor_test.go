@@ -130,7 +130,7 @@ func (t *transactor) retry(do func() error) error {
 // end commits or aborts. After an error the outcome is not known, unless it was an
 // abort: then it is what InitProducerId makes it. Under protocol 1 a commit that is
 // still on its way would be taken for one of the next transaction, be it of the
-// transaction or of offsets: then the producer begins anew, which fences it.
+// transaction or of offsets: then the producer restarts, which fences it.
 func (t *transactor) end(commit bool) error {
 	if commit {
 		t.txn.Outcome = check.Unknown
@@ -193,7 +193,7 @@ func (t *transactor) work(targets []partition) {
 	}
 }
 
-// transaction runs one transaction; false means that the producer must begin anew.
+// transaction runs one transaction; false means that the producer must restart.
 func (t *transactor) transaction(targets []partition) bool {
 	t.pause(t.some(10*time.Millisecond, 3*time.Second))
 	for range 1 + t.random.IntN(4) {
@@ -215,7 +215,7 @@ func (t *transactor) transaction(targets []partition) bool {
 }
 
 // fail aborts after an error. Under protocol 1 a batch that is still on its way
-// would carry the epoch of the next transaction, so that the producer begins anew;
+// would carry the epoch of the next transaction, so that the producer restarts;
 // without verification it may still open a transaction that nobody ends.
 func (t *transactor) fail(err error) bool {
 	t.txn.Wild = t.hangs && !t.second && later(err)

@@ -39,7 +39,7 @@ type Config struct {
 	// Listeners are further listeners of each broker, with their security
 	// protocols by their names. What else they need is for Properties to say.
 	Listeners map[string]string
-	// Advertised are the addresses, host:port, that clients are told of further
+	// Advertised are the addresses, host:port, that clients receive for further
 	// listeners, by name and broker id, where they are not those of the listeners
 	// themselves: such as those of a proxy.
 	Advertised map[string]map[int32]string
@@ -362,17 +362,17 @@ func (c *Cluster) properties(n *node) []string {
 	return lines
 }
 
-// advertise adds the addresses that a broker's clients are told.
+// advertise adds the addresses that a broker's clients receive.
 func (c *Cluster) advertise(n *node, all map[string]string) {
-	told := []string{"PLAINTEXT://" + n.address}
+	advertised := []string{"PLAINTEXT://" + n.address}
 	for _, name := range slices.Sorted(maps.Keys(c.config.Listeners)) {
 		address, ok := c.config.Advertised[name][int32(n.id)]
 		if !ok {
 			address = n.listeners[name]
 		}
-		told = append(told, name+"://"+address)
+		advertised = append(advertised, name+"://"+address)
 	}
-	all["advertised.listeners"] = strings.Join(told, ",")
+	all["advertised.listeners"] = strings.Join(advertised, ",")
 }
 
 // secure adds what makes a cluster Secured.

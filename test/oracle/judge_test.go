@@ -517,7 +517,7 @@ func TestCoordinatorsThatMove(t *testing.T) {
 			did(PauseBroker, -1, Act{Broker: 2})}, false},
 		{"it was seen just before it was there no more", []Act{
 			observation(-50.5, 1), did(PauseBroker, -50, Act{Broker: 1}), did(ResumeBroker, -30, Act{Broker: 1}), did(PauseBroker, -1, Act{Broker: 2})}, false},
-		{"it was told by one that had just come back", []Act{
+		{"it was reported by one that had just come back", []Act{
 			observation(-60, 1), did(PauseBroker, -50, Act{Broker: 1}), did(ResumeBroker, -30, Act{Broker: 1}), observation(-29.5, 1),
 			did(PauseBroker, -1, Act{Broker: 2})}, false},
 		{"it was seen again when all was well", []Act{

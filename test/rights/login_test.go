@@ -15,8 +15,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 )
 
-// Logins with the wrong words, with the error that a client gets and what it is
-// told; alice may log in by PLAIN, and somebody by SCRAM-SHA-256.
+// Logins with the wrong words, with the error that a client gets and its
+// message; alice may log in by PLAIN, and somebody by SCRAM-SHA-256.
 func checkLogins(t *testing.T, w *world) {
 	w.enrol([]string{"somebody"})
 	const scramRefused = "Authentication failed during authentication due to invalid credentials with SASL mechanism "
@@ -25,7 +25,7 @@ func checkLogins(t *testing.T, w *world) {
 		name      string
 		mechanism sasl.Mechanism
 		err       *kerr.Error // nil for success
-		told      string
+		message   string
 	}{
 		{"PLAIN", plain.Auth{User: "alice", Pass: "secret"}.AsMechanism(), nil, ""},
 		{"PLAIN, wrong password", plain.Auth{User: "alice", Pass: "wrong"}.AsMechanism(), kerr.SaslAuthenticationFailed, "Authentication failed: Invalid username or password"},
@@ -51,8 +51,8 @@ func checkLogins(t *testing.T, w *world) {
 				}
 				return
 			}
-			if !errors.Is(err, test.err) || !strings.Contains(err.Error(), test.told) {
-				t.Errorf("%v, want %v with %q", err, test.err, test.told)
+			if !errors.Is(err, test.err) || !strings.Contains(err.Error(), test.message) {
+				t.Errorf("%v, want %v with %q", err, test.err, test.message)
 			}
 		})
 	}

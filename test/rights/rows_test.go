@@ -115,7 +115,7 @@ var table = []row{
 			return "topic " + operations(got.Topics[0].AuthorizedOperations) + " cluster " + operations(got.AuthorizedOperations)
 		},
 		want: []response{
-			{"", "topic not told cluster none"}, {"READ topic orders", "topic [DESCRIBE READ] cluster none"},
+			{"", "topic not reported cluster none"}, {"READ topic orders", "topic [DESCRIBE READ] cluster none"},
 			{"ALL topic orders", "topic [ALTER ALTER_CONFIGS CREATE DELETE DESCRIBE DESCRIBE_CONFIGS READ WRITE] cluster none"},
 			{"ALTER cluster", "topic [ALTER ALTER_CONFIGS CREATE DELETE DESCRIBE DESCRIBE_CONFIGS READ WRITE] cluster [ALTER DESCRIBE]"},
 		},
@@ -205,7 +205,7 @@ var table = []row{
 		show: func(resp kmsg.Response) string {
 			return operations(resp.(*kmsg.DescribeGroupsResponse).Groups[0].AuthorizedOperations)
 		},
-		want: []response{{"", "not told"}, {"READ group g", "[DESCRIBE READ]"}},
+		want: []response{{"", "not reported"}, {"READ group g", "[DESCRIBE READ]"}},
 	},
 	{
 		send: func(*world) kmsg.Request { return kmsg.NewPtrListGroupsRequest() }, show: groups,

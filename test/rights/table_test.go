@@ -325,7 +325,7 @@ func describedTopics(resp kmsg.Response) string {
 // operations names the bits of authorized operations.
 func operations(bits int32) string {
 	if bits == -1<<31 {
-		return "not told"
+		return "not reported"
 	}
 	var names []string
 	for code := range 32 {

@@ -183,7 +183,7 @@ func TestH3JoinAndLeave(t *testing.T) {
 	full := b.request()
 	full.RebalanceTimeout, full.SubscribedTopics = time.Minute, b.topics
 	if r, err = cl.heartbeat(full); err != nil || cl.showAssigned(r.Assignment) != "orders: 0 1 2" {
-		t.Errorf("a member that says all is told all: %+v, %v", r, err)
+		t.Errorf("a full heartbeat gets a full response: %+v, %v", r, err)
 	}
 	expectErr(t, "leave", b.leave(group.LeaveEpoch), nil)
 	cl.expectGroup("left", "G1", "Empty 3/2 uniform")

@@ -207,7 +207,7 @@ func TestH2FirstGeneration(t *testing.T) {
 		t.Errorf("generation %+v, %+v", j.JoinResult, k.JoinResult)
 	}
 	if j.Leader != j.MemberID || k.Leader != j.MemberID || len(j.Members) != 2 || len(k.Members) != 0 {
-		t.Errorf("leader %q and %q, told of %d and %d members", j.Leader, k.Leader, len(j.Members), len(k.Members))
+		t.Errorf("leader %q and %q, with lists of %d and %d members", j.Leader, k.Leader, len(j.Members), len(k.Members))
 	}
 	c.members, c.generation, c.leader = []string{j.MemberID, k.MemberID}, 1, j.Leader
 	follower := c.sync(1)

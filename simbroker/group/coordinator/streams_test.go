@@ -234,7 +234,7 @@ func TestStreamsStandbys(t *testing.T) {
 	}
 	cl.expectStreams("both", "G1", "Stable 3/3 a@3[0_0 1_0 0_1s] b@3[0_1 0_0s]")
 	if got := showTasks(a.active, a.standby...); got != "0_0 1_0 0_1s" {
-		t.Errorf("a was told %s", got)
+		t.Errorf("a received %s", got)
 	}
 	expectErr(t, "leave", a.leave(), nil)
 	b.mustBeat()
@@ -260,7 +260,7 @@ func TestStreamsEndpoints(t *testing.T) {
 	expect := func(what string, s *streamer, known int32, received string) {
 		t.Helper()
 		if s.mustBeat(); s.known != known || s.received != received {
-			t.Errorf("%s: %s was told %q at %d, want %q at %d", what, s.id, s.received, s.known, received, known)
+			t.Errorf("%s: %s received %q at %d, want %q at %d", what, s.id, s.received, s.known, received, known)
 		}
 	}
 	expect("a group that is made", a, 0, "a:1 labels[0] orders[0 1]")

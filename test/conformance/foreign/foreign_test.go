@@ -153,7 +153,7 @@ func runAll(t *testing.T, cluster func() []string, judge func(*testing.T, progra
 	}
 }
 
-// write makes the golden text of a program anew.
+// write regenerates the golden text of a program.
 func write(t *testing.T, p program, printed []string) {
 	t.Helper()
 	if t.Failed() {
@@ -257,7 +257,7 @@ func follow(ctx context.Context, printed io.Reader, responses io.Writer, watchin
 // clientLog is a line of librdkafka's own log.
 var clientLog = regexp.MustCompile(`^%\d\|`)
 
-// words replaces what is chosen anew each time.
+// words replaces the values that differ in each run.
 type words []struct {
 	what *regexp.Regexp
 	word string

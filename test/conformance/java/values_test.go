@@ -32,6 +32,6 @@ func TestValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	if printed != string(written) {
-		t.Errorf("%s is not what Kafka %s says; TestValues -update writes it anew", valuesFile, version)
+		t.Errorf("%s is not what Kafka %s says; TestValues -update rewrites it", valuesFile, version)
 	}
 }

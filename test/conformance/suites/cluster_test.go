@@ -23,7 +23,7 @@ type setting struct {
 	// logins adds a listener on which users log in, by SCRAM-SHA-256 or with
 	// tokens that nobody has signed.
 	logins bool
-	// advertised are the addresses that clients are told, by broker id; nil for
+	// advertised are the addresses that clients receive, by broker id; nil for
 	// those of the brokers.
 	advertised map[int32]string
 	// parent is where a real Kafka keeps its files; empty for the system's folder
@@ -85,8 +85,8 @@ func onSimulator(t *testing.T, want setting) cluster {
 	for id := range int32(want.brokers) {
 		own := map[string]string{}
 		maps.Copy(own, want.own[id+1])
-		if told, ok := want.advertised[id+1]; ok {
-			own["advertised.listeners"] = "PLAINTEXT://" + told
+		if advertised, ok := want.advertised[id+1]; ok {
+			own["advertised.listeners"] = "PLAINTEXT://" + advertised
 		}
 		config.BrokerProperties[sim.BrokerID(id+1)] = own
 	}
@@ -205,7 +205,7 @@ func bootstrap(c cluster) string {
 	return strings.Join(all, ",")
 }
 
-// toolsVersion is the version of Kafka's tools, and that which suites are told.
+// toolsVersion is the version of Kafka's tools, and the one passed to the suites.
 func toolsVersion() string {
 	if version := os.Getenv(kafka.VersionVariable); version != "" {
 		return version

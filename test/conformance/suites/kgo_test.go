@@ -120,7 +120,7 @@ func chances(test string, output []byte) int {
 }
 
 // lateLeader is a test in which sarama's leader may come too late with its
-// SyncGroup, and expelled is what it is told then. A Fetch of sarama's holds its
+// SyncGroup, and expelled is the error that it then gets. A Fetch of sarama's holds its
 // connection's lock until it is answered, here for 0.5 s, and whoever waits for the
 // lock often gets it after one more Fetch only. The leader wants the lock of each
 // broker, to see how busy it is, then of one for Metadata, then of the coordinator:

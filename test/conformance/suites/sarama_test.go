@@ -46,7 +46,7 @@ func TestSarama(t *testing.T) {
 		advertised[id+1] = makeProxy(t, proxies, id+1)
 		own[id+1] = map[string]string{"broker.rack": fmt.Sprint(id + 1)}
 	}
-	// Each test makes topics anew, goes on when one broker tells of them, and ends at
+	// Each test recreates topics, goes on when one broker lists them, and ends at
 	// the first NOT_LEADER_OR_FOLLOWER.
 	on(t, setting{brokers: saramaBrokers, advertised: advertised, own: own, parent: kafka.InMemory(), properties: map[string]string{
 		// As sarama's own cluster has it, except for fewer partitions of internal topics.

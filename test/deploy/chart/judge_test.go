@@ -16,7 +16,7 @@ import (
 // The versions of Kubernetes that judge: the last without native sidecars, the first
 // with them, and the current one.
 var versions = []struct {
-	version string // as Helm is told
+	version string // as passed to Helm
 	modfile string // of the judge
 }{
 	{"1.28.15", "kubernetes-1.28.mod"},

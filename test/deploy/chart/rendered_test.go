@@ -134,7 +134,7 @@ func TestProbesWithoutPassword(t *testing.T) {
 		t.Errorf("the port of the probes is %v", got)
 	}
 	if text := only(t, files, "ConfigMap").text("data", "lso-exporter.yml"); !strings.Contains(text, "health_listen_address: :10309\n") {
-		t.Errorf("the exporter is told of another one:\n%s", text)
+		t.Errorf("the exporter is configured with another one:\n%s", text)
 	}
 }
 
@@ -228,7 +228,7 @@ instances:
 			t.Fatal(err)
 		}
 		if config["cluster"] != "main" || !reflect.DeepEqual(config["topics"], any(want)) {
-			t.Errorf("instance %s is told\n%s", name, text)
+			t.Errorf("instance %s has the configuration\n%s", name, text)
 		}
 	}
 	a, b := all["Deployment/kafka-watch-lso-exporter-a"], all["Deployment/kafka-watch-lso-exporter-b"]

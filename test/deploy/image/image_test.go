@@ -119,7 +119,7 @@ func manifest(t *testing.T, blobs map[string][]byte, digest string) (m imageMani
 	return m
 }
 
-// checkConfig looks at what a container engine is told.
+// checkConfig checks the image's settings for a container engine.
 func checkConfig(t *testing.T, content []byte) {
 	var config struct {
 		Config struct {

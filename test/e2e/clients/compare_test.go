@@ -81,9 +81,9 @@ func compare(t *testing.T, c *cluster) {
 	furnish(c)
 	e.sweep()
 	e.sweep() // a commit above the high watermark is ahead from the second sweep on
-	told := c.send("--state", "--offsets")
-	same(t, "gone", told, e, running)
-	differ(t, told["--offsets"], e)
+	reported := c.send("--state", "--offsets")
+	same(t, "gone", reported, e, running)
+	differ(t, reported["--offsets"], e)
 }
 
 // await waits until every consumer has committed what it can, and the exporter
@@ -111,10 +111,10 @@ func await(e *exporter, running []consumer) {
 }
 
 // same compares the last sweep with the tool's output.
-func same(t *testing.T, when string, told responses, e *exporter, running []consumer) {
+func same(t *testing.T, when string, reported responses, e *exporter, running []consumer) {
 	for _, one := range running {
 		t.Run(one.group()+" "+when, func(t *testing.T) {
-			printed, shown := told.of(one.group()), e.of(one.group())
+			printed, shown := reported.of(one.group()), e.of(one.group())
 			if len(printed) < 3 || !slices.Equal(printed, shown) {
 				t.Errorf("kafka-consumer-groups.sh prints\n%s\nthe exporter shows\n%s", strings.Join(printed, "\n"), strings.Join(shown, "\n"))
 			}

@@ -28,11 +28,11 @@ func (c *cluster) send(options ...string) responses {
 	}
 	all.Wait()
 	c.must(errors.Join(errs...))
-	told := responses{}
+	reported := responses{}
 	for i, option := range options {
-		told[option] = rows[i]
+		reported[option] = rows[i]
 	}
-	return told
+	return reported
 }
 
 func (c *cluster) describe(option string) (map[string][]row, error) {

@@ -87,7 +87,7 @@ func serve(t *testing.T, environment []string, arguments ...string) *served {
 	}
 	t.Cleanup(func() {
 		cancel()
-		cmd.Wait() // it was told to end
+		cmd.Wait() // it was signalled to stop
 	})
 	s.until("it listens", func() bool {
 		m := listening.FindStringSubmatch(s.log.String())

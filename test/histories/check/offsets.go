@@ -34,7 +34,7 @@ type lastKey struct {
 	what  string
 }
 
-// Sight is one offset as a response told it. No two answers of one broker are about
+// Sight is one offset as a response reported it. No two answers of one broker are about
 // the same moment: Sent and Answered, of any clock that does not go back, enclose
 // it.
 type Sight struct {
@@ -76,7 +76,7 @@ func (o *Offsets) See(at Partition, s Sight) {
 }
 
 // Together judges offsets of one response, which are all of one moment: those of a
-// Fetch. -1 stands for one that is not told.
+// Fetch. -1 stands for one that is not reported.
 func (o *Offsets) Together(at Partition, logStart, lastStable, highWatermark int64) {
 	switch {
 	case lastStable < 0 || highWatermark < 0:

@@ -35,7 +35,7 @@ const pace = 500 * time.Millisecond
 func main() {
 	flag.Parse()
 	go func() {
-		for ; !told("/crash"); time.Sleep(pace) {
+		for ; !confirmed("/crash"); time.Sleep(pace) {
 		}
 		log.Fatal("crashing")
 	}()
@@ -114,14 +114,14 @@ func transact(ctx context.Context, client *kgo.Client, end ender, pod string) er
 		return err
 	}
 	err := client.ProduceSync(ctx, kgo.StringRecord(pod)).FirstErr()
-	if err == nil && told("/hang?"+url.Values{"workload": {*name}, "id": {pod}}.Encode()) {
+	if err == nil && confirmed("/hang?"+url.Values{"workload": {*name}, "id": {pod}}.Encode()) {
 		select {}
 	}
 	return errors.Join(err, end(ctx, err == nil))
 }
 
-// told reports whether the control server confirms a request.
-func told(path string) bool {
+// confirmed reports whether the control server confirms a request.
+func confirmed(path string) bool {
 	response, err := http.Get(*control + path)
 	if err != nil {
 		return false

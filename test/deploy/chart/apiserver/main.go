@@ -41,7 +41,7 @@ func main() {
 	}
 }
 
-// serve runs both until the process is told to stop.
+// serve runs both until the process receives a signal.
 func serve(folder string) error {
 	etcd, err := startEtcd(filepath.Join(folder, "etcd"))
 	if err != nil {

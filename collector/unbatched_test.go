@@ -200,17 +200,17 @@ func TestSlowBrokerBefore30(t *testing.T) {
 			return nil, nil
 		}
 		s := NewSweeper(f, Options{NoPendingCommits: true, Disabled: noLookUps, BrokerTimeout: time.Second, Deadline: 9 * time.Second})
-		const told = 1 + 4*broker.PipelineDepth // until three quarters of 4.5 s are over
+		const fetched = 1 + 4*broker.PipelineDepth // until three quarters of 4.5 s are over
 		for n := range 2 {
 			sample := s.Sweep(t.Context())
-			if got, want := missed(sample), fmt.Sprintf("[broker 1: deadline %d]", 500-told); got != want {
+			if got, want := missed(sample), fmt.Sprintf("[broker 1: deadline %d]", 500-fetched); got != want {
 				t.Errorf("sweep %d: missed %s, want %s", n, got, want)
 			}
 			if len(sample.Groups) != 1000 {
 				t.Fatalf("sweep %d: %d groups", n, len(sample.Groups))
 			}
 			for i := range sample.Groups {
-				if g := &sample.Groups[i]; g.CommitsRead != (i%2 == 1 || i == 0 || (i/2-1)/(told-1) == n) {
+				if g := &sample.Groups[i]; g.CommitsRead != (i%2 == 1 || i == 0 || (i/2-1)/(fetched-1) == n) {
 					t.Errorf("sweep %d: the commits of %s were read: %v", n, g.Name, g.CommitsRead)
 				}
 			}
