@@ -265,6 +265,17 @@ func TestThrottling(t *testing.T) {
 	})
 }
 
+func TestOnThrottleReplacesThrottleObserver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		option, observer := &throttles{}, &throttles{}
+		started(t, (&wired{throttle: time.Second}).client(t, troubled()), Options{Observer: observer, OnThrottle: option.Throttle})
+		time.Sleep(20 * time.Second)
+		if option.total.Load() == 0 || observer.total.Load() != 0 {
+			t.Errorf("reported to the option: %d, to the observer: %d", option.total.Load(), observer.total.Load())
+		}
+	})
+}
+
 func TestIdleConnectionIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := started(t, (&wired{idleTimeout: 5 * time.Second}).client(t, troubled()), Options{})
