@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/api"
@@ -47,7 +46,7 @@ func NewClustersHandler(clusters []Cluster, metrics http.Handler) http.Handler {
 	mux.HandleFunc("GET /clusters/{name}/{route...}", func(w http.ResponseWriter, r *http.Request) {
 		h, found := handlers[r.PathValue("name")]
 		if !found {
-			all.unknownCluster(w, r.PathValue("name"))
+			unknownCluster(w, r.PathValue("name"), all...)
 			return
 		}
 		r = r.Clone(r.Context())
@@ -59,15 +58,6 @@ func NewClustersHandler(clusters []Cluster, metrics http.Handler) http.Handler {
 
 // fleet serves the routes that cover all clusters.
 type fleet []Status
-
-// unknownCluster responds to a request for another cluster with the names of these.
-func (f fleet) unknownCluster(w http.ResponseWriter, name string) {
-	var names []string
-	for _, s := range f {
-		names = append(names, cmp.Or(s.Cluster, "one cluster without a name"))
-	}
-	http.Error(w, "unknown cluster "+oneLine(name)+": this exporter monitors "+strings.Join(names, ", "), http.StatusNotFound)
-}
 
 // serveReadiness reports ready while any cluster is. Otherwise one failed cluster
 // would take the metrics of the others out of service.

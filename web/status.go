@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"io"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
@@ -124,7 +125,7 @@ func (s *Status) servePage(w http.ResponseWriter, r *http.Request) {
 func (s *Status) serveReport(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	if name := q.Get("cluster"); name != "" && name != s.Cluster {
-		fleet{*s}.unknownCluster(w, name)
+		unknownCluster(w, name, *s)
 		return
 	}
 	report := s.Report()
@@ -136,4 +137,13 @@ func (s *Status) serveReport(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	render(w, "application/json", report.JSON)
+}
+
+// unknownCluster responds to a request for another cluster with the names of the monitored ones.
+func unknownCluster(w http.ResponseWriter, name string, monitored ...Status) {
+	var names []string
+	for _, s := range monitored {
+		names = append(names, cmp.Or(s.Cluster, "one cluster without a name"))
+	}
+	http.Error(w, "unknown cluster "+oneLine(name)+": this exporter monitors "+strings.Join(names, ", "), http.StatusNotFound)
 }
