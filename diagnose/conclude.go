@@ -54,7 +54,7 @@ func (r *Report) AddDownstream(groups []Downstream, untraced []Untraced) {
 }
 
 // inactiveWithLag counts the inactive groups that are behind. A job that died before
-// this process started cannot be told from an abandoned group.
+// this process started looks like an abandoned group.
 func (r *reporter) inactiveWithLag() int {
 	groups := make(map[string]bool)
 	for _, g := range r.report.Groups {

@@ -378,7 +378,7 @@ func TestAuditFindings(t *testing.T) {
 	}
 	play(t, "audit", scenes)
 	if n < len(gaps) {
-		t.Errorf("%d checks for %d gaps: not all have been told", n, len(gaps))
+		t.Errorf("%d checks for %d gaps: not all were reported", n, len(gaps))
 	}
 }
 
@@ -477,8 +477,8 @@ func TestCommitsThatWereNotRead(t *testing.T) {
 			}
 			v.Groups = []lag.GroupView{g}
 		}).about(func(o *Options) { o.Groups = []string{"billing"} }).watch().Report()
-		if told := slices.ContainsFunc(r.Untold, func(u Untold) bool { return u.Kind == "no_commits" }); told != read {
-			t.Errorf("commits read: %v; told that there are none: %v", read, told)
+		if reported := slices.ContainsFunc(r.Untold, func(u Untold) bool { return u.Kind == "no_commits" }); reported != read {
+			t.Errorf("commits read: %v; reported that there are none: %v", read, reported)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-var update = flag.Bool("update", false, "write the golden texts anew")
+var update = flag.Bool("update", false, "write the golden texts again")
 
 // noon is when the last sweep of a scene ended.
 var noon = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)

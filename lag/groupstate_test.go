@@ -326,6 +326,6 @@ func TestRecreatedTopicHasNoState(t *testing.T) {
 	g := committed(5)
 	g.Members = Known(1)
 	if got := tracker.Observe(sampled(90, topic(2, four(90, 0, 0, 9, 9, 9)), g)).showState(); got != "undetermined" {
-		t.Errorf("created anew: %s, want undetermined", got)
+		t.Errorf("re-created: %s, want undetermined", got)
 	}
 }

@@ -342,7 +342,7 @@ func TestHistoryOfATruncatedLog(t *testing.T) {
 		{"so may what lies above one that has moved on", []view{{0, 1, 5, 5}, {10, 1, 7, -1}, {20, 1, 9, 9}}, 0, 8, "0 to 20"},
 		{"and what lies below that was there by then", []view{{0, 1, 5, 5}, {10, 1, 7, -1}, {20, 1, 9, 9}}, 0, 6, "0 to 10"},
 		{"the HWM replaces an LEO that is never reported", []view{{0, 1, 5, -1}, {10, 1, 5, -1}, {20, 1, 9, -1}}, 0, 7, "10 to 20"},
-		{"but no more once it is told", []view{{0, 1, 5, -1}, {10, 1, 5, 9}, {20, 1, 9, 9}}, 0, 7, "unknown"},
+		{"but no more once it is known", []view{{0, 1, 5, -1}, {10, 1, 5, 9}, {20, 1, 9, 9}}, 0, 7, "unknown"},
 		{"nothing is left of it, and the high watermark is read alone",
 			[]view{{0, 1, 8, 8}, {10, 2, 4, -1}, {20, 2, 9, 9}}, 0, 5, "unknown"},
 		{"the time index does not cover records above the HWM",
@@ -402,7 +402,7 @@ func TestHistoryOfALogWhoseLeadersFail(t *testing.T) {
 				h.record(p)
 				for o := range hwm {
 					if s, ok := h.appended(o); ok && (s.from > l.appended[o].UnixMilli() || s.to < l.appended[o].UnixMilli()) {
-						t.Fatalf("seed %d, step %d, offset %d: appended at %d, told [%d, %d]: %+v", seed, step, o, l.appended[o].UnixMilli(), s.from, s.to, h.points)
+						t.Fatalf("seed %d, step %d, offset %d: appended at %d, reported [%d, %d]: %+v", seed, step, o, l.appended[o].UnixMilli(), s.from, s.to, h.points)
 					}
 				}
 			}

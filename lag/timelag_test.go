@@ -18,7 +18,7 @@ type story struct {
 	held     func(step int, end Offset) Offset // last stable offset
 	ahead    time.Duration                     // by how much the producers' clock is ahead
 	restarts func(step int) bool               // of the exporter
-	deaf     bool                              // the time index does not answer
+	noIndex  bool                              // the time index does not respond
 }
 
 // TestTimeLag compares the tracker's ages with the true append times.
@@ -30,7 +30,7 @@ func TestTimeLag(t *testing.T) {
 	half := func(_ int, c, end Offset) Offset { return min(end, c+5) } // falls behind for ever
 	for _, s := range []story{
 		{reason: "a consumer that falls behind", steps: 2000, produced: even, consumed: half, start: kept, held: whole, restarts: never},
-		{reason: "the same, and no time index", steps: 2000, produced: even, consumed: half, start: kept, held: whole, restarts: never, deaf: true},
+		{reason: "the same, and no time index", steps: 2000, produced: even, consumed: half, start: kept, held: whole, restarts: never, noIndex: true},
 		{reason: "the exporter restarts", steps: 600, produced: even, consumed: half, start: kept, held: whole,
 			restarts: func(i int) bool { return i%150 == 149 }},
 		{reason: "bursts", steps: 600, produced: func(i int) int { return (i % 37) / 36 * 2000 }, start: kept, held: whole, restarts: func(i int) bool { return i == 300 },
@@ -106,7 +106,7 @@ func (s *story) play(t *testing.T) {
 		}
 	}
 	t.Logf("known %d of %d times, %d questions", known, due, questions)
-	if known < due*9/10 && !s.deaf {
+	if known < due*9/10 && !s.noIndex {
 		t.Errorf("the age is known in %d of %d sweeps", known, due)
 	}
 }
@@ -122,7 +122,7 @@ func (s *story) sweep(tracker *Tracker, l *logbook, committed, lso Offset, now t
 	sample := Sample{Started: now, Ended: now, Cluster: Known(Cluster{}), Topics: topic(1, p), Groups: []Group{g}}
 	for range 4 {
 		wants := tracker.WantDates(&sample)
-		if len(wants) == 0 || s.deaf {
+		if len(wants) == 0 || s.noIndex {
 			break
 		}
 		requested += len(wants)

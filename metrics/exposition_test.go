@@ -28,7 +28,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-var update = flag.Bool("update", false, "write golden files and docs/reference/metrics.md anew")
+var update = flag.Bool("update", false, "write golden files and docs/reference/metrics.md again")
 
 // golden compares got with the file, or writes it there with -update.
 func golden(t *testing.T, file, got string) {
