@@ -57,19 +57,6 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan, backupPath string) e
 	return plan.Err()
 }
 
-func (r *Repairer) logf(format string, a ...any) { r.Log(fmt.Sprintf(format, a...)) }
-
-func (r *Repairer) fail(i *Item, err error) {
-	i.Error = err.Error()
-	r.logf("%s: %v", i, err)
-}
-
-func (r *Repairer) finish(i *Item, err error) {
-	if i.Done = err == nil; err != nil {
-		r.fail(i, err)
-	}
-}
-
 // recheck requires a second, independent plan to agree with the first. The first
 // plan established fencing before this verdict, so no transaction of the old
 // epoch can start after it.

@@ -10,12 +10,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/internal/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/logread"
-	"github.com/lso-exporter/lso-exporter/internal/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -24,22 +21,6 @@ const (
 	pollInterval = 500 * time.Millisecond
 	maxPolls     = 20
 )
-
-// MarkerWriter is the part of kadm.Client that writes markers.
-type MarkerWriter interface {
-	WriteTxnMarkers(context.Context, ...kadm.TxnMarkers) (kadm.TxnMarkersResponses, error)
-}
-
-// Repairer plans and executes repairs in one cluster.
-type Repairer struct {
-	// Restorer reads the cluster, and produces the records of a rewrite.
-	restore.Restorer
-	Admin MarkerWriter
-	// Sweep configures the sweeps that prove a transaction ownerless.
-	Sweep collector.Options
-	// Log receives a line for each completed step.
-	Log func(line string)
-}
 
 // Plan finds the selected transactions and decides on each. It writes nothing.
 func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {

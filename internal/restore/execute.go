@@ -30,12 +30,9 @@ const (
 
 // Reasons for refusing a restore.
 var (
-	ErrRepeated  = errors.New("this restore has already been committed")
-	ErrNothing   = errors.New("no record qualifies for a restore")
-	ErrPending   = errors.New("some records have a copy in another open transaction, which may still abort: try again once it has ended")
-	ErrContested = errors.New("the only newer value of some keys is in another open transaction, whose outcome decides whether to produce them again: " +
-		"wait until it has ended, or repair it if it hangs (diagnose shows which), then try again")
-	ErrExpired = errors.New("retention could delete the copies at once, because they keep their timestamps: raise the topic's retention.ms until consumers have read them, then try again")
+	ErrRepeated = errors.New("this restore has already been committed")
+	ErrNothing  = errors.New("no record qualifies for a restore")
+	ErrPending  = errors.New("some records have a copy in another open transaction, which may still abort: try again once it has ended")
 )
 
 // transactionalID is the same for every run of a request, so that a run fences an

@@ -4,13 +4,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-const offsetsTopic = "__consumer_offsets"
-
-// internal reports whether only brokers can write to a topic.
-func internal(topic string) bool {
-	return topic == offsetsTopic || topic == "__transaction_state" || topic == "__share_group_state"
-}
-
 // explainOffsets lists the saved offset commits, which only a group's own commit or
 // Kafka's tool can set again.
 func (i *Item) explainOffsets() {

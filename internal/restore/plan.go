@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
+
+const offsetsTopic = "__consumer_offsets"
+
+// internal reports whether only brokers can write to a topic.
+func internal(topic string) bool {
+	return topic == offsetsTopic || topic == "__transaction_state" || topic == "__share_group_state"
+}
 
 // Reason is why a saved record is not restored.
 type Reason string
@@ -129,6 +137,13 @@ func (c *candidate) reasons() (all []Reason) {
 func (p *Plan) skips(r Reason) bool {
 	return slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Skipped[r] > 0 })
 }
+
+// Obstacles to a restore.
+var (
+	ErrContested = errors.New("the only newer value of some keys is in another open transaction, whose outcome decides whether to produce them again: " +
+		"wait until it has ended, or repair it if it hangs (diagnose shows which), then try again")
+	ErrExpired = errors.New("retention could delete the copies at once, because they keep their timestamps: raise the topic's retention.ms until consumers have read them, then try again")
+)
 
 // Obstacle returns ErrContested or ErrExpired if the request must not be executed yet.
 // A request commits only once, so it cannot leave records for a later run.
