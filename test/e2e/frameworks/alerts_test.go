@@ -8,10 +8,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"time"
 
 	"github.com/prometheus/common/model"
+	"gopkg.in/yaml.v3"
 )
 
 const evaluationInterval = 15 * time.Second
@@ -37,6 +39,27 @@ type firing struct {
 	name     string
 	subject  string // its group, application or topic
 	from, to time.Time
+	interval time.Duration // of its rule group
+}
+
+// intervals returns the evaluation interval of each alert.
+func (s *site) intervals() map[string]time.Duration {
+	content, err := os.ReadFile(s.path("rules.yml"))
+	s.must(err)
+	var file struct {
+		Groups []struct {
+			Interval time.Duration
+			Rules    []struct{ Alert string }
+		}
+	}
+	s.must(yaml.Unmarshal(content, &file))
+	intervals := make(map[string]time.Duration)
+	for _, g := range file.Groups {
+		for _, rule := range g.Rules {
+			intervals[rule.Alert] = cmp.Or(g.Interval, evaluationInterval)
+		}
+	}
+	return intervals
 }
 
 // query decodes the result of an instant query.
@@ -57,14 +80,16 @@ func query[R model.Vector | model.Matrix](s *site, prometheus, expression string
 // firings returns every period in the last hour, in order of their start.
 func (s *site) firings(prometheus string) []firing {
 	var all []firing
+	intervals := s.intervals()
 	for _, series := range query[model.Matrix](s, prometheus, `ALERTS{alertstate="firing"}[1h]`, time.Now()) {
 		m := series.Metric
+		f := firing{name: string(m["alertname"]), subject: string(cmp.Or(m["group"], m["application"], m["topic"]))}
+		f.interval = intervals[f.name]
 		for i, sample := range series.Values {
-			at := sample.Timestamp.Time()
-			if i == 0 || at.Sub(all[len(all)-1].to) > evaluationInterval*3/2 {
-				all = append(all, firing{name: string(m["alertname"]), subject: string(cmp.Or(m["group"], m["application"], m["topic"])), from: at})
+			if f.from = sample.Timestamp.Time(); i == 0 || f.from.Sub(all[len(all)-1].to) > f.interval*3/2 {
+				all = append(all, f)
 			}
-			all[len(all)-1].to = at
+			all[len(all)-1].to = f.from
 		}
 	}
 	slices.SortStableFunc(all, func(a, b firing) int { return a.from.Compare(b.from) })

@@ -82,7 +82,7 @@ func (l timeline) checkRaised(t *testing.T, fired []firing) {
 		case e.within == optional:
 		case i < 0 || fired[i].from.Sub(l.faultOf(e.subject)) > e.within:
 			t.Errorf("%s did not raise %s within %s", e.subject, e.name, e.within)
-		case e.lasting && l.end.Sub(fired[i].to) > 2*evaluationInterval:
+		case e.lasting && l.end.Sub(fired[i].to) > 2*fired[i].interval:
 			t.Errorf("%s for %s resolved during the incident", e.name, e.subject)
 		case e.subject == "flink-restored" && e.name == nearTimeout:
 			notice := l.deadline.Sub(fired[i].from).Round(time.Second)
