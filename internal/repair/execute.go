@@ -14,8 +14,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/logread"
 )
 
-var errChanged = errors.New("the transaction changed during the repair: run repair again with a new backup file")
-
 // Execute carries out a plan and records the results in it. A failure costs only its own
 // transaction, or the rewrites of its partition. The error includes [Plan.Err].
 func (r *Repairer) Execute(ctx context.Context, plan *Plan, backupPath string) error {

@@ -71,6 +71,8 @@ var (
 	ErrExpired        = &Refusal{"expired", restore.ErrExpired.Error()}
 )
 
+var errChanged = errors.New("the transaction changed during the repair: run repair again with a new backup file")
+
 // ErrSeveral rejects a choice that would apply to more than one transaction.
 var ErrSeveral = errors.New("--commit, --abort and --rewrite apply to one transaction only: select it with --topic, --partition and --start-offset")
 
