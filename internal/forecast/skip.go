@@ -99,6 +99,12 @@ func (p *position) advance(committed, logStart lag.Offset, backlog lag.Count, at
 	from, deleted = p.committed+lag.Offset(p.empty), logStart
 	if committed < logStart {
 		deleted = p.committed + lag.Offset(p.lost) // deletion has overtaken it again
+		// A consumer that resets to the log start can be overtaken before every commit. Only
+		// its speed tells it from one that commits records that it had fetched.
+		sure := (at.ordered || p.overtaken) && !at.purges && !p.purged && p.rate > 0
+		if sure && (deleted <= from || committed < deleted) && float64(committed-from) > jumpFactor*usual+1 {
+			return from, committed, false
+		}
 	}
 	atEnd := backlog <= lag.Count(committed-deleted)/4
 

@@ -48,6 +48,7 @@ func TestSkips(t *testing.T) {
 	}{
 		{name: "jump between two sweeps", logs: append(slow, log{start: 400, committed: 1000, end: 1000}), deleted: 390, reset: 600},
 		{name: "prefetched records", logs: append(slow, log{start: 400, committed: 20, end: 1000}, log{start: 400, committed: 30, end: 1000}, log{start: 400, committed: 405, end: 1000}), deleted: 370},
+		{name: "resets that never reach the log start", logs: append(slow, log{start: 200, committed: 110, end: 1000}, log{start: 300, committed: 190, end: 1000}), deleted: 180},
 		{name: "a marker", logs: []log{{committed: 9, end: 10}, {start: 10, committed: 9, end: 10}, {start: 10, committed: 11, end: 11}}},
 		{name: "one record", logs: []log{{committed: 9, end: 10, record: true}, {start: 10, committed: 9, end: 10}, {start: 10, committed: 11, end: 11}}, deleted: 1},
 		{name: "purge by Kafka Streams", topic: "app-x-repartition", logs: append(slow, log{start: 900, committed: 1000, end: 1000})},
