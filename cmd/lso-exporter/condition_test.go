@@ -15,8 +15,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
-// send runs diagnose against the site's exporter. The brokers that it is given do not exist.
-func (s *site) send(arguments ...string) diagnosis {
+// diagnoseExporter runs diagnose against the site's exporter. The brokers that it is given do not exist.
+func (s *site) diagnoseExporter(arguments ...string) diagnosis {
 	return diagnoseAt("127.0.0.1:1", append([]string{"--exporter=" + strings.TrimPrefix(s.base, "http://")}, arguments...)...)
 }
 
@@ -28,25 +28,25 @@ func TestExporterReportsADeadConsumer(t *testing.T) {
 		s.produce("orders", 0, 10)
 		s.commit("bill'ing", "orders", 0, 10)
 		time.Sleep(15 * time.Second)
-		s.send("--group=bill'ing").mustSay(t, 2, `^UNKNOWN: the exporter has run for only`)
+		s.diagnoseExporter("--group=bill'ing").mustSay(t, 2, `^UNKNOWN: the exporter has run for only`)
 		time.Sleep(9 * time.Minute) // a skip that its predecessor saw may still alert
-		s.send("--group=bill'ing").mustSay(t, 2, `^UNKNOWN: the exporter has run for only`)
+		s.diagnoseExporter("--group=bill'ing").mustSay(t, 2, `^UNKNOWN: the exporter has run for only`)
 		time.Sleep(time.Minute)
 		s.produce("orders", 0, 5)
 		s.commit("bill'ing", "orders", 0, 15)
 		time.Sleep(15 * time.Second)
-		s.send("--group=bill'ing").mustSay(t, 0, `^HEALTHY: nothing is blocked in the selection$`)
+		s.diagnoseExporter("--group=bill'ing").mustSay(t, 0, `^HEALTHY: nothing is blocked in the selection$`)
 		s.produce("orders", 0, 5)
 		time.Sleep(7 * time.Minute)
-		s.send("--group=bill'ing").mustSay(t, 1, `^HELD BACK: 1 group is stopped$`)
-		s.send("--group=bill'ing", "--output=json").mustSay(t, 1, `"alert": "KafkaGroupStopped"`)
-		s.send("--group=other").mustSay(t, 2, `other`)
-		s.send("--application=sink").mustSay(t, 2, `--collector.txnlog`)
+		s.diagnoseExporter("--group=bill'ing").mustSay(t, 1, `^HELD BACK: 1 group is stopped$`)
+		s.diagnoseExporter("--group=bill'ing", "--output=json").mustSay(t, 1, `"alert": "KafkaGroupStopped"`)
+		s.diagnoseExporter("--group=other").mustSay(t, 2, `other`)
+		s.diagnoseExporter("--application=sink").mustSay(t, 2, `--collector.txnlog`)
 		if _, body := get(t, s.base+"/api/v1/conditions?topic=orders"); !strings.Contains(body, `"condition":"stopped"`) {
 			t.Errorf("the API lists %s", body)
 		}
 		time.Sleep(5 * time.Minute) // past the default lag objective
-		s.send("--group=bill'ing").mustSay(t, 1, `^HELD BACK: 1 group is stopped$`, `As a result, group .* on orders .*objective`)
+		s.diagnoseExporter("--group=bill'ing").mustSay(t, 1, `^HELD BACK: 1 group is stopped$`, `As a result, group .* on orders .*objective`)
 	})
 }
 
@@ -63,14 +63,14 @@ func TestExporterReportsWhatItHasLearned(t *testing.T) {
 		}
 		s.begin(sink, "orders", 0, 1)
 		time.Sleep(2 * time.Minute)
-		s.send("--topic=orders").mustSay(t, 0, `^HEALTHY`)
-		s.send("--application=sink").mustSay(t, 0, `^HEALTHY`)
+		s.diagnoseExporter("--topic=orders").mustSay(t, 0, `^HEALTHY`)
+		s.diagnoseExporter("--application=sink").mustSay(t, 0, `^HEALTHY`)
 		for range 10 {
 			s.end(sink, kgo.TryAbort)
 			s.begin(sink, "orders", 0, 1)
 			time.Sleep(8 * time.Second)
 		}
-		s.send("--application=sink").mustSay(t, 1, `^HELD BACK: application sink keeps aborting transactions and commits none`)
+		s.diagnoseExporter("--application=sink").mustSay(t, 1, `^HELD BACK: application sink keeps aborting transactions and commits none`)
 		if _, page := get(t, s.base+"/"); !strings.Contains(page, "<b>application sink keeps aborting") {
 			t.Errorf("the status page does not show it:\n%s", page)
 		}
@@ -153,8 +153,8 @@ func TestReloadDuringAnIncident(t *testing.T) {
 		if page := r.awaitText("/metrics", `lso_exporter_last_sweep_success{kafka_cluster="green"}`); strings.Contains(page, `{cluster=`) || strings.Contains(page, `,cluster=`) {
 			t.Errorf("a series has the default label:\n%s", page)
 		}
-		r.send("--cluster=blue", "--topic=orders").mustSay(t, 1, `^HELD BACK`)
-		if d := r.send(); !strings.Contains(d.stderr, "select one with --cluster") {
+		r.diagnoseExporter("--cluster=blue", "--topic=orders").mustSay(t, 1, `^HELD BACK`)
+		if d := r.diagnoseExporter(); !strings.Contains(d.stderr, "select one with --cluster") {
 			t.Errorf("%+v", d)
 		}
 		r.writer("sink").ProducerID(t.Context()) // fences the producer

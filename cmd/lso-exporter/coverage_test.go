@@ -49,9 +49,9 @@ func TestExporterHasNotSeenAnApplication(t *testing.T) {
 		s.end(sink, kgo.TryCommit)
 		time.Sleep(11 * time.Minute)
 		for _, wrong := range []string{"snik", "sink-0-1"} {
-			s.send("--application=sink", "--application="+wrong).mustSay(t, 2, `^UNKNOWN: the exporter has not seen the application `+wrong+`;`)
+			s.diagnoseExporter("--application=sink", "--application="+wrong).mustSay(t, 2, `^UNKNOWN: the exporter has not seen the application `+wrong+`;`)
 		}
-		s.send("--application=sink").mustSay(t, 0, `^HEALTHY`)
+		s.diagnoseExporter("--application=sink").mustSay(t, 0, `^HEALTHY`)
 	})
 }
 
@@ -64,12 +64,12 @@ func TestExporterMonitorsAnotherCluster(t *testing.T) {
 		named.create("orders", everywhere(1))
 		time.Sleep(time.Minute)
 		for names, s := range map[string]*site{"demo": named, "demo, test": several, "one cluster without a name": unnamed} {
-			if d := s.send("--cluster=prod"); d.status != 2 || d.stdout != "" || !strings.Contains(d.stderr, "unknown cluster prod: this exporter monitors "+names) {
+			if d := s.diagnoseExporter("--cluster=prod"); d.status != 2 || d.stdout != "" || !strings.Contains(d.stderr, "unknown cluster prod: this exporter monitors "+names) {
 				t.Errorf("%s: %+v", names, d)
 			}
 		}
-		named.send().mustSay(t, 0, `^HEALTHY`)
-		named.send("--cluster=demo").mustSay(t, 0, `^HEALTHY`)
-		several.send("--cluster=demo").mustSay(t, 0, `^HEALTHY`)
+		named.diagnoseExporter().mustSay(t, 0, `^HEALTHY`)
+		named.diagnoseExporter("--cluster=demo").mustSay(t, 0, `^HEALTHY`)
+		several.diagnoseExporter("--cluster=demo").mustSay(t, 0, `^HEALTHY`)
 	})
 }

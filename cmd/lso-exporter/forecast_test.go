@@ -36,10 +36,10 @@ func TestSkippedRecordsStayVisible(t *testing.T) {
 		}
 		s.commit("billing", "orders", 0, 1000)
 		time.Sleep(time.Minute)
-		s.send("--group=billing").mustSay(t, 1, `^HELD BACK: group billing on orders skipped records`, `offsets 135 to 399 \(265\)`, `offsets 400 to 999 \(600\)`,
+		s.diagnoseExporter("--group=billing").mustSay(t, 1, `^HELD BACK: group billing on orders skipped records`, `offsets 135 to 399 \(265\)`, `offsets 400 to 999 \(600\)`,
 			`^    kafka-consumer-groups.sh --bootstrap-server \S+ --reset-offsets --group billing --topic orders:0 --to-offset 400 --execute$`)
 		time.Sleep(10 * time.Minute)
-		s.send("--group=billing").mustSay(t, 0, `^HEALTHY`)
+		s.diagnoseExporter("--group=billing").mustSay(t, 0, `^HEALTHY`)
 		s.mustServe("/api/v1/incidents?group=billing", `"ending":"records_skipped"`, `"reason":"deleted","from":135,"to":400`, `"reason":"reset","from":400,"to":1000`)
 		s.mustServe("/?group=billing", "skipped offsets from 135 up to 400", "<figcaption>billing on orders")
 		s.mustServe("/metrics", `kafka_group_skipped_offsets_total{group="billing",reason="reset",topic="orders"} 600`)
@@ -63,7 +63,7 @@ func TestBlockedGroupHasADeadline(t *testing.T) {
 		connect(t, s.cluster, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(), kgo.ClientID("worker-1"))
 		s.begin(s.writer("import-7"), "orders", 0, 3)
 		time.Sleep(7*time.Minute + 30*time.Second)
-		for _, d := range []diagnosis{s.send("--group=billing"), s.diagnose("--group=billing")} {
+		for _, d := range []diagnosis{s.diagnoseExporter("--group=billing"), s.diagnose("--group=billing")} {
 			d.mustSay(t, 1, `^group billing on orders is about to lose unread records to retention`, `Assigned to: worker-1 at 127\.0\.0\.1`, `records in 2 m \d+ s at the earliest`,
 				`^    kafka-configs.sh --bootstrap-server \S+ --alter --entity-type topics --entity-name orders --add-config retention.ms=3600000$`)
 		}
@@ -71,7 +71,7 @@ func TestBlockedGroupHasADeadline(t *testing.T) {
 		s.mustServe("/api/v1/groups?group=billing&topic=orders", `"hwm_lag":3`, `"backlog":0`)
 		retain("3600000")
 		time.Sleep(90 * time.Second)
-		if d := s.send("--group=billing"); strings.Contains(d.stdout, "kafka-configs.sh") || !strings.Contains(d.stdout, "records in 5") {
+		if d := s.diagnoseExporter("--group=billing"); strings.Contains(d.stdout, "kafka-configs.sh") || !strings.Contains(d.stdout, "records in 5") {
 			t.Errorf("after the extension:\n%s", d.stdout)
 		}
 	})

@@ -193,7 +193,7 @@ func TestScopeOfIdleTransactionalIDs(t *testing.T) {
 		}
 		s := newSidecar(t, shop.cluster, "app-0", "--scope.transactional-ids=billing-1")
 		time.Sleep(6 * time.Minute)
-		s.send().mustSay(t, 2, unknown)
+		s.diagnoseExporter().mustSay(t, 2, unknown)
 		if _, alerts := s.scrape()[`lso_exporter_selection_empty{selection="scope"}`]; alerts || s.logged("level:warn") != 0 || s.logged("name their topics") != 1 {
 			t.Errorf("alerts: %v; log: %v", alerts, s.log.seen)
 		}
@@ -201,7 +201,7 @@ func TestScopeOfIdleTransactionalIDs(t *testing.T) {
 		s.await(scopeCounts(0, 0, 0, 1))
 		shop.end(producer, kgo.TryCommit)
 		time.Sleep(time.Minute)
-		s.send().mustSay(t, 0, `^HEALTHY`)
+		s.diagnoseExporter().mustSay(t, 0, `^HEALTHY`)
 	})
 }
 

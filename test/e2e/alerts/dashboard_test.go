@@ -112,8 +112,8 @@ func (p picks) filled(expression string) string {
 	return strings.NewReplacer(values...).Replace(expression)
 }
 
-// send runs a range query, or an instant query at the end time.
-func send(t *testing.T, prometheus, expression string, instant bool, from, to time.Time) []series {
+// evaluate runs a range query, or an instant query at the end time.
+func evaluate(t *testing.T, prometheus, expression string, instant bool, from, to time.Time) []series {
 	t.Helper()
 	path, values := "query_range", url.Values{"query": {expression}, "step": {"1"}}
 	seconds := func(at time.Time) string { return strconv.FormatFloat(float64(at.UnixMilli())/1000, 'f', 3, 64) }
@@ -180,7 +180,7 @@ func (s *site) dashboardHasData(t *testing.T, begun, held time.Time) {
 	for _, cluster := range slices.AppendSeq([]string{".*", "demo", ""}, maps.Keys(deployments)) {
 		t.Run("cluster="+cluster, func(t *testing.T) {
 			query := func(expression string, instant bool) []series {
-				return send(t, s.crowd, picks{"cluster": cluster}.filled(expression), instant, begun, held)
+				return evaluate(t, s.crowd, picks{"cluster": cluster}.filled(expression), instant, begun, held)
 			}
 			b.checkPanels(t, cluster, func(expression string, instant bool) []series {
 				if reply := query(expression, instant); len(reply) > 0 {
@@ -188,7 +188,7 @@ func (s *site) dashboardHasData(t *testing.T, begun, held time.Time) {
 				}
 				// Transactional IDs are counted once a minute. The first count fails if a
 				// coordinator is still loading.
-				return send(t, s.crowd, picks{"cluster": cluster}.filled(expression), false, begun, time.Now())
+				return evaluate(t, s.crowd, picks{"cluster": cluster}.filled(expression), false, begun, time.Now())
 			})
 			s.checkVariables(t, b, cluster)
 			if cluster != ".*" {
@@ -199,7 +199,7 @@ func (s *site) dashboardHasData(t *testing.T, begun, held time.Time) {
 	// Exporters with granularity group have no series per topic.
 	for _, title := range []string{"Group state and lag", "LSO lag", "HWM lag", "LSO lag in time", "HWM lag in time"} {
 		expression := strings.ReplaceAll(picks{"cluster": "demo"}.filled(b.query(title)), "kafka_group_topic_", "absent_")
-		if len(send(t, s.crowd, expression, true, begun, held)) == 0 {
+		if len(evaluate(t, s.crowd, expression, true, begun, held)) == 0 {
 			t.Errorf("%s has no data at granularity group", title)
 		}
 	}

@@ -43,7 +43,7 @@ func (s *site) autoscalersSeeTheBacklog(t *testing.T, held time.Time) {
 		known, work  bool
 	}{{"bookkeeping", "ledger", true, false}, {"refunds", "returns", true, true}, {"nobody", "ledger", false, false}} {
 		m := trigger(t, "prometheus", tt.group, tt.topic)
-		result := send(t, s.prometheus, m["query"], true, held, held)
+		result := evaluate(t, s.prometheus, m["query"], true, held, held)
 		if m["ignoreNullValues"] != "false" || (len(result) == 1) != tt.known || tt.known && (result[0].last(t) > 0) != tt.work {
 			t.Errorf("%s returns %v", m["query"], result)
 		}
