@@ -4,7 +4,7 @@ package lag
 // before. This offset and higher ones were appended no earlier than after. Times are Unix
 // milliseconds.
 //
-// Points are a quarter of the exporter's memory, so after and its origin share a word.
+// Points are a large part of the exporter's heap, so after and its origin share a word.
 type point struct {
 	offset Offset
 	before int64
