@@ -11,9 +11,6 @@ type Filter struct {
 	Exclude *regexp.Regexp
 }
 
-// NoFilter returns the filter that selects every name.
-func NoFilter() Filter { return Filter{Include: regexp.MustCompile(matchAll)} }
-
 // All reports whether the filter selects every name, which is the default.
 func (f Filter) All() bool { return f.Exclude == nil && f.Include.String() == matchAll }
 

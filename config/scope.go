@@ -22,9 +22,17 @@ type Scope struct {
 	autoWithSidecar bool // --sidecar would have made ScopeAuto the default
 }
 
-// NamedByFilters reports whether the topic and group filters name a sidecar's application.
-// That also holds for another command that runs with the sidecar's settings in its pod.
-func (s Scope) NamedByFilters() bool { return s.Kind == ScopeAuto || s.autoWithSidecar }
+// WithoutScope returns the configuration for the whole cluster. A sidecar's topic and group
+// filters name its application, so they are removed with the scope. That also holds for
+// another command that runs with the sidecar's settings in its pod.
+func (c Config) WithoutScope() Config {
+	whole := defaults()
+	if c.Scope.Kind == ScopeAuto || c.Scope.autoWithSidecar {
+		c.Topics, c.Groups = whole.Topics, whole.Groups
+	}
+	c.Scope = whole.Scope
+	return c
+}
 
 // ScopeKind is the way a scope selects partitions.
 type ScopeKind string
