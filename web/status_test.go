@@ -335,3 +335,15 @@ func TestSubjectPagesExplainTheBlocker(t *testing.T) {
 		}
 	}
 }
+
+// A command that runs into its step's text cannot be copied.
+func TestAStepShowsItsCommandApart(t *testing.T) {
+	var page strings.Builder
+	advice := diagnose.Transaction{Remedy: []string{"Try this.\nrepair --topic '<t>'", "Wait."}}
+	if err := templates.ExecuteTemplate(&page, "advice", advice); err != nil {
+		t.Fatal(err)
+	}
+	if want := "<li>Try this.<pre>repair --topic &#39;&lt;t&gt;&#39;</pre></li><li>Wait.</li>"; !strings.Contains(page.String(), want) {
+		t.Errorf("the page lacks %s:\n%s", want, &page)
+	}
+}

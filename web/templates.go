@@ -41,6 +41,7 @@ var (
 		"name":    diagnose.Name,
 		"clock":   func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") },
 		"bar":     bar,
+		"lines":   func(step string) []string { return strings.Split(step, "\n") },
 		"clauses": func(headline string) []string { return strings.SplitN(headline, ": ", 2) },
 	}).ParseFS(templateFiles, "templates/*.html"))
 
