@@ -144,6 +144,9 @@ func (p *PartitionView) Held(threshold time.Duration) bool {
 // lasted NearTimeoutSlack longer than usual. From LastTimeoutShare on, its usual
 // duration no longer matters. A long timeout is near three minutes before it ends, at
 // the latest.
+//
+// Deprecated: the rule is internal and can change. Read the condition from a report or from
+// the metric kafka_condition_seconds.
 const (
 	NearTimeoutShare = cadence.RiskShare
 	NearTimeoutSlack = cadence.RiskSlack

@@ -9,6 +9,9 @@ import (
 
 // CadenceTolerance is the multiple of its usual duration that a commit cycle or a
 // transaction may take before it counts as late.
+//
+// Deprecated: the rule is internal and can change. Read the allowances from the metric
+// kafka_condition_allowance_seconds.
 const CadenceTolerance = cadence.Tolerance
 
 // Policy holds what the operator knows about applications. The zero value of each
