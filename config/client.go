@@ -23,6 +23,8 @@ type clientFile struct {
 	providers   map[string]provider
 	unused      map[string]properties.Property
 	supported   []string // the keys that were looked up
+	moduleFile  string   // the JAAS file, if the login module comes from one
+	hasSecret   bool     // the login module has a secret
 	settings    []clientSetting
 	problems    Problems
 }
@@ -171,7 +173,15 @@ func (f *clientFile) setEntries(key string, v clientValue, entries []string) {
 }
 
 func (f *clientFile) refuse(v clientValue, fault string) {
-	f.problems = append(f.problems, Problem{Source: f.name, Line: v.line, Key: v.key, Fault: fault})
+	f.problems = append(f.problems, Problem{Source: f.fileOf(v), Line: v.line, Key: v.key, Fault: fault})
+}
+
+// fileOf returns the name of the file that a value comes from.
+func (f *clientFile) fileOf(v clientValue) string {
+	if f.moduleFile != "" && (v.key == theJAASFile || strings.HasPrefix(v.key, jaas)) {
+		return f.moduleFile
+	}
+	return f.name
 }
 
 // refuseUnused does nothing after a problem, which leaves supported properties
@@ -182,8 +192,11 @@ func (f *clientFile) refuseUnused(pattern *regexp.Regexp) {
 	}
 	for key, p := range f.unused {
 		if pattern.MatchString(key) && !tuning.MatchString(key) && p.Value != "" && !isJavaDefault(key, p.Value) {
-			fix := cmp.Or(alternativeTo(key), Suggestion(key, f.supported, ""), "; remove it from a copy of the file if the connection works without it")
-			f.refuse(clientValue{key: key, line: p.Line}, "is not supported"+fix)
+			fix := cmp.Or(alternativeTo(key), Suggestion(key, f.supported, ""))
+			if fix == "" && f.mayBePartOfSecret(key) {
+				key, fix = jaas+"(name hidden)", "; it may be the rest of a secret, so put that in double quotes and escape its own quotes, or else remove the options that are not Kafka's"
+			}
+			f.refuse(clientValue{key: key, line: p.Line}, "is not supported"+cmp.Or(fix, "; remove it from a copy of the file if the connection works without it"))
 		}
 	}
 }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +12,26 @@ import (
 
 // jaas prefixes the options of the login module, which are handled as properties.
 const jaas = "JAAS option "
+
+// theJAASFile is the key of a problem with the whole file.
+const theJAASFile = "the JAAS file"
+
+var (
+	secretOption = regexp.MustCompile(`(?i)password|secret|token$`)
+	optionFamily = regexp.MustCompile(`^(?:oauth\.|ssl\.|aws[A-Z]|unsecuredLogin)`)
+)
+
+// mayBePartOfSecret reports whether an unknown key must not be printed. A secret that has a
+// space or a quote ends early, and its rest can parse as the name of another option.
+func (f *clientFile) mayBePartOfSecret(key string) bool {
+	option, isOption := strings.CutPrefix(key, jaas)
+	return isOption && f.hasSecret && !optionFamily.MatchString(option)
+}
+
+// ignoreOptions drops the options that have not been used.
+func (f *clientFile) ignoreOptions() {
+	maps.DeleteFunc(f.unused, func(key string, _ properties.Property) bool { return strings.HasPrefix(key, jaas) })
+}
 
 // expandJAAS adds the options of the login module. As in Java, sasl.jaas.config takes
 // precedence over a JAAS file.
@@ -35,7 +56,8 @@ func (f *clientFile) expandJAAS() {
 func (f *clientFile) addModule(origin clientValue, module properties.LoginModule) {
 	f.checkClass(origin.with(module.Class))
 	for name, value := range module.Options {
-		if !strings.HasPrefix(name, "user_") { // a broker's list of PLAIN users
+		f.hasSecret = f.hasSecret || secretOption.MatchString(name)
+		if name != "debug" && !strings.HasPrefix(name, "user_") { // a broker's list of PLAIN users
 			f.unused[jaas+name] = properties.Property{Value: value, Line: origin.line}
 		}
 	}
@@ -62,9 +84,8 @@ func (f *clientFile) expandJAASFile() {
 	if name == "" {
 		return
 	}
-	refuse := func(fault string) {
-		f.problems = append(f.problems, Problem{Source: name, Key: "the JAAS file", Fault: fault})
-	}
+	f.moduleFile = name
+	refuse := func(fault string) { f.refuse(clientValue{key: theJAASFile}, fault) }
 	content, err := f.read(name)
 	if err != nil {
 		refuse(Unreadable(err))
@@ -88,7 +109,7 @@ func (f *clientFile) expandJAASFile() {
 		refuse("refers to a system property that is not set; add -DNAME=VALUE to KAFKA_OPTS")
 		return
 	}
-	f.addModule(clientValue{key: "the JAAS file"}, module)
+	f.addModule(clientValue{key: theJAASFile}, module)
 }
 
 // javaOption returns a system property that KAFKA_OPTS passes to Kafka's tools.

@@ -77,6 +77,9 @@ func (f *clientFile) translateSASL(protocol clientValue) {
 		f.set("kafka.sasl.username", user)
 		f.set("kafka.sasl.password", password)
 		f.expect(jaas+"tokenauth", "false")
+		if user.present() && password.present() { // else another option may be their misspelling
+			f.ignoreOptions() // as Kafka's PLAIN and SCRAM modules do
+		}
 	}
 }
 
@@ -98,7 +101,7 @@ func (f *clientFile) translateKerberos() {
 	if cache := f.take(jaas + "useTicketCache"); cache.is("true") && !keytab.present() {
 		f.refuse(cache, "is not supported; use a keytab")
 	}
-	for _, option := range []string{"useKeyTab", "storeKey", "doNotPrompt", "refreshKrb5Config", "renewTGT", "renewTicket", "isInitiator", "client", "debug"} {
+	for _, option := range []string{"useKeyTab", "storeKey", "doNotPrompt", "refreshKrb5Config", "renewTGT", "renewTicket", "isInitiator", "client"} {
 		f.take(jaas + option)
 	}
 }

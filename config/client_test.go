@@ -208,3 +208,38 @@ func TestJavaDefaultsAreIgnored(t *testing.T) {
 		}
 	}
 }
+
+// A secret with a space or a quote ends early, and its rest parses as another option.
+func TestUnknownJAASOptions(t *testing.T) {
+	const endpoint = "\nsasl.oauthbearer.token.endpoint.url=https://a/token"
+	for content, want := range map[string]string{
+		scramClient + `username=u password="ab"hunter2="x";`:                      "",
+		scramClient + `username=u password=p debug=true;`:                         "",
+		scramClient + `password=ab hunter2=x;`:                                    "JAAS option (name hidden) is not supported; it may be the rest of a secret",
+		oauthClient + `clientId=c clientSecret=s debug=true;` + endpoint:          "",
+		oauthClient + `clientId=c clientSecret="ab"hunter2="x";` + endpoint:       "(name hidden)",
+		oauthClient + `clientId=c clientSecret=s oauth.refresh.token=t;`:          "JAAS option oauth.refresh.token is not supported",
+		iamClient + `awsRoleAccessKeyId=k awsRoleSecretAccessKey=ab hunter2="x";`: "(name hidden)",
+		iamClient + `colour=red;`:                                                 "JAAS option colour is not supported",
+	} {
+		_, err := Load(clientSources(t, content))
+		if (err == nil) != (want == "") || err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2")) {
+			t.Errorf("%s\ngot %v, want %q", content, err, want)
+		}
+	}
+}
+
+func TestProblemsNameTheJAASFile(t *testing.T) {
+	for module, want := range map[string]string{
+		kafkaSecurity + `plain.PlainLoginModule required usernme=u;`: "client.jaas: JAAS option usernme is not supported",
+		`com.example.Module required;`:                               "client.jaas: the JAAS file names an unsupported class",
+	} {
+		sources := clientSources(t, saslSSL+"sasl.mechanism=PLAIN", "--kafka.jaas-file=client.jaas")
+		if err := os.WriteFile("client.jaas", []byte("KafkaClient { "+module+" };"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Load(sources); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s\ngot %v, want %s", module, err, want)
+		}
+	}
+}

@@ -195,7 +195,7 @@ func (l *Loaded) withClientFile(ctx context.Context, assignments []assignment) (
 	var base []assignment
 	for _, t := range translated {
 		if _, overridden := own[t.key]; !overridden { // an overridden placeholder need not be valid
-			base = append(base, clientAssignment(client, t))
+			base = append(base, clientAssignment(f.fileOf(t.from), t))
 		}
 	}
 	return append(base, assignments...), invalid
