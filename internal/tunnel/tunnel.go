@@ -35,7 +35,13 @@ func (e *Error) Error() string {
 	for errors.Unwrap(cause) != nil {
 		cause = errors.Unwrap(cause)
 	}
-	return e.via + ": " + strings.TrimPrefix(cause.Error(), "unknown error ") // the prefix of every SOCKS5 reply
+	text := strings.TrimPrefix(cause.Error(), "unknown error ") // the prefix of every SOCKS5 reply
+	if _, own := errors.AsType[*proxyError](e.cause); own {
+		text = "the proxy itself cannot be reached (" + text + "); start it, or correct its address"
+	} else if strings.Contains(text, "authentication") {
+		text += "; check kafka.socks5_username and kafka.socks5_password"
+	}
+	return e.via + ": " + text
 }
 
 // Unwrap returns the cause.
@@ -101,6 +107,12 @@ func (r Route) dialProxy(ctx context.Context, network, address string) (net.Conn
 	return dialer.(proxy.ContextDialer).DialContext(ctx, network, address)
 }
 
+// A proxyError is a failure to reach the proxy itself.
+type proxyError struct{ error }
+
+// Unwrap returns the cause.
+func (e *proxyError) Unwrap() error { return e.error }
+
 // direct opens the connection to the proxy.
 type direct struct{}
 
@@ -109,5 +121,9 @@ func (d direct) Dial(network, address string) (net.Conn, error) {
 }
 
 func (direct) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	return socket.Dial(ctx, network, address)
+	conn, err := socket.Dial(ctx, network, address)
+	if err != nil {
+		return nil, &proxyError{err}
+	}
+	return conn, nil
 }

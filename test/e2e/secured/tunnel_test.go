@@ -122,8 +122,10 @@ func TestProxy(t *testing.T) {
 	output := expect(t, nil, flags("diagnose --wait=0s", broker, "plain"), 0, "HEALTHY") +
 		expect(t, nil, flags("inspect --topic=orders --partition=0", broker, "plain"), 0) +
 		expect(t, nil, flags("config print", broker, "plain"), 0, proxy) +
-		expect(t, nil, flags("diagnose --wait=0s", broker, "wrong"), 2, "(kafka.socks5_proxy): username/password authentication failed") +
+		expect(t, nil, flags("diagnose --wait=0s", broker, "wrong"), 2, "(kafka.socks5_proxy): username/password authentication failed; check kafka.socks5_username") +
 		expect(t, nil, flags("diagnose --wait=0s", w.address["MTLS"], "plain"), 2, "(kafka.socks5_proxy): host unreachable")
+	expect(t, nil, []string{"diagnose", "--wait=0s", "--bootstrap-server", broker, "--kafka.socks5-proxy=127.0.0.1:1"}, 2,
+		"(kafka.socks5_proxy): the proxy itself cannot be reached (connection refused)")
 	scenario := []string{"scenario", "run", w.write(t, "s.txt", trivialScenario), "--bootstrap-server", "kafka.invalid:9092"}
 	expect(t, nil, append(scenario, "--kafka.address-map", "kafka.invalid:9092="+w.seed), 0)
 	expect(t, nil, append(scenario, "--kafka.socks5-proxy", socksProxy(t, map[string]string{"kafka.invalid:9092": w.seed, w.seed: w.seed}, "")), 0)
