@@ -282,3 +282,21 @@ func TestReloadOfChangedFiles(t *testing.T) {
 		r.next(notReloaded)
 	})
 }
+
+func TestWarningAboutACollectorOutsideTheScope(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		const scoped = reloadBase + "scope: {kind: auto}\n"
+		const warning = " has no effect with scope.kind auto, because it reads the whole cluster; enable it in a standalone exporter instead"
+		r := newReloading(t, newCluster(t), scoped+"collectors: {txnlog: true}")
+		r.awaitText("/metrics", "lso_exporter_last_sweep_success 1")
+		if r.logged("collectors.txnlog"+warning) != 1 {
+			t.Errorf("no warning at startup: %v", r.log.seen)
+		}
+		r.reload(scoped+"collectors: {txnlog: true, log_dirs: true}", reloaded)
+		for collector, want := range map[string]int{"txnlog": 0, "log_dirs": 1, "replica_offsets": 0, "audit": 0} {
+			if got := r.logged("collectors." + collector + warning); got != want {
+				t.Errorf("%s: %d warnings after the reload, want %d: %v", collector, got, want, r.log.seen)
+			}
+		}
+	})
+}

@@ -9,30 +9,38 @@ import (
 type registration struct {
 	name    collector.Collector
 	enabled bool
+	inScope bool
 	// optIn is the option that turns it on, or nil if it runs unless it is disabled.
 	optIn *bool
 }
 
-// registerCollectors sets the options of all collectors, and returns the names of those
-// that are off. A scoped exporter leaves cluster-wide data to a standalone one.
-func registerCollectors(c config.Config, o *collector.Options) (off []string) {
+// registrations lists all collectors. A scoped exporter leaves cluster-wide data to a
+// standalone one.
+func registrations(c config.Config, o *collector.Options) []registration {
 	on, whole := c.Collectors, c.Scope.Kind == config.ScopeAll
-	for _, r := range []registration{
-		{collector.Offsets, on.Offsets, nil},
-		{collector.Groups, on.Groups && c.Scope.Kind != config.ScopeTransactionalID, nil},
-		{collector.Transactions, on.Transactions, nil},
-		{collector.Replicas, on.Replicas, nil},
-		{collector.Audits, on.Audit && whole, nil},
-		{collector.TransactionLog, on.TransactionLog && whole, &o.TransactionLog},
-		{collector.ReplicaOffsets, on.ReplicaOffsets && whole, &o.ReplicaOffsets},
-		{collector.LogDirs, on.LogDirs && whole, &o.LogDirs},
-	} {
+	return []registration{
+		{collector.Offsets, on.Offsets, true, nil},
+		{collector.Groups, on.Groups, c.Scope.Kind != config.ScopeTransactionalID, nil},
+		{collector.Transactions, on.Transactions, true, nil},
+		{collector.Replicas, on.Replicas, true, nil},
+		{collector.Audits, on.Audit, whole, nil},
+		{collector.TransactionLog, on.TransactionLog, whole, &o.TransactionLog},
+		{collector.ReplicaOffsets, on.ReplicaOffsets, whole, &o.ReplicaOffsets},
+		{collector.LogDirs, on.LogDirs, whole, &o.LogDirs},
+	}
+}
+
+// registerCollectors sets the options of all collectors, and returns the names of those
+// that are off.
+func registerCollectors(c config.Config, o *collector.Options) (off []string) {
+	for _, r := range registrations(c, o) {
+		runs := r.enabled && r.inScope
 		if r.optIn != nil {
-			*r.optIn = r.enabled
-		} else if !r.enabled {
+			*r.optIn = runs
+		} else if !runs {
 			o.Disabled = append(o.Disabled, r.name)
 		}
-		if !r.enabled {
+		if !runs {
 			off = append(off, string(r.name))
 		}
 	}

@@ -61,10 +61,17 @@ func New(c config.Config, logger zerolog.Logger, onView func(*lag.View)) (*Monit
 	m.pipeline.warn = m.warn
 	m.pipeline.SetPolicy(Policy(c))
 	m.subscribe()
-	for _, warning := range Warnings(c) {
-		m.warn(warning)
-	}
+	m.warnAbout(c, nil)
 	return m, nil
+}
+
+// warnAbout logs the warnings of a configuration, except those that are already known.
+func (m *Monitor) warnAbout(c config.Config, known []string) {
+	for _, warning := range Warnings(c) {
+		if !slices.Contains(known, warning) {
+			m.warn(warning)
+		}
+	}
 }
 
 func (m *Monitor) collectorOptions() collector.Options {
@@ -116,6 +123,7 @@ func (m *Monitor) Stop() {
 // history are kept unless the new brokers may belong to another cluster. After an
 // error nothing has changed. After success, call Status and Exposition again.
 func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
+	m.warnAbout(c, Warnings(m.config))
 	if m.config.SweepsLike(c) {
 		m.config = c
 		m.pipeline.reconfigure(expositionOptions(c))

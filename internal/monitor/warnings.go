@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
@@ -14,6 +15,11 @@ func Warnings(c config.Config) (warnings []string) {
 	for i, o := range c.Alerts.GroupLag {
 		if shadowed(o, c.Alerts.GroupLag[:i]) {
 			warnings = append(warnings, fmt.Sprintf("alerts.group_lag: the entry %q never applies, because earlier entries match all its groups; move it before them", o))
+		}
+	}
+	for _, r := range registrations(c, &collector.Options{}) {
+		if r.optIn != nil && r.enabled && !r.inScope {
+			warnings = append(warnings, fmt.Sprintf("collectors.%s has no effect with scope.kind %s, because it reads the whole cluster; enable it in a standalone exporter instead", r.name, c.Scope.Kind))
 		}
 	}
 	return warnings
