@@ -8,9 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/cli"
 )
 
-// addBootstrapServer offers the alias that the examples use. kingpin omits it, because
-// aliases are hidden flags.
-const addBootstrapServer = `sed 's/^--kafka.brokers$/& --bootstrap-server/'`
+// addSpellings offers the alias and the negations that the examples use. kingpin omits both.
+const addSpellings = `sed -e 's/^--kafka.brokers$/& --bootstrap-server/' -e 's/^--\(collector\..*\)/& --no-\1/'`
 
 // completionScripts ask the binary for candidates, so they stay valid after an upgrade.
 // They pass only the command's name: kingpin's own scripts also pass the unfinished word,
@@ -27,7 +26,7 @@ var completionScripts = map[string]string{
   elif ((${#command[@]} < COMP_CWORD - 1)); then
     return
   fi
-  COMPREPLY=($(compgen -W "$("${COMP_WORDS[0]}" --completion-bash "${command[@]}" 2> /dev/null | ` + addBootstrapServer + `)" -- "$current"))
+  COMPREPLY=($(compgen -W "$("${COMP_WORDS[0]}" --completion-bash "${command[@]}" 2> /dev/null | ` + addSpellings + `)" -- "$current"))
 }
 complete -o default -F _lso_exporter lso-exporter
 `,
@@ -44,14 +43,14 @@ elif (($#command < CURRENT - 2)); then
   _files
   return
 fi
-compadd -- $("$words[1]" --completion-bash "${(@)command}" 2> /dev/null | ` + addBootstrapServer + `) || _files
+compadd -- $("$words[1]" --completion-bash "${(@)command}" 2> /dev/null | ` + addSpellings + `) || _files
 `,
 }
 
 // completionCommand adds the command that prints a completion script.
 func completionCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("completion", "Print a completion script for bash or zsh.")
-	shell := command.Arg("shell", "bash or zsh.").Required().Enum("bash", "zsh")
+	shell := command.Arg("shell", "bash or zsh.").Required().HintOptions("bash", "zsh").Enum("bash", "zsh")
 	command.Action(func(*kingpin.ParseContext) error {
 		_, err := io.WriteString(p.Stdout, completionScripts[*shell])
 		return cli.Failed(err)

@@ -26,7 +26,7 @@ func TestCompletion(t *testing.T) {
 			for typed, want := range map[string]string{
 				"diag": "diagnose", "config pr": "print", "--command-c": "--command-config", "--config.file d": "",
 				"repair --bootstrap-server a : 1 --kafka.socks5-pr": "--kafka.socks5-proxy", "scenario run --upd": "--update",
-				"diagnose --boot": "--bootstrap-server", "scenario fmt --boot": "",
+				"diagnose --boot": "--bootstrap-server", "scenario fmt --boot": "", "serve --no-collector.gr": "--no-collector.groups", "completion z": "zsh",
 			} {
 				got, err := exec.Command(shell, append([]string{"-c", harness, program.Path(t)}, strings.Fields(typed)...)...).CombinedOutput()
 				if err != nil || strings.TrimSpace(string(got)) != want {
