@@ -1,11 +1,13 @@
 package alerting
 
 import (
+	"cmp"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"gopkg.in/yaml.v3"
 )
@@ -13,7 +15,8 @@ import (
 // A route is a node of Alertmanager's routing tree.
 type route struct {
 	Matchers []string
-	GroupBy  []string `yaml:"group_by"`
+	GroupBy  []string      `yaml:"group_by"`
+	Interval time.Duration `yaml:"group_interval"`
 	Routes   []route
 }
 
@@ -32,22 +35,21 @@ func (r route) matches(t *testing.T, labels map[string]string) bool {
 	})
 }
 
-// groupBy returns the labels by which the route that takes an alert groups it.
-func (r route) groupBy(t *testing.T, labels map[string]string) []string {
+// of returns the route that takes an alert, with the settings that it inherits.
+func (r route) of(t *testing.T, labels map[string]string) route {
 	for _, child := range r.Routes {
 		if child.matches(t, labels) {
 			if child.GroupBy == nil {
 				child.GroupBy = r.GroupBy
 			}
-			return child.groupBy(t, labels)
+			child.Interval = cmp.Or(child.Interval, r.Interval)
+			return child.of(t, labels)
 		}
 	}
-	return r.GroupBy
+	return r
 }
 
-// An alert that joins another's notification waits for its group_interval. So each group and
-// each application has its own, and only one for all its topics.
-func TestNotificationsAreSeparatePerGroupAndApplication(t *testing.T) {
+func exampleRoute(t *testing.T) route {
 	content, err := os.ReadFile("../docs/alertmanager.yml")
 	if err != nil {
 		t.Fatal(err)
@@ -56,6 +58,19 @@ func TestNotificationsAreSeparatePerGroupAndApplication(t *testing.T) {
 	if err := yaml.Unmarshal(content, &example); err != nil {
 		t.Fatal(err)
 	}
+	return example.Route
+}
+
+// The page on a stall can come first. The deadline page then waits for its group_interval.
+func TestTheDeadlinePageIsSentInTime(t *testing.T) {
+	if r := exampleRoute(t).of(t, map[string]string{"alertname": "KafkaTransactionNearTimeout", "severity": "critical"}); r.Interval != time.Minute {
+		t.Errorf("it can wait for %v of its last three minutes", r.Interval)
+	}
+}
+
+// An alert that joins another's notification waits for its group_interval. So each group and
+// each application has its own, and only one for all its topics.
+func TestNotificationsAreSeparatePerGroupAndApplication(t *testing.T) {
 	checked := make(map[string]bool)
 	for _, a := range allAlerts(t) {
 		labels := slices.Concat(a.Subject, a.Routing)
@@ -67,7 +82,7 @@ func TestNotificationsAreSeparatePerGroupAndApplication(t *testing.T) {
 			continue
 		}
 		checked[owner] = true
-		got := example.Route.groupBy(t, map[string]string{"alertname": a.Name, "severity": string(a.Severity)})
+		got := exampleRoute(t).of(t, map[string]string{"alertname": a.Name, "severity": string(a.Severity)}).GroupBy
 		if want := []string{"cluster", owner}; !slices.Equal(got, want) {
 			t.Errorf("%s is grouped by %s, want %s", a.Name, strings.Join(got, ", "), strings.Join(want, ", "))
 		}

@@ -16,10 +16,12 @@ route:
         - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers|GroupBlocked).*"]
           group_by: [cluster, application]
           routes:
-            - &page {matchers: [severity = "critical"], receiver: kafka-pager, repeat_interval: 2h}
+            # The deadline page can follow the page on the stall, and may have only 3m left.
+            - {matchers: [severity = "critical"], receiver: kafka-pager, repeat_interval: 2h, group_interval: 1m}
         - matchers: [alertname =~ "KafkaGroup.*"]
           group_by: [cluster, group]
-          routes: [*page]
+          routes:
+            - &page {matchers: [severity = "critical"], receiver: kafka-pager, repeat_interval: 2h}
         - group_by: [cluster, alertname, job]
           routes: [*page]
 

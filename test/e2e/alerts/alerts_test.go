@@ -74,7 +74,7 @@ func begin(t *testing.T) *site {
 	demo := start(t, program.Path(t), "demo", "--web.listen-address=127.0.0.1:0")
 	s.exporter = demo.await(t, `metrics  http://(\S+)/metrics\n`)[1]
 	s.brokers = strings.Split(demo.await(t, `brokers  (\S+)\n`)[1], ",")
-	s.monitor(t, "group_wait: 30s", "group_wait: 1s", "group_interval: 5m", "group_interval: 1s")
+	s.monitor(t, "group_wait: 30s", "group_wait: 1s", "group_interval: 5m", "group_interval: 1s", "group_interval: 1m", "group_interval: 1s")
 	s.crowd = s.startCrowd(t, t.TempDir(), program.Path(t))
 	return s
 }
