@@ -106,7 +106,7 @@ func markers(n int, readable course) []row {
 	return rows
 }
 
-var stories = slices.Concat(basicStories, gapStories, applicationStories, forecastStories)
+var stories = slices.Concat(basicStories, gapStories, applicationStories, forecastStories, settingStories)
 
 var basicStories = []story{
 	{

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
@@ -141,6 +142,8 @@ type exporter struct {
 	// shard holds the labels of its shard, which it reports while sharded.
 	shard   []string
 	sharded present
+	// policy is its configuration of conditions.
+	policy condition.Policy
 
 	held    map[string]memory  // by partition
 	since   map[string]float64 // by what began
@@ -218,7 +221,7 @@ func labels(l map[string]string) string {
 
 func (e *exporter) forget() {
 	e.held, e.since, e.errors = make(map[string]memory), make(map[string]float64), 0
-	e.metrics = metrics.NewExposition(metrics.Options{Now: func() time.Time { return time.Time{} }})
+	e.metrics = metrics.NewExposition(metrics.Options{Now: func() time.Time { return time.Time{} }, Judge: condition.NewTracker(e.policy).Judge})
 }
 
 // target returns the target labels that Prometheus adds.
@@ -412,10 +415,11 @@ func (e *exporter) group(m float64, g group) lag.GroupView {
 		t.Partitions = append(t.Partitions, p)
 	}
 	v.Running = v.Running || g.members != nil && g.members(m) > 0
-	if v.Running && !strings.HasPrefix(g.name, "console-consumer-") {
+	if v.Running && !strings.HasPrefix(g.name, "console-consumer-") && (e.policy.Ephemeral == nil || !e.policy.Ephemeral(g.name)) {
 		e.since["seen "+g.name] = m
 	}
 	_, v.Expected = e.since["seen "+g.name]
+	v.CommitsLastRecord = e.policy.CommitsLastRecord != nil && e.policy.CommitsLastRecord(g.name)
 	v.Topics = []lag.GroupTopicView{t}
 	return v
 }

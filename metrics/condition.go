@@ -25,6 +25,9 @@ func ofBacklog(m Metric, samples func(condition.Backlog, emit)) source {
 	m.Collector = "groups"
 	return atLevel(perTopic, ofConditions(m, func(o *objects, add emit) {
 		for _, l := range o.groups {
+			if o.conditions.Retired[l.object.Name] {
+				continue
+			}
 			for i := range l.object.Topics {
 				g, t := l.object, &l.object.Topics[i]
 				of := func(partitions []lag.GroupPartitionView, partition string) {
@@ -79,7 +82,7 @@ var conditionSources = []source{
 
 	ofConditions(Metric{
 		Name: "kafka_condition_allowance_seconds", Unit: "seconds",
-		Meaning: "Duration of a condition that learned cadence excuses. It applies to the series of kafka_condition_seconds with the same label allowance.",
+		Meaning: "Duration of a condition that a learned or declared cadence excuses. It applies to the series of kafka_condition_seconds with the same label allowance.",
 		Sparse:  "for slow applications and groups",
 	}, func(o *objects, add emit) {
 		for _, key := range slices.Sorted(maps.Keys(o.conditions.Allowances)) {
@@ -89,7 +92,7 @@ var conditionSources = []source{
 
 	ofBacklog(Metric{
 		Name: "kafka_group_unread_offsets", Unit: "offsets",
-		Meaning: "LSO lag that counts against the group's objective: without lone transaction markers and topics that it has left. A lower bound if a partition is unknown. Only a scoped exporter sets the label partition.",
+		Meaning: "LSO lag that counts against the group's objective: without lone transaction markers and topics that it has left. An ephemeral group without members has no sample. A lower bound if a partition is unknown. Only a scoped exporter sets the label partition.",
 	}, func(b condition.Backlog, add emit) { known(b.Offsets, add) }),
 
 	ofBacklog(Metric{

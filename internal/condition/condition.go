@@ -138,6 +138,9 @@ type Set struct {
 	Allowances map[string]time.Duration
 	// UsualLags are the time lags that cadence explains, by group and topic.
 	UsualLags map[Subject]time.Duration
+	// Retired holds the ephemeral groups without members. No memory of the rules can make them
+	// alert, because they have neither dormant conditions nor a backlog.
+	Retired map[string]bool
 	// Forecasts holds what is expected to happen to each group on each topic.
 	Forecasts *forecast.Set
 	// Observed is the time since the tracker's first view.

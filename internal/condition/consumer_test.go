@@ -69,7 +69,8 @@ func (s *spans) add(now time.Duration) {
 // watch runs a consumer and returns when its stopped and lag alerts were due.
 func watch(length time.Duration, settings lag.Policy, objective Objective, behave func(*consumer)) (stopped, lagging spans) {
 	views := lag.Settings{Period: sweepInterval, Policy: settings}.NewTracker()
-	conditions := NewTracker(Policy{StoppedAlertsAfter: alertAfter, FixedStillAfter: settings.FixedStillAfter, Objective: func(string) Objective { return objective }})
+	conditions := NewTracker(Policy{StoppedAlertsAfter: alertAfter, FixedStillAfter: settings.FixedStillAfter,
+		CommitInterval: settings.CommitInterval, CommitsLastRecord: settings.CommitsLastRecord, Objective: func(string) Objective { return objective }})
 	subject := Subject{Group: "g", Topic: "t"}
 	for c := (&consumer{members: 1}); c.now <= length; c.now += sweepInterval {
 		behave(c)

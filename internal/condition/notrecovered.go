@@ -65,11 +65,12 @@ func (m outages) find(s *sweep) {
 			o.seen, o.over = s.Ended, !o.lasts(s, g, t, stopped)
 		}
 		c := Condition{Subject: subject, Detail: owners(g, nil)}
-		if s.lateAfter(g) == s.policy.StillAfter {
-			c.Allowance = slowKey(g.Name) // its commits may be in time by a cadence that only the rules remember
+		fast := s.lateAfter(g) == s.policy.StillAfter
+		if fast {
+			c.Allowance = s.allowanceOf(g, ofSlowness) // its commits may be in time by a cadence that only the rules remember
 		}
 		// The next commit of a slow group is too far off to report it until then.
-		if fast := c.Allowance != ""; !o.over && !o.resumed.IsZero() && (o.drained.IsZero() || fast) {
+		if !o.over && !o.resumed.IsZero() && (o.drained.IsZero() || fast) {
 			c.For, o.reported = s.Ended.Sub(o.since), s.Ended
 			s.add(c)
 		} else if s.Ended.Sub(o.reported) < endedFor {

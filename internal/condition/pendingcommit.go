@@ -34,7 +34,7 @@ func findPendingCommits(s *sweep) {
 			if commit.For >= s.policy.HeldAfter || logStalled {
 				s.add(Condition{
 					Subject: Subject{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition))},
-					For:     commit.For, Allowance: "group/" + g.Name, Detail: owners(g, nil),
+					For:     commit.For, Allowance: s.allowanceOf(g, ofCommits), Detail: owners(g, nil),
 					Excused: !logStalled && commit.For < cadence.LateAfter(s.policy.HeldAfter, usual),
 				})
 			}

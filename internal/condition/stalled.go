@@ -119,13 +119,13 @@ func describe(b *lag.Blocker) string {
 
 func applicationKey(name string) string { return "application/" + name }
 
-// allow sets the allowance of each application with a usual duration: the age up to which
+// allow sets the allowance of each application with a learned duration: the age up to which
 // its transactions are neither late nor at risk of timing out.
 func (m *stalls) allow(s *sweep) {
 	usual := make(map[string]time.Duration)
 	for i := range s.Topics {
 		for j := range s.Topics[i].Partitions {
-			if p := &s.Topics[i].Partitions[j]; p.UsualTransaction.IsKnown() {
+			if p := &s.Topics[i].Partitions[j]; p.UsualTransaction.IsKnown() && s.policy.TransactionDuration(p.Application) == 0 {
 				usual[p.Application] = value(p.UsualTransaction)
 				if b := p.Blocker; b != nil && b.Timeout.IsKnown() {
 					m.timeouts[p.Application] = value(b.Timeout)

@@ -1,7 +1,6 @@
 package condition
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -21,23 +20,19 @@ var Stopped = &Kind{
 		"If it is idle by design, add it to groups.commit_intervals; if it is retired, to alerts.ephemeral_groups.",
 	Meaning: "A group that should be running has records to read and does not commit. It keeps firing until the backlog stops growing.",
 	Runbook: "group-stopped",
-	finder:  func() func(*sweep) { return make(slowGroups).find },
+	finder: func() func(*sweep) {
+		slow := make(slowGroups)
+		return func(s *sweep) {
+			slow.allow(s)
+			findStopped(s)
+		}
+	},
 }
 
 // lastRecordHint names the harmless cause of a lag of one record.
 const lastRecordHint = " It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record."
 
-// Always is an allowance that excuses any duration.
-const Always = 365 * 24 * time.Hour
-
-// slowGroups holds when each group last had an allowance.
-type slowGroups map[string]time.Time
-
-func (m slowGroups) find(s *sweep) {
-	maps.DeleteFunc(m, func(_ string, at time.Time) bool { return s.Ended.Sub(at) > endedFor })
-	for i := range s.Groups {
-		m.allow(s, &s.Groups[i])
-	}
+func findStopped(s *sweep) {
 	for g, t := range s.groupTopics() {
 		late := s.lateAfter(g)
 		stopped := rows(t, func(row *lag.GroupPartitionView) bool {
@@ -53,9 +48,9 @@ func (m slowGroups) find(s *sweep) {
 		for _, row := range stopped {
 			c.For = max(c.For, row.WaitingFor-s.policy.StillAfter)
 		}
-		c.Allowance, c.Dormant = "group/"+g.Name, Dormant(g) && !slices.ContainsFunc(stopped, inState(lag.StateStopped))
+		c.Allowance, c.Dormant = s.allowanceOf(g, ofCommits), Dormant(g) && !slices.ContainsFunc(stopped, inState(lag.StateStopped))
 		if OneRecordBehind(g, t) {
-			c.Allowance, c.Detail = "one-record/"+g.Name, c.Detail+lastRecordHint
+			c.Allowance, c.Detail = s.allowanceOf(g, ofOneRecord), c.Detail+lastRecordHint
 		}
 		s.add(c)
 	}
@@ -77,35 +72,13 @@ func waitOf(stopped []*lag.GroupPartitionView) string {
 	return episode
 }
 
-// allow sets a group's allowances. A short commit interval sets none, because it may be
-// that within one run of a batch job whose period only the rules remember. An allowance
-// that this process withdraws is 0 for a while, so that the rules forget it.
-func (m slowGroups) allow(s *sweep, g *lag.GroupView) {
-	extra := s.lateAfter(g) - s.policy.StillAfter
-	if extra > 0 {
-		m[g.Name] = s.Ended
-	}
-	if _, recently := m[g.Name]; recently && g.CommitInterval.IsKnown() {
-		s.set.Allowances["group/"+g.Name], s.set.Allowances["one-record/"+g.Name], s.set.Allowances[slowKey(g.Name)] = extra, extra, 0
-		if extra > 0 {
-			s.set.Allowances[slowKey(g.Name)] = Always
-		}
-	}
-	if g.CommitsLastRecord {
-		s.set.Allowances["one-record/"+g.Name] = Always
-	}
-}
-
 // lateAfter returns how long a group may have records to read without committing.
 func (s *sweep) lateAfter(g *lag.GroupView) time.Duration {
-	if s.policy.FixedStillAfter != nil && s.policy.FixedStillAfter(g.Name) {
+	if s.policy.FixedStillAfter(g.Name) {
 		return s.policy.StillAfter
 	}
 	return cadence.LateAfter(s.policy.StillAfter, value(g.CommitInterval))
 }
-
-// slowKey is the allowance that marks a group with a long commit interval.
-func slowKey(group string) string { return "slow/" + group }
 
 // Dormant reports whether a group has no members and this process has no evidence that it
 // should run. The rules may know better, because Prometheus has a longer memory.

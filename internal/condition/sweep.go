@@ -33,7 +33,9 @@ type episode struct {
 // add records a condition of the current kind. A condition that continues an episode keeps
 // its start. The result is valid until the next call.
 func (s *sweep) add(c Condition) *Condition {
-	c.Kind = s.kind
+	if c.Kind = s.kind; c.Dormant && s.set.Retired[c.Group] {
+		return &c
+	}
 	k := key{c.Kind, c.Subject}
 	if c.Episode != "" {
 		e, since := s.episodes[k], s.Ended.Add(-c.For)

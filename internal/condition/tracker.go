@@ -52,9 +52,14 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 		t.first = view.Ended
 	}
 	s := &sweep{View: view, policy: &t.policy, episodes: t.episodes, set: &Set{
-		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration),
+		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration), Retired: make(map[string]bool),
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: t.forecasts.Observe(view),
 	}}
+	for i := range view.Groups {
+		if g := &view.Groups[i]; Dormant(g) && t.policy.Ephemeral(g.Name) {
+			s.set.Retired[g.Name] = true
+		}
+	}
 	for i, kind := range Kinds() {
 		if s.kind = kind; view.Failure == "" { // a failed sweep knows nothing, and the state waits for the next
 			t.finders[i](s)

@@ -105,6 +105,7 @@ func policyOf(o collector.Options) condition.Policy {
 	return condition.Policy{
 		HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter,
 		FixedStillAfter: o.Policy.FixedStillAfter, TransactionDuration: o.Policy.TransactionDuration,
+		CommitInterval: o.Policy.CommitInterval, CommitsLastRecord: o.Policy.CommitsLastRecord, Ephemeral: o.Policy.Ephemeral,
 	}
 }
 
