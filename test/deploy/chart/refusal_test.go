@@ -36,6 +36,8 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		{"pod security", `securityContext: {privileged: true}`, []string{"additional properties 'securityContext' not allowed"}},
 
 		{"no image", `image: {repository: ""}`, []string{"image.repository is not set: name the image"}},
+		{"taken label", `config: {cluster_label: topic}`, []string{"cluster_label must be an unused label name"}},
+		{"invalid label", `config: {cluster_label: a-b}`, []string{"cluster_label must be an unused label name"}},
 		{"no brokers", `config: {kafka: {brokers: []}}`, []string{"config: kafka.brokers is empty: list at least one host:port"}},
 		{"an instance without brokers", `instances: {a: {config: {kafka: {brokers: []}}}}`, []string{"instances.a.config: kafka.brokers is empty"}},
 		{"what the chart sets", `config: {web: {listen_address: [":1"]}}`, []string{"config: web.listen_address is set by the chart: remove it and use the values port and web.existingSecret"}},

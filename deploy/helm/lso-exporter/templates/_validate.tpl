@@ -70,6 +70,8 @@ at, the prefix of messages. No message quotes a value.
     {{ $key }} must be an http or https URL without credentials
   {{- else if and (eq $key "alerts.runbooks") (not (hasSuffix "/" $value)) }}
     {{ $key }} must end with a slash
+  {{- else if and (eq $key "cluster_label") (or (not (regexMatch `^[a-zA-Z]\w*$` $value)) (has $value (list "job" "instance" "topic" "partition" "group"))) }}
+    {{ $key }} must be an unused label name of letters, digits and underscores, such as kafka_cluster
   {{- else if and (eq $key "scope.host") (not (regexMatch `^(\d+(\.\d+){3}|[[:xdigit:]]*:[[:xdigit:]:.]+)$` $value)) }}
     {{ $key }} must be an IP address, such as ${POD_IP}
   {{- else if and (eq $key "web.telemetry_path") (or (not (regexMatch `^(/[\w.~-]+)+$` $value)) (regexMatch `^/(healthz|readyz|config|api/report)$` $value)) }}
