@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/api"
 )
 
@@ -40,7 +41,13 @@ func NewClustersHandler(clusters []Cluster, metrics http.Handler) http.Handler {
 	mux.Handle("GET /healthz", handlers[all[0].Cluster])
 	mux.HandleFunc("GET /readyz", all.serveReadiness)
 	mux.Handle("GET /{$}", secured(http.HandlerFunc(all.serveIndex)))
-	mux.HandleFunc("GET /api/", func(w http.ResponseWriter, _ *http.Request) {
+	mux.HandleFunc("GET /api/", func(w http.ResponseWriter, r *http.Request) {
+		if name, found := all.onlyHeldBack(r); found {
+			// http.Redirect would make it absolute, which breaks under a path prefix.
+			w.Header().Set("Location", "../clusters/"+url.PathEscape(name)+"/api/report?"+r.URL.RawQuery)
+			w.WriteHeader(http.StatusTemporaryRedirect)
+			return
+		}
 		api.Fail(w, http.StatusNotFound, errors.New("this exporter monitors several clusters: use /clusters/NAME/api/"))
 	})
 	mux.HandleFunc("GET /clusters/{name}/{route...}", func(w http.ResponseWriter, r *http.Request) {
@@ -54,6 +61,28 @@ func NewClustersHandler(clusters []Cluster, metrics http.Handler) http.Handler {
 		h.ServeHTTP(w, r)
 	})
 	return mux
+}
+
+// onlyHeldBack returns the one cluster in which a report's selection is held back. The command
+// in an alert names no cluster, and this is the one that the alert means.
+func (f fleet) onlyHeldBack(r *http.Request) (name string, found bool) {
+	selection, selects := selectionOf(r.URL.Query())
+	if r.URL.Path != "/api/report" || !selects || r.URL.Query().Get("cluster") != "" {
+		return "", false
+	}
+	var held []string
+	for _, s := range f {
+		if s.ReportOn == nil {
+			continue
+		}
+		if report := s.ReportOn(selection); report != nil && report.Status == diagnose.HeldBack {
+			held = append(held, s.Cluster)
+		}
+	}
+	if len(held) != 1 {
+		return "", false
+	}
+	return held[0], true
 }
 
 // fleet serves the routes that cover all clusters.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -129,14 +130,20 @@ func (s *Status) serveReport(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	report := s.Report()
-	if selects := q.Has("group") || q.Has("topic") || q.Has("transaction") || q.Has("application"); selects && s.ReportOn != nil {
-		report = s.ReportOn(diagnose.Selection{Groups: q["group"], Topics: q["topic"], TransactionalIDs: q["transaction"], Applications: q["application"]})
+	if selection, selects := selectionOf(q); selects && s.ReportOn != nil {
+		report = s.ReportOn(selection)
 	}
 	if view := s.View(); report == nil || view != nil && view.Expired(s.Now()) {
 		http.Error(w, s.snapshot().NotReady, http.StatusServiceUnavailable)
 		return
 	}
 	render(w, "application/json", report.JSON)
+}
+
+// selectionOf returns the selection of a report, and whether the query has one.
+func selectionOf(q url.Values) (s diagnose.Selection, selects bool) {
+	s = diagnose.Selection{Groups: q["group"], Topics: q["topic"], TransactionalIDs: q["transaction"], Applications: q["application"]}
+	return s, len(s.Groups)+len(s.Topics)+len(s.TransactionalIDs)+len(s.Applications) > 0
 }
 
 // unknownCluster responds to a request for another cluster with the names of the monitored ones.

@@ -154,8 +154,14 @@ func TestReloadDuringAnIncident(t *testing.T) {
 			t.Errorf("a series has the default label:\n%s", page)
 		}
 		r.diagnoseExporter("--cluster=blue", "--topic=orders").mustSay(t, 1, `^HELD BACK`)
-		if d := r.diagnoseExporter(); !strings.Contains(d.stderr, "select one with --cluster") {
+		// The command in an alert names no cluster.
+		if d := r.diagnoseExporter("--group=billing"); d.status != 1 || !strings.HasPrefix(d.stdout, "HELD BACK") || !strings.Contains(d.stderr, `this report is on "blue"`) {
 			t.Errorf("%+v", d)
+		}
+		for _, selection := range [][]string{nil, {"--group=other"}} {
+			if d := r.diagnoseExporter(selection...); !strings.Contains(d.stderr, "select one with --cluster") {
+				t.Errorf("%v: %+v", selection, d)
+			}
 		}
 		r.writer("sink").ProducerID(t.Context()) // fences the producer
 		if line := r.next("incident ended"); line["cluster"] != "blue" {

@@ -136,7 +136,7 @@ func queryExporter(p *cli.Process, settings *config.Flags, flags *diagnoseFlags)
 	}
 	report, err := monitor.AskExporter(p.Stop, client, exporter, c.Cluster, diagnose.Selection{
 		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Applications: flags.applications,
-	})
+	}, warnTo(p))
 	return printReport(p, flags, report, err)
 }
 

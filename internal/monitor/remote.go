@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -58,18 +59,22 @@ func HTTPClient(file string) (*http.Client, error) {
 }
 
 // AskExporter returns a running exporter's report on a selection. Unless cluster is empty,
-// the exporter must monitor a cluster of that name.
-func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluster string, s diagnose.Selection) (*diagnose.Report, error) {
+// the exporter must monitor a cluster of that name. warn receives the name if the exporter
+// chooses among several.
+func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluster string, s diagnose.Selection, warn func(string)) (*diagnose.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, remoteTimeout)
 	defer cancel()
 	query := url.Values{"group": s.Groups, "topic": s.Topics, "transaction": s.TransactionalIDs, "application": s.Applications, "cluster": {cluster}}.Encode()
 	root := strings.TrimSuffix(base.String(), "/")
-	status, body, err := get(ctx, client, root+"/api/report?"+query)
+	status, body, final, err := get(ctx, client, root+"/api/report?"+query)
+	if route := clusterRoute.FindStringSubmatch(strings.TrimPrefix(final, base.Path)); route != nil {
+		warn(fmt.Sprintf("the exporter monitors several clusters; this report is on %q, the only one in which the selection is held back", route[1]))
+	}
 	if err == nil && status == http.StatusNotFound && strings.Contains(string(body), "several clusters") {
 		if cluster == "" {
 			return nil, fmt.Errorf("the exporter at %s monitors several clusters; select one with --cluster", base)
 		}
-		status, body, err = get(ctx, client, root+"/clusters/"+url.PathEscape(cluster)+"/api/report?"+query)
+		status, body, _, err = get(ctx, client, root+"/clusters/"+url.PathEscape(cluster)+"/api/report?"+query)
 	}
 	var report diagnose.Report
 	switch {
@@ -87,18 +92,22 @@ func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluste
 	return &report, nil
 }
 
-func get(ctx context.Context, client *http.Client, address string) (status int, body []byte, err error) {
+// clusterRoute matches the report of one of several clusters, below the exporter's URL.
+var clusterRoute = regexp.MustCompile(`^/?clusters/(.+)/api/report$`)
+
+// get also returns the path that responded, which differs after a redirect.
+func get(ctx context.Context, client *http.Client, address string) (status int, body []byte, path string, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return 0, nil, err
+		return 0, nil, "", err
 	}
 	response, err := client.Do(request)
 	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return 0, nil, failed.Err // without the long URL
+		return 0, nil, "", failed.Err // without the long URL
 	} else if err != nil {
-		return 0, nil, err
+		return 0, nil, "", err
 	}
 	defer response.Body.Close()
 	body, err = io.ReadAll(io.LimitReader(response.Body, largestReport))
-	return response.StatusCode, body, err
+	return response.StatusCode, body, response.Request.URL.Path, err
 }
