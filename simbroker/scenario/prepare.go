@@ -71,6 +71,9 @@ func (p *Play) restore(ctx context.Context) error {
 		if err == nil && code != 0 {
 			err = fmt.Errorf("reset %s: %s", name, p.refused(code, message))
 		}
+		if err == nil { // or the next scenario finds it still in force, and does not set it
+			err = p.awaitConfig(ctx, Property{Name: name}, func(int32) (kmsg.ConfigResourceType, string) { return kmsg.ConfigResourceTypeBroker, "" })
+		}
 		errs = append(errs, err)
 	}
 	if disturbed {
