@@ -68,8 +68,10 @@ func (l *live) sendOffset(cl *kgo.Client, offset int64) {
 	added, err := (&kmsg.AddOffsetsToTxnRequest{TransactionalID: transactionalID, ProducerID: id, ProducerEpoch: epoch, Group: "group"}).RequestWith(l.ctx, cl)
 	l.must(err)
 	l.must(kerr.ErrorForCode(added.ErrorCode))
+	topics, err := l.admin.ListTopics(l.ctx, elsewhere) // from Kafka 4.4, the request has the topic's ID
+	l.must(err)
 	sent, err := (&kmsg.TxnOffsetCommitRequest{TransactionalID: transactionalID, ProducerID: id, ProducerEpoch: epoch, Group: "group", Generation: -1,
-		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: elsewhere, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}},
+		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: elsewhere, TopicID: topics[elsewhere].ID, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}},
 	}).RequestWith(l.ctx, cl)
 	l.must(err)
 	l.must(kerr.ErrorForCode(sent.Topics[0].Partitions[0].ErrorCode))
