@@ -118,7 +118,11 @@ const tieredPartitions = 400
 // group g has yet to read.
 func startTiered(t *testing.T) *realKafka {
 	version, plugin := kafka.Version(t), t.TempDir()
-	if out, err := exec.Command("mvn", "-q", "-B", "dependency:copy", "-DoutputDirectory="+plugin, "-Dartifact=org.apache.kafka:kafka-storage:"+version+":jar:test").CombinedOutput(); err != nil {
+	classifier := "test"
+	if strings.HasPrefix(version, "4.4.") {
+		classifier = "test-fixtures"
+	}
+	if out, err := exec.Command("mvn", "-q", "-B", "dependency:copy", "-DoutputDirectory="+plugin, "-Dartifact=org.apache.kafka:kafka-storage:"+version+":jar:"+classifier).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	k := startRealKafka(t, kafka.Config{Version: version, Brokers: 1, JVM: []string{"-Xmx1g"}, Properties: map[string]string{

@@ -71,6 +71,9 @@ var Tools = map[string]string{
 // takes.
 func WriteScripts(ctx context.Context, folder, version string) error {
 	for name, class := range Tools {
+		if name == "kafka-configs.sh" && strings.HasPrefix(version, "4.4.") {
+			class = "org.apache.kafka.tools.ConfigCommand"
+		}
 		command, err := Command(ctx, version, class)
 		if err != nil {
 			return err
