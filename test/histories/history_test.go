@@ -36,7 +36,7 @@ func everyday() int {
 	if n, err := strconv.Atoi(os.Getenv("LSO_HISTORIES")); err == nil {
 		return n
 	}
-	return 5
+	return 8
 }
 
 // temper is how rough a history is, and with it what is promised in it.

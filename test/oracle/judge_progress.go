@@ -212,7 +212,7 @@ func (v *verdict) hwmAge(s sample) {
 				}
 			}
 		}
-		slack := moment(max(2*v.scrape.Period, time.Duration(s.value/7*float64(time.Second))) + time.Second)
+		slack := v.ageSlack(s)
 		age := moment(s.value * float64(time.Second))
 		if age >= least-slack && (most == never || age <= most+slack) {
 			return
@@ -259,9 +259,32 @@ func (v *verdict) lsoAge(s sample) {
 	commit, _ := v.page.get(committed, r)
 	at, shown := v.life.unreadable[r]
 	unreadable := shown && at == commit || looked && n < lag
-	if age, ok := v.page.get(hwmAge, r); v.show(hwmAge) && (!ok || s.value > age || s.value < age && !unreadable) {
+	if age, ok := v.page.get(hwmAge, r); v.show(hwmAge) && (!ok || s.value > age || s.value < age && !unreadable && !v.ofLaterRecord(s)) {
 		v.wrong(s, fmt.Sprint(age), "two ages of one record differ")
 	}
+}
+
+// ofLaterRecord reports whether an age can be that of a record after markers and aborted
+// records. The exporter finds such a record before it has counted the whole readable lag.
+// The age is then at least that of the first record that is certainly delivered.
+func (v *verdict) ofLaterRecord(s sample) bool {
+	r := refOf(s)
+	position, watched := v.position(r), v.life.watched[ref{topic: r.topic, partition: r.partition}]
+	return slices.ContainsFunc(v.partitions(s), func(p *partition) bool {
+		i := slices.IndexFunc(p.delivered, func(w written) bool { return w.next > position })
+		switch {
+		case p.lossy <= v.e || i < 0:
+			return true
+		case p.delivered[i].base <= position:
+			return false
+		}
+		return watched == nil || moment(s.value*float64(time.Second))+v.ageSlack(s) >= v.s-max(momentOf(p.delivered[i].act.Answered), watched.since)
+	})
+}
+
+// ageSlack is the documented accuracy of an age.
+func (v *verdict) ageSlack(s sample) moment {
+	return moment(max(2*v.scrape.Period, time.Duration(s.value/7*float64(time.Second))) + time.Second)
 }
 
 func (v *verdict) topicHWMAge(s sample) { v.greatest(s, hwmAge) }

@@ -78,3 +78,21 @@ func TestAgeOfUnreadRecords(t *testing.T) {
 		}
 	}
 }
+
+// The age up to the LSO skips aborted records and markers, and nothing else.
+func TestAgeAfterAbortedRecords(t *testing.T) {
+	const labels = `{group="g",topic="t",partition="0"} `
+	page := restingPage + "kafka_group_partition_hwm_lag_seconds" + labels + "80\nkafka_group_partition_lso_lag_seconds" + labels + "75\n"
+	for _, committed := range []bool{false, true} {
+		acts := slices.Concat(resting()[:2], []Act{
+			did(Append, -80, Act{Topic: "t", Records: 5, Acks: -1, TransactionalID: "x"}),
+			did(EndTransaction, -78, Act{TransactionalID: "x", Committed: committed}),
+			did(CompleteTransaction, -77, Act{TransactionalID: "x"}),
+			did(Append, -75, Act{Topic: "t", Offset: 6, Records: 4, Acks: -1}),
+		}, resting()[3:])
+		found := judgeAt(t, acts, page)
+		if refused := slices.ContainsFunc(found, func(v Violation) bool { return v.Rule == "two ages of one record differ" }); refused != committed {
+			t.Errorf("committed %t: found %v", committed, found)
+		}
+	}
+}

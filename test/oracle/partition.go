@@ -37,6 +37,9 @@ type partition struct {
 	// of the batch that begins there.
 	batchEnds map[int64]int64
 
+	// delivered holds the batches that a read_committed consumer certainly gets, in order.
+	delivered []written
+
 	spans   []span
 	latest  []moment // of spans[:i+1], the latest closing: for cutting a search short
 	wild    []window // open transactions whose first offset is not known
@@ -123,6 +126,9 @@ func (p *partition) rebuild(f *fleet, acts []written, markers map[string][]int64
 	p.stamp(f, log, known, unsure, closings)
 	p.pin(acts, log, known, closings)
 	p.batchEnds = batchEnds(log, known, unsure)
+	p.delivered = slices.DeleteFunc(slices.Clone(known), func(w written) bool {
+		return w.act.TransactionalID != "" && (w.txn == nil || !w.txn.committed || !w.txn.responded)
+	})
 	return nil
 }
 
