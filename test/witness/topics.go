@@ -166,8 +166,8 @@ func (x exchange) deleteRecords(req *kmsg.DeleteRecordsRequest, resp *kmsg.Delet
 				act.Offset = reply.LowWatermark
 				x.record(act)
 				x.starts[at] = start{act.Offset, x.responded}
-			case responded && reply.ErrorCode == 0: // something had moved it further before
-				x.sawStart(at, reply.LowWatermark)
+			case responded && reply.ErrorCode == 0: // it was further already, and this is the lowest replica's
+				x.sawStartSomewhere(at, reply.LowWatermark)
 			case p.Offset == toHighWatermark: // a later observation determines it
 			case responded && reply.ErrorCode == requestTimedOut:
 				act.Kind = oracle.LogStart

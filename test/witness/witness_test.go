@@ -216,7 +216,7 @@ func TestDeletionsByTheirAnswers(t *testing.T) {
 	perhaps, alone, observed := everywhere, everywhere, everywhere
 	perhaps.Answered = time.Time{}
 	alone.Kind = oracle.LogStart
-	observed.Kind, observed.Offset = oracle.LogStart, 9
+	observed.Kind, observed.Offset, observed.Answered = oracle.LogStart, 9, time.Time{} // the leader may be further
 	for _, tt := range []struct {
 		name string
 		to   int64
