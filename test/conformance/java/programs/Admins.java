@@ -200,9 +200,11 @@ final class Admins {
         Kafka.attempt("set", () -> alter(admin, topic, "retention.ms", "5000", AlterConfigOp.OpType.SET));
         Kafka.attempt("append", () -> alter(admin, topic, "cleanup.policy", "compact", AlterConfigOp.OpType.APPEND));
         Kafka.attempt("append to what is no list", () -> alter(admin, topic, "retention.ms", "1", AlterConfigOp.OpType.APPEND));
+        Kafka.await("the appended policy", () -> settings(admin, topic).contains("compact"));
         Kafka.tell("settings", () -> settings(admin, topic));
         Kafka.attempt("subtract", () -> alter(admin, topic, "cleanup.policy", "delete", AlterConfigOp.OpType.SUBTRACT));
         Kafka.attempt("delete", () -> alter(admin, topic, "retention.ms", "", AlterConfigOp.OpType.DELETE));
+        Kafka.await("the deletion", () -> !settings(admin, topic).contains("retention.ms"));
         Kafka.tell("settings", () -> settings(admin, topic));
         Kafka.tell("settings of none", () -> settings(admin, new ConfigResource(ConfigResource.Type.TOPIC, "admins-none")));
         Kafka.tell("elect", () -> elected(admin, ElectionType.PREFERRED));
