@@ -192,8 +192,10 @@ func (e *heldExporter) next(n int) {
 	e.exposition.ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	page := w.Body.String()
 	const series = "\nkafka_partition_blocking_transaction_info{"
-	if n, want := strings.Count(page, series), idOf(n-1); n != 1 || strings.Count(page, idLabel(want)) != 1 || strings.Count(page, "transactional_id=") != 1 {
-		e.k.b.Fatalf("%d series, and not of %s alone", n, want)
+	// Its conditions have the ID too.
+	want := idOf(n - 1)
+	if infos, own, all := strings.Count(page, series), strings.Count(page, idLabel(want)), strings.Count(page, `transactional_id="`+application(want)); infos != 1 || own == 0 || own != all {
+		e.k.b.Fatalf("%d info series, and %d of %d series with an ID have %s", infos, own, all, want)
 	}
 	e.end()
 	e.end = end
