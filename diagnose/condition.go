@@ -10,6 +10,9 @@ import (
 
 const runbooks = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/"
 
+// runbookOf returns the URL of the runbook of a kind's alert.
+func runbookOf(k *condition.Kind) string { return runbooks + k.Runbook + ".md" }
+
 // Condition is one thing that is wrong with one subject (docs/concepts/conditions.md). Its
 // alert fires once it has held for that alert's threshold.
 type Condition struct {
@@ -38,7 +41,7 @@ type Condition struct {
 func newCondition(c *condition.Condition, explained bool) Condition {
 	out := Condition{
 		Condition: c.Kind.Name, Alert: c.Kind.Alert, Group: c.Group, Topic: c.Topic, Application: c.Application + c.Cause.Application,
-		Seconds: c.For.Seconds(), Meaning: []string{c.Kind.Impact}, NextStep: c.Kind.NextStep, Runbook: runbooks + c.Kind.Runbook + ".md", Explained: explained,
+		Seconds: c.For.Seconds(), Meaning: []string{c.Kind.Impact}, NextStep: c.Kind.NextStep, Runbook: runbookOf(c.Kind), Explained: explained,
 	}
 	if c.Detail != "" {
 		out.Meaning = append(out.Meaning, c.Detail)

@@ -47,13 +47,13 @@ func (r *reporter) explainGroup(f *Group) {
 		f.meaning("The cause is an unclean leader election, a re-created topic, or offsets copied from another cluster.")
 		f.remedy("Resetting to the latest offset skips every record that the group has not read. If that is acceptable, stop its members and replace --dry-run with --execute:")
 		f.Commands = append(f.Commands, r.groupsTool(f, "--reset-offsets")+" --to-latest --dry-run")
-		f.Runbook = runbooks + condition.Ahead.Runbook + ".md"
+		f.Runbook = runbookOf(condition.Ahead)
 	case KindLost:
 		most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost })
 		f.Headline = fmt.Sprintf("%s on %s has lost up to %s: they were removed from the log before it read them", who, where, count(most, "offset"))
 		f.meaning("Its committed offset stays below the log start offset. Its consumers will continue according to auto.offset.reset.")
 		f.remedy("If the group should run, increase the topic's retention before more is lost. Then find out why it stopped.")
-		f.Runbook = runbooks + condition.Lost.Runbook + ".md"
+		f.Runbook = runbookOf(condition.Lost)
 	case KindBlocked:
 		f.Headline = fmt.Sprintf("%s on %s is blocked: an open transaction makes %s unreadable", who, where, lagOf(f.HWMLag, "offset"))
 		f.meaning("The group continues as soon as the last stable offset moves.")
