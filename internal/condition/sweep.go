@@ -31,7 +31,8 @@ type episode struct {
 }
 
 // add records a condition of the current kind. A condition that continues an episode keeps
-// its start. The result is valid until the next call.
+// its start, and a dormant one of a retired group is dropped. The result is valid until the
+// next call.
 func (s *sweep) add(c Condition) *Condition {
 	if c.Kind = s.kind; c.Dormant && s.set.Retired[c.Group] {
 		return &c

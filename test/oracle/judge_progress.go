@@ -282,7 +282,7 @@ func (v *verdict) ofLaterRecord(s sample) bool {
 	})
 }
 
-// ageSlack is the documented accuracy of an age.
+// ageSlack is how far an age may be from the true one.
 func (v *verdict) ageSlack(s sample) moment {
 	return moment(max(2*v.scrape.Period, time.Duration(s.value/7*float64(time.Second))) + time.Second)
 }

@@ -730,7 +730,7 @@ var table = []row{
 			req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "no.version", MaxVersionLevel: 1, UpgradeType: 1}}
 			return req
 		},
-		// Kafka 3.9 has the error of an update in its result instead of at the top.
+		// Kafka 3.9 returns the error code per feature, and 0 as the top-level error code.
 		show: func(resp kmsg.Response) string { return strings.TrimPrefix(codes(resp), "0 ") },
 		want: []response{{"", "31"}, {"ALTER_CONFIGS cluster", "31"}, {"ALTER cluster", "95"}},
 	},
