@@ -213,15 +213,20 @@ func (c *classifier) inputs(topic string, p *PartitionView, m *commitTracker, re
 	s.stalled, s.readUncommitted = p.Held(c.tracker.settings.Policy.HeldAfter), readUncommitted
 
 	read, tracked := c.partition(topic, p.Number)
+	fetched := m.fetched()
 	for i := range read.Fetches {
-		f, none := &read.Fetches[i], m.fetched.found(&s).committed == 0
-		if m.fetched.record(f, &s, c.tracker.sweeps) && none && f.Committed > 0 {
+		f, none := &read.Fetches[i], fetched.found(&s).committed == 0
+		if !fetched.record(f, &s, c.tracker.sweeps) {
+			continue
+		}
+		m.fetches = new(fetched)
+		if none && f.Committed > 0 {
 			m.readableFrom = f.From + Offset(f.Empty)
 		}
 	}
-	s.found, s.recordAhead = m.fetched.found(&s), tracked.hasRecordFrom(s.position())
-	if m.fetched.covers(&s) && !s.recordSeen() && m.fetched.from <= max(m.committed, m.emptyUntil) {
-		m.emptyUntil = m.fetched.until
+	s.found, s.recordAhead = fetched.found(&s), tracked.hasRecordFrom(s.position())
+	if fetched.covers(&s) && !s.recordSeen() && fetched.from <= max(m.committed, m.emptyUntil) {
+		m.emptyUntil = fetched.until
 	}
 	s.lostNoRecords = m.emptyUntil >= s.logStart
 	return s
@@ -292,13 +297,13 @@ func (g *Group) assigns() bool {
 // group may have advanced between sweeps.
 func (r *GroupPartitionView) setBlocked(m *commitTracker, at time.Time, stalledFor time.Duration) {
 	if r.State != StateBlocked {
-		m.blocked = time.Time{}
+		m.blocked = nil
 		return
 	}
-	if m.blocked.IsZero() || m.blocked.Before(at.Add(-stalledFor)) {
-		m.blocked = at
+	if m.blocked == nil || m.blocked.Before(at.Add(-stalledFor)) {
+		m.blocked = new(at)
 	}
-	r.BlockedFor = Known(at.Sub(m.blocked))
+	r.BlockedFor = Known(at.Sub(*m.blocked))
 }
 
 // dropHistories drops the history that no group needs. An incomplete sweep may lack

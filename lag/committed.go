@@ -49,14 +49,15 @@ type topicCommitsTracker struct {
 	uncommitted time.Time
 }
 
-// commitTracker is the state of one committed offset.
+// commitTracker is the state of one committed offset. A cluster can have millions, so what
+// only a few of them need is behind a pointer.
 type commitTracker struct {
 	committed Offset
 	read      time.Time     // when it was last read; zero: never
 	watched   time.Duration // how long it was observed unchanged
 	waited    time.Duration // the last part of watched in which there was something to read
-	blocked   time.Time     // since when the group is blocked here; zero if it is not
-	fetched   fetchTracker
+	blocked   *time.Time    // since when the group is blocked here; nil if it is not
+	fetches   *fetchTracker // nil before the first Fetch
 	// emptyUntil is the end of a range after committed that is known to hold no record.
 	emptyUntil Offset
 	// readableFrom is the first offset that may hold a committed record, or 0.
@@ -71,6 +72,14 @@ type commitTracker struct {
 	works        bool // it was seen to move, or with nothing to read
 	oneLeft      bool // it is stopped with exactly one record to read
 	oneLeftAgain bool // so it was before its last commit, and it has not caught up since
+}
+
+// fetched returns a copy of what fetches have found.
+func (m *commitTracker) fetched() fetchTracker {
+	if m.fetches == nil {
+		return fetchTracker{}
+	}
+	return *m.fetches
 }
 
 // observe applies the committed offset that a sweep read. Only observed time counts: a

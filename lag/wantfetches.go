@@ -67,23 +67,24 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 		m = *u.commit
 		m.observe(u.committed, sample.Ended, &t.settings, 0)
 	}
+	fetched := m.fetched()
 	waiting := m.waited >= t.settings.StillAfter || t.settings.Policy.FetchEarly && m.waited > 0
 	// A range without records is followed in every sweep: its producer may abort everything.
-	empty := m.emptyUntil > u.position && m.emptyUntil == m.fetched.until
+	empty := m.emptyUntil > u.position && m.emptyUntil == fetched.until
 	if !waiting && !empty && u.tracked.stalledFor(u) < t.settings.StalledAfter {
 		return c, false
 	}
 	s := inputsAt(u.committed, &u.view)
 	s.readUncommitted = u.readUncommitted
-	s.found, s.recordAhead = m.fetched.found(&s), u.tracked.hasRecordFrom(u.position)
-	if !m.fetched.wanted(&s, t.sweeps+1) {
+	s.found, s.recordAhead = fetched.found(&s), u.tracked.hasRecordFrom(u.position)
+	if !fetched.wanted(&s, t.sweeps+1) {
 		return c, false
 	}
-	c = fetchCandidate{requested: m.fetched.requested, WantedFetch: WantedFetch{
-		Topic: u.topic, Partition: u.partition.Number, From: m.fetched.next(&s), Large: m.fetched.large && m.fetched.from == u.position,
+	c = fetchCandidate{requested: fetched.requested, WantedFetch: WantedFetch{
+		Topic: u.topic, Partition: u.partition.Number, From: fetched.next(&s), Large: fetched.large && fetched.from == u.position,
 	}}
 	_, c.Uncommitted = s.fetchEnd()
-	c.urgent = u.live && !s.recordSeen() && (m.fetched.requested == 0 || t.sweeps%fairSweeps != 0)
+	c.urgent = u.live && !s.recordSeen() && (fetched.requested == 0 || t.sweeps%fairSweeps != 0)
 	return c, true
 }
 

@@ -130,9 +130,11 @@ const maxNamed = 10
 // owners names a group's affected partitions and the members that they are assigned to.
 func owners(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
 	var numbers, members []string
-	for _, row := range affected {
-		numbers = append(numbers, strconv.Itoa(int(row.Partition)))
-		if m := row.Owner; m != nil && len(members) <= maxNamed {
+	for i, row := range affected {
+		if i <= maxNamed {
+			numbers = append(numbers, strconv.Itoa(int(row.Partition)))
+		}
+		if m := row.Owner; m != nil && len(members) <= maxNamed && (i == 0 || m != affected[i-1].Owner) {
 			if member := text(m.ClientID) + " at " + text(strings.TrimPrefix(m.Host, "/")); !slices.Contains(members, member) {
 				members = append(members, member)
 			}
