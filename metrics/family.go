@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 )
@@ -42,6 +43,11 @@ type labelled[T any] struct {
 // declare returns the source of a metric about the objects that pick selects. base
 // names their labels, and extra the metric's further ones.
 func declare[T any](m Metric, base, extra []string, pick func(*objects) []labelled[T], samples func(T, emit)) source {
+	return declareSeq(m, base, extra, func(o *objects) iter.Seq[labelled[T]] { return slices.Values(pick(o)) }, samples)
+}
+
+// declareSeq is declare for objects that are not stored in a list.
+func declareSeq[T any](m Metric, base, extra []string, pick func(*objects) iter.Seq[labelled[T]], samples func(T, emit)) source {
 	m.Labels, m.Cluster = slices.Concat(base, extra), true
 	return source{Metric: m, each: func(o *objects, yield func([]*label, float64)) {
 		var labels, extended []*label
@@ -64,7 +70,7 @@ func declare[T any](m Metric, base, extra []string, pick func(*objects) []labell
 			sortPairs(extended)
 			yield(extended, value)
 		}
-		for _, l := range pick(o) {
+		for l := range pick(o) {
 			labels = l.labels
 			samples(l.object, add)
 		}

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"iter"
 	"strconv"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -29,7 +30,8 @@ func ofGroupTopic(m Metric, samples func(*lag.GroupTopicView, emit), extra ...st
 // ofGroupPartition declares a metric of each group and partition.
 func ofGroupPartition(m Metric, samples func(*lag.GroupPartitionView, emit)) source {
 	m.Collector = "groups"
-	s := declare(m, groupPartitionLabels, nil, func(o *objects) []labelled[*lag.GroupPartitionView] { return o.groupPartitions }, samples)
+	s := declareSeq(m, groupPartitionLabels, nil,
+		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] { return o.partitionsOf(o.detailedTopics) }, samples)
 	s.level = perPartition
 	return s
 }

@@ -79,13 +79,17 @@ func (o *objects) setGroupStates(sidecar bool) {
 }
 
 func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView, sidecar bool) {
+	var group, topic *label
 	for i := range rows {
 		row := &rows[i]
 		hidden := row.State == lag.StateInactive && row.HasUnread && t.State == lag.StateBlocked
 		if row.State == "" || !sidecar && !hidden && row.State != lag.StateStopped {
 			continue
 		}
-		labels := o.labels(o.pair("group", g.Name), o.partition(row.Partition), o.pair("topic", t.Topic))
+		if group == nil {
+			group, topic = o.pair("group", g.Name), o.pair("topic", t.Topic)
+		}
+		labels := o.labels(group, o.partition(row.Partition), topic)
 		o.partitionStates = append(o.partitionStates, labelled[lag.GroupState]{row.State, labels})
 		if interval, ok := g.CommitInterval.Get(); ok && sidecar {
 			o.partitionIntervals = append(o.partitionIntervals, labelled[time.Duration]{interval, labels})

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -156,8 +157,10 @@ var kafkaExporterSources = []source{
 
 func ofConsumerGroupPartition(m Metric, samples func(*lag.GroupPartitionView, emit)) source {
 	m.Collector = "groups"
-	s := declare(m, []string{"consumergroup", "topic", "partition"}, nil,
-		func(o *objects) []labelled[*lag.GroupPartitionView] { return asConsumerGroup(o.groupPartitions) }, samples)
+	s := declareSeq(m, []string{"consumergroup", "topic", "partition"}, nil,
+		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] {
+			return o.partitionsOf(asConsumerGroup(o.detailedTopics))
+		}, samples)
 	s.level = perPartition
 	return s
 }

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"time"
@@ -13,23 +14,23 @@ import (
 
 // objects holds the parts of a view that have samples, each with its labels.
 type objects struct {
-	views           []labelled[*lag.View]
-	clusters        []labelled[*lag.Cluster]
-	brokers         []labelled[*lag.Broker]
-	checks          []labelled[*lag.Check]
-	idCounts        []labelled[*lag.IDCount]
-	completing      []labelled[*lag.Completion]
-	topics          []labelled[*lag.TopicView]
-	partitions      []labelled[*lag.PartitionView]
-	cadenced        []labelled[*lag.PartitionView] // with a usual transaction duration
-	blocked         []labelled[*lag.PartitionView] // held by a transaction
-	named           []labelled[*lag.PartitionView] // the blocked ones within MaxBlockingTransactions
-	cut             int                            // how many exceed it; 0 or less for none
-	groups          []labelled[*lag.GroupView]
-	groupTopics     []labelled[*lag.GroupTopicView]
-	groupPartitions []labelled[*lag.GroupPartitionView]
-	pending         []labelled[*lag.PendingCommit]
-	shares          []labelled[*lag.ShareView]
+	views          []labelled[*lag.View]
+	clusters       []labelled[*lag.Cluster]
+	brokers        []labelled[*lag.Broker]
+	checks         []labelled[*lag.Check]
+	idCounts       []labelled[*lag.IDCount]
+	completing     []labelled[*lag.Completion]
+	topics         []labelled[*lag.TopicView]
+	partitions     []labelled[*lag.PartitionView]
+	cadenced       []labelled[*lag.PartitionView] // with a usual transaction duration
+	blocked        []labelled[*lag.PartitionView] // held by a transaction
+	named          []labelled[*lag.PartitionView] // the blocked ones within MaxBlockingTransactions
+	cut            int                            // how many exceed it; 0 or less for none
+	groups         []labelled[*lag.GroupView]
+	groupTopics    []labelled[*lag.GroupTopicView]
+	detailedTopics []labelled[*lag.GroupTopicView] // those whose partitions are shown
+	pending        []labelled[*lag.PendingCommit]
+	shares         []labelled[*lag.ShareView]
 
 	uncommittedTopics  []labelled[*lag.GroupTopicView]
 	partitionStates    []labelled[lag.GroupState]
@@ -43,7 +44,7 @@ type objects struct {
 	// altered counts the altered values by label.
 	altered map[string]int
 
-	numbers        map[int32]*label // the labels of partitions
+	numbers        map[int32]*label // the labels of partitions beyond usualPartitions
 	partitionCount int              // including those that the compact profile omits
 	base           []*label         // cluster, where configured
 }
@@ -84,18 +85,13 @@ func objectsOf(view *lag.View, options *Options) *objects {
 	return o
 }
 
-// reserve sizes the two long lists. Growing them would allocate five times as much.
+// reserve sizes the longest list. Growing it would allocate five times as much.
 func (o *objects) reserve(view *lag.View) {
-	partitions, commits := 0, 0
+	partitions := 0
 	for i := range view.Topics {
 		partitions += len(view.Topics[i].Partitions)
 	}
-	for i := range view.Groups {
-		for j := range view.Groups[i].Topics {
-			commits += len(view.Groups[i].Topics[j].Partitions)
-		}
-	}
-	o.partitions, o.groupPartitions = slices.Grow(o.partitions, partitions), slices.Grow(o.groupPartitions, commits)
+	o.partitions = slices.Grow(o.partitions, partitions)
 }
 
 func (o *objects) addTopic(t *lag.TopicView, compact bool) {
@@ -127,10 +123,10 @@ func (o *objects) addGroup(g *lag.GroupView, compact bool) {
 		if compact && !groupInTrouble(t) {
 			continue
 		}
+		o.detailedTopics = append(o.detailedTopics, o.groupTopics[len(o.groupTopics)-1])
 		for j := range t.Partitions {
 			ascending("partitions of a group", t.Partitions, j, func(p *lag.GroupPartitionView) int32 { return p.Partition })
-			p := &t.Partitions[j]
-			o.groupPartitions = append(o.groupPartitions, labelled[*lag.GroupPartitionView]{p, o.labels(group, o.partition(p.Partition), topic)})
+			o.partition(t.Partitions[j].Partition) // so that concurrent scrapes only read the labels
 		}
 	}
 	for i, p := range g.Pending {
@@ -145,8 +141,37 @@ func (o *objects) addGroup(g *lag.GroupView, compact bool) {
 	}
 }
 
+// partitionsOf yields the groups' partitions of some topics. They are the most numerous
+// objects, so they share one list of labels, which is valid until the next of them.
+func (o *objects) partitionsOf(topics []labelled[*lag.GroupTopicView]) iter.Seq[labelled[*lag.GroupPartitionView]] {
+	return func(yield func(labelled[*lag.GroupPartitionView]) bool) {
+		var labels []*label
+		for _, t := range topics {
+			at := slices.IndexFunc(t.labels, func(l *label) bool { return l.name > "partition" }) // "topic" at the latest
+			labels = slices.Insert(append(labels[:0], t.labels...), at, nil)
+			for i := range t.object.Partitions {
+				p := &t.object.Partitions[i]
+				if labels[at] = o.partition(p.Partition); !yield(labelled[*lag.GroupPartitionView]{p, labels}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// usualPartitions are the labels of the first partition numbers.
+var usualPartitions = func() (labels [256]*label) {
+	for n := range labels {
+		labels[n] = newLabel("partition", strconv.Itoa(n))
+	}
+	return labels
+}()
+
 // partition returns the shared label of a partition number.
 func (o *objects) partition(n int32) *label {
+	if n >= 0 && int(n) < len(usualPartitions) {
+		return usualPartitions[n]
+	}
 	l := o.numbers[n]
 	if l == nil {
 		l = o.number("partition", n)
