@@ -3,6 +3,7 @@ package lag
 import (
 	"math"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -284,11 +285,14 @@ func (h *history) appended(offset Offset) (s span, ok bool) {
 // floor returns the index of the last point at or below an offset, or −1.
 func (h *history) floor(offset Offset) int {
 	// Most groups are near the end, where a scan causes fewer cache misses than bisection.
-	i := len(h.points) - 1
-	for i >= 0 && h.points[i].offset > offset {
-		i--
+	const scanned = 6
+	older := max(0, len(h.points)-scanned)
+	for i := len(h.points) - 1; i >= older; i-- {
+		if h.points[i].offset <= offset {
+			return i
+		}
 	}
-	return i
+	return sort.Search(older, func(i int) bool { return h.points[i].offset > offset }) - 1
 }
 
 // age returns the time from an offset's append until at. ok is false unless the age is

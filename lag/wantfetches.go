@@ -65,6 +65,7 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	var m commitTracker
 	if u.commit != nil {
 		m = *u.commit
+		m.cycled = false // the copy need not learn the cycle, which is slow
 		m.observe(u.committed, sample.Ended, &t.settings, 0)
 	}
 	fetched := m.fetched()
