@@ -28,7 +28,7 @@ var (
 	onA            = flag.Duration("a", time.Minute, "time on cluster A (2,000 partitions); 0 skips it")
 	onB            = flag.Duration("b", 450*time.Second, "time on cluster B (20,000 partitions); 40m fills the histories")
 	onC            = flag.Duration("c", 2*time.Minute, "time on cluster C (200,000 partitions)")
-	withPrometheus = flag.Duration("prometheus", 9*time.Minute, "time on cluster B with a real Prometheus per exporter, which needs 8 GiB; 0 skips it")
+	withPrometheus = flag.Duration("prometheus", 9*time.Minute, "time of each round on cluster B with a real Prometheus per exporter, which needs 8 GiB; 0 skips them")
 	only           = flag.String("only", "", "comma-separated names of the exporters to run; default all")
 )
 
@@ -84,18 +84,22 @@ func lineUp() (a, b, c []*exporter) {
 	return a, b, c
 }
 
-// systems returns the exporters that have a Prometheus.
-func systems() []*exporter {
+// rounds returns the exporters that have a Prometheus. Those of one round run side by side
+// and are compared. The rounds run in turn, because a rule group's duration is elapsed time,
+// which includes waiting for the processor behind every other system.
+func rounds() [][]*exporter {
 	const compact = "--granularity=compact"
-	all := []*exporter{
-		ours("default+rules", 0).scrapedBy(prometheus{rules: true}), ours("default+no-rules", 0).scrapedBy(prometheus{}),
+	small := []*exporter{
 		ours("compact+rules", 0, compact).scrapedBy(prometheus{rules: true}), ours("compact+no-rules", 0, compact).scrapedBy(prometheus{}),
 		ours("compact+day", 0, compact).scrapedBy(prometheus{rules: true, day: true}),
 	}
 	if *kminion != "" {
-		all = append(all, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
+		small = append(small, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
 	}
-	return all
+	return [][]*exporter{
+		{ours("default+rules", 0).scrapedBy(prometheus{rules: true}), ours("default+no-rules", 0).scrapedBy(prometheus{})},
+		small,
+	}
 }
 
 // chosen applies the flag -only.
@@ -130,11 +134,14 @@ func main() {
 		}
 	}
 	printRatios(results)
-	if all := chosen(systems()); *withPrometheus > 0 && len(all) > 0 {
-		if err := measure(ctx, size{1000, 1000}, *withPrometheus, all); err != nil {
+	for _, round := range rounds() {
+		if round = chosen(round); *withPrometheus == 0 || len(round) == 0 {
+			continue
+		}
+		if err := measure(ctx, size{1000, 1000}, *withPrometheus, round); err != nil {
 			log.Fatalf("cluster B with Prometheus: %v", err)
 		}
-		printSystems(all)
+		printSystems(round)
 	}
 }
 

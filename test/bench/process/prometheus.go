@@ -172,7 +172,7 @@ func printSystems(exporters []*exporter) {
 	fmt.Println("\n| ratio | Prometheus CPU | total CPU | total memory | exporter CPU |\n|---|--:|--:|--:|--:|")
 	for _, pair := range [][2]string{
 		{"default+rules", "default+no-rules"}, {"compact+rules", "compact+no-rules"}, {"compact+day", "compact+rules"},
-		{"compact+rules", "kminion+no-rules"}, {"default+rules", "kminion+no-rules"},
+		{"compact+rules", "kminion+no-rules"},
 	} {
 		if x, y := byName[pair[0]], byName[pair[1]]; x != nil && y != nil {
 			p, q := x.prometheus, y.prometheus
