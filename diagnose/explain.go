@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -14,14 +15,14 @@ const (
 )
 
 // Runbooks.
-const (
-	hangingRunbook    = runbooks + "hanging-transaction.md"
-	ownerlessRunbook  = runbooks + "ownerless-transaction.md"
-	overdueRunbook    = runbooks + "overdue-transaction.md"
-	completingRunbook = runbooks + "completing-too-long.md"
-	blockedRunbook    = runbooks + "group-blocked.md"
-	stoppedRunbook    = runbooks + "group-stopped.md"
-	pendingRunbook    = runbooks + "pending-offset-commits.md"
+var (
+	hangingRunbook    = runbookOf(condition.Hanging)
+	ownerlessRunbook  = runbookOf(condition.Ownerless)
+	overdueRunbook    = runbookOf(condition.Overdue)
+	completingRunbook = runbookOf(condition.Completing)
+	blockedRunbook    = runbookOf(condition.Blocked)
+	stoppedRunbook    = runbookOf(condition.Stopped)
+	pendingRunbook    = runbookOf(condition.PendingCommit)
 	unknownRunbook    = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/concepts/blocking-transactions.md#reasons"
 )
 
