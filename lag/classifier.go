@@ -86,11 +86,11 @@ func (c *classifier) recordCommits(v *GroupView) {
 				continue
 			}
 			tracked := &m.topics[i].partitions[k]
-			appeared := tracked.read.IsZero() && !m.read.IsZero()
-			if tracked.read.IsZero() && c.firstCommit(c.group.Commits[i].Topic, commit.Partition) {
+			appeared := tracked.read == nil && !m.read.IsZero()
+			if tracked.read == nil && c.firstCommit(c.group.Commits[i].Topic, commit.Partition) {
 				tracked.cycled = true
 			}
-			moved = tracked.observe(committed+skipped, at, settings, outageAfter) || appeared || moved
+			moved = tracked.observe(committed+skipped, c.tracker.ended, settings, outageAfter) || appeared || moved
 		}
 	}
 	if moved || c.group.Members.value > 0 {
@@ -148,19 +148,19 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 		row.Readable = Known(s.found.committed)
 		row.recordless = s.found.all == 0 && s.lastStable == s.highWatermark
 		if s.found.committed == 0 {
-			m.readableFrom = m.emptyUntil
+			m.fetches.readableFrom = m.fetches.emptyUntil
 		}
 	}
 	read, tracked := c.partition(topic.Topic, row.Partition)
 	row.setAges(&s, c.history(tracked, read, position), tracked.readAt, c.tracker.settings.Period)
 	next := position
-	if m.readableFrom > position {
+	if readableFrom := m.fetched().readableFrom; readableFrom > position {
 		// The oldest readable record lies after the markers, aborted records and gaps.
 		noneAborted := s.found.all == s.found.committed && s.found.committed > 0
 		if noneAborted || !s.readUncommitted {
-			next = m.readableFrom
+			next = readableFrom
 		}
-		if age, known := tracked.history.age(m.readableFrom, tracked.readAt, c.tracker.settings.Period); known && row.LSOLagFor.known {
+		if age, known := tracked.history.age(readableFrom, tracked.readAt, c.tracker.settings.Period); known && row.LSOLagFor.known {
 			row.LSOLagFor = Known(min(age, row.LSOLagFor.value))
 			if noneAborted {
 				row.HWMLagFor = row.LSOLagFor
@@ -219,16 +219,16 @@ func (c *classifier) inputs(topic string, p *PartitionView, m *commitTracker, re
 		if !fetched.record(f, &s, c.tracker.sweeps) {
 			continue
 		}
-		m.fetches = new(fetched)
 		if none && f.Committed > 0 {
-			m.readableFrom = f.From + Offset(f.Empty)
+			fetched.readableFrom = f.From + Offset(f.Empty)
 		}
+		m.fetches = new(fetched)
 	}
 	s.found, s.recordAhead = fetched.found(&s), tracked.hasRecordFrom(s.position())
-	if fetched.covers(&s) && !s.recordSeen() && fetched.from <= max(m.committed, m.emptyUntil) {
-		m.emptyUntil = fetched.until
+	if fetched.covers(&s) && !s.recordSeen() && fetched.from <= max(m.committed, fetched.emptyUntil) {
+		m.fetches.emptyUntil = fetched.until
 	}
-	s.lostNoRecords = m.emptyUntil >= s.logStart
+	s.lostNoRecords = m.fetched().emptyUntil >= s.logStart
 	return s
 }
 

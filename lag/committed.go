@@ -53,15 +53,11 @@ type topicCommitsTracker struct {
 // only a few of them need is behind a pointer.
 type commitTracker struct {
 	committed Offset
-	read      time.Time     // when it was last read; zero: never
+	read      *time.Time    // the end of the sweep that last read it; nil: never
 	watched   time.Duration // how long it was observed unchanged
 	waited    time.Duration // the last part of watched in which there was something to read
 	blocked   *time.Time    // since when the group is blocked here; nil if it is not
-	fetches   *fetchTracker // nil before the first Fetch
-	// emptyUntil is the end of a range after committed that is known to hold no record.
-	emptyUntil Offset
-	// readableFrom is the first offset that may hold a committed record, or 0.
-	readableFrom Offset
+	fetches   *fetched      // nil before the first Fetch
 	// end is the LSO of the previous sweep. left is how much the last commit left unread.
 	end          Offset
 	left         Count
@@ -74,27 +70,35 @@ type commitTracker struct {
 	oneLeftAgain bool // so it was before its last commit, and it has not caught up since
 }
 
+// fetched is what fetches have found after a committed offset.
+type fetched struct {
+	fetchTracker
+	// emptyUntil is the end of a range after the offset that is known to hold no record.
+	emptyUntil Offset
+	// readableFrom is the first offset that may hold a committed record, or 0.
+	readableFrom Offset
+}
+
 // fetched returns a copy of what fetches have found.
-func (m *commitTracker) fetched() fetchTracker {
+func (m *commitTracker) fetched() fetched {
 	if m.fetches == nil {
-		return fetchTracker{}
+		return fetched{}
 	}
 	return *m.fetches
 }
 
 // observe applies the committed offset that a sweep read. Only observed time counts: a
 // gap of more than three periods does not. A wait of outageAfter is not learned, unless
-// that is 0.
-func (m *commitTracker) observe(committed Offset, at time.Time, s *Settings, outageAfter time.Duration) (moved bool) {
-	elapsed := observedTime(m.read, at, s.Period)
+// that is 0. It modifies nothing that a copy of m shares.
+func (m *commitTracker) observe(committed Offset, at *time.Time, s *Settings, outageAfter time.Duration) (moved bool) {
 	switch {
-	case m.read.IsZero():
+	case m.read == nil:
 	case committed != m.committed:
 		left, progress := Count(max(0, m.end-committed)), Count(max(0, committed-m.committed))
 		// A tenth of the progress and one marker are noise.
 		grew := left > m.left+progress/10+1
 		if m.cycled && (outageAfter == 0 || m.waited < outageAfter) {
-			m.learn(elapsed, grew, s.StillAfter)
+			m.learn(observedTime(*m.read, *at, s.Period), grew, s.StillAfter)
 		}
 		// A commit that reads almost nothing does not make a grown backlog normal. A crash
 		// loop would otherwise be learned between two bursts of input.
@@ -103,8 +107,12 @@ func (m *commitTracker) observe(committed Offset, at time.Time, s *Settings, out
 		}
 		m.oneLeft, m.oneLeftAgain = false, m.oneLeft
 		moved, m.works, m.cycled = true, true, true
-		m.watched, m.waited, m.emptyUntil, m.readableFrom = 0, 0, 0, 0
+		m.watched, m.waited = 0, 0
+		if f := m.fetches; f != nil && (f.emptyUntil != 0 || f.readableFrom != 0) {
+			m.fetches = &fetched{fetchTracker: f.fetchTracker}
+		}
 	default:
+		elapsed := observedTime(*m.read, *at, s.Period)
 		m.watched += elapsed
 		if m.unread {
 			m.waited += elapsed

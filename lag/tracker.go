@@ -25,7 +25,8 @@ const intervalPeriods = 3
 // between them. Create one with NewTracker. It is not safe for concurrent use.
 type Tracker struct {
 	settings Settings
-	sweeps   uint64 // number of samples observed
+	sweeps   uint64     // number of samples observed
+	ended    *time.Time // the end of the last sweep, which its committed offsets share
 
 	trimmedIn uint64    // the sweep in which histories were last cleaned up
 	complete  time.Time // the end of the last sweep that read everything
@@ -137,7 +138,7 @@ func (t *Tracker) Reconfigure(s Settings) { t.settings = s.NewTracker().settings
 // Observe applies the next sample and returns the resulting view. The tracker keeps no
 // reference to the sample, but the view shares its strings, Cluster, Audit and Missed.
 func (t *Tracker) Observe(s Sample) *View {
-	t.sweeps++
+	t.sweeps, t.ended = t.sweeps+1, new(s.Ended)
 	view := &View{
 		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
 		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,

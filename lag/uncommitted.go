@@ -37,7 +37,7 @@ func (c *classifier) classifyUncommitted(v *GroupView) {
 	}
 	// A member that is stuck on its first record is expelled and joins again.
 	maps.DeleteFunc(c.tracked.uncommitted, func(_ topicPartition, m *commitTracker) bool {
-		return c.sample.Ended.Sub(m.read) > cadence.LongestCycle
+		return c.sample.Ended.Sub(*m.read) > cadence.LongestCycle
 	})
 }
 
@@ -87,6 +87,6 @@ func (c *classifier) baseline(key topicPartition, highWatermark Offset) *commitT
 		}
 		c.tracked.uncommitted[key] = m
 	}
-	m.observe(m.committed, c.sample.Ended, &c.tracker.settings, 0)
+	m.observe(m.committed, c.tracker.ended, &c.tracker.settings, 0)
 	return m
 }

@@ -29,8 +29,8 @@ func (t *Tracker) SearchDates(s *Sample) func(*Sample) []WantedDate {
 		if !u.settledBefore(search.period) {
 			search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.tracked})
 		}
-		if m := u.commit; m != nil && m.committed == u.committed && m.fetched().committed > 0 && m.readableFrom > u.position {
-			if u.position = m.readableFrom; !u.settledBefore(search.period) {
+		if m := u.commit; m != nil && m.committed == u.committed && m.fetched().committed > 0 && m.fetches.readableFrom > u.position {
+			if u.position = m.fetches.readableFrom; !u.settledBefore(search.period) {
 				search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.tracked})
 			}
 		}

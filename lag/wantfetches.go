@@ -66,12 +66,12 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	if u.commit != nil {
 		m = *u.commit
 		m.cycled = false // the copy need not learn the cycle, which is slow
-		m.observe(u.committed, sample.Ended, &t.settings, 0)
+		m.observe(u.committed, &sample.Ended, &t.settings, 0)
 	}
 	fetched := m.fetched()
 	waiting := m.waited >= t.settings.StillAfter || t.settings.Policy.FetchEarly && m.waited > 0
 	// A range without records is followed in every sweep: its producer may abort everything.
-	empty := m.emptyUntil > u.position && m.emptyUntil == fetched.until
+	empty := fetched.emptyUntil > u.position && fetched.emptyUntil == fetched.until
 	if !waiting && !empty && u.tracked.stalledFor(u) < t.settings.StalledAfter {
 		return c, false
 	}
