@@ -9,14 +9,15 @@ import (
 func (t *Tracker) observeGroups(view *View, s *Sample) {
 	clear(t.aboveNow)
 	view.Groups = make([]GroupView, 0, len(s.Groups))
+	blocks := newRowBlocks(s)
 	for i := range s.Groups {
-		view.Groups = append(view.Groups, t.observeGroup(view, s, &s.Groups[i]))
+		view.Groups = append(view.Groups, t.observeGroup(view, s, &s.Groups[i], &blocks))
 	}
 	t.above, t.aboveNow = t.aboveNow, t.above
 }
 
 // observeGroup returns one group's view.
-func (t *Tracker) observeGroup(view *View, s *Sample, g *Group) GroupView {
+func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, blocks *rowBlocks) GroupView {
 	v := GroupView{
 		Name: g.Name, Type: g.Type, ProtocolType: g.ProtocolType,
 		Coordinator: g.Coordinator, State: g.State, Members: g.Members, MemberList: g.MemberList,
@@ -34,10 +35,10 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group) GroupView {
 			continue
 		}
 		v.addOrphans(0)
-		rows := t.observeCommits(&v, topic, commits)
+		rows := t.observeCommits(&v, topic, commits, blocks.take(len(commits.Partitions)))
 		tally.add(topic, rows)
 		if len(rows) > 0 {
-			v.Topics = append(v.Topics, topicSums(commits.Topic, rows))
+			v.Topics = append(slices.Grow(v.Topics, len(g.Commits)-i), topicSums(commits.Topic, rows))
 		}
 	}
 	v.addOrphans(0)
@@ -74,10 +75,9 @@ func (g *GroupView) addOrphans(n int) {
 	g.Orphans = Known(g.Orphans.value + Count(n))
 }
 
-// observeCommits returns one row per committed offset on a topic. Offsets on partitions
+// observeCommits appends one row per committed offset on a topic. Offsets on partitions
 // that do not exist count as orphans instead, unless the topic is Unreadable.
-func (t *Tracker) observeCommits(g *GroupView, topic *TopicView, commits *TopicCommits) []GroupPartitionView {
-	rows := make([]GroupPartitionView, 0, len(commits.Partitions))
+func (t *Tracker) observeCommits(g *GroupView, topic *TopicView, commits *TopicCommits, rows []GroupPartitionView) []GroupPartitionView {
 	for _, c := range commits.Partitions {
 		p := topic.partition(c.Partition)
 		if p == nil && !topic.Unreadable {

@@ -309,10 +309,6 @@ type GroupPartitionView struct {
 	State      GroupState
 	BlockedFor Optional[time.Duration]
 
-	// Waits means that the group has read everything up to an open transaction. It is
-	// StateBlocked once that transaction is open for longer than normal.
-	Waits bool
-
 	// WaitingFor is how long the group has had something to read without committing.
 	WaitingFor time.Duration
 
@@ -321,6 +317,9 @@ type GroupPartitionView struct {
 	Owner      *Member
 	Unassigned bool
 
+	// Waits means that the group has read everything up to an open transaction. It is
+	// StateBlocked once that transaction is open for longer than normal.
+	Waits bool
 	// HasUnread means that the group may have something to read. Without a committed
 	// offset it means that the partition has grown since it was first seen assigned.
 	HasUnread bool
