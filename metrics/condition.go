@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -19,30 +20,44 @@ func ofConditions(m Metric, samples func(*objects, emit), labels ...string) sour
 	return s
 }
 
-// ofBacklog declares a metric of each group's backlog on a topic. A scoped exporter has
-// only some of the partitions, so it exports each one.
+// ofBacklog declares a metric of each group's backlog on a topic.
 func ofBacklog(m Metric, samples func(condition.Backlog, emit)) source {
-	m.Collector = "groups"
-	return atLevel(perTopic, ofConditions(m, func(o *objects, add emit) {
-		for _, l := range o.groups {
-			if o.conditions.Retired[l.object.Name] {
-				continue
+	m.Type, m.Section, m.Collector = Gauge, 5, "groups"
+	s := declareSeq(m, groupPartitionLabels, nil, func(o *objects) iter.Seq[labelled[condition.Backlog]] { return o.backlogs }, samples)
+	s.level, s.everyScope = perTopic, true
+	return s
+}
+
+// wholeTopic is the label of a sample about all partitions.
+var wholeTopic = newLabel("partition", "")
+
+// backlogs yields the backlog of each group on each topic. A scoped exporter has only some
+// of the partitions, so it yields each one.
+func (o *objects) backlogs(yield func(labelled[condition.Backlog]) bool) {
+	var labels []*label
+	next := o.groupTopics // in the order of the groups
+	for _, g := range o.groups {
+		topics := next[:len(g.object.Topics)]
+		if next = next[len(topics):]; o.conditions.Retired[g.object.Name] {
+			continue
+		}
+		for _, t := range topics {
+			of := func(rows []lag.GroupPartitionView, partition *label) bool {
+				labels = append(append(labels[:0], t.labels...), partition)
+				sortPairs(labels)
+				return yield(labelled[condition.Backlog]{condition.BacklogOf(t.object, rows), labels})
 			}
-			for i := range l.object.Topics {
-				g, t := l.object, &l.object.Topics[i]
-				of := func(partitions []lag.GroupPartitionView, partition string) {
-					samples(condition.BacklogOf(t, partitions), func(value float64, _ ...string) { add(value, g.Name, t.Topic, partition) })
-				}
-				if !o.scoped {
-					of(t.Partitions, "")
-					continue
-				}
-				for j := range t.Partitions {
-					of(t.Partitions[j:j+1], o.partition(t.Partitions[j].Partition).value)
+			rows := t.object.Partitions
+			if !o.scoped && !of(rows, wholeTopic) {
+				return
+			}
+			for i := 0; o.scoped && i < len(rows); i++ {
+				if !of(rows[i:i+1], o.partition(rows[i].Partition)) {
+					return
 				}
 			}
 		}
-	}, groupPartitionLabels...))
+	}
 }
 
 // ofGroupsThat declares a metric that marks some groups.

@@ -31,7 +31,7 @@ func ofGroupTopic(m Metric, samples func(*lag.GroupTopicView, emit), extra ...st
 func ofGroupPartition(m Metric, samples func(*lag.GroupPartitionView, emit)) source {
 	m.Collector = "groups"
 	s := declareSeq(m, groupPartitionLabels, nil,
-		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] { return o.partitionsOf(o.detailedTopics) }, samples)
+		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] { return o.partitionsOf(o.detailedRows) }, samples)
 	s.level = perPartition
 	return s
 }

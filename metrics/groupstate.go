@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -23,13 +24,13 @@ var groupStateSources = []source{
 			}
 		})),
 
-	atLevel(perPartition, declare(Metric{
+	atLevel(perPartition, declareSeq(Metric{
 		Name: "kafka_group_partition_state", Type: Gauge, Section: 5, Collector: "groups",
 		Meaning: "Always 1. State of the group on the partition, with the values of kafka_group_topic_state.",
 		Sparse:  "for the state stopped, for an inactive backlog on a blocked topic, or with scope.kind auto or assigned",
 	}, groupPartitionLabels, []string{"state"},
-		func(o *objects) []labelled[lag.GroupState] { return o.partitionStates },
-		func(state lag.GroupState, add emit) { add(1, string(state)) })),
+		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] { return o.partitionsOf(o.statedRows) },
+		func(p *lag.GroupPartitionView, add emit) { add(1, string(p.State)) })),
 
 	ofGroup(Metric{
 		Name: "kafka_group_commit_interval_seconds", Type: Gauge, Unit: "seconds", Section: 5,
@@ -80,6 +81,7 @@ func (o *objects) setGroupStates(sidecar bool) {
 
 func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView, sidecar bool) {
 	var group, topic *label
+	end := -1 // of the last run
 	for i := range rows {
 		row := &rows[i]
 		hidden := row.State == lag.StateInactive && row.HasUnread && t.State == lag.StateBlocked
@@ -87,12 +89,16 @@ func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, ro
 			continue
 		}
 		if group == nil {
-			group, topic = o.pair("group", g.Name), o.pair("topic", t.Topic)
+			group, topic = o.pair("group", g.Name), o.topic(t.Topic)
 		}
-		labels := o.labels(group, o.partition(row.Partition), topic)
-		o.partitionStates = append(o.partitionStates, labelled[lag.GroupState]{row.State, labels})
+		if i != end {
+			o.statedRows = append(o.statedRows, rowRun{rows[i:i], o.labels(group, topic)})
+		}
+		run := &o.statedRows[len(o.statedRows)-1]
+		run.object, end = run.object[:len(run.object)+1], i+1
+		partition := o.partition(row.Partition) // so that concurrent scrapes only read the labels
 		if interval, ok := g.CommitInterval.Get(); ok && sidecar {
-			o.partitionIntervals = append(o.partitionIntervals, labelled[time.Duration]{interval, labels})
+			o.partitionIntervals = append(o.partitionIntervals, labelled[time.Duration]{interval, o.labels(group, partition, topic)})
 		}
 	}
 }

@@ -159,7 +159,7 @@ func ofConsumerGroupPartition(m Metric, samples func(*lag.GroupPartitionView, em
 	m.Collector = "groups"
 	s := declareSeq(m, []string{"consumergroup", "topic", "partition"}, nil,
 		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] {
-			return o.partitionsOf(asConsumerGroup(o.detailedTopics))
+			return o.partitionsOf(asConsumerGroup(o.detailedRows))
 		}, samples)
 	s.level = perPartition
 	return s

@@ -14,26 +14,26 @@ import (
 
 // objects holds the parts of a view that have samples, each with its labels.
 type objects struct {
-	views          []labelled[*lag.View]
-	clusters       []labelled[*lag.Cluster]
-	brokers        []labelled[*lag.Broker]
-	checks         []labelled[*lag.Check]
-	idCounts       []labelled[*lag.IDCount]
-	completing     []labelled[*lag.Completion]
-	topics         []labelled[*lag.TopicView]
-	partitions     []labelled[*lag.PartitionView]
-	cadenced       []labelled[*lag.PartitionView] // with a usual transaction duration
-	blocked        []labelled[*lag.PartitionView] // held by a transaction
-	named          []labelled[*lag.PartitionView] // the blocked ones within MaxBlockingTransactions
-	cut            int                            // how many exceed it; 0 or less for none
-	groups         []labelled[*lag.GroupView]
-	groupTopics    []labelled[*lag.GroupTopicView]
-	detailedTopics []labelled[*lag.GroupTopicView] // those whose partitions are shown
-	pending        []labelled[*lag.PendingCommit]
-	shares         []labelled[*lag.ShareView]
+	views        []labelled[*lag.View]
+	clusters     []labelled[*lag.Cluster]
+	brokers      []labelled[*lag.Broker]
+	checks       []labelled[*lag.Check]
+	idCounts     []labelled[*lag.IDCount]
+	completing   []labelled[*lag.Completion]
+	topics       []labelled[*lag.TopicView]
+	partitions   []labelled[*lag.PartitionView]
+	cadenced     []labelled[*lag.PartitionView] // with a usual transaction duration
+	blocked      []labelled[*lag.PartitionView] // held by a transaction
+	named        []labelled[*lag.PartitionView] // the blocked ones within MaxBlockingTransactions
+	cut          int                            // how many exceed it; 0 or less for none
+	groups       []labelled[*lag.GroupView]
+	groupTopics  []labelled[*lag.GroupTopicView]
+	detailedRows []rowRun // the partitions whose offsets are shown
+	pending      []labelled[*lag.PendingCommit]
+	shares       []labelled[*lag.ShareView]
 
 	uncommittedTopics  []labelled[*lag.GroupTopicView]
-	partitionStates    []labelled[lag.GroupState]
+	statedRows         []rowRun // the partitions whose state is shown
 	partitionIntervals []labelled[time.Duration]
 
 	conditions *condition.Set
@@ -44,6 +44,7 @@ type objects struct {
 	// altered counts the altered values by label.
 	altered map[string]int
 
+	topicLabels    map[string]*label
 	numbers        map[int32]*label // the labels of partitions beyond usualPartitions
 	partitionCount int              // including those that the compact profile omits
 	base           []*label         // cluster, where configured
@@ -51,7 +52,7 @@ type objects struct {
 
 // objectsOf lists the objects of a view. It panics if the view holds one twice.
 func objectsOf(view *lag.View, options *Options) *objects {
-	o := &objects{altered: make(map[string]int), numbers: make(map[int32]*label)}
+	o := &objects{altered: make(map[string]int), topicLabels: make(map[string]*label, len(view.Topics)), numbers: make(map[int32]*label)}
 	if options.Cluster != "" {
 		o.base = []*label{o.pair(options.ClusterLabel, options.Cluster)}
 	}
@@ -95,7 +96,7 @@ func (o *objects) reserve(view *lag.View) {
 }
 
 func (o *objects) addTopic(t *lag.TopicView, compact bool) {
-	topic := o.pair("topic", t.Name)
+	topic := o.topic(t.Name)
 	o.note("topic", t.Name)
 	o.topics = append(o.topics, labelled[*lag.TopicView]{t, o.labels(topic)})
 	o.partitionCount += len(t.Partitions)
@@ -118,12 +119,12 @@ func (o *objects) addGroup(g *lag.GroupView, compact bool) {
 	o.groups = append(o.groups, labelled[*lag.GroupView]{g, o.labels(group)})
 	for i := range g.Topics {
 		ascending("topics of a group", g.Topics, i, func(t *lag.GroupTopicView) string { return t.Topic })
-		t, topic := &g.Topics[i], o.pair("topic", g.Topics[i].Topic)
+		t, topic := &g.Topics[i], o.topic(g.Topics[i].Topic)
 		o.groupTopics = append(o.groupTopics, labelled[*lag.GroupTopicView]{t, o.labels(group, topic)})
 		if compact && !groupInTrouble(t) {
 			continue
 		}
-		o.detailedTopics = append(o.detailedTopics, o.groupTopics[len(o.groupTopics)-1])
+		o.detailedRows = append(o.detailedRows, rowRun{t.Partitions, o.groupTopics[len(o.groupTopics)-1].labels})
 		for j := range t.Partitions {
 			ascending("partitions of a group", t.Partitions, j, func(p *lag.GroupPartitionView) int32 { return p.Partition })
 			o.partition(t.Partitions[j].Partition) // so that concurrent scrapes only read the labels
@@ -141,22 +142,33 @@ func (o *objects) addGroup(g *lag.GroupView, compact bool) {
 	}
 }
 
-// partitionsOf yields the groups' partitions of some topics. They are the most numerous
-// objects, so they share one list of labels, which is valid until the next of them.
-func (o *objects) partitionsOf(topics []labelled[*lag.GroupTopicView]) iter.Seq[labelled[*lag.GroupPartitionView]] {
+// A rowRun is some partitions of a group's topic, with the labels of that topic.
+type rowRun = labelled[[]lag.GroupPartitionView]
+
+// partitionsOf yields the partitions of runs. They are the most numerous objects, so they
+// share one list of labels, which is valid until the next of them.
+func (o *objects) partitionsOf(runs []rowRun) iter.Seq[labelled[*lag.GroupPartitionView]] {
 	return func(yield func(labelled[*lag.GroupPartitionView]) bool) {
 		var labels []*label
-		for _, t := range topics {
-			at := slices.IndexFunc(t.labels, func(l *label) bool { return l.name > "partition" }) // "topic" at the latest
-			labels = slices.Insert(append(labels[:0], t.labels...), at, nil)
-			for i := range t.object.Partitions {
-				p := &t.object.Partitions[i]
+		for _, run := range runs {
+			at := slices.IndexFunc(run.labels, func(l *label) bool { return l.name > "partition" }) // "topic" at the latest
+			labels = slices.Insert(append(labels[:0], run.labels...), at, nil)
+			for i := range run.object {
+				p := &run.object[i]
 				if labels[at] = o.partition(p.Partition); !yield(labelled[*lag.GroupPartitionView]{p, labels}) {
 					return
 				}
 			}
 		}
 	}
+}
+
+// topic returns the shared label of a topic. Scrapes are concurrent and must not call it.
+func (o *objects) topic(name string) *label {
+	if o.topicLabels[name] == nil {
+		o.topicLabels[name] = o.pair("topic", name)
+	}
+	return o.topicLabels[name]
 }
 
 // usualPartitions are the labels of the first partition numbers.
