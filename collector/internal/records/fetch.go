@@ -49,7 +49,30 @@ func addPartition(req *kmsg.FetchRequest, key topology.Key, epoch lag.LeaderEpoc
 }
 
 // decode returns the records that a consumer would receive, and its next offset.
-func decode(result *kmsg.FetchResponseTopicPartition, from int64, isolation kgo.IsolationLevel) (kgo.FetchPartition, int64) {
-	options := kgo.ProcessFetchPartitionOpts{Offset: from, Partition: result.Partition, IsolationLevel: isolation}
+func decode(result *kmsg.FetchResponseTopicPartition, from int64, isolation kgo.IsolationLevel, pools ...kgo.Pool) (kgo.FetchPartition, int64) {
+	options := kgo.ProcessFetchPartitionOpts{Offset: from, Partition: result.Partition, IsolationLevel: isolation, Pools: pools}
 	return kgo.ProcessFetchPartition(options, result, decompressor(), nil)
+}
+
+// A recordBuffer lets the partitions of a response be decoded in turn into the same memory.
+// A decoded record is many times as large as a small one in a response.
+type recordBuffer struct{ records []kgo.Record }
+
+// GetRecords implements kgo.PoolRecords.
+func (b *recordBuffer) GetRecords(n int) []kgo.Record {
+	if n > cap(b.records)-len(b.records) {
+		b.records = make([]kgo.Record, 0, max(n, 2*cap(b.records)))
+	}
+	first := len(b.records)
+	b.records = b.records[:first+n]
+	return b.records[first : first+n : first+n]
+}
+
+// PutRecords implements kgo.PoolRecords. Only reset frees records.
+func (*recordBuffer) PutRecords([]kgo.Record) {}
+
+// reset invalidates all records.
+func (b *recordBuffer) reset() {
+	clear(b.records)
+	b.records = b.records[:0]
 }

@@ -79,7 +79,7 @@ func applyFetch(c broker.Caller, topo *topology.Topology, leader int32, resp *km
 			total += len(result.RecordBatches)
 		}
 	}
-	full := total > MaxFetchBytes-LargeFetchBytes
+	full, buffer := total > MaxFetchBytes-LargeFetchBytes, &recordBuffer{}
 	for _, t := range resp.Topics {
 		for _, result := range t.Partitions {
 			i, led := topo.LedBy(leader, t.Topic, result.Partition)
@@ -91,7 +91,7 @@ func applyFetch(c broker.Caller, topo *topology.Topology, leader int32, resp *km
 			f := lag.Fetch{From: want.From, Until: want.From, Failed: kafka.KindOfCode(result.ErrorCode)}
 			switch result.ErrorCode {
 			case 0:
-				f = count(&result, want, p)
+				f = count(&result, want, p, buffer)
 				f.Large = f.Until == f.From && !(full && len(result.RecordBatches) == 0)
 			case kerr.OffsetOutOfRange.Code: // retention deleted it during the sweep
 			default:
@@ -103,12 +103,13 @@ func applyFetch(c broker.Caller, topo *topology.Topology, leader int32, resp *km
 }
 
 // count counts the records that consumers of either isolation level would receive.
-func count(result *kmsg.FetchResponseTopicPartition, want lag.WantedFetch, p *lag.Partition) lag.Fetch {
+func count(result *kmsg.FetchResponseTopicPartition, want lag.WantedFetch, p *lag.Partition, buffer *recordBuffer) lag.Fetch {
+	defer buffer.reset()
 	lso, _, _, _ := p.Pinned()
-	committed, next := decode(result, int64(want.From), kgo.ReadCommitted())
+	committed, next := decode(result, int64(want.From), kgo.ReadCommitted(), buffer)
 	all := committed
 	if len(result.AbortedTransactions) > 0 {
-		all, _ = decode(result, int64(want.From), kgo.ReadUncommitted())
+		all, _ = decode(result, int64(want.From), kgo.ReadUncommitted(), buffer)
 	}
 	f := lag.Fetch{From: want.From, Until: want.From, Committed: below(committed.Records, lso), All: below(all.Records, lso)}
 	if f.Committed > 0 {
