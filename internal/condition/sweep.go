@@ -98,7 +98,7 @@ func rows(t *lag.GroupTopicView, test func(*lag.GroupPartitionView) bool) (passe
 	for _, list := range [][]lag.GroupPartitionView{t.Partitions, t.Uncommitted} {
 		for i := range list {
 			if test(&list[i]) {
-				passed = append(passed, &list[i])
+				passed = append(slices.Grow(passed, len(list)-i), &list[i])
 			}
 		}
 	}
@@ -129,7 +129,7 @@ const maxNamed = 10
 
 // owners names a group's affected partitions and the members that they are assigned to.
 func owners(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
-	var numbers, members []string
+	numbers, members := make([]string, 0, maxNamed+1), make([]string, 0, maxNamed+1)
 	for i, row := range affected {
 		if i <= maxNamed {
 			numbers = append(numbers, strconv.Itoa(int(row.Partition)))

@@ -2,6 +2,7 @@ package condition
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/forecast"
@@ -55,6 +56,9 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration), Retired: make(map[string]bool),
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: t.forecasts.Observe(view),
 	}}
+	if t.set != nil {
+		s.set.All = slices.Grow(s.set.All, len(t.set.All)) // most conditions continue
+	}
 	for i := range view.Groups {
 		if g := &view.Groups[i]; Dormant(g) && t.policy.Ephemeral(g.Name) {
 			s.set.Retired[g.Name] = true

@@ -130,7 +130,7 @@ func (v *survey) result() *Result {
 			}
 			continue
 		}
-		result.Groups = append(result.Groups, e.Group)
+		result.Groups = append(slices.Grow(result.Groups, len(v.groups)-len(result.outside)-len(result.Groups)), e.Group)
 		if e.claim.owned != nil {
 			result.owned[name] = e.claim.owned
 		}

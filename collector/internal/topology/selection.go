@@ -1,6 +1,8 @@
 package topology
 
 import (
+	"slices"
+
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -25,6 +27,9 @@ func (t *Topology) Select(keys []Key) Selection {
 // selection they share Partitions; otherwise they are copies.
 func (t *Topology) Sample(s Selection) []lag.Topic {
 	var topics []lag.Topic
+	if s == nil {
+		topics = slices.Grow(topics, len(t.Topics))
+	}
 	for _, topic := range t.Topics {
 		partitions := t.Partitions[topic.First:topic.End:topic.End]
 		if s != nil {
