@@ -325,6 +325,9 @@ type GroupPartitionView struct {
 	HasUnread bool
 	// RecordSeen means that a Fetch has found a record for the group to read.
 	RecordSeen bool
+	// ReadableExpires means that Readable will not last: new records are arriving, and a
+	// backlog of this size is not counted again.
+	ReadableExpires bool
 	// LostNoRecords means that the Lost offsets are known to have held no record.
 	LostNoRecords bool
 

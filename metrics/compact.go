@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -52,6 +53,18 @@ var compactSources = []source{
 
 // notInCompact are the metrics for which the compact profile has only topic totals.
 var notInCompact = []string{"kafka_group_partition_hwm_lag", "kafka_group_partition_hwm_lag_seconds", "kafka_group_partition_lso_lag_seconds"}
+
+// countedRows yields the partitions whose readable lag is shown. The compact profile omits a
+// count that lasts for one sweep, because Prometheus keeps its series in memory for hours.
+func (o *objects) countedRows() iter.Seq[labelled[*lag.GroupPartitionView]] {
+	return func(yield func(labelled[*lag.GroupPartitionView]) bool) {
+		for p := range o.partitionsOf(o.detailedRows) {
+			if (!o.compact || !p.object.ReadableExpires) && !yield(p) {
+				return
+			}
+		}
+	}
+}
 
 // partitionInTrouble reports whether the compact profile shows a partition.
 func partitionInTrouble(p *lag.PartitionView) bool {

@@ -71,11 +71,11 @@ var groupProgressSources = []source{
 		Meaning: "Age of the oldest unread record below the high watermark. 0 if the group is at the high watermark. Absent if only markers are left, or if the age cannot be determined precisely enough.",
 	}, func(p *lag.GroupPartitionView, add emit) { seconds(p.HWMLagFor, add) }),
 
-	ofGroupPartition(Metric{
-		Name: "kafka_group_partition_readable_lag", Type: Gauge, Unit: "records", Section: 5,
+	atLevel(perPartition, declareSeq(Metric{
+		Name: "kafka_group_partition_readable_lag", Type: Gauge, Unit: "records", Section: 5, Collector: "groups",
 		Meaning: "Records that a read_committed consumer can still read: the LSO lag without transaction markers, aborted records and gaps. Counted for groups that do not commit or whose partition is stalled.",
-		Sparse:  "if the whole range was fetched",
-	}, func(p *lag.GroupPartitionView, add emit) { known(p.Readable, add) }),
+		Sparse:  "if the whole range was fetched; with granularity compact, not for over 100 records while more arrive",
+	}, groupPartitionLabels, nil, (*objects).countedRows, func(p *lag.GroupPartitionView, add emit) { known(p.Readable, add) })),
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_blocked_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
