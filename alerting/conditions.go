@@ -92,7 +92,7 @@ func (s scope) setExpr(a *Alert, k *condition.Kind) {
 		a.Expr, a.For = s.most(labels, s.fresh(s.last(conditions, longestGap(threshold), named(k))))+" > 0", threshold
 	case k == condition.Stopped:
 		both := s.series(unusual, `condition=~"`+k.Name+"|"+condition.NotRecovered.Name+`"`)
-		a.Records = []Record{{Name: late, Expr: both + " - on(" + s.by(ofCondition) + ") " + s.series(allowed) + s.on("or", ofCondition, both)}}
+		a.Records = []Record{{Name: late, Expr: both + " - " + s.series(allowed) + "\nor " + both}}
 		a.Expr = s.most(labels, s.series(late)+s.exceeds(k)+"\n"+comment("A new exporter continues a crash loop, unless one has seen it end.", "or "+s.series(late))+
 			s.on("  and", labels, s.over("max_over_time", late, 10*time.Minute, named(condition.NotRecovered))+s.exceeds(k))+
 			s.on("  unless", labels, s.last(conditions, 10*time.Minute, named(condition.NotRecovered))+" == 0"))
@@ -109,12 +109,16 @@ func (s scope) setExpr(a *Alert, k *condition.Kind) {
 // applicationRecords choose the label "application" of a transaction's alerts. A changed
 // label would be a new alert and a second page, so the first choice lasts for the episode.
 func (s scope) applicationRecords() []Record {
-	var due []string
+	var due, immediate []string
 	for _, k := range condition.Kinds() {
-		if k.OfTransaction {
+		switch {
+		case k.OfTransaction && k.Setting == "":
+			immediate = append(immediate, k.Name)
+		case k.OfTransaction:
 			due = append(due, s.due(k))
 		}
 	}
+	due = append(due, s.series(unusual, "condition=~"+quote(strings.Join(immediate, "|"))))
 	return []Record{{
 		Name: dueSince,
 		Expr: fmt.Sprintf("time() + 0 * (%s or on(%s) %s)", s.last(start, 5*time.Minute, `application!=""`), s.by(ofCondition), s.series(start)) +
@@ -123,7 +127,7 @@ func (s scope) applicationRecords() []Record {
 		// The last line serves an alert whose threshold was edited in the file. The other
 		// conditions of a partition come with one of those that it names.
 		Name: applicationOf,
-		Expr: comment("The application as it was known when the first alert fired.", fmt.Sprintf("group by(%s) (bottomk by(%s) %s)",
+		Expr: comment("The application at the first alert.", fmt.Sprintf("group by(%s) (bottomk by(%s) %s)",
 			s.by(ofSubject+", application"), s.by(ofSubject), block("1, "+s.over("min_over_time", dueSince, episodeMemory)+
 				s.on("and", ofSubject+", episode", s.series(start))+
 				s.on("or", ofSubject, s.series(start, `condition=~"stalled|completing|blocked"`))))),

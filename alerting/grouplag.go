@@ -8,15 +8,27 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/condition"
 )
 
-const (
-	unreadOffsets = "kafka_group_unread_offsets"
-	unreadSeconds = "kafka_group_unread_seconds"
-	explained     = "lso_exporter:explained"
+const explained = "lso_exporter:explained"
+
+// A backlog is a measure of the lag that counts against an objective. The exporter has a
+// sample of unread only where that differs from the topic's total, which saves most series.
+type backlog struct{ unread, total string }
+
+var (
+	backlogOffsets = backlog{"kafka_group_unread_offsets", "kafka_group_topic_lso_lag"}
+	backlogSeconds = backlog{"kafka_group_unread_seconds", "kafka_group_topic_max_lso_lag_seconds"}
 )
+
+// backlog selects each exporter's value of a measure, or its last one within a gap. The present
+// comes first, so that an earlier sample of unread cannot hide the total.
+func (s scope) backlog(b backlog, gap time.Duration, matchers ...string) string {
+	return fmt.Sprintf("%s or %s\nor %s or %s", s.series(b.unread, matchers...), s.series(b.total, matchers...),
+		s.last(b.unread, gap, matchers...), s.last(b.total, gap, matchers...))
+}
 
 // explainedRecord selects the lag that cadence explains. Only the default objective uses it.
 func (s scope) explainedRecord() Record {
-	return Record{Name: explained, Expr: s.series(pastUsualLag) + s.on(">=", ofGroupTopic, s.most(ofGroupTopic, s.last(unreadSeconds, 3*time.Minute)))}
+	return Record{Name: explained, Expr: s.series(pastUsualLag) + s.on(">=", ofGroupTopic, s.most(ofGroupTopic, s.backlog(backlogSeconds, 3*time.Minute)))}
 }
 
 // lagGroups returns one rule group for each objective, because rulers limit the size of a
@@ -39,9 +51,7 @@ func (s scope) lagGroups() (groups []Group) {
 
 // lagAlerts returns an objective's alerts. The label "objective" holds it as configured.
 func (s scope) lagAlerts(o config.LagObjective, matchers []string) (alerts []Alert) {
-	last := func(metric string, more ...string) string {
-		return s.last(metric, longestGap(s.GroupLagFor), append(more, matchers...)...)
-	}
+	gap := longestGap(s.GroupLagFor)
 	add := func(k *condition.Kind, exceeded, summary string) {
 		a := s.alertOf(k)
 		a.Expr = exceeded + s.on("unless", "group", s.series(abandoned))
@@ -53,13 +63,14 @@ func (s scope) lagAlerts(o config.LagObjective, matchers []string) (alerts []Ale
 		alerts = append(alerts, a)
 	}
 	if o.Offsets > 0 {
-		// Sidecars report single partitions.
-		add(condition.LagOffsets, s.most(ofGroupTopic, s.fresh(fmt.Sprintf("%s > %d", last(unreadOffsets, `partition=""`), o.Offsets))+
-			fmt.Sprintf("\nor sum by(%s) (%s) > %d", s.by(ofGroupTopic), s.most(ofSubject, last(unreadOffsets, `partition!=""`)), o.Offsets)),
+		// Sidecars report single partitions. Their sum is at least as large as each of them.
+		partitions := s.most(ofSubject, s.last(backlogOffsets.unread, gap, append([]string{`partition!=""`}, matchers...)...))
+		add(condition.LagOffsets, s.most(ofGroupTopic, s.fresh(fmt.Sprintf("(%s) > %d", s.backlog(backlogOffsets, gap, matchers...), o.Offsets))+
+			fmt.Sprintf("\nor sum by(%s) (%s) > %d", s.by(ofGroupTopic), partitions, o.Offsets)),
 			fmt.Sprintf(" is {{$value}} offsets behind the last stable offset; its objective is %d", o.Offsets))
 	}
 	if o.Age > 0 {
-		add(condition.LagSeconds, s.most(ofGroupTopic, s.fresh(last(unreadSeconds)+" > "+seconds(o.Age))),
+		add(condition.LagSeconds, s.most(ofGroupTopic, s.fresh(fmt.Sprintf("(%s) > %s", s.backlog(backlogSeconds, gap, matchers...), seconds(o.Age)))),
 			" has a readable record that is {{$value | humanizeDuration}} old; its objective is "+duration(o.Age))
 	}
 	return alerts

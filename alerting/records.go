@@ -80,16 +80,17 @@ func (s scope) conditionRecords() []Record {
 			fmt.Sprintf("\nunless (%s and on(%s) %s)", s.series(conditions, `condition=~"stopped|lost|retention_.*"`), s.by("group"), s.series(abandoned)))),
 	}, {
 		Name: age,
-		Expr: comment("How long a condition has held, across restarts of the exporter.",
+		Expr: comment("How long a condition has held, across exporter restarts.",
 			fmt.Sprintf("time() - min by(%s) (%s or %s)", s.by(ofCondition), s.series(firstStart), s.series(start))+
 				s.on("and", ofCondition, s.series(start))+s.on("and", ofCondition, s.series(conditions))),
 	}, {
 		Name: allowed,
-		Expr: comment("The age that learned cadence excuses.",
+		Expr: comment("The age that cadence excuses.",
 			s.most(ofCondition, "0 * "+s.last(start, 5*time.Minute, `allowance!=""`)+s.on("+", "allowance", "group_left() "+
 				s.most("allowance", s.series(allowances)+" or on("+s.by("allowance")+") "+s.series(pastAllowed))))),
 	}, {
+		// Records of one rule group have the same labels, including any that the ruler adds.
 		Name: unusual,
-		Expr: s.series(age) + s.on("unless", ofCondition, s.series(age)) + " <= on(" + s.by(ofCondition) + ") " + s.series(allowed),
+		Expr: fmt.Sprintf("%[1]s unless %[1]s <= %s", s.series(age), s.series(allowed)),
 	}}
 }

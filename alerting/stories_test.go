@@ -551,6 +551,29 @@ var basicStories = []story{
 		},
 	},
 	{
+		// Its backlog is exported as 0 until then, and afterwards only as the topic's total.
+		name: "a group that returns to a topic is pending at once", minutes: 15,
+		settings: []string{"ALERTS_GROUP_LAG=.* 1000 1m"},
+		exporters: []*exporter{watched(clusterOf(blue, nil,
+			group{name: "billing", topic: "orders", members: steady(1), state: inState("consuming"), rows: []row{
+				{committed: growing(0, 10), lag: steady(4000), seconds: steady(600), unassigned: between(0, 4)},
+			}}))},
+		firing: []firing{
+			{"KafkaGroupLSOLagOffsets", objective(billing(), ".* 1000 1m"), 9, 15},
+			{"KafkaGroupLSOLagSeconds", objective(billing(), ".* 1000 1m"), 9, 15},
+		},
+	},
+	{
+		// A marker makes its backlog differ from the total until then.
+		name: "a backlog that ends just before its alert", minutes: 10,
+		settings: []string{"ALERTS_GROUP_LAG=.* 1000 1m"},
+		exporters: []*exporter{watched(clusterOf(blue, nil,
+			group{name: "billing", topic: "orders", members: steady(1), state: inState("consuming"), rows: []row{
+				{partition: 0, committed: growing(0, 10), lag: steady(4000).until(4, steady(5)), seconds: steady(600).until(4, steady(2))},
+				{partition: 1, committed: steady(9), lag: steady(1).until(4, steady(5)), seconds: steady(900).until(4, steady(2))},
+			}}))},
+	},
+	{
 		name: "groups without members: one whose application has gone, one that was abandoned, one with nothing to read", minutes: 90,
 		exporters: []*exporter{watched(clusterOf(blue, nil,
 			group{name: "billing", topic: "orders", members: steady(2).until(3, steady(0)), state: func(m float64) string {

@@ -291,7 +291,7 @@ func (e *exporter) page(m float64) map[string]float64 {
 
 // readByRules matches the metrics of a view that the rules may read. Their number of series
 // follows problems, groups or group topics.
-var readByRules = regexp.MustCompile(`^kafka_(condition_.*|group_(running|dormant|(usual_)?unread_.*)|partition_blocking_transaction_info)$`)
+var readByRules = regexp.MustCompile(`^kafka_(condition_.*|group_(running|dormant|topic_lso_lag|topic_max_lso_lag_seconds|(usual_)?unread_.*)|partition_blocking_transaction_info)$`)
 
 func minutes(n float64) time.Duration { return time.Duration(n * float64(time.Minute)) }
 
@@ -420,8 +420,27 @@ func (e *exporter) group(m float64, g group) lag.GroupView {
 	}
 	_, v.Expected = e.since["seen "+g.name]
 	v.CommitsLastRecord = e.policy.CommitsLastRecord != nil && e.policy.CommitsLastRecord(g.name)
-	v.Topics = []lag.GroupTopicView{t}
+	v.Topics = []lag.GroupTopicView{withTotals(t)}
 	return v
+}
+
+// withTotals adds the lags of a topic, which are known if those of its partitions are.
+func withTotals(t lag.GroupTopicView) lag.GroupTopicView {
+	var sum lag.Count
+	var oldest time.Duration
+	counted, dated := true, true
+	for _, p := range t.Partitions {
+		offsets, known := p.LSOLag.Get()
+		age, aged := p.LSOLagFor.Get()
+		sum, oldest, counted, dated = sum+offsets, max(oldest, age), counted && known, dated && aged
+	}
+	if counted && t.State != "" {
+		t.LSOLag = lag.Known(sum)
+	}
+	if dated && t.State != "" {
+		t.LSOLagFor = lag.Known(oldest)
+	}
+	return t
 }
 
 // sample returns the value of a course in some unit. It is unknown if there is no course.

@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -18,46 +17,6 @@ func ofConditions(m Metric, samples func(*objects, emit), labels ...string) sour
 	s := declare(m, nil, labels, func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} }, samples)
 	s.everyScope = true
 	return s
-}
-
-// ofBacklog declares a metric of each group's backlog on a topic.
-func ofBacklog(m Metric, samples func(condition.Backlog, emit)) source {
-	m.Type, m.Section, m.Collector = Gauge, 5, "groups"
-	s := declareSeq(m, groupPartitionLabels, nil, func(o *objects) iter.Seq[labelled[condition.Backlog]] { return o.backlogs }, samples)
-	s.level, s.everyScope = perTopic, true
-	return s
-}
-
-// wholeTopic is the label of a sample about all partitions.
-var wholeTopic = newLabel("partition", "")
-
-// backlogs yields the backlog of each group on each topic. A scoped exporter has only some
-// of the partitions, so it yields each one.
-func (o *objects) backlogs(yield func(labelled[condition.Backlog]) bool) {
-	var labels []*label
-	next := o.groupTopics // in the order of the groups
-	for _, g := range o.groups {
-		topics := next[:len(g.object.Topics)]
-		if next = next[len(topics):]; o.conditions.Retired[g.object.Name] {
-			continue
-		}
-		for _, t := range topics {
-			of := func(rows []lag.GroupPartitionView, partition *label) bool {
-				labels = append(append(labels[:0], t.labels...), partition)
-				sortPairs(labels)
-				return yield(labelled[condition.Backlog]{condition.BacklogOf(t.object, rows), labels})
-			}
-			rows := t.object.Partitions
-			if !o.scoped && !of(rows, wholeTopic) {
-				return
-			}
-			for i := 0; o.scoped && i < len(rows); i++ {
-				if !of(rows[i:i+1], o.partition(rows[i].Partition)) {
-					return
-				}
-			}
-		}
-	}
 }
 
 // ofGroupsThat declares a metric that marks some groups.
@@ -107,13 +66,15 @@ var conditionSources = []source{
 
 	ofBacklog(Metric{
 		Name: "kafka_group_unread_offsets", Unit: "offsets",
-		Meaning: "LSO lag that counts against the group's objective: without lone transaction markers and topics that it has left. An ephemeral group without members has no sample. A lower bound if a partition is unknown. Only a scoped exporter sets the label partition.",
-	}, func(b condition.Backlog, add emit) { known(b.Offsets, add) }),
+		Meaning: "LSO lag that counts against the group's objective: without lone transaction markers and topics that it has left, and 0 for an ephemeral group without members. A lower bound if a partition is unknown. Only a scoped exporter sets the label partition.",
+		Sparse:  "where kafka_group_topic_lso_lag is different or absent",
+	}, func(b condition.Backlog) lag.Optional[lag.Count] { return b.Offsets }, known),
 
 	ofBacklog(Metric{
 		Name: "kafka_group_unread_seconds", Unit: "seconds, as of the sweep",
-		Meaning: "Age of the oldest record in kafka_group_unread_offsets, or 0 if there is none.",
-	}, func(b condition.Backlog, add emit) { seconds(b.Age, add) }),
+		Meaning: "Age of the oldest record that counts against the group's objective, or 0 if there is none.",
+		Sparse:  "where kafka_group_topic_max_lso_lag_seconds is different or absent",
+	}, func(b condition.Backlog) lag.Optional[time.Duration] { return b.Age }, seconds),
 
 	atLevel(perTopic, ofConditions(Metric{
 		Name: "kafka_group_usual_unread_seconds", Unit: "seconds", Collector: "groups",

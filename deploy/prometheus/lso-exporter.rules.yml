@@ -20,36 +20,32 @@ groups:
       )
   - record: lso_exporter:age
     expr: |
-      # How long a condition has held, across restarts of the exporter.
+      # How long a condition has held, across exporter restarts.
       time() - min by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:first_start or lso_exporter:start)
       and on(cluster,condition,group,topic,partition,broker,episode) lso_exporter:start
       and on(cluster,condition,group,topic,partition,broker,episode) kafka_condition_seconds
   - record: lso_exporter:allowance
     expr: |
-      # The age that learned cadence excuses.
+      # The age that cadence excuses.
       max by(cluster,condition,group,topic,partition,broker,episode) (
         0 * last_over_time(lso_exporter:start{allowance!=""}[5m])
         + on(cluster,allowance) group_left() max by(cluster,allowance) (kafka_condition_allowance_seconds or on(cluster,allowance) lso_exporter:past_allowance)
       )
   - record: lso_exporter:unusual
-    expr: |
-      lso_exporter:age
-      unless on(cluster,condition,group,topic,partition,broker,episode) lso_exporter:age <= on(cluster,condition,group,topic,partition,broker,episode) lso_exporter:allowance
+    expr: lso_exporter:age unless lso_exporter:age <= lso_exporter:allowance
   - record: lso_exporter:due_since
     expr: |
       time() + 0 * (last_over_time(lso_exporter:start{application!=""}[5m]) or on(cluster,condition,group,topic,partition,broker,episode) lso_exporter:start)
       and on(cluster,condition,group,topic,partition,broker,episode) (
         lso_exporter:unusual{condition="stalled"} > 600
-        or lso_exporter:unusual{condition="near_timeout"}
-        or lso_exporter:unusual{condition="hanging"}
-        or lso_exporter:unusual{condition="ownerless"}
         or lso_exporter:unusual{condition="overdue"} > 60
         or lso_exporter:unusual{condition="completing"} > 60
         or lso_exporter:unusual{condition="blocked"} > 300
+        or lso_exporter:unusual{condition=~"near_timeout|hanging|ownerless"}
       )
   - record: lso_exporter:application
     expr: |
-      # The application as it was known when the first alert fired.
+      # The application at the first alert.
       group by(cluster,group,topic,partition,application) (bottomk by(cluster,group,topic,partition) (
         1, min_over_time(lso_exporter:due_since[6h])
         and on(cluster,group,topic,partition,episode) lso_exporter:start
@@ -225,11 +221,14 @@ groups:
   - record: lso_exporter:explained
     expr: |
       lso_exporter:past_usual_unread
-      >= on(cluster,group,topic) max by(cluster,group,topic) (last_over_time(kafka_group_unread_seconds[3m]))
+      >= on(cluster,group,topic) max by(cluster,group,topic) (
+        kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds
+        or last_over_time(kafka_group_unread_seconds[3m]) or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
+      )
   - record: lso_exporter:late
     expr: |
-      lso_exporter:unusual{condition=~"stopped|not_recovered"} - on(cluster,condition,group,topic,partition,broker,episode) lso_exporter:allowance
-      or on(cluster,condition,group,topic,partition,broker,episode) lso_exporter:unusual{condition=~"stopped|not_recovered"}
+      lso_exporter:unusual{condition=~"stopped|not_recovered"} - lso_exporter:allowance
+      or lso_exporter:unusual{condition=~"stopped|not_recovered"}
   - alert: KafkaGroupStopped
     expr: |
       max by(cluster,group,topic) (
@@ -325,7 +324,8 @@ groups:
   - alert: KafkaGroupLSOLagOffsets
     expr: |
       max by(cluster,group,topic) (
-        last_over_time(kafka_group_unread_offsets{partition=""}[3m]) > 100000
+        (kafka_group_unread_offsets or kafka_group_topic_lso_lag
+        or last_over_time(kafka_group_unread_offsets[3m]) or last_over_time(kafka_group_topic_lso_lag[3m])) > 100000
         unless on(cluster,job,instance) lso_exporter:stale
         or sum by(cluster,group,topic) (max by(cluster,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!=""}[3m]))) > 100000
       )
@@ -343,7 +343,8 @@ groups:
   - alert: KafkaGroupLSOLagSeconds
     expr: |
       max by(cluster,group,topic) (
-        last_over_time(kafka_group_unread_seconds[3m]) > 600
+        (kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds
+        or last_over_time(kafka_group_unread_seconds[3m]) or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])) > 600
         unless on(cluster,job,instance) lso_exporter:stale
       )
       unless on(cluster,group) lso_exporter:abandoned

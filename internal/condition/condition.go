@@ -139,7 +139,7 @@ type Set struct {
 	// UsualLags are the time lags that cadence explains, by group and topic.
 	UsualLags map[Subject]time.Duration
 	// Retired holds the ephemeral groups without members. No memory of the rules can make them
-	// alert, because they have neither dormant conditions nor a backlog.
+	// alert, because they have no dormant conditions, and a backlog of 0.
 	Retired map[string]bool
 	// Forecasts holds what is expected to happen to each group on each topic.
 	Forecasts *forecast.Set

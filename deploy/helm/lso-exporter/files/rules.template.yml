@@ -20,36 +20,32 @@ groups:
       )
   - record: lso_exporter:age
     expr: |
-      # How long a condition has held, across restarts of the exporter.
+      # How long a condition has held, across exporter restarts.
       time() - min by(__cluster__,condition,group,topic,partition,broker,episode) (lso_exporter:first_start or lso_exporter:start)
       and on(__cluster__,condition,group,topic,partition,broker,episode) lso_exporter:start
       and on(__cluster__,condition,group,topic,partition,broker,episode) kafka_condition_seconds
   - record: lso_exporter:allowance
     expr: |
-      # The age that learned cadence excuses.
+      # The age that cadence excuses.
       max by(__cluster__,condition,group,topic,partition,broker,episode) (
         0 * last_over_time(lso_exporter:start{allowance!=""}[5m])
         + on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (kafka_condition_allowance_seconds or on(__cluster__,allowance) lso_exporter:past_allowance)
       )
   - record: lso_exporter:unusual
-    expr: |
-      lso_exporter:age
-      unless on(__cluster__,condition,group,topic,partition,broker,episode) lso_exporter:age <= on(__cluster__,condition,group,topic,partition,broker,episode) lso_exporter:allowance
+    expr: lso_exporter:age unless lso_exporter:age <= lso_exporter:allowance
   - record: lso_exporter:due_since
     expr: |
       time() + 0 * (last_over_time(lso_exporter:start{application!=""}[5m]) or on(__cluster__,condition,group,topic,partition,broker,episode) lso_exporter:start)
       and on(__cluster__,condition,group,topic,partition,broker,episode) (
         __age/alerts.stalled__{condition="stalled"} > __seconds/alerts.stalled/100/0/0__
-        or lso_exporter:unusual{condition="near_timeout"}
-        or lso_exporter:unusual{condition="hanging"}
-        or lso_exporter:unusual{condition="ownerless"}
         or lso_exporter:unusual{condition="overdue"} > __seconds/alerts.overdue/100/0/0__
         or lso_exporter:unusual{condition="completing"} > __seconds/alerts.completing/100/0/0__
         or __age/alerts.group_blocked__{condition="blocked"} > __seconds/alerts.group_blocked/100/0/0__
+        or lso_exporter:unusual{condition=~"near_timeout|hanging|ownerless"}
       )
   - record: lso_exporter:application
     expr: |
-      # The application as it was known when the first alert fired.
+      # The application at the first alert.
       group by(__cluster__,group,topic,partition,application) (bottomk by(__cluster__,group,topic,partition) (
         1, min_over_time(lso_exporter:due_since[6h])
         and on(__cluster__,group,topic,partition,episode) lso_exporter:start
@@ -225,11 +221,14 @@ groups:
   - record: lso_exporter:explained
     expr: |
       lso_exporter:past_usual_unread
-      >= on(__cluster__,group,topic) max by(__cluster__,group,topic) (last_over_time(kafka_group_unread_seconds[3m]))
+      >= on(__cluster__,group,topic) max by(__cluster__,group,topic) (
+        kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds
+        or last_over_time(kafka_group_unread_seconds[3m]) or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
+      )
   - record: lso_exporter:late
     expr: |
-      lso_exporter:unusual{condition=~"stopped|not_recovered"} - on(__cluster__,condition,group,topic,partition,broker,episode) lso_exporter:allowance
-      or on(__cluster__,condition,group,topic,partition,broker,episode) lso_exporter:unusual{condition=~"stopped|not_recovered"}
+      lso_exporter:unusual{condition=~"stopped|not_recovered"} - lso_exporter:allowance
+      or lso_exporter:unusual{condition=~"stopped|not_recovered"}
   - alert: KafkaGroupStopped
     expr: |
       max by(__cluster__,group,topic) (
@@ -325,7 +324,8 @@ groups:
   - alert: KafkaGroupLSOLagOffsets
     expr: |
       max by(__cluster__,group,topic) (
-        last_over_time(kafka_group_unread_offsets{partition="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) > __offsets__
+        (kafka_group_unread_offsets{group=~"__groups__"} or kafka_group_topic_lso_lag{group=~"__groups__"}
+        or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
         unless on(__cluster__,job,instance) lso_exporter:stale
         or sum by(__cluster__,group,topic) (max by(__cluster__,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))) > __offsets__
       )
@@ -342,7 +342,8 @@ groups:
   - alert: KafkaGroupLSOLagSeconds
     expr: |
       max by(__cluster__,group,topic) (
-        last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) > __seconds/age/100/0/0__
+        (kafka_group_unread_seconds{group=~"__groups__"} or kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}
+        or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
         unless on(__cluster__,job,instance) lso_exporter:stale
       )
       unless on(__cluster__,group) lso_exporter:abandoned
