@@ -9,15 +9,20 @@ import (
 func (t *Tracker) observeGroups(view *View, s *Sample) {
 	clear(t.aboveNow)
 	view.Groups = make([]GroupView, 0, len(s.Groups))
-	blocks := newRowBlocks(s)
+	var memory blocks[GroupPartitionView] // rows are the largest part of a view
 	for i := range s.Groups {
-		view.Groups = append(view.Groups, t.observeGroup(view, s, &s.Groups[i], &blocks))
+		for _, commits := range s.Groups[i].Commits {
+			memory.pending += len(commits.Partitions)
+		}
+	}
+	for i := range s.Groups {
+		view.Groups = append(view.Groups, t.observeGroup(view, s, &s.Groups[i], &memory))
 	}
 	t.above, t.aboveNow = t.aboveNow, t.above
 }
 
 // observeGroup returns one group's view.
-func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, blocks *rowBlocks) GroupView {
+func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, memory *blocks[GroupPartitionView]) GroupView {
 	v := GroupView{
 		Name: g.Name, Type: g.Type, ProtocolType: g.ProtocolType,
 		Coordinator: g.Coordinator, State: g.State, Members: g.Members, MemberList: g.MemberList,
@@ -35,7 +40,7 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, blocks *rowBlock
 			continue
 		}
 		v.addOrphans(0)
-		rows := t.observeCommits(&v, topic, commits, blocks.take(len(commits.Partitions)))
+		rows := t.observeCommits(&v, topic, commits, memory.take(len(commits.Partitions)))
 		tally.add(topic, rows)
 		if len(rows) > 0 {
 			v.Topics = append(slices.Grow(v.Topics, len(g.Commits)-i), topicSums(commits.Topic, rows))
