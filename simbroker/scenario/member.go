@@ -17,7 +17,7 @@ func memberVerbs() []Verb {
 		{
 			Name:  "JoinGroup",
 			Usage: "JoinGroup[/vN] GROUP MEMBER [type=TYPE] [TOPIC…]",
-			Doc: "Joins a classic group with the protocol range. The protocol type is consumer by default. Retries on MEMBER_ID_REQUIRED. " +
+			Doc: "Joins a classic group with the protocol range. The protocol type is consumer by default. After MEMBER_ID_REQUIRED, repeat the step. " +
 				"Prints the generation, protocol and leader, or the error.",
 			Parse: parseJoinGroup,
 		},
