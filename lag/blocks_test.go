@@ -19,8 +19,11 @@ func TestBlocks(t *testing.T) {
 	if len(b.free) > 0 {
 		t.Errorf("%d elements are left over", len(b.free))
 	}
+	for i := range lists {
+		lists[i] = append(lists[i], i)
+	}
 	for i, list := range lists {
-		if len(append(list, -1)) != lengths[i]+1 || slices.ContainsFunc(list, func(v int) bool { return v != i }) {
+		if !slices.Equal(list, slices.Repeat([]int{i}, lengths[i]+1)) {
 			t.Errorf("list %d was overwritten", i)
 		}
 	}

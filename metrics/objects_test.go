@@ -34,3 +34,23 @@ func TestLabelsOfGroupPartitions(t *testing.T) {
 		}
 	}
 }
+
+// Stopped partitions are stored in runs, which must not include the ones between them.
+func TestStatesOfScatteredPartitions(t *testing.T) {
+	topic, want := lag.GroupTopicView{Topic: "t", State: lag.StateStopped}, ""
+	for n, stopped := range []bool{false, true, true, false, true, false} {
+		row := lag.GroupPartitionView{Partition: int32(n), State: lag.StateConsuming}
+		if stopped {
+			row.State = lag.StateStopped
+			want += fmt.Sprintf(`kafka_group_partition_state{group="g",partition="%d",state="stopped",topic="t"} 1`+"\n", n)
+		}
+		topic.Partitions = append(topic.Partitions, row)
+	}
+	view := aView()
+	view.Groups = []lag.GroupView{{Name: "g", Topics: []lag.GroupTopicView{topic}}}
+	e := at(0, Options{})
+	e.Publish(view)
+	if page := text(t, e); !strings.Contains(page, want) || strings.Count(page, "kafka_group_partition_state{") != 3 {
+		t.Errorf("want only\n%sin\n%s", want, ofKafka(page))
+	}
+}
