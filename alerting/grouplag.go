@@ -11,7 +11,7 @@ import (
 const explained = "lso_exporter:explained"
 
 // A backlog is a measure of the lag that counts against an objective. The exporter has a
-// sample of unread only where that differs from the topic's total, which saves most series.
+// sample of unread only where that differs from the topic's total.
 type backlog struct{ unread, total string }
 
 var (

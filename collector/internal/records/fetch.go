@@ -58,6 +58,9 @@ func decode(result *kmsg.FetchResponseTopicPartition, from int64, isolation kgo.
 // A decoded record is many times as large as a small one in a response.
 type recordBuffer struct{ records []kgo.Record }
 
+// kgo.Pool is an empty interface, so franz-go would silently ignore a mismatch.
+var _ kgo.PoolRecords = (*recordBuffer)(nil)
+
 // GetRecords implements kgo.PoolRecords.
 func (b *recordBuffer) GetRecords(n int) []kgo.Record {
 	if n > cap(b.records)-len(b.records) {
