@@ -1,6 +1,6 @@
 // Package alerting writes the alerts as Prometheus rules.
 //
-// Package internal/condition decides what is wrong, and declares the alerts about Kafka. A
+// Package internal/judge/condition decides what is wrong, and declares the alerts about Kafka. A
 // rule only compares a condition's age with a threshold and removes duplicates. The alerts
 // about the exporter itself are declared here. [All] lists them all. The rule files
 // ([PrometheusRules], [PrometheusRule]) and the reference table ([Reference]) are generated

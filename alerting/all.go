@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 // All returns the alerts for the given thresholds. They cover only the named cluster,

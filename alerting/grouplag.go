@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 const explained = "lso_exporter:explained"

@@ -3,7 +3,7 @@ package alerting
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 // reconfiguredAt is replacedAt with a policy for each of the two exporters.

@@ -22,7 +22,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/replicas"
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
-	"github.com/lso-exporter/lso-exporter/internal/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/internal/ciphers"
-	"github.com/lso-exporter/lso-exporter/internal/properties"
+	"github.com/lso-exporter/lso-exporter/internal/connect/ciphers"
+	"github.com/lso-exporter/lso-exporter/internal/input/properties"
 )
 
 // A clientFile translates a Java or librdkafka client configuration into

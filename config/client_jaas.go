@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/internal/properties"
+	"github.com/lso-exporter/lso-exporter/internal/input/properties"
 )
 
 // jaas prefixes the options of the login module, which are handled as properties.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/input"
-	"github.com/lso-exporter/lso-exporter/internal/properties"
+	"github.com/lso-exporter/lso-exporter/internal/input/properties"
 )
 
 // A provider is an entry of config.providers (KIP-297), with the parameters that

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lso-exporter/lso-exporter/internal/properties"
+	"github.com/lso-exporter/lso-exporter/internal/input/properties"
 )
 
 // treatmentOf translates a property beside each mechanism.

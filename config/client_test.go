@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lso-exporter/lso-exporter/internal/properties"
+	"github.com/lso-exporter/lso-exporter/internal/input/properties"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/lso-exporter/lso-exporter/internal/configtext"
 	"github.com/lso-exporter/lso-exporter/internal/input"
+	"github.com/lso-exporter/lso-exporter/internal/input/configtext"
 )
 
 // The constructors in this file declare the settings of each kind.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/internal/configtext"
+	"github.com/lso-exporter/lso-exporter/internal/input/configtext"
 )
 
 // readEnvironment returns the assignments of the variables that are set.

@@ -11,8 +11,8 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"github.com/lso-exporter/lso-exporter/internal/configtext"
 	"github.com/lso-exporter/lso-exporter/internal/input"
+	"github.com/lso-exporter/lso-exporter/internal/input/configtext"
 )
 
 // A file walks a YAML configuration alongside the settings table, so that every

@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/lso-exporter/lso-exporter/internal/properties"
+	"github.com/lso-exporter/lso-exporter/internal/input/properties"
 )
 
 // namingProperties lists the client properties that name an application, each with the

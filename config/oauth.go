@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/internal/keystore"
+	"github.com/lso-exporter/lso-exporter/internal/connect/keystore"
 )
 
 // OAuth configures OAUTHBEARER. The fields mirror the settings in

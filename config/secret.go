@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/internal/configtext"
 	"github.com/lso-exporter/lso-exporter/internal/input"
+	"github.com/lso-exporter/lso-exporter/internal/input/configtext"
 )
 
 // A Secret is a password, token or private key, given literally or as a file. It

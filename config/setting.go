@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/configtext"
+	"github.com/lso-exporter/lso-exporter/internal/input/configtext"
 )
 
 // environmentPrefix starts the name of every environment variable that holds a

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/internal/ciphers"
-	"github.com/lso-exporter/lso-exporter/internal/keystore"
+	"github.com/lso-exporter/lso-exporter/internal/connect/ciphers"
+	"github.com/lso-exporter/lso-exporter/internal/connect/keystore"
 )
 
 // TLS configures encryption and the client certificate. After validation, all

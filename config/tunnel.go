@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/internal/tunnel"
+	"github.com/lso-exporter/lso-exporter/internal/connect/tunnel"
 )
 
 // Tunnel configures connections to brokers that have no direct route.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/cadence"
-	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 )
 
 // applicationRetention is how long a transaction duration is kept after the

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 )
 
 // classifier determines the state of one group on each of its partitions. Metrics,

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 )
 
 // readUncommittedRetention is how long a group counts as read_uncommitted after it last committed

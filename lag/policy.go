@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 )
 
 // CadenceTolerance is the multiple of its usual duration that a commit cycle or a

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/internal/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 )
 
 // classifyUncommitted classifies the partitions that are assigned to a member, hold

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/shard"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

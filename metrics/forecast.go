@@ -3,8 +3,8 @@ package metrics
 import (
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/internal/condition"
-	"github.com/lso-exporter/lso-exporter/internal/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

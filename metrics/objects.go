@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/condition"
-	"github.com/lso-exporter/lso-exporter/internal/shard"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

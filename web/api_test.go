@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/api"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/recent"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/recent"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/recent"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/recent"
 )
 
 func TestChartLeavesGapsOpen(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/api"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 )
 
 // Cluster holds the sources of one cluster's routes.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/api"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 )
 
 // previewRows is the length of a table that shares its page with others.

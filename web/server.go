@@ -11,7 +11,7 @@ import (
 
 	toolkit "github.com/prometheus/exporter-toolkit/web"
 
-	"github.com/lso-exporter/lso-exporter/internal/socket"
+	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 )
 
 // Listen listens on each host:port address. On an error it closes all listeners and

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/api"
-	"github.com/lso-exporter/lso-exporter/internal/incident"
-	"github.com/lso-exporter/lso-exporter/internal/recent"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/recent"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

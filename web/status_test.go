@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/condition"
-	"github.com/lso-exporter/lso-exporter/internal/incident"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

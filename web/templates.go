@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/api"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/socket"
+	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 	"github.com/lso-exporter/lso-exporter/test/tokens"

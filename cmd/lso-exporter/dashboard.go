@@ -9,7 +9,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/dashboards"
-	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 )
 
 // dashboardCommand adds the command that prints or writes the dashboards.

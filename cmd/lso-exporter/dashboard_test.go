@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 )
 
 // The output matches the checked-in file.

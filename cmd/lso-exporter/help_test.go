@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 )
 
 func TestHelp(t *testing.T) {

@@ -18,8 +18,8 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/cli"
-	"github.com/lso-exporter/lso-exporter/internal/simcmd"
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+	"github.com/lso-exporter/lso-exporter/internal/app/simcmd"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 )
 

@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/cli"
-	"github.com/lso-exporter/lso-exporter/internal/logread"
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -8,11 +8,11 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/cli"
-	"github.com/lso-exporter/lso-exporter/internal/logread"
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
-	"github.com/lso-exporter/lso-exporter/internal/repair"
-	"github.com/lso-exporter/lso-exporter/internal/restore"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/repair"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 )
 
 type repairFlags struct {

@@ -8,9 +8,9 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/backup"
-	"github.com/lso-exporter/lso-exporter/internal/cli"
-	"github.com/lso-exporter/lso-exporter/internal/restore"
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 )
 
 type restoreFlags struct {

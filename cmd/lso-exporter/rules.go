@@ -11,7 +11,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 )
 
 // The output formats of rules.

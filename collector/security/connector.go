@@ -17,8 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/lso-exporter/lso-exporter/internal/ciphers"
-	"github.com/lso-exporter/lso-exporter/internal/tunnel"
+	"github.com/lso-exporter/lso-exporter/internal/connect/ciphers"
+	"github.com/lso-exporter/lso-exporter/internal/connect/tunnel"
 )
 
 // Connector opens connections to brokers. The clients of one cluster should share

@@ -15,8 +15,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 	"github.com/lso-exporter/lso-exporter/internal/input"
-	"github.com/lso-exporter/lso-exporter/internal/socket"
 )
 
 // An endpoint is an HTTP service that issues credentials.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/lso-exporter/lso-exporter/internal/keystore"
+	"github.com/lso-exporter/lso-exporter/internal/connect/keystore"
 )
 
 // material holds the decoded TLS files and reloads them when they change. An

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/keystore"
+	"github.com/lso-exporter/lso-exporter/internal/connect/keystore"
 )
 
 // OAuth configures the source of OAUTHBEARER tokens: TokenFile,

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/ciphers"
+	"github.com/lso-exporter/lso-exporter/internal/connect/ciphers"
 )
 
 // A tlsClient performs TLS handshakes with brokers.

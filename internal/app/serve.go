@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/cli"
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/web"
 )

@@ -13,10 +13,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/condition"
-	"github.com/lso-exporter/lso-exporter/internal/evidence"
-	"github.com/lso-exporter/lso-exporter/internal/forecast"
-	"github.com/lso-exporter/lso-exporter/internal/logread"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/lso-exporter/lso-exporter/internal/incident"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 )
 
 // logIncidents writes one line for each incident that started or ended.

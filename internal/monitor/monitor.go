@@ -15,8 +15,8 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/incident"
-	"github.com/lso-exporter/lso-exporter/internal/recent"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/recent"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"

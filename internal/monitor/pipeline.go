@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
-	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/web"

@@ -16,7 +16,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 // The chart's rule template is the output of package alerting with placeholders:

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
-	"github.com/lso-exporter/lso-exporter/internal/shard"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )

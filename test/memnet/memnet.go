@@ -18,7 +18,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/socket"
+	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 )
 
 // Test runs test with socket.Dial, socket.Listen and http.Get on a new network. These

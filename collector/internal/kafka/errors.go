@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/collector/security"
-	"github.com/lso-exporter/lso-exporter/internal/tunnel"
+	"github.com/lso-exporter/lso-exporter/internal/connect/tunnel"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/internal/inspect"
-	"github.com/lso-exporter/lso-exporter/internal/repair"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/inspect"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/repair"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"

@@ -23,48 +23,48 @@ type boundary struct {
 // simulator's own packages.
 var boundaries = append(layerBoundaries(), []boundary{
 	{
-		packages: []string{"lag", "internal/cadence"}, own: []string{"internal/cadence"}, testsToo: true,
+		packages: []string{"lag", "internal/judge/cadence"}, own: []string{"internal/judge/cadence"}, testsToo: true,
 		why: "lag is pure arithmetic: it must not depend on Prometheus or on the Kafka client, whose types carry sentinels such as -1",
 	},
 	{
-		packages: []string{"internal/forecast"}, own: []string{"lag", "internal/cadence"},
+		packages: []string{"internal/judge/forecast"}, own: []string{"lag", "internal/judge/cadence"},
 		why: "forecasts follow from views alone",
 	},
 	{
-		packages: []string{"internal/condition"}, own: []string{"lag", "internal/cadence", "internal/forecast"},
+		packages: []string{"internal/judge/condition"}, own: []string{"lag", "internal/judge/cadence", "internal/judge/forecast"},
 		why: "conditions follow from views and a policy alone, so that every presenter can import them",
 	},
 	{
-		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/forecast", "collector/security", "internal/shard"), others: []string{"github.com/twmb/franz-go"},
+		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/judge/forecast", "collector/security", "internal/monitor/shard"), others: []string{"github.com/twmb/franz-go"},
 		why: "the collector reads Kafka and returns only samples",
 	},
 	{
-		packages: []string{"collector/security"}, own: []string{"internal/input", "internal/keystore", "internal/socket", "internal/tunnel", "internal/ciphers"},
+		packages: []string{"collector/security"}, own: []string{"internal/input", "internal/connect/keystore", "internal/connect/socket", "internal/connect/tunnel", "internal/connect/ciphers"},
 		others: []string{"github.com/twmb/franz-go", "github.com/aws/aws-sdk-go-v2", "github.com/jcmturner/gokrb5/v8"},
 		why:    "it only opens connections, and its callers supply the secrets",
 	},
 	{
-		packages: []string{"metrics"}, own: []string{"lag", "internal/forecast", "internal/condition", "internal/shard"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
+		packages: []string{"metrics"}, own: []string{"lag", "internal/judge/forecast", "internal/judge/condition", "internal/monitor/shard"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"web"}, own: []string{"lag", "internal/forecast", "diagnose", "internal/api", "internal/incident", "internal/recent", "internal/socket"}, others: []string{"github.com/prometheus/exporter-toolkit"},
+		packages: []string{"web"}, own: []string{"lag", "internal/judge/forecast", "diagnose", "internal/monitor/api", "internal/monitor/incident", "internal/monitor/recent", "internal/connect/socket"}, others: []string{"github.com/prometheus/exporter-toolkit"},
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"lag", "internal/forecast", "internal/cadence", "internal/condition"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"lag", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"alerting"}, own: []string{"config", "lag", "internal/condition"}, others: []string{"github.com/prometheus/common", "gopkg.in/yaml.v3"},
+		packages: []string{"alerting"}, own: []string{"config", "lag", "internal/judge/condition"}, others: []string{"github.com/prometheus/common", "gopkg.in/yaml.v3"},
 		why: "rules need only thresholds and metric names, which a test checks against the catalogue",
 	},
 	{
-		packages: []string{"internal/tunnel"}, own: []string{"internal/socket"}, others: []string{"golang.org/x/net/proxy"},
+		packages: []string{"internal/connect/tunnel"}, own: []string{"internal/connect/socket"}, others: []string{"golang.org/x/net/proxy"},
 		why: "a route only opens sockets; TLS and authentication come after it",
 	},
 	{
-		packages: []string{"internal/shard"},
+		packages: []string{"internal/monitor/shard"},
 		why:      "ownership is a pure function of a name",
 	},
 	{
@@ -76,7 +76,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "queries use the catalogue's metrics and label values, and colours use the default alert thresholds",
 	},
 	{
-		packages: []string{"config"}, own: []string{"internal/configtext", "internal/input", "internal/keystore", "internal/properties", "internal/shard", "internal/tunnel", "internal/ciphers"},
+		packages: []string{"config"}, own: []string{"internal/input/configtext", "internal/input", "internal/connect/keystore", "internal/input/properties", "internal/monitor/shard", "internal/connect/tunnel", "internal/connect/ciphers"},
 		others: []string{"gopkg.in/yaml.v3", "github.com/prometheus/common/model", "github.com/alecthomas/kingpin/v2", "github.com/prometheus/exporter-toolkit", "github.com/aws/aws-sdk-go-v2/service/sts"},
 		why:    "configuration is plain values, so that every package can be used without a file or flags",
 	},
@@ -122,7 +122,7 @@ var collectorLayers = [][]string{
 func layerBoundaries() (rules []boundary) {
 	for i, layer := range collectorLayers {
 		rules = append(rules, boundary{
-			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/forecast", "collector/security", "internal/shard", "internal/tunnel"), others: []string{"github.com/twmb/franz-go"},
+			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/connect/tunnel"), others: []string{"github.com/twmb/franz-go"},
 			why: "a package of the collector imports only lower layers, so no reader depends on another",
 		})
 	}

@@ -1,0 +1,178 @@
+// Package condition decides what is wrong with a cluster. Package lag measures, and this
+// package judges. Metrics, alerts, reports and incidents only present its conditions.
+//
+// Each [Kind] is declared in a file of its own, with its evaluation and the texts of its
+// alert. An alert fires when a condition has held for a threshold, which may be known only
+// to the rules. A condition therefore starts early and says how long it has held.
+//
+// The package is pure: it has no clock, goroutine or I/O. docs/concepts/conditions.md
+// explains it to operators.
+package condition
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Level is the sort of subject that a kind of condition is about.
+type Level int
+
+// The levels. An alert has the labels that its level names.
+const (
+	Partition Level = iota
+	GroupTopic
+	GroupPartition
+	Application
+	Broker
+)
+
+// Kind declares one thing that can be wrong.
+type Kind struct {
+	// Name is the value of the label "condition", and Alert the name of its alert.
+	Name, Alert string
+	Level       Level
+	// Critical means that records are unreadable or lost.
+	Critical bool
+
+	// Setting is the key of the time for which it must hold before the alert fires. It is
+	// empty if the alert fires at once.
+	Setting string
+	// Relaxed means that learned cadence extends that time, unless the operator set it.
+	Relaxed bool
+	// Event marks something that happened at one moment. It holds for EventLasts after the
+	// last occurrence, and its duration is the time since then.
+	Event bool
+	// OfTransaction means that a blocking transaction causes it. Its alert has the label
+	// "application".
+	OfTransaction bool
+
+	// Summary follows the subject in a sentence. Impact says what it means for users, and
+	// NextStep what to do first. Meaning defines it for the reference.
+	Summary, Impact, NextStep, Meaning string
+	// Runbook is the page in docs/runbooks, without ".md".
+	Runbook string
+
+	// finder returns the evaluation for one tracker. Its state lives in the closure.
+	finder func() func(*sweep)
+}
+
+// EventLasts is how long the condition of an event holds.
+const EventLasts = 10 * time.Minute
+
+// endedFor is how long a condition is exported as ended, which must span a few scrapes.
+const endedFor = 5 * time.Minute
+
+// stateless returns the finder of an evaluation without state of its own.
+func stateless(find func(*sweep)) func() func(*sweep) { return func() func(*sweep) { return find } }
+
+// Subject is what a condition is about. Only the fields of the kind's level are set.
+type Subject struct {
+	Group, Topic, Application string
+	// Partition and Broker are decimal numbers, so that the zero value means none.
+	Partition, Broker string
+}
+
+// OfPartition returns the subject of a partition.
+func OfPartition(topic string, number int32) Subject {
+	return Subject{Topic: topic, Partition: strconv.Itoa(int(number))}
+}
+
+// Condition is one thing that is wrong with one subject.
+type Condition struct {
+	Kind *Kind
+	Subject
+	// For is how long it has held.
+	For time.Duration
+
+	// Episode distinguishes this occurrence from others of the same subject, by a value in
+	// Kafka such as the stalled offset. Every exporter derives the same one, which lets the
+	// rules continue the duration across a restart. It is empty if there is no such value.
+	Episode string
+	// Allowance is the key in Set.Allowances of the cadence that can excuse it, or empty.
+	// The rules remember allowances for a process that has not learned them yet.
+	Allowance string
+
+	// Excused means that learned cadence explains it. Dormant means that this process has no
+	// evidence that the group should run. Reports count neither, but both are exported: the
+	// rules may have a stricter threshold or a longer memory.
+	Excused, Dormant bool
+	// Ended marks a condition that no longer holds. It is exported as 0 for a while, where
+	// the rules could not otherwise tell its end from a missed scrape.
+	Ended bool
+
+	// Cause is the blocking transaction, as far as it is known.
+	Cause Cause
+	// Detail is further sentences about this subject.
+	Detail string
+}
+
+// Holds reports whether reports count the condition.
+func (c *Condition) Holds() bool { return !c.Excused && !c.Dormant && !c.Ended }
+
+// Cause is the transaction behind a condition.
+type Cause struct {
+	Application, TransactionalID string
+	Verdict                      lag.Verdict
+	Deadline                     time.Time
+}
+
+// Name returns the transactional ID for a sentence. It is empty if there is no cause.
+func (c Cause) Name() string {
+	if c.Verdict == "" {
+		return ""
+	}
+	return text(c.TransactionalID)
+}
+
+// Set is the judgement of one view. It is immutable.
+type Set struct {
+	// All holds the conditions in the order of Kinds, and of the view within a kind.
+	All []Condition
+	// Allowances are the durations that learned cadence excuses, by Condition.Allowance.
+	Allowances map[string]time.Duration
+	// UsualLags are the time lags that cadence explains, by group and topic.
+	UsualLags map[Subject]time.Duration
+	// Retired holds the ephemeral groups without members. No memory of the rules can make them
+	// alert, because they have no dormant conditions, and a backlog of 0.
+	Retired map[string]bool
+	// Forecasts holds what is expected to happen to each group on each topic.
+	Forecasts *forecast.Set
+	// Observed is the time since the tracker's first view.
+	Observed time.Duration
+
+	index map[key]int
+}
+
+// key identifies a condition within a set.
+type key struct {
+	kind *Kind
+	Subject
+}
+
+// Find returns the subject's condition of a kind, or nil. It may be excused or ended.
+func (s *Set) Find(kind *Kind, subject Subject) *Condition {
+	if i, found := s.index[key{kind, subject}]; found {
+		return &s.All[i]
+	}
+	return nil
+}
+
+// Holds reports whether the subject has a condition of a kind that reports count.
+func (s *Set) Holds(kind *Kind, subject Subject) bool {
+	c := s.Find(kind, subject)
+	return c != nil && c.Holds()
+}
+
+// text returns a name from Kafka for a sentence, quoted if it has non-printing characters.
+func text(name string) string {
+	if strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }) {
+		return strconv.Quote(name)
+	}
+	return cmp.Or(name, "unknown")
+}

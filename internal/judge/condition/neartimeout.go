@@ -1,0 +1,27 @@
+package condition
+
+import (
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+)
+
+// NearTimeout holds while an open transaction is at risk of timing out, provided that an
+// operator can still act. Its duration is the transaction's age.
+var NearTimeout = &Kind{
+	Name: "near_timeout", Alert: "KafkaTransactionNearTimeout", Level: Partition, Critical: true, OfTransaction: true, Relaxed: true,
+	Summary:  "is held by a transaction that is close to its timeout",
+	Impact:   "The coordinator aborts the transaction at its deadline. If that has passed, check for missing records.",
+	NextStep: restoreFirst,
+	Meaning:  "A transaction has used 60% of its timeout and is open 90s longer than usual, or has 3m left. Timeouts under 6m leave no time to act and do not count.",
+	Runbook:  "transaction-near-timeout",
+	finder: stateless(func(s *sweep) {
+		for subject, p := range s.partitions() {
+			stall := s.set.Find(Stalled, subject)
+			if stall == nil || !p.NearTimeout() {
+				continue
+			}
+			if _, inTime := cadence.AtRisk(value(p.Blocker.Timeout), value(p.UsualTransaction)); inTime {
+				s.add(*stall)
+			}
+		}
+	}),
+}

@@ -1,0 +1,75 @@
+package condition
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Kinds lists every kind in the order of evaluation. A kind may build on those before it.
+func Kinds() []*Kind {
+	return []*Kind{
+		Stalled, NearTimeout, Hanging, Ownerless, Overdue, Completing, Blocked,
+		TimedOut, Aborting, Fencing, CoordinatorCompleting,
+		Stopped, NotRecovered, PendingCommit, Ahead, Lost, LagOffsets, LagSeconds,
+		Skipped, RetentionNear, RetentionImminent, FallingBehind,
+	}
+}
+
+// Tracker judges the consecutive views of one cluster. It is not safe for concurrent use.
+type Tracker struct {
+	policy    Policy
+	finders   []func(*sweep) // by Kinds
+	episodes  map[key]*episode
+	first     time.Time
+	forecasts forecast.Tracker
+
+	view *lag.View // the last one
+	set  *Set
+}
+
+// NewTracker returns a tracker that has seen no view.
+func NewTracker(policy Policy) *Tracker {
+	t := &Tracker{policy: policy.withDefaults(), episodes: make(map[key]*episode)}
+	for _, kind := range Kinds() {
+		t.finders = append(t.finders, kind.finder())
+	}
+	return t
+}
+
+// Reconfigure replaces the policy from the next view on, and keeps the state.
+func (t *Tracker) Reconfigure(policy Policy) { t.policy = policy.withDefaults() }
+
+// Judge returns the conditions of the next view. For the same view it returns the same set,
+// so several presenters can share a tracker.
+func (t *Tracker) Judge(view *lag.View) *Set {
+	if view == t.view {
+		return t.set
+	}
+	if t.first.IsZero() {
+		t.first = view.Ended
+	}
+	s := &sweep{View: view, policy: &t.policy, episodes: t.episodes, set: &Set{
+		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration), Retired: make(map[string]bool),
+		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: t.forecasts.Observe(view),
+	}}
+	if t.set != nil {
+		s.set.All = slices.Grow(s.set.All, len(t.set.All)) // most conditions continue
+	}
+	for i := range view.Groups {
+		if g := &view.Groups[i]; Dormant(g) && t.policy.Ephemeral(g.Name) {
+			s.set.Retired[g.Name] = true
+		}
+	}
+	for i, kind := range Kinds() {
+		if s.kind = kind; view.Failure == "" { // a failed sweep knows nothing, and the state waits for the next
+			t.finders[i](s)
+		}
+	}
+	maps.DeleteFunc(t.episodes, func(_ key, e *episode) bool { return view.Ended.Sub(e.seen) > memory })
+	t.view, t.set = view, s.set
+	return s.set
+}

@@ -1,0 +1,95 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Group is a group on one topic. A group without committed offsets has no topic.
+type Group struct {
+	Group          string         `json:"group"`
+	Topic          string         `json:"topic,omitempty"`
+	State          lag.GroupState `json:"state,omitempty"`
+	Members        *int           `json:"members,omitempty"`
+	LSOLag         *lag.Count     `json:"lso_lag,omitempty"`
+	HWMLag         *lag.Count     `json:"hwm_lag,omitempty"`
+	LSOLagSeconds  *float64       `json:"lso_lag_seconds,omitempty"`
+	HWMLagSeconds  *float64       `json:"hwm_lag_seconds,omitempty"`
+	CommitInterval *float64       `json:"commit_interval_seconds,omitempty"`
+
+	// Backlog is the work that more replicas could do. The other fields are the report's forecast.
+	Backlog           *lag.Count `json:"backlog,omitempty"`
+	RetentionHeadroom *float64   `json:"retention_headroom_seconds,omitempty"`
+	NoHeadroom        string     `json:"no_headroom_reason,omitempty"`
+	SizeHeadroom      *float64   `json:"size_headroom_estimate_seconds,omitempty"`
+	CatchUp           *float64   `json:"catch_up_seconds,omitempty"`
+}
+
+// urgency orders the states; higher is worse.
+var urgency = map[lag.GroupState]int{
+	lag.StateLost: 6, lag.StateAhead: 5, lag.StateStopped: 4, lag.StateBlocked: 3, lag.StateUndetermined: 2,
+	lag.StateConsuming: 1, lag.StateCaughtUp: 1, lag.StateInactive: -1,
+}
+
+var groupOrders = orders[Group]{
+	"group":                      by(func(g Group) string { return g.Group }),
+	"topic":                      by(func(g Group) string { return g.Topic }),
+	"state":                      by(func(g Group) int { return urgency[g.State] }),
+	"members":                    byKnown(func(g Group) *int { return g.Members }),
+	"lso_lag":                    byKnown(func(g Group) *lag.Count { return g.LSOLag }),
+	"hwm_lag":                    byKnown(func(g Group) *lag.Count { return g.HWMLag }),
+	"hwm_lag_seconds":            byKnown(func(g Group) *float64 { return g.HWMLagSeconds }),
+	"backlog":                    byKnown(func(g Group) *lag.Count { return g.Backlog }),
+	"retention_headroom_seconds": byKnown(func(g Group) *float64 { return g.RetentionHeadroom }),
+	"catch_up_seconds":           byKnown(func(g Group) *float64 { return g.CatchUp }),
+}
+
+// Groups lists each group on each of its topics.
+func (s Snapshot) Groups(q Query) (*Page[Group], error) {
+	var items []Group
+	forecasts := s.forecasts()
+	for _, g := range s.View.Groups {
+		topics := slices.Concat(g.Topics, g.UncommittedTopics)
+		if len(topics) == 0 {
+			topics = []lag.GroupTopicView{{}}
+		}
+		for _, t := range topics {
+			if selects(q.Group, g.Name) && selects(q.Topic, t.Topic) && q.finds(g.Name, t.Topic, string(t.State)) {
+				f := forecasts[forecast.Subject{Group: g.Name, Topic: t.Topic}]
+				items = append(items, Group{
+					Group: g.Name, Topic: t.Topic, State: t.State, Members: pointer(g.Members), LSOLag: pointer(t.LSOLag), HWMLag: pointer(t.HWMLag),
+					LSOLagSeconds: seconds(t.LSOLagFor), HWMLagSeconds: seconds(t.HWMLagFor), CommitInterval: seconds(g.CommitInterval),
+					Backlog: pointer(forecast.Backlog(s.View, &g, &t)), CatchUp: f.CatchUpSeconds,
+					RetentionHeadroom: f.RetentionHeadroomSeconds, NoHeadroom: f.NoHeadroom, SizeHeadroom: f.SizeHeadroomSeconds,
+				})
+			}
+		}
+	}
+	slices.SortStableFunc(items, func(a, b Group) int { return cmp.Or(groupOrders["state"](b, a), groupOrders["hwm_lag"](b, a)) })
+	return paged(items, q, groupOrders)
+}
+
+// forecasts indexes the report's forecasts.
+func (s Snapshot) forecasts() map[forecast.Subject]diagnose.Forecast {
+	index := make(map[forecast.Subject]diagnose.Forecast)
+	for _, f := range s.Report.Forecasts {
+		index[forecast.Subject{Group: f.Group, Topic: f.Topic}] = f
+	}
+	return index
+}
+
+// headroom returns the least retention headroom of the groups that a transaction blocks.
+func headroom(forecasts map[forecast.Subject]diagnose.Forecast, partitions []diagnose.HeldPartition) (least *float64) {
+	for _, p := range partitions {
+		for _, group := range p.Groups {
+			if left := forecasts[forecast.Subject{Group: group, Topic: p.Topic}].RetentionHeadroomSeconds; left != nil && (least == nil || *left < *least) {
+				least = left
+			}
+		}
+	}
+	return least
+}

@@ -1,0 +1,144 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Topic sums up a topic. The sums are unknown if one partition is.
+type Topic struct {
+	Topic          string     `json:"topic"`
+	Partitions     int        `json:"partitions"`
+	Unstable       *lag.Count `json:"unstable_offsets,omitempty"`
+	StalledSeconds *float64   `json:"stalled_seconds,omitempty"`
+}
+
+// Topics lists the topics.
+func (s Snapshot) Topics(q Query) (*Page[Topic], error) {
+	var items []Topic
+	for _, t := range s.View.Topics {
+		if t.Unreadable || !selects(q.Topic, t.Name) || !q.finds(t.Name) {
+			continue
+		}
+		item := Topic{Topic: t.Name, Partitions: len(t.Partitions), Unstable: new(lag.Count), StalledSeconds: new(float64)}
+		for _, p := range t.Partitions {
+			unstable, known := p.Unstable().Get()
+			if !known {
+				item.Unstable, item.StalledSeconds = nil, nil
+				break
+			}
+			*item.Unstable += unstable
+			*item.StalledSeconds = max(*item.StalledSeconds, p.StalledFor.Seconds())
+		}
+		items = append(items, item)
+	}
+	q.Sort = cmp.Or(q.Sort, "-stalled_seconds")
+	return paged(items, q, orders[Topic]{
+		"topic":            by(func(t Topic) string { return t.Topic }),
+		"partitions":       by(func(t Topic) int { return t.Partitions }),
+		"unstable_offsets": byKnown(func(t Topic) *lag.Count { return t.Unstable }),
+		"stalled_seconds":  byKnown(func(t Topic) *float64 { return t.StalledSeconds }),
+	})
+}
+
+// Partition is a partition with the position of one group: the requested group, or
+// else the one that is furthest behind.
+type Partition struct {
+	Topic          string         `json:"topic"`
+	Partition      int32          `json:"partition"`
+	LogStart       *lag.Offset    `json:"log_start_offset,omitempty"`
+	LastStable     *lag.Offset    `json:"last_stable_offset,omitempty"`
+	HighWatermark  *lag.Offset    `json:"high_watermark,omitempty"`
+	LogEnd         *lag.Offset    `json:"log_end_offset,omitempty"`
+	StalledSeconds *float64       `json:"stalled_seconds,omitempty"`
+	Transaction    string         `json:"transaction,omitempty"`
+	Group          string         `json:"group,omitempty"`
+	State          lag.GroupState `json:"state,omitempty"`
+	Committed      *lag.Offset    `json:"committed_offset,omitempty"`
+	HWMLag         *lag.Count     `json:"hwm_lag,omitempty"`
+}
+
+var partitionOrders = orders[Partition]{
+	"partition": func(a, b Partition) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	},
+	"stalled_seconds": byKnown(func(p Partition) *float64 { return p.StalledSeconds }),
+	"hwm_lag":         byKnown(func(p Partition) *lag.Count { return p.HWMLag }),
+}
+
+// Partitions lists the partitions.
+func (s Snapshot) Partitions(q Query) (*Page[Partition], error) {
+	readers := s.readers(q)
+	var items []Partition
+	for _, t := range s.View.Topics {
+		for _, p := range t.Partitions {
+			r, read := readers[incident.Partition{Topic: t.Name, Partition: p.Number}]
+			holder := holderOf(&p)
+			if !selects(q.Topic, t.Name) || q.Group != nil && !read || !selects(q.Transaction, holder) || !q.finds(fmt.Sprint(t.Name, "-", p.Number), holder) {
+				continue
+			}
+			item := Partition{
+				Topic: t.Name, Partition: p.Number, Transaction: holder,
+				LogStart: pointer(p.LogStart), LastStable: pointer(p.LastStable), HighWatermark: pointer(p.HighWatermark), LogEnd: pointer(p.LogEnd),
+			}
+			if p.LastStable.IsKnown() {
+				item.StalledSeconds = new(p.StalledFor.Seconds())
+			}
+			if read {
+				item.Group, item.State, item.Committed, item.HWMLag = r.group, r.State, pointer(r.Committed), pointer(r.HWMLag)
+			}
+			items = append(items, item)
+		}
+	}
+	slices.SortStableFunc(items, func(a, b Partition) int {
+		return cmp.Or(partitionOrders["stalled_seconds"](b, a), cmp.Compare(urgency[b.State], urgency[a.State]))
+	})
+	return paged(items, q, partitionOrders)
+}
+
+// holderOf returns the name of the transaction that holds a partition, or "".
+func holderOf(p *lag.PartitionView) string {
+	if p.Blocker == nil {
+		return ""
+	}
+	if producer, known := p.Blocker.Producer.Get(); known {
+		return transactionName(p.Blocker.TransactionalID, &producer.ID)
+	}
+	return transactionName(p.Blocker.TransactionalID, nil)
+}
+
+// reader is a group on a partition.
+type reader struct {
+	group string
+	*lag.GroupPartitionView
+}
+
+// readers returns the selected group that is furthest behind on each partition.
+// Abandoned groups count only if they are requested by name.
+func (s Snapshot) readers(q Query) map[incident.Partition]reader {
+	readers := make(map[incident.Partition]reader)
+	compare := byKnown(func(r reader) *lag.Count { return pointer(r.HWMLag) })
+	for _, g := range s.View.Groups {
+		if !selects(q.Group, g.Name) || g.Abandoned && q.Group == nil {
+			continue
+		}
+		for _, t := range slices.Concat(g.Topics, g.UncommittedTopics) {
+			if !selects(q.Topic, t.Topic) {
+				continue
+			}
+			for _, rows := range [][]lag.GroupPartitionView{t.Partitions, t.Uncommitted} {
+				for i := range rows {
+					at, r := incident.Partition{Topic: t.Topic, Partition: rows[i].Partition}, reader{g.Name, &rows[i]}
+					if other, found := readers[at]; !found || compare(r, other) > 0 {
+						readers[at] = r
+					}
+				}
+			}
+		}
+	}
+	return readers
+}

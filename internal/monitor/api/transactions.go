@@ -1,0 +1,91 @@
+package api
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Transaction is a transaction of the report.
+type Transaction struct {
+	// Name is the transactional ID, or else "producer N" or "unknown".
+	Name   string   `json:"name"`
+	Topics []string `json:"topics"`
+	Groups []string `json:"blocked_groups"`
+	// RetentionHeadroom is the least headroom of the blocked groups.
+	RetentionHeadroom *float64 `json:"retention_headroom_seconds,omitempty"`
+	diagnose.Transaction
+}
+
+func transactionName(id string, producer *lag.ProducerID) string {
+	switch {
+	case id != "":
+		return id
+	case producer != nil:
+		return fmt.Sprint("producer ", *producer)
+	}
+	return "unknown"
+}
+
+// Transactions lists the transactions that hold partitions for longer than normal.
+func (s Snapshot) Transactions(q Query) (*Page[Transaction], error) {
+	var items []Transaction
+	forecasts := s.forecasts()
+	for _, reported := range s.Report.Transactions {
+		t := Transaction{Name: transactionName(reported.TransactionalID, reported.ProducerID), Groups: []string{}, Transaction: reported}
+		for _, p := range t.Partitions {
+			t.Topics, t.Groups = append(t.Topics, p.Topic), append(t.Groups, p.Groups...)
+		}
+		t.RetentionHeadroom = headroom(forecasts, t.Partitions)
+		slices.Sort(t.Groups)
+		t.Topics, t.Groups = slices.Compact(t.Topics), slices.Compact(t.Groups)
+		if q.involves(t.Name, t.Verdict, t.Topics, t.Groups) {
+			items = append(items, t)
+		}
+	}
+	return paged(items, q, orders[Transaction]{
+		"name":           by(func(t Transaction) string { return t.Name }),
+		"verdict":        by(func(t Transaction) lag.Verdict { return t.Verdict }),
+		"age_seconds":    by(func(t Transaction) float64 { return t.AgeSeconds }),
+		"partitions":     by(func(t Transaction) int { return len(t.Partitions) }),
+		"blocked_groups": by(func(t Transaction) int { return len(t.Groups) }),
+		"deadline": by(func(t Transaction) int64 {
+			if t.Deadline == nil {
+				return math.MaxInt64
+			}
+			return t.Deadline.UnixMilli()
+		}),
+	})
+}
+
+// involves reports whether the query matches a transaction.
+func (q Query) involves(name string, verdict lag.Verdict, topics, groups []string) bool {
+	return selects(q.Transaction, name) && selects(q.Topic, topics...) && selects(q.Group, groups...) &&
+		q.finds(slices.Concat([]string{name, string(verdict)}, topics, groups)...)
+}
+
+// Incidents lists the recent abnormal stalls and skips. It needs no view.
+func (s Snapshot) Incidents(q Query) (*Page[incident.Incident], error) {
+	var items []incident.Incident
+	for _, i := range s.History {
+		var topics []string
+		for _, p := range i.Partitions {
+			topics = append(topics, p.Topic)
+		}
+		groups := i.Groups
+		if len(i.Skipped) > 0 {
+			groups = []string{i.Skipped[0].Group}
+		}
+		if q.involves(i.TransactionalID, i.Verdict, topics, groups) {
+			items = append(items, i)
+		}
+	}
+	return paged(items, q, orders[incident.Incident]{
+		"start":            by(func(i incident.Incident) int64 { return i.Start.UnixMilli() }),
+		"transactional_id": by(func(i incident.Incident) string { return i.TransactionalID }),
+	})
+}

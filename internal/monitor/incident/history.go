@@ -1,0 +1,274 @@
+// Package incident keeps a bounded, in-memory history of abnormal stalls and skipped records.
+package incident
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// The limits of a History.
+const (
+	maxEnded = 200  // ended incidents
+	maxOpen  = 1000 // open incidents; further ones start when there is space
+	maxNames = 100  // partitions, and groups, listed per incident
+	maxSkips = 1000 // ranges per incident
+)
+
+// Ending is how an incident ended.
+type Ending string
+
+// The endings. An incident can also end with any lag.TransactionResult.
+const (
+	// BeforeDeadline: the producer committed or aborted, or was fenced.
+	BeforeDeadline Ending = "before_deadline"
+	// AtDeadline: it was open until about its deadline, and probably ended by timeout.
+	AtDeadline Ending = "at_deadline"
+	// MarkerWritten: a repair or a later transaction ended a hanging one.
+	MarkerWritten Ending = "marker_written"
+	Unknown       Ending = "unknown"
+	// RecordsSkipped: the incident is no stall, but a group that skipped records.
+	RecordsSkipped Ending = "records_skipped"
+)
+
+// Partition names a partition.
+type Partition struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+}
+
+// Incident is one transaction that held partitions for abnormally long, or the records that
+// one group skipped on a topic.
+type Incident struct {
+	ID              int             `json:"id"`
+	Start           time.Time       `json:"start"`
+	End             time.Time       `json:"end,omitzero"`
+	Ending          Ending          `json:"ending,omitempty"`
+	TransactionalID string          `json:"transactional_id,omitempty"`
+	Verdict         lag.Verdict     `json:"verdict,omitempty"`
+	Deadline        time.Time       `json:"deadline,omitzero"`
+	Partitions      []Partition     `json:"partitions"`
+	Groups          []string        `json:"blocked_groups"`
+	Skipped         []forecast.Skip `json:"skipped,omitempty"`
+
+	application string
+	state       lag.TransactionState
+	seen        time.Time // the last sweep in which it held a partition
+	holding     int       // how many partitions it still holds
+	unproven    bool      // a partition was released without evidence that the transaction ended
+}
+
+// hold is a partition of an open incident, as it was last read.
+type hold struct {
+	*Incident
+	cluster string
+	topic   lag.TopicID
+	lso     lag.Offset
+	missed  int // consecutive views with metadata that lacked its topic
+}
+
+// topicGrace is for how many incomplete views a missing topic keeps its incident open. A
+// sidecar that fails to read its group has no topics in that view.
+const topicGrace = 100
+
+// History turns views into incidents. The zero value is empty and ready. It is safe
+// for concurrent use.
+type History struct {
+	mu          sync.Mutex
+	held        map[Partition]*hold
+	open, ended []*Incident // oldest first
+	count       int
+}
+
+// Observe applies the next view and returns the incidents that started or ended with
+// it. A stall is an incident once its condition has held for threshold, or at once if the
+// transaction is in trouble.
+func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.Duration) (changed []Incident) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	known, unseen := h.count, h.held
+	h.held = make(map[Partition]*hold, len(unseen))
+	usual := make(map[string]time.Duration)
+	cluster, described := view.Cluster.Get()
+	listed := make(map[string]bool)
+	for _, topic := range view.Topics {
+		if len(unseen) > 0 {
+			listed[topic.Name] = true
+		}
+		for j := range topic.Partitions {
+			p := &topic.Partitions[j]
+			if d, ok := p.UsualTransaction.Get(); ok {
+				usual[p.Application] = d
+			}
+			at := Partition{topic.Name, p.Number}
+			lso, read := p.LastStable.Get()
+			if !read || !p.Below && unseen[at] == nil {
+				continue
+			}
+			now := &hold{cluster: cluster.ID, topic: topic.ID, lso: lso}
+			if now.Incident = unseen[at].continues(now, p); now.Incident == nil {
+				now.Incident = h.start(at, p, judged, view.Ended, threshold)
+			}
+			if delete(unseen, at); now.Incident != nil {
+				h.held[at], now.seen = now, view.Ended
+				now.update(p, topic.Name)
+			}
+		}
+	}
+	for at, held := range unseen {
+		if described && !listed[at.Topic] {
+			held.missed++
+		}
+		if view.Complete() || held.missed > topicGrace {
+			held.holding, held.unproven = held.holding-1, true
+		} else {
+			h.held[at] = held
+		}
+	}
+	for _, i := range h.open {
+		if i.holding == 0 {
+			i.End, i.Ending = view.Ended, i.ending(view)
+			h.ended = append(h.ended, i)
+		}
+		if i.holding == 0 || i.ID > known {
+			changed = append(changed, *i)
+		}
+	}
+	h.open = slices.DeleteFunc(h.open, func(i *Incident) bool { return i.holding == 0 })
+	h.ended = slices.DeleteFunc(h.ended, func(i *Incident) bool { return i.wasCheckpoint(usual[i.application]) })
+	changed = append(changed, h.addSkips(judged.Forecasts.Skips)...)
+	h.ended = slices.Delete(h.ended, 0, max(0, len(h.ended)-maxEnded))
+	return changed
+}
+
+// continues returns the incident of a partition that is still held. Otherwise it releases
+// the partition and returns nil. Only an LSO that advanced in the same log shows that the
+// transaction ended. Retention advances it too, but only to the log start offset.
+func (before *hold) continues(now *hold, p *lag.PartitionView) *Incident {
+	if before == nil {
+		return nil
+	}
+	sameLog := now.cluster == before.cluster && now.topic == before.topic && now.lso >= before.lso
+	deleted := p.LogStart == lag.Known(now.lso)
+	if sameLog && p.Below && (now.lso == before.lso || deleted) {
+		return before.Incident
+	}
+	before.holding--
+	before.unproven = before.unproven || !sameLog || now.lso == before.lso || deleted
+	return nil
+}
+
+// start adds a partition to an incident if its stall is one. It returns that incident, or nil.
+func (h *History) start(at Partition, p *lag.PartitionView, judged *condition.Set, now time.Time, threshold time.Duration) *Incident {
+	stall := judged.Find(condition.Stalled, condition.OfPartition(at.Topic, at.Partition))
+	if stall == nil || !stall.Holds() {
+		return nil
+	}
+	if verdict := stall.Cause.Verdict; stall.For < threshold && !verdict.NeedsRepair() && verdict != lag.Overdue && !p.NearTimeout() {
+		return nil
+	}
+	i := h.incidentOf(stall, now)
+	if i != nil {
+		i.holding++
+		i.Partitions = appendNew(i.Partitions, at)
+	}
+	return i
+}
+
+// incidentOf returns the open incident of a stall's transaction, or a new one. It returns
+// nil if too many are open.
+func (h *History) incidentOf(stall *condition.Condition, now time.Time) *Incident {
+	for _, i := range h.open {
+		if id := stall.Cause.TransactionalID; id != "" && i.TransactionalID == id && i.Verdict == stall.Cause.Verdict && i.holding > 0 {
+			return i
+		}
+	}
+	if len(h.open) == maxOpen {
+		return nil
+	}
+	h.count++
+	i := &Incident{ID: h.count, Start: now.Add(-stall.For), Verdict: lag.Unknown, Groups: []string{}}
+	h.open = append(h.open, i)
+	return i
+}
+
+// update applies a lookup. A failed lookup erases nothing.
+func (i *Incident) update(p *lag.PartitionView, topic string) {
+	b := p.Blocker
+	if b == nil {
+		return
+	}
+	i.TransactionalID, i.application = cmp.Or(b.TransactionalID, i.TransactionalID), p.Application
+	if b.Verdict != lag.Unknown {
+		i.Verdict, i.state = b.Verdict, b.State
+	}
+	if deadline, ok := b.Deadline.Get(); ok {
+		i.Deadline = deadline
+	}
+	if topic == "__consumer_offsets" {
+		return // its groups are stored there, not blocked
+	}
+	for _, group := range b.Groups {
+		i.Groups = appendNew(i.Groups, group)
+	}
+}
+
+// appendNew only appends, so the copies that callers hold stay valid.
+func appendNew[T comparable](list []T, item T) []T {
+	if len(list) == maxNames || slices.Contains(list, item) {
+		return list
+	}
+	return append(list, item)
+}
+
+// ending determines how the incident ended, in the first view without it.
+func (i *Incident) ending(view *lag.View) Ending {
+	switch {
+	case i.unproven:
+		return Unknown
+	case i.Verdict.NeedsRepair():
+		return MarkerWritten
+	case view.TransactionLog != nil:
+		for _, e := range view.TransactionLog.Ended {
+			// A later transaction of the same ID is shorter than the incident.
+			if took, _ := e.Duration.Get(); e.ID == i.TransactionalID && took > i.seen.Sub(i.Start)/2 {
+				return Ending(e.Result)
+			}
+		}
+	}
+	switch {
+	case i.state == lag.PrepareCommit:
+		return Ending(lag.Committed)
+	case i.state == lag.PrepareAbort:
+		return Ending(lag.Aborted)
+	case i.Deadline.IsZero():
+		return Unknown
+	case view.Ended.Before(i.Deadline):
+		return BeforeDeadline
+	case i.Deadline.Sub(i.seen) <= 2*view.Period:
+		return AtDeadline
+	}
+	return Unknown
+}
+
+// wasCheckpoint reports whether an ended incident turned out to be an application's
+// normal cycle, before that cycle was learned.
+func (i *Incident) wasCheckpoint(usual time.Duration) bool {
+	return (i.Ending == BeforeDeadline || i.Ending == Ending(lag.Committed)) && i.seen.Sub(i.Start) <= usual+usual/10
+}
+
+// List returns the open incidents and then the ended ones, each newest first.
+func (h *History) List() []Incident {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	var list []Incident
+	for _, i := range slices.Backward(slices.Concat(h.ended, h.open)) {
+		list = append(list, *i)
+	}
+	return list
+}

@@ -1,0 +1,96 @@
+package backup
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"iter"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+func records(list []Record, last error) iter.Seq2[Record, error] {
+	return func(yield func(Record, error) bool) {
+		for _, r := range list {
+			yield(r, nil)
+		}
+		if last != nil {
+			yield(Record{}, last)
+		}
+	}
+}
+
+// sample writes two transactions. A third fails between them, after much output.
+func sample(t testing.TB) (path string, want []*Transaction) {
+	path = filepath.Join(t.TempDir(), "backup.jsonl")
+	w, err := Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for partition := range int32(2) {
+		h := Header{Version: Version, Topic: "orders", Partition: partition, ProducerID: 7, Outcome: lag.OutcomeUnknown}
+		list := []Record{
+			{0, lag.OutcomeCommitted, logread.Record{Offset: 0, Key: []byte{}, Headers: []logread.Header{{Key: "h"}}}},
+			{1, lag.OutcomeAborted, logread.Record{Offset: 5, TimestampMs: -1, Value: []byte{0, 255}}},
+		}
+		_, err := w.Add(h, records(list, nil))
+		_, failure := w.Add(h, records([]Record{{Record: logread.Record{Value: make([]byte, 1<<16)}}}, os.ErrClosed))
+		if _, early := os.Stat(path); err != nil || failure == nil || early == nil {
+			t.Fatal(err, failure, early)
+		}
+		want = append(want, &Transaction{h, list})
+	}
+	if err := w.Commit(); err != nil {
+		t.Fatal(err)
+	}
+	return path, want
+}
+
+func TestRoundTrip(t *testing.T) {
+	path, want := sample(t)
+	content, _ := os.ReadFile(path)
+	for _, text := range []string{string(content), "\ufeff" + strings.ReplaceAll(string(content), "\n", "\r\n\r\n"), strings.TrimSpace(string(content))} {
+		if got, err := Read(strings.NewReader(text)); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%v for\n%s", err, text)
+		}
+	}
+	if _, err := Create(path); err == nil {
+		t.Error("an existing file was accepted")
+	}
+	if files, _ := os.ReadDir(filepath.Dir(path)); len(files) != 1 {
+		t.Errorf("files left: %v", files)
+	}
+}
+
+func TestDamagedFilesAreRejected(t *testing.T) {
+	path, _ := sample(t)
+	content, _ := os.ReadFile(path)
+	for n := range len(content) - 1 {
+		if _, err := Read(bytes.NewReader(content[:n])); err == nil || n > bytes.IndexByte(content, '\n') && !errors.Is(err, ErrIncomplete) {
+			t.Errorf("the first %d bytes: %v", n, err)
+		}
+	}
+	for line := range bytes.Lines(content) {
+		for _, replacement := range [][]byte{nil, bytes.Repeat(line, 2)} {
+			if _, err := Read(bytes.NewReader(bytes.Replace(content, line, replacement, 1))); err == nil {
+				t.Errorf("accepted with %q in place of %q", replacement, line)
+			}
+		}
+	}
+	if _, err := Read(strings.NewReader(`{"type":"header","version":3}` + "\n")); err == nil || !strings.Contains(err.Error(), "newer") {
+		t.Errorf("a later version: %v", err)
+	}
+}
+
+func TestMissingDirectoryIsNamed(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "missing", "backup.jsonl")
+	if _, err := Create(path); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), path+": ") {
+		t.Error(err)
+	}
+}

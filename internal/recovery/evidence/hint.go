@@ -1,0 +1,45 @@
+package evidence
+
+import (
+	"context"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// maxHintSearches limits the partitions that are read for a hint.
+const maxHintSearches = 8
+
+// addHints helps an operator with unknown outcomes. It names the producer's other
+// partitions, and a marker there that ends records of the same epoch with an epoch bump.
+// Such a marker is no proof: the epoch may have had earlier transactions.
+func addHints(ctx context.Context, cluster *logread.Cluster, subjects []*Subject) {
+	subjects = slices.DeleteFunc(slices.Clone(subjects), func(s *Subject) bool { return !s.Incomplete || s.Live || s.Deleted || s.Err != nil })
+	if len(subjects) == 0 {
+		return
+	}
+	all, markers := AllPartitions(cluster), make(markerCache)
+	producers := cluster.Producers(ctx, all...)
+	for _, s := range subjects {
+		id, epoch := s.Producer.ProducerID, int16(s.Producer.ProducerEpoch)
+		others := slices.DeleteFunc(slices.Clone(all), func(tp logread.TopicPartition) bool {
+			_, known := producers[tp].ByID[id]
+			return !known || tp == s.Partition
+		})
+		if len(others) == 0 {
+			continue
+		}
+		s.note("The producer also wrote to %s. List its batches there with inspect --producer-id %d.", partitionList(others), id)
+		if s.Shared || s.Epochs[epoch] == lag.OutcomeCommitted || s.Epochs[epoch] == lag.OutcomeAborted {
+			continue
+		}
+		for _, tp := range others[:min(len(others), maxHintSearches)] {
+			if m, _ := markers.find(ctx, cluster, markerQuery{tp, id, epoch, epoch + 1, s.Producer.LastTimestamp}); m != noMarker {
+				s.note("Not proof: %s has a %s marker at offset %d for records of epoch %d. It is this transaction's only if the producer used transaction version 2 throughout that epoch.",
+					tp, markerType(m.outcome), m.offset, epoch)
+				break
+			}
+		}
+	}
+}

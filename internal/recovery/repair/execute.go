@@ -1,0 +1,135 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+)
+
+// Execute carries out a plan and records the results in it. A failure costs only its own
+// transaction, or the rewrites of its partition. The error includes [Plan.Err].
+func (r *Repairer) Execute(ctx context.Context, plan *Plan, backupPath string) error {
+	plan.Executed, plan.Backup = true, backupPath
+	cluster, err := r.Source.Connect(ctx)
+	if err != nil {
+		return fmt.Errorf("no marker was written: %w", err)
+	}
+	if len(plan.pending()) == 0 {
+		return plan.Err()
+	}
+	if err := r.save(ctx, cluster, plan); err != nil {
+		return fmt.Errorf("no marker was written: save the backup: %w", err)
+	}
+	if plan.request.Save {
+		for _, i := range plan.pending() {
+			i.Done = true
+		}
+		return plan.Err()
+	}
+	if err := r.recheck(ctx, plan); err != nil {
+		return fmt.Errorf("no marker was written: %w", err)
+	}
+	// Rewrites come last: they wait for open transactions that have a newer value for a key.
+	for _, i := range plan.pending() {
+		if i.Action != Rewrite {
+			r.finish(i, r.end(ctx, cluster, i))
+		}
+	}
+	if rewrites := plan.pending(); len(rewrites) > 0 {
+		saved, err := backup.Load(backupPath)
+		if err != nil {
+			return err
+		}
+		for _, items := range byPartition(rewrites) {
+			r.rewrite(ctx, cluster, items, saved)
+		}
+	}
+	return plan.Err()
+}
+
+// recheck requires a second, independent plan to agree with the first. The first
+// plan established fencing before this verdict, so no transaction of the old
+// epoch can start after it.
+func (r *Repairer) recheck(ctx context.Context, plan *Plan) error {
+	again, err := r.Plan(ctx, plan.request)
+	if err != nil {
+		return err
+	}
+	for _, i := range plan.pending() {
+		if !slices.ContainsFunc(again.pending(), func(j *Item) bool {
+			return j.open.Partition == i.open.Partition && j.ProducerID == i.ProducerID && j.Action == i.Action && evidence.Unchanged(j.open.Producer, i.open.Producer)
+		}) {
+			r.fail(i, fmt.Errorf("no marker was written: %w", errChanged))
+		}
+	}
+	return nil
+}
+
+// checkUnchanged requires that the item's open records are still those in the backup.
+func (i *Item) checkUnchanged(ctx context.Context, cluster *logread.Cluster) error {
+	producers := cluster.Producers(ctx, i.open.Partition)[i.open.Partition]
+	if current, open := producers.Open(i.ProducerID); producers.Err == nil && (!open || !evidence.Unchanged(current, i.open.Producer)) {
+		return errChanged
+	}
+	return producers.Err
+}
+
+// end writes an item's marker.
+func (r *Repairer) end(ctx context.Context, cluster *logread.Cluster, i *Item) error {
+	if err := i.checkUnchanged(ctx, cluster); err != nil {
+		return fmt.Errorf("no marker was written: %w", err)
+	}
+	if err := r.writeMarker(ctx, i); err != nil {
+		return err
+	}
+	r.logf("Wrote the %s marker for producer %d in %s.", i.Action.marker(), i.ProducerID, i)
+	if err := r.awaitClosed(ctx, cluster, i); err != nil {
+		return fmt.Errorf("the marker was written, but verification failed: %w", err)
+	}
+	return nil
+}
+
+// writeMarker uses the epochs that the partition already has. A higher producer
+// epoch could end the producer's next transaction, and a higher coordinator
+// epoch would fence the real coordinator.
+func (r *Repairer) writeMarker(ctx context.Context, i *Item) error {
+	m := kadm.TxnMarkers{
+		ProducerID: i.ProducerID, ProducerEpoch: int16(i.ProducerEpoch),
+		CoordinatorEpoch: max(0, i.open.Producer.CoordinatorEpoch), Commit: i.Action == Commit,
+	}
+	m.Topics.Add(i.Topic, i.Partition)
+	responses, err := r.Admin.WriteTxnMarkers(ctx, m)
+	responses.EachPartition(func(p kadm.TxnMarkersPartitionResponse) { err = errors.Join(err, p.Err) })
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, kerr.ClusterAuthorizationFailed):
+		return errors.New("not authorized to write the marker: grant the Alter ACL on the cluster (ClusterAction on older brokers)")
+	case errors.Is(err, kerr.InvalidProducerEpoch), errors.Is(err, kerr.TransactionCoordinatorFenced):
+		return fmt.Errorf("the leader rejected the marker: %w", errChanged)
+	}
+	return fmt.Errorf("the marker may or may not have been written; run the same command again: %w", err)
+}
+
+// awaitClosed checks the producer's state. The LSO proves nothing: another transaction or
+// the log start offset can hold it.
+func (r *Repairer) awaitClosed(ctx context.Context, cluster *logread.Cluster, i *Item) error {
+	for n := 1; ; n++ {
+		producers := cluster.Producers(ctx, i.open.Partition)[i.open.Partition]
+		err := producers.Err
+		if current, open := producers.Open(i.ProducerID); open && current.CurrentTxnStartOffset == i.StartOffset {
+			err = errors.New("the transaction is still open: run lso-exporter diagnose")
+		}
+		if err == nil || n == maxPolls || r.Source.Wait(ctx, pollInterval) != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,212 @@
+package repair
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+const offsetsTopic = "__consumer_offsets"
+
+// Request is the operator's input.
+type Request struct {
+	// Topics and TransactionalIDs restrict the repair. Empty means all.
+	Topics, TransactionalIDs []string
+	// Partition selects a single transaction in the only topic: the one that starts at
+	// StartOffset, or else the oldest.
+	Partition   lag.Optional[int32]
+	StartOffset lag.Optional[int64]
+	// Marker is the operator's choice. Empty means the proven outcome.
+	Marker logread.Marker
+	// Rewrite consents to a rewrite that leaves some records in the backup only.
+	Rewrite bool
+	// ProducerStopped confirms that no producer can write during the repair.
+	ProducerStopped bool
+	// Save selects live transactions too, and only saves the records.
+	Save bool
+}
+
+// Action is what a repair does with an open transaction.
+type Action string
+
+// The actions.
+const (
+	None   Action = "none"
+	Commit Action = "commit"
+	Abort  Action = "abort"
+	// Rewrite aborts the records and produces the committed ones again.
+	Rewrite Action = "rewrite"
+	Save    Action = "save"
+)
+
+func (a Action) marker() logread.Marker {
+	return map[Action]logread.Marker{Commit: logread.Commit, Abort: logread.Abort, Rewrite: logread.Abort}[a]
+}
+
+// Refusal is a reason for leaving a transaction open.
+type Refusal struct {
+	Code    string `json:"code"`
+	Message string `json:"message"`
+}
+
+func (r *Refusal) Error() string { return r.Message }
+
+// The refusals.
+var (
+	ErrNotHanging     = &Refusal{"not_hanging", "only a confirmed hanging or ownerless transaction can be repaired: run lso-exporter diagnose for advice"}
+	ErrOtherStart     = &Refusal{"other_start", "no open transaction starts at --start-offset: check the offset"}
+	ErrUnread         = &Refusal{"evidence_unread", "the evidence could not be read: run repair again"}
+	ErrMerged         = &Refusal{"merged", "committed and aborted transactions have merged, so either marker alone would be wrong: remove --commit or --abort"}
+	ErrContradiction  = &Refusal{"contradiction", "the requested marker contradicts the proven outcome of open records"}
+	ErrUnknownOutcome = &Refusal{"unknown_outcome", "the outcome is unknown: check the application's log, then pass --commit (exposes the records) or --abort (loses them, even if they were acknowledged)"}
+	ErrPartlyKnown    = &Refusal{"partly_known", "some records are committed, and the outcome of the others is unknown: pass --rewrite to abort all and produce the committed ones again; the others then exist only in the backup"}
+	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set"}
+	ErrNotFenced      = &Refusal{"not_fenced", "the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped"}
+	ErrContested      = &Refusal{"contested", restore.ErrContested.Error()}
+	ErrExpired        = &Refusal{"expired", restore.ErrExpired.Error()}
+)
+
+var errChanged = errors.New("the transaction changed during the repair: run repair again with a new backup file")
+
+// ErrSeveral rejects a choice that would apply to more than one transaction.
+var ErrSeveral = errors.New("--commit, --abort and --rewrite apply to one transaction only: select it with --topic, --partition and --start-offset")
+
+// Plan is the state found in the cluster, with what to do. docs/guides/repair.md
+// documents its JSON fields.
+type Plan struct {
+	Format       int     `json:"format"`
+	Executed     bool    `json:"executed"`
+	Backup       string  `json:"backup,omitempty"`
+	Transactions []*Item `json:"transactions"`
+	// Unread describes the partitions and brokers that could not be examined.
+	Unread []string `json:"unread,omitempty"`
+
+	request   Request
+	clusterID string
+	live      int // selected open transactions that were not examined
+}
+
+// Item is one producer's open transaction in one partition.
+type Item struct {
+	Topic           string      `json:"topic"`
+	Partition       int32       `json:"partition"`
+	StartOffset     int64       `json:"start_offset"`
+	TransactionalID string      `json:"transactional_id,omitempty"`
+	ProducerID      int64       `json:"producer_id"`
+	ProducerEpoch   int32       `json:"producer_epoch"`
+	Verdict         lag.Verdict `json:"verdict"`
+	Reason          lag.Reason  `json:"reason,omitempty"`
+	Outcome         lag.Outcome `json:"transaction_outcome"`
+	Merged          bool        `json:"merged,omitempty"`
+	Evidence        []string    `json:"outcome_evidence,omitempty"`
+	// Action is taken unless there is a Refusal.
+	Action  Action   `json:"action"`
+	Refusal *Refusal `json:"refusal,omitempty"`
+	// Restore and Warnings describe the copies of a rewrite.
+	Restore  *restore.Item `json:"restore,omitempty"`
+	Warnings []string      `json:"warnings,omitempty"`
+
+	// The results of an execution.
+	Saved     *int   `json:"saved_records,omitempty"`
+	Rewritten *int   `json:"rewritten_records,omitempty"`
+	Done      bool   `json:"done"`
+	Error     string `json:"error,omitempty"`
+
+	open *evidence.Open
+}
+
+func newItem(o *evidence.Open) *Item {
+	return &Item{
+		Topic: o.Partition.Topic, Partition: o.Partition.Number, StartOffset: o.Producer.CurrentTxnStartOffset,
+		TransactionalID: o.TransactionalID, ProducerID: o.Producer.ProducerID, ProducerEpoch: o.Producer.ProducerEpoch,
+		Verdict: o.Verdict(), Outcome: o.Outcome(), Merged: o.Merged(), Evidence: o.Facts, open: o,
+	}
+}
+
+func (i *Item) String() string {
+	return fmt.Sprintf("%s at offset %d", i.open.Partition, i.StartOffset)
+}
+
+// pending returns the items whose action is still to be taken.
+func (p *Plan) pending() []*Item {
+	return slices.DeleteFunc(slices.Clone(p.Transactions), func(i *Item) bool { return i.Refusal != nil || i.Error != "" || i.Done })
+}
+
+// decide returns the action for an item, and any reason against taking it.
+func (req Request) decide(i *Item) (Action, *Refusal) {
+	wanted, restricted := req.StartOffset.Get()
+	switch {
+	case restricted && wanted != i.StartOffset:
+		return None, ErrOtherStart
+	case req.Save:
+		return Save, nil
+	case !i.Verdict.NeedsRepair():
+		return None, ErrNotHanging
+	case i.open.Err != nil:
+		return None, ErrUnread
+	}
+	action, refusal := req.choose(i.open)
+	if refusal == nil && !i.open.Fenced() && !req.ProducerStopped {
+		refusal = ErrNotFenced
+	}
+	return action, refusal
+}
+
+// choose weighs the evidence against the operator's choice, which only proof overrules.
+func (req Request) choose(e *evidence.Open) (Action, *Refusal) {
+	switch {
+	case req.Marker != "" && e.Merged():
+		return None, ErrMerged
+	case req.Marker == logread.Abort && e.Committed, req.Marker == logread.Commit && e.Aborted:
+		return None, ErrContradiction
+	case req.Marker == logread.Commit, e.Outcome() == lag.OutcomeCommitted:
+		return Commit, nil
+	case req.Marker == logread.Abort, e.Outcome() == lag.OutcomeAborted, e.Deleted:
+		return Abort, nil
+	case !e.Committed:
+		return None, ErrUnknownOutcome
+	case req.Rewrite:
+	case e.Partition.Topic == offsetsTopic:
+		return None, ErrMergedOffsets
+	case e.Incomplete:
+		return None, ErrPartlyKnown
+	}
+	return Rewrite, nil
+}
+
+// single reports whether the items are one transaction: one producer, one epoch, and no
+// sign of other transactions in that epoch.
+func single(items []*Item) bool {
+	for _, i := range items {
+		first := items[0]
+		if len(items) > 1 && (i.ProducerID != first.ProducerID || i.ProducerEpoch != first.ProducerEpoch || len(i.open.RecordEpochs) > 1 || i.open.Shared) {
+			return false
+		}
+	}
+	return true
+}
+
+// Err summarizes what an execution left undone.
+func (p *Plan) Err() error {
+	var left []error
+	for _, i := range p.Transactions {
+		switch {
+		case i.Refusal != nil:
+			left = append(left, fmt.Errorf("refused: %s: %w", i, i.Refusal))
+		case !i.Done:
+			left = append(left, fmt.Errorf("%s: %s", i, i.Error))
+		}
+	}
+	for _, text := range p.Unread {
+		left = append(left, errors.New(text))
+	}
+	if len(left) > 1 {
+		return fmt.Errorf("%d problems remain, which are listed above; the first: %w", len(left), left[0])
+	}
+	return errors.Join(left...)
+}

@@ -1,0 +1,169 @@
+// Package repair ends hanging transactions with the markers they should have had.
+//
+// Every run starts from the cluster's state, and a transaction's marker is its last
+// write. A repair is therefore safe to interrupt at any point and run again.
+package repair
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Polling for a verdict, and for the effect of a marker.
+const (
+	pollInterval = 500 * time.Millisecond
+	maxPolls     = 20
+)
+
+// Plan finds the selected transactions and decides on each. It writes nothing.
+func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
+	cluster, err := r.Source.Connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	partitions, err := req.partitions(cluster)
+	if err != nil {
+		return nil, err
+	}
+	survey, err := evidence.Find(ctx, cluster, partitions)
+	if err != nil {
+		return nil, err
+	}
+	if len(survey.Unread) == len(partitions) && len(partitions) > 0 {
+		return nil, survey.Unread[0]
+	}
+	plan := &Plan{Format: 1, Transactions: []*Item{}, request: req, clusterID: cluster.ID}
+	for _, err := range survey.Unread {
+		if !slices.Contains(plan.Unread, err.Error()) {
+			plan.Unread = append(plan.Unread, err.Error())
+		}
+	}
+	// The log may still name the ID of a transaction that has no owner.
+	selected := slices.DeleteFunc(survey.Open, func(o *evidence.Open) bool { return o.Owner != nil && !req.wantsID(o.Owner.ID) })
+	open := req.narrow(selected)
+	if !req.Partition.IsKnown() {
+		plan.live = len(selected) - len(open)
+	}
+	evidence.Examine(ctx, cluster, open)
+	for _, o := range open {
+		if !o.Closed && req.wantsID(o.TransactionalID) {
+			plan.Transactions = append(plan.Transactions, newItem(o))
+		}
+	}
+	if err := r.proveOwnerless(ctx, plan.Transactions); err != nil {
+		return nil, err
+	}
+	if survey.Unlisted != nil && len(req.TransactionalIDs) > 0 && slices.ContainsFunc(open, func(o *evidence.Open) bool { return o.TransactionalID == "" }) {
+		plan.Unread = append(plan.Unread, survey.Unlisted.Error()) // it may be one of the selected IDs
+	}
+	for _, id := range req.TransactionalIDs {
+		selected := slices.ContainsFunc(plan.Transactions, func(i *Item) bool { return i.TransactionalID == id })
+		if !selected && cluster.Unknown(ctx, id) {
+			return nil, fmt.Errorf("no coordinator knows the transactional ID %q, and no open transaction has it: check its spelling, or select by --topic if it has expired", id)
+		}
+	}
+	if (req.Marker != "" || req.Rewrite) && !single(plan.Transactions) {
+		return nil, ErrSeveral
+	}
+	for _, i := range plan.Transactions {
+		i.Action, i.Refusal = req.decide(i)
+	}
+	r.previewRewrites(ctx, cluster, plan)
+	return plan, nil
+}
+
+func (req Request) partitions(cluster *logread.Cluster) ([]logread.TopicPartition, error) {
+	if number, one := req.Partition.Get(); one {
+		return []logread.TopicPartition{{Topic: req.Topics[0], Number: number}}, nil
+	}
+	if len(req.Topics) == 0 {
+		return evidence.AllPartitions(cluster), nil
+	}
+	var all []logread.TopicPartition
+	for _, topic := range slices.Compact(slices.Sorted(slices.Values(req.Topics))) {
+		partitions, err := cluster.Partitions(topic)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, partitions...)
+	}
+	return all, nil
+}
+
+func (req Request) wantsID(id string) bool {
+	return len(req.TransactionalIDs) == 0 || slices.Contains(req.TransactionalIDs, id)
+}
+
+// narrow returns the transactions to examine.
+func (req Request) narrow(open []*evidence.Open) []*evidence.Open {
+	if !req.Partition.IsKnown() {
+		return slices.DeleteFunc(slices.Clone(open), func(o *evidence.Open) bool { return !req.Save && !o.MayHang() })
+	}
+	start, restricted := req.StartOffset.Get()
+	switch at := slices.IndexFunc(open, func(o *evidence.Open) bool { return o.Producer.CurrentTxnStartOffset == start }); {
+	case restricted && at >= 0:
+		return open[at : at+1]
+	case len(open) == 0, restricted && open[0].Producer.CurrentTxnStartOffset > start:
+		return nil
+	}
+	return open[:1]
+}
+
+// proveOwnerless sweeps until the transactions that no coordinator lists have a verdict.
+// Sweeps only examine the one that holds the LSO.
+func (r *Repairer) proveOwnerless(ctx context.Context, items []*Item) error {
+	var left []*Item
+	topics := make(map[string]bool)
+	for _, i := range items {
+		if i.Verdict == lag.Unknown {
+			i.Reason = lag.ReasonNotYetConfirmed
+		}
+		if i.open.Owner == nil && i.open.First {
+			left, topics[i.Topic] = append(left, i), true
+		}
+	}
+	options := r.Sweep
+	options.LookUpAfter = time.Nanosecond
+	options.Topics = func(name string) bool { return topics[name] }
+	options.Disabled = []collector.Collector{collector.Groups, collector.Audits}
+	runner := collector.NewRunner(r.Source.Client, options)
+	for n := 0; n < maxPolls && len(left) > 0; n++ {
+		if runner.Sweep(ctx); ctx.Err() != nil {
+			return ctx.Err()
+		}
+		left = slices.DeleteFunc(left, func(i *Item) bool { return i.adopt(runner.View()) })
+		if err := r.Source.Wait(ctx, pollInterval); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// adopt applies a sweep's verdict, and reports whether another sweep is pointless.
+func (i *Item) adopt(view *lag.View) (settled bool) {
+	for _, topic := range view.Topics {
+		for _, p := range topic.Partitions {
+			if topic.Name != i.Topic || p.Number != i.Partition || p.Blocker == nil {
+				continue
+			}
+			b := p.Blocker
+			producer, _ := b.Producer.Get()
+			switch {
+			case int64(producer.ID) != i.ProducerID || producer.Start != lag.Known(lag.Offset(i.StartOffset)):
+			case b.Verdict == lag.Ownerless:
+				i.Verdict, i.Reason = b.Verdict, ""
+			case b.Verdict == lag.Unknown && i.Verdict == lag.Unknown:
+				i.Reason = b.Reason
+			}
+			return b.Reason != lag.ReasonNotYetConfirmed
+		}
+	}
+	return false
+}

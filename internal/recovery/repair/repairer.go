@@ -1,0 +1,40 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+)
+
+// MarkerWriter is the part of kadm.Client that writes markers.
+type MarkerWriter interface {
+	WriteTxnMarkers(context.Context, ...kadm.TxnMarkers) (kadm.TxnMarkersResponses, error)
+}
+
+// Repairer plans and executes repairs in one cluster.
+type Repairer struct {
+	// Restorer reads the cluster, and produces the records of a rewrite.
+	restore.Restorer
+	Admin MarkerWriter
+	// Sweep configures the sweeps that prove a transaction ownerless.
+	Sweep collector.Options
+	// Log receives a line for each completed step.
+	Log func(line string)
+}
+
+func (r *Repairer) logf(format string, a ...any) { r.Log(fmt.Sprintf(format, a...)) }
+
+func (r *Repairer) fail(i *Item, err error) {
+	i.Error = err.Error()
+	r.logf("%s: %v", i, err)
+}
+
+func (r *Repairer) finish(i *Item, err error) {
+	if i.Done = err == nil; err != nil {
+		r.fail(i, err)
+	}
+}
