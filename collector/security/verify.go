@@ -24,10 +24,12 @@ func verifyBroker(state tls.ConnectionState, roots *x509.CertPool, name string, 
 		options.Intermediates.AddCert(certificate)
 	}
 	chains, err := leaf.Verify(options)
+	// Java does not check the key usage of a certificate that is itself in the truststore.
+	pinned := slices.ContainsFunc(chains, func(chain []*x509.Certificate) bool { return len(chain) == 1 })
 	switch {
 	case err != nil:
 		return err
-	case leaf.KeyUsage != 0 && leaf.KeyUsage&x509.KeyUsageDigitalSignature == 0:
+	case !pinned && leaf.KeyUsage != 0 && leaf.KeyUsage&x509.KeyUsageDigitalSignature == 0:
 		return errKeyUsage
 	case name == "":
 		return nil

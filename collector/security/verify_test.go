@@ -58,4 +58,11 @@ func TestJavaRulesForCertificates(t *testing.T) {
 	if err := verifyBroker(tls.ConnectionState{PeerCertificates: noSignatures}, roots, "", time.Now()); !errors.Is(err, errKeyUsage) {
 		t.Errorf("key usage: %v", err)
 	}
+	pinned := issue(certificates.Request{Names: []string{"kafka"}, KeyUsage: x509.KeyUsageKeyEncipherment | x509.KeyUsageDataEncipherment})
+	roots.AddCert(pinned[0])
+	for host, accepted := range map[string]bool{"kafka": true, "": true, "other": false} {
+		if err := verifyBroker(tls.ConnectionState{PeerCertificates: pinned}, roots, host, time.Now()); (err == nil) != accepted {
+			t.Errorf("a certificate in the truststore, for host %q: %v", host, err)
+		}
+	}
 }
