@@ -337,9 +337,9 @@ func TestBrokerThatLoads(t *testing.T) {
 	})
 }
 
-// If describing all group types uses up the request budget, a group that moved
-// is reported as a collection error. No broker's offsets are lost.
-func TestMovedGroupsDoNotUseTheOffsetBudget(t *testing.T) {
+// Describing both group types takes nearly the whole request budget. A group that moved is still
+// read, a deleted one is forgotten, and no broker's offsets are lost.
+func TestDisputedGroupsAreSettledBeyondTheBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(2)
 		topic := f.topic("orders", 4)
@@ -347,23 +347,23 @@ func TestMovedGroupsDoNotUseTheOffsetBudget(t *testing.T) {
 			f.group(fmt.Sprint("classic", i), broker).commit("orders", 0, 3)
 			f.group(fmt.Sprint("modern", i), broker).groupType = "consumer"
 		}
-		g := f.group("moved", 1).commit("orders", 1, 3)
+		moved := f.group("moved", 1).commit("orders", 1, 3)
+		f.group("deleted", 1).commit("orders", 1, 3)
 		s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
 		s.Sweep(t.Context())
-		f.take()
 
-		g.hidden, g.coordinator = true, 2
-		sample := s.Sweep(t.Context())
-		if n := len(f.take()); n > 2+8*2 {
-			t.Errorf("%d requests, want at most %d", n, 2+8*2)
-		}
-		for i := range topic.partitions {
-			if got := showOffsets(partition(t, sample, "orders", i)); got != "0 5 7 9" {
-				t.Errorf("partition %d has offsets %s", i, got)
+		moved.hidden, moved.coordinator = true, 2
+		f.groups = f.groups[:len(f.groups)-1]
+		for sweep := range 3 {
+			sample := s.Sweep(t.Context())
+			for i := range topic.partitions {
+				if got := showOffsets(partition(t, sample, "orders", i)); got != "0 5 7 9" {
+					t.Errorf("sweep %d: partition %d has offsets %s", sweep, i, got)
+				}
 			}
-		}
-		if got, want := missed(sample), "[group moved: no_coordinator 1]"; got != want {
-			t.Errorf("missed %s, want %s", got, want)
+			if len(sample.Groups) != 5 || len(sample.Missed) > 0 {
+				t.Errorf("sweep %d: %d groups, missed %s; want 5 and nothing", sweep, len(sample.Groups), missed(sample))
+			}
 		}
 	})
 }

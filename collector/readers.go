@@ -29,10 +29,6 @@ type readers struct {
 }
 
 func newReaders(o *Options, clusterID string) *readers {
-	reserved := 3 // HWM, LSO and log end offset
-	if o.narrow() {
-		reserved++ // the log start offset follows the groups too
-	}
 	ids := txn.NewScope(o.TransactionalIDs)
 	var members *groups.Scope
 	switch {
@@ -44,7 +40,7 @@ func newReaders(o *Options, clusterID string) *readers {
 	return &readers{
 		clusterID: clusterID,
 		offsets:   offsets.NewReader(offsets.Options{LogEnd: o.enabled(Offsets), OnReadGap: o.Observer.ReadGap}),
-		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, Names: o.GroupNames, Scope: members, Probe: o.SightGroup, ReservedRequests: reserved}),
+		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, Names: o.GroupNames, Scope: members, Probe: o.SightGroup}),
 		blockers:  txn.NewReader(txn.Options{LookUpAfter: o.LookUpAfter, ExternalAuthorization: o.ExternalAuthorization}),
 		ids:       ids,
 		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.SightID},

@@ -39,8 +39,6 @@ func (c Caller) admit(ctx context.Context, id int32, api lag.API) lag.MissKind {
 		return a.failure
 	case c.priority == Optional && h.throttledRound == c.Number && c.Number%throttledEvery != 0:
 		return c.skip(id, api, kafka.Errorf(lag.MissThrottled, "postponed while the broker throttles this client; raise the client quota"))
-	case c.budgeted && c.Budget() <= 0:
-		return c.skip(id, api, kafka.Errorf(lag.MissDeadline, "the sweep's request budget is used up"))
 	case c.budgeted:
 		c.spent.Add(1)
 	}

@@ -157,7 +157,8 @@ func (r *Round) contact(id int32) *contact {
 	return r.contacts[id]
 }
 
-// Budget returns how many of the round's 2 + 8 B base requests are left.
+// Budget returns how many of the round's 2 + 8 B base requests are left. It may postpone work
+// but never refuses a request, because a cluster can use it up in every round.
 func (r *Round) Budget() int { return 2 + 8*len(r.brokers) - int(r.spent.Load()) }
 
 // Unhurried reports whether the round has used less than half of its configured

@@ -27,8 +27,7 @@ func (v *survey) resolve(ctx context.Context, source int32) {
 			retries[c.NodeID].entries[c.Key] = e
 		}
 	}
-	ids := broker.IDs(retries)
-	for _, s := range broker.Each(v.caller.Round, ids[:min(len(ids), v.spareBudget())], func(id int32) *session {
+	for _, s := range broker.Each(v.caller.Round, broker.IDs(retries), func(id int32) *session {
 		retries[id].applyScope(v.options.Scope)
 		retries[id].fetchCommitted(ctx)
 		return retries[id]
@@ -43,17 +42,6 @@ func (v *survey) resolve(ctx context.Context, source int32) {
 			v.caller.Report(lag.Miss{Kind: lag.MissNoCoordinator, Resource: group})
 		}
 	}
-}
-
-// spareBudget returns the requests that partition offsets do not need.
-func (v *survey) spareBudget() int {
-	spare := v.caller.Budget()
-	for _, id := range v.caller.Brokers() {
-		if v.caller.Usable(id) {
-			spare -= v.options.ReservedRequests
-		}
-	}
-	return max(spare, 0)
 }
 
 func (v *survey) findCoordinators(ctx context.Context, id int32) (found []kmsg.FindCoordinatorResponseCoordinator) {

@@ -26,8 +26,6 @@ type Options struct {
 	Scope *Scope
 	// Probe is a group name for the ACL probe.
 	Probe string
-	// ReservedRequests is how many budgeted requests per broker later phases need.
-	ReservedRequests int
 }
 
 // knownGroup is what the reader remembers of a group between sweeps.

@@ -120,9 +120,6 @@ func (r *Reader) secondOpinion(ctx context.Context, c broker.Caller, first *topo
 // Refresh reads the topology again during a sweep, preferably from another broker.
 // It returns nil if that fails or yields older metadata.
 func (r *Reader) Refresh(ctx context.Context, round *broker.Round) *topology.Topology {
-	if round.Budget() <= 0 {
-		return nil
-	}
 	topo, err := r.fetch(ctx, round.Caller(broker.Required).Half(), r.order(round), r.last, false)
 	if err != nil || topo.OlderThan(r.last) {
 		return nil

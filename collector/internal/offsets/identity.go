@@ -98,6 +98,10 @@ func (p *Pass) leaderships() map[int32]leadership {
 	return found
 }
 
+// overBudgetEvery is how many rounds apart a broker is identified although the request budget is
+// used up. A wrong address lasts, and so can whatever takes the budget.
+const overBudgetEvery = 8
+
 // identify requests one partition of every broker from the address of broker id. It
 // returns the broker whose partition was served, or -1. Some services serve every
 // partition on every node, so the broker's own partition takes precedence.
@@ -111,7 +115,7 @@ func (p *Pass) identify(ctx context.Context, id int32, leaderships map[int32]lea
 			}
 		}
 	}
-	if len(query) == 0 || p.caller.Budget() <= 0 {
+	if len(query) == 0 || p.caller.Budget() <= 0 && p.caller.Number%overBudgetEvery != 0 {
 		return -1
 	}
 	own, other := false, int32(-1)

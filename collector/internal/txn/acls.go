@@ -19,7 +19,7 @@ const MaxPatterns = 5000
 // the reason why the patterns are unknown. The unused IDs already cover the wildcard.
 func aclProbes(ctx context.Context, c broker.Caller) (ids []string, unknown lag.Reason) {
 	id := c.Any()
-	resp, failure := broker.Get[*kmsg.DescribeACLsResponse](ctx, c.Budgeted(true), id, &kmsg.DescribeACLsRequest{
+	resp, failure := broker.Get[*kmsg.DescribeACLsResponse](ctx, c, id, &kmsg.DescribeACLsRequest{
 		ResourceType: kmsg.ACLResourceTypeTransactionalId, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
 		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
 	})

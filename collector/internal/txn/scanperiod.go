@@ -37,11 +37,11 @@ func (s scanPeriods) fill(ctx context.Context, c broker.Caller, found []lag.Tran
 	for _, t := range found {
 		id := int32(t.Coordinator)
 		start, started := t.Start.Get()
-		if _, cached := s[id]; !cached && t.State == lag.Ongoing && started && !now.Before(start.Add(t.Timeout)) && len(requests) < c.Budget() {
+		if _, cached := s[id]; !cached && t.State == lag.Ongoing && started && !now.Before(start.Add(t.Timeout)) {
 			requests[id] = []kmsg.Request{kafka.DescribeConfigs(kmsg.ConfigResourceTypeBroker, []string{strconv.Itoa(int(id))}, scanPeriodProperty)}
 		}
 	}
-	failures := broker.SendAll(ctx, c.Budgeted(true), requests, func(resp *kmsg.DescribeConfigsResponse, from broker.Origin) {
+	failures := broker.SendAll(ctx, c, requests, func(resp *kmsg.DescribeConfigsResponse, from broker.Origin) {
 		s[from.Broker] = scanPeriod{read: now}
 		for _, resource := range resp.Resources {
 			if ms, err := strconv.Atoi(kafka.Config(resource, scanPeriodProperty)); err == nil && ms > 0 {
