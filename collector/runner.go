@@ -39,7 +39,7 @@ type Runner struct {
 func NewRunner(client Client, options Options) *Runner {
 	r := &Runner{sweeper: NewSweeper(client, options), auditor: NewAuditor(client, options), auditNow: make(chan struct{}, 1)}
 	r.tracker, r.coverage = r.trackerSettings().NewTracker(), coverageOf(options)
-	r.sweeper.advisor = r.tracker
+	r.sweeper.follow(r.tracker)
 	return r
 }
 
@@ -67,7 +67,8 @@ func coverageOf(o Options) lag.Coverage {
 func (r *Runner) Succeed(client Client, options Options) *Runner {
 	next := NewRunner(client, options)
 	r.tracker.Reconfigure(next.trackerSettings())
-	next.tracker, next.sweeper.advisor = r.tracker, r.tracker
+	next.tracker = r.tracker
+	next.sweeper.follow(r.tracker)
 	next.view.Store(r.view.Load())
 	next.sweeper.waiting = r.sweeper.waiting // so that the first sweep has retention deadlines
 	if next.sweeper.options.enabled(Audits) {

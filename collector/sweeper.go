@@ -36,18 +36,25 @@ type Sweeper struct {
 	waiting  []forecast.Wait // in the last view
 	scope    scopeReader
 	shard    shardTopics
+
+	// inTrouble selects the stalled partitions that need DescribeProducers in every sweep.
+	inTrouble func(topic string, partition int32) bool
 }
 
 // NewSweeper returns a sweeper. It panics if the options are invalid.
 func NewSweeper(client Client, options Options) *Sweeper {
 	o, policy := options.resolve()
 	s := &Sweeper{options: o, brokers: broker.NewPool(client, policy), metadata: metadata.NewReader(o.Topics)}
+	s.inTrouble = func(string, int32) bool { return true }
 	s.scope = newScopeReader(&s.options, s.metadata)
 	if o.Shard.Partial() {
 		s.shard.shard, s.metadata.Needed = o.Shard, s.shard.contains
 	}
 	return s
 }
+
+// follow lets a tracker select the lookups.
+func (s *Sweeper) follow(t *lag.Tracker) { s.advisor, s.inTrouble = t, t.WantProducers }
 
 // Sweep reads one sample. If it can read nothing, the sample says why.
 func (s *Sweeper) Sweep(ctx context.Context) lag.Sample {
@@ -100,7 +107,7 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 		return sample
 	}
 	if o.enabled(Transactions) {
-		sample.Transactions = s.readers.blockers.Lookup(ctx, round, topo)
+		sample.Transactions = s.readers.blockers.Lookup(ctx, round, topo, s.inTrouble)
 		if s.advisor != nil {
 			txn.Confirm(ctx, round, topo, s.advisor.WantConfirmations(soFar()), s.metadata.Prefer)
 		}

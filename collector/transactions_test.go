@@ -14,7 +14,6 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -39,7 +38,7 @@ func newWatch(t *testing.T, brokers int, options Options) *watch {
 	options.Now = func() time.Time { return w.now }
 	w.sweeper = NewSweeper(w.fake, options)
 	w.tracker = lag.NewTracker(10 * time.Second)
-	w.sweeper.advisor = w.tracker
+	w.sweeper.follow(w.tracker)
 	return w
 }
 
@@ -250,48 +249,6 @@ func TestLookUpRequestsDoNotGrow(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-// Each leader's longest-stalled partitions are looked up. The rest are not
-// reported until they have stalled for LookUpAfter.
-func TestLookUpsAreLimited(t *testing.T) {
-	w := newWatch(t, 1, Options{})
-	orders := w.calm("orders", txn.MaxLookups+2)
-	w.sweep()
-	for i, p := range orders.partitions {
-		if i != 1 {
-			p.lso = 5
-		}
-	}
-	w.sweep()
-	orders.partitions[1].lso = 5 // the youngest
-	w.sweep()
-	v := w.sweep()
-	held := 0
-	for i := range orders.partitions {
-		switch got := blocker(v, "orders", i); got {
-		case "completing none":
-			held++
-		case "unknown budget":
-			if i != 1 && i != len(orders.partitions)-1 {
-				t.Errorf("orders-%d is left out", i)
-			}
-		default:
-			t.Errorf("orders-%d: %s", i, got)
-		}
-	}
-	if held != txn.MaxLookups {
-		t.Errorf("%d are looked into, want %d", held, txn.MaxLookups)
-	}
-	if got, want := showMisses(v.Missed), "[{deadline broker 1 2 too many stalled partitions to look up; narrow topics.include}]"; got != want {
-		t.Errorf("missed %s, want %s", got, want)
-	}
-
-	again := NewSweeper(w.fake, Options{Serial: true})
-	v = lag.NewTracker(10 * time.Second).Observe(again.Sweep(t.Context()))
-	if got := blocker(v, "orders", txn.MaxLookups); got != "-" || len(v.Missed) > 0 {
-		t.Errorf("the first sweep after a start says %s of a partition that it had no room for, and missed %v", got, v.Missed)
 	}
 }
 

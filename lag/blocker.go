@@ -28,7 +28,8 @@ type Blocker struct {
 	// Producer is the transaction's producer, from DescribeProducers.
 	Producer Optional[Producer]
 
-	// OpenTransactions counts the producers with an open transaction in the partition.
+	// OpenTransactions counts the producers with an open transaction in the partition. It is
+	// known only in the sweeps that describe the partition's producers.
 	OpenTransactions Optional[Count]
 
 	// Age is how long the transaction has been open, or a lower bound. It is at least the
@@ -117,7 +118,7 @@ const (
 	// ReasonAPIMissing: a broker does not support a required API (Kafka before 3.0, some
 	// managed services).
 	ReasonAPIMissing Reason = "api_missing"
-	// ReasonBudget: the sweep reached its deadline or its lookup limit.
+	// ReasonBudget: the sweep reached its deadline.
 	ReasonBudget Reason = "budget"
 	// ReasonError: a broker returned another error.
 	ReasonError Reason = "error"
@@ -203,9 +204,9 @@ type blockerTracker struct {
 type evidence struct {
 	topic        string
 	partition    *Partition
-	transactions *Transactions // nil if no coordinator was queried
-	brokers      []Broker      // of the cluster
-	lso          Offset        // as reported
+	transactions *transactionIndex // nil if no coordinator was queried
+	brokers      []Broker          // of the cluster
+	lso          Offset            // as reported
 	logStart     Optional[Offset]
 	at           time.Time // of the offsets
 	sweep        uint64
@@ -296,11 +297,7 @@ func (e *evidence) findCompleted() finding {
 		return f
 	}
 	several := false
-	for i := range e.transactions.Found {
-		t := &e.transactions.Found[i]
-		if t.Undescribed != ReasonNone || !t.State.preparing() || !t.lists(e.topic, e.partition.Number) {
-			continue
-		}
+	for _, t := range e.transactions.decided[topicPartition{e.topic, e.partition.Number}] {
 		switch {
 		case f.transaction == nil:
 			f.transaction = t
@@ -342,7 +339,7 @@ func (e *evidence) findOwner(holder *Producer) finding {
 	if e.transactions == nil {
 		return unknown(ReasonBudget)
 	}
-	t := e.transactions.of(holder.ID)
+	t := e.transactions.byProducer[holder.ID]
 	switch {
 	case t != nil:
 		return e.findState(t, holder)
@@ -354,30 +351,6 @@ func (e *evidence) findOwner(holder *Producer) finding {
 	f := unknown(ReasonNotYetConfirmed)
 	f.suspect = Ownerless
 	return f
-}
-
-// of returns the transaction of a producer ID, or nil. A former coordinator may still
-// list the ID, so a described transaction takes precedence, and among those the one
-// from the current coordinator.
-func (t *Transactions) of(id ProducerID) *Transaction {
-	weight := func(t *Transaction) int {
-		switch {
-		case t == nil:
-			return 0
-		case t.Undescribed != ReasonNone:
-			return 1
-		case t.Displaced:
-			return 2
-		}
-		return 3
-	}
-	var found *Transaction
-	for i := range t.Found {
-		if each := &t.Found[i]; each.Producer == id && weight(each) > weight(found) {
-			found = each
-		}
-	}
-	return found
 }
 
 // findState classifies a transaction by its state at the coordinator.
@@ -571,7 +544,7 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 			v.Coordinator = b.coordinator // while it is in the cluster
 		}
 	}
-	if l := e.partition.Lookup; l.ProducersFailed == ReasonNone {
+	if l := e.partition.Lookup; l.ProducersFailed == ReasonNone && !l.Remembered {
 		v.OpenTransactions = Known(l.open())
 	}
 	if t := f.transaction; v.Verdict == OngoingTransaction && t.Start.known && t.Timeout != twoPhaseTimeout {

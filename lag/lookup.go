@@ -25,6 +25,10 @@ type Lookup struct {
 	Producers       []Producer
 	ProducersFailed Reason
 
+	// Remembered means that Producers has only the holder of the LSO, as an earlier sweep
+	// described it at the same LSO and leader epoch.
+	Remembered bool
+
 	// StartsUnreliable reports that the broker may omit or truncate the start offset of
 	// an open transaction.
 	StartsUnreliable bool
@@ -81,6 +85,51 @@ type Transactions struct {
 	// Terms are the responding leaders of __transaction_state, by partition. They are set
 	// if a proof needs them and both Uncovered and Unseen are ReasonNone.
 	Terms []Term
+}
+
+// transactionIndex finds a sweep's transactions in constant time.
+type transactionIndex struct {
+	*Transactions
+	byProducer map[ProducerID]*Transaction
+	decided    map[topicPartition][]*Transaction // by the partitions that lack their marker
+}
+
+// indexOf returns the index of some transactions, or nil for nil.
+func indexOf(all *Transactions) *transactionIndex {
+	if all == nil {
+		return nil
+	}
+	index := &transactionIndex{all, make(map[ProducerID]*Transaction, len(all.Found)), make(map[topicPartition][]*Transaction)}
+	for i := range all.Found {
+		t := &all.Found[i]
+		if t.authority() > index.byProducer[t.Producer].authority() {
+			index.byProducer[t.Producer] = t
+		}
+		if t.Undescribed != ReasonNone || !t.State.preparing() {
+			continue
+		}
+		for _, topic := range t.Topics {
+			for _, number := range topic.Partitions {
+				key := topicPartition{topic.Topic, number}
+				index.decided[key] = append(index.decided[key], t)
+			}
+		}
+	}
+	return index
+}
+
+// authority ranks the listings of one producer ID. A former coordinator may still list it, so a
+// described transaction takes precedence, and among those the one from the current coordinator.
+func (t *Transaction) authority() int {
+	switch {
+	case t == nil:
+		return 0
+	case t.Undescribed != ReasonNone:
+		return 1
+	case t.Displaced:
+		return 2
+	}
+	return 3
 }
 
 // Term is a partition's leader and leader epoch. A coordinator neither loses nor

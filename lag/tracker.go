@@ -167,7 +167,7 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 	}
 	backing := make([]PartitionView, 0, partitions)
 	view.Topics = make([]TopicView, 0, len(s.Topics))
-	inconsistent := 0
+	inconsistent, transactions := 0, indexOf(s.Transactions)
 	for i := range s.Topics {
 		topic := &s.Topics[i]
 		tracked := t.trackTopic(topic)
@@ -180,12 +180,14 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 				view.Skewed += h.record(&topic.Partitions[j])
 			}
 			tracked.partitions[j].classifyBlocker(&p, evidence{
-				topic: topic.Name, partition: &topic.Partitions[j], transactions: s.Transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps,
+				topic: topic.Name, partition: &topic.Partitions[j], transactions: transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps,
 			})
+			ongoing := p.Blocker != nil && p.Blocker.Verdict == OngoingTransaction
 			if b := p.Blocker; b != nil && b.TransactionalID != "" && !t.settings.TellsTransaction(b.TransactionalID) {
 				p.Blocker = nil
 			}
 			t.observeHolder(&tracked.partitions[j], &p)
+			tracked.partitions[j].ordinary = ongoing && !p.Held(t.settings.Policy.HeldAfter)
 			backing = append(backing, p)
 		}
 		t.index[topic.Name] = len(view.Topics)

@@ -18,10 +18,18 @@ type WantedConfirmation struct {
 	TransactionalID string
 }
 
+// WantProducers reports whether the producers of a stalled partition should be described again.
+// That is needless while its coordinator explains the stall as an ordinary transaction.
+func (t *Tracker) WantProducers(topic string, partition int32) bool {
+	m := t.topics[topic].partition(partition)
+	return m == nil || !m.ordinary
+}
+
 // WantConfirmations returns the partitions whose verdict the sample proves if the
 // brokers confirm the leaders. It changes nothing.
 func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
 	var wants []WantedConfirmation
+	transactions := indexOf(s.Transactions)
 	for i := range s.Topics {
 		topic := &s.Topics[i]
 		tracked := t.topics[topic.Name]
@@ -37,7 +45,7 @@ func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
 			if m == nil || m.blocker == nil {
 				continue
 			}
-			e := evidence{topic: topic.Name, partition: p, transactions: s.Transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps + 1}
+			e := evidence{topic: topic.Name, partition: p, transactions: transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps + 1}
 			var below bool
 			if e.lso, e.logStart, below, _ = p.Pinned(); !below {
 				continue

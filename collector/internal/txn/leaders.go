@@ -3,7 +3,7 @@ package txn
 import (
 	"cmp"
 	"context"
-	"maps"
+	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -35,23 +35,25 @@ func (l leaders) target(leader int32, topic string, number int32) (*lag.Partitio
 	return &l.topo.Partitions[index], l.targets[leader][i].stall
 }
 
-// describeProducers returns the producers to find transactions for. The value is true
-// for a blocker, and false for a producer whose marker may be unreplicated.
+// describeProducers sets the producers of the partitions that plan selects.
 //
 // A response can be of any size. The first pass includes only a few partitions whose
 // number of producers is unknown; the second assumes that the rest are similar.
-func (l leaders) describeProducers(ctx context.Context) map[lag.ProducerID]bool {
-	wanted := make(map[lag.ProducerID]bool)
-	remaining := maps.Clone(l.targets)
-	for _, maxUnknown := range []int{kafka.FirstProducerBatch, MaxLookups} {
+func (l leaders) describeProducers(ctx context.Context, inTrouble func(topic string, partition int32) bool) {
+	remaining := make(map[int32][]target)
+	for leader, targets := range l.targets {
+		remaining[leader] = plan(l.topo, targets, inTrouble)
+	}
+	caller := l.caller.Half() // the coordinators come next
+	for _, maxUnknown := range []int{kafka.FirstProducerBatch, math.MaxInt} {
 		requests := make(broker.Requests)
 		for leader, targets := range remaining {
 			requests[leader], remaining[leader] = l.producerRequests(leader, targets, maxUnknown)
 		}
-		failures := sendAll(ctx, l.caller, requests, func(resp *kmsg.DescribeProducersResponse, from broker.Origin) {
+		failures := sendAll(ctx, caller, requests, func(resp *kmsg.DescribeProducersResponse, from broker.Origin) {
 			for _, t := range resp.Topics {
 				for _, result := range t.Partitions {
-					l.applyProducers(from.Broker, t.Topic, result, wanted)
+					l.applyProducers(from.Broker, t.Topic, result)
 				}
 			}
 		})
@@ -63,41 +65,53 @@ func (l leaders) describeProducers(ctx context.Context) map[lag.ProducerID]bool 
 			}
 		}
 	}
-	return wanted
 }
 
+// producerRequests divides targets into requests of a bounded size. It defers those beyond
+// maxUnknown whose number of producers is unknown.
 func (l leaders) producerRequests(leader int32, targets []target, maxUnknown int) (requests []kmsg.Request, deferred []target) {
 	largest := 0
 	for _, t := range l.targets[leader] {
 		rows, _ := t.stall.rows.Get()
 		largest = max(largest, rows)
 	}
-	var req *kmsg.DescribeProducersRequest
+	var batches [][]target
 	total := 0
 	for _, t := range targets {
 		rows, known := t.stall.rows.Get()
+		if !known && maxUnknown == 0 {
+			deferred = append(deferred, t)
+			continue
+		}
 		if !known {
-			if maxUnknown--; maxUnknown < 0 {
-				deferred = append(deferred, t)
-				continue
-			}
 			rows = largest
+			maxUnknown--
 		}
-		if total += 1 + rows; req == nil || total > kafka.MaxProducers {
-			req, total = kmsg.NewPtrDescribeProducersRequest(), 1+rows
-			requests = append(requests, req)
+		total += 1 + rows
+		if len(batches) == 0 || total > kafka.MaxProducers || len(batches[len(batches)-1]) == MaxLookups {
+			batches, total = append(batches, nil), 1+rows
 		}
-		key := l.topo.KeyAt(t.index)
-		kafka.AddProducerPartition(req, key.Topic, key.Partition)
+		batches[len(batches)-1] = append(batches[len(batches)-1], t)
+	}
+	for _, batch := range batches {
+		slices.SortFunc(batch, byIndex) // a request names each topic once
+		req := kmsg.NewPtrDescribeProducersRequest()
+		for _, t := range batch {
+			key := l.topo.KeyAt(t.index)
+			kafka.AddProducerPartition(req, key.Topic, key.Partition)
+		}
+		requests = append(requests, req)
 	}
 	return requests, deferred
 }
 
-func (l leaders) applyProducers(leader int32, topic string, result kmsg.DescribeProducersResponseTopicPartition, wanted map[lag.ProducerID]bool) {
+func (l leaders) applyProducers(leader int32, topic string, result kmsg.DescribeProducersResponseTopicPartition) {
 	p, stall := l.target(leader, topic, result.Partition)
 	if p == nil {
 		return
 	}
+	stall.described, stall.holder = l.caller.Number, nil
+	p.Lookup.Producers, p.Lookup.Remembered = nil, false
 	if result.ErrorCode != 0 {
 		p.Lookup.ProducersFailed = leaderReason(l.caller.ReportCode(lag.TopicResource(topic), lag.APIDescribeProducers, result.ErrorCode))
 		return
@@ -106,14 +120,28 @@ func (l leaders) applyProducers(leader int32, topic string, result kmsg.Describe
 	p.Lookup.ProducersFailed, p.Lookup.Producers = lag.ReasonNone, producersOf(result.ActiveProducers, true)
 	// Redpanda truncates start offsets to 32 bits and omits those below the local log.
 	p.Lookup.StartsUnreliable = l.topo.IsRedpanda()
-	ids, blocker := p.WantedProducers()
-	if !blocker {
+	ids, held := p.WantedProducers()
+	if !held {
 		p.Lookup.Producers = append(p.Lookup.Producers, producersOf(result.ActiveProducers, false)...)
-		ids, _ = p.WantedProducers()
+		return
 	}
-	for _, id := range ids {
-		wanted[id] = wanted[id] || blocker
+	at := slices.IndexFunc(p.Lookup.Producers, func(q lag.Producer) bool { return q.ID == ids[0] })
+	stall.holder, stall.heldAt = []lag.Producer{p.Lookup.Producers[at]}, positionOf(p)
+}
+
+// wantedProducers returns the producers to find transactions for. The value is true for a
+// blocker, and false for a producer whose marker may be unreplicated.
+func (l leaders) wantedProducers() map[lag.ProducerID]bool {
+	wanted := make(map[lag.ProducerID]bool)
+	for _, targets := range l.targets {
+		for _, t := range targets {
+			ids, blocker := l.topo.Partitions[t.index].WantedProducers()
+			for _, id := range ids {
+				wanted[id] = wanted[id] || blocker
+			}
+		}
 	}
+	return wanted
 }
 
 // producersOf returns the producers with or without an open transaction, by ID.

@@ -44,17 +44,17 @@ func NewReader(options Options) *Reader {
 // the next begins. In any other order, a transaction that ends meanwhile would seem
 // to hang.
 //
-//	DescribeProducers     on the leaders of the stalled partitions
+//	DescribeProducers     on the leaders, unless a partition's holder is known
 //	ListTransactions      on all brokers, for the blocking producers
 //	DescribeTransactions  on the brokers that listed one
 //	ListOffsets           on the leaders, for the LSO again
-func (r *Reader) Lookup(ctx context.Context, round *broker.Round, topo *topology.Topology) *lag.Transactions {
+//
+// inTrouble selects the partitions whose producers are described in every sweep.
+func (r *Reader) Lookup(ctx context.Context, round *broker.Round, topo *topology.Topology, inTrouble func(topic string, partition int32) bool) *lag.Transactions {
 	c := round.Caller(broker.Lookup, broker.Transactions)
 	stalled := leaders{c, topo, r.stalls.update(topo, r.options.LookUpAfter)}
-	for leader, targets := range stalled.targets {
-		stalled.targets[leader] = limit(c, topo, leader, targets, r.options.LookUpAfter)
-	}
-	producers := stalled.describeProducers(ctx)
+	stalled.describeProducers(ctx, inTrouble)
+	producers := stalled.wantedProducers()
 	if len(producers) == 0 {
 		stalled.readAgain(ctx, nil)
 		return nil

@@ -6,28 +6,47 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// MaxLookups limits the partitions per leader that one sweep looks up.
+// MaxLookups limits the partitions in one DescribeProducers request, and the partitions per
+// leader whose known holder one sweep describes again.
 const MaxLookups = 1000
 
 // stall is the state of a partition whose LSO is below its HWM.
 type stall struct {
 	lag.Stall
-	topic    lag.TopicID
-	lookedUp bool              // since its LSO last moved
-	rows     lag.Optional[int] // producers in the last DescribeProducers response
+	topic     lag.TopicID
+	lookedUp  bool              // since its LSO last moved
+	rows      lag.Optional[int] // producers in the last DescribeProducers response
+	described int               // the round of that response
+
+	// holder is the producer whose transaction starts at heldAt, or nil. A leader never changes
+	// the record at an offset, so the holder stays the same while heldAt does. Only its
+	// coordinator needs to be asked again.
+	holder []lag.Producer
+	heldAt position
+}
+
+// position is an LSO in the log of one leader.
+type position struct {
+	term lag.Term
+	lso  lag.Offset
+}
+
+func positionOf(p *lag.Partition) position {
+	lso, _, _, _ := p.Pinned()
+	return position{topology.TermOf(p), lso}
 }
 
 // A target is a partition to look up.
 type target struct {
-	index  int
-	stall  *stall
-	lasted time.Duration
+	index int
+	stall *stall
 }
+
+func byIndex(a, b target) int { return a.index - b.index }
 
 // stalls tracks the stalled partitions across sweeps.
 type stalls struct {
@@ -35,12 +54,12 @@ type stalls struct {
 	leadersSeen map[lag.BrokerID]bool
 }
 
-// update returns the partitions to look up, by leader: those whose LSO has not moved
-// for the given time, and on a leader's first response all with LSO < HWM. A partition
-// stays selected until its LSO moves, so that its verdict does not come and go.
+// update returns the partitions to look up, by leader and in index order: those whose LSO has
+// not moved for the given time, and on a leader's first response all with LSO < HWM. A
+// partition stays selected until its LSO moves, so that its verdict does not come and go.
 func (s *stalls) update(topo *topology.Topology, after time.Duration) map[int32][]target {
 	previous, seen := s.byPartition, maps.Clone(s.leadersSeen)
-	s.byPartition = make(map[topology.Key]*stall)
+	s.byPartition = make(map[topology.Key]*stall, len(previous))
 	targets := make(map[int32][]target)
 	for i, topic := range topo.All() {
 		p := &topo.Partitions[i]
@@ -63,29 +82,36 @@ func (s *stalls) update(topo *topology.Topology, after time.Duration) map[int32]
 		if state.Observe(lso, logStart, true, at) {
 			state.lookedUp = false
 		}
-		if lasted := state.Lasted(at); lasted >= after || state.lookedUp || !seen[p.Leader] {
-			targets[int32(p.Leader)] = append(targets[int32(p.Leader)], target{i, state, lasted})
+		if state.heldAt != positionOf(p) {
+			state.holder = nil
+		}
+		if state.Lasted(at) >= after || state.lookedUp || !seen[p.Leader] {
+			state.lookedUp = true
+			targets[int32(p.Leader)] = append(targets[int32(p.Leader)], target{i, state})
 		}
 	}
 	return targets
 }
 
-// limit keeps the MaxLookups longest stalls of a leader, in index order, and gives each
-// a Lookup. The others get an unknown verdict once they have lasted the given time.
-func limit(c broker.Caller, topo *topology.Topology, leader int32, targets []target, after time.Duration) []target {
-	slices.SortStableFunc(targets, func(a, b target) int { return cmp.Compare(b.lasted, a.lasted) })
-	for n, t := range targets {
-		switch {
-		case n < MaxLookups:
-			t.stall.lookedUp = true
-		case t.lasted < after:
+// plan gives each of a leader's targets a Lookup, and returns those that need DescribeProducers:
+// all without a known holder, and then up to MaxLookups in trouble. Each part starts with the
+// partitions that have waited longest, so that a lack of time never skips the same ones.
+func plan(topo *topology.Topology, targets []target, inTrouble func(topic string, partition int32) bool) []target {
+	var unknown, again []target
+	for _, t := range targets {
+		lookup := &lag.Lookup{ProducersFailed: lag.ReasonBudget, LastStableFailed: lag.ReasonBudget}
+		topo.Partitions[t.index].Lookup = lookup
+		if t.stall.holder == nil {
+			unknown = append(unknown, t)
 			continue
-		default:
-			c.Report(lag.Miss{Kind: lag.MissDeadline, Resource: lag.BrokerResource(leader), API: lag.APIDescribeProducers, Detail: "too many stalled partitions to look up; narrow topics.include"})
 		}
-		topo.Partitions[t.index].Lookup = &lag.Lookup{ProducersFailed: lag.ReasonBudget, LastStableFailed: lag.ReasonBudget}
+		lookup.Producers, lookup.ProducersFailed, lookup.Remembered = t.stall.holder, lag.ReasonNone, true
+		if key := topo.KeyAt(t.index); inTrouble(key.Topic, key.Partition) {
+			again = append(again, t)
+		}
 	}
-	targets = targets[:min(len(targets), MaxLookups)]
-	slices.SortFunc(targets, func(a, b target) int { return a.index - b.index })
-	return targets
+	longestWait := func(a, b target) int { return cmp.Compare(a.stall.described, b.stall.described) }
+	slices.SortStableFunc(unknown, longestWait)
+	slices.SortStableFunc(again, longestWait)
+	return append(unknown, again[:min(len(again), MaxLookups)]...)
 }
