@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"compress/gzip"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -26,10 +27,13 @@ type exporter struct {
 	plain   bool          // scrape without gzip
 
 	prometheus *prometheus // nil if the benchmark scrapes it
+	restarts   bool        // once, at another address, as a replaced pod does
+	health     *health     // nil unless its sweeps and reports are checked
 
 	cmd          *exec.Cmd
 	url          string
 	started, due time.Time
+	processes    int     // started so far
 	served       float64 // bytes of scrape responses
 	mark         usage   // at the start of the measured period
 
@@ -54,35 +58,62 @@ func (e *exporter) start(ctx context.Context, brokers string) error {
 	free.Close()
 	_, port, _ := net.SplitHostPort(free.Addr().String())
 	e.cmd, e.url, e.started = e.command(ctx, brokers, port), "http://"+free.Addr().String()+"/metrics", time.Now()
+	e.processes++
 	e.cmd.Stderr, e.due = os.Stderr, e.started.Add(15*time.Second)
 	return e.cmd.Start()
+}
+
+// restart replaces the process, and keeps its peak memory.
+func (e *exporter) restart(ctx context.Context, brokers string) error {
+	last, err := e.usage()
+	if err != nil {
+		return err
+	}
+	e.rss = last.rss
+	if err := e.cmd.Process.Kill(); err != nil {
+		return err
+	}
+	_ = e.cmd.Wait() // it reports the kill
+	if err := e.start(ctx, brokers); err != nil {
+		return err
+	}
+	return e.prometheus.setTarget(e.url)
 }
 
 // usage reads /proc. Kafka traffic is all that the process read and wrote, less its
 // scrape responses.
 func (e *exporter) usage() (usage, error) {
+	u, err := usageOf(e.cmd.Process.Pid)
+	if err != nil {
+		return usage{}, fmt.Errorf("%s: %w", e.name, err)
+	}
+	u.kafka -= e.served
+	return u, nil
+}
+
+func usageOf(pid int) (usage, error) {
 	var words []string
 	for _, file := range []string{"stat", "io", "status"} {
-		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", e.cmd.Process.Pid, file))
+		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
 		if err != nil {
 			return usage{}, err
 		}
 		words = append(words, strings.Fields(string(text))...)
 	}
 	if !slices.Contains(words, "VmHWM:") {
-		return usage{}, fmt.Errorf("%s has exited", e.name)
+		return usage{}, errors.New("the process has exited")
 	}
 	at := func(i int) float64 { n, _ := strconv.ParseFloat(words[i], 64); return n }
 	after := func(key string) float64 { return at(slices.Index(words, key) + 1) }
 	const utime, stime, ticksPerSecond = 13, 14, 100
-	return usage{time.Now(), (at(utime) + at(stime)) / ticksPerSecond, after("rchar:") + after("wchar:") - e.served, after("VmHWM:") / 1024}, nil
+	return usage{time.Now(), (at(utime) + at(stime)) / ticksPerSecond, after("rchar:") + after("wchar:"), after("VmHWM:") / 1024}, nil
 }
 
 // finish ends the measured period.
 func (e *exporter) finish() error {
 	now, err := e.usage()
 	minutes := now.at.Sub(e.mark.at).Minutes()
-	e.cpu, e.kafka, e.rss = (now.cpu-e.mark.cpu)/minutes, (now.kafka-e.mark.kafka)/minutes, now.rss
+	e.cpu, e.kafka, e.rss = (now.cpu-e.mark.cpu)/minutes, (now.kafka-e.mark.kafka)/minutes, max(e.rss, now.rss)
 	if err == nil && e.every == 0 {
 		err = e.scrape()
 	}

@@ -1,5 +1,5 @@
 // Command process measures whole exporter processes side by side, on simulated clusters
-// whose offsets move and whose groups lag. It needs Linux. Run it with make bench-process.
+// with lagging groups or open transactions. It needs Linux. Run it with make bench-process.
 package main
 
 import (
@@ -29,6 +29,13 @@ var (
 	onB            = flag.Duration("b", 450*time.Second, "time on cluster B (20,000 partitions); 40m fills the histories")
 	onC            = flag.Duration("c", 2*time.Minute, "time on cluster C (200,000 partitions)")
 	withPrometheus = flag.Duration("prometheus", 9*time.Minute, "time of each round on cluster B with a real Prometheus per exporter, which needs 8 GiB; 0 skips them")
+	onD            = flag.Duration("d", 7*time.Minute, "time on cluster D (20,000 partitions in transactions); 0 skips it")
+	onSlowD        = flag.Duration("d-slow", 12*time.Minute, "time on cluster D with checkpoints of five minutes; 0 skips it")
+	onStuckD       = flag.Duration("d-stuck", 7*time.Minute, "time on cluster D with 50 stuck applications, at least 6m; 0 skips it")
+	applications   = flag.Int("applications", 1000, "applications on cluster D, each with 20 partitions")
+	realKafka      = flag.String("kafka", "", "address of an empty real cluster with the brokers 1 to 3; measures only the load on it")
+	brokerPIDs     = flag.String("kafka-pids", "", "comma-separated process IDs of those brokers")
+	onKafka        = flag.Duration("kafka-round", time.Minute, "time of each round on the real cluster")
 	only           = flag.String("only", "", "comma-separated names of the exporters to run; default all")
 )
 
@@ -111,6 +118,28 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	steps := []func(context.Context) error{compareExporters, compareSystems, compareOnTransactions}
+	if *realKafka != "" {
+		steps = []func(context.Context) error{compareBrokerLoad}
+	}
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			log.Fatal(err)
+		}
+	}
+	targets.print()
+}
+
+// laggingOf returns the workload of the clusters A to C.
+func laggingOf(s size) func(client) workload {
+	return func(c client) workload { return &lagging{size: s, client: c} }
+}
+
+// compareExporters measures exporters without a Prometheus.
+func compareExporters(ctx context.Context) error {
+	if *onA+*onB+*onC == 0 {
+		return nil
+	}
 	a, b, c := lineUp()
 	results := make(map[string]*exporter)
 	fmt.Println("| | CPU s/min | peak RSS MiB | series | slowest scrape | Kafka MB/min | time lags from |\n|---|--:|--:|--:|--:|--:|--:|")
@@ -124,8 +153,8 @@ func main() {
 			continue
 		}
 		chosen := chosen(run.exporters)
-		if err := measure(ctx, run.size, run.length, chosen); err != nil {
-			log.Fatalf("cluster %s: %v", run.name, err)
+		if err := measure(ctx, laggingOf(run.size), run.length, chosen); err != nil {
+			return fmt.Errorf("cluster %s: %w", run.name, err)
 		}
 		for _, e := range chosen {
 			results[run.name+" "+e.name] = e
@@ -134,15 +163,22 @@ func main() {
 		}
 	}
 	printRatios(results)
+	return nil
+}
+
+// compareSystems measures exporters together with their Prometheus, on cluster B.
+func compareSystems(ctx context.Context) error {
 	for _, round := range rounds() {
 		if round = chosen(round); *withPrometheus == 0 || len(round) == 0 {
 			continue
 		}
-		if err := measure(ctx, size{1000, 1000}, *withPrometheus, round); err != nil {
-			log.Fatalf("cluster B with Prometheus: %v", err)
+		if err := measure(ctx, laggingOf(size{1000, 1000}), *withPrometheus, round); err != nil {
+			return fmt.Errorf("cluster B with Prometheus: %w", err)
 		}
-		printSystems(round)
+		printSystems("B", round)
+		targets.addCost("B", round, "no worse than 0.61, 0.71")
 	}
+	return nil
 }
 
 func shown(d, unit time.Duration) string {
@@ -154,12 +190,13 @@ func shown(d, unit time.Duration) string {
 
 // measure runs exporters on a new cluster. CPU and traffic cover the last two minutes,
 // or the second half of a short run. That excludes the first fetches of readable lag, which
-// take five minutes on B. Everything else covers the whole run.
-func measure(ctx context.Context, s size, length time.Duration, exporters []*exporter) error {
+// take five minutes on B. Everything else covers the whole run. An exporter that restarts does so
+// after two fifths of the run.
+func measure(ctx context.Context, newWorkload func(client) workload, length time.Duration, exporters []*exporter) error {
 	for _, e := range exporters {
 		if p := e.prometheus; p != nil {
 			defer func() { os.RemoveAll(p.dir) }()
-			if err := p.prepare(ctx, s.groups); err != nil {
+			if err := p.prepare(ctx); err != nil {
 				return err
 			}
 		}
@@ -169,7 +206,7 @@ func measure(ctx context.Context, s size, length time.Duration, exporters []*exp
 		return err
 	}
 	defer cluster.Close()
-	w := &workload{size: s, cluster: cluster, sleep: time.Sleep}
+	w := newWorkload(client{cluster, time.Sleep})
 	if err := w.fill(); err != nil {
 		return err
 	}
@@ -189,7 +226,17 @@ func measure(ctx context.Context, s size, length time.Duration, exporters []*exp
 		time.Sleep(tick / time.Duration(len(exporters))) // spreads the sweeps
 	}
 	steady := min(length/2, 2*time.Minute)
-	if err := drive(ctx, w, exporters, length-steady); err != nil {
+	untilRestart := length * 2 / 5
+	err = drive(ctx, w, exporters, untilRestart)
+	for _, e := range exporters {
+		if err == nil && e.restarts {
+			err = e.restart(ctx, cluster.Bootstrap()[0])
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if err := drive(ctx, w, exporters, length-steady-untilRestart); err != nil {
 		return err
 	}
 	for _, e := range exporters {
@@ -213,15 +260,18 @@ func measure(ctx context.Context, s size, length time.Duration, exporters []*exp
 }
 
 // drive runs the workload and the scrapes, one at a time.
-func drive(ctx context.Context, w *workload, exporters []*exporter, length time.Duration) error {
+func drive(ctx context.Context, w workload, exporters []*exporter, length time.Duration) error {
 	for end := time.Now().Add(length); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		for _, e := range exporters {
 			err := cmp.Or(ctx.Err(), w.advance())
 			if err == nil && e.every > 0 && time.Now().After(e.due) {
 				e.due, err = e.due.Add(e.every), e.scrape()
 			}
-			if p := e.prometheus; err == nil && p != nil && p.rules && time.Since(p.polled) > tick {
+			if p := e.prometheus; err == nil && p != nil && time.Since(p.polled) > tick {
 				p.polled, err = time.Now(), p.poll()
+			}
+			if err == nil && e.health != nil {
+				err = e.checkHealth()
 			}
 			if err != nil {
 				return err

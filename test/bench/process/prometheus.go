@@ -25,6 +25,9 @@ type prometheus struct {
 	polled   time.Time
 
 	slowestGroup, missed, stopped float64
+	held                          float64 // series in the head block, including those that have ended
+	firing                        float64 // alerts at the end
+	pages                         float64 // applications with a page that names their transactional ID
 }
 
 // stoppedWithin is the documented time of KafkaGroupStopped, with its allowance for latency.
@@ -37,7 +40,7 @@ func (e *exporter) scrapedBy(p prometheus) *exporter {
 }
 
 // prepare creates the folder with rules and history.
-func (p *prometheus) prepare(ctx context.Context, groups int) (err error) {
+func (p *prometheus) prepare(ctx context.Context) (err error) {
 	if p.dir, err = os.MkdirTemp("", "prometheus"); err != nil {
 		return err
 	}
@@ -50,7 +53,7 @@ func (p *prometheus) prepare(ctx context.Context, groups int) (err error) {
 	if err := os.WriteFile(filepath.Join(p.dir, "rules.yml"), rules, 0o600); err != nil || !p.day {
 		return err
 	}
-	return p.backfill(ctx, groups)
+	return p.backfill(ctx, 1000)
 }
 
 // backfill writes the past of the series that the rules look far back at: every group ran
@@ -99,8 +102,11 @@ func (p *prometheus) watch(ctx context.Context, target string) error {
 	configuration := fmt.Sprintf(`
 global: {scrape_interval: %[1]v, scrape_timeout: %[1]v, evaluation_interval: %[1]v}
 rule_files: [rules.yml]
-scrape_configs: [{job_name: exporter, honor_labels: true, static_configs: [{targets: [%q]}]}]
-`, scrapeInterval, strings.TrimSuffix(strings.TrimPrefix(target, "http://"), "/metrics"))
+scrape_configs: [{job_name: exporter, honor_labels: true, file_sd_configs: [{files: [targets.yml]}]}]
+`, scrapeInterval)
+	if err := p.setTarget(target); err != nil {
+		return err
+	}
 	if err := os.WriteFile(filepath.Join(p.dir, "prometheus.yml"), []byte(configuration), 0o600); err != nil {
 		return err
 	}
@@ -111,6 +117,12 @@ scrape_configs: [{job_name: exporter, honor_labels: true, static_configs: [{targ
 	p.every = scrapeInterval                  // only so that finish does not scrape it
 	p.polled = time.Now().Add(scrapeInterval) // it takes a moment to listen
 	return p.start(ctx, "")
+}
+
+// setTarget makes it scrape a URL.
+func (p *prometheus) setTarget(target string) error {
+	address := strings.TrimSuffix(strings.TrimPrefix(target, "http://"), "/metrics")
+	return os.WriteFile(filepath.Join(p.dir, "targets.yml"), fmt.Appendf(nil, "[{targets: [%q]}]", address), 0o600)
 }
 
 // poll reads the durations of the last evaluations. It must run more often than they do.
@@ -128,6 +140,8 @@ func (p *prometheus) poll() error {
 		switch {
 		case strings.HasPrefix(line, "prometheus_rule_group_iterations_missed_total"):
 			p.missed += value
+		case strings.HasPrefix(line, "prometheus_tsdb_head_series "):
+			p.held = value
 		case strings.HasPrefix(line, "prometheus_rule_group_last_duration_seconds"):
 			p.slowestGroup = max(p.slowestGroup, value)
 		}
@@ -143,31 +157,61 @@ func (p *prometheus) conclude(started time.Time) error {
 	query := url.Values{
 		"query": {`count(ALERTS{alertname="KafkaGroupStopped",alertstate="firing"})`}, "time": {fmt.Sprint(started.Add(stoppedWithin).Unix())},
 	}
-	response, err := http.Get(strings.TrimSuffix(p.url, "/metrics") + "/api/v1/query?" + query.Encode())
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
 	var reply struct {
 		Data struct {
 			Result []struct{ Value [2]json.Number }
 		}
 	}
-	err = json.NewDecoder(response.Body).Decode(&reply)
+	err := getJSON(p.url, "/api/v1/query?"+query.Encode(), &reply)
 	for _, r := range reply.Data.Result {
 		p.stopped, err = r.Value[1].Float64()
 	}
+	return errors.Join(err, p.countPages())
+}
+
+func (p *prometheus) countPages() error {
+	var reply struct {
+		Data struct {
+			Alerts []struct {
+				State               string
+				Labels, Annotations map[string]string
+			}
+		}
+	}
+	err := getJSON(p.url, "/api/v1/alerts", &reply)
+	paged := make(map[string]bool)
+	for _, a := range reply.Data.Alerts {
+		if a.State != "firing" {
+			continue
+		}
+		p.firing++
+		application := a.Labels["application"]
+		if a.Labels["severity"] == "critical" && application != "" && strings.HasPrefix(a.Annotations["transactional_id"], application+"-") {
+			paged[application] = true
+		}
+	}
+	p.pages = float64(len(paged))
 	return err
 }
 
+// getJSON decodes a path of the process that serves metrics at a URL.
+func getJSON[T any](metrics, path string, reply *T) error {
+	response, err := http.Get(strings.TrimSuffix(metrics, "/metrics") + path)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	return json.NewDecoder(response.Body).Decode(reply)
+}
+
 // printSystems prints the cost of each exporter together with its Prometheus.
-func printSystems(exporters []*exporter) {
-	fmt.Println("\n| | series | exporter CPU s/min | Prometheus CPU s/min | exporter MiB | Prometheus MiB | slowest rule group | missed | stopped alerts in time |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|")
+func printSystems(cluster string, exporters []*exporter) {
+	fmt.Println("\n| " + cluster + " | series | series in Prometheus | exporter CPU s/min | Prometheus CPU s/min | exporter MiB | Prometheus MiB | slowest rule group | missed | stopped alerts in time | firing |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|")
 	byName := make(map[string]*exporter)
 	for _, e := range exporters {
 		p := e.prometheus
 		byName[e.name] = e
-		fmt.Printf("| %s | %d | %.2f | %.2f | %.0f | %.0f | %.2f s | %.0f | %.0f |\n", e.name, e.series, e.cpu, p.cpu, e.rss, p.rss, p.slowestGroup, p.missed, p.stopped)
+		fmt.Printf("| %s | %d | %.0f | %.2f | %.2f | %.0f | %.0f | %.2f s | %.0f | %.0f | %.0f |\n", e.name, e.series, p.held, e.cpu, p.cpu, e.rss, p.rss, p.slowestGroup, p.missed, p.stopped, p.firing)
 	}
 	fmt.Println("\n| ratio | Prometheus CPU | total CPU | total memory | exporter CPU |\n|---|--:|--:|--:|--:|")
 	for _, pair := range [][2]string{

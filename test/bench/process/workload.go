@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
@@ -31,18 +30,37 @@ const stopped = -1
 
 var properties = map[string]string{
 	"group.initial.rebalance.delay.ms": "0", "offsets.topic.replication.factor": "1", "broker.session.timeout.ms": "600000",
-	"group.coordinator.append.linger.ms": "0",
+	"group.coordinator.append.linger.ms": "0", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
 }
 
 // size is the size of a cluster. Groups read as many topics as there are groups.
 type size struct{ topics, groups int }
 
-// A workload is a simulated cluster on which offsets move and groups lag. Partitions with
-// the same number get the same 2 to 6 records per tick.
-type workload struct {
-	size
-	cluster *simbroker.Cluster
+// A client sends a workload's requests to a cluster.
+type client struct {
+	cluster cluster
 	sleep   func(time.Duration) // on the cluster's clock
+}
+
+// cluster is a simulated cluster or a real one.
+type cluster interface {
+	RequestAs(ctx context.Context, clientID string, broker kafka.BrokerID, req kmsg.Request) (kmsg.Response, error)
+	Now() time.Time
+}
+
+// A workload keeps a cluster busy.
+type workload interface {
+	// fill creates the topics and groups.
+	fill() error
+	// advance does what has become due since the last call.
+	advance() error
+}
+
+// lagging is a workload without transactions, whose groups lag. Partitions with the same
+// number get the same 2 to 6 records per tick.
+type lagging struct {
+	size
+	client
 	origin  time.Time
 	random  *rand.Rand
 	ends    [][topicPartitions]int64 // the log end offsets at the start of each tick
@@ -56,14 +74,21 @@ type member struct {
 	behind                  int
 }
 
+var allPartitions = func() (all []int32) {
+	for n := range int32(topicPartitions) {
+		all = append(all, n)
+	}
+	return all
+}()
+
 func topicName(n int) string { return fmt.Sprintf("topic-%05d", n) }
 
 func leader(topic int, partition int32) int32 { return (int32(topic)+partition)%brokers + 1 }
 
 // send repeats a request while check returns a retriable error code.
-func send[R kmsg.Response](w *workload, client string, broker int32, req kmsg.Request, check func(R) int16) error {
+func send[R kmsg.Response](w client, clientID string, broker int32, req kmsg.Request, check func(R) int16) error {
 	for attempt := 0; ; attempt++ {
-		resp, err := w.cluster.RequestAs(context.Background(), client, kafka.BrokerID(broker), req)
+		resp, err := w.cluster.RequestAs(context.Background(), clientID, kafka.BrokerID(broker), req)
 		if err == nil {
 			if err = kerr.ErrorForCode(check(resp.(R))); err == nil {
 				return nil
@@ -77,7 +102,7 @@ func send[R kmsg.Response](w *workload, client string, broker int32, req kmsg.Re
 }
 
 // fill creates the topics, their past and the groups.
-func (w *workload) fill() error {
+func (w *lagging) fill() error {
 	w.random, w.ends = rand.New(rand.NewPCG(1, 1)), make([][topicPartitions]int64, 1)
 	for first := 0; first < w.topics; first += 100 {
 		if err := w.createTopics(first, min(first+100, w.topics)); err != nil {
@@ -90,15 +115,11 @@ func (w *workload) fill() error {
 			return err
 		}
 	}
-	all := make([]int32, topicPartitions)
-	for n := range all {
-		all[n] = int32(n)
-	}
-	w.members = []member{{group: sidecar, behind: 2, assignment: []kmsg.ConsumerMemberAssignmentTopic{{Topic: topicName(0), Partitions: all[:10]}}}}
+	w.members = []member{{group: sidecar, behind: 2, assignment: []kmsg.ConsumerMemberAssignmentTopic{{Topic: topicName(0), Partitions: allPartitions[:10]}}}}
 	for g := range w.groups {
 		m := member{group: fmt.Sprintf("group-%04d", g), behind: ticksBehind[g%10]}
 		for _, topic := range w.random.Perm(w.groups)[:groupTopics] {
-			m.assignment = append(m.assignment, kmsg.ConsumerMemberAssignmentTopic{Topic: topicName(topic), Partitions: all})
+			m.assignment = append(m.assignment, kmsg.ConsumerMemberAssignmentTopic{Topic: topicName(topic), Partitions: allPartitions})
 		}
 		w.members = append(w.members, m)
 	}
@@ -110,7 +131,7 @@ func (w *workload) fill() error {
 	return w.commit()
 }
 
-func (w *workload) createTopics(first, end int) error {
+func (w client) createTopics(first, end int) error {
 	req := &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 60_000}
 	for n := first; n < end; n++ {
 		t := kmsg.CreateTopicsRequestTopic{Topic: topicName(n), NumPartitions: -1, ReplicationFactor: -1}
@@ -128,7 +149,7 @@ func (w *workload) createTopics(first, end int) error {
 }
 
 // produce appends the records of the next ticks to the first topics.
-func (w *workload) produce(ticks, topics int) error {
+func (w *lagging) produce(ticks, topics int) error {
 	for range ticks {
 		ends := w.ends[len(w.ends)-1]
 		for p := range ends {
@@ -143,7 +164,7 @@ func (w *workload) produce(ticks, topics int) error {
 			for n := first; n < topics; n += brokers {
 				req.Topics = append(req.Topics, kmsg.ProduceRequestTopic{Topic: topicName(n), Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: p, Records: batch}}})
 			}
-			if err := send(w, "producer", leader(first, p), req, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
+			if err := send(w.client, "producer", leader(first, p), req, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
 				return err
 			}
 		}
@@ -152,7 +173,7 @@ func (w *workload) produce(ticks, topics int) error {
 }
 
 // batch encodes a partition's records from a tick on.
-func (w *workload) batch(partition int32, from int) []byte {
+func (w *lagging) batch(partition int32, from int) []byte {
 	b := kmsg.RecordBatch{Magic: 2, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1, FirstTimestamp: w.origin.Add(time.Duration(from) * tick).UnixMilli()}
 	for t := from; t+1 < len(w.ends); t++ {
 		count := w.ends[t+1][partition] - w.ends[t][partition]
@@ -169,12 +190,25 @@ func (w *workload) batch(partition int32, from int) []byte {
 	return b.AppendTo(nil)
 }
 
-// join makes m the only member of a classic group, which every exporter can describe.
-func (w *workload) join(m *member) error {
-	err := send(w, m.group, 1, &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorKey: m.group}, func(r *kmsg.FindCoordinatorResponse) int16 {
-		m.coordinator = r.NodeID
+// The key types of FindCoordinator.
+const (
+	ofGroups int8 = iota
+	ofTransactions
+)
+
+func (w client) coordinator(keyType int8, key string) (id int32, err error) {
+	req := &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorKey: key, CoordinatorType: keyType}
+	err = send(w, key, 1, req, func(r *kmsg.FindCoordinatorResponse) int16 {
+		id = r.NodeID
 		return r.ErrorCode
 	})
+	return id, err
+}
+
+// join makes m the only member of a classic group, which every exporter can describe.
+func (w client) join(m *member) error {
+	var err error
+	m.coordinator, err = w.coordinator(ofGroups, m.group)
 	if err != nil {
 		return err
 	}
@@ -199,7 +233,7 @@ func (w *workload) join(m *member) error {
 	}, func(r *kmsg.SyncGroupResponse) int16 { return r.ErrorCode })
 }
 
-func (w *workload) commit() error {
+func (w *lagging) commit() error {
 	for _, m := range w.members {
 		at := len(w.ends) - 1 - m.behind
 		if m.behind == stopped {
@@ -213,7 +247,7 @@ func (w *workload) commit() error {
 			}
 			req.Topics = append(req.Topics, t)
 		}
-		if err := send(w, m.group, m.coordinator, req, func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
+		if err := send(w.client, m.group, m.coordinator, req, func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
 			return err
 		}
 	}
@@ -221,7 +255,7 @@ func (w *workload) commit() error {
 }
 
 // advance produces and commits for the ticks that have passed.
-func (w *workload) advance() error {
+func (w *lagging) advance() error {
 	due := int(w.cluster.Now().Sub(w.origin)/tick) - (len(w.ends) - 1)
 	if due <= 0 {
 		return nil

@@ -31,7 +31,7 @@ func TestTimeLagsOnClusterB(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer cluster.Close()
-		w := &workload{size: size{1000, 1000}, cluster: cluster, sleep: cluster.Advance}
+		w := &lagging{size: size{1000, 1000}, client: client{cluster, cluster.Advance}}
 		if err := w.fill(); err != nil {
 			t.Fatal(err)
 		}

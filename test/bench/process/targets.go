@@ -1,0 +1,112 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// stuckApplications is the number of stuck applications in a thousand.
+const stuckApplications = 50
+
+// compareOnTransactions measures the compact system on cluster D and its variants.
+func compareOnTransactions(ctx context.Context) error {
+	for _, run := range []struct {
+		name        string
+		length      time.Duration
+		checkpoints time.Duration
+		stuck       int
+	}{
+		{"D", *onD, time.Minute, 0},
+		{"D with five-minute checkpoints", *onSlowD, 5 * time.Minute, 0},
+		{"D with stuck applications", *onStuckD, time.Minute, *applications * stuckApplications / 1000},
+	} {
+		if run.length == 0 {
+			continue
+		}
+		compact := ours("compact+rules", 0, "--granularity=compact").scrapedBy(prometheus{rules: true})
+		compact.restarts, compact.health = true, &health{}
+		round := []*exporter{compact}
+		if *kminion != "" {
+			round = append(round, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
+		}
+		err := measure(ctx, func(c client) workload {
+			return &transactional{client: c, count: *applications, checkpoints: run.checkpoints, stuck: run.stuck}
+		}, run.length, round)
+		if err != nil {
+			return fmt.Errorf("cluster %s: %w", run.name, err)
+		}
+		printSystems(run.name, round)
+		p, h := compact.prometheus, compact.health
+		targets.addCost(run.name, round, "≤ 0.6, ≤ 0.75")
+		targets.add(run.name+": slowest rule group", "≤ 1 s", "%.2f s", p.slowestGroup)
+		targets.add(run.name+": complete sweeps after the first minute", "all", "%d of %d", h.complete, h.checks)
+		if run.stuck > 0 {
+			targets.add(run.name+": pages with their transactional ID", fmt.Sprint(run.stuck), "%.0f", p.pages)
+			continue
+		}
+		targets.add(run.name+": HEALTHY after the first minute", "all", "%d of %d", h.healthy, h.checks)
+		targets.add(run.name+": series in Prometheus per exporter process, relative to one scrape", "≤ 1.3", "%.2f", p.held/float64(compact.processes*compact.series))
+		targets.add(run.name+": firing alerts", "0", "%.0f", p.firing)
+	}
+	return nil
+}
+
+// health counts the results of an exporter's sweeps, from a minute after each start.
+type health struct {
+	checked                   time.Time
+	checks, complete, healthy int
+}
+
+// checkHealth reads the report about once per sweep. That counts towards the exporter's cost.
+func (e *exporter) checkHealth() error {
+	h := e.health
+	if time.Since(e.started) < time.Minute || time.Since(h.checked) < tick {
+		return nil
+	}
+	var report struct {
+		Status string
+		Errors []struct{} `json:"not_read"`
+	}
+	err := getJSON(e.url, "/api/report", &report)
+	h.checked = time.Now()
+	h.checks++
+	if len(report.Errors) == 0 {
+		h.complete++
+	}
+	if report.Status == "healthy" {
+		h.healthy++
+	}
+	return err
+}
+
+// A table holds the figures that have a target.
+type table []string
+
+var targets table
+
+func (t *table) add(name, target, format string, values ...any) {
+	*t = append(*t, fmt.Sprintf("| %s | %s | %s |", name, fmt.Sprintf(format, values...), target))
+}
+
+// addCost adds the cost of the compact system relative to kminion's, if a round has both.
+func (t *table) addCost(cluster string, round []*exporter, target string) {
+	i := slices.IndexFunc(round, func(e *exporter) bool { return e.name == "compact+rules" })
+	j := slices.IndexFunc(round, func(e *exporter) bool { return e.name == "kminion+no-rules" })
+	if i < 0 || j < 0 {
+		return
+	}
+	x, y := round[i], round[j]
+	t.add(cluster+": CPU, memory, relative to kminion", target, "%.2f, %.2f",
+		(x.cpu+x.prometheus.cpu)/(y.cpu+y.prometheus.cpu), (x.rss+x.prometheus.rss)/(y.rss+y.prometheus.rss))
+}
+
+func (t table) print() {
+	if len(t) > 0 {
+		fmt.Println("\n| compact exporter with Prometheus and the rules | measured | target |\n|---|--:|--:|")
+	}
+	for _, row := range t {
+		fmt.Println(row)
+	}
+}

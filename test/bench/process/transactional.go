@@ -1,0 +1,221 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
+	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+)
+
+const (
+	streamsCommits = 8 * time.Second
+	// stuckTimeout is the shortest transaction timeout that gets a deadline page, after 3m.
+	stuckTimeout = 6 * time.Minute
+	// stuckFrom is when applications get stuck. The exporter has learned their cadence by then.
+	stuckFrom = 90 * time.Second
+)
+
+// transactional is the workload of cluster D. Each application writes one topic in transactions
+// and reads five others. Seven of ten behave like Kafka Streams, and three like Flink.
+type transactional struct {
+	client
+	count       int
+	checkpoints time.Duration // of the Flink jobs
+	stuck       int           // applications that leave a transaction open from stuckFrom on
+	serial      bool          // for a simulated clock
+
+	origin time.Time
+	all    []*application
+}
+
+// An application's partitions all have the same offsets.
+type application struct {
+	member
+	topic  int
+	flink  bool
+	cycle  time.Duration
+	inputs []*application
+
+	id             string // transactional
+	idCoordinator  int32
+	as             commitlog.Producing
+	timeout        time.Duration
+	sticks         bool
+	transactions   int
+	end, stable    int64
+	commitAt, next time.Time // next is the time of its next write
+}
+
+func (w *transactional) fill() error {
+	for first := 0; first < w.count; first += 100 {
+		if err := w.createTopics(first, min(first+100, w.count)); err != nil {
+			return err
+		}
+	}
+	for n := range w.count {
+		a := &application{topic: n, cycle: streamsCommits, timeout: 15 * time.Minute, sticks: n < w.stuck}
+		a.group, a.generation = fmt.Sprintf("app%04dx", n), -1
+		if n%10 >= 7 {
+			a.flink, a.cycle = true, w.checkpoints
+		}
+		if a.sticks {
+			a.timeout = stuckTimeout
+		}
+		w.all = append(w.all, a)
+	}
+	random := rand.New(rand.NewPCG(1, 1))
+	for _, a := range w.all {
+		for _, n := range random.Perm(w.count - 1)[:groupTopics] {
+			input := w.all[(a.topic+1+n)%w.count]
+			a.inputs = append(a.inputs, input)
+			a.assignment = append(a.assignment, kmsg.ConsumerMemberAssignmentTopic{Topic: topicName(input.topic), Partitions: allPartitions})
+		}
+	}
+	if err := cmp.Or(w.each(w.all, w.attend), w.each(w.all, w.commitOffsets), w.each(w.all, w.begin)); err != nil {
+		return err
+	}
+	w.origin = w.cluster.Now()
+	for _, a := range w.all {
+		a.commitAt = w.origin.Add(time.Duration(random.Int64N(int64(a.cycle))))
+	}
+	return nil
+}
+
+// each runs a step of some applications.
+func (w *transactional) each(list []*application, step func(*application) error) error {
+	const parallel = 32
+	failures, slots := make([]error, len(list)), make(chan struct{}, parallel)
+	var steps sync.WaitGroup
+	for i, a := range list {
+		if w.serial {
+			failures[i] = step(a)
+			continue
+		}
+		slots <- struct{}{}
+		steps.Go(func() {
+			failures[i] = step(a)
+			<-slots
+		})
+	}
+	steps.Wait()
+	return errors.Join(failures...)
+}
+
+func (w *transactional) advance() error {
+	now := w.cluster.Now()
+	var committing, writing []*application
+	for _, a := range w.all {
+		switch {
+		case a.sticks && now.Sub(w.origin) >= stuckFrom:
+		case !now.Before(a.commitAt):
+			committing = append(committing, a)
+			a.commitAt = a.commitAt.Add(a.cycle * (1 + now.Sub(a.commitAt)/a.cycle))
+		case !now.Before(a.next):
+			writing = append(writing, a)
+		}
+	}
+	return cmp.Or(w.each(committing, w.commitOffsets), w.each(committing, w.commit), w.each(committing, w.begin), w.each(writing, w.write))
+}
+
+// attend joins the application's group. Flink assigns its partitions itself.
+func (w *transactional) attend(a *application) (err error) {
+	if !a.flink {
+		return w.join(&a.member)
+	}
+	a.coordinator, err = w.coordinator(ofGroups, a.group)
+	return err
+}
+
+func (w *transactional) initProducer(a *application) (err error) {
+	a.id = fmt.Sprintf("%s-00000000-0000-4000-8000-%012d-1", a.group, a.topic)
+	if a.flink {
+		a.id = fmt.Sprintf("%s-0-%d", a.group, a.transactions)
+	}
+	if a.idCoordinator, err = w.coordinator(ofTransactions, a.id); err != nil {
+		return err
+	}
+	req := &kmsg.InitProducerIDRequest{Version: 2, TransactionalID: &a.id, ProducerID: -1, ProducerEpoch: -1, TransactionTimeoutMillis: int32(a.timeout.Milliseconds())}
+	return send(w.client, a.group, a.idCoordinator, req, func(r *kmsg.InitProducerIDResponse) int16 {
+		a.as = commitlog.Producing{Producer: kafka.Producer{ID: kafka.ProducerID(r.ProducerID), Epoch: kafka.ProducerEpoch(r.ProducerEpoch)}, Transactional: true}
+		return r.ErrorCode
+	})
+}
+
+func (a *application) producer() (id int64, epoch int16) {
+	return int64(a.as.Producer.ID), int16(a.as.Producer.Epoch)
+}
+
+func (w *transactional) begin(a *application) error {
+	if a.flink || a.transactions == 0 {
+		if err := w.initProducer(a); err != nil {
+			return err
+		}
+	}
+	a.transactions++
+	req := &kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: a.id, Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topicName(a.topic), Partitions: allPartitions}}}
+	req.ProducerID, req.ProducerEpoch = a.producer()
+	err := send(w.client, a.group, a.idCoordinator, req, func(r *kmsg.AddPartitionsToTxnResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+	if err != nil {
+		return err
+	}
+	return w.write(a)
+}
+
+// write appends two records to each partition.
+func (w *transactional) write(a *application) error {
+	record := commitlog.Record{TimestampMs: w.cluster.Now().UnixMilli(), Value: make([]byte, 8)}
+	records := []commitlog.Record{record, record}
+	batch := commitlog.Build(a.as, records)
+	for first := range int32(brokers) {
+		topic := kmsg.ProduceRequestTopic{Topic: topicName(a.topic)}
+		for p := first; p < topicPartitions; p += brokers {
+			topic.Partitions = append(topic.Partitions, kmsg.ProduceRequestTopicPartition{Partition: p, Records: batch.Raw})
+		}
+		req := &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 60_000, TransactionID: &a.id, Topics: []kmsg.ProduceRequestTopic{topic}}
+		if err := send(w.client, a.group, leader(a.topic, first), req, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
+			return err
+		}
+	}
+	a.as.BaseSequence += int32(len(records))
+	a.end, a.next = a.end+int64(len(records)), w.cluster.Now().Add(tick)
+	return nil
+}
+
+// commitOffsets commits all that is stable in the inputs. Kafka Streams does so in its transaction.
+func (w *transactional) commitOffsets(a *application) error {
+	plain := &kmsg.OffsetCommitRequest{Version: 8, Group: a.group, Generation: a.generation, MemberID: a.member.id}
+	within := &kmsg.TxnOffsetCommitRequest{Version: 3, TransactionalID: a.id, Group: a.group, Generation: a.generation, MemberID: a.member.id}
+	for _, input := range a.inputs {
+		x, y := kmsg.OffsetCommitRequestTopic{Topic: topicName(input.topic)}, kmsg.TxnOffsetCommitRequestTopic{Topic: topicName(input.topic)}
+		for _, p := range allPartitions {
+			x.Partitions = append(x.Partitions, kmsg.OffsetCommitRequestTopicPartition{Partition: p, Offset: input.stable, LeaderEpoch: -1})
+			y.Partitions = append(y.Partitions, kmsg.TxnOffsetCommitRequestTopicPartition{Partition: p, Offset: input.stable, LeaderEpoch: -1})
+		}
+		plain.Topics, within.Topics = append(plain.Topics, x), append(within.Topics, y)
+	}
+	if a.flink || a.transactions == 0 {
+		return send(w.client, a.group, a.coordinator, plain, func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+	}
+	add := &kmsg.AddOffsetsToTxnRequest{Version: 3, TransactionalID: a.id, Group: a.group}
+	add.ProducerID, add.ProducerEpoch = a.producer()
+	within.ProducerID, within.ProducerEpoch = a.producer()
+	if err := send(w.client, a.group, a.idCoordinator, add, func(r *kmsg.AddOffsetsToTxnResponse) int16 { return r.ErrorCode }); err != nil {
+		return err
+	}
+	return send(w.client, a.group, a.coordinator, within, func(r *kmsg.TxnOffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+}
+
+func (w *transactional) commit(a *application) error {
+	req := &kmsg.EndTxnRequest{Version: 3, TransactionalID: a.id, Commit: true}
+	req.ProducerID, req.ProducerEpoch = a.producer()
+	a.end++ // the marker
+	a.stable = a.end
+	return send(w.client, a.group, a.idCoordinator, req, func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
+}
