@@ -5,6 +5,7 @@ package logread
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"maps"
@@ -58,7 +59,8 @@ type Cluster struct {
 
 	brokers []int32
 	topics  map[string][]leadership // by partition number
-	turn    int                     // selects the broker of the next refresh
+	ids     map[string][16]byte
+	turn    int // selects the broker of the next refresh
 }
 
 // Connect reads metadata from the first bootstrap server that responds.
@@ -104,7 +106,7 @@ func (c *Cluster) readMetadata(ctx context.Context, brokers []int32) error {
 		if resp.ClusterID != nil {
 			c.ID = *resp.ClusterID
 		}
-		c.brokers, c.topics = nil, leaderships(resp)
+		c.brokers, c.topics, c.ids = nil, leaderships(resp), topicIDs(resp)
 		for _, b := range resp.Brokers {
 			c.brokers = append(c.brokers, b.NodeID)
 		}
@@ -129,6 +131,25 @@ func leaderships(resp *kmsg.MetadataResponse) map[string][]leadership {
 		topics[*t.Topic] = list
 	}
 	return topics
+}
+
+func topicIDs(resp *kmsg.MetadataResponse) map[string][16]byte {
+	ids := make(map[string][16]byte)
+	for _, t := range resp.Topics {
+		if t.Topic != nil && t.TopicID != [16]byte{} {
+			ids[*t.Topic] = t.TopicID
+		}
+	}
+	return ids
+}
+
+// TopicID returns a topic's ID in Kafka's notation, or "" if the brokers report none.
+func (c *Cluster) TopicID(topic string) string {
+	id, known := c.ids[topic]
+	if !known {
+		return ""
+	}
+	return base64.RawURLEncoding.EncodeToString(id[:])
 }
 
 // Confirm asks every broker about some topics. The result reports whether a majority
