@@ -1,11 +1,14 @@
 package logread
 
 import (
+	"cmp"
 	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"hash/crc32"
 	"math"
 	"sync"
+	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -15,6 +18,7 @@ import (
 const (
 	lengthAt, lengthEnd, magicAt, checksumEnd      = 8, 12, 16, 21
 	logAppendTimeBit, transactionalBit, controlBit = 0x08, 0x10, 0x20
+	codecBits                                      = 0x07
 )
 
 const maxDecompressedBytes = 64 << 20
@@ -73,32 +77,71 @@ type Record struct {
 	Headers     []Header `json:"headers,omitempty"`
 }
 
-// Header is a record header.
+// Header is a record header. Kafka does not enforce that its key is UTF-8.
 type Header struct {
 	Key   string `json:"key"`
 	Value []byte `json:"value"`
 }
 
-// Decode decompresses the batch and returns its records.
+// headerJSON adds the exact bytes of a key that a JSON string cannot hold.
+type headerJSON struct {
+	Key       string `json:"key"`
+	BinaryKey []byte `json:"key_base64,omitempty"`
+	Value     []byte `json:"value"`
+}
+
+// MarshalJSON implements json.Marshaler.
+func (h Header) MarshalJSON() ([]byte, error) {
+	encoded := headerJSON{Key: h.Key, Value: h.Value}
+	if !utf8.ValidString(h.Key) {
+		encoded.BinaryKey = []byte(h.Key)
+	}
+	return json.Marshal(encoded)
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (h *Header) UnmarshalJSON(data []byte) error {
+	var encoded headerJSON
+	err := json.Unmarshal(data, &encoded)
+	*h = Header{cmp.Or(string(encoded.BinaryKey), encoded.Key), encoded.Value}
+	return err
+}
+
+// Codec returns the batch's compression.
+func (b *Batch) Codec() kgo.CompressionCodecType {
+	return kgo.CompressionCodecType(b.Attributes & codecBits)
+}
+
+// Decode decompresses the batch and returns its records. It does not use franz-go's
+// records, whose timestamps overflow after the year 2262.
 func (b *Batch) Decode() ([]Record, error) {
 	codec, err := decompressor()
 	if err != nil {
 		return nil, err
 	}
-	options := kgo.ProcessFetchPartitionOpts{KeepControlRecords: true, Offset: b.FirstOffset}
-	decoded, _ := kgo.ProcessFetchPartition(options, &kmsg.FetchResponseTopicPartition{RecordBatches: b.raw}, codec, nil)
-	if decoded.Err != nil {
-		return nil, fmt.Errorf("decode the batch at offset %d: %w", b.FirstOffset, decoded.Err)
+	data, err := codec.Decompress(b.Records, b.Codec())
+	if err != nil {
+		return nil, fmt.Errorf("decode the batch at offset %d: %w", b.FirstOffset, err)
 	}
-	if len(decoded.Records) != int(b.NumRecords) {
-		return nil, fmt.Errorf("the batch at offset %d holds %d of %d records", b.FirstOffset, len(decoded.Records), b.NumRecords)
-	}
-	records := make([]Record, len(decoded.Records))
-	for i, r := range decoded.Records {
-		records[i] = Record{Offset: r.Offset, TimestampMs: r.Timestamp.UnixMilli(), Key: r.Key, Value: r.Value}
-		for _, h := range r.Headers {
-			records[i].Headers = append(records[i].Headers, Header(h))
+	var records []Record
+	for len(data) > 0 && len(records) < int(b.NumRecords) {
+		var r kmsg.Record
+		length, prefix := binary.Varint(data)
+		if prefix <= 0 || length < 0 || length > int64(len(data)-prefix) || r.ReadFrom(data[:prefix+int(length)]) != nil {
+			break
 		}
+		data = data[prefix+int(length):]
+		record := Record{Offset: b.FirstOffset + int64(r.OffsetDelta), TimestampMs: b.FirstTimestamp + r.TimestampDelta64, Key: r.Key, Value: r.Value}
+		if b.LogAppendTime() {
+			record.TimestampMs = b.MaxTimestamp
+		}
+		for _, h := range r.Headers {
+			record.Headers = append(record.Headers, Header(h))
+		}
+		records = append(records, record)
+	}
+	if len(records) != int(b.NumRecords) {
+		return nil, fmt.Errorf("the batch at offset %d holds %d of %d records", b.FirstOffset, len(records), b.NumRecords)
 	}
 	return records, nil
 }

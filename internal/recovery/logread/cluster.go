@@ -152,6 +152,15 @@ func (c *Cluster) TopicID(topic string) string {
 	return base64.RawURLEncoding.EncodeToString(id[:])
 }
 
+// Brokers returns the IDs of the live brokers.
+func (c *Cluster) Brokers() []int32 { return c.brokers }
+
+// Leader returns a partition's leader, according to the metadata.
+func (c *Cluster) Leader(tp TopicPartition) (int32, error) {
+	l, err := c.leadership(tp)
+	return l.leader, err
+}
+
 // Confirm asks every broker about some topics. The result reports whether a majority
 // agrees on a partition's leader and no broker knows a newer one. A broker that is
 // partitioned from the controller keeps serving stale state.
@@ -214,6 +223,14 @@ func (c *Cluster) leadership(tp TopicPartition) (leadership, error) {
 	}
 	return list[tp.Number], nil
 }
+
+// Request is like Client.Request, but has a timeout and honours quotas.
+func Request[R kmsg.Response](ctx context.Context, s Source, broker int32, req kmsg.Request) (R, error) {
+	return request[R](ctx, s, broker, req)
+}
+
+// Report passes a description of the current step to Progress.
+func (s Source) Report(format string, a ...any) { s.report(format, a...) }
 
 // request sends a request, then waits for the throttle time of the response. Waiting
 // here keeps that time out of the next request's timeout.

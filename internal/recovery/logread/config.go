@@ -1,9 +1,11 @@
 package logread
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 
@@ -16,6 +18,12 @@ type TopicConfig struct {
 	Compacted, LogAppendTime bool
 	// RetentionMs is negative if records do not expire.
 	RetentionMs int64
+	// DeleteRetentionMs is the least time for which compaction keeps a transaction marker.
+	DeleteRetentionMs int64
+	// MaxBatchBytes is the size of the largest batch that the topic accepts.
+	MaxBatchBytes int64
+	// MaxPastMs and MaxFutureMs limit the distance of a timestamp from the broker's clock.
+	MaxPastMs, MaxFutureMs int64
 }
 
 // TopicConfig reads the configuration of a partition's topic from its leader.
@@ -44,9 +52,68 @@ func (c *Cluster) TopicConfig(ctx context.Context, tp TopicPartition) (TopicConf
 			values[entry.Name] = *entry.Value
 		}
 	}
-	config := TopicConfig{Compacted: strings.Contains(values["cleanup.policy"], "compact"), LogAppendTime: values["message.timestamp.type"] == "LogAppendTime"}
-	if config.RetentionMs, err = strconv.ParseInt(values["retention.ms"], 10, 64); err != nil || !strings.Contains(values["cleanup.policy"], "delete") {
+	return topicConfig(values), nil
+}
+
+// defaultBatchBytes is Kafka's default of max.message.bytes.
+const defaultBatchBytes = 1<<20 + 12
+
+func topicConfig(values map[string]string) TopicConfig {
+	number := func(name string, absent int64) int64 {
+		n, err := strconv.ParseInt(values[name], 10, 64)
+		if err != nil {
+			return absent
+		}
+		return n
+	}
+	difference := number("message.timestamp.difference.max.ms", math.MaxInt64) // before Kafka 4.0
+	config := TopicConfig{
+		Compacted:         strings.Contains(values["cleanup.policy"], "compact"),
+		LogAppendTime:     values["message.timestamp.type"] == "LogAppendTime",
+		RetentionMs:       number("retention.ms", -1),
+		DeleteRetentionMs: number("delete.retention.ms", 0),
+		MaxBatchBytes:     min(number("max.message.bytes", defaultBatchBytes), number("segment.bytes", math.MaxInt64)),
+		MaxPastMs:         number("message.timestamp.before.max.ms", math.MaxInt64),
+		MaxFutureMs:       number("message.timestamp.after.max.ms", math.MaxInt64),
+	}
+	if config.MaxPastMs == math.MaxInt64 {
+		config.MaxPastMs = difference
+	}
+	if config.MaxFutureMs == math.MaxInt64 {
+		config.MaxFutureMs = difference
+	}
+	if !strings.Contains(values["cleanup.policy"], "delete") {
 		config.RetentionMs = -1
 	}
-	return config, nil
+	return config
+}
+
+// Access is what the principal may do. A permission is only denied if a broker says so.
+type Access struct {
+	WriteDenied, MarkerDenied bool
+}
+
+// Access asks for the permissions to produce to a partition and to write markers there.
+func (c *Cluster) Access(ctx context.Context, tp TopicPartition) (Access, error) {
+	var resp *kmsg.MetadataResponse
+	err := c.Retry(ctx, func() error {
+		leader, err := c.Leader(tp)
+		if err != nil {
+			return err
+		}
+		resp, err = request[*kmsg.MetadataResponse](ctx, c.Source, leader, &kmsg.MetadataRequest{
+			Version: 10, // the last one with the cluster's operations
+			Topics:  []kmsg.MetadataRequestTopic{{Topic: &tp.Topic}}, IncludeClusterAuthorizedOperations: true, IncludeTopicAuthorizedOperations: true,
+		})
+		return err
+	})
+	if err != nil || len(resp.Topics) != 1 {
+		return Access{}, readError(tp, cmp.Or(err, errMalformed))
+	}
+	// Brokers report no operations to a principal without Describe, which may still have ClusterAction.
+	denied := func(operations, wanted int32) bool { return operations > 0 && operations&wanted == 0 }
+	return Access{
+		WriteDenied:  denied(resp.Topics[0].AuthorizedOperations, 1<<kmsg.ACLOperationWrite),
+		MarkerDenied: denied(resp.AuthorizedOperations, 1<<kmsg.ACLOperationAlter|1<<kmsg.ACLOperationClusterAction),
+	}, nil
 }

@@ -53,6 +53,15 @@ func (c *Cluster) Partition(ctx context.Context, tp TopicPartition) (*Partition,
 	return p, err
 }
 
+// Update reads the high watermark again.
+func (p *Partition) Update(ctx context.Context) error {
+	offset, err := p.listOffset(ctx, latest, readUncommitted)
+	if err == nil {
+		p.HighWatermark = offset
+	}
+	return err
+}
+
 // OffsetAt returns the first offset with a timestamp of at least ms, or the high
 // watermark.
 func (p *Partition) OffsetAt(ctx context.Context, ms int64) (int64, error) {
@@ -118,19 +127,28 @@ func (p *Partition) fetch(ctx context.Context, offset int64) (data []byte, err e
 
 // atLeader runs a read, and repeats it with fresh metadata after a transient error.
 func (p *Partition) atLeader(ctx context.Context, read func(leadership) error) error {
-	for attempt := 1; ; attempt++ {
+	return readError(p.TopicPartition, p.cluster.Retry(ctx, func() error {
 		l, err := p.cluster.leadership(p.TopicPartition)
-		if err == nil {
-			p.Leader, err = l.leader, read(l)
+		if err != nil {
+			return err
 		}
+		p.Leader = l.leader
+		return read(l)
+	}))
+}
+
+// Retry runs a request, and repeats it with fresh metadata after a transient error.
+func (c *Cluster) Retry(ctx context.Context, send func() error) error {
+	for attempt := 1; ; attempt++ {
+		err := send()
 		if err == nil || attempt == maxAttempts || !transient(err) {
-			return readError(p.TopicPartition, err)
+			return err
 		}
-		p.cluster.report("retrying %s: %v", p, err)
-		if p.cluster.Wait(ctx, time.Duration(attempt)*retryPause) != nil {
-			return readError(p.TopicPartition, ctx.Err())
+		c.report("retrying: %v", err)
+		if c.Wait(ctx, time.Duration(attempt)*retryPause) != nil {
+			return ctx.Err()
 		}
-		_ = p.cluster.refresh(ctx) // after a failure, the next attempt uses the old leader
+		_ = c.refresh(ctx) // after a failure, the next attempt uses the old leader
 	}
 }
 
@@ -138,7 +156,7 @@ func (p *Partition) atLeader(ctx context.Context, read func(leadership) error) e
 // full reader pool as UNKNOWN_SERVER_ERROR.
 func transient(err error) bool {
 	if code, ok := errors.AsType[*kerr.Error](err); ok {
-		return code.Retriable || code == kerr.UnknownServerError || code == kerr.FencedLeaderEpoch
+		return code.Retriable || code == kerr.UnknownServerError || code == kerr.FencedLeaderEpoch || code == kerr.ConcurrentTransactions
 	}
 	return !errors.Is(err, ErrNoAccess) && !errors.Is(err, errMalformed)
 }
