@@ -10,12 +10,13 @@ import (
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/produce"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -82,11 +83,18 @@ func openSource(p *cli.Process, c config.Config) (logread.Source, func(), error)
 	}}, kafka.Close, nil
 }
 
-// writers returns a function that creates clients for restored records.
-func writers(p *cli.Process, c config.Config) func(...kgo.Opt) (*kgo.Client, func(), error) {
-	return func(options ...kgo.Opt) (*kgo.Client, func(), error) {
-		return monitor.NewWriter(c, warnTo(p), options...)
+// openRestorer connects to the cluster for reading and producing.
+func openRestorer(p *cli.Process, c config.Config) (restore.Restorer, func(), error) {
+	source, closeSource, err := openSource(p, c)
+	if err != nil {
+		return restore.Restorer{}, nil, err
 	}
+	writer, closeWriter, err := monitor.NewWriter(c, warnTo(p), produce.Options()...)
+	if err != nil {
+		closeSource()
+		return restore.Restorer{}, nil, err
+	}
+	return restore.Restorer{Source: source, Writer: produce.Over(writer)}, func() { closeWriter(); closeSource() }, nil
 }
 
 // warnTo returns a function that prints connection warnings.

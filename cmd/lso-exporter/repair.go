@@ -12,13 +12,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/repair"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 )
 
 type repairFlags struct {
 	repair.Request
 	all, execute, commit, abort bool
-	backup, output              string
+	output                      string
 }
 
 // repairCommand adds the command that ends hanging transactions.
@@ -31,7 +30,7 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 	partitionFlag(command, "partition", "Repair one transaction in this partition of --topic.", &f.Partition)
 	int64Flag(command, "start-offset", "OFFSET", "With --partition, where the transaction starts. Default: the oldest.", &f.StartOffset)
 	command.Flag("execute", "Write the markers. Needs --backup, and the Alter ACL on the cluster.").BoolVar(&f.execute)
-	command.Flag("backup", "New file that receives the transactions' records, as JSON Lines.").PlaceHolder("FILE").StringVar(&f.backup)
+	command.Flag("backup", "New file that receives the transactions' records, as JSON Lines.").PlaceHolder("FILE").StringVar(&f.Backup)
 	command.Flag("save", "Only save the open records to --backup, also those of live transactions.").BoolVar(&f.Save)
 	command.Flag("commit", "Commit one transaction of unknown outcome. Its records become visible.").BoolVar(&f.commit)
 	command.Flag("abort", "Abort one transaction whose outcome is unknown. Its records are lost.").BoolVar(&f.abort)
@@ -59,11 +58,11 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 func (f *repairFlags) check() error {
 	named := slices.Concat(f.Topics, f.TransactionalIDs)
 	switch {
-	case f.execute && f.backup == "":
+	case f.execute && f.Backup == "":
 		return errors.New("--execute needs --backup FILE: the records are saved before a marker is written")
 	case f.commit && f.abort, f.Rewrite && (f.commit || f.abort):
 		return errors.New("--commit, --abort and --rewrite are mutually exclusive: pass only one")
-	case f.Save && (f.backup == "" || f.execute || f.commit || f.abort || f.Rewrite):
+	case f.Save && (f.Backup == "" || f.execute || f.commit || f.abort || f.Rewrite):
 		return errors.New("--save writes no marker: pass it with --backup FILE, and without --execute, --commit, --abort and --rewrite")
 	case f.Partition.IsKnown() && len(f.Topics) != 1:
 		return errors.New("--partition needs exactly one --topic, for example --topic orders --partition 3")
@@ -76,18 +75,18 @@ func (f *repairFlags) check() error {
 }
 
 func runRepair(p *cli.Process, c config.Config, f *repairFlags) error {
-	source, closeSource, err := openSource(p, c)
+	restorer, closeRestorer, err := openRestorer(p, c)
 	if err != nil {
 		return err
 	}
-	defer closeSource()
+	defer closeRestorer()
 	admin, closeAdmin, err := monitor.NewAdmin(c, warnTo(p))
 	if err != nil {
 		return err
 	}
 	defer closeAdmin()
 	repairer := repair.Repairer{
-		Restorer: restore.Restorer{Source: source, Connect: writers(p, c)}, Admin: admin, Sweep: monitor.VerdictOptions(c),
+		Restorer: restorer, Admin: admin, Sweep: monitor.VerdictOptions(c),
 		Log: func(line string) { fmt.Fprintln(p.Stdout, line) },
 	}
 	plan, err := repairer.Plan(p.Stop, f.Request)
@@ -101,7 +100,7 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) error {
 	}
 	switch {
 	case f.execute || f.Save:
-		err = repairer.Execute(p.Stop, plan, f.backup)
+		err = repairer.Execute(p.Stop, plan)
 	case f.output == "text" && len(plan.Transactions) > 0:
 		_, err = fmt.Fprint(p.Stdout, plan.DryRunText())
 	}

@@ -233,9 +233,12 @@ func TestOneCommandRepairsAnIncident(t *testing.T) {
 		s.command(0, "repair --topic orders", "Ready: 18.")
 		var plan repair.Plan
 		s.must(json.Unmarshal([]byte(s.command(0, command+" --execute --backup saved.jsonl --output json")), &plan))
-		saved, err := backup.Load("saved.jsonl")
+		file, err := backup.Open("saved.jsonl")
+		s.must(err)
+		defer file.Close()
+		saved := file.Transactions
 		if len(plan.Transactions) != 36 || !plan.Transactions[35].Done || len(saved) != 36 {
-			t.Fatalf("%d repaired and %d saved: %v", len(plan.Transactions), len(saved), err)
+			t.Fatalf("%d repaired and %d saved", len(plan.Transactions), len(saved))
 		}
 		s.mustShow("payments", 5, "0", "2")
 		s.end(live, kgo.TryCommit)

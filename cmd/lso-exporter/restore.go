@@ -24,12 +24,12 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("restore", "Produce the committed records of a repair backup again.")
 	f := &restoreFlags{}
 	command.Flag("backup", "File that repair wrote. Required.").PlaceHolder("FILE").StringVar(&f.backup)
-	command.Flag("execute", "Produce the records, in one transaction. Default: only print the plan.").BoolVar(&f.execute)
+	command.Flag("execute", "Produce the records. Default: only print the plan.").BoolVar(&f.execute)
 	command.Flag("topic", "Destination topic. Required in another cluster. Default: the saved topic.").PlaceHolder("NAME").StringVar(&f.Topic)
-	command.Flag("include", "Also restore records that are: unknown, aborted, open or superseded. May be repeated.").PlaceHolder("KIND").
+	command.Flag("include", "Also restore a kind of record that the plan skips, such as unknown. May be repeated.").PlaceHolder("KIND").
 		SetValue(cli.Checked{Flag: "include", Repeatable: true, Parse: func(text string) error {
-			if !slices.Contains([]restore.Reason{restore.Unknown, restore.Aborted, restore.Open, restore.Superseded}, restore.Reason(text)) {
-				return errors.New("must be unknown, aborted, open or superseded")
+			if !slices.Contains(restore.Overridable, restore.Reason(text)) {
+				return errors.New("must be unknown, aborted, open, superseded, deleted, recreated, repartitioned, reprocessed or unverified")
 			}
 			f.Include = append(f.Include, restore.Reason(text))
 			return nil
@@ -55,19 +55,21 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 	})
 }
 
-func runRestore(p *cli.Process, c config.Config, f *restoreFlags) (err error) {
-	if f.Transactions, err = backup.Load(f.backup); err != nil {
-		return err
-	}
-	source, closeSource, err := openSource(p, c)
+func runRestore(p *cli.Process, c config.Config, f *restoreFlags) error {
+	file, err := backup.Open(f.backup)
 	if err != nil {
 		return err
 	}
-	defer closeSource()
-	restorer := restore.Restorer{Source: source, Connect: writers(p, c)}
+	defer file.Close()
+	f.Transactions = file.Transactions
+	restorer, closeRestorer, err := openRestorer(p, c)
+	if err != nil {
+		return err
+	}
+	defer closeRestorer()
 	var plan *restore.Plan
 	if f.execute {
-		plan, err = restorer.Execute(p.Stop, f.Request, nil)
+		plan, err = restorer.Execute(p.Stop, f.Request)
 	} else {
 		plan, err = restorer.Plan(p.Stop, f.Request)
 	}
@@ -78,12 +80,12 @@ func runRestore(p *cli.Process, c config.Config, f *restoreFlags) (err error) {
 		return errors.Join(err, writeJSON(p.Stdout, plan))
 	}
 	text := plan.Text()
-	switch obstacle := f.Obstacle(plan); {
+	switch {
 	case plan.Executed:
 		text += fmt.Sprintf("Records restored: %d\n", plan.Records)
-	case !f.execute && obstacle != nil:
-		text += fmt.Sprintf("Dry run: --execute would restore nothing, because %v.\n", obstacle)
-	case !f.execute && plan.Records > 0:
+	case !f.execute && plan.Obstacle != nil:
+		text += fmt.Sprintf("Dry run: --execute would restore nothing: %v.\n", plan.Obstacle)
+	case !f.execute && (plan.Records > 0 || slices.ContainsFunc(plan.Transactions, func(i *restore.Item) bool { return i.Waiting() > 0 })):
 		text += "Dry run: nothing was written. To apply the plan, add --execute\n"
 	case !f.execute:
 		text += "Dry run: there is nothing to restore.\n"

@@ -70,15 +70,15 @@ func TestANewerValueInAnOpenTransaction(t *testing.T) {
 	}
 }
 
-// The copy can still be aborted, so the original must stay.
-func TestRewriteWaitsForAnOpenCopy(t *testing.T) {
+// An equal record of an application is a newer value, which can still be aborted.
+func TestRewriteWaitsForAnOpenEqualRecord(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		s, original := newCompacted(t), keyed("a", "old")
 		s.merge("app", original, keyed("b", "other"))
 		duplicate := keyed("a", "old")
 		duplicate.Timestamp = original.Timestamp
 		live := s.live(duplicate)
-		s.command(1, repairAll, "no marker was written", "a copy in another open transaction")
+		s.command(1, repairAll, "refused", "wait until it has ended")
 		s.end(live, kgo.TryAbort)
 		time.Sleep(time.Second)
 		s.command(0, repairAll)

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/text/encoding/unicode"
+
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -26,25 +28,57 @@ func records(list []Record, last error) iter.Seq2[Record, error] {
 	}
 }
 
+// loaded is a transaction in memory.
+type loaded struct {
+	Header
+	Records []Record
+}
+
+// load opens a file with some content, and requires that each record can be read again.
+func load(t *testing.T, content string) ([]*loaded, error) {
+	path := filepath.Join(t.TempDir(), "variant.jsonl")
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	file, err := Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	var all []*loaded
+	for _, saved := range file.Transactions {
+		l := &loaded{Header: saved.Header}
+		for r, err := range saved.Records {
+			if again, againErr := saved.Reread(r.Line); err != nil || !reflect.DeepEqual(again, r) {
+				t.Fatalf("%+v (%v) was read again as %+v (%v)", r, err, again, againErr)
+			}
+			r.Line = Line{}
+			l.Records = append(l.Records, r)
+		}
+		all = append(all, l)
+	}
+	return all, nil
+}
+
 // sample writes two transactions. A third fails between them, after much output.
-func sample(t testing.TB) (path string, want []*Transaction) {
+func sample(t testing.TB) (path string, want []*loaded) {
 	path = filepath.Join(t.TempDir(), "backup.jsonl")
 	w, err := Create(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for partition := range int32(2) {
-		h := Header{Version: Version, Topic: "orders", Partition: partition, ProducerID: 7, Outcome: lag.OutcomeUnknown}
+		h := Header{Version: Version, Topic: "orders", TopicID: "id", Partition: partition, PartitionCount: 2, ProducerID: 7, OpenOffsets: []OpenOffsets{{1, 2, 3}}, Outcome: lag.OutcomeUnknown}
 		list := []Record{
-			{0, lag.OutcomeCommitted, logread.Record{Offset: 0, Key: []byte{}, Headers: []logread.Header{{Key: "h"}}}},
-			{1, lag.OutcomeAborted, logread.Record{Offset: 5, TimestampMs: -1, Value: []byte{0, 255}}},
+			{Outcome: lag.OutcomeCommitted, Record: logread.Record{Offset: 0, Key: []byte{}, Headers: []logread.Header{{Key: "h"}, {Key: "id\xff\xfe", Value: []byte{}}}}},
+			{ProducerEpoch: 1, Outcome: lag.OutcomeAborted, Codec: 4, Record: logread.Record{Offset: 5, TimestampMs: -1, Value: []byte{0, 255}}},
 		}
 		_, err := w.Add(h, records(list, nil))
 		_, failure := w.Add(h, records([]Record{{Record: logread.Record{Value: make([]byte, 1<<16)}}}, os.ErrClosed))
 		if _, early := os.Stat(path); err != nil || failure == nil || early == nil {
 			t.Fatal(err, failure, early)
 		}
-		want = append(want, &Transaction{h, list})
+		want = append(want, &loaded{h, list})
 	}
 	if err := w.Commit(); err != nil {
 		t.Fatal(err)
@@ -55,8 +89,9 @@ func sample(t testing.TB) (path string, want []*Transaction) {
 func TestRoundTrip(t *testing.T) {
 	path, want := sample(t)
 	content, _ := os.ReadFile(path)
-	for _, text := range []string{string(content), "\ufeff" + strings.ReplaceAll(string(content), "\n", "\r\n\r\n"), strings.TrimSpace(string(content))} {
-		if got, err := Read(strings.NewReader(text)); err != nil || !reflect.DeepEqual(got, want) {
+	utf16, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(string(content))
+	for _, text := range []string{string(content), utf16, "\ufeff" + strings.ReplaceAll(string(content), "\n", "\r\n\r\n"), strings.TrimSpace(string(content))} {
+		if got, err := load(t, text); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%v for\n%s", err, text)
 		}
 	}
@@ -83,7 +118,7 @@ func TestDamagedFilesAreRejected(t *testing.T) {
 			}
 		}
 	}
-	if _, err := Read(strings.NewReader(`{"type":"header","version":3}` + "\n")); err == nil || !strings.Contains(err.Error(), "newer") {
+	if _, err := Read(strings.NewReader(`{"type":"header","version":4}` + "\n")); err == nil || !strings.Contains(err.Error(), "newer") {
 		t.Errorf("a later version: %v", err)
 	}
 }

@@ -5,20 +5,27 @@
 package backup
 
 import (
+	"iter"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Version is the format that Create writes. Version 1 has a single transaction and no
-// outcome per record, and the outcome in its header can be wrong.
-const Version = 2
+// outcome per record, and the outcome in its header can be wrong. Version 2 lacks the
+// topic ID, the partition count, the time, the open offsets, codecs and binary header keys.
+const Version = 3
 
 // Header describes one producer's open transaction in one partition.
 type Header struct {
 	Version         int         `json:"version"`
 	ClusterID       string      `json:"cluster_id,omitempty"`
 	Topic           string      `json:"topic"`
+	TopicID         string      `json:"topic_id,omitempty"`
 	Partition       int32       `json:"partition"`
+	PartitionCount  int         `json:"partition_count,omitempty"`
 	TransactionalID string      `json:"transactional_id,omitempty"`
 	ProducerID      int64       `json:"producer_id"`
 	StartOffset     int64       `json:"start_offset"`
@@ -26,6 +33,20 @@ type Header struct {
 	Outcome         lag.Outcome `json:"transaction_outcome"`
 	// Marker is the marker that repair planned to write, if any.
 	Marker logread.Marker `json:"marker,omitempty"`
+	// SavedMs is a time at which the transaction was still open.
+	SavedMs int64 `json:"saved_ms,omitempty"`
+	// OpenOffsets are the producer's offset commits that were open too.
+	OpenOffsets []OpenOffsets `json:"open_offsets,omitempty"`
+	// OffsetsUnknown reports that OpenOffsets may be incomplete.
+	OffsetsUnknown bool `json:"offsets_unknown,omitempty"`
+}
+
+// OpenOffsets is a producer's open transaction in a partition of __consumer_offsets.
+type OpenOffsets struct {
+	Partition   int32 `json:"partition"`
+	StartOffset int64 `json:"start_offset"`
+	// ProducerEpoch is that of its first offset commit.
+	ProducerEpoch int16 `json:"producer_epoch"`
 }
 
 // TopicPartition returns the partition that held the records.
@@ -37,13 +58,28 @@ func (h *Header) TopicPartition() logread.TopicPartition {
 type Record struct {
 	ProducerEpoch int16       `json:"producer_epoch"`
 	Outcome       lag.Outcome `json:"transaction_outcome"`
+	// Codec is the compression of the record's batch, as numbered in Kafka's protocol.
+	Codec kgo.CompressionCodecType `json:"codec,omitempty"`
 	logread.Record
+	// Line locates a record that was read from a file.
+	Line Line `json:"-"`
 }
 
-// Transaction is a header with its records, in log order.
+// Line is a range of bytes in a file.
+type Line struct{ Start, Length int64 }
+
+// Transaction is a header with its records.
 type Transaction struct {
 	Header
-	Records []Record
+	// Records yields them in log order, each time it is called. An error is the last element.
+	Records iter.Seq2[Record, error]
+	// Reread returns a record again. It is nil unless the records come from a file.
+	Reread func(Line) (Record, error)
+}
+
+// Is reports whether the header describes a producer's transaction that starts at an offset.
+func (h *Header) Is(tp logread.TopicPartition, producer, start int64) bool {
+	return h.TopicPartition() == tp && h.ProducerID == producer && h.StartOffset == start
 }
 
 // The lines of a file.

@@ -3,10 +3,13 @@ package backup
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"iter"
+	"math"
 	"os"
 	"slices"
 
@@ -19,39 +22,82 @@ import (
 // ErrIncomplete marks a file that ends early or lacks records.
 var ErrIncomplete = errors.New("the backup is incomplete")
 
-// Load reads a whole backup into memory.
-func Load(path string) ([]*Transaction, error) {
+// File is an open backup. Its records stay on disk.
+type File struct {
+	Transactions []*Transaction
+
+	file      *os.File
+	temporary bool
+}
+
+// Open validates a whole backup.
+func Open(path string) (*File, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close()
-	all, err := Read(file)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+	f := &File{file: file}
+	if !plain(file) {
+		err = f.spool()
 	}
-	return all, nil
+	if err == nil {
+		f.Transactions, err = Read(f.file)
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
+	}
+	return f, nil
 }
 
-// Read parses and validates a backup. Its errors quote no content.
-func Read(r io.Reader) ([]*Transaction, error) {
-	lines := bufio.NewReader(transform.NewReader(r, unicode.BOMOverride(transform.Nop)))
-	var p parser
-	for number := 1; ; number++ {
-		line, err := lines.ReadBytes('\n')
-		if err != nil && err != io.EOF {
+// plain reports whether a file has random access and no byte order mark.
+func plain(file *os.File) bool {
+	var first [1]byte
+	_, err := file.ReadAt(first[:], 0)
+	return err == io.EOF || err == nil && first[0] < 0x80
+}
+
+// spool replaces the file with a temporary copy in UTF-8.
+func (f *File) spool() error {
+	copied, err := os.CreateTemp("", "lso-exporter-backup-*")
+	if err != nil {
+		return err
+	}
+	_ = os.Remove(copied.Name()) // so that a kill leaves nothing; Windows needs Close for that
+	_, err = io.Copy(copied, transform.NewReader(f.file, unicode.BOMOverride(transform.Nop)))
+	err = errors.Join(err, f.file.Close())
+	f.file, f.temporary = copied, true
+	return err
+}
+
+// Close ends the access to the records.
+func (f *File) Close() error {
+	if f.temporary {
+		defer os.Remove(f.file.Name())
+	}
+	return f.file.Close()
+}
+
+// Read validates a backup. The transactions read their records from r on demand. Errors
+// quote no content.
+func Read(r io.ReaderAt) ([]*Transaction, error) {
+	p := parser{source: r}
+	number := 0
+	for l, err := range lines(r, 0, math.MaxInt64) {
+		if err != nil {
 			return nil, err
 		}
-		if len(bytes.TrimSpace(line)) > 0 {
-			if problem := p.parse(line); problem != nil && (err == nil || len(p.all) == 0 || json.Valid(line)) {
-				return nil, fmt.Errorf("line %d: %w", number, problem)
-			} else if problem != nil {
-				p.complete = false // the last line is cut off
-			}
+		number++
+		if l.blank() {
+			continue
 		}
-		if err == io.EOF {
-			break
+		problem := p.parse(l)
+		if problem == nil {
+			continue
 		}
+		if bytes.HasSuffix(l.text, []byte("\n")) || len(p.all) == 0 || json.Valid(l.text) {
+			return nil, fmt.Errorf("line %d: %w", number, problem)
+		}
+		p.complete = false // the last line is cut off
 	}
 	if !p.complete {
 		return nil, fmt.Errorf("%w: its last line is missing; use a complete copy", ErrIncomplete)
@@ -59,69 +105,145 @@ func Read(r io.Reader) ([]*Transaction, error) {
 	return p.all, nil
 }
 
+type textLine struct {
+	Line
+	text []byte
+}
+
+func (l textLine) blank() bool { return len(bytes.TrimSpace(l.text)) == 0 }
+
+// lines yields the lines in a range of bytes. A line's text is valid until the next one.
+func lines(r io.ReaderAt, from, to int64) iter.Seq2[textLine, error] {
+	const bufferBytes = 64 << 10
+	return func(yield func(textLine, error) bool) {
+		scanner := bufio.NewScanner(io.NewSectionReader(r, from, to-from))
+		scanner.Buffer(make([]byte, bufferBytes), math.MaxInt)
+		scanner.Split(splitAfterNewline)
+		for start := from; scanner.Scan(); start += int64(len(scanner.Bytes())) {
+			if !yield(textLine{Line{start, int64(len(scanner.Bytes()))}, scanner.Bytes()}, nil) {
+				return
+			}
+		}
+		if err := scanner.Err(); err != nil {
+			yield(textLine{}, err)
+		}
+	}
+}
+
+func splitAfterNewline(data []byte, atEOF bool) (int, []byte, error) {
+	n, _, err := bufio.ScanLines(data, atEOF)
+	if n == 0 {
+		return 0, nil, err
+	}
+	return n, data[:n], err
+}
+
 type parser struct {
+	source   io.ReaderAt
 	all      []*Transaction
-	open     *Transaction // it has no trailer yet
+	open     *section // it has no trailer yet
 	complete bool
 }
 
-var errFormat = errors.New("not a valid line of a backup; pass a file that repair --backup wrote")
+// section is the record lines of one transaction.
+type section struct {
+	source   io.ReaderAt
+	header   Header
+	from, to int64 // in bytes
+	count    int
+	least    int64 // the lowest offset that the next record may have
+}
 
-func (p *parser) parse(line []byte) error {
+var (
+	errFormat   = errors.New("not a valid line of a backup; pass a file that repair --backup wrote")
+	errModified = errors.New("the backup changed while it was in use")
+)
+
+func (p *parser) parse(l textLine) error {
+	if p.open != nil {
+		if r, ok := p.open.decode(l); ok && r.Offset >= p.open.least {
+			p.open.count++
+			p.open.least = r.Offset + 1
+			return nil
+		}
+	}
 	var t trailerLine
-	if json.Unmarshal(line, &t) != nil {
+	if json.Unmarshal(l.text, &t) != nil {
 		return errFormat
 	}
 	switch {
 	case t.Type == "header" && p.open != nil:
 		return fmt.Errorf("%w: the previous transaction has no end line", ErrIncomplete)
 	case t.Type == "header":
-		return p.parseHeader(line)
-	case p.open == nil:
-	case t.Type == "record":
-		return p.parseRecord(line)
-	case t.Type == "end" && t.Records != len(p.open.Records):
-		return fmt.Errorf("%w: the transaction has %d of %d records", ErrIncomplete, len(p.open.Records), t.Records)
-	case t.Type == "end":
-		p.open, p.complete = nil, !t.More
-		return nil
+		return p.parseHeader(l)
+	case p.open == nil || t.Type != "end":
+		return errFormat
+	case t.Records != p.open.count:
+		return fmt.Errorf("%w: the transaction has %d of %d records", ErrIncomplete, p.open.count, t.Records)
 	}
-	return errFormat
+	p.open.to = l.Start
+	p.open, p.complete = nil, !t.More
+	return nil
 }
 
-func (p *parser) parseHeader(line []byte) error {
+func (p *parser) parseHeader(l textLine) error {
 	h := Header{Partition: -1, ProducerID: -1, StartOffset: -1}
-	err := json.Unmarshal(line, &h)
+	err := json.Unmarshal(l.text, &h)
 	switch {
 	case h.Version > Version:
 		return fmt.Errorf("the backup has version %d; use a newer lso-exporter", h.Version)
 	case err != nil || h.Version < 1 || h.Topic == "" || h.Partition < 0 || h.ProducerID < 0 || h.StartOffset < 0 || !valid(h.Outcome):
 		return errFormat
-	case slices.ContainsFunc(p.all, func(t *Transaction) bool {
-		return t.TopicPartition() == h.TopicPartition() && t.ProducerID == h.ProducerID && t.StartOffset == h.StartOffset
-	}):
+	case slices.ContainsFunc(p.all, func(t *Transaction) bool { return t.Is(h.TopicPartition(), h.ProducerID, h.StartOffset) }):
 		return errors.New("the same transaction appears twice; pass each backup on its own")
 	}
-	p.open, p.complete = &Transaction{Header: h}, false
-	p.all = append(p.all, p.open)
+	p.open, p.complete = &section{source: p.source, header: h, from: l.Start + l.Length, least: h.StartOffset}, false
+	p.all = append(p.all, &Transaction{Header: h, Records: p.open.records, Reread: p.open.reread})
 	return nil
 }
 
-func (p *parser) parseRecord(line []byte) error {
-	var r Record
-	r.Offset = -1
-	if p.open.Version == 1 {
-		r.Outcome = p.open.Outcome
+// decode reports whether a line is a valid record.
+func (s *section) decode(l textLine) (Record, bool) {
+	var r recordLine
+	r.Offset, r.Line = -1, l.Line
+	if s.header.Version == 1 {
+		r.Outcome = s.header.Outcome
 	}
-	least := p.open.StartOffset
-	if n := len(p.open.Records); n > 0 {
-		least = p.open.Records[n-1].Offset + 1
+	ok := json.Unmarshal(l.text, &r) == nil && r.Type == "record" && valid(r.Outcome)
+	return r.Record, ok
+}
+
+func (s *section) records(yield func(Record, error) bool) {
+	count := 0
+	for l, err := range lines(s.source, s.from, s.to) {
+		if err == nil && l.blank() {
+			continue
+		}
+		r, ok := s.decode(l)
+		if !ok {
+			yield(Record{}, cmp.Or(err, errModified))
+			return
+		}
+		count++
+		if !yield(r, nil) {
+			return
+		}
 	}
-	if json.Unmarshal(line, &r) != nil || !valid(r.Outcome) || r.Offset < least {
-		return errFormat
+	if count != s.count {
+		yield(Record{}, errModified)
 	}
-	p.open.Records = append(p.open.Records, r)
-	return nil
+}
+
+func (s *section) reread(at Line) (Record, error) {
+	l := textLine{at, make([]byte, at.Length)}
+	if _, err := s.source.ReadAt(l.text, at.Start); err != nil {
+		return Record{}, fmt.Errorf("read the backup: %w", err)
+	}
+	r, ok := s.decode(l)
+	if !ok {
+		return Record{}, errModified
+	}
+	return r, nil
 }
 
 func valid(o lag.Outcome) bool {

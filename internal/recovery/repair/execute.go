@@ -16,8 +16,8 @@ import (
 
 // Execute carries out a plan and records the results in it. A failure costs only its own
 // transaction, or the rewrites of its partition. The error includes [Plan.Err].
-func (r *Repairer) Execute(ctx context.Context, plan *Plan, backupPath string) error {
-	plan.Executed, plan.Backup = true, backupPath
+func (r *Repairer) Execute(ctx context.Context, plan *Plan) error {
+	plan.Executed, plan.Backup = true, plan.request.Backup
 	cluster, err := r.Source.Connect(ctx)
 	if err != nil {
 		return fmt.Errorf("no marker was written: %w", err)
@@ -39,17 +39,18 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan, backupPath string) e
 	}
 	// Rewrites come last: they wait for open transactions that have a newer value for a key.
 	for _, i := range plan.pending() {
-		if i.Action != Rewrite {
+		if !i.Action.copies() {
 			r.finish(i, r.end(ctx, cluster, i))
 		}
 	}
 	if rewrites := plan.pending(); len(rewrites) > 0 {
-		saved, err := backup.Load(backupPath)
+		saved, err := backup.Open(plan.Backup)
 		if err != nil {
 			return err
 		}
+		defer saved.Close()
 		for _, items := range byPartition(rewrites) {
-			r.rewrite(ctx, cluster, items, saved)
+			r.rewrite(ctx, cluster, plan.request, items, saved.Transactions)
 		}
 	}
 	return plan.Err()
@@ -64,7 +65,7 @@ func (r *Repairer) recheck(ctx context.Context, plan *Plan) error {
 		return err
 	}
 	for _, i := range plan.pending() {
-		if !slices.ContainsFunc(again.pending(), func(j *Item) bool {
+		if i.Action != Finish && !slices.ContainsFunc(again.pending(), func(j *Item) bool {
 			return j.open.Partition == i.open.Partition && j.ProducerID == i.ProducerID && j.Action == i.Action && evidence.Unchanged(j.open.Producer, i.open.Producer)
 		}) {
 			r.fail(i, fmt.Errorf("no marker was written: %w", errChanged))
@@ -112,7 +113,7 @@ func (r *Repairer) writeMarker(ctx context.Context, i *Item) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
-		return errors.New("not authorized to write the marker: grant the Alter ACL on the cluster (ClusterAction on older brokers)")
+		return ErrMarkerACL
 	case errors.Is(err, kerr.InvalidProducerEpoch), errors.Is(err, kerr.TransactionCoordinatorFenced):
 		return fmt.Errorf("the leader rejected the marker: %w", errChanged)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
@@ -29,6 +30,8 @@ type Request struct {
 	ProducerStopped bool
 	// Save selects live transactions too, and only saves the records.
 	Save bool
+	// Backup is the file that receives the records. An interrupted run may have left it.
+	Backup string
 }
 
 // Action is what a repair does with an open transaction.
@@ -41,12 +44,17 @@ const (
 	Abort  Action = "abort"
 	// Rewrite aborts the records and produces the committed ones again.
 	Rewrite Action = "rewrite"
-	Save    Action = "save"
+	// Finish produces the committed records that an interrupted rewrite has aborted.
+	Finish Action = "finish"
+	Save   Action = "save"
 )
 
 func (a Action) marker() logread.Marker {
-	return map[Action]logread.Marker{Commit: logread.Commit, Abort: logread.Abort, Rewrite: logread.Abort}[a]
+	return map[Action]logread.Marker{Commit: logread.Commit, Abort: logread.Abort, Rewrite: logread.Abort, Finish: logread.Abort}[a]
 }
+
+// copies reports whether the action produces records.
+func (a Action) copies() bool { return a == Rewrite || a == Finish }
 
 // Refusal is a reason for leaving a transaction open.
 type Refusal struct {
@@ -65,11 +73,26 @@ var (
 	ErrContradiction  = &Refusal{"contradiction", "the requested marker contradicts the proven outcome of open records"}
 	ErrUnknownOutcome = &Refusal{"unknown_outcome", "the outcome is unknown: check the application's log, then pass --commit (exposes the records) or --abort (loses them, even if they were acknowledged)"}
 	ErrPartlyKnown    = &Refusal{"partly_known", "some records are committed, and the outcome of the others is unknown: pass --rewrite to abort all and produce the committed ones again; the others then exist only in the backup"}
-	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set"}
+	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set; select by --transactional-id, so that the decision includes the output"}
 	ErrNotFenced      = &Refusal{"not_fenced", "the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped"}
-	ErrContested      = &Refusal{"contested", restore.ErrContested.Error()}
-	ErrExpired        = &Refusal{"expired", restore.ErrExpired.Error()}
+	ErrMarkerACL      = &Refusal{"not_authorized", "not authorized to write the marker: grant the Alter ACL on the cluster (ClusterAction on older brokers)"}
 )
+
+// obstacles has the refusal code of each obstacle to a rewrite.
+var obstacles = map[error]string{
+	restore.ErrContested: "contested", restore.ErrPending: "contested", restore.ErrExpired: "expired", restore.ErrRejected: "rejected",
+	restore.ErrUnauthorized: ErrMarkerACL.Code, restore.ErrReprocessed: "reprocessed", restore.ErrUnverified: "unverified", restore.ErrOriginalsGone: "originals_gone",
+}
+
+// refusalOf returns the refusal of a rewrite that failed to be planned.
+func refusalOf(err error) *Refusal {
+	for obstacle, code := range obstacles {
+		if errors.Is(err, obstacle) {
+			return &Refusal{code, err.Error()}
+		}
+	}
+	return &Refusal{ErrUnread.Code, "the rewrite could not be planned: " + err.Error()}
+}
 
 var errChanged = errors.New("the transaction changed during the repair: run repair again with a new backup file")
 
@@ -86,9 +109,8 @@ type Plan struct {
 	// Unread describes the partitions and brokers that could not be examined.
 	Unread []string `json:"unread,omitempty"`
 
-	request   Request
-	clusterID string
-	live      int // selected open transactions that were not examined
+	request Request
+	live    int // selected open transactions that were not examined
 }
 
 // Item is one producer's open transaction in one partition.
@@ -118,6 +140,11 @@ type Item struct {
 	Error     string `json:"error,omitempty"`
 
 	open *evidence.Open
+	// offsets are the producer's open offset commits, unless offsetsUnknown.
+	offsets        []backup.OpenOffsets
+	offsetsUnknown bool
+	// unfinished is set for the action Finish.
+	unfinished *restore.Unfinished
 }
 
 func newItem(o *evidence.Open) *Item {
@@ -125,6 +152,14 @@ func newItem(o *evidence.Open) *Item {
 		Topic: o.Partition.Topic, Partition: o.Partition.Number, StartOffset: o.Producer.CurrentTxnStartOffset,
 		TransactionalID: o.TransactionalID, ProducerID: o.Producer.ProducerID, ProducerEpoch: o.Producer.ProducerEpoch,
 		Verdict: o.Verdict(), Outcome: o.Outcome(), Merged: o.Merged(), Evidence: o.Facts, open: o,
+	}
+}
+
+func unfinishedItem(u restore.Unfinished) *Item {
+	return &Item{
+		Topic: u.Topic, Partition: u.Partition, StartOffset: u.StartOffset, TransactionalID: u.TransactionalID, ProducerID: u.ProducerID,
+		Verdict: lag.Hanging, Outcome: u.Outcome, Merged: true, Action: Finish,
+		open: &evidence.Open{Subject: evidence.Subject{Partition: u.TopicPartition()}}, unfinished: &u,
 	}
 }
 
@@ -189,6 +224,11 @@ func single(items []*Item) bool {
 		}
 	}
 	return true
+}
+
+// oneProducer reports whether the items have the same producer.
+func oneProducer(items []*Item) bool {
+	return !slices.ContainsFunc(items, func(i *Item) bool { return i.ProducerID != items[0].ProducerID })
 }
 
 // Err summarizes what an execution left undone.

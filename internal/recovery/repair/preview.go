@@ -2,7 +2,6 @@ package repair
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
@@ -24,51 +23,93 @@ func byPartition(items []*Item) (groups [][]*Item) {
 	return groups
 }
 
-// previewRewrites adds the plan of its restore to each rewrite, and refuses those that
-// would lose committed records.
-func (r *Repairer) previewRewrites(ctx context.Context, cluster *logread.Cluster, plan *Plan) {
-	feasible := slices.DeleteFunc(slices.Clone(plan.Transactions), func(i *Item) bool { return i.Refusal != nil && i.Refusal != ErrNotFenced })
-	for _, items := range byPartition(feasible) {
-		var rewrites []*Item
-		planned := make(map[int64]logread.Marker)
-		for _, i := range items {
-			if i.Action == Rewrite {
-				rewrites = append(rewrites, i)
-			} else {
-				planned[i.ProducerID] = i.Action.marker()
-			}
+// findUnfinished returns an item for each rewrite that an interrupted run has left.
+func (p *Plan) findUnfinished(ctx context.Context, cluster *logread.Cluster, partitions []logread.TopicPartition, earlier *backup.File) (items []*Item) {
+	if p.request.Save {
+		return nil
+	}
+	var saved []*backup.Transaction
+	if earlier != nil {
+		saved = earlier.Transactions
+	}
+	found, err := restore.FindUnfinished(ctx, cluster, partitions, p.request.TransactionalIDs, saved)
+	if err != nil {
+		p.Unread = append(p.Unread, "search for interrupted rewrites: "+err.Error())
+	}
+	for _, u := range found {
+		if start, restricted := p.request.StartOffset.Get(); !restricted || start == u.StartOffset {
+			items = append(items, unfinishedItem(u))
 		}
-		if len(rewrites) == 0 {
-			continue
-		}
-		err := r.preview(ctx, cluster, rewrites, planned)
-		for _, i := range rewrites {
-			switch {
-			case errors.Is(err, restore.ErrContested):
-				i.Refusal = ErrContested
-			case errors.Is(err, restore.ErrExpired):
-				i.Refusal = ErrExpired
-			case err != nil:
-				i.Refusal = &Refusal{ErrUnread.Code, "the rewrite could not be planned: " + err.Error()}
-			}
+	}
+	return items
+}
+
+// addOffsets finds the offset commits that are open together with each transaction. They
+// decide whether the application produces aborted records again by itself.
+func (p *Plan) addOffsets(ctx context.Context, cluster *logread.Cluster) {
+	var producers []int64
+	for _, i := range p.Transactions {
+		producers = append(producers, i.ProducerID)
+	}
+	if len(producers) == 0 {
+		return
+	}
+	open, complete := restore.OpenOffsets(ctx, cluster, slices.Compact(slices.Sorted(slices.Values(producers))))
+	for _, i := range p.Transactions {
+		i.offsets, i.offsetsUnknown = open[i.ProducerID], !complete
+	}
+}
+
+// checkAccess refuses the markers that the principal may not write.
+func (p *Plan) checkAccess(ctx context.Context, cluster *logread.Cluster) {
+	marked := slices.DeleteFunc(p.feasible(), func(i *Item) bool { return i.Action == Save || i.Action == Finish })
+	if len(marked) == 0 {
+		return
+	}
+	if access, _ := cluster.Access(ctx, marked[0].open.Partition); access.MarkerDenied { // after an error, the marker's response tells
+		for _, i := range marked {
+			i.Refusal = ErrMarkerACL
 		}
 	}
 }
 
-// preview plans the restore of one partition's rewrites, and returns any obstacle to it.
-func (r *Repairer) preview(ctx context.Context, cluster *logread.Cluster, items []*Item, planned map[int64]logread.Marker) error {
-	p, err := cluster.Partition(ctx, items[0].open.Partition)
-	if err != nil {
-		return err
+// feasible returns the items that are ready, or will be once their producer is stopped.
+func (p *Plan) feasible() []*Item {
+	return slices.DeleteFunc(slices.Clone(p.Transactions), func(i *Item) bool { return i.Refusal != nil && i.Refusal != ErrNotFenced })
+}
+
+// previewRewrites adds the plan of its restore to each rewrite, and refuses those that
+// would lose committed records.
+func (r *Repairer) previewRewrites(ctx context.Context, cluster *logread.Cluster, plan *Plan) {
+	var rewrites []*Item
+	req := restore.Request{Abort: func() {}, Partial: plan.request.Rewrite, Planned: make(map[restore.Producer]logread.Marker)}
+	for _, i := range plan.feasible() {
+		if i.Action.copies() {
+			rewrites = append(rewrites, i)
+		} else {
+			req.Planned[restore.Producer{Partition: i.open.Partition, ID: i.ProducerID}] = i.Action.marker()
+		}
 	}
-	req := restore.Request{Aborting: true, Planned: planned}
-	for _, i := range items {
-		t := &backup.Transaction{Header: i.header(cluster.ID, p)}
-		for record, err := range i.records(ctx, p) {
-			if err != nil {
-				return err
+	for _, items := range byPartition(rewrites) {
+		if err := r.preview(ctx, cluster, items, req); err != nil {
+			refusal := refusalOf(err)
+			for _, i := range items {
+				i.Refusal = refusal
 			}
-			t.Records = append(t.Records, record)
+		}
+	}
+	// A backup alone does not show whether its rewrite has finished.
+	plan.Transactions = slices.DeleteFunc(plan.Transactions, func(i *Item) bool {
+		return i.Action == Finish && !i.unfinished.Announced && i.Restore != nil && i.Restore.Records+i.Restore.Waiting() == 0
+	})
+}
+
+// preview plans the restore of one partition's rewrites, and returns any obstacle to it.
+func (r *Repairer) preview(ctx context.Context, cluster *logread.Cluster, items []*Item, req restore.Request) error {
+	for _, i := range items {
+		t, err := i.transaction(ctx, cluster)
+		if err != nil {
+			return err
 		}
 		req.Transactions = append(req.Transactions, t)
 	}
@@ -79,5 +120,5 @@ func (r *Repairer) preview(ctx context.Context, cluster *logread.Cluster, items 
 	for n, i := range items {
 		i.Restore, i.Warnings = plan.Transactions[n], plan.Warnings
 	}
-	return req.Obstacle(plan)
+	return plan.Obstacle
 }

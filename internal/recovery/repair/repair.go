@@ -1,7 +1,7 @@
 // Package repair ends hanging transactions with the markers they should have had.
 //
-// Every run starts from the cluster's state, and a transaction's marker is its last
-// write. A repair is therefore safe to interrupt at any point and run again.
+// Every run starts from the cluster's state, which also shows an unfinished rewrite. A
+// repair is therefore safe to interrupt at any point and run again.
 package repair
 
 import (
@@ -39,7 +39,7 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	if len(survey.Unread) == len(partitions) && len(partitions) > 0 {
 		return nil, survey.Unread[0]
 	}
-	plan := &Plan{Format: 1, Transactions: []*Item{}, request: req, clusterID: cluster.ID}
+	plan := &Plan{Format: 1, Transactions: []*Item{}, request: req}
 	for _, err := range survey.Unread {
 		if !slices.Contains(plan.Unread, err.Error()) {
 			plan.Unread = append(plan.Unread, err.Error())
@@ -63,20 +63,28 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	if survey.Unlisted != nil && len(req.TransactionalIDs) > 0 && slices.ContainsFunc(open, func(o *evidence.Open) bool { return o.TransactionalID == "" }) {
 		plan.Unread = append(plan.Unread, survey.Unlisted.Error()) // it may be one of the selected IDs
 	}
+	earlier := openEarlier(req.Backup)
+	if earlier != nil {
+		defer earlier.Close() // Execute opens it again
+	}
+	unfinished := plan.findUnfinished(ctx, cluster, partitions, earlier)
 	for _, id := range req.TransactionalIDs {
-		selected := slices.ContainsFunc(plan.Transactions, func(i *Item) bool { return i.TransactionalID == id })
+		selected := slices.ContainsFunc(slices.Concat(plan.Transactions, unfinished), func(i *Item) bool { return i.TransactionalID == id })
 		if !selected && cluster.Unknown(ctx, id) {
 			return nil, fmt.Errorf("no coordinator knows the transactional ID %q, and no open transaction has it: check its spelling, or select by --topic if it has expired", id)
 		}
 	}
-	if (req.Marker != "" || req.Rewrite) && !single(plan.Transactions) {
+	if req.Marker != "" && !single(plan.Transactions) || req.Rewrite && !oneProducer(plan.Transactions) {
 		return nil, ErrSeveral
 	}
 	for _, i := range plan.Transactions {
 		i.Action, i.Refusal = req.decide(i)
 	}
+	plan.addOffsets(ctx, cluster)
+	plan.Transactions = append(plan.Transactions, unfinished...)
 	r.previewRewrites(ctx, cluster, plan)
-	return plan, nil
+	plan.checkAccess(ctx, cluster)
+	return plan, ctx.Err()
 }
 
 func (req Request) partitions(cluster *logread.Cluster) ([]logread.TopicPartition, error) {

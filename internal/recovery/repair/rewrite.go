@@ -11,41 +11,52 @@ import (
 )
 
 // rewrite replaces the records of one partition's items with copies of the committed ones.
-// The copies are committed first and wait behind the LSO until the ABORT markers are written.
-// In the other order, an interrupted run would leave nothing for the next one to find.
-func (r *Repairer) rewrite(ctx context.Context, cluster *logread.Cluster, items []*Item, saved []*backup.Transaction) {
-	req := restore.Request{Aborting: true}
+// The ABORT markers come between writing the copies and committing them. Any earlier, the
+// topic could still reject the copies. Any later, the producer's next commit could deliver
+// the originals too.
+func (r *Repairer) rewrite(ctx context.Context, cluster *logread.Cluster, request Request, items []*Item, saved []*backup.Transaction) {
+	marked := false
+	req := restore.Request{Partial: request.Rewrite, Abort: func() {
+		marked = true
+		for _, i := range items {
+			if i.Action != Rewrite {
+				continue
+			}
+			if err := r.end(ctx, cluster, i); err != nil {
+				r.fail(i, err)
+			}
+		}
+	}}
 	for _, i := range items {
 		req.Transactions = append(req.Transactions, i.in(saved))
 	}
-	done, err := r.Restorer.Execute(ctx, req, func() error {
-		for _, i := range items {
-			if err := i.checkUnchanged(ctx, cluster); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	done, err := r.Restorer.Execute(ctx, req)
 	for n, i := range items {
 		switch {
-		case errors.Is(err, restore.ErrRepeated):
-			r.logf("An earlier run has produced the committed records of %s again.", i)
+		case i.Error != "":
 		case err == nil, errors.Is(err, restore.ErrNothing):
 			i.Restore, i.Warnings, i.Rewritten = done.Transactions[n], done.Warnings, &done.Transactions[n].Records
 			r.logf("Records of %s produced again: %d", i, *i.Rewritten)
 			for _, line := range i.restoreDetails() {
 				r.logf("  %s", line)
 			}
+			r.finish(i, leftOver(i.Restore))
+		case marked || i.Action == Finish:
+			r.fail(i, fmt.Errorf("the originals are aborted, but copies are missing; run the same command again: %w", err))
 		default:
 			r.fail(i, fmt.Errorf("no marker was written: %w", err))
-			continue
-		}
-		if err := r.end(ctx, cluster, i); err != nil {
-			r.fail(i, fmt.Errorf("the copies are committed, so the originals must be aborted: %w", err))
-		} else {
-			i.Done = true
 		}
 	}
+}
+
+// leftOver returns an error if a rewrite has skipped committed records that may be missing.
+func leftOver(done *restore.Item) error {
+	for _, reason := range []restore.Reason{restore.Unrepaired, restore.Deleted, restore.Recreated, restore.Repartitioned} {
+		if n := done.Skipped[reason]; n > 0 {
+			return fmt.Errorf("%d committed records were skipped as %s: run restore with the backup file", n, reason)
+		}
+	}
+	return nil
 }
 
 // restoreDetails explains the records that a rewrite skips, followed by its warnings.

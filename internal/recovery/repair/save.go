@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"os"
+	"reflect"
 	"slices"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
@@ -17,10 +20,12 @@ import (
 // gets an error. The backup of an interrupted run is reused if it has them all.
 func (r *Repairer) save(ctx context.Context, cluster *logread.Cluster, plan *Plan) error {
 	items := plan.pending()
-	earlier, _ := backup.Load(plan.Backup) // any other existing file makes Create fail
-	if !slices.ContainsFunc(items, func(i *Item) bool { return !i.savedIn(ctx, cluster, earlier) }) {
-		r.logf("The records are already saved in %s.", plan.Backup)
-		return nil
+	if earlier := openEarlier(plan.Backup); earlier != nil {
+		defer earlier.Close()
+		if !slices.ContainsFunc(items, func(i *Item) bool { return !i.savedIn(ctx, cluster, earlier.Transactions) }) {
+			r.logf("The records are already saved in %s.", plan.Backup)
+			return nil
+		}
 	}
 	file, err := backup.Create(plan.Backup)
 	if err != nil {
@@ -29,9 +34,9 @@ func (r *Repairer) save(ctx context.Context, cluster *logread.Cluster, plan *Pla
 	total := 0
 	for _, i := range items {
 		n := 0
-		p, err := cluster.Partition(ctx, i.open.Partition)
+		t, err := i.transaction(ctx, cluster)
 		if err == nil {
-			n, err = file.Add(i.header(plan.clusterID, p), i.records(ctx, p))
+			n, err = file.Add(t.Header, t.Records)
 		}
 		if err != nil {
 			r.fail(i, fmt.Errorf("no marker was written: save the records: %w", err))
@@ -49,40 +54,70 @@ func (r *Repairer) save(ctx context.Context, cluster *logread.Cluster, plan *Pla
 	return nil
 }
 
-func (i *Item) header(clusterID string, p *logread.Partition) backup.Header {
-	return backup.Header{
-		Version: backup.Version, ClusterID: clusterID, Topic: i.Topic, Partition: i.Partition, TransactionalID: i.TransactionalID, ProducerID: i.ProducerID,
-		StartOffset: i.StartOffset, LogStartOffset: p.LogStart, Outcome: i.Outcome, Marker: i.Action.marker(),
+// openEarlier returns the backup of an earlier run, or nil. Any other existing file makes
+// backup.Create fail.
+func openEarlier(path string) *backup.File {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return nil
 	}
+	file, _ := backup.Open(path)
+	return file
+}
+
+// transaction returns the item's header with a way to read its records.
+func (i *Item) transaction(ctx context.Context, cluster *logread.Cluster) (*backup.Transaction, error) {
+	if i.unfinished != nil {
+		return i.unfinished.Transaction, nil
+	}
+	p, err := cluster.Partition(ctx, i.open.Partition)
+	if err != nil {
+		return nil, err
+	}
+	partitions, err := cluster.Partitions(i.Topic)
+	return &backup.Transaction{Records: i.records(ctx, p), Header: backup.Header{
+		Version: backup.Version, ClusterID: cluster.ID, Topic: i.Topic, TopicID: cluster.TopicID(i.Topic), Partition: i.Partition, PartitionCount: len(partitions),
+		TransactionalID: i.TransactionalID, ProducerID: i.ProducerID, StartOffset: i.StartOffset, LogStartOffset: p.LogStart,
+		Outcome: i.Outcome, Marker: i.Action.marker(), SavedMs: time.Now().UnixMilli(), OpenOffsets: i.offsets, OffsetsUnknown: i.offsetsUnknown,
+	}}, err
 }
 
 // in returns the item's transaction in a backup, or nil.
 func (i *Item) in(saved []*backup.Transaction) *backup.Transaction {
 	for _, t := range saved {
-		if t.TopicPartition() == i.open.Partition && t.ProducerID == i.ProducerID && t.StartOffset == i.StartOffset {
+		if t.Is(i.open.Partition, i.ProducerID, i.StartOffset) {
 			return t
 		}
 	}
 	return nil
 }
 
-// savedIn reports whether a backup has the item's plan and all its records.
+// savedIn reports whether a backup has the item's plan and exact copies of all its records.
 func (i *Item) savedIn(ctx context.Context, cluster *logread.Cluster, saved []*backup.Transaction) bool {
 	t := i.in(saved)
-	if t == nil || t.Version != backup.Version || t.ClusterID != cluster.ID || t.Marker != i.Action.marker() {
+	if t == nil || t.Version == 1 || t.ClusterID != cluster.ID || t.Marker != i.Action.marker() {
 		return false
 	}
-	p, err := cluster.Partition(ctx, i.open.Partition)
-	if err != nil {
+	if i.unfinished != nil {
+		return true // its records were taken from this file
+	}
+	current, err := i.transaction(ctx, cluster)
+	if err != nil || t.TopicID != "" && t.TopicID != current.TopicID {
 		return false
 	}
-	for record, err := range i.records(ctx, p) {
-		at, found := slices.BinarySearchFunc(t.Records, record.Offset, func(r backup.Record, offset int64) int { return cmp.Compare(r.Offset, offset) })
-		if err != nil || !found || t.Records[at].Outcome != record.Outcome {
+	next, stop := iter.Pull2(t.Records)
+	defer stop()
+	count := 0
+	for want, err := range current.Records {
+		var got backup.Record
+		for more := true; err == nil && more; more = more && got.Offset < want.Offset { // retention may have deleted some since
+			got, err, more = next()
+			count++
+		}
+		if err != nil || got.Outcome != want.Outcome || !reflect.DeepEqual(got.Record, want.Record) {
 			return false
 		}
 	}
-	i.Saved = new(len(t.Records))
+	i.Saved = &count
 	return true
 }
 
@@ -108,7 +143,7 @@ func (i *Item) records(ctx context.Context, p *logread.Partition) iter.Seq2[back
 				return
 			}
 			for _, r := range records {
-				if !yield(backup.Record{ProducerEpoch: b.ProducerEpoch, Outcome: cmp.Or(i.open.Epochs[b.ProducerEpoch], lag.OutcomeUnknown), Record: r}, nil) {
+				if !yield(backup.Record{ProducerEpoch: b.ProducerEpoch, Outcome: cmp.Or(i.open.Epochs[b.ProducerEpoch], lag.OutcomeUnknown), Codec: b.Codec(), Record: r}, nil) {
 					return
 				}
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -14,7 +15,8 @@ const maxLines = 8
 var effects = map[Action]string{
 	Commit:  "Write the COMMIT marker. read_committed consumers will receive the records.",
 	Abort:   "Write the ABORT marker. read_committed consumers will never see the records.",
-	Rewrite: "Replace the records: produce the committed ones again and write the ABORT marker. The copies get new offsets, after everything written since.",
+	Rewrite: "Replace the records: produce the committed ones again and write the ABORT marker. " + restore.Effects,
+	Finish:  "Finish an interrupted rewrite: the originals are aborted, so produce the committed ones that have no copy yet. " + restore.Effects,
 	Save:    "Save the records.",
 }
 
@@ -72,7 +74,11 @@ func writeGroup(out *strings.Builder, group []*Item) {
 	first := group[0]
 	var partitions, facts []string
 	for _, i := range group {
-		partitions = append(partitions, fmt.Sprintf("%s, open from offset %d, epoch %d", i.open.Partition, i.StartOffset, i.ProducerEpoch))
+		extent := fmt.Sprintf("open from offset %d, epoch %d", i.StartOffset, i.ProducerEpoch)
+		if i.Action == Finish {
+			extent = fmt.Sprint("ended, from offset ", i.StartOffset)
+		}
+		partitions = append(partitions, fmt.Sprintf("%s, %s", i.open.Partition, extent))
 		for _, f := range i.Evidence {
 			if !slices.Contains(facts, f) {
 				facts = append(facts, f)

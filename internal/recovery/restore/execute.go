@@ -2,212 +2,178 @@ package restore
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
-	"fmt"
-	"slices"
+	"math"
+	"math/rand/v2"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/produce"
 )
-
-// IDPrefix starts the transactional ID of every restore.
-const IDPrefix = "lso-exporter-restore-"
 
 const (
-	// transactionTimeout is how long a killed restore stalls its partitions at most.
-	transactionTimeout = 5 * time.Minute
-	// leastTimeout ends the search for a timeout that the brokers accept.
-	leastTimeout = time.Second
-	// batchBytes stays below the default of max.message.bytes.
-	batchBytes = 512 << 10
+	// patience is how long a run that has started waits for one transaction. It exceeds
+	// the default transaction.timeout.ms and the coordinator's delay in enforcing it.
+	patience = 75 * time.Second
+	// grace is how long another run may write nothing before it counts as interrupted.
+	grace = 5 * time.Second
+	// maxFenced ends a run whose transactions keep being aborted.
+	maxFenced = 3
+	// maxBackoff separates two runs that have aborted because of each other.
+	maxBackoff = time.Second
 )
 
-// Reasons for refusing a restore.
-var (
-	ErrRepeated = errors.New("this restore has already been committed")
-	ErrNothing  = errors.New("no record qualifies for a restore")
-	ErrPending  = errors.New("some records have a copy in another open transaction, which may still abort: try again once it has ended")
-)
-
-// transactionalID is the same for every run of a request, so that a run fences an
-// interrupted one and the coordinator remembers a finished one.
-func (req Request) transactionalID() string {
-	h := sha256.New()
-	fmt.Fprintln(h, req.Topic, req.SourceTopic, req.SourcePartition, req.From, req.To, slices.Compact(slices.Sorted(slices.Values(req.Include))))
-	for _, t := range req.Transactions {
-		fmt.Fprintln(h, t.ClusterID, t.Topic, t.Partition, t.ProducerID, t.StartOffset)
-		for _, r := range t.Records {
-			fmt.Fprintln(h, r.Offset, r.Outcome)
-		}
-	}
-	return fmt.Sprintf("%s%x", IDPrefix, h.Sum(nil)[:8])
-}
-
-// Execute restores the records. beforeCommit, if set, runs once the brokers have accepted
-// them all; its error aborts the restore. The plan is nil if none was made.
-func (r *Restorer) Execute(ctx context.Context, req Request, beforeCommit func() error) (*Plan, error) {
-	plan, err := r.Plan(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	// Pending copies can be those of an interrupted run, which fence aborts.
-	if err := req.refusal(plan); err != nil && !errors.Is(err, ErrPending) {
-		return plan, err
-	}
-	client, closeClient, err := r.producer(ctx, req)
-	if err != nil {
-		return plan, explain(err)
-	}
-	defer closeClient()
-	// Only now can no earlier run commit any more.
-	if plan, err = r.Plan(ctx, req); err != nil {
-		return nil, err
-	} else if err := req.refusal(plan); err != nil {
-		return plan, err
-	}
-	if err = produce(ctx, client, plan); err == nil && beforeCommit != nil {
-		err = beforeCommit()
-	}
-	if err != nil {
-		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
-		defer cancel()
-		// If this fails too, the next run or the timeout aborts the transaction.
-		_ = errors.Join(client.AbortBufferedRecords(cleanup), client.EndTransaction(cleanup, kgo.TryAbort))
-		return plan, fmt.Errorf("nothing was restored: %w", explain(err))
-	}
-	if err := client.EndTransaction(ctx, kgo.TryCommit); err != nil {
-		return plan, fmt.Errorf("the restore may or may not have been committed; run the same command again: %w", err)
-	}
-	plan.Executed = true
-	return plan, nil
-}
-
-// refusal returns the reason against producing a plan's records, if there is one.
-func (req Request) refusal(plan *Plan) error {
-	switch err := req.Obstacle(plan); {
-	case plan.skips(Pending):
-		return ErrPending
-	case err == nil && plan.Records == 0:
-		return ErrNothing
-	default:
-		return err
-	}
-}
-
-// producer returns a client that has fenced earlier runs. It halves the timeout until the
-// coordinator accepts it, because reading transaction.max.timeout.ms needs another ACL.
-func (r *Restorer) producer(ctx context.Context, req Request) (*kgo.Client, func(), error) {
-	id := req.transactionalID()
-	for timeout := transactionTimeout; ; timeout = max(timeout/2, leastTimeout) {
-		client, closeClient, err := r.Connect(kgo.TransactionalID(id), kgo.TransactionTimeout(timeout),
-			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(req.batchBytes()))
-		if err != nil {
-			return nil, nil, err
-		}
-		if err = fence(ctx, client, id); err == nil {
-			return client, closeClient, nil
-		}
-		closeClient()
-		if !errors.Is(err, kerr.InvalidTransactionTimeout) || timeout == leastTimeout {
-			return nil, nil, err
-		}
-	}
-}
-
-// fence ends the transaction of an interrupted run, unless an earlier run has committed.
-func fence(ctx context.Context, client *kgo.Client, id string) error {
-	versions, err := kadm.NewClient(client).ApiVersions(ctx)
-	if err != nil {
-		return err
-	}
-	if slices.ContainsFunc(versions.Sorted(), func(v kadm.BrokerApiVersions) bool {
-		_, supported := v.KeyMaxVersion(kmsg.DescribeTransactions.Int16()) // since Kafka 3.0
-		return supported
-	}) {
-		resp, err := (&kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}}).RequestWith(ctx, client)
+// execute copies the records in as few transactions as possible. It tries all at once.
+// After repeated conflicts it halves the size, so that a busy topic still finishes: each
+// conflict also removes a record from the plan.
+func (r *run) execute(ctx context.Context) error {
+	limit := int64(math.MaxInt64)
+	conflicts, fenced := 0, 0
+	for {
+		c, err := r.nextChunk(ctx, limit)
 		if err != nil {
 			return err
 		}
-		for _, t := range resp.TransactionStates {
-			if t.State == "PrepareCommit" || t.State == "CompleteCommit" {
-				return ErrRepeated
+		if c.count == 0 {
+			return r.conclude(ctx)
+		}
+		err = r.transact(ctx, c)
+		slow, tooSlow := errors.AsType[*slowError](err)
+		switch {
+		case err == nil && limit < math.MaxInt64/2:
+			limit += limit/2 + 1
+		case err == nil:
+		case tooSlow:
+			limit = slow.feasibleBytes
+		case errors.Is(err, errOtherRun):
+			if err := r.cluster.Wait(ctx, rand.N(maxBackoff)); err != nil {
+				return err
 			}
+		case errors.Is(err, errConflict):
+			conflicts++
+			if conflicts > 1 {
+				limit = c.bytes / 2
+			}
+		case produce.Fenced(err) && fenced < maxFenced:
+			fenced++
+			limit = c.bytes / 2 // it may have timed out
+		default:
+			return explain(err)
 		}
 	}
-	_, _, err = client.ProducerID(ctx)
-	return err
 }
 
-// batchBytes leaves room for the largest record.
-func (req Request) batchBytes() int32 {
-	most := batchBytes
-	for _, t := range req.Transactions {
-		for _, r := range t.Records {
-			size := 1024 + len(r.Key) + len(r.Value)
-			for _, h := range r.Headers {
-				size += 10 + len(h.Key) + len(h.Value)
-			}
-			most = max(most, size)
+// conclude ends a run that has nothing left to copy.
+func (r *run) conclude(ctx context.Context) error {
+	if r.abortDue {
+		if err := r.abortOriginals(ctx); err != nil {
+			return explain(err)
 		}
 	}
-	return int32(most)
+	return r.finishIntents(ctx)
 }
 
-// produce writes each partition's records in their original order.
-func produce(ctx context.Context, client *kgo.Client, plan *Plan) error {
-	var records []*kgo.Record
-	done := make(map[logread.TopicPartition]bool)
-	for _, item := range plan.Transactions {
-		if done[item.destination()] {
-			continue
-		}
-		done[item.destination()] = true
-		for _, c := range plan.candidatesIn(item.destination()) {
-			if !c.restore {
+// nextChunk waits until the partitions have no open restore, and returns the next records
+// to copy. It is empty once none is left.
+func (r *run) nextChunk(ctx context.Context, limit int64) (*chunk, error) {
+	for waited := time.Duration(0); ; {
+		c := &chunk{limit: limit}
+		var blocked Reason
+		for _, d := range r.destinations {
+			if len(d.todo) == 0 || c.full {
 				continue
 			}
-			record := &kgo.Record{Topic: item.Topic, Partition: item.Partition, Key: c.Key, Value: c.Value, Timestamp: time.UnixMilli(c.TimestampMs)}
-			for _, h := range c.Headers {
-				record.Headers = append(record.Headers, kgo.RecordHeader(h))
+			if err := r.exclude(ctx, d); err != nil {
+				return nil, err
 			}
-			records = append(records, record)
+			if reason := r.pick(d, c); reason != "" {
+				blocked = reason
+			}
 		}
-	}
-	if err := client.BeginTransaction(); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, transactionTimeout)
-	defer cancel()
-	// ProduceSync outlasts its context while a request is unanswered.
-	result := make(chan error, 1)
-	go func() { result <- client.ProduceSync(ctx, records...).FirstErr() }()
-	select {
-	case err := <-result:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
+		if c.count > 0 || blocked == "" {
+			return c, nil
+		}
+		if waited >= patience {
+			return nil, errorOf(blocked)
+		}
+		r.cluster.Report("waiting for open transactions that write the same keys")
+		var err error
+		waited, err = r.pause(ctx, waited)
+		if err != nil {
+			return nil, err
+		}
 	}
 }
 
-// explain adds the fix to an error.
-func explain(err error) error {
-	switch {
-	case errors.Is(err, kerr.TransactionalIDAuthorizationFailed):
-		return fmt.Errorf("not authorized: grant the Write ACL on transactional IDs with the prefix %s", IDPrefix)
-	case errors.Is(err, kerr.TopicAuthorizationFailed):
-		return errors.New("not authorized: grant the Write ACL on the topic")
-	case errors.Is(err, kerr.InvalidTimestamp):
-		return errors.New("the topic rejects the saved timestamps: raise its message.timestamp.before.max.ms or message.timestamp.after.max.ms")
-	case errors.Is(err, kerr.MessageTooLarge):
-		return errors.New("the topic rejects a batch as too large: raise its max.message.bytes")
-	case errors.Is(err, kerr.InvalidTransactionTimeout):
-		return fmt.Errorf("the brokers reject a transaction timeout of %v: raise transaction.max.timeout.ms", leastTimeout)
+// pick adds a partition's next records to a chunk, and drops those that need no copy from
+// its list. It returns a reason if a record has to wait.
+func (r *run) pick(d *destination, c *chunk) (blocked Reason) {
+	var kept []*record
+	examined := 0
+	for _, rec := range d.todo {
+		reason := r.reason(d, rec)
+		if rec.selected && reason == "" && !c.add(d, rec) {
+			break
+		}
+		examined++
+		if rec.selected && waits(reason) {
+			blocked = reason
+		}
+		if rec.selected && (reason == "" || waits(reason)) {
+			kept = append(kept, rec)
+		}
 	}
-	return err
+	d.todo = d.todo[examined-len(kept):]
+	copy(d.todo, kept)
+	return blocked
+}
+
+// exclude reads a partition until no restore has an open transaction there. It aborts one
+// that has stopped writing. If that run is alive after all, its commit fails.
+func (r *run) exclude(ctx context.Context, d *destination) error {
+	lastCopy := int64(-1)
+	for idle := time.Duration(0); ; {
+		if err := d.catchUp(ctx, r.ledger); err != nil {
+			return err
+		}
+		var others []int64
+		for producer, t := range d.open {
+			if !t.isRestore() || r.aborts(d, producer) {
+				continue
+			}
+			others = append(others, producer)
+			if d.lastCopy[producer] > lastCopy {
+				lastCopy, idle = d.lastCopy[producer], 0
+			}
+		}
+		switch {
+		case len(others) == 0:
+			return nil
+		case idle >= patience:
+			return ErrPending
+		case idle >= grace:
+			if err := r.abortRuns(ctx, others); err != nil {
+				return explain(err)
+			}
+		}
+		r.cluster.Report("waiting for an open restore in %s", d)
+		var err error
+		idle, err = r.pause(ctx, idle)
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (r *run) abortRuns(ctx context.Context, producers []int64) error {
+	if err := r.ledger.Update(ctx); err != nil {
+		return err
+	}
+	for _, producer := range producers {
+		if entry := r.ledger.Producers[producer]; entry.Ongoing() {
+			if err := r.writer.Abort(ctx, entry.ID); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

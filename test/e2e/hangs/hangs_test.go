@@ -195,19 +195,25 @@ func (i *incident) followAdvice() (unresolved map[string]bool) {
 func (i *incident) resolve(connection string) (unresolved map[string]bool) {
 	repair, file := fmt.Sprintf("lso-exporter repair %s --topic %s", connection, i.topic), i.topic+"-unknown.jsonl"
 	i.shell(repair + " --save --backup " + file)
-	saved, err := backup.Load(filepath.Join(i.dir, file))
+	saved, err := backup.Open(filepath.Join(i.dir, file))
 	i.must(err)
+	defer saved.Close()
 	truth := make(map[string]lag.Outcome)
 	i.eachValue(func(_ *transaction, value string, outcome lag.Outcome) { truth[value] = outcome })
 	unresolved = make(map[string]bool)
-	for n, t := range saved {
-		first := truth[string(t.Records[0].Value)]
+	for n, t := range saved.Transactions {
+		var records []backup.Record
+		for r, err := range t.Records {
+			i.must(err)
+			records = append(records, r)
+		}
+		first := truth[string(records[0].Value)]
 		choice := map[lag.Outcome]string{lag.OutcomeCommitted: "--commit", lag.OutcomeAborted: "--abort"}[first]
-		if choice == "" || slices.ContainsFunc(t.Records, func(r backup.Record) bool { return truth[string(r.Value)] != first }) {
-			if choice = "--abort"; slices.ContainsFunc(t.Records, func(r backup.Record) bool { return r.Outcome == lag.OutcomeCommitted }) {
+		if choice == "" || slices.ContainsFunc(records, func(r backup.Record) bool { return truth[string(r.Value)] != first }) {
+			if choice = "--abort"; slices.ContainsFunc(records, func(r backup.Record) bool { return r.Outcome == lag.OutcomeCommitted }) {
 				choice = "--rewrite"
 			}
-			for _, r := range t.Records {
+			for _, r := range records {
 				unresolved[string(r.Value)] = r.Outcome == lag.OutcomeUnknown
 			}
 			i.counts["(of the unknown ones, no single marker is right)"]++

@@ -1,6 +1,7 @@
 package outcomes
 
 import (
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -34,6 +35,11 @@ func (p *producer) truth() lag.Outcome {
 		}
 	}
 	return p.open[0].outcome
+}
+
+// merged reports whether all open records are decided, but not all in the same way.
+func (p *producer) merged() bool {
+	return p.truth() == lag.OutcomeUnknown && !slices.ContainsFunc(p.open, func(t *transaction) bool { return t.outcome == "" })
 }
 
 // write adds a record to the current transaction, starting one if necessary.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
@@ -44,7 +43,8 @@ func (a checkedAdmin) WriteTxnMarkers(ctx context.Context, markers ...kadm.TxnMa
 	if err != nil || len(a.open) == 0 {
 		return nil, err
 	}
-	if truth := a.truth(); truth == lag.OutcomeUnknown || m.Commit != (truth == lag.OutcomeCommitted) {
+	rewritten := !m.Commit && a.merged()
+	if truth := a.truth(); !rewritten && (truth == lag.OutcomeUnknown || m.Commit != (truth == lag.OutcomeCommitted)) {
 		a.t.Errorf("a marker with commit=%t ended records that are %s (unknown means live or mixed)", m.Commit, truth)
 	}
 	if saved, err := os.ReadFile(a.backup); !strings.HasSuffix(string(saved), fmt.Sprintf("\"records\":%d}\n", len(a.open))) {
@@ -54,18 +54,15 @@ func (a checkedAdmin) WriteTxnMarkers(ctx context.Context, markers ...kadm.TxnMa
 	return nil, nil
 }
 
-var errNoProducer = errors.New("a world has no sockets, which a rewrite needs")
-
 // repair runs one repair with a new backup file, which it returns.
 func (w *world) repair(ctx context.Context, req repair.Request, inFlight func()) (string, error) {
 	req.Topics, req.Partition = []string{target}, lag.Known[int32](0)
 	admin := checkedAdmin{w, filepath.Join(w.t.TempDir(), "backup.jsonl"), inFlight}
 	r := repair.Repairer{Admin: admin, Sweep: w.sweepOptions(), Log: func(line string) { w.note("%s", line) }}
-	r.Source = w.source()
-	r.Connect = func(...kgo.Opt) (*kgo.Client, func(), error) { return nil, nil, errNoProducer }
+	r.Source, r.Writer, req.Backup = w.source(), w, admin.backup
 	plan, err := r.Plan(ctx, req)
 	if err == nil {
-		err = r.Execute(ctx, plan, admin.backup)
+		err = r.Execute(ctx, plan)
 	}
 	w.note("repair: %v", err)
 	return admin.backup, err
@@ -119,10 +116,10 @@ func TestRepairIsSafeUnderInterference(t *testing.T) {
 		if refusal, ok := errors.AsType[*repair.Refusal](err); ok {
 			return "refused: " + refusal.Code
 		}
-		if err == nil || !strings.Contains(err.Error(), errNoProducer.Error()) && !w.compacted { // compaction can come between the two checks
+		if err == nil || !w.compacted { // compaction can come between the two checks
 			w.t.Fatalf("an undisturbed run left %d records open: %v", len(w.open), err)
 		}
-		return "left for a rewrite, or changed by compaction"
+		return "changed by compaction"
 	})
 	if counts["finished in the first run"] == 0 || counts["finished in the second run"] == 0 {
 		t.Error("the histories do not exercise both runs")

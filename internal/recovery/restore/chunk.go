@@ -1,0 +1,37 @@
+package restore
+
+import "github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
+
+// chunk is the records of one transaction.
+type chunk struct {
+	parts    []*part
+	manifest ledger.Builder
+	// bytes and limit measure the records by their lines in the backup.
+	bytes, limit int64
+	count        int
+	full         bool
+}
+
+// part is a chunk's records in one partition.
+type part struct {
+	*destination
+	records []*record
+	// planned is the offset up to which the log was read when the records were chosen, and
+	// end the offset after the last copy.
+	planned, end int64
+}
+
+func (c *chunk) add(d *destination, rec *record) bool {
+	c.full = c.count > 0 && c.bytes+rec.line.Length > c.limit || !c.manifest.Add(d.source, d.digest, rec.offset)
+	if c.full {
+		return false
+	}
+	if n := len(c.parts); n == 0 || c.parts[n-1].destination != d {
+		c.parts = append(c.parts, &part{destination: d, planned: d.next})
+	}
+	last := c.parts[len(c.parts)-1]
+	last.records = append(last.records, rec)
+	c.bytes += rec.line.Length
+	c.count++
+	return true
+}

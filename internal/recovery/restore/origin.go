@@ -1,0 +1,97 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// checkOrigin compares a saved transaction with the partition that it was saved from.
+// lastMs is the timestamp of its last record.
+func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan *Plan, lastMs int64) error {
+	t, tp := s.backup, s.backup.TopicPartition()
+	s.source, s.fate = partitionDigest(t.ClusterID, t.TopicID, tp), elsewhere
+	partitions, err := cluster.Partitions(t.Topic)
+	if t.ClusterID != cluster.ID || err != nil && s.Topic != t.Topic {
+		plan.warn("The original partition is not in this cluster, so it is not known whether the transaction has ended.")
+		if t.Version == 1 {
+			plan.warn("The backup has version 1, whose outcome can be wrong. Only the original cluster can confirm it.")
+		}
+		return nil
+	}
+	replaced, err := s.replaced(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	if s.Topic == t.Topic {
+		s.recreated, s.local = replaced, !replaced
+		s.repartitioned = t.PartitionCount > 0 && t.PartitionCount != len(partitions)
+	}
+	if replaced {
+		return nil
+	}
+	s.source = partitionDigest(cluster.ID, cluster.TopicID(t.Topic), tp)
+	open, err := isOpen(ctx, cluster, tp, t.ProducerID, t.StartOffset)
+	if err != nil {
+		return err
+	}
+	if open || s.local { // the scan of the destination finds the marker
+		s.fate, s.retained = stillOpen, open
+	}
+	if t.Version == 1 && len(s.records) > 0 {
+		return s.checkOutcome(ctx, cluster, lastMs)
+	}
+	return nil
+}
+
+func isOpen(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition, producer, start int64) (bool, error) {
+	producers := cluster.Producers(ctx, tp)[tp]
+	state, open := producers.Open(producer)
+	return open && state.CurrentTxnStartOffset == start, producers.Err
+}
+
+// replaced reports whether the saved offsets refer to a log that no longer exists. The
+// last saved record shows that for a backup without a topic ID, and after a truncation.
+func (s *saved) replaced(ctx context.Context, cluster *logread.Cluster) (bool, error) {
+	t := s.backup
+	if id := cluster.TopicID(t.Topic); t.TopicID != "" && id != "" && id != t.TopicID {
+		return true, nil
+	}
+	p, err := cluster.Partition(ctx, t.TopicPartition())
+	if err != nil || len(s.records) == 0 {
+		return false, err
+	}
+	last := s.records[len(s.records)-1]
+	if p.HighWatermark <= last.offset {
+		return true, nil
+	}
+	for b, err := range p.Batches(ctx, last.offset, last.offset+1, logread.Unlimited()) {
+		return err == nil && (b.ProducerID != t.ProducerID || b.ProducerEpoch != last.epoch || b.Control()), err
+	}
+	return false, nil
+}
+
+// checkOutcome replaces the outcome of a version 1 backup with the one that the cluster proves.
+func (s *saved) checkOutcome(ctx context.Context, cluster *logread.Cluster, lastMs int64) error {
+	t := s.backup
+	subject := &evidence.Subject{Partition: t.TopicPartition(), TransactionalID: t.TransactionalID, Producer: logread.Producer{
+		ProducerID: t.ProducerID, ProducerEpoch: int32(s.records[len(s.records)-1].epoch), CurrentTxnStartOffset: t.StartOffset, LastTimestamp: lastMs,
+	}}
+	for _, r := range s.records {
+		subject.RecordEpochs = slices.Compact(append(subject.RecordEpochs, r.epoch))
+	}
+	evidence.Gather(ctx, cluster, []*evidence.Subject{subject})
+	if subject.Err != nil {
+		return subject.Err
+	}
+	for _, r := range s.records {
+		r.outcome = outcomeOf(cmp.Or(subject.Epochs[r.epoch], lag.OutcomeUnknown))
+	}
+	s.note("The backup has version 1, whose outcome can be wrong. It says %s; checked again, the outcome is %s.", t.Outcome, subject.Outcome())
+	s.Notes = append(s.Notes, subject.Facts...)
+	return nil
+}

@@ -1,0 +1,76 @@
+package restore
+
+import "errors"
+
+// Reason is why a saved record is not restored.
+type Reason string
+
+// The reasons.
+const (
+	Unknown       Reason = "unknown"
+	Aborted       Reason = "aborted"
+	Open          Reason = "open"
+	Superseded    Reason = "superseded"
+	Deleted       Reason = "deleted"
+	Recreated     Reason = "recreated"
+	Repartitioned Reason = "repartitioned"
+	Reprocessed   Reason = "reprocessed"
+	Unverified    Reason = "unverified"
+	Visible       Reason = "visible"
+	Pending       Reason = "pending"
+	Unrepaired    Reason = "unrepaired"
+	Contested     Reason = "contested" // overridden together with Superseded
+	Offsets       Reason = "consumer_offsets"
+	Internal      Reason = "internal_topic"
+)
+
+// Overridable lists the reasons that a request can include.
+var Overridable = []Reason{Unknown, Aborted, Open, Superseded, Deleted, Recreated, Repartitioned, Reprocessed, Unverified}
+
+// explanations are in the order of the output. A doubt is a case in which skipping the
+// record can be as wrong as restoring it, so the operator must decide.
+var explanations = []struct {
+	reason Reason
+	doubt  bool
+	text   string
+}{
+	{Visible, false, "already visible to read_committed consumers, or delivered by a restore that has already been committed"},
+	{Pending, false, "a copy is in an open transaction; --execute waits for it, and aborts it if its run was interrupted"},
+	{Unrepaired, false, "they are committed, but their transaction has not ended here, so a copy would deliver them twice; repair it, or let the producer's live transaction end"},
+	{Open, false, "the transaction has not ended and may still commit; repair it first. If it commits, restore --include open duplicates the records"},
+	{Aborted, false, "the transaction was aborted; restore --include aborted produces them anyway"},
+	{Unknown, false, "the outcome is unknown; if the application committed them, use restore --include unknown"},
+	{Superseded, false, "the key has a newer value in the compacted topic; restore --include superseded overwrites it"},
+	{Contested, false, "the key has a newer value in an open transaction, which may still abort"},
+	{Deleted, true, "the originals and their marker are deleted, so it is unknown whether consumers received them; if they did not, use restore --include deleted"},
+	{Recreated, true, "the topic was re-created or truncated since the backup; if the records belong in the new log, use restore --include recreated"},
+	{Repartitioned, true, "the topic has gained partitions since the backup, so a key can have newer records in another partition; " +
+		"restore --include repartitioned uses the old partition anyway, and restore --topic writes to a topic from which you can forward them by key"},
+	{Reprocessed, true, "the transaction's offset commits are not known to be committed, so the application processes that input again and produces this output itself; " +
+		"use restore --include reprocessed only if you set the group's offsets past that input before the application resumed"},
+	{Unverified, true, "an equal record exists that may be a copy, but no coordinator confirms that a restore wrote it; if it is no copy, use restore --include unverified"},
+	{Offsets, false, "clients cannot write to " + offsetsTopic},
+	{Internal, false, "clients cannot write to Kafka's internal topics; choose another --topic"},
+}
+
+// Reasons for refusing a restore.
+var (
+	ErrNothing   = errors.New("no record qualifies for a restore")
+	ErrPending   = errors.New("another open transaction has or may have copies in the partition: try again once it has ended, or repair it if it hangs (diagnose shows which)")
+	ErrContested = errors.New("the only newer value of some keys is in another open transaction, whose outcome decides whether to produce them again: " +
+		"wait until it has ended, or repair it if it hangs (diagnose shows which), then try again")
+	ErrExpired     = errors.New("retention could delete the copies at once, because they keep their timestamps: raise the topic's retention.ms until consumers have read them, then try again")
+	ErrReprocessed = errors.New("the transaction's offset commits are open too, and this command does not commit them. If they get a COMMIT marker, repair them first. " +
+		"Otherwise pass --transactional-id and --rewrite to abort both: the application then processes that input again, so its output is not copied")
+	ErrUnverified = errors.New("some records have an equal record that may be a copy, but no coordinator confirms that a restore wrote it: " +
+		"pass --rewrite to copy only the others; if it is no copy, run restore --include unverified afterwards")
+	ErrRejected     = errors.New("the topic would reject some records")
+	ErrUnauthorized = errors.New("not authorized")
+)
+
+const offsetsTopic = "__consumer_offsets"
+
+// internal reports whether only brokers can write to a topic.
+func internal(topic string) bool {
+	return topic == offsetsTopic || topic == "__transaction_state" || topic == "__share_group_state"
+}

@@ -1,0 +1,153 @@
+package restore
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// fate is how a saved transaction ended in its partition. All its records share it,
+// because they were open together.
+type fate int
+
+const (
+	stillOpen fate = iota
+	markedCommit
+	markedAbort
+	// markerLost: the marker may be deleted.
+	markerLost
+	// elsewhere: the transaction has ended or is out of reach, and not in the destination.
+	elsewhere
+)
+
+// saved is a saved transaction with what the cluster shows of it.
+type saved struct {
+	*Item
+	backup  *backup.Transaction
+	records []*record
+
+	// source identifies the log that the offsets refer to.
+	source ledger.Digest
+	// local reports that the destination is that log.
+	local                    bool
+	recreated, repartitioned bool
+	fate                     fate
+	// retained reports that the log has an original. Its marker cannot be deleted before it.
+	retained bool
+	// reprocessedFrom is the first producer epoch whose offset commits were not committed.
+	reprocessedFrom lag.Optional[int16]
+}
+
+func (s *saved) lastOffset() int64 {
+	if len(s.records) == 0 {
+		return s.StartOffset
+	}
+	return s.records[len(s.records)-1].offset
+}
+
+// delivery is whether read_committed consumers have a copy of a record.
+type delivery uint8
+
+const (
+	undelivered delivery = iota
+	byAnotherRun
+	byThisRun
+)
+
+// flaw is why a topic would reject a record, or delete it at once.
+type flaw uint8
+
+const (
+	flawless flaw = iota
+	expired
+	tooOld
+	tooNew
+	tooLarge
+	keyless
+)
+
+// outcome is a lag.Outcome in one byte. The order is that in which a copy of equal records
+// is attributed to them.
+type outcome uint8
+
+const (
+	committed outcome = iota
+	undecided
+	withdrawn
+)
+
+var outcomes = [...]lag.Outcome{committed: lag.OutcomeCommitted, undecided: lag.OutcomeUnknown, withdrawn: lag.OutcomeAborted}
+
+func outcomeOf(o lag.Outcome) outcome {
+	switch o {
+	case lag.OutcomeCommitted:
+		return committed
+	case lag.OutcomeAborted:
+		return withdrawn
+	}
+	return undecided
+}
+
+// record is a saved record without its content, which stays in the backup.
+type record struct {
+	of      *saved
+	offset  int64
+	line    backup.Line
+	content fingerprint
+	// key indexes the keys of a compacted destination.
+	key int32
+	// group indexes the records with equal content, and rank is its position among them.
+	group, rank int32
+	epoch       int16
+	outcome     outcome
+	selected    bool
+	flaw        flaw
+	delivery    delivery
+}
+
+func (r *record) reprocessed() bool {
+	from, known := r.of.reprocessedFrom.Get()
+	return known && r.epoch >= from
+}
+
+// fingerprint is a truncated SHA-256.
+type fingerprint [16]byte
+
+func keyFingerprint(key []byte) fingerprint {
+	sum := sha256.Sum256(key)
+	return fingerprint(sum[:])
+}
+
+// contentFingerprint covers what a copy has in common with its original.
+func contentFingerprint(r logread.Record, topic logread.TopicConfig) fingerprint {
+	h := sha256.New()
+	var buffer [sha256.Size]byte
+	number := func(n int64) { h.Write(binary.AppendVarint(buffer[:0], n)) }
+	field := func(b []byte) {
+		if b == nil {
+			number(-1)
+			return
+		}
+		number(int64(len(b)))
+		h.Write(b)
+	}
+	if !topic.LogAppendTime {
+		number(r.TimestampMs)
+	}
+	field(r.Key)
+	field(r.Value)
+	for _, header := range r.Headers {
+		field([]byte(header.Key))
+		field(header.Value)
+	}
+	return fingerprint(h.Sum(buffer[:0]))
+}
+
+// partitionDigest identifies a log across re-creations of its topic.
+func partitionDigest(clusterID, topicID string, tp logread.TopicPartition) ledger.Digest {
+	return ledger.DigestOf(clusterID, topicID, tp.String())
+}
