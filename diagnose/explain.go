@@ -125,7 +125,8 @@ func (r *reporter) explainOngoing(t *Transaction) {
 	if t.endangered {
 		return
 	}
-	t.remedy("If a partition was offline when the stall began, save its records with repair --save first. They can include a committed transaction that lost its marker.")
+	t.remedy("Before any abort, save the records, so that the restore command can produce them again. If a partition was offline when the stall began, they can include a committed transaction that lost its marker:\n%s",
+		r.saveCommand(t.Partitions...))
 	t.remedy("If the application is stuck or dead, restart it with the same transactional ID, which aborts the transaction.")
 	if t.TransactionalID != "" {
 		t.remedy("Abort the transaction only if the application will not be restored from its checkpoint. This discards its records in every partition and fences the producer. It needs the tools of Kafka 4.1 or later:")
@@ -139,6 +140,9 @@ func (r *reporter) explainOverdue(t *Transaction) {
 		t.meaning("Under-replicated: %s.", enumerate(weak))
 	}
 	t.remedy(twoPhaseTooLate)
+	if !t.endangered { // otherwise warnOfCommitted prints the command
+		t.remedy("Save the records first. After the abort, restore --include unknown can produce them again:\n%s", r.saveCommand(t.Partitions...))
+	}
 	t.remedy("Bring %s back to min.insync.replicas and check the coordinator's log. The coordinator aborts the transaction as soon as it can write.", stateTopic)
 	t.remedy("Do not abort it manually. That affects one partition only, so a later commit would expose part of the transaction.")
 }

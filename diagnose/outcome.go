@@ -48,6 +48,7 @@ func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 	}
 	t.Outcome, t.Merged = e.Outcome(), merged(b, e)
 	t.endangered = t.endangered || e.Committed || e.Suspect
+	t.tainted = t.tainted || e.Aborted
 	for _, fact := range e.Facts {
 		if fact = printable(fact); !slices.Contains(t.Evidence, fact) {
 			t.Evidence = append(t.Evidence, fact)
@@ -73,8 +74,49 @@ const dryRun = "This dry run prints the plan and the flags that apply it:"
 // records of a committed one.
 func (r *reporter) warnOfCommitted(t *Transaction) {
 	t.meaning("The open records appear to begin in an earlier transaction that was committed but has no marker here. They will share the outcome of the current transaction.")
-	t.remedy("Let the transaction commit if you can. An abort, a restart or a timeout also loses the earlier committed records. Save them now, so that the restore command can produce them again:")
+	r.explainRestore(t)
+	if t.tainted {
+		t.meaning("They also include aborted records, so neither outcome is right: a commit exposes the aborted records for good, and an abort hides the committed ones until they are restored.")
+		t.remedy("Save the records now. Then keep the transaction from committing: have %s abort it, or restart that application. Finally, run the restore command on the file. "+
+			"A two-phase sink such as Flink also loses its current transaction that way, unless you restore it with --include unknown:", t.owner())
+	} else {
+		t.remedy("Let the transaction commit if you can. An abort, a restart or a timeout also loses the earlier committed records. Save them now, so that the restore command can produce them again:")
+	}
 	t.Commands = append(t.Commands, r.saveCommand(t.Partitions...))
+}
+
+// explainRestore says whether committed records need a copy once they are aborted, and when.
+func (r *reporter) explainRestore(t *Transaction) {
+	if r.offsetsEndangered(t) {
+		t.meaning("The committed transaction's offset commits lack their marker too. If they are aborted with its output, the application processes that input again, and a copy would duplicate the output. " +
+			"The restore command therefore skips those records.")
+	} else {
+		t.meaning("If the transaction's offset commits are aborted too, the application produces the records again by itself. The plans of repair and restore check that.")
+	}
+	for _, p := range t.Partitions {
+		if strings.HasSuffix(p.Topic, "-changelog") {
+			t.meaning("%s appears to be a Kafka Streams changelog, which the application reads only when it starts. If the records are aborted, keep the application stopped until they are produced again.", name(p.Topic))
+			return
+		}
+	}
+}
+
+// offsetsEndangered reports whether the view shows committed offsets of the transaction's
+// producer that lack their marker.
+func (r *reporter) offsetsEndangered(t *Transaction) bool {
+	topic := r.topics[offsetsTopic]
+	if topic == nil || t.ProducerID == nil {
+		return false
+	}
+	for i := range topic.Partitions {
+		for _, p := range r.withHangs(r.withBlocker(offsetsTopic, &topic.Partitions[i])) {
+			producer, known := p.Blocker.Producer.Get()
+			if e := r.evidence[p.Blocker]; known && producer.ID == *t.ProducerID && (e.Committed || e.Suspect) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // explainOutcome gives the advice for a hanging or ownerless transaction.
@@ -87,6 +129,7 @@ func (r *reporter) explainOutcome(t *Transaction) {
 	switch {
 	case t.Merged:
 		t.meaning("Committed and aborted transactions have merged in the partition. A COMMIT marker would expose aborted records, and an ABORT marker alone would lose committed ones.")
+		r.explainRestore(t)
 		step = "Let repair save the records, produce the committed ones again and abort the originals."
 	case t.Outcome == lag.OutcomeCommitted:
 		t.meaning("The transaction was committed, but its marker is missing here. Do not abort it: that loses records that were acknowledged as committed.")

@@ -41,3 +41,42 @@ func TestCheckpointWarningPrecedesEveryAbort(t *testing.T) {
 		}
 	}
 }
+
+// flat returns a scene's report without line breaks.
+func (s scene) flat() string { return strings.Join(strings.Fields(s.report()), " ") }
+
+func TestACommitIsNotAdvisedOverAbortedRecords(t *testing.T) {
+	s := once(func(v *lag.View) { held(v, "orders", 3, ongoing(time.Second)) })
+	s.evidence = &lag.Evidence{Committed: true, Incomplete: true}
+	if text := s.flat(); !strings.Contains(text, "Let the transaction commit") || strings.Contains(text, "aborted records") {
+		t.Errorf("without aborted records:\n%s", text)
+	}
+	s.evidence.Aborted = true
+	text := s.flat()
+	for _, want := range []string{"Outcome: merged", "a commit exposes the aborted records", "run the restore command", "--save --backup"} {
+		if !strings.Contains(text, want) || strings.Contains(text, "Let the transaction commit") {
+			t.Errorf("want %q and no advice to commit in\n%s", want, text)
+		}
+	}
+}
+
+// The runbooks save the records before any step that aborts them.
+func TestEveryAbortFollowsASaveCommand(t *testing.T) {
+	checked := 0
+	for name, s := range verdicts {
+		text := s.flat()
+		for _, abort := range []string{"forceTerminateTransaction", " abort --topic", "which aborts the transaction", "aborts the transaction as soon as"} {
+			before, _, found := strings.Cut(text, abort)
+			if !found {
+				continue
+			}
+			checked++
+			if !strings.Contains(before, "--save --backup") {
+				t.Errorf("%s: %q has no save command before it", name, abort)
+			}
+		}
+	}
+	if checked == 0 {
+		t.Error("no report mentions an abort")
+	}
+}

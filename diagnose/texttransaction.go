@@ -20,7 +20,7 @@ func (t *text) transaction(x *Transaction, now time.Time) {
 	t.fact("Coordinator", x.coordinatorFact())
 	t.fact("Age", x.ageFact())
 	t.fact("Deadline", x.deadlineFact(now))
-	t.fact("Outcome", string(x.Outcome))
+	t.fact("Outcome", x.outcomeFact())
 	t.fact("Evidence", x.Evidence[:min(len(x.Evidence), 2*maxPartitions)]...)
 	t.fact("Details", x.Meaning...)
 	t.steps(x.Remedy, x.Commands)
@@ -66,6 +66,13 @@ func (t *Transaction) partitionFacts() []string {
 		facts = append(facts, fact)
 	}
 	return facts
+}
+
+func (t *Transaction) outcomeFact() string {
+	if t.Merged && t.tainted {
+		return "merged: some records are committed, others aborted"
+	}
+	return string(t.Outcome)
 }
 
 func (t *Transaction) groupsFact() string {

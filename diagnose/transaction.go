@@ -56,6 +56,8 @@ type Transaction struct {
 	urgency int
 	// endangered: committed records are open, or appear to be. continued: see lag.Blocker.
 	endangered, continued bool
+	// tainted: aborted records are open, which a commit would expose.
+	tainted bool
 }
 
 // HeldPartition is a partition with a stalled last stable offset.
