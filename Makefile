@@ -41,8 +41,8 @@ kafka: ## Run the tests that need a real Kafka.
 parity: ## Compare client files with Kafka's own client, and try tunnels, on a real Kafka (needs openssl).
 	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 20m -run 'ParityOnKafka|TunnelsOnKafka' ./test/e2e/secured
 
-model: ## Check transaction outcomes in every history up to the full bounds.
-	GOGC=800 go test -count=1 -timeout 60m -v -run TestEveryHistory ./internal/recovery/evidence -full
+model: ## Check transaction outcomes in every history up to the full bounds, and in long random ones.
+	GOGC=800 go test -count=1 -timeout 60m -v -run Histor ./internal/recovery/evidence -full
 
 hangs: ## Create hanging transactions on a real Kafka and repair them (10 minutes; JDK 17, Maven, confluent-kafka).
 	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 60m -v ./test/e2e/hangs -hangs $(HANGS)

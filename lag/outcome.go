@@ -11,6 +11,34 @@ const (
 	OutcomeUnknown   Outcome = "unknown"
 )
 
+// OutcomeReason says why an outcome is unknown. docs/concepts/transaction-outcome.md lists
+// what to do about each.
+type OutcomeReason string
+
+// The reasons for an unknown outcome.
+const (
+	// OutcomeNotRead: the evidence has not been read yet, or reading it is turned off.
+	OutcomeNotRead OutcomeReason = "not_read"
+	// OutcomeNotAuthorized: the Read ACL on the topic or on __transaction_state is missing.
+	OutcomeNotAuthorized OutcomeReason = "not_authorized"
+	// OutcomeReadFailed: a read failed, and another attempt may succeed.
+	OutcomeReadFailed OutcomeReason = "read_failed"
+	// OutcomeStoppedEarly: a read reached its limit of bytes or time.
+	OutcomeStoppedEarly OutcomeReason = "stopped_early"
+	// OutcomeCompacted: __transaction_state no longer has the transaction.
+	OutcomeCompacted OutcomeReason = "compacted"
+	// OutcomeAmbiguous: transactions with different outcomes can have written the records.
+	OutcomeAmbiguous OutcomeReason = "ambiguous"
+	// OutcomeUnfinished: a transaction that can have written some records has not completed.
+	OutcomeUnfinished OutcomeReason = "unfinished"
+	// OutcomeStale: the producer has written more since the proof was taken.
+	OutcomeStale OutcomeReason = "stale"
+	// OutcomeContradictory: two sources disagree.
+	OutcomeContradictory OutcomeReason = "contradictory"
+	// OutcomeDeleted: retention has deleted all open records.
+	OutcomeDeleted OutcomeReason = "deleted"
+)
+
 // Evidence is what is known about the records that a hanging transaction left
 // open in one partition. They can belong to several transactions, because a
 // producer's next transaction in the partition merges with the open one. The
@@ -21,11 +49,15 @@ type Evidence struct {
 	Committed, Aborted bool
 	// Incomplete reports whether some open records have no known outcome.
 	Incomplete bool
+	// Reason says why, if Incomplete is set.
+	Reason OutcomeReason
 	// Facts are the supporting observations, as sentences.
 	Facts []string
 	// Suspect reports that a committed transaction appears to have lost its marker
 	// here. It justifies a warning, but proves nothing.
 	Suspect bool
+	// Boundary is the probable last offset of that transaction, if later records follow.
+	Boundary Optional[Offset]
 	// Behind lists the partition's other hanging transactions, oldest first.
 	Behind []Hang
 }

@@ -83,7 +83,7 @@ func gatherEvidence(ctx context.Context, client collector.Client) func(*lag.View
 	return func(view *lag.View) map[*lag.Blocker]lag.Evidence {
 		ctx, cancel := context.WithTimeout(ctx, evidenceTimeout)
 		defer cancel()
-		return evidence.ForView(ctx, logread.Source{Client: client}, view)
+		return evidence.ForView(ctx, logread.Source{Client: client}, view, nil)
 	}
 }
 

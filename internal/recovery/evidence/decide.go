@@ -1,102 +1,69 @@
 package evidence
 
 import (
-	"fmt"
-	"math"
 	"slices"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// maxSkewMs is the assumed limit on the difference between two brokers' clocks.
-// No decision uses client timestamps: they can be anything.
-const maxSkewMs = 30_000
-
-// marker is a transaction marker in a partition.
-type marker struct {
-	offset    int64
-	epoch     int16
-	outcome   lag.Outcome
-	writtenMs int64 // by the leader's clock
+// decision is what the observations prove.
+type decision struct {
+	// outcome is that of all the records. If it is unknown, reason says why.
+	outcome lag.Outcome
+	reason  lag.OutcomeReason
+	// firstCommitted reports that at least the first batch is committed.
+	firstCommitted bool
+	// live, ended, shared and suspect are documented in Result and lag.Evidence.
+	live, ended, shared, suspect bool
 }
 
-// noMarker stands for a producer that has no marker in the partition.
-var noMarker = marker{epoch: -1, writtenMs: math.MinInt64 / 2}
-
-// Result is what is known about a producer's open records in one partition.
-type Result struct {
-	lag.Evidence
-	// Epochs has the outcome of each epoch of the records.
-	Epochs map[int16]lag.Outcome
-	// Live reports that a transaction that may have written some of the records has
-	// not completed. Ended reports proof that all have.
-	Live, Ended bool
-	// Shared reports that several transactions had the epoch of some records.
-	Shared bool
-}
-
-// observations are the inputs of a decision.
-type observations struct {
-	partition logread.TopicPartition
-	epochs    []int16              // of the open records, ascending
-	previous  lag.Optional[marker] // the producer's last marker before them
-	history   history
-	source    string // the partition of __transaction_state
-	// markerIn returns a marker in another partition that has t's marker epoch and
-	// directly follows records of t's data epoch, or noMarker.
-	markerIn func(tp logread.TopicPartition, t transaction) (marker, error)
-	// note receives each supporting observation.
-	note func(format string, a ...any)
-}
-
-// decide combines the evidence on each epoch of the open records.
-func (o *observations) decide() Result {
-	r := Result{Epochs: make(map[int16]lag.Outcome), Ended: true}
-	all := o.history.transactions()
-	for _, epoch := range o.epochs {
-		outcome := o.decideEpoch(&r, all, epoch)
-		r.Epochs[epoch] = outcome
-		r.Committed = r.Committed || outcome == lag.OutcomeCommitted
-		r.Aborted = r.Aborted || outcome == lag.OutcomeAborted
-		r.Incomplete = r.Incomplete || outcome == lag.OutcomeUnknown
-	}
-	return r
-}
-
-// decideEpoch returns the outcome of an epoch's records. Neither records nor markers
-// name their transaction, so all that can have written them must agree.
-func (o *observations) decideEpoch(r *Result, all []transaction, epoch int16) lag.Outcome {
-	txns := inEpoch(all, epoch)
-	r.Shared = r.Shared || len(txns) > 1
-	owners, hidden := o.possibleOwners(txns, epoch, o.history.horizonMs(all))
-	live := slices.ContainsFunc(owners, func(t transaction) bool { return !t.complete && t.lists(o.partition) })
-	r.Live = r.Live || live
-	r.Ended = r.Ended && !live && len(txns) > 0 && txns[len(txns)-1].complete
-	if m, found := o.previous.Get(); found {
-		r.Suspect = r.Suspect || slices.ContainsFunc(owners, func(t transaction) bool {
-			return t.outcome == lag.OutcomeCommitted && t.lists(o.partition) && t.updatedMs > m.writtenMs
-		})
-	}
+// decide returns the outcome of the records. Neither records nor markers name their
+// transaction, so all that can have written them must agree.
+func (o *observations) decide() decision {
+	all := history(o.History).transactions()
+	txns := inEpoch(all, o.ProducerEpoch)
+	c := o.possibleOwners(txns, history(o.History).horizon(all))
+	d := decision{outcome: lag.OutcomeUnknown, shared: len(txns) > 1, suspect: c.suspect}
+	d.live = slices.ContainsFunc(c.owners, func(t transaction) bool { return !t.complete() && t.Added })
+	d.ended = !d.live && len(txns) > 0 && txns[len(txns)-1].complete()
 	switch {
-	case hidden == lag.OutcomeUnknown:
-		o.note("Coordinator's log: the records of epoch %d in %s are compacted or beyond the read limit.", epoch, o.source)
-		return lag.OutcomeUnknown
-	case !slices.ContainsFunc(owners, func(t transaction) bool { return t.lists(o.partition) }):
-		o.note("Coordinator's log: %s has no transaction of epoch %d that added this partition and lacks its marker.", o.source, epoch)
-		return lag.OutcomeUnknown
-	}
-	o.cite(owners)
-	o.corroborate(all, owners)
-	outcome := owners[0].outcome
-	if hidden != "" && hidden != outcome || slices.ContainsFunc(owners, func(t transaction) bool { return t.outcome != outcome }) {
-		if !live {
-			o.note("Several transactions share epoch %d (transaction version 1), and not all have the same outcome. Any of them can have written the open records.", epoch)
+	case c.hidden == lag.OutcomeUnknown:
+		if !o.unread {
+			o.note("Coordinator's log: the records of epoch %d in %s are compacted.", o.ProducerEpoch, o.Source)
 		}
-		return lag.OutcomeUnknown
+		d.reason = lag.OutcomeCompacted
+		return d
+	case !slices.ContainsFunc(c.owners, func(t transaction) bool { return t.Added }):
+		o.note("Coordinator's log: %s has no transaction of epoch %d that added this partition and lacks its marker.", o.Source, o.ProducerEpoch)
+		d.reason = lag.OutcomeAmbiguous
+		return d
 	}
-	return outcome
+	o.cite(c.owners)
+	if !o.corroborate(all, c.owners) {
+		d.reason = lag.OutcomeContradictory
+		return d
+	}
+	d.outcome = c.agreed(len(c.owners))
+	if d.outcome != lag.OutcomeUnknown {
+		return d
+	}
+	d.firstCommitted = c.ofFirst > 0 && c.agreed(c.ofFirst) == lag.OutcomeCommitted
+	if d.firstCommitted && o.First.Only {
+		o.note("The only open batch directly follows the producer's earlier transactions in one leader epoch, so it belongs to the committed transaction.")
+		d.outcome = lag.OutcomeCommitted
+		return d
+	}
+	d.reason = lag.OutcomeUnfinished
+	if !d.live {
+		d.reason = lag.OutcomeAmbiguous
+		o.note("Several transactions share epoch %d (transaction version 1), and not all have the same outcome. Any of them can have written open records.", o.ProducerEpoch)
+	}
+	if c.onlyLateWriteDiffers() {
+		o.note("Not proof: the records are committed, unless one is a late write of an aborted transaction before the previous marker. Kafka would have written a COMMIT marker.")
+	}
+	return d
 }
 
 func inEpoch(all []transaction, epoch int16) []transaction {
@@ -105,72 +72,109 @@ func inEpoch(all []transaction, epoch int16) []transaction {
 
 // ownsEpoch reports whether an epoch had a single transaction, which ended it. That is
 // the rule under version 2. It needs neither the previous marker nor a clock.
-func (o *observations) ownsEpoch(txns []transaction, epoch int16) bool {
-	return o.history.covers(epoch) && len(txns) == 1 && txns[0].epoch > epoch
+func (o *observations) ownsEpoch(txns []transaction) bool {
+	return history(o.History).covers(o.ProducerEpoch) && len(txns) == 1 && txns[0].ProducerEpoch > o.ProducerEpoch
 }
 
 // needsPrevious reports whether the previous marker can change the decision.
 func (o *observations) needsPrevious() bool {
-	all := o.history.transactions()
-	return slices.ContainsFunc(o.epochs, func(epoch int16) bool {
-		txns := inEpoch(all, epoch)
-		return len(txns) > 0 && !o.ownsEpoch(txns, epoch)
-	})
+	txns := inEpoch(history(o.History).transactions(), o.ProducerEpoch)
+	return len(txns) > 0 && !o.ownsEpoch(txns)
 }
 
-// possibleOwners returns the transactions of an epoch that can have written after the
-// previous marker. hidden is the outcome of those that the history lacks, or empty if
-// none of them can have.
-func (o *observations) possibleOwners(txns []transaction, epoch int16, horizonMs int64) (owners []transaction, hidden lag.Outcome) {
-	if o.ownsEpoch(txns, epoch) {
-		return txns, ""
+// ownership is the transactions that can have written an epoch's open records.
+type ownership struct {
+	owners []transaction // oldest first
+	// hidden is the outcome of those that the history lacks, or empty if none of them can have.
+	hidden lag.Outcome
+	// late counts the leading owners that can only have written after their own ABORT marker.
+	late int
+	// ofFirst counts the leading owners that can have written the first batch, or is 0 if all can.
+	ofFirst int
+	suspect bool
+}
+
+// agreed returns the outcome that the hidden transactions and the first n owners share.
+func (c ownership) agreed(n int) lag.Outcome {
+	outcome := c.owners[0].outcome
+	if c.hidden != "" && c.hidden != outcome || slices.ContainsFunc(c.owners[:n], func(t transaction) bool { return t.outcome != outcome }) {
+		return lag.OutcomeUnknown
 	}
-	covered := o.history.covers(epoch)
-	m, found := o.previous.Get()
-	if !found {
-		m = marker{epoch: epoch, writtenMs: math.MinInt64 / 2}
-	} else if m.epoch < epoch {
-		m = noMarker
+	return outcome
+}
+
+func (c ownership) onlyLateWriteDiffers() bool {
+	rest := c.owners[c.late:]
+	return len(rest) > 0 && !slices.ContainsFunc(rest, func(t transaction) bool { return t.outcome != lag.OutcomeCommitted })
+}
+
+// possibleOwners returns the transactions of the epoch that can have written after the previous
+// marker.
+func (o *observations) possibleOwners(txns []transaction, h horizon) ownership {
+	if o.ownsEpoch(txns) {
+		return ownership{owners: txns}
+	}
+	m := o.Previous
+	unmarked := o.None || m != nil && m.ProducerEpoch < o.ProducerEpoch // no transaction of the epoch has a marker
+	a := alignment{skew: anySkew}
+	if unmarked {
+		m = nil
+	} else if m != nil {
+		a = o.align(txns, h)
 	}
 	// A transaction commits only after its writes. An aborted one can write late, but
 	// not after the producer's next COMMIT marker.
-	before := m.writtenMs - maxSkewMs
+	lateWrites := m == nil || m.Type == logread.Abort
+	var c ownership
 	switch {
-	case covered:
-	case horizonMs > before:
-		hidden = lag.OutcomeUnknown
-	case m.outcome != lag.OutcomeCommitted:
-		hidden = lag.OutcomeAborted
+	case history(o.History).covers(o.ProducerEpoch):
+	case m == nil, a.ended == 0 && h.decidedMs > m.WrittenMs-maxSkewMs:
+		c.hidden = lag.OutcomeUnknown
+	case lateWrites:
+		c.hidden = lag.OutcomeAborted
 	}
-	if covered && m.outcome == lag.OutcomeCommitted {
-		txns = txns[o.earliestEndedBy(m, txns)+1:]
-	}
-	lost := false
-	for _, t := range txns {
-		switch {
-		case t.complete && t.updatedMs <= before && (t.outcome == lag.OutcomeCommitted || m.outcome == lag.OutcomeCommitted):
-		case t.lists(o.partition):
-			owners = append(owners, t)
-			lost = lost || found && t.updatedMs > m.writtenMs+maxSkewMs
-		case !lost: // the hang can come from a write without AddPartitionsToTxn
-			owners = append(owners, t)
+	follows := func(r *proof.State) bool { return unmarked || m != nil && r != nil && a.follows(r, m) }
+	lost := func(t transaction) bool { return t.Added && (follows(t.addition) || follows(&t.State)) }
+	// A broker without partition verification accepts a write from a transaction that has not
+	// added the partition. It is ruled out once a marker is certainly lost. If none is, such
+	// a write may itself be the hang, whatever the brokers' settings are today.
+	unadded := !o.Verified || !slices.ContainsFunc(txns, lost)
+	for i, t := range txns {
+		ended := i < a.ended || m != nil && t.complete() && t.UpdatedMs <= m.WrittenMs-maxSkewMs
+		if ended && (t.outcome == lag.OutcomeCommitted || !lateWrites) || !t.Added && !unadded {
+			continue
+		}
+		c.owners = append(c.owners, t)
+		if ended {
+			c.late = len(c.owners)
+		}
+		unadded = unadded && !lost(t)
+		if !t.Added || t.outcome != lag.OutcomeCommitted {
+			continue
+		}
+		c.suspect = c.suspect || lost(t) || m != nil && o.leaderChanged && t.UpdatedMs > m.WrittenMs
+		if c.ofFirst == 0 && follows(t.addition) && o.unbroken() {
+			c.ofFirst = len(c.owners)
 		}
 	}
-	return owners, hidden
+	return c
 }
 
-// earliestEndedBy returns the index of the first of an epoch's transactions that a
-// COMMIT marker of that epoch can belong to. It returns -1 if the marker can be older
-// than all of them, like the one whose epoch bump began the epoch.
-func (o *observations) earliestEndedBy(m marker, txns []transaction) int {
-	if slices.ContainsFunc(o.history, func(r stateRecord) bool {
-		return r.epoch == m.epoch && r.version2 && outcomeOf(r.state) == lag.OutcomeCommitted
-	}) {
-		return -1
+// unbroken reports whether the leader epoch is the same from the previous marker, or from
+// the partition's creation, to the first open batch. No election has then removed records or
+// lost a marker in between, so the batch is no later than the first write of the next
+// committed transaction.
+//
+// Further batches of that leader epoch prove nothing. A leader that is paused or cut off from
+// the controller still appends in its old epoch after the coordinator has skipped it.
+func (o *observations) unbroken() bool {
+	switch {
+	case o.First == nil:
+		return false
+	case o.Previous != nil:
+		return o.Previous.LeaderEpoch == o.Runs[0].LeaderEpoch
 	}
-	return slices.IndexFunc(txns, func(t transaction) bool {
-		return t.outcome == lag.OutcomeCommitted && t.epoch == m.epoch && t.lists(o.partition) && t.updatedMs <= m.writtenMs
-	})
+	return o.Runs[0].LeaderEpoch == 0 && o.First.FirstSequence == 0
 }
 
 // cite notes the latest transaction of each outcome.
@@ -180,92 +184,42 @@ func (o *observations) cite(txns []transaction) {
 			continue
 		}
 		end := "and the matching Complete record"
-		if !t.complete {
+		if !t.complete() {
 			end = "but no Complete record yet"
 		} else if t.outcome == lag.OutcomeUnknown {
 			end = "but a Complete record that contradicts it"
 		}
 		o.note("Coordinator's log: %s has %s at offset %d for records of epoch %d (%s), %s.",
-			o.source, t.state, t.offset, t.dataEpoch, instant(t.updatedMs), end)
+			o.Source, t.State.State, t.Offset, t.dataEpoch, instant(t.UpdatedMs), end)
 	}
 }
 
-// corroborate compares the last transaction that added the partition with its marker
-// in another partition. A contradiction makes its outcome unknown.
-func (o *observations) corroborate(all, owners []transaction) {
+// corroborate compares the last owner that added the partition with its marker in another
+// partition, and reports whether they agree.
+func (o *observations) corroborate(all, owners []transaction) bool {
 	var t *transaction
 	for i := range owners {
-		if owners[i].lists(o.partition) {
+		if owners[i].Added {
 			t = &owners[i]
 		}
 	}
-	if outcomeOf(t.state) == lag.OutcomeUnknown {
-		return
+	if t.decision() == lag.OutcomeUnknown {
+		return true
 	}
-	others := slices.DeleteFunc(slices.Clone(t.partitions), func(tp logread.TopicPartition) bool { return tp == o.partition })
-	var failure error
-	for _, tp := range others {
-		if !o.identifies(all, *t, tp) {
-			continue
-		}
-		switch m, err := o.markerIn(tp, *t); {
-		case err != nil:
-			failure = err
-		case m == noMarker:
-		case m.outcome != outcomeOf(t.state):
-			t.outcome = lag.OutcomeUnknown
-			o.note("Other partitions: %s has the transaction's %s marker at offset %d, which contradicts the coordinator's log.", tp, markerType(m.outcome), m.offset)
-			return
-		default:
-			if !t.complete && t.epoch > t.dataEpoch {
-				t.outcome = m.outcome // the marker shows that the Prepare record took effect
-			}
-			o.note("Other partitions: %s has the transaction's %s marker at offset %d.", tp, markerType(m.outcome), m.offset)
-			return
-		}
+	if o.elsewhere != nil {
+		o.Elsewhere = o.searchElsewhere(all, *t)
 	}
-	switch {
-	case len(others) == 0:
-		o.note("Other partitions: the transaction wrote to no other partition.")
-	case failure != nil:
-		o.note("Other partitions: not all of %s could be read: %v.", partitionList(others), failure)
-	default:
-		o.note("Other partitions: no marker in %s provably belongs to the transaction.", partitionList(others))
+	if o.Elsewhere == nil || o.Elsewhere.StateOffset != t.Offset {
+		return true
 	}
-}
-
-// identifies reports whether t is the only transaction that can have written a marker
-// with its epoch to a partition. Older transactions matter unless t bumped the epoch.
-func (o *observations) identifies(all []transaction, t transaction, tp logread.TopicPartition) bool {
-	return (t.epoch > t.dataEpoch || o.history.covers(t.dataEpoch)) && !slices.ContainsFunc(all, func(other transaction) bool {
-		return other.offset != t.offset && other.epoch == t.epoch && other.lists(tp)
-	})
-}
-
-// markerType returns the marker of a known outcome.
-func markerType(outcome lag.Outcome) logread.Marker {
-	if outcome == lag.OutcomeCommitted {
-		return logread.Commit
+	partition, m := o.Elsewhere.Partition, o.Elsewhere.Marker
+	if markerOutcome(m) != t.decision() {
+		o.note("Other partitions: %s has the transaction's %s marker at offset %d, which contradicts the coordinator's log.", partition, m.Type, m.Offset)
+		return false
 	}
-	return logread.Abort
-}
-
-// instant prints a time in milliseconds.
-type instant int64
-
-func (ms instant) String() string { return time.UnixMilli(int64(ms)).UTC().Format(time.RFC3339) }
-
-// partitionList prints the first few partitions.
-type partitionList []logread.TopicPartition
-
-func (list partitionList) String() string {
-	const most = 5
-	text := list[0].String()
-	for _, tp := range list[1:min(len(list), most)] {
-		text += ", " + tp.String()
+	if !t.complete() && t.ProducerEpoch > t.dataEpoch {
+		t.outcome = t.decision() // the marker shows that the Prepare record took effect
 	}
-	if len(list) > most {
-		text += fmt.Sprintf(" and %d more", len(list)-most)
-	}
-	return text
+	o.note("Other partitions: %s has the transaction's %s marker at offset %d.", partition, m.Type, m.Offset)
+	return true
 }

@@ -13,107 +13,99 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"math"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Subject is a producer's open records in one partition.
 type Subject struct {
 	Partition logread.TopicPartition
 	Producer  logread.Producer
-	// TransactionalID is empty if unknown. Gather sets it if the log has it.
+	// TransactionalID is empty if unknown. Gather sets it if the evidence has it.
 	TransactionalID string
 	// RecordEpochs are the epochs of the records, ascending. Gather reads them if nil.
 	RecordEpochs []int16
+	// Kept is proof from earlier. Gather uses what it has on these records.
+	Kept *proof.Set
+	// Limits bound the reads. The zero value reads as far as necessary.
+	Limits Limits
 
 	Result
+	// Proof is the evidence behind the result, or nil if there is none.
+	Proof *proof.Proof
 	// Deleted reports that retention has deleted all the records.
 	Deleted bool
-	// Bumped reports that the log shows a completed epoch bump after the records.
-	Bumped bool
 	// Err is the failure that made the outcome unknown, if another attempt may succeed.
 	Err error
+
+	presumedLive bool // a sweep did not find it hanging
+}
+
+// Limits bound the cost of the evidence. Zero means no limit.
+type Limits struct {
+	// Scan limits each scan of a partition.
+	Scan logread.Budget
+	// States limits the records of __transaction_state that one scan holds in memory.
+	States int
+}
+
+// Bounded are the limits of serve and diagnose. A scan covers more than two segments of
+// __transaction_state, and the records take about 10 MiB.
+var Bounded = Limits{Scan: 256 << 20, States: 50_000}
+
+func (l Limits) budget() *logread.Budget { return new(cmp.Or(l.Scan, math.MaxInt64)) }
+
+// Key identifies the subject's proof.
+func (s *Subject) Key() proof.Key {
+	return proof.Key{Topic: s.Partition.Topic, Partition: s.Partition.Number, ProducerID: s.Producer.ProducerID, StartOffset: s.Producer.CurrentTxnStartOffset}
 }
 
 // Gather reads the evidence on the subjects. A failed read makes only the affected
 // outcomes unknown.
 func Gather(ctx context.Context, cluster *logread.Cluster, subjects []*Subject) {
+	shared := &session{cluster: cluster, markers: make(markerCache)}
 	searches := make(map[int64]*search)
-	partitions := make(map[*Subject]*logread.Partition)
+	var inquiries []*inquiry
 	for _, s := range subjects {
-		p, err := cluster.Partition(ctx, s.Partition)
-		if err == nil && s.RecordEpochs == nil {
-			s.RecordEpochs, err = openEpochs(ctx, p, s.Producer)
-		}
-		switch {
-		case err != nil:
-			s.fail(err)
-		case len(s.RecordEpochs) == 0:
-			s.Deleted, s.Incomplete = true, true
-			s.note("Retention has deleted all open records, so no marker affects any record.")
-		default:
-			partitions[s] = p
-			if known := searches[s.Producer.ProducerID]; known == nil || known.epoch > s.RecordEpochs[0] {
-				searches[s.Producer.ProducerID] = &search{epoch: s.RecordEpochs[0], id: s.TransactionalID}
-			}
+		q := &inquiry{Subject: s, session: shared}
+		if q.readPartition(ctx) {
+			inquiries = append(inquiries, q)
+			searches[s.Producer.ProducerID] = q.widen(searches[s.Producer.ProducerID])
 		}
 	}
-	readHistories(ctx, cluster, searches)
-	markers := make(markerCache)
-	for _, s := range subjects {
-		if p := partitions[s]; p != nil {
-			if err := s.conclude(ctx, cluster, p, searches[s.Producer.ProducerID], markers); err != nil {
-				s.fail(err)
-			}
-		}
+	if len(inquiries) > 0 {
+		readHistories(ctx, cluster, searches, inquiries[0].Limits)
+	}
+	for _, q := range inquiries {
+		q.conclude(ctx, searches[q.Producer.ProducerID])
 	}
 }
 
 func (s *Subject) note(format string, a ...any) { s.Facts = append(s.Facts, fmt.Sprintf(format, a...)) }
 
-// fail makes the outcome unknown. A missing ACL and a read limit are lasting.
+// fail records a read that failed or stopped early, and so left the outcome unknown. A
+// missing ACL and a read limit are lasting.
 func (s *Subject) fail(err error) {
-	if s.Incomplete = true; !errors.Is(err, logread.ErrNoAccess) && !errors.Is(err, logread.ErrBudget) {
-		s.Err = err
+	text := strings.TrimSuffix(err.Error(), ".")
+	s.Incomplete = true
+	switch {
+	case errors.Is(err, logread.ErrNoAccess):
+		s.Reason = lag.OutcomeNotAuthorized
+		s.note("The evidence could not be read: %s.", text)
+	case errors.Is(err, logread.ErrBudget):
+		s.Reason = lag.OutcomeStoppedEarly
+		s.note("The reads stopped early: %s. The repair command has no such limit.", text)
+	case errors.Is(err, context.DeadlineExceeded):
+		s.Reason, s.Err = lag.OutcomeStoppedEarly, err
+		s.note("The reads stopped early: %s. The repair command has no overall time limit.", text)
+	default:
+		s.Reason, s.Err = lag.OutcomeReadFailed, err
+		s.note("The evidence could not be read: %s.", text)
 	}
-	s.note("The evidence could not be read: %s.", strings.TrimSuffix(err.Error(), "."))
-}
-
-// maxMarkerSearches limits the other partitions that are read for one subject.
-const maxMarkerSearches = 64
-
-// conclude decides on a subject, given the result of its search in the coordinator's log.
-func (s *Subject) conclude(ctx context.Context, cluster *logread.Cluster, p *logread.Partition, found *search, markers markerCache) (err error) {
-	if s.TransactionalID = cmp.Or(s.TransactionalID, found.id); found.err != nil {
-		return found.err
-	}
-	if found.source == "" {
-		s.Incomplete = true
-		s.note("Coordinator's log: %s has no record of producer %d within the read limit.", stateTopic, s.Producer.ProducerID)
-		return nil
-	}
-	o := observations{partition: s.Partition, epochs: s.RecordEpochs, history: found.history, source: found.source, note: s.note}
-	if o.needsPrevious() {
-		if o.previous, err = previousMarker(ctx, p, s.Producer); err != nil {
-			return err
-		}
-	}
-	searched := 0
-	o.markerIn = func(tp logread.TopicPartition, t transaction) (marker, error) {
-		if searched++; searched > maxMarkerSearches {
-			return noMarker, logread.ErrBudget
-		}
-		return markers.find(ctx, cluster, markerQuery{tp, s.Producer.ProducerID, t.dataEpoch, t.epoch, t.updatedMs})
-	}
-	result := o.decide()
-	result.Facts = s.Facts
-	s.Result = result
-	s.Bumped = slices.ContainsFunc(o.history.transactions(), func(t transaction) bool {
-		return t.complete && int32(t.epoch) > s.Producer.ProducerEpoch
-	})
-	return nil
 }
 
 // AllPartitions returns every visible partition that transactions can write to.

@@ -3,36 +3,52 @@ package evidence
 import (
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 var full = flag.Bool("full", false, "check the full bounds of the model")
 
-// bound is a number of transactions, and the most events that a history of them has.
-type bound struct{ transactions, events int }
+// bound is a number of healthy and of further transactions, and the most events that a
+// history of them has.
+type bound struct{ healthy, transactions, events int }
 
-// clock gives the time between two steps of a history, and the leader's skew.
+// clock gives the time between two steps of a history, and the skew of the first leader
+// against the first coordinator.
 type clock struct{ stepMs, skewMs int64 }
 
 // The first clock makes timestamps useless. The others put the steps on both sides of
-// the allowance for skew.
-var clocks = []clock{{1, 0}, {1, -maxSkewMs}, {1, maxSkewMs}, {12_000, -maxSkewMs}, {12_000, maxSkewMs}, {100_000, 0}}
+// the allowances for skew and drift.
+var clocks = []clock{{1, 0}, {7, -maxSkewMs}, {7, maxSkewMs}, {12_000, -maxSkewMs}, {12_000, maxSkewMs}, {100_000, 0}}
+
+// Leaders and coordinators alternate between two brokers, whose clocks differ by the skew.
+func (c clock) ofLeader(b batch) int64 { return b.tick*c.stepMs + c.skewMs*int64(1-b.leader%2) }
+
+func (c clock) ofCoordinator(e entry, tick int64) int64 {
+	return tick*c.stepMs + c.skewMs*int64(e.coordinator%2)
+}
 
 var modelPartitions = [2]logread.TopicPartition{{Topic: "target"}, {Topic: "other"}}
 
 // view is what remains of a history after compaction and retention.
 type view struct {
-	id        int
-	compacted int     // state records removed
-	records   []batch // the retained open records
-	previous  *batch  // nil if there is none
-	forgotten bool    // retention has deleted the previous marker
-	elsewhere []batch // the other partition
-	clock     clock
+	moment
+	id               int
+	compacted        int // state records removed
+	deleted          int // offsets of the target removed
+	deletedElsewhere int
+	clock            clock
+}
+
+func (v view) String() string {
+	return fmt.Sprintf("producer %d, state records %d to %d, log starts %d and %d, clock %v", v.id, v.compacted, v.log, v.deleted, v.deletedElsewhere, v.clock)
 }
 
 // share counts the decided hangs among those whose records all have one outcome.
@@ -42,77 +58,144 @@ func (s share) String() string {
 	return fmt.Sprintf("%d of %d decided (%.1f%%)", s.decided, s.all, 100*float64(s.decided)/float64(max(1, s.all)))
 }
 
+// The classes of hangs.
+const (
+	intact2, intact1, intactMixed = "version 2, intact", "version 1, intact", "changed version, intact"
+	compacted, withProof          = "compacted", "compacted, with proof of any age"
+)
+
 type tally struct {
 	histories, decisions int
-	shares               map[string]*share
+	shares               map[string]share
+}
+
+func (c *tally) report(t *testing.T) {
+	t.Logf("%d histories with open records, %d decisions", c.histories, c.decisions)
+	for _, class := range []string{intact2, intact1, intactMixed, compacted, withProof} {
+		t.Logf("%s: %v", class, c.shares[class])
+	}
+	if s := c.shares[intact2]; 100*s.decided < 95*s.all {
+		t.Errorf("version 2 with intact logs: only %v", s)
+	}
 }
 
 func TestEveryHistory(t *testing.T) {
-	bounds := []bound{{1, 3}, {2, 1}, {3, 0}}
+	bounds := []bound{{0, 1, 2}, {0, 2, 1}, {0, 3, 0}, {3, 1, 0}}
 	if *full {
-		bounds = []bound{{1, 6}, {2, 3}, {3, 2}}
+		bounds = []bound{{0, 1, 5}, {0, 2, 3}, {0, 3, 1}, {3, 2, 1}}
 	}
 	for _, b := range bounds {
-		t.Run(fmt.Sprintf("%d transactions, %d events", b.transactions, b.events), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%d healthy and %d transactions, %d events", b.healthy, b.transactions, b.events), func(t *testing.T) {
 			t.Parallel()
-			counts := tally{shares: make(map[string]*share)}
+			counts := tally{shares: make(map[string]share)}
 			m := &model{chooser: &chooser{budget: b.events}}
 			for more := true; more; more = m.next() {
-				m.run(b.transactions)
-				if problem := counts.check(m); problem != "" {
+				m.run(b.healthy, b.transactions)
+				if problem := counts.check(m, clocks); problem != "" {
 					m.trace = []string{}
-					m.run(b.transactions)
+					m.run(b.healthy, b.transactions)
 					t.Fatalf("%s\n%s", problem, m)
 				}
 			}
-			t.Logf("%d histories with open records, %d decisions", counts.histories, counts.decisions)
-			for _, class := range []string{"version 2, intact", "version 1, intact", "changed version, intact", "compacted"} {
-				t.Logf("%s: %v", class, counts.shares[class])
-			}
-			if s := counts.shares["version 2, intact"]; 100*s.decided < 95*s.all {
-				t.Errorf("version 2 with intact logs: only %v", s)
-			}
+			counts.report(t)
 		})
 	}
 }
 
-// check judges a history at every point of compaction and retention.
-func (c *tally) check(m *model) (problem string) {
-	for id := 1; id <= m.memory.id; id++ {
-		open, previous := m.open(id)
+// Random histories are longer than enumerated ones can be, and have any number of events.
+func TestRandomHistories(t *testing.T) {
+	seeds := uint64(1500)
+	if *full {
+		seeds = 200_000
+	}
+	t.Parallel()
+	counts := tally{shares: make(map[string]share)}
+	for seed := range seeds {
+		random := rand.New(rand.NewPCG(seed, 0))
+		m := &model{chooser: &chooser{budget: 100, random: random, trace: []string{}}}
+		m.run(random.IntN(8), 1+random.IntN(6))
+		c := clock{stepMs: []int64{1, 7, 50, 1000, 12_000}[random.IntN(5)], skewMs: random.Int64N(2*maxSkewMs+1) - maxSkewMs}
+		if problem := counts.check(m, []clock{c}); problem != "" {
+			t.Fatalf("seed %d: %s\n%s", seed, problem, m)
+		}
+	}
+	counts.report(t)
+}
+
+// check judges a history at every point of compaction and retention, and with proof of every age.
+func (c *tally) check(m *model, clocks []clock) (problem string) {
+	for id := 1; id <= m.memory.id && m.assumed(); id++ {
+		open, previous := m.now().open(id)
 		if len(open) == 0 {
 			continue
 		}
 		c.histories++
-		relevant := clocks
-		if previous == nil {
-			relevant = clocks[:1] // only a previous marker has a time to compare
-		}
-		for i, clock := range relevant {
-			v := view{id: id, records: open, previous: previous, elsewhere: m.partitions[other], clock: clock}
-			h := m.history(v)
+		for i, clock := range clocks {
+			v := view{moment: m.now(), id: id, clock: clock}
+			seen := m.observe(v)
 			for v.compacted = range len(m.log) + 1 {
-				if problem = c.checkRetention(m, v, h, i == 0); problem != "" {
+				result, problem := c.judge(m, v, seen, nil)
+				if problem != "" {
 					return problem
 				}
+				if i == 0 {
+					c.count(m, v, result, "")
+				}
+			}
+			if previous < 0 {
+				break // only a previous marker has a time to compare
+			}
+		}
+		v := view{moment: m.now(), id: id, clock: clocks[len(clocks)/2]}
+		if problem = c.checkRetention(m, v, open); problem != "" {
+			return problem
+		}
+		if problem = c.checkProof(m, v); problem != "" {
+			return problem
+		}
+	}
+	return ""
+}
+
+func (c *tally) checkRetention(m *model, v view, open []int) string {
+	for v.deleted = 1; v.deleted <= open[len(open)-1]; v.deleted++ {
+		seen := m.observe(v)
+		for v.compacted = range len(m.log) + 1 {
+			if _, problem := c.judge(m, v, seen, nil); problem != "" {
+				return problem
 			}
 		}
 	}
 	return ""
 }
 
-func (c *tally) checkRetention(m *model, v view, h history, first bool) string {
-	result, problem := c.judge(m, v, h)
-	if problem != "" || !first {
-		return problem
-	}
-	c.count(m, v, result)
-	open := v.records
-	v.forgotten = v.previous != nil // the time no longer matters
-	for deleted := range open {
-		if v.records = open[deleted:]; deleted > 0 || v.forgotten {
-			if _, problem := c.judge(m, v, h); problem != "" {
-				return problem
+// checkProof takes proof at every moment, and decides with it at the end of the history. The
+// coordinator's log is then intact, or compacted to its last record. The proof goes through no
+// check of the start offset, so it can also be that of an earlier hang.
+func (c *tally) checkProof(m *model, v view) string {
+	seen := m.observe(v)
+	for _, at := range append(m.moments, m.now()) {
+		earlier := view{moment: at, id: v.id, clock: v.clock}
+		then := m.observe(earlier)
+		if len(then) == 0 {
+			continue
+		}
+		original, _ := decideView(earlier, then, nil)
+		var kept []proof.Epoch
+		for _, e := range original.keep {
+			kept = append(kept, trimmed(e))
+		}
+		for _, v.compacted = range []int{0, len(m.log) - 1} {
+			result, problem := c.judge(m, v, seen, kept)
+			if problem != "" {
+				return fmt.Sprintf("with proof of %v: %s", earlier, problem)
+			}
+			if v.compacted == 0 {
+				continue
+			}
+			c.count(m, v, result, withProof)
+			if current := at.log == len(m.log) && slices.Equal(at.partitions[target], m.partitions[target]); current && result.Outcome() != original.Outcome() {
+				return fmt.Sprintf("current proof gives %s instead of %s in %v", result.Outcome(), original.Outcome(), v)
 			}
 		}
 	}
@@ -121,105 +204,167 @@ func (c *tally) checkRetention(m *model, v view, h history, first bool) string {
 
 // judge runs the decision and compares it with the truth. If the other partition was
 // read, it repeats that for each point of its retention.
-func (c *tally) judge(m *model, v view, h history) (Result, string) {
+func (c *tally) judge(m *model, v view, seen []observations, kept []proof.Epoch) (Result, string) {
 	c.decisions++
-	result, witness := decideView(v, h)
-	for _, r := range v.records {
-		if got := result.Epochs[r.epoch]; got != lag.OutcomeUnknown && got != m.outcomes[r.txn] {
-			return result, fmt.Sprintf("a record of transaction %d is called %s in %+v", r.txn, got, v)
+	result, witness := decideView(v, seen, kept)
+	open, _ := v.open(v.id)
+	has := make(map[lag.Outcome]bool, 3)
+	for _, offset := range open {
+		r := v.partitions[target][offset]
+		if offset < v.deleted {
+			continue
+		}
+		has[m.outcomes[r.txn]] = true
+		if got := result.OutcomeAt(r.epoch, int64(offset)); got != lag.OutcomeUnknown && got != m.outcomes[r.txn] {
+			return result, fmt.Sprintf("a record of transaction %d is called %s in %v", r.txn, got, v)
+		}
+		if got := result.Outcome(); got != lag.OutcomeUnknown && got != m.outcomes[r.txn] {
+			return result, fmt.Sprintf("the hang is called %s, despite transaction %d, in %v", got, r.txn, v)
 		}
 		if result.Ended && r.txn >= m.completed {
-			return result, fmt.Sprintf("transaction %d is called complete in %+v", r.txn, v)
+			return result, fmt.Sprintf("transaction %d is called complete in %v", r.txn, v)
 		}
 	}
-	has := func(o lag.Outcome) bool {
-		return slices.ContainsFunc(v.records, func(r batch) bool { return m.outcomes[r.txn] == o })
+	if result.Committed && !has[lag.OutcomeCommitted] || result.Aborted && !has[lag.OutcomeAborted] {
+		return result, fmt.Sprintf("no record has the outcome of %+v in %v", result.Evidence, v)
 	}
-	if result.Merged() && !(has(lag.OutcomeCommitted) && has(lag.OutcomeAborted)) {
-		return result, fmt.Sprintf("the records are called merged in %+v", v)
+	if result.Reason == lag.OutcomeContradictory && kept != nil {
+		if alone, _ := decideView(v, seen, nil); alone.Reason != lag.OutcomeContradictory && witness < 0 && !slices.ContainsFunc(kept, func(e proof.Epoch) bool { return e.Elsewhere != nil }) {
+			return result, fmt.Sprintf("true proof is called contradictory in %v", v)
+		}
 	}
 	if witness >= 0 { // deleting less changes nothing
-		v.elsewhere = v.elsewhere[witness:]
-		if _, problem := c.judge(m, v, h); problem != "" {
+		v.deletedElsewhere = witness
+		if _, problem := c.judge(m, v, seen, kept); problem != "" {
 			return result, problem
 		}
 	}
 	return result, ""
 }
 
-func (c *tally) count(m *model, v view, result Result) {
-	if slices.ContainsFunc(v.records, func(r batch) bool {
-		return r.txn >= m.completed || m.outcomes[r.txn] != m.outcomes[v.records[0].txn]
+func (c *tally) count(m *model, v view, result Result, class string) {
+	open, _ := v.open(v.id)
+	if slices.ContainsFunc(open, func(offset int) bool {
+		txn := v.partitions[target][offset].txn
+		return txn >= m.completed || m.outcomes[txn] != m.outcomes[v.partitions[target][open[0]].txn]
 	}) {
 		return
 	}
-	class := "version 1, intact"
 	switch {
+	case class != "":
 	case v.compacted > 0:
-		class = "compacted"
+		class = compacted
 	case m.mixed:
-		class = "changed version, intact"
+		class = intactMixed
 	case m.protocol == version2:
-		class = "version 2, intact"
+		class = intact2
+	default:
+		class = intact1
 	}
-	if c.shares[class] == nil {
-		c.shares[class] = &share{}
+	s := c.shares[class]
+	s.all++
+	if result.Outcome() != lag.OutcomeUnknown {
+		s.decided++
 	}
-	if c.shares[class].all++; result.Outcome() != lag.OutcomeUnknown {
-		c.shares[class].decided++
-	}
+	c.shares[class] = s
 }
 
 // history returns the producer's state records, as a scan of the whole log would.
 func (m *model) history(v view) history {
-	h := make(history, 0, len(m.log))
-	for offset, e := range m.log {
+	h := make(history, 0, v.log)
+	for offset, e := range m.log[:v.log] {
 		if e.id != v.id && e.previousID != v.id {
 			continue
 		}
-		r := stateRecord{offset: int64(offset), epoch: e.epoch, state: e.state, updatedMs: e.tick * v.clock.stepMs, version2: e.version2, rotated: e.id != v.id}
+		r := proof.State{
+			Offset: int64(offset), CoordinatorEpoch: e.coordinator, ProducerEpoch: e.epoch, State: e.state, Added: e.partitions[target],
+			UpdatedMs: v.clock.ofCoordinator(e, e.computed), AppendedMs: v.clock.ofCoordinator(e, e.tick), Version2: e.version2, Rotated: e.id != v.id,
+		}
 		switch e.partitions {
 		case [2]bool{true, true}:
-			r.partitions = modelPartitions[:]
+			r.Partitions = modelPartitions[:]
 		case [2]bool{true, false}:
-			r.partitions = modelPartitions[:1]
+			r.Partitions = modelPartitions[:1]
 		case [2]bool{false, true}:
-			r.partitions = modelPartitions[1:]
+			r.Partitions = modelPartitions[1:]
 		}
 		h = append(h, r)
 	}
 	return h
 }
 
+// batchAt returns a batch of a partition as a Fetch would.
+func (v view) batchAt(partition, offset int) *logread.Batch {
+	b := v.partitions[partition][offset]
+	read := &logread.Batch{RecordBatch: kmsg.RecordBatch{
+		FirstOffset: int64(offset), PartitionLeaderEpoch: b.leader, ProducerID: int64(b.id), ProducerEpoch: b.epoch, FirstSequence: b.sequence, MaxTimestamp: 1,
+	}}
+	if b.marker != "" {
+		const controlBit = 0x20
+		read.Attributes, read.MaxTimestamp, read.CoordinatorEpoch, read.Marker = controlBit, v.clock.ofLeader(b), b.coordinator, logread.Abort
+	}
+	if b.marker == lag.OutcomeCommitted {
+		read.Marker = logread.Commit
+	}
+	return read
+}
+
+// observe reads the target with the production code, for each epoch of the open records.
+func (m *model) observe(v view) (seen []observations) {
+	open, previous := v.open(v.id)
+	if len(open) == 0 {
+		return nil
+	}
+	last := v.batchAt(target, open[len(open)-1])
+	records := openRecords{producer: logread.Producer{
+		ProducerEpoch: int32(last.ProducerEpoch), LastSequence: last.LastSequence(), LastTimestamp: last.MaxTimestamp, CurrentTxnStartOffset: int64(open[0]),
+	}}
+	for _, offset := range open {
+		if offset >= v.deleted && !records.add(v.batchAt(target, offset)) {
+			break
+		}
+	}
+	markers := proof.Markers{None: previous < 0}
+	if previous >= v.deleted {
+		markers.Previous = markerOf(v.batchAt(target, previous))
+		t := trail{producer: int64(v.id), previous: markers.Previous}
+		for offset := previous; offset >= v.deleted && t.add(v.batchAt(target, offset)); offset-- {
+		}
+		markers.Recent = t.recent
+	}
+	h := m.history(v)
+	for _, r := range records.epochs {
+		seen = append(seen, observations{Epoch: proof.Epoch{Records: r, Markers: markers, Verified: !m.unadded, History: h}})
+	}
+	return seen
+}
+
 // decideView runs the production decision. witness is the index of the marker that it
 // found in the other partition, or -1.
-func decideView(v view, h history) (result Result, witness int) {
-	for len(h) > 0 && h[0].offset < int64(v.compacted) {
-		h = h[1:]
-	}
+func decideView(v view, seen []observations, kept []proof.Epoch) (result Result, witness int) {
 	witness = -1
-	o := observations{partition: modelPartitions[target], history: h, previous: lag.Known(noMarker), note: func(string, ...any) {}}
-	for _, r := range v.records {
-		o.epochs = slices.Compact(append(o.epochs, r.epoch))
-	}
-	if v.forgotten {
-		o.previous = lag.Optional[marker]{}
-	} else if b := v.previous; b != nil {
-		o.previous = lag.Known(marker{epoch: b.epoch, outcome: b.marker, writtenMs: b.tick*v.clock.stepMs + v.clock.skewMs})
-	}
-	o.markerIn = func(_ logread.TopicPartition, t transaction) (marker, error) {
+	search := &elsewhere{partition: modelPartitions[target], markerIn: func(_ logread.TopicPartition, t transaction) (*proof.Marker, error) {
 		var last *batch
-		for i, b := range v.elsewhere {
+		for i := v.deletedElsewhere; i < len(v.partitions[other]); i++ {
+			b := &v.partitions[other][i]
 			if b.id != v.id {
 				continue
 			}
-			if b.marker != "" && b.epoch == t.epoch && last != nil && last.marker == "" && last.epoch == t.dataEpoch {
+			if b.marker != "" && b.epoch == t.ProducerEpoch && last != nil && last.marker == "" && last.epoch == t.dataEpoch {
 				witness = i
-				return marker{offset: int64(i), epoch: b.epoch, outcome: b.marker}, nil
+				return markerOf(v.batchAt(other, i)), nil
 			}
-			last = &v.elsewhere[i]
+			last = b
 		}
-		return noMarker, nil
+		return nil, nil
+	}}
+	seen = slices.Clone(seen)
+	for i := range seen {
+		o := &seen[i]
+		for len(o.History) > 0 && o.History[0].Offset < int64(v.compacted) {
+			o.History = o.History[1:]
+		}
+		o.elsewhere = search
 	}
-	return o.decide(), witness
+	return conclude(seen, kept), witness
 }

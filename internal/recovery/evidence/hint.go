@@ -14,8 +14,10 @@ const maxHintSearches = 8
 // addHints helps an operator with unknown outcomes. It names the producer's other
 // partitions, and a marker there that ends records of the same epoch with an epoch bump.
 // Such a marker is no proof: the epoch may have had earlier transactions.
-func addHints(ctx context.Context, cluster *logread.Cluster, subjects []*Subject) {
-	subjects = slices.DeleteFunc(slices.Clone(subjects), func(s *Subject) bool { return !s.Incomplete || s.Live || s.Deleted || s.Err != nil })
+func addHints(ctx context.Context, cluster *logread.Cluster, open []*Open) {
+	subjects := slices.DeleteFunc(slices.Clone(open), func(o *Open) bool {
+		return o.presumedLive || !o.MayHang() || !o.Incomplete || o.Live || o.Deleted || o.Err != nil
+	})
 	if len(subjects) == 0 {
 		return
 	}
@@ -35,9 +37,9 @@ func addHints(ctx context.Context, cluster *logread.Cluster, subjects []*Subject
 			continue
 		}
 		for _, tp := range others[:min(len(others), maxHintSearches)] {
-			if m, _ := markers.find(ctx, cluster, markerQuery{tp, id, epoch, epoch + 1, s.Producer.LastTimestamp}); m != noMarker {
+			if m, _ := markers.find(ctx, cluster, markerQuery{tp, id, epoch, epoch + 1, s.Producer.LastTimestamp}); m != nil {
 				s.note("Not proof: %s has a %s marker at offset %d for records of epoch %d. It is this transaction's only if the producer used transaction version 2 throughout that epoch.",
-					tp, markerType(m.outcome), m.offset, epoch)
+					tp, m.Type, m.Offset, epoch)
 				break
 			}
 		}

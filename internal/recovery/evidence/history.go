@@ -6,39 +6,36 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// stateRecord is one of the producer's records in __transaction_state.
-type stateRecord struct {
-	offset     int64
-	epoch      int16
-	state      kmsg.TransactionState
-	updatedMs  int64 // by the coordinator's clock
-	partitions []logread.TopicPartition
-	version2   bool // it was written under transaction version 2
-	rotated    bool // it replaces the producer ID, so its epoch is that of the new one
-}
-
 // history is the producer's most recent state records, oldest first and without
 // gaps. Compaction and the read limit only remove older records.
-type history []stateRecord
+type history []proof.State
 
 // transaction is one transaction reconstructed from a history.
 type transaction struct {
-	stateRecord             // its last Ongoing or Prepare record, whose epoch its markers carry
-	dataEpoch   int16       // the epoch of its records, or -1 if its start is compacted
-	complete    bool        // the log has its Complete record
-	outcome     lag.Outcome // unknown unless it is complete
+	proof.State              // its last Ongoing or Prepare record, whose epoch its markers carry
+	addition    *proof.State // its first Ongoing record with the partition, if the history has it
+	end         *proof.State // its Complete record, if the log has it
+	dataEpoch   int16        // the epoch of its records, or -1 if its start is compacted
+	outcome     lag.Outcome  // unknown unless it is complete
 }
 
-func (r stateRecord) lists(tp logread.TopicPartition) bool { return slices.Contains(r.partitions, tp) }
+func (t transaction) complete() bool { return t.end != nil }
 
-// precedes reports whether the record is older than every transaction of an epoch.
-func (r stateRecord) precedes(epoch int16) bool {
-	begins := r.state == kmsg.TransactionStateEmpty || r.version2 && r.state != kmsg.TransactionStateOngoing
-	return !r.rotated && (r.epoch < epoch || r.epoch == epoch && begins)
+// decision returns the outcome of its Prepare record, which may not have taken effect.
+func (t transaction) decision() lag.Outcome { return outcomeOf(t.State.State) }
+
+// precedes reports whether a record is older than every transaction of an epoch.
+func precedes(r proof.State, epoch int16) bool {
+	begins := r.State == kmsg.TransactionStateEmpty || r.Version2 && r.State != kmsg.TransactionStateOngoing
+	return !r.Rotated && (r.ProducerEpoch < epoch || r.ProducerEpoch == epoch && begins)
+}
+
+func isComplete(r proof.State) bool {
+	return r.State == kmsg.TransactionStateCompleteCommit || r.State == kmsg.TransactionStateCompleteAbort
 }
 
 func outcomeOf(state kmsg.TransactionState) lag.Outcome {
@@ -52,21 +49,32 @@ func outcomeOf(state kmsg.TransactionState) lag.Outcome {
 }
 
 // covers reports whether the history has every transaction of an epoch.
-func (h history) covers(epoch int16) bool { return len(h) > 0 && h[0].precedes(epoch) }
+func (h history) covers(epoch int16) bool { return len(h) > 0 && precedes(h[0], epoch) }
 
-// horizonMs returns a time by which every transaction was decided whose start the
-// history lacks. all are its transactions.
-func (h history) horizonMs(all []transaction) int64 {
-	if len(h) == 0 {
-		return math.MaxInt64
+// horizon is a time by which every transaction whose start a history lacks was decided, and
+// one by which its markers were written.
+type horizon struct{ decidedMs, markedMs int64 }
+
+// horizon returns the history's horizon. all are its transactions.
+func (h history) horizon(all []transaction) horizon {
+	const never = math.MaxInt64 / 2
+	switch {
+	case len(h) == 0:
+		return horizon{never, never}
+	case len(all) == 0 || all[0].dataEpoch >= 0:
+		return horizon{h[0].UpdatedMs, h[0].AppendedMs}
+	case all[0].complete():
+		return horizon{all[0].UpdatedMs, all[0].end.AppendedMs}
 	}
-	if len(all) > 0 && all[0].dataEpoch < 0 {
-		if !all[0].complete {
-			return math.MaxInt64
-		}
-		return all[0].updatedMs
-	}
-	return h[0].updatedMs
+	return horizon{never, never}
+}
+
+// bumpedPast reports whether the coordinator has completed an epoch bump after an epoch.
+func (h history) bumpedPast(epoch int16) bool {
+	return slices.ContainsFunc(h, func(r proof.State) bool {
+		// A client has the epoch of an Ongoing record, so the bump before it was applied.
+		return r.ProducerEpoch > epoch && (isComplete(r) || r.State == kmsg.TransactionStateOngoing)
+	}) || slices.ContainsFunc(h.transactions(), func(t transaction) bool { return t.complete() && t.ProducerEpoch > epoch })
 }
 
 // transactions replays the history as the coordinator's state machine applied it.
@@ -78,23 +86,31 @@ func (h history) horizonMs(all []transaction) int64 {
 func (h history) transactions() []transaction {
 	all := make([]transaction, 0, len(h)/3+1)
 	var open *transaction
-	for i, r := range h {
-		switch r.state {
+	for i := range h {
+		switch r := &h[i]; r.State {
 		case kmsg.TransactionStateOngoing:
-			open = &transaction{stateRecord: r, dataEpoch: r.epoch, outcome: lag.OutcomeUnknown}
+			next := transaction{State: *r, dataEpoch: r.ProducerEpoch, outcome: lag.OutcomeUnknown}
+			switch {
+			case open != nil && (open.Added || open.addition != nil):
+				next.addition = open.addition
+			case r.Added && i > 0: // otherwise an earlier addition may be compacted
+				next.addition = r
+			}
+			open = &next
 		case kmsg.TransactionStatePrepareCommit, kmsg.TransactionStatePrepareAbort:
 			if i == 0 {
 				open = &transaction{dataEpoch: -1, outcome: lag.OutcomeUnknown}
 			}
 			if open != nil { // otherwise it aborts an empty transaction
-				open.stateRecord = r
+				open.State = *r
 			}
 		case kmsg.TransactionStateCompleteCommit, kmsg.TransactionStateCompleteAbort:
 			if open == nil {
 				continue
 			}
-			if open.complete = true; outcomeOf(open.state) == outcomeOf(r.state) {
-				open.outcome = outcomeOf(r.state)
+			open.end = r
+			if open.decision() == outcomeOf(r.State) {
+				open.outcome = open.decision()
 			}
 			all, open = append(all, *open), nil
 		default:

@@ -3,6 +3,8 @@ package evidence
 import (
 	"fmt"
 	"math"
+	"math/rand/v2"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -34,16 +36,21 @@ type entry struct {
 	state                  kmsg.TransactionState
 	partitions             [2]bool
 	version2               bool
-	tick                   int64
+	// computed and tick are when the coordinator computed and appended it.
+	computed, tick int64
+	coordinator    int32 // its leader epoch
 }
 
 // batch is a record or a marker in a partition.
 type batch struct {
-	id     int
-	epoch  int16
-	marker lag.Outcome // empty for a record
-	txn    int         // of a record
-	tick   int64
+	id          int
+	epoch       int16
+	marker      lag.Outcome // empty for a record
+	txn         int         // of a record
+	sequence    int32       // of a record
+	tick        int64
+	leader      int32 // the leader epoch
+	coordinator int32 // the coordinator epoch of a marker
 }
 
 // chooser enumerates every sequence of choices with at most a number of events.
@@ -53,9 +60,14 @@ type chooser struct {
 	budget int
 	left   int
 	trace  []string // the events, if not nil
+	// random, if set, draws the choices instead.
+	random *rand.Rand
 }
 
 func (c *chooser) choose(n int) int {
+	if c.random != nil {
+		return c.random.IntN(n)
+	}
 	if c.at == len(c.path) {
 		c.path = append(c.path, struct{ taken, of int }{0, n})
 	}
@@ -65,7 +77,8 @@ func (c *chooser) choose(n int) int {
 
 // event returns one of the events, or "". Each costs one from the budget.
 func (c *chooser) event(names ...string) string {
-	if c.left == 0 {
+	const rarity = 12 // of an event in a random history
+	if c.left == 0 || c.random != nil && c.random.IntN(rarity) != 0 {
 		return ""
 	}
 	i := c.choose(len(names) + 1)
@@ -101,17 +114,40 @@ type model struct {
 	failedFence bool
 	fenced      bool // the client must initialize again
 
+	coordinator int32
+
 	partitions [2][]batch
-	markerLost bool          // the target's last one
-	inFlight   []batch       // late writes and markers for the target
-	outcomes   []lag.Outcome // of each transaction; unknown until the coordinator has applied one
-	completed  int           // the number of transactions with a Complete record
+	sent       map[[2]int]int32 // the next sequence number in the target, by producer ID and epoch
+	markerLost bool             // the target's last one
+	inFlight   []batch          // late writes and markers for the target
+	outcomes   []lag.Outcome    // of each transaction; unknown until the coordinator has applied one
+	completed  int              // the number of transactions with a Complete record
+
+	leader  int32 // the epoch in which the target's leader appends
+	deposed bool  // the controller has ended that epoch, and the leader does not know
+	// unwritten reports a commit that added the target without a write, and stale a marker that
+	// was lost without a visible leader change.
+	unwritten, stale bool
+	unadded          bool // a broker has accepted a write without AddPartitionsToTxn
+
+	healthy bool     // no event occurs and no marker is lost
+	moments []moment // at which proof can be taken
 }
 
-// run plays the current sequence of choices.
-func (m *model) run(transactions int) {
+// moment is the state of the logs at an earlier time.
+type moment struct {
+	log        int // the number of state records
+	partitions [2][]batch
+	leader     int32
+}
+
+func (m *model) now() moment { return moment{len(m.log), m.partitions, m.leader} }
+
+// run plays the current sequence of choices. The producer first completes some healthy
+// transactions, as a long-running one has.
+func (m *model) run(healthy, transactions int) {
 	m.at, m.left = 0, m.budget
-	*m = model{chooser: m.chooser, log: m.log[:0], partitions: [2][]batch{m.partitions[0][:0], m.partitions[1][:0]}, outcomes: m.outcomes[:0]}
+	*m = model{chooser: m.chooser, log: m.log[:0], outcomes: m.outcomes[:0], moments: m.moments[:0], sent: make(map[[2]int]int32)}
 	m.protocol = protocol(m.choose(3))
 	first := entry{id: 1}
 	switch m.event("last epoch", "second last epoch") {
@@ -122,22 +158,70 @@ func (m *model) run(transactions int) {
 	}
 	m.memory.id = first.id
 	m.append(first, true)
-	for i := range transactions {
-		m.transaction(i, i == transactions-1)
+	left := m.left
+	m.left, m.healthy = 0, true
+	for i := range healthy {
+		m.transaction(i, false)
 	}
+	m.left, m.healthy = left, false
+	for i := range transactions {
+		m.transaction(healthy+i, i == transactions-1)
+	}
+}
+
+// advance lets time pass. It is even in an enumerated history, which makes the transactions
+// as hard to tell apart as they can be.
+func (m *model) advance() int64 {
+	m.tick++
+	if m.random != nil && m.random.IntN(4) == 0 {
+		m.tick += m.random.Int64N(12)
+	}
+	return m.tick
 }
 
 // append writes a state record. One whose append times out stays in the log unapplied.
 func (m *model) append(e entry, applied bool) {
-	m.tick++
-	e.tick, e.previousID = m.tick, m.memory.id
-	if m.log = append(m.log, e); applied {
+	e.tick, e.previousID, e.coordinator = m.advance(), m.memory.id, m.coordinator
+	if e.state != kmsg.TransactionStateCompleteAbort && e.state != kmsg.TransactionStateCompleteCommit {
+		e.computed = e.tick // a Complete record is computed before the markers are sent
+	}
+	m.log = append(m.log, e)
+	if applied {
 		m.memory = e
 	}
 }
 
 // failOver loads the last record, whether or not it had been applied.
-func (m *model) failOver() { m.memory, m.failedFence = m.log[len(m.log)-1], false }
+func (m *model) failOver() {
+	m.memory, m.failedFence = m.log[len(m.log)-1], false
+	m.coordinator++
+	m.memory.computed = m.advance()
+}
+
+// elect starts the target's next leader epoch.
+func (m *model) elect() { m.leader, m.deposed = m.leader+1, false }
+
+// elections lets the target's leader change. An unclean election removes the end of its log.
+func (m *model) elections() {
+	switch m.event("election", "unclean election") {
+	case "election":
+		m.elect()
+	case "unclean election":
+		log := m.partitions[target]
+		keep := m.choose(len(log) + 1)
+		m.markerLost = m.markerLost || slices.ContainsFunc(log[keep:], func(b batch) bool { return b.marker != "" })
+		m.partitions[target] = slices.Clone(log[:keep])
+		m.elect()
+	}
+}
+
+// write returns the client's next batch for the target.
+func (m *model) write(record batch) batch {
+	key := [2]int{record.id, int(record.epoch)}
+	record.sequence = m.sent[key]
+	m.sent[key]++
+	return record
+}
 
 func (m *model) initialize(applied bool) {
 	e := entry{id: m.memory.id, epoch: m.memory.epoch + 1, version2: m.memory.version2}
@@ -161,8 +245,7 @@ func (m *model) deliver(partition int, b batch) {
 			return
 		}
 	}
-	m.tick++
-	b.tick = m.tick
+	b.tick, b.leader = m.advance(), m.leader
 	m.partitions[partition] = append(m.partitions[partition], b)
 	if partition == target && b.marker == lag.OutcomeCommitted {
 		// The documented assumption: no late write outlasts a COMMIT marker.
@@ -186,14 +269,16 @@ func (m *model) arrivals() {
 }
 
 // open returns a producer's records in the target that have no marker.
-func (m *model) open(id int) (records []batch, previous *batch) {
-	for i, b := range m.partitions[target] {
+// It returns offsets, and -1 if there is no previous marker.
+func (at moment) open(id int) (records []int, previous int) {
+	previous = -1
+	for i, b := range at.partitions[target] {
 		switch {
 		case b.id != id:
 		case b.marker != "":
-			records, previous = records[:0], &m.partitions[target][i]
+			records, previous = records[:0], i
 		default:
-			records = append(records, b)
+			records = append(records, i)
 		}
 	}
 	return records, previous
@@ -235,29 +320,46 @@ func (m *model) transaction(txn int, last bool) {
 	m.between()
 	m.outcomes = append(m.outcomes, lag.OutcomeUnknown)
 	record := batch{id: m.memory.id, epoch: m.memory.epoch, txn: txn}
-	shape := 1 + m.choose(3)
+	shape := 1 << target
+	if !m.healthy || m.random != nil {
+		shape = 1 + m.choose(3)
+	}
+	written := false
 	for partition := range 2 {
 		if shape&(1<<partition) == 0 {
 			continue
 		}
-		if m.add(partition, true); partition == target {
-			m.arrivals()
+		m.add(partition, true)
+		if partition == other {
+			if m.event("no write") == "" {
+				m.deliver(other, record)
+			}
+			continue
 		}
+		m.arrivals()
 		if m.event("no write") == "" {
-			m.deliver(partition, record)
+			written = true
+			m.deliver(target, m.write(record))
+		}
+		m.elections()
+		if written && m.event("second write") != "" {
+			m.deliver(target, m.write(record))
 		}
 	}
 	// The documented assumption: no such write follows a lost marker or extends a hang.
-	if open, _ := m.open(record.id); !m.memory.partitions[target] && len(open) == 0 && !m.markerLost && m.protocol != version2 && m.event("write without add") != "" {
-		m.deliver(target, record)
+	if open, _ := m.now().open(record.id); !m.memory.partitions[target] && len(open) == 0 && !m.markerLost && m.protocol != version2 && m.event("write without add") != "" {
+		m.deliver(target, m.write(record))
+		m.unadded = true
 	}
+	m.moments = append(m.moments, m.now())
 	if !m.decide(last) {
 		return
 	}
 	m.outcomes[txn] = outcomeIn(m.memory.state)
 	if m.outcomes[txn] == lag.OutcomeAborted && m.memory.partitions[target] && m.event("late write") != "" {
-		m.inFlight = append(m.inFlight, record)
+		m.inFlight = append(m.inFlight, m.write(record))
 	}
+	m.unwritten = m.unwritten || m.outcomes[txn] == lag.OutcomeCommitted && m.memory.partitions[target] && !written
 	m.writeMarkers()
 	if last && m.event("no Complete yet") != "" {
 		return
@@ -269,6 +371,8 @@ func (m *model) transaction(txn int, last bool) {
 	m.finish()
 	m.completed++
 	m.arrivals()
+	m.moments = append(m.moments, m.now())
+	m.elections()
 }
 
 // decide runs the attempts to end the transaction, and reports whether one was applied.
@@ -346,21 +450,51 @@ func outcomeIn(prepared kmsg.TransactionState) lag.Outcome {
 }
 
 func (m *model) writeMarkers() {
-	marker := batch{id: m.memory.id, epoch: m.memory.epoch, marker: outcomeIn(m.memory.state)}
+	marker := batch{id: m.memory.id, epoch: m.memory.epoch, marker: outcomeIn(m.memory.state), coordinator: m.coordinator}
 	switch {
 	case !m.memory.partitions[target]:
-	case m.choose(2) == 0:
+	case m.healthy || m.choose(2) == 0:
+		m.reachLeader()
 		m.markerLost = false
 		m.deliver(target, marker)
 	default:
-		if m.markerLost = true; m.event("late marker") != "" { // a paused broker applies it when it resumes
-			m.inFlight = append(m.inFlight, marker)
-		}
+		m.loseMarker(marker)
 	}
 	if m.memory.partitions[other] && m.event("marker lost elsewhere") == "" {
 		m.deliver(other, marker)
 	}
 }
+
+// reachLeader precedes a marker that the coordinator sends: it has found a current leader.
+func (m *model) reachLeader() {
+	if m.deposed {
+		m.elect()
+	}
+	// The documented assumption: a late marker arrives before the next one, if at all.
+	m.inFlight = slices.DeleteFunc(m.inFlight, func(b batch) bool { return b.marker != "" })
+}
+
+// loseMarker skips the target, because the coordinator sees no leader for it.
+func (m *model) loseMarker(marker batch) {
+	m.markerLost = true
+	late := m.event("late marker") != "" // a paused broker applies it when it resumes
+	if late {
+		m.reachLeader()
+		m.inFlight = append(m.inFlight, marker)
+	}
+	switch m.event("deposed leader keeps appending", "stale coordinator") {
+	case "deposed leader keeps appending":
+		m.deposed, m.stale = true, true
+	case "stale coordinator": // the partition has had a leader all along
+		m.deposed, m.stale = m.deposed || late, true
+	default:
+		m.elect()
+	}
+}
+
+// assumed reports whether the history meets the documented assumption that a commit without a
+// write does not coincide with a stale leader or coordinator.
+func (m *model) assumed() bool { return !m.unwritten || !m.stale }
 
 func (m *model) finish() {
 	e := m.memory

@@ -2,151 +2,151 @@ package evidence
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
-	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 )
 
-// Read limits in a partition, for the open records and for a marker.
-const (
-	openRecordsBudget logread.Budget = 64 << 20
-	markerBudget      logread.Budget = 16 << 20
-)
+// offsetsTopic has batches whose sequence numbers do not count up.
+const offsetsTopic = "__consumer_offsets"
 
-// openEpochs returns the epochs of the producer's retained open records. The leader
-// reports only the latest, so the scan ends at the first batch with that epoch.
-func openEpochs(ctx context.Context, p *logread.Partition, producer logread.Producer) ([]int16, error) {
-	latest := int16(producer.ProducerEpoch)
-	var epochs []int16
-	for b, err := range p.Batches(ctx, producer.CurrentTxnStartOffset, p.HighWatermark, new(openRecordsBudget)) {
-		switch {
-		case err != nil:
-			return nil, err
-		case b.ProducerID != producer.ProducerID:
-			continue
-		case b.Control():
-			return nil, fmt.Errorf("the transaction has ended at offset %d", b.FirstOffset)
-		}
-		if epochs = slices.Compact(append(epochs, b.ProducerEpoch)); b.ProducerEpoch >= latest {
-			return epochs, nil
-		}
-	}
-	if len(epochs) > 0 || producer.CurrentTxnStartOffset >= p.LogStart { // the latest records are above the high watermark
-		epochs = append(epochs, latest)
-	}
-	return epochs, nil
+// openRecords collects a producer's open batches in log order, by producer epoch.
+type openRecords struct {
+	producer logread.Producer
+	offsets  bool // they are offset commits
+	epochs   []proof.Records
 }
 
-// lastBatchBefore returns a producer's last batch before an offset, or nil if there is
-// none within the read limit.
-func lastBatchBefore(ctx context.Context, p *logread.Partition, producer, offset int64) (*logread.Batch, error) {
-	for b, err := range p.BatchesBefore(ctx, offset, new(markerBudget)) {
+// last returns the leader's memory of the producer's last batch.
+func (r *openRecords) last() proof.LastBatch {
+	return proof.LastBatch{Sequence: r.producer.LastSequence, TimestampMs: r.producer.LastTimestamp}
+}
+
+// add records one of the producer's batches, and reports whether it has later ones.
+func (r *openRecords) add(b *logread.Batch) (more bool) {
+	if n := len(r.epochs); n == 0 || r.epochs[n-1].ProducerEpoch != b.ProducerEpoch {
+		r.epochs = append(r.epochs, proof.Records{ProducerEpoch: b.ProducerEpoch})
+	}
+	e := &r.epochs[len(r.epochs)-1]
+	if e.First != nil {
+		e.First.Only = false
+	} else if b.FirstOffset == r.producer.CurrentTxnStartOffset {
+		e.First = &proof.FirstBatch{LastOffset: b.LastOffset(), FirstSequence: b.FirstSequence, Only: true}
+		if r.offsets {
+			e.First.FirstSequence = -1
+		}
+	}
+	if n := len(e.Runs); n == 0 || e.Runs[n-1].LeaderEpoch != b.PartitionLeaderEpoch {
+		e.Runs = append(e.Runs, proof.Run{LeaderEpoch: b.PartitionLeaderEpoch, FirstOffset: b.FirstOffset})
+	}
+	e.Runs[len(e.Runs)-1].LastOffset = b.LastOffset()
+	e.Last = proof.LastBatch{Sequence: b.LastSequence(), TimestampMs: b.MaxTimestamp}
+	isLast := e.Last.Sequence == r.producer.LastSequence && (!r.offsets || e.Last == r.last())
+	return int32(b.ProducerEpoch) < r.producer.ProducerEpoch || !isLast
+}
+
+// cut records that the scan ended before the producer's last batch. It reports whether whole
+// epochs can lie in the part that was not read.
+func (r *openRecords) cut() (gap bool) {
+	latest := int16(r.producer.ProducerEpoch)
+	n := len(r.epochs)
+	if n > 0 {
+		e := &r.epochs[n-1]
+		e.Last = proof.LastBatch{}
+		if e.First != nil {
+			e.First.Only = false
+		}
+	}
+	gap = n == 0 && latest > 0 || n > 0 && r.epochs[n-1].ProducerEpoch < latest-1
+	if n == 0 || r.epochs[n-1].ProducerEpoch < latest {
+		r.epochs = append(r.epochs, proof.Records{ProducerEpoch: latest})
+	}
+	r.epochs[len(r.epochs)-1].Last = r.last()
+	return gap
+}
+
+// read scans the retained open records until done accepts a batch. After an error, the
+// epochs that were found stay. whole reports that the scan has reached the last batch.
+func (r *openRecords) read(ctx context.Context, p *logread.Partition, budget *logread.Budget, done func(*logread.Batch) bool) (whole bool, err error) {
+	for b, err := range p.Batches(ctx, r.producer.CurrentTxnStartOffset, p.HighWatermark, budget) {
 		switch {
-		case errors.Is(err, logread.ErrBudget):
-		case err != nil || b.ProducerID == producer:
+		case err != nil:
+			return false, err
+		case b.ProducerID != r.producer.ProducerID:
+		case b.Control():
+			return false, fmt.Errorf("the transaction has ended at offset %d", b.FirstOffset)
+		case !r.add(b):
+			return true, nil
+		case done(b):
+			return false, nil
+		}
+	}
+	return false, nil
+}
+
+// lastBatchBefore returns the header of a producer's last batch before an offset, or nil if
+// none is retained.
+func lastBatchBefore(ctx context.Context, p *logread.Partition, producer, offset int64, budget *logread.Budget) (*logread.Batch, error) {
+	for b, err := range p.HeadersBefore(ctx, offset, budget) {
+		if err != nil || b.ProducerID == producer {
 			return b, err
 		}
 	}
 	return nil, nil
 }
 
-// markerOf returns the marker in a batch, or noMarker.
-func markerOf(b *logread.Batch) marker {
-	m := marker{offset: b.FirstOffset, epoch: b.ProducerEpoch, writtenMs: b.MaxTimestamp}
-	switch b.Marker {
-	case logread.Commit:
-		m.outcome = lag.OutcomeCommitted
-	case logread.Abort:
-		m.outcome = lag.OutcomeAborted
-	default:
-		return noMarker
+// markerOf returns the marker in a batch, or nil.
+func markerOf(b *logread.Batch) *proof.Marker {
+	if b == nil || b.Marker == "" {
+		return nil
 	}
-	return m
+	return &proof.Marker{
+		Offset: b.FirstOffset, Type: b.Marker, ProducerEpoch: b.ProducerEpoch,
+		LeaderEpoch: b.PartitionLeaderEpoch, CoordinatorEpoch: b.CoordinatorEpoch, WrittenMs: b.MaxTimestamp,
+	}
 }
 
-// previousMarker finds the producer's last marker before its open records.
-func previousMarker(ctx context.Context, p *logread.Partition, producer logread.Producer) (lag.Optional[marker], error) {
-	if producer.CoordinatorEpoch < 0 { // the leader learns it from the producer's first marker
-		return lag.Known(noMarker), nil
-	}
-	b, err := lastBatchBefore(ctx, p, producer.ProducerID, producer.CurrentTxnStartOffset)
-	if b == nil || markerOf(b) == noMarker {
-		return lag.Optional[marker]{}, err
-	}
-	return lag.Known(markerOf(b)), nil
-}
-
-// markerCache shares searches among subjects.
-type markerCache map[markerQuery]sighting
-
-type sighting struct {
-	marker marker
-	err    error
-}
-
-func (c markerCache) find(ctx context.Context, cluster *logread.Cluster, q markerQuery) (marker, error) {
-	found, known := c[q]
-	if !known {
-		found.marker, found.err = q.find(ctx, cluster)
-		c[q] = found
-	}
-	return found.marker, found.err
-}
-
-// markerQuery selects a producer's marker that directly follows records of an epoch.
-type markerQuery struct {
-	partition              logread.TopicPartition
-	producer               int64
-	dataEpoch, markerEpoch int16
-	sinceMs                int64 // a time before the marker
-}
-
-// find returns the marker, or noMarker.
-func (q markerQuery) find(ctx context.Context, cluster *logread.Cluster) (marker, error) {
-	state := cluster.Producers(ctx, q.partition)[q.partition]
-	if producer, known := state.ByID[q.producer]; state.Err != nil || known && int16(producer.ProducerEpoch) < q.markerEpoch {
-		return noMarker, state.Err
-	}
-	p, err := cluster.Partition(ctx, q.partition)
-	if err != nil {
-		return noMarker, err
-	}
-	// A busy partition exceeds the read limit within the allowance for skew.
-	m, err := q.scan(ctx, p, q.sinceMs-1000)
-	if m == noMarker && err == nil {
-		return q.scan(ctx, p, q.sinceMs-maxSkewMs)
-	}
-	return m, err
-}
-
-func (q markerQuery) scan(ctx context.Context, p *logread.Partition, fromMs int64) (marker, error) {
-	from, err := p.OffsetAt(ctx, fromMs)
-	if err != nil {
-		return noMarker, err
-	}
-	var last *logread.Batch
-	for b, err := range p.Batches(ctx, from, p.HighWatermark, new(openRecordsBudget)) {
-		switch {
-		case err != nil:
-			return noMarker, err
-		case b.ProducerID != q.producer:
-			continue
-		case b.ProducerEpoch > q.markerEpoch:
-			return noMarker, nil
-		case b.Control() && b.ProducerEpoch == q.markerEpoch:
-			if last == nil {
-				if last, err = lastBatchBefore(ctx, p, q.producer, b.FirstOffset); err != nil {
-					return noMarker, err
-				}
-			}
-			if last != nil && !last.Control() && last.ProducerEpoch == q.dataEpoch {
-				return markerOf(b), nil
-			}
+// recentMarkers returns the producer's recent markers up to a given one. Those that were
+// found stay valid after an error.
+func recentMarkers(ctx context.Context, p *logread.Partition, producer int64, previous *proof.Marker, budget *logread.Budget) ([]proof.Marker, error) {
+	t := trail{producer: producer, previous: previous}
+	for b, err := range p.HeadersBefore(ctx, previous.Offset+1, budget) {
+		if err != nil || !t.add(b) {
+			return t.recent, err
 		}
-		last = b
 	}
-	return noMarker, nil
+	return t.recent, nil
+}
+
+// trail collects the recent markers from a partition's batches, newest first.
+type trail struct {
+	producer int64
+	previous *proof.Marker
+	pending  *proof.Marker // it counts if the producer's batch before it has records
+	recent   []proof.Marker
+}
+
+// add reports whether older batches matter.
+func (t *trail) add(b *logread.Batch) (more bool) {
+	m := markerOf(b)
+	switch {
+	case b.PartitionLeaderEpoch != t.previous.LeaderEpoch, m != nil && m.WrittenMs < t.previous.WrittenMs-recentMs:
+		return false
+	case b.ProducerID != t.producer:
+		return true
+	case b.ProducerEpoch != t.previous.ProducerEpoch:
+		return false
+	case b.Control():
+		t.pending = m
+		return true
+	case t.pending == nil:
+		return true
+	case len(t.recent) > 0 && t.recent[0].CoordinatorEpoch != t.pending.CoordinatorEpoch:
+		return false
+	}
+	t.recent = slices.Insert(t.recent, 0, *t.pending)
+	t.pending = nil
+	return len(t.recent) < mostRecent
 }

@@ -10,24 +10,30 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-const (
-	stateTopic = "__transaction_state"
-	// stateBudget exceeds the default size of the active segment (100 MiB), which
-	// is the part of the log that compaction leaves alone.
-	stateBudget logread.Budget = 128 << 20
-)
+const stateTopic = "__transaction_state"
 
 // search is one producer's part in a scan of __transaction_state.
 type search struct {
-	epoch int16  // the oldest epoch of interest
-	id    string // the transactional ID, if known
+	oldest, latest int16  // the epochs of interest
+	sinceMs        int64  // transactions that completed before this time do not matter
+	id             string // the transactional ID, if known
 
 	history history
 	source  string // the partition that has the history
-	err     error
+	err     error  // with logread.ErrBudget, the history is valid but short
+}
+
+// add records the next older state, and reports whether older ones matter.
+func (s *search) add(r proof.State) (more bool) {
+	if r.State == kmsg.TransactionStateOngoing && int32(r.ProducerEpoch) > int32(s.latest)+1 {
+		s.history = s.history[:0] // no later transaction shares an epoch with the records or their marker
+	}
+	s.history = append(s.history, r)
+	return !precedes(r, s.oldest) && !(isComplete(r) && r.AppendedMs < s.sinceMs)
 }
 
 // statePartition returns the partition of __transaction_state that stores an ID.
@@ -42,7 +48,7 @@ func statePartition(cluster *logread.Cluster, id string) (logread.TopicPartition
 // readHistories completes the searches, which are keyed by producer ID. It scans each
 // partition for all its producers at once. Producers without a transactional ID are
 // then looked for in every partition.
-func readHistories(ctx context.Context, cluster *logread.Cluster, searches map[int64]*search) {
+func readHistories(ctx context.Context, cluster *logread.Cluster, searches map[int64]*search, limits Limits) {
 	partitions, err := cluster.Partitions(stateTopic)
 	if err != nil {
 		for _, s := range searches {
@@ -56,11 +62,12 @@ func readHistories(ctx context.Context, cluster *logread.Cluster, searches map[i
 			if maps.DeleteFunc(wanted, func(_ int64, s *search) bool { return !belongs(s, tp) }); len(wanted) == 0 {
 				continue
 			}
-			err := scanStateLog(ctx, cluster, tp, wanted)
-			for _, s := range wanted {
+			unfinished, err := scanStateLog(ctx, cluster, tp, wanted, limits)
+			for producer, s := range wanted {
 				if s.id != "" { // this is its partition
-					s.source, s.err = tp.String(), err
-				} else if err != nil {
+					s.source, s.err = tp.String(), nil
+				}
+				if unfinished[producer] != nil && err != nil {
 					s.err = err
 				}
 			}
@@ -72,41 +79,60 @@ func readHistories(ctx context.Context, cluster *logread.Cluster, searches map[i
 	scanEach(func(s *search, _ logread.TopicPartition) bool { return s.id == "" })
 }
 
-// scanStateLog reads a partition backward, until it has the start of every wanted epoch
-// or reaches the read limit.
-func scanStateLog(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition, wanted map[int64]*search) error {
+// scanStateLog reads a partition backward, until it has the start of every wanted history.
+// The error applies to the unfinished searches.
+func scanStateLog(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition, wanted map[int64]*search, limits Limits) (unfinished map[int64]*search, err error) {
 	log, err := cluster.Partition(ctx, tp)
 	if err != nil {
-		return err
+		return wanted, err
 	}
-	left := maps.Clone(wanted)
-	for b, err := range log.BatchesBefore(ctx, log.HighWatermark, new(stateBudget)) {
-		if errors.Is(err, logread.ErrBudget) {
-			break
-		} else if err != nil {
-			return err
-		}
-		if err := collect(b, left); err != nil {
-			return fmt.Errorf("read %s: %w", log, err)
-		}
-		if len(left) == 0 {
-			break
-		}
+	scan := stateScan{left: maps.Clone(wanted)}
+	stopped := scan.run(ctx, log, limits)
+	err = stopped
+	if errors.Is(err, logread.ErrBudget) {
+		err = nil
 	}
 	for _, producer := range slices.Sorted(maps.Keys(wanted)) {
 		h := wanted[producer].history
-		if slices.Reverse(h); len(h) > 0 {
-			if err := checkRetained(ctx, log, h[0].offset); err != nil {
-				return err
-			}
+		slices.Reverse(h)
+		if len(h) > 0 && err == nil {
+			err = checkRetained(ctx, log, h[0].Offset)
+		}
+	}
+	if err == nil {
+		return scan.left, stopped
+	}
+	for _, s := range wanted {
+		s.history = nil
+	}
+	return wanted, err
+}
+
+// stateScan distributes the records of one partition among searches, newest first.
+type stateScan struct {
+	left   map[int64]*search // the searches that need older records
+	states int               // the records in all histories
+}
+
+func (c *stateScan) run(ctx context.Context, log *logread.Partition, limits Limits) error {
+	for b, err := range log.BatchesBefore(ctx, log.HighWatermark, limits.budget()) {
+		if err != nil {
+			return err
+		}
+		if limits.States > 0 && c.states >= limits.States {
+			return fmt.Errorf("read %s: %w", log, logread.ErrBudget)
+		}
+		if err := c.collect(b); err != nil {
+			return fmt.Errorf("read %s: %w", log, err)
+		}
+		if len(c.left) == 0 {
+			break
 		}
 	}
 	return nil
 }
 
-// collect adds a batch's records to the searches, newest first. It removes the searches
-// that it completes.
-func collect(b *logread.Batch, searches map[int64]*search) error {
+func (c *stateScan) collect(b *logread.Batch) error {
 	records, err := b.Decode()
 	if err != nil {
 		return err
@@ -121,25 +147,42 @@ func collect(b *logread.Batch, searches map[int64]*search) error {
 			return fmt.Errorf("the record at offset %d has an unsupported format", r.Offset)
 		}
 		for _, producer := range slices.Compact([]int64{v.ProducerID, v.PreviousProducerID}) {
-			s := searches[producer]
+			s := c.left[producer]
 			if s == nil || s.id != "" && s.id != key.TransactionalID {
 				continue
 			}
-			record := stateRecord{
-				offset: r.Offset, epoch: v.ProducerEpoch, state: v.State, updatedMs: v.LastUpdateTimestamp,
-				version2: v.ClientTransactionVersion >= 2, rotated: producer != v.ProducerID,
-			}
-			for _, t := range v.Topics {
-				for _, number := range t.Partitions {
-					record.partitions = append(record.partitions, logread.TopicPartition{Topic: t.Topic, Number: number})
-				}
-			}
-			if s.id, s.history = key.TransactionalID, append(s.history, record); record.precedes(s.epoch) {
-				delete(searches, producer)
+			s.id = key.TransactionalID
+			before := len(s.history)
+			more := s.add(proof.State{
+				Offset: r.Offset, CoordinatorEpoch: b.PartitionLeaderEpoch, ProducerEpoch: v.ProducerEpoch, State: v.State,
+				UpdatedMs: v.LastUpdateTimestamp, AppendedMs: r.TimestampMs,
+				Version2: v.ClientTransactionVersion >= 2, Rotated: producer != v.ProducerID, Partitions: s.partitions(v.Topics),
+			})
+			c.states += len(s.history) - before
+			if !more {
+				delete(c.left, producer)
 			}
 		}
 	}
 	return nil
+}
+
+// partitions returns a record's partitions. A producer's transactions mostly have the same
+// ones, so its recent records share their list.
+func (s *search) partitions(topics []kmsg.TxnMetadataValueTopic) []logread.TopicPartition {
+	var list []logread.TopicPartition
+	for _, t := range topics {
+		for _, number := range t.Partitions {
+			list = append(list, logread.TopicPartition{Topic: t.Topic, Number: number})
+		}
+	}
+	const recent = 8 // records: about two transactions
+	for _, r := range s.history[max(0, len(s.history)-recent):] {
+		if slices.Equal(r.Partitions, list) {
+			return r.Partitions
+		}
+	}
+	return list
 }
 
 // checkRetained detects compaction during the scan. The cleaner removes a key's oldest

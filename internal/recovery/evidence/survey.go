@@ -25,7 +25,6 @@ type Open struct {
 	// Closed reports that it got its marker while it was examined.
 	Closed bool
 
-	unhinted  bool // a sweep did not find it hanging
 	confirmed bool // its state did not change, and the brokers agree on the leaders
 }
 
@@ -91,9 +90,15 @@ func Find(ctx context.Context, cluster *logread.Cluster, partitions []logread.To
 	return s, ctx.Err()
 }
 
-// Examine gathers the evidence on open transactions, then checks that they are still
-// open. Only then does a completed transaction in the log prove a missing marker.
+// Examine gathers the evidence on open transactions, and adds hints to unknown outcomes.
 func Examine(ctx context.Context, cluster *logread.Cluster, open []*Open) {
+	examine(ctx, cluster, open)
+	addHints(ctx, cluster, open) // last, because they matter least if time runs out
+}
+
+// examine gathers the evidence on open transactions, then checks that they are still
+// open. Only then does a completed transaction in the log prove a missing marker.
+func examine(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 	var subjects []*Subject
 	var partitions []logread.TopicPartition
 	for _, o := range open {
@@ -103,11 +108,7 @@ func Examine(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 	}
 	Gather(ctx, cluster, subjects)
 	now := cluster.Producers(ctx, partitions...)
-	var hinted []*Subject
 	for _, o := range open {
-		if !o.unhinted && o.MayHang() {
-			hinted = append(hinted, &o.Subject)
-		}
 		if now[o.Partition].Err != nil {
 			o.Ended, o.Bumped = false, false
 			continue
@@ -116,7 +117,6 @@ func Examine(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 		o.Closed = !isOpen || p.CurrentTxnStartOffset != o.Producer.CurrentTxnStartOffset
 		o.confirmed = o.confirmed && isOpen && Unchanged(p, o.Producer)
 	}
-	addHints(ctx, cluster, hinted) // last, because they matter least if time runs out
 }
 
 // Unchanged reports whether two states of a producer have the same open records.

@@ -7,69 +7,158 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // maxOngoing limits the partitions of ongoing transactions that are examined.
 const maxOngoing = 8
 
-// blocked is a partition with its blocker.
-type blocked struct {
-	partition logread.TopicPartition
+// Blocked is a partition with a blocker whose producer and start offset are known.
+type Blocked struct {
+	Partition logread.TopicPartition
 	*lag.Blocker
+}
+
+// Key identifies the blocker's proof.
+func (b Blocked) Key() proof.Key {
+	p, _ := b.Producer.Get()
+	start, _ := p.Start.Get()
+	return proof.Key{Topic: b.Partition.Topic, Partition: b.Partition.Number, ProducerID: int64(p.ID), StartOffset: int64(start)}
+}
+
+// crowded reports whether other transactions are open behind the blocker.
+func (b Blocked) crowded() bool {
+	open, _ := b.OpenTransactions.Get()
+	return open > 1 && b.Verdict != lag.Unknown
 }
 
 // ForView returns the evidence on the blockers of a view that hang or may hang, and on
 // the oldest ongoing ones: their open records can begin in an earlier transaction. It
-// includes the transactions that hang behind a blocker.
-func ForView(ctx context.Context, source logread.Source, view *lag.View) map[*lag.Blocker]lag.Evidence {
+// includes the transactions that hang behind a blocker. kept may be nil.
+func ForView(ctx context.Context, source logread.Source, view *lag.View, kept *proof.Set) map[*lag.Blocker]lag.Evidence {
 	examined, crowded := candidates(view)
 	if len(examined)+len(crowded) == 0 {
 		return nil
 	}
-	var open []*Open
-	for _, b := range examined {
-		p, _ := b.Producer.Get()
-		start, _ := p.Start.Get()
-		open = append(open, &Open{unhinted: !b.Verdict.NeedsRepair(), Subject: Subject{Partition: b.partition, TransactionalID: b.TransactionalID, Producer: logread.Producer{
-			ProducerID: int64(p.ID), ProducerEpoch: int32(p.Epoch), CoordinatorEpoch: int32(p.CoordinatorEpoch),
-			LastTimestamp: p.LastTimestamp.UnixMilli(), CurrentTxnStartOffset: int64(start),
-		}}})
-	}
-	var behind []*Open
-	if cluster, err := source.Connect(ctx); err != nil {
-		for _, o := range open {
-			o.fail(err)
-		}
-	} else {
-		behind = findBehind(ctx, cluster, crowded)
-		Examine(ctx, cluster, slices.Concat(open, behind))
-	}
 	found := make(map[*lag.Blocker]lag.Evidence)
-	for i, b := range examined {
-		if found[b.Blocker] = open[i].Evidence; open[i].Closed {
-			found[b.Blocker] = lag.Evidence{Incomplete: true, Facts: []string{"The transaction ended while its evidence was read."}}
+	cluster, err := source.Connect(ctx)
+	if err != nil {
+		for _, b := range examined {
+			found[b.Blocker] = Failure(err)
 		}
+		return found
+	}
+	open, behind := locate(ctx, cluster, examined), findBehind(ctx, cluster, crowded)
+	all := pending(open, behind)
+	for _, o := range all {
+		o.Kept, o.Limits = kept, Bounded
+	}
+	Examine(ctx, cluster, all)
+	for i, b := range examined {
+		found[b.Blocker] = open[i].report()
 	}
 	for _, b := range crowded {
 		e := found[b.Blocker]
-		for _, o := range behind {
-			if o.Partition == b.partition && o.Verdict() == lag.Hanging {
-				e.Behind = append(e.Behind, lag.Hang{Blocker: o.blocker(view.Ended), Evidence: o.Evidence})
-			}
-		}
+		e.Behind = hangsIn(b.Partition, behind, view.Ended)
 		found[b.Blocker] = e
 	}
 	return found
 }
 
+// Finding is the evidence on one blocker, with what can be kept of it.
+type Finding struct {
+	lag.Evidence
+	// Proofs are on the blocker and on the transactions that hang behind it.
+	Proofs []*proof.Proof
+	// Provisional reports that another attempt may find more.
+	Provisional bool
+}
+
+// ForHangs returns the findings on some hanging blockers, in their order. Unlike ForView, it
+// sends no request about any other partition than theirs and their transactions'.
+func ForHangs(ctx context.Context, cluster *logread.Cluster, hangs []Blocked, kept *proof.Set, now time.Time) []Finding {
+	open := locate(ctx, cluster, hangs)
+	behind := findBehind(ctx, cluster, slices.DeleteFunc(slices.Clone(hangs), func(b Blocked) bool { return !b.crowded() }))
+	all := pending(open, behind)
+	for _, o := range all {
+		o.Kept, o.Limits = kept, Bounded
+	}
+	examine(ctx, cluster, all)
+	findings := make([]Finding, len(hangs))
+	for i, o := range open {
+		f := Finding{Evidence: o.report(), Provisional: o.Err != nil || o.Closed || o.Reason == lag.OutcomeUnfinished}
+		f.Behind = hangsIn(o.Partition, behind, now)
+		for _, other := range all {
+			if other.Partition == o.Partition && other.Proof != nil && !other.Closed {
+				f.Proofs = append(f.Proofs, other.Proof)
+			}
+		}
+		findings[i] = f
+	}
+	return findings
+}
+
+// Failure returns the evidence that a failed read leaves.
+func Failure(err error) lag.Evidence {
+	var s Subject
+	s.fail(err)
+	return s.Evidence
+}
+
+// locate returns the open transaction of each blocker. It reads the producers again, because
+// a view lacks their sequence numbers.
+func locate(ctx context.Context, cluster *logread.Cluster, blockers []Blocked) []*Open {
+	var partitions []logread.TopicPartition
+	for _, b := range blockers {
+		partitions = append(partitions, b.Partition)
+	}
+	producers := cluster.Producers(ctx, partitions...)
+	var open []*Open
+	for _, b := range blockers {
+		key := b.Key()
+		p, isOpen := producers[b.Partition].Open(key.ProducerID)
+		o := &Open{Subject: Subject{Partition: b.Partition, Producer: p, TransactionalID: b.TransactionalID, presumedLive: !b.Verdict.NeedsRepair()}}
+		if err := producers[b.Partition].Err; err != nil {
+			o.fail(err)
+		} else {
+			o.Closed = !isOpen || p.CurrentTxnStartOffset != key.StartOffset
+		}
+		open = append(open, o)
+	}
+	return open
+}
+
+// pending returns the transactions that remain to be examined.
+func pending(located, behind []*Open) []*Open {
+	return slices.DeleteFunc(slices.Concat(located, behind), func(o *Open) bool { return o.Closed || o.Incomplete })
+}
+
+// report returns the evidence on an examined transaction.
+func (o *Open) report() lag.Evidence {
+	if o.Closed {
+		return lag.Evidence{Incomplete: true, Reason: lag.OutcomeNotRead, Facts: []string{"The transaction ended while its evidence was read."}}
+	}
+	return o.Evidence
+}
+
+// hangsIn returns those of some examined transactions that hang in a partition.
+func hangsIn(tp logread.TopicPartition, examined []*Open, now time.Time) (hangs []lag.Hang) {
+	for _, o := range examined {
+		if o.Partition == tp && o.Verdict() == lag.Hanging {
+			hangs = append(hangs, lag.Hang{Blocker: o.blocker(now), Evidence: o.Evidence})
+		}
+	}
+	return hangs
+}
+
 // candidates returns the blockers to examine, most important first, and those that
 // share their partition with other open transactions.
-func candidates(view *lag.View) (examined, crowded []blocked) {
-	var ongoing []blocked
+func candidates(view *lag.View) (examined, crowded []Blocked) {
+	var ongoing []Blocked
 	for _, topic := range view.Topics {
 		for i := range topic.Partitions {
-			b := blocked{logread.TopicPartition{Topic: topic.Name, Number: topic.Partitions[i].Number}, topic.Partitions[i].Blocker}
+			b := Blocked{logread.TopicPartition{Topic: topic.Name, Number: topic.Partitions[i].Number}, topic.Partitions[i].Blocker}
 			if b.Blocker == nil {
 				continue
 			}
@@ -83,22 +172,22 @@ func candidates(view *lag.View) (examined, crowded []blocked) {
 			default:
 				continue
 			}
-			if open, _ := b.OpenTransactions.Get(); open > 1 && b.Verdict != lag.Unknown {
+			if b.crowded() {
 				crowded = append(crowded, b)
 			}
 		}
 	}
-	slices.SortStableFunc(ongoing, func(a, b blocked) int { return cmp.Compare(b.Age, a.Age) })
+	slices.SortStableFunc(ongoing, func(a, b Blocked) int { return cmp.Compare(b.Age, a.Age) })
 	return append(examined, ongoing[:min(len(ongoing), maxOngoing)]...), crowded
 }
 
 // findBehind returns the transactions that may hang behind blockers.
-func findBehind(ctx context.Context, cluster *logread.Cluster, blockers []blocked) []*Open {
+func findBehind(ctx context.Context, cluster *logread.Cluster, blockers []Blocked) []*Open {
 	var partitions []logread.TopicPartition
 	holders := make(map[logread.TopicPartition]int64)
 	for _, b := range blockers {
 		p, _ := b.Producer.Get()
-		partitions, holders[b.partition] = append(partitions, b.partition), int64(p.ID)
+		partitions, holders[b.Partition] = append(partitions, b.Partition), int64(p.ID)
 	}
 	survey, err := Find(ctx, cluster, partitions)
 	if err != nil {

@@ -162,3 +162,29 @@ func (c *Cluster) Leads(broker int32, tp TopicPartition) bool {
 	l, err := c.leadership(tp)
 	return err == nil && l.leader == broker
 }
+
+// VerifiesPartitions reports whether every broker rejects a transactional write to a partition
+// that the transaction has not added. It is false if that cannot be determined.
+func (c *Cluster) VerifiesPartitions(ctx context.Context) bool {
+	const setting = "transaction.partition.verification.enable"
+	for _, broker := range c.brokers {
+		resp, err := request[*kmsg.DescribeConfigsResponse](ctx, c.Source, broker, &kmsg.DescribeConfigsRequest{Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{
+			{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(broker), ConfigNames: []string{setting}},
+		}})
+		if err != nil || len(resp.Resources) != 1 || !slices.ContainsFunc(resp.Resources[0].Configs, func(entry kmsg.DescribeConfigsResponseResourceConfig) bool {
+			return entry.Name == setting && entry.Value != nil && *entry.Value == "true"
+		}) {
+			return false
+		}
+	}
+	return len(c.brokers) > 0
+}
+
+// LeaderEpoch returns the partition's latest known leader epoch, or -1.
+func (p *Partition) LeaderEpoch() int32 {
+	l, err := p.cluster.leadership(p.TopicPartition)
+	if err != nil {
+		return -1
+	}
+	return l.epoch
+}

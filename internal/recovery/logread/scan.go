@@ -69,12 +69,28 @@ func (p *Partition) batchesAt(ctx context.Context, offset int64) ([]*Batch, erro
 	return batches, readError(p.TopicPartition, err)
 }
 
-// BatchesBefore yields the batches that end before an offset, newest first.
-// Fetch only reads forward, so it reads windows that grow until one holds a few
-// responses. An error is the last element.
+// BatchesBefore yields the batches that end before an offset, newest first. An error is
+// the last element.
 func (p *Partition) BatchesBefore(ctx context.Context, offset int64, budget *Budget) iter.Seq2[*Batch, error] {
+	return p.backward(ctx, offset, budget, func(b *Batch) *Batch { return b })
+}
+
+// HeadersBefore is like BatchesBefore, but the batches lack their records. Its memory does
+// not depend on their size.
+func (p *Partition) HeadersBefore(ctx context.Context, offset int64, budget *Budget) iter.Seq2[*Batch, error] {
+	return p.backward(ctx, offset, budget, func(b *Batch) *Batch {
+		header := *b
+		header.Records, header.raw = nil, nil
+		return &header
+	})
+}
+
+// backward reads windows, because Fetch only reads forward. Their width adapts until one holds
+// a few responses. keep returns what a window retains of a batch.
+func (p *Partition) backward(ctx context.Context, offset int64, budget *Budget, keep func(*Batch) *Batch) iter.Seq2[*Batch, error] {
+	const firstWidth, growth = 16, 4
 	return func(yield func(*Batch, error) bool) {
-		for to, width := offset, int64(16); to > p.LogStart; {
+		for to, width := offset, int64(firstWidth); to > p.LogStart; {
 			from, before := max(p.LogStart, to-width), *budget
 			var window []*Batch
 			for b, err := range p.Batches(ctx, from, to, budget) {
@@ -82,7 +98,7 @@ func (p *Partition) BatchesBefore(ctx context.Context, offset int64, budget *Bud
 					yield(nil, err)
 					return
 				}
-				window = append(window, b)
+				window = append(window, keep(b))
 				from = min(from, b.FirstOffset)
 			}
 			for i := len(window) - 1; i >= 0; i-- {
@@ -90,8 +106,12 @@ func (p *Partition) BatchesBefore(ctx context.Context, offset int64, budget *Bud
 					return
 				}
 			}
-			if to = from; before-*budget < fetchBytes {
-				width *= 4
+			to = from
+			switch read := before - *budget; {
+			case read < fetchBytes:
+				width *= growth
+			case read > growth*fetchBytes:
+				width = max(firstWidth, width/growth)
 			}
 		}
 	}

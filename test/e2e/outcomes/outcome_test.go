@@ -69,7 +69,9 @@ func (w *world) transactions() []diagnose.Transaction {
 		watch.See(runner.View())
 		w.settle()
 	}
-	watch.Investigate(func(v *lag.View) map[*lag.Blocker]lag.Evidence { return evidence.ForView(w.t.Context(), w.source(), v) })
+	watch.Investigate(func(v *lag.View) map[*lag.Blocker]lag.Evidence {
+		return evidence.ForView(w.t.Context(), w.source(), v, nil)
+	})
 	return slices.DeleteFunc(watch.Report().Transactions, func(t diagnose.Transaction) bool { return t.Partitions[0].Topic == elsewhere })
 }
 

@@ -1,0 +1,157 @@
+package proof
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+)
+
+// Version is the format that Encode writes.
+const Version = 1
+
+// Size limits. A typical proof has 1 to 20 KiB.
+const (
+	// MaxBytes limits one encoded proof.
+	MaxBytes = 1 << 20
+	// MaxTotalBytes limits the proofs of one file, directory or response.
+	MaxTotalBytes = 256 << 20
+)
+
+// ErrTooLarge rejects a proof that exceeds MaxBytes.
+var ErrTooLarge = fmt.Errorf("the proof exceeds %d MiB", MaxBytes>>20)
+
+// envelope is an encoded proof. The checksum detects damage; it is no signature.
+type envelope struct {
+	Version  int             `json:"proof_version"`
+	Checksum string          `json:"sha256"`
+	Proof    json.RawMessage `json:"proof"`
+}
+
+func checksum(compact []byte) string {
+	sum := sha256.Sum256(compact)
+	return hex.EncodeToString(sum[:])
+}
+
+// Encode returns a proof as one line of JSON, without the newline.
+func (p *Proof) Encode() ([]byte, error) {
+	body, err := json.Marshal(p)
+	if err != nil {
+		return nil, err
+	}
+	line, err := json.Marshal(envelope{Version, checksum(body), body})
+	if len(line) > MaxBytes {
+		return nil, ErrTooLarge
+	}
+	return line, err
+}
+
+// Decode is the inverse of Encode. Whitespace does not matter.
+func Decode(encoded []byte) (*Proof, error) {
+	var e envelope
+	var body bytes.Buffer
+	switch {
+	case len(encoded) > MaxBytes:
+		return nil, ErrTooLarge
+	case json.Unmarshal(encoded, &e) != nil || e.Version == 0 || json.Compact(&body, e.Proof) != nil:
+		return nil, errors.New("it is no proof of lso-exporter")
+	case e.Version != Version:
+		return nil, fmt.Errorf("it has version %d, and this release reads version %d: upgrade lso-exporter", e.Version, Version)
+	case checksum(body.Bytes()) != e.Checksum:
+		return nil, errors.New("its checksum does not match: use an unchanged copy")
+	}
+	var p Proof
+	if err := json.Unmarshal(body.Bytes(), &p); err != nil {
+		return nil, fmt.Errorf("it is invalid: %w", err)
+	}
+	if slices.ContainsFunc(p.Epochs, func(e Epoch) bool { return !e.valid() }) {
+		return nil, errors.New("it is invalid: its records or markers are out of order, or of an unknown type")
+	}
+	return &p, nil
+}
+
+// valid reports whether the evidence has the shape that a decision relies on.
+func (e *Epoch) valid() bool {
+	markers := slices.Clone(e.Recent)
+	if e.Previous != nil {
+		markers = append(markers, *e.Previous)
+	}
+	untyped := func(m Marker) bool { return m.Type != logread.Commit && m.Type != logread.Abort }
+	return len(e.Runs) > 0 && !slices.ContainsFunc(markers, untyped) && (e.Elsewhere == nil || !untyped(e.Elsewhere.Marker)) &&
+		slices.IsSortedFunc(markers, func(a, b Marker) int { return cmp.Compare(a.Offset, b.Offset) }) &&
+		slices.IsSortedFunc(e.History, func(a, b State) int { return cmp.Compare(a.Offset, b.Offset) })
+}
+
+// Set is the proofs that a command was given. A nil Set is empty.
+type Set struct {
+	byKey map[Key][]*Proof
+	// Rejected has the reason for each input that could not be used.
+	Rejected []error
+}
+
+// Add adds a proof.
+func (s *Set) Add(p *Proof) {
+	if s.byKey == nil {
+		s.byKey = make(map[Key][]*Proof)
+	}
+	s.byKey[p.Key] = append(s.byKey[p.Key], p)
+}
+
+// AddEncoded adds an encoded proof, or the reason against it.
+func (s *Set) AddEncoded(source string, encoded []byte) {
+	p, err := Decode(encoded)
+	if err != nil {
+		s.Reject(source, err)
+		return
+	}
+	s.Add(p)
+}
+
+// Reject records why a source could not be used.
+func (s *Set) Reject(source string, reason error) {
+	s.Rejected = append(s.Rejected, fmt.Errorf("%s: %w", source, reason))
+}
+
+// Of returns the proofs on a transaction.
+func (s *Set) Of(key Key) []*Proof {
+	if s == nil {
+		return nil
+	}
+	return s.byKey[key]
+}
+
+// Read adds a sequence of encoded proofs. Damage costs only the proofs that cannot be told
+// apart after it.
+func (s *Set) Read(source string, r io.Reader) {
+	limited := &io.LimitedReader{R: r, N: MaxTotalBytes}
+	buffered := bufio.NewReader(limited)
+	const byteOrderMark = "\ufeff"
+	if start, _ := buffered.Peek(len(byteOrderMark)); string(start) == byteOrderMark {
+		_, _ = buffered.Discard(len(byteOrderMark)) // it is buffered
+	}
+	decoder := json.NewDecoder(buffered)
+	for {
+		var encoded json.RawMessage
+		err := decoder.Decode(&encoded)
+		switch {
+		case err == nil:
+			s.AddEncoded(source, encoded)
+			continue
+		case limited.N == 0:
+			s.Reject(source, fmt.Errorf("it exceeds %d MiB: select fewer proofs", MaxTotalBytes>>20))
+		case errors.Is(err, io.ErrUnexpectedEOF):
+			s.Reject(source, errors.New("it is truncated: use a complete copy"))
+		case err != io.EOF:
+			s.Reject(source, fmt.Errorf("it is damaged, or no proof of lso-exporter: %w", err))
+		}
+		return
+	}
+}
