@@ -12,6 +12,10 @@ type Transactions struct {
 	Applications *Applications
 	// Durations replaces the learned transaction duration of matching applications.
 	Durations *Cadences
+	// Outcomes enables the reads that determine the outcome of a hanging transaction.
+	Outcomes bool
+	// ProofDirectory receives the proof of those outcomes, unless it is empty.
+	ProofDirectory string
 }
 
 var transactionSettings = []setting{
@@ -24,8 +28,13 @@ var transactionSettings = []setting{
 		func(c *Config) **Applications { return &c.Transactions.Applications }),
 	cadences("transactions.durations", "transactions.durations", "Transaction durations that replace the learned ones. Each entry is a regular expression for the `application` label and a duration, such as `sessions 10m`. The first matching entry applies. A transaction may take 1.5 times that duration.",
 		func(c *Config) **Cadences { return &c.Transactions.Durations }),
+
+	boolean("transactions.outcomes", "transactions.outcomes", "Determine whether a hanging transaction was committed or aborted, and keep the proof. This needs the Read ACL on its topic and on `__transaction_state`. A cluster without a hang gets no request.",
+		func(c *Config) *bool { return &c.Transactions.Outcomes }),
+	text("transactions.proof_directory", "transactions.proof-directory", "Directory that receives the proof of each outcome, so that it outlasts the process. Without it, the proof is only in memory.",
+		func(c *Config) *string { return &c.Transactions.ProofDirectory }, anyText),
 }
 
 func defaultTransactions() Transactions {
-	return Transactions{LookUpAfter: 10 * time.Second, CensusInterval: time.Minute, Applications: defaultApplications()}
+	return Transactions{LookUpAfter: 10 * time.Second, CensusInterval: time.Minute, Applications: defaultApplications(), Outcomes: true}
 }

@@ -37,6 +37,8 @@ type Transaction struct {
 	// advice. Evidence lists the observations behind it.
 	Outcome  lag.Outcome `json:"transaction_outcome,omitempty"`
 	Evidence []string    `json:"outcome_evidence,omitempty"`
+	// OutcomeReason says why the outcome is unknown.
+	OutcomeReason lag.OutcomeReason `json:"outcome_reason,omitempty"`
 	// Merged reports that committed records are open together with aborted or undecided ones.
 	Merged bool `json:"merged,omitempty"`
 
@@ -225,6 +227,9 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 		held.Keeps = b.Groups
 	}
 	r.addEvidence(t, b)
+	if t.Outcome == lag.OutcomeUnknown && !t.Merged {
+		t.OutcomeReason = cmp.Or(r.evidence[b].Reason, lag.OutcomeNotRead)
+	}
 	if held.abort = r.abortOf(b, &held); b.Verdict.NeedsRepair() {
 		held.Abort = held.abort
 	}

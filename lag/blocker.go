@@ -48,6 +48,10 @@ type Blocker struct {
 	// partition of __consumer_offsets they are the groups stored in it, which wait if
 	// they have offsets in the transaction.
 	Groups []string
+
+	// Evidence is what is known about the outcome of its open records. A sweep leaves it
+	// nil; the exporter sets it once it has read the logs on a hang.
+	Evidence *Evidence
 }
 
 // Verdict classifies a blocker.

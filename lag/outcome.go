@@ -9,6 +9,8 @@ const (
 	OutcomeCommitted Outcome = "committed"
 	OutcomeAborted   Outcome = "aborted"
 	OutcomeUnknown   Outcome = "unknown"
+	// OutcomeMerged is only a summary: some open records are committed and others aborted.
+	OutcomeMerged Outcome = "merged"
 )
 
 // OutcomeReason says why an outcome is unknown. docs/concepts/transaction-outcome.md lists
@@ -17,6 +19,8 @@ type OutcomeReason string
 
 // The reasons for an unknown outcome.
 const (
+	// OutcomeKnown stands for no reason, where one must be named.
+	OutcomeKnown OutcomeReason = "none"
 	// OutcomeNotRead: the evidence has not been read yet, or reading it is turned off.
 	OutcomeNotRead OutcomeReason = "not_read"
 	// OutcomeNotAuthorized: the Read ACL on the topic or on __transaction_state is missing.
@@ -81,6 +85,25 @@ func (e Evidence) Outcome() Outcome {
 		return OutcomeCommitted
 	}
 	return OutcomeAborted
+}
+
+// Summary returns the outcome that all open records share, or OutcomeMerged.
+func (e Evidence) Summary() Outcome {
+	if e.Merged() {
+		return OutcomeMerged
+	}
+	return e.Outcome()
+}
+
+// Outcome returns the summary of the blocker's evidence, and why it is unknown.
+func (b *Blocker) Outcome() (Outcome, OutcomeReason) {
+	switch {
+	case b.Evidence == nil:
+		return OutcomeUnknown, OutcomeNotRead
+	case b.Evidence.Summary() == OutcomeUnknown:
+		return OutcomeUnknown, b.Evidence.Reason
+	}
+	return b.Evidence.Summary(), OutcomeKnown
 }
 
 // NeedsRepair reports whether no coordinator will ever end the transaction.

@@ -36,6 +36,9 @@ type Status struct {
 	SeriesAdvice func() string
 	// Incidents returns the recent incidents. It may be nil.
 	Incidents func() []Incident
+	// Proofs returns the encoded proofs on the hangs of a topic and a partition. An empty topic
+	// and a negative partition select all. It may be nil.
+	Proofs func(topic string, partition int32) [][]byte
 	// Recent returns the recent lag of a group on a topic. It may be nil.
 	Recent func(group, topic string) []recent.Point
 	// Activity counts sweeps and errors.
@@ -66,6 +69,7 @@ func NewStatus(s Status) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", s.servePage)
 	mux.HandleFunc("GET /api/report", s.serveReport)
+	mux.Handle("GET /api/v1/proofs", api.Proofs(s.Proofs))
 	for _, pattern := range []string{"GET /api/v1/{list}", "GET /api/"} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.snapshot().ServeHTTP(w, r) })
 	}

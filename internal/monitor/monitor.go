@@ -108,6 +108,7 @@ func (m *Monitor) Config() config.Config { return m.config }
 // Start sweeps in the background until ctx is done or Stop is called.
 func (m *Monitor) Start(ctx context.Context) {
 	ctx, m.stopSweeps = context.WithCancel(ctx)
+	m.pipeline.Outcomes.Start(ctx, m.outcomeOptions())
 	runner := m.pipeline.Runner
 	m.sweeps.Go(func() { runner.Run(ctx) })
 }
@@ -116,6 +117,7 @@ func (m *Monitor) Start(ctx context.Context) {
 func (m *Monitor) Stop() {
 	m.stopSweeps()
 	m.sweeps.Wait()
+	m.pipeline.Outcomes.Stop()
 	m.kafka.Close()
 }
 
@@ -162,6 +164,6 @@ func (m *Monitor) Status(printConfig func(io.Writer) error) web.Status {
 		Cluster: m.config.Cluster, Brokers: m.config.Kafka.Brokers, Version: version.Text(),
 		View: m.pipeline.View, Report: m.reports.report, ReportOn: m.reports.reportOn, SeriesAdvice: m.cost.advice(m.config),
 		Incidents: m.incidents.List, Recent: m.recent.Of, Activity: m.pipeline.Activity,
-		TelemetryPath: m.config.Web.TelemetryPath, Configuration: printConfig,
+		TelemetryPath: m.config.Web.TelemetryPath, Configuration: printConfig, Proofs: m.proofs,
 	}
 }

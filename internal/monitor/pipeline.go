@@ -8,6 +8,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/web"
@@ -17,6 +18,8 @@ import (
 type Pipeline struct {
 	Runner   *collector.Runner
 	Activity *web.Activity
+	// Outcomes adds evidence to the hangs of each view, once it is started.
+	Outcomes outcomes.Finder
 	warn     func(message string)
 
 	// subscribers get each view that the metrics have accepted.
@@ -89,6 +92,7 @@ func (p *Pipeline) connect(newRunner func(collector.Client, collector.Options) *
 // publish serves a view and counts its sweep. A view that the metrics reject is a failed
 // sweep everywhere, so that one cluster's invalid responses do not end the process.
 func (p *Pipeline) publish(view *lag.View) {
+	p.Outcomes.Attach(view)
 	if failure := p.expose(view); failure != "" {
 		p.warn(failure)
 		view, p.result = &lag.View{Started: view.Started, Ended: view.Ended, Period: view.Period, Failure: failure}, collector.Failed

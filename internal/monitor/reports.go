@@ -34,6 +34,7 @@ func (r *reports) see(view *lag.View) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.watch.See(view)
+	r.watch.Investigate(attachedEvidence)
 	r.seen, r.last = true, nil
 	r.recordApplications(view)
 }

@@ -114,7 +114,7 @@ func describe(b *lag.Blocker) string {
 	if b.Coordinator != lag.NoBroker {
 		sentence += fmt.Sprintf(", coordinator broker %d", b.Coordinator)
 	}
-	return sentence + "."
+	return describeOutcome(b) + sentence + "." // first, because a long ID is cut off
 }
 
 func applicationKey(name string) string { return "application/" + name }

@@ -43,7 +43,7 @@ func (s Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	allowed, found := parameters[list]
 	switch err := checkParameters(r.URL.RawQuery, strings.Fields(allowed)); {
 	case !found:
-		Fail(w, http.StatusNotFound, errors.New("unknown route: use /api/v1/ followed by status, conditions, transactions, groups, topics, partitions or incidents"))
+		Fail(w, http.StatusNotFound, errors.New("unknown route: use /api/v1/ followed by status, conditions, transactions, groups, topics, partitions, incidents or proofs"))
 	case err != nil:
 		Fail(w, http.StatusBadRequest, err)
 	case list == "status":

@@ -45,18 +45,21 @@ type Partition struct {
 // Incident is one transaction that held partitions for abnormally long, or the records that
 // one group skipped on a topic.
 type Incident struct {
-	ID              int             `json:"id"`
-	Start           time.Time       `json:"start"`
-	End             time.Time       `json:"end,omitzero"`
-	Ending          Ending          `json:"ending,omitempty"`
-	TransactionalID string          `json:"transactional_id,omitempty"`
-	Verdict         lag.Verdict     `json:"verdict,omitempty"`
-	Deadline        time.Time       `json:"deadline,omitzero"`
-	Partitions      []Partition     `json:"partitions"`
-	Groups          []string        `json:"blocked_groups"`
-	Skipped         []forecast.Skip `json:"skipped,omitempty"`
+	ID              int         `json:"id"`
+	Start           time.Time   `json:"start"`
+	End             time.Time   `json:"end,omitzero"`
+	Ending          Ending      `json:"ending,omitempty"`
+	TransactionalID string      `json:"transactional_id,omitempty"`
+	Verdict         lag.Verdict `json:"verdict,omitempty"`
+	// Outcome is that of a hang's open records. It is merged if its partitions differ.
+	Outcome    lag.Outcome     `json:"transaction_outcome,omitempty"`
+	Deadline   time.Time       `json:"deadline,omitzero"`
+	Partitions []Partition     `json:"partitions"`
+	Groups     []string        `json:"blocked_groups"`
+	Skipped    []forecast.Skip `json:"skipped,omitempty"`
 
 	application string
+	outcomes    map[Partition]lag.Outcome
 	state       lag.TransactionState
 	seen        time.Time // the last sweep in which it held a partition
 	holding     int       // how many partitions it still holds
@@ -207,6 +210,10 @@ func (i *Incident) update(p *lag.PartitionView, topic string) {
 	if b.Verdict != lag.Unknown {
 		i.Verdict, i.state = b.Verdict, b.State
 	}
+	if b.Verdict.NeedsRepair() {
+		outcome, _ := b.Outcome()
+		i.setOutcome(Partition{topic, p.Number}, outcome)
+	}
 	if deadline, ok := b.Deadline.Get(); ok {
 		i.Deadline = deadline
 	}
@@ -216,6 +223,24 @@ func (i *Incident) update(p *lag.PartitionView, topic string) {
 	for _, group := range b.Groups {
 		i.Groups = appendNew(i.Groups, group)
 	}
+}
+
+// setOutcome records the outcome in one partition, and sums up those of all.
+func (i *Incident) setOutcome(at Partition, outcome lag.Outcome) {
+	if i.outcomes == nil {
+		i.outcomes = make(map[Partition]lag.Outcome)
+	}
+	if i.outcomes[at] == outcome {
+		return
+	}
+	i.outcomes[at] = outcome
+	var all lag.Evidence
+	for _, o := range i.outcomes {
+		all.Committed = all.Committed || o == lag.OutcomeCommitted || o == lag.OutcomeMerged
+		all.Aborted = all.Aborted || o == lag.OutcomeAborted || o == lag.OutcomeMerged
+		all.Incomplete = all.Incomplete || o == lag.OutcomeUnknown
+	}
+	i.Outcome = all.Summary()
 }
 
 // appendNew only appends, so the copies that callers hold stay valid.

@@ -14,7 +14,7 @@ import (
 // maxOngoing limits the partitions of ongoing transactions that are examined.
 const maxOngoing = 8
 
-// Blocked is a partition with a blocker whose producer and start offset are known.
+// Blocked is a partition with its blocker.
 type Blocked struct {
 	Partition logread.TopicPartition
 	*lag.Blocker
@@ -25,6 +25,12 @@ func (b Blocked) Key() proof.Key {
 	p, _ := b.Producer.Get()
 	start, _ := p.Start.Get()
 	return proof.Key{Topic: b.Partition.Topic, Partition: b.Partition.Number, ProducerID: int64(p.ID), StartOffset: int64(start)}
+}
+
+// Located reports whether the blocker's producer and start offset are known.
+func (b Blocked) Located() bool {
+	p, _ := b.Producer.Get()
+	return p.Start.IsKnown()
 }
 
 // crowded reports whether other transactions are open behind the blocker.
@@ -77,12 +83,12 @@ type Finding struct {
 
 // ForHangs returns the findings on some hanging blockers, in their order. Unlike ForView, it
 // sends no request about any other partition than theirs and their transactions'.
-func ForHangs(ctx context.Context, cluster *logread.Cluster, hangs []Blocked, kept *proof.Set, now time.Time) []Finding {
+func ForHangs(ctx context.Context, cluster *logread.Cluster, hangs []Blocked, now time.Time, kept func(proof.Key) *proof.Set) []Finding {
 	open := locate(ctx, cluster, hangs)
 	behind := findBehind(ctx, cluster, slices.DeleteFunc(slices.Clone(hangs), func(b Blocked) bool { return !b.crowded() }))
 	all := pending(open, behind)
 	for _, o := range all {
-		o.Kept, o.Limits = kept, Bounded
+		o.Kept, o.Limits = kept(o.Key()), Bounded
 	}
 	examine(ctx, cluster, all)
 	findings := make([]Finding, len(hangs))
@@ -162,8 +168,8 @@ func candidates(view *lag.View) (examined, crowded []Blocked) {
 			if b.Blocker == nil {
 				continue
 			}
-			switch p, _ := b.Producer.Get(); {
-			case !p.Start.IsKnown():
+			switch {
+			case !b.Located():
 				continue
 			case b.Verdict.NeedsRepair():
 				examined = append(examined, b)

@@ -29,6 +29,8 @@ const (
 // ErrTooLarge rejects a proof that exceeds MaxBytes.
 var ErrTooLarge = fmt.Errorf("the proof exceeds %d MiB", MaxBytes>>20)
 
+var errTooMany = fmt.Errorf("it exceeds %d MiB: select fewer proofs", MaxTotalBytes>>20)
+
 // envelope is an encoded proof. The checksum detects damage; it is no signature.
 type envelope struct {
 	Version  int             `json:"proof_version"`
@@ -146,7 +148,7 @@ func (s *Set) Read(source string, r io.Reader) {
 			s.AddEncoded(source, encoded)
 			continue
 		case limited.N == 0:
-			s.Reject(source, fmt.Errorf("it exceeds %d MiB: select fewer proofs", MaxTotalBytes>>20))
+			s.Reject(source, errTooMany)
 		case errors.Is(err, io.ErrUnexpectedEOF):
 			s.Reject(source, errors.New("it is truncated: use a complete copy"))
 		case err != io.EOF:

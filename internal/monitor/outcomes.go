@@ -1,0 +1,57 @@
+package monitor
+
+import (
+	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// outcomeOptions returns how the outcomes of hanging transactions are read. The client is a
+// second one that cannot write, so a long read delays no sweep.
+func (m *Monitor) outcomeOptions() outcomes.Options {
+	c := m.config
+	if !c.Transactions.Outcomes {
+		return outcomes.Options{}
+	}
+	return outcomes.Options{
+		Directory: proof.Directory(c.Transactions.ProofDirectory), Warn: m.warn, Found: m.logOutcome,
+		Connect: func() (logread.Client, func(), error) {
+			kafka, err := NewKafka(c, func(string) {}) // the sweeps' client has logged the warnings
+			if err != nil {
+				return nil, nil, err
+			}
+			return kafka, kafka.Close, nil
+		},
+	}
+}
+
+func (m *Monitor) logOutcome(key proof.Key, e lag.Evidence) {
+	line := m.logger.Info().Str("topic", key.Topic).Int32("partition", key.Partition).Int64("start_offset", key.StartOffset).
+		Int64("producer_id", key.ProducerID).Str("outcome", string(e.Summary()))
+	if e.Summary() == lag.OutcomeUnknown {
+		line = line.Str("reason", string(e.Reason))
+	}
+	line.Strs("evidence", e.Facts).Msg("outcome of a hanging transaction")
+}
+
+// proofs returns the encoded proofs on the hangs of a topic and partition. An empty topic and
+// a negative partition select all.
+func (m *Monitor) proofs(topic string, partition int32) [][]byte {
+	return m.pipeline.Outcomes.Proofs(func(key proof.Key) bool {
+		return (topic == "" || key.Topic == topic) && (partition < 0 || key.Partition == partition)
+	})
+}
+
+// attachedEvidence returns the evidence that the blockers of a view carry.
+func attachedEvidence(view *lag.View) map[*lag.Blocker]lag.Evidence {
+	found := make(map[*lag.Blocker]lag.Evidence)
+	for _, topic := range view.Topics {
+		for i := range topic.Partitions {
+			if b := topic.Partitions[i].Blocker; b != nil && b.Evidence != nil {
+				found[b] = *b.Evidence
+			}
+		}
+	}
+	return found
+}

@@ -1,0 +1,127 @@
+package outcomes
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/klauspost/compress/s2"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+)
+
+// maxKeptBytes limits the compressed proofs in memory, so that a sidecar stays within 64 MiB.
+const maxKeptBytes = 8 << 20
+
+// kept is one proof in memory.
+type kept struct {
+	key        proof.Key
+	file       string
+	compressed []byte
+	saved      bool // the directory has it
+}
+
+func pack(p *proof.Proof) (*kept, error) {
+	encoded, err := p.Encode()
+	if err != nil {
+		return nil, err
+	}
+	return &kept{key: p.Key, file: proof.FileName(p.ClusterID, p.TopicID, p.Key), compressed: slices.Clone(s2.EncodeBetter(nil, encoded))}, nil
+}
+
+func (k *kept) encoded() []byte {
+	encoded, _ := s2.Decode(nil, k.compressed) // pack has encoded it
+	return encoded
+}
+
+// store holds the proofs on the hangs of each partition.
+type store struct {
+	byPlace   map[place][]*kept
+	directory proof.Directory
+	triedAt   time.Time // the last attempt to write to it
+}
+
+// moveTo selects the directory that must have every proof.
+func (s *store) moveTo(directory proof.Directory) {
+	for _, k := range s.all() {
+		k.saved = k.saved && directory == s.directory
+	}
+	s.directory, s.triedAt = directory, time.Time{}
+}
+
+func (s *store) all() []*kept { return slices.Concat(slices.Collect(maps.Values(s.byPlace))...) }
+
+func (s *store) of(at place) []*kept { return slices.Clone(s.byPlace[at]) }
+
+// put adds proofs, or replaces those on the same transactions.
+func (s *store) put(at place, proofs []*kept) {
+	if s.byPlace == nil {
+		s.byPlace = make(map[place][]*kept)
+	}
+	for _, k := range proofs {
+		s.byPlace[at] = append(slices.DeleteFunc(s.byPlace[at], func(old *kept) bool { return old.key == k.key }), k)
+	}
+}
+
+// dropBefore drops the proofs of a partition's transactions that start before an offset.
+func (s *store) dropBefore(at place, offset int64) {
+	if list := s.byPlace[at]; list != nil {
+		s.byPlace[at] = slices.DeleteFunc(list, func(k *kept) bool { return k.key.StartOffset < offset })
+	}
+}
+
+func (s *store) keepOnly(wanted func(place) bool) {
+	maps.DeleteFunc(s.byPlace, func(at place, _ []*kept) bool { return !wanted(at) })
+}
+
+// lastStart returns the greatest start offset among a partition's blocker and its proofs.
+func (s *store) lastStart(at place, blocker proof.Key) int64 {
+	start := blocker.StartOffset
+	for _, k := range s.byPlace[at] {
+		start = max(start, k.key.StartOffset)
+	}
+	return start
+}
+
+// list returns the selected proofs, by partition and start offset.
+func (s *store) list(selected func(proof.Key) bool) []*kept {
+	list := slices.DeleteFunc(s.all(), func(k *kept) bool { return !selected(k.key) })
+	slices.SortFunc(list, func(a, b *kept) int {
+		return cmp.Or(strings.Compare(a.key.Topic, b.key.Topic), cmp.Compare(a.key.Partition, b.key.Partition), cmp.Compare(a.key.StartOffset, b.key.StartOffset))
+	})
+	return list
+}
+
+func (s *store) unsaved() []*kept {
+	return slices.DeleteFunc(s.all(), func(k *kept) bool { return k.saved || s.directory == "" })
+}
+
+// unsavedSince reports whether the directory lacks a proof and has not been tried since a time.
+func (s *store) unsavedSince(t time.Time) bool { return s.triedAt.Before(t) && len(s.unsaved()) > 0 }
+
+func (s *store) files() map[string]bool {
+	names := make(map[string]bool)
+	for _, k := range s.all() {
+		names[k.file] = true
+	}
+	return names
+}
+
+// shrink drops the largest proofs until the others fit, and reports whether it dropped any.
+func (s *store) shrink() (dropped bool) {
+	all := s.all()
+	slices.SortFunc(all, func(a, b *kept) int { return cmp.Compare(len(a.compressed), len(b.compressed)) })
+	excess, total := make(map[*kept]bool), 0
+	for _, k := range all {
+		total += len(k.compressed)
+		if total > maxKeptBytes {
+			excess[k] = true
+		}
+	}
+	for at, list := range s.byPlace {
+		s.byPlace[at] = slices.DeleteFunc(list, func(k *kept) bool { return excess[k] })
+	}
+	return len(excess) > 0
+}

@@ -1,0 +1,115 @@
+package proof
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Directory is the path of a directory with one file per proof. Several exporters can share it.
+type Directory string
+
+const suffix = ".proof.json"
+
+// maxDirectoryBytes is the size above which Prune deletes files. It holds about 5,000 proofs.
+const maxDirectoryBytes = 64 << 20
+
+// FileName returns the name of a proof's file. The IDs keep those of different clusters and
+// topics apart.
+func FileName(clusterID, topicID string, key Key) string {
+	const topicLength, digestLength = 100, 12 // a file name has at most 255 bytes
+	topic := url.PathEscape(key.Topic)
+	digest := checksum(fmt.Appendf(nil, "%q %q %q", clusterID, topicID, key.Topic))
+	return fmt.Sprintf("%s-%d-%d-%d-%s%s", topic[:min(len(topic), topicLength)], key.Partition, key.StartOffset, key.ProducerID, digest[:digestLength], suffix)
+}
+
+// Write stores an encoded proof. After a failure, an earlier file of that name is unchanged.
+func (d Directory) Write(name string, encoded []byte) error {
+	if err := os.MkdirAll(string(d), 0o755); err != nil {
+		return err
+	}
+	file, err := os.CreateTemp(string(d), ".incomplete-*")
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(append(slices.Clip(encoded), '\n'))
+	// The operator who repairs is often another user than the exporter.
+	err = errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close())
+	if err == nil {
+		err = os.Rename(file.Name(), filepath.Join(string(d), name))
+	}
+	if err != nil {
+		_ = os.Remove(file.Name()) // the first error says more
+	}
+	return err
+}
+
+// files returns the directory's proof files, newest first.
+func (d Directory) files() ([]fs.FileInfo, error) {
+	entries, err := os.ReadDir(string(d))
+	var files []fs.FileInfo
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil && !entry.IsDir() && strings.HasSuffix(entry.Name(), suffix) {
+			files = append(files, info)
+		}
+	}
+	slices.SortFunc(files, func(a, b fs.FileInfo) int {
+		return cmp.Or(b.ModTime().Compare(a.ModTime()), strings.Compare(a.Name(), b.Name()))
+	})
+	return files, err
+}
+
+// Prune deletes the oldest proof files beyond the size limit, except those that are needed.
+func (d Directory) Prune(needed func(name string) bool) error {
+	files, err := d.files()
+	var total int64
+	for _, file := range files {
+		total += file.Size()
+		if total > maxDirectoryBytes && !needed(file.Name()) {
+			err = cmp.Or(err, os.Remove(filepath.Join(string(d), file.Name())))
+		}
+	}
+	return err
+}
+
+// ReadPath adds the proofs of a file, or of a Directory. The error means that the path cannot
+// be opened. Damaged content is only rejected.
+func (s *Set) ReadPath(path string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if !info.IsDir() {
+		return s.readFile(path)
+	}
+	files, err := Directory(path).files()
+	var total int64
+	for _, file := range files {
+		total += file.Size()
+		if total > MaxTotalBytes {
+			s.Reject(path, errTooMany)
+			break
+		}
+		name := filepath.Join(path, file.Name())
+		if err := s.readFile(name); err != nil {
+			s.Reject(name, err)
+		}
+	}
+	return err
+}
+
+func (s *Set) readFile(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	s.Read(path, file)
+	return nil
+}
