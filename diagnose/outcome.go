@@ -40,15 +40,18 @@ func (r *reporter) withHangs(p *lag.PartitionView) []*lag.PartitionView {
 func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 	e, gathered := r.evidence[b]
 	t.continued = t.continued || b.Continued
-	if !b.Verdict.NeedsRepair() && !e.Committed && !e.Suspect && (b.Reason != lag.ReasonAPIMissing || !gathered) {
+	if !r.lostMarker(b) && e.Reason != lag.OutcomeStoppedEarly && (b.Reason != lag.ReasonAPIMissing || !gathered) {
 		return
 	}
 	if !gathered {
-		e.Facts = []string{"Not read. The diagnose and repair commands look for it in " + stateTopic + "."}
+		e.Facts = []string{"Not read yet. The exporter reads it unless transactions.outcomes is off, and so do the diagnose and repair commands."}
 	}
 	t.Outcome, t.Merged = e.Outcome(), merged(b, e)
 	t.endangered = t.endangered || e.Committed || e.Suspect
 	t.tainted = t.tainted || e.Aborted
+	if offset, known := e.Boundary.Get(); known {
+		t.boundaries = append(t.boundaries, offset)
+	}
 	for _, fact := range e.Facts {
 		if fact = printable(fact); !slices.Contains(t.Evidence, fact) {
 			t.Evidence = append(t.Evidence, fact)
@@ -56,10 +59,10 @@ func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 	}
 }
 
-// lostMarker reports proof that open records have missed their marker. Such a stall is a
-// finding however young the live transaction above them is.
+// lostMarker reports whether open records have missed their marker, or appear to. Such a stall
+// is a finding however young the live transaction above them is.
 func (r *reporter) lostMarker(b *lag.Blocker) bool {
-	return b.Verdict.NeedsRepair() || r.evidence[b].Committed
+	return b.Verdict.NeedsRepair() || r.evidence[b].Committed || r.evidence[b].Suspect
 }
 
 // merged reports whether committed records are proven to be open together with aborted
@@ -74,6 +77,11 @@ const dryRun = "This dry run prints the plan and the flags that apply it:"
 // records of a committed one.
 func (r *reporter) warnOfCommitted(t *Transaction) {
 	t.meaning("The open records appear to begin in an earlier transaction that was committed but has no marker here. They will share the outcome of the current transaction.")
+	if len(t.boundaries) == 1 && len(t.Partitions) == 1 {
+		t.meaning("The committed transaction probably ends at offset %d, after which the leader changed. If the records are aborted, restore them with --include unknown --to %[1]d.", t.boundaries[0])
+	} else if len(t.boundaries) > 0 {
+		t.meaning("The leader changed where the committed transaction probably ends. The backup has that offset for each partition, and the restore command names it for --to.")
+	}
 	r.explainRestore(t)
 	if t.tainted {
 		t.meaning("They also include aborted records, so neither outcome is right: a commit exposes the aborted records for good, and an abort hides the committed ones until they are restored.")
@@ -178,6 +186,21 @@ func (r *reporter) repairCommand(list ...Transaction) string {
 		flags = []string{"--all"}
 	}
 	return fmt.Sprintf("lso-exporter repair %s %s", r.connection(), strings.Join(flags, " "))
+}
+
+// PassToRepair adds flags to the report's repair commands.
+func (r *Report) PassToRepair(flags [][2]string) {
+	var suffix string
+	for _, flag := range flags {
+		suffix += " " + option(flag[0], flag[1])
+	}
+	for _, t := range r.Transactions {
+		for i, command := range t.Commands {
+			if strings.HasPrefix(command, "lso-exporter repair ") {
+				t.Commands[i] += suffix
+			}
+		}
+	}
 }
 
 // saveCommand returns a command that saves every open record of some partitions, or fails.

@@ -58,6 +58,7 @@ type Transaction struct {
 	urgency int
 	// endangered: committed records are open, or appear to be. continued: see lag.Blocker.
 	endangered, continued bool
+	boundaries            []lag.Offset // see lag.Evidence, for those of its partitions that have one
 	// tainted: aborted records are open, which a commit would expose.
 	tainted bool
 }
@@ -146,7 +147,8 @@ func (r *reporter) transactions() {
 
 // wants reports whether a partition is selected and is, or may be, held for too long.
 func (r *reporter) wants(topic string, p *lag.PartitionView) bool {
-	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || r.lostMarker(p.Blocker) || r.held(topic, p.Number))
+	unexamined := r.evidence[p.Blocker].Reason == lag.OutcomeStoppedEarly
+	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || unexamined || r.lostMarker(p.Blocker) || r.held(topic, p.Number))
 }
 
 // about reports whether a blocked partition is selected.

@@ -28,8 +28,9 @@ type diagnoseFlags struct {
 
 	// exporter is the running exporter to ask instead of Kafka, or empty.
 	exporter     string
-	httpConfig   string
 	applications []string
+
+	proof proofFlags
 
 	wait      time.Duration
 	waitGiven bool
@@ -48,16 +49,19 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("transactional-id", "Report only this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)
 	command.Flag("exporter", "Ask this running exporter instead of Kafka. Its report rests on what it has learned, like the alerts.").
 		PlaceHolder("HOST:PORT").StringVar(&flags.exporter)
-	command.Flag("exporter.http-config", "Prometheus HTTP client file with the TLS settings and credentials for --exporter.").PlaceHolder("FILE").StringVar(&flags.httpConfig)
+	flags.proof.add(command)
 	command.Flag("application", "Report only this application, with its timeouts, aborts and fencing. Needs --exporter. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.applications)
 	cli.DurationFlag(command, "wait", "How long to keep polling, every 2s, while a verdict is pending. With 0s, poll once. Default: 75s (groups.still_after + 15s).", &flags.wait, 0, 24*time.Hour).
 		IsSetByUser(&flags.waitGiven)
 	settings := config.AddFlags(command)
 	command.Action(func(parsed *kingpin.ParseContext) error {
+		if flags.exporter != "" && len(flags.proof.sources) > 0 {
+			return cli.Usage(errors.New("command line: --exporter prints that exporter's own report, to which --proof cannot add; remove one of them"))
+		}
 		if flags.exporter != "" {
 			return queryExporter(p, settings, flags)
 		}
-		if len(flags.applications) > 0 || flags.httpConfig != "" {
+		if len(flags.applications) > 0 || flags.proof.httpConfig != "" && len(flags.proof.sources) == 0 {
 			return cli.Usage(errors.New("command line: --application and --exporter.http-config are for a running exporter; add --exporter=HOST:PORT"))
 		}
 		c, err := validConfig(p, settings)
@@ -97,8 +101,13 @@ func givenConnection(parsed *kingpin.ParseContext, brokers []string) (flags [][2
 
 // runDiagnose examines the cluster and prints the report.
 func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
+	kept, err := flags.proof.load(p, c)
+	if err != nil {
+		return printReport(p, flags, nil, err)
+	}
 	progress := newProgress(p.Stderr)
 	d := monitor.Diagnosis{
+		Kept:   kept,
 		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Wait: flags.wait, MinSweeps: flags.minSweeps, Connection: flags.connection,
 		Logger:   slog.New(zerolog.NewSlogHandler(app.NewLogger(p.Stderr, c.Log))),
 		Progress: progress.show,
@@ -130,13 +139,14 @@ func queryExporter(p *cli.Process, settings *config.Flags, flags *diagnoseFlags)
 	if err != nil {
 		return cli.Usage(fmt.Errorf("command line: invalid --exporter: %w", err))
 	}
-	client, err := monitor.HTTPClient(flags.httpConfig)
+	client, err := monitor.HTTPClient(flags.proof.httpConfig)
 	if err != nil {
 		return cli.Usage(fmt.Errorf("command line: --exporter.http-config: %w", err))
 	}
 	report, err := monitor.AskExporter(p.Stop, client, exporter, c.Cluster, diagnose.Selection{
 		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Applications: flags.applications,
 	}, warnTo(p))
+	flags.proof.sources = []string{flags.exporter} // the printed commands take the proof from there
 	return printReport(p, flags, report, err)
 }
 
@@ -150,6 +160,7 @@ func printReport(p *cli.Process, flags *diagnoseFlags, report *diagnose.Report, 
 	if err != nil {
 		return unknown(err)
 	}
+	report.PassToRepair(flags.proof.given())
 	if flags.output == "json" {
 		err = report.JSON(p.Stdout)
 	} else {

@@ -18,6 +18,7 @@ type repairFlags struct {
 	repair.Request
 	all, execute, commit, abort bool
 	output                      string
+	proof                       proofFlags
 }
 
 // repairCommand adds the command that ends hanging transactions.
@@ -36,6 +37,7 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("abort", "Abort one transaction whose outcome is unknown. Its records are lost.").BoolVar(&f.abort)
 	command.Flag("rewrite", "Keep only the proven committed records of one merged transaction.").BoolVar(&f.Rewrite)
 	command.Flag("producer-stopped", "Confirm that the producers are stopped, if the plan asks for it.").BoolVar(&f.ProducerStopped)
+	f.proof.add(command)
 	outputFlag(command, &f.output)
 	settings := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
@@ -48,6 +50,10 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 			f.Marker = logread.Abort
 		}
 		c, err := validConfig(p, settings)
+		if err != nil {
+			return err
+		}
+		f.Kept, err = f.proof.load(p, c)
 		if err != nil {
 			return err
 		}

@@ -17,6 +17,7 @@ type restoreFlags struct {
 	restore.Request
 	execute        bool
 	backup, output string
+	proof          proofFlags
 }
 
 // restoreCommand adds the command that produces the records of a backup again.
@@ -38,6 +39,7 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 	partitionFlag(command, "source-partition", "Restore only the records saved from this partition.", &f.SourcePartition)
 	int64Flag(command, "from", "OFFSET", "First saved offset to restore.", &f.From)
 	int64Flag(command, "to", "OFFSET", "Last saved offset to restore.", &f.To)
+	f.proof.add(command)
 	outputFlag(command, &f.output)
 	settings := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
@@ -48,6 +50,10 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 			return err
 		}
 		c, err := validConfig(p, settings)
+		if err != nil {
+			return err
+		}
+		f.Kept, err = f.proof.load(p, c)
 		if err != nil {
 			return err
 		}

@@ -424,6 +424,18 @@ transactions:
   # --transactions.durations, LSO_EXPORTER_TRANSACTIONS_DURATIONS; source: default
   durations: []
 
+  # Determine whether a hanging transaction was committed or aborted, and keep the proof.
+  # This needs the Read ACL on its topic and on `__transaction_state`. A cluster without a
+  # hang gets no request.
+  # --transactions.outcomes, LSO_EXPORTER_TRANSACTIONS_OUTCOMES; source: default
+  outcomes: true
+
+  # Directory that receives the proof of each outcome, so that it outlasts the process.
+  # Without it, the proof is only in memory.
+  # --transactions.proof-directory, LSO_EXPORTER_TRANSACTIONS_PROOF_DIRECTORY; source:
+  # default
+  proof_directory: ""
+
 # Checks of the cluster's configuration.
 audit:
   # Time between configuration audits. Each costs up to 6 requests, plus 3 per broker.

@@ -17,6 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -26,6 +27,8 @@ type Diagnosis struct {
 	Groups, Topics, TransactionalIDs []string
 	// Connection holds the connection flags to repeat in printed commands.
 	Connection [][2]string
+	// Kept is proof from earlier, or nil.
+	Kept *proof.Set
 	// Wait limits how long sweeps are repeated for a pending verdict.
 	Wait time.Duration
 	// MinSweeps is how many sweeps a pending verdict gets, even beyond Wait.
@@ -73,17 +76,17 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 		return nil, err
 	}
 	// An interrupt ends the wait for verdicts, but the report still needs outcomes.
-	watch.Investigate(gatherEvidence(context.WithoutCancel(ctx), kafka))
+	watch.Investigate(d.gatherEvidence(context.WithoutCancel(ctx), kafka))
 	report := watch.Report()
 	d.trace(ctx, kafka, c, seen, report)
 	return report, nil
 }
 
-func gatherEvidence(ctx context.Context, client collector.Client) func(*lag.View) map[*lag.Blocker]lag.Evidence {
+func (d Diagnosis) gatherEvidence(ctx context.Context, client collector.Client) func(*lag.View) map[*lag.Blocker]lag.Evidence {
 	return func(view *lag.View) map[*lag.Blocker]lag.Evidence {
 		ctx, cancel := context.WithTimeout(ctx, evidenceTimeout)
 		defer cancel()
-		return evidence.ForView(ctx, logread.Source{Client: client}, view, nil)
+		return evidence.ForView(ctx, logread.Source{Client: client}, view, d.Kept)
 	}
 }
 
@@ -123,7 +126,7 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 			return true
 		}
 		if d.Proven != nil {
-			d.Proven(preview.Next(watch, gatherEvidence(ctx, kafka)))
+			d.Proven(preview.Next(watch, d.gatherEvidence(ctx, kafka)))
 		}
 		d.Progress(fmt.Sprintf("watching for %v, at most %v: %s", spent.Round(time.Second), d.Wait, strings.Join(pending, ", ")))
 		timer := time.NewTimer(pause)

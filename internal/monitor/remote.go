@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,6 +18,7 @@ import (
 	promconfig "github.com/prometheus/common/config"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 )
 
 // Limits of a request to a running exporter.
@@ -90,6 +92,35 @@ func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluste
 		return nil, fmt.Errorf("the exporter at %s is too old to report on a selection; upgrade it, or use --bootstrap-server", base)
 	}
 	return &report, nil
+}
+
+// FetchProofs adds a running exporter's proofs to a set. cluster selects one of several that
+// the exporter monitors.
+func FetchProofs(ctx context.Context, client *http.Client, base *url.URL, cluster string, kept *proof.Set) error {
+	ctx, cancel := context.WithTimeout(ctx, remoteTimeout)
+	defer cancel()
+	const route = "/api/v1/proofs"
+	root := strings.TrimSuffix(strings.TrimSuffix(base.String(), "/"), route)
+	status, body, _, err := get(ctx, client, root+route)
+	if err == nil && status == http.StatusNotFound && strings.Contains(string(body), "several clusters") {
+		if cluster == "" {
+			return fmt.Errorf("the exporter at %s monitors several clusters; select one with --cluster", base)
+		}
+		status, body, _, err = get(ctx, client, root+"/clusters/"+url.PathEscape(cluster)+route)
+	}
+	switch {
+	case err != nil:
+		return fmt.Errorf("request the proof of the exporter at %s: %w", base, err)
+	case status == http.StatusUnauthorized:
+		return fmt.Errorf("the exporter at %s requires authentication; pass --exporter.http-config", base)
+	case status == http.StatusNotFound: // the logs may still decide
+		kept.Reject(base.String(), errors.New("it serves no proof: check the address and --cluster, or upgrade that exporter"))
+	case status != http.StatusOK:
+		return fmt.Errorf("the exporter at %s has no proof: status %d, %.200q", base, status, strings.TrimSpace(string(body)))
+	default:
+		kept.Read(base.String(), bytes.NewReader(body))
+	}
+	return nil
 }
 
 // clusterRoute matches the report of one of several clusters, below the exporter's URL.

@@ -5,6 +5,7 @@
 package backup
 
 import (
+	"encoding/json"
 	"iter"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -39,6 +40,10 @@ type Header struct {
 	OpenOffsets []OpenOffsets `json:"open_offsets,omitempty"`
 	// OffsetsUnknown reports that OpenOffsets may be incomplete.
 	OffsetsUnknown bool `json:"offsets_unknown,omitempty"`
+	// Boundary is the probable last offset of a committed transaction that later records follow.
+	Boundary *int64 `json:"boundary,omitempty"`
+	// Proof is the evidence behind the outcomes, as package proof encodes it.
+	Proof json.RawMessage `json:"proof,omitempty"`
 }
 
 // OpenOffsets is a producer's open transaction in a partition of __consumer_offsets.

@@ -179,10 +179,25 @@ func (q *inquiry) conclude(ctx context.Context, found *search) {
 	q.keep = nil // it holds the whole history
 }
 
+// recall decides on some records from the kept proof alone.
+func (q *inquiry) recall(records []proof.Records) {
+	var current []observations
+	for _, r := range records {
+		current = append(current, observations{Epoch: proof.Epoch{Records: r}, unread: true})
+	}
+	kept, rejected := q.kept()
+	q.Result = conclude(current, kept)
+	for _, f := range q.facts {
+		q.note(f.format, f.values...)
+	}
+	q.Facts = append(q.Facts, rejected...)
+}
+
 // refine reads what tells the transactions of one epoch apart.
 func (q *inquiry) refine(ctx context.Context) {
-	// Kafka 3.6.0 has the setting, but does not apply it to offset commits.
-	q.verified = q.Partition.Topic != offsetsTopic && q.verifiesPartitions(ctx)
+	// Kafka 3.6.0 has the setting, but does not apply it to offset commits. Records that were
+	// not read may have ended, so a later transaction proves no lost marker.
+	q.verified = q.Partition.Topic != offsetsTopic && len(q.records[0].Runs) > 0 && q.verifiesPartitions(ctx)
 	markers, _ := q.previous.Get()
 	if markers.Previous == nil {
 		return

@@ -116,7 +116,7 @@ func weigh(o observations, best finding, kept proof.Epoch) finding {
 		f.claim.through != noRecord && best.claim.through != noRecord && f.claim.outcome != best.claim.outcome:
 		best.outcome, best.reason, best.claim = lag.OutcomeUnknown, lag.OutcomeContradictory, claim{lag.OutcomeUnknown, noRecord}
 		best.against = &kept
-		best.note("Kept proof: it contradicts the other evidence on epoch %d. Either is damaged, or an unclean election has changed %s.", o.ProducerEpoch, stateTopic)
+		best.note("Kept proof: it contradicts the other evidence on epoch %d. Either is damaged, or an unclean election has changed the coordinator's log.", o.ProducerEpoch)
 		return best
 	case f.claim.through < best.claim.through, f.claim.through == best.claim.through && best.reason != lag.OutcomeCompacted && len(best.from.History) > 0:
 		return best

@@ -1,7 +1,6 @@
 package proof
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"crypto/sha256"
@@ -11,6 +10,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 )
@@ -28,6 +30,9 @@ const (
 
 // ErrTooLarge rejects a proof that exceeds MaxBytes.
 var ErrTooLarge = fmt.Errorf("the proof exceeds %d MiB", MaxBytes>>20)
+
+// ErrTruncated rejects a source that ends early.
+var ErrTruncated = errors.New("it is truncated: use a complete copy")
 
 var errTooMany = fmt.Errorf("it exceeds %d MiB: select fewer proofs", MaxTotalBytes>>20)
 
@@ -95,7 +100,7 @@ func (e *Epoch) valid() bool {
 // Set is the proofs that a command was given. A nil Set is empty.
 type Set struct {
 	byKey map[Key][]*Proof
-	// Rejected has the reason for each input that could not be used.
+	// Rejected has the first reasons against inputs.
 	Rejected []error
 }
 
@@ -119,7 +124,11 @@ func (s *Set) AddEncoded(source string, encoded []byte) {
 
 // Reject records why a source could not be used.
 func (s *Set) Reject(source string, reason error) {
-	s.Rejected = append(s.Rejected, fmt.Errorf("%s: %w", source, reason))
+	const most = 20 // any other JSON Lines file has a reason in every line
+	err := fmt.Errorf("%s: %w", source, reason)
+	if len(s.Rejected) < most && !slices.ContainsFunc(s.Rejected, func(known error) bool { return known.Error() == err.Error() }) {
+		s.Rejected = append(s.Rejected, err)
+	}
 }
 
 // Of returns the proofs on a transaction.
@@ -134,12 +143,7 @@ func (s *Set) Of(key Key) []*Proof {
 // apart after it.
 func (s *Set) Read(source string, r io.Reader) {
 	limited := &io.LimitedReader{R: r, N: MaxTotalBytes}
-	buffered := bufio.NewReader(limited)
-	const byteOrderMark = "\ufeff"
-	if start, _ := buffered.Peek(len(byteOrderMark)); string(start) == byteOrderMark {
-		_, _ = buffered.Discard(len(byteOrderMark)) // it is buffered
-	}
-	decoder := json.NewDecoder(buffered)
+	decoder := json.NewDecoder(transform.NewReader(limited, unicode.BOMOverride(transform.Nop)))
 	for {
 		var encoded json.RawMessage
 		err := decoder.Decode(&encoded)
@@ -150,9 +154,9 @@ func (s *Set) Read(source string, r io.Reader) {
 		case limited.N == 0:
 			s.Reject(source, errTooMany)
 		case errors.Is(err, io.ErrUnexpectedEOF):
-			s.Reject(source, errors.New("it is truncated: use a complete copy"))
+			s.Reject(source, ErrTruncated)
 		case err != io.EOF:
-			s.Reject(source, fmt.Errorf("it is damaged, or no proof of lso-exporter: %w", err))
+			s.Reject(source, fmt.Errorf("it is damaged after byte %d, or no proof of lso-exporter", decoder.InputOffset()))
 		}
 		return
 	}

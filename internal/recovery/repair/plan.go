@@ -8,6 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -24,6 +25,8 @@ type Request struct {
 	StartOffset lag.Optional[int64]
 	// Marker is the operator's choice. Empty means the proven outcome.
 	Marker logread.Marker
+	// Kept is proof from earlier, or nil.
+	Kept *proof.Set
 	// Rewrite consents to a rewrite that leaves some records in the backup only.
 	Rewrite bool
 	// ProducerStopped confirms that no producer can write during the repair.
@@ -115,17 +118,18 @@ type Plan struct {
 
 // Item is one producer's open transaction in one partition.
 type Item struct {
-	Topic           string      `json:"topic"`
-	Partition       int32       `json:"partition"`
-	StartOffset     int64       `json:"start_offset"`
-	TransactionalID string      `json:"transactional_id,omitempty"`
-	ProducerID      int64       `json:"producer_id"`
-	ProducerEpoch   int32       `json:"producer_epoch"`
-	Verdict         lag.Verdict `json:"verdict"`
-	Reason          lag.Reason  `json:"reason,omitempty"`
-	Outcome         lag.Outcome `json:"transaction_outcome"`
-	Merged          bool        `json:"merged,omitempty"`
-	Evidence        []string    `json:"outcome_evidence,omitempty"`
+	Topic           string            `json:"topic"`
+	Partition       int32             `json:"partition"`
+	StartOffset     int64             `json:"start_offset"`
+	TransactionalID string            `json:"transactional_id,omitempty"`
+	ProducerID      int64             `json:"producer_id"`
+	ProducerEpoch   int32             `json:"producer_epoch"`
+	Verdict         lag.Verdict       `json:"verdict"`
+	Reason          lag.Reason        `json:"reason,omitempty"`
+	Outcome         lag.Outcome       `json:"transaction_outcome"`
+	OutcomeReason   lag.OutcomeReason `json:"outcome_reason,omitempty"`
+	Merged          bool              `json:"merged,omitempty"`
+	Evidence        []string          `json:"outcome_evidence,omitempty"`
 	// Action is taken unless there is a Refusal.
 	Action  Action   `json:"action"`
 	Refusal *Refusal `json:"refusal,omitempty"`
@@ -148,10 +152,14 @@ type Item struct {
 }
 
 func newItem(o *evidence.Open) *Item {
+	reason := o.Reason
+	if o.Summary() != lag.OutcomeUnknown {
+		reason = ""
+	}
 	return &Item{
 		Topic: o.Partition.Topic, Partition: o.Partition.Number, StartOffset: o.Producer.CurrentTxnStartOffset,
 		TransactionalID: o.TransactionalID, ProducerID: o.Producer.ProducerID, ProducerEpoch: o.Producer.ProducerEpoch,
-		Verdict: o.Verdict(), Outcome: o.Outcome(), Merged: o.Merged(), Evidence: o.Facts, open: o,
+		Verdict: o.Verdict(), Outcome: o.Outcome(), OutcomeReason: reason, Merged: o.Merged(), Evidence: o.Facts, open: o,
 	}
 }
 

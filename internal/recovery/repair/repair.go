@@ -5,6 +5,7 @@
 package repair
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -51,6 +53,15 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	if !req.Partition.IsKnown() {
 		plan.live = len(selected) - len(open)
 	}
+	earlier := openEarlier(req.Backup)
+	if earlier != nil {
+		defer earlier.Close() // Execute opens it again
+		req.Kept = cmp.Or(req.Kept, &proof.Set{})
+		earlier.AddProofs(req.Kept, req.Backup)
+	}
+	for _, o := range open {
+		o.Kept = req.Kept
+	}
 	evidence.Examine(ctx, cluster, open)
 	for _, o := range open {
 		if !o.Closed && req.wantsID(o.TransactionalID) {
@@ -62,10 +73,6 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	}
 	if survey.Unlisted != nil && len(req.TransactionalIDs) > 0 && slices.ContainsFunc(open, func(o *evidence.Open) bool { return o.TransactionalID == "" }) {
 		plan.Unread = append(plan.Unread, survey.Unlisted.Error()) // it may be one of the selected IDs
-	}
-	earlier := openEarlier(req.Backup)
-	if earlier != nil {
-		defer earlier.Close() // Execute opens it again
 	}
 	unfinished := plan.findUnfinished(ctx, cluster, partitions, earlier)
 	for _, id := range req.TransactionalIDs {

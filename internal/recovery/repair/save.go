@@ -1,7 +1,6 @@
 package repair
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
-	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // save writes the records of the pending items. An item whose records cannot all be read
@@ -74,11 +72,18 @@ func (i *Item) transaction(ctx context.Context, cluster *logread.Cluster) (*back
 		return nil, err
 	}
 	partitions, err := cluster.Partitions(i.Topic)
-	return &backup.Transaction{Records: i.records(ctx, p), Header: backup.Header{
+	t := &backup.Transaction{Records: i.records(ctx, p), Header: backup.Header{
 		Version: backup.Version, ClusterID: cluster.ID, Topic: i.Topic, TopicID: cluster.TopicID(i.Topic), Partition: i.Partition, PartitionCount: len(partitions),
 		TransactionalID: i.TransactionalID, ProducerID: i.ProducerID, StartOffset: i.StartOffset, LogStartOffset: p.LogStart,
 		Outcome: i.Outcome, Marker: i.Action.marker(), SavedMs: time.Now().UnixMilli(), OpenOffsets: i.offsets, OffsetsUnknown: i.offsetsUnknown,
-	}}, err
+	}}
+	if offset, known := i.open.Boundary.Get(); known {
+		t.Boundary = new(int64(offset))
+	}
+	if i.open.Proof != nil {
+		t.Proof, _ = i.open.Proof.Encode() // the records keep their outcomes without one that is too large
+	}
+	return t, err
 }
 
 // in returns the item's transaction in a backup, or nil.
@@ -91,10 +96,10 @@ func (i *Item) in(saved []*backup.Transaction) *backup.Transaction {
 	return nil
 }
 
-// savedIn reports whether a backup has the item's plan and exact copies of all its records.
+// savedIn reports whether a backup has exact copies of all the item's records, and no other plan.
 func (i *Item) savedIn(ctx context.Context, cluster *logread.Cluster, saved []*backup.Transaction) bool {
 	t := i.in(saved)
-	if t == nil || t.Version == 1 || t.ClusterID != cluster.ID || t.Marker != i.Action.marker() {
+	if t == nil || t.Version == 1 || t.ClusterID != cluster.ID || t.Marker != "" && t.Marker != i.Action.marker() {
 		return false
 	}
 	if i.unfinished != nil {
@@ -143,7 +148,7 @@ func (i *Item) records(ctx context.Context, p *logread.Partition) iter.Seq2[back
 				return
 			}
 			for _, r := range records {
-				if !yield(backup.Record{ProducerEpoch: b.ProducerEpoch, Outcome: cmp.Or(i.open.Epochs[b.ProducerEpoch], lag.OutcomeUnknown), Codec: b.Codec(), Record: r}, nil) {
+				if !yield(backup.Record{ProducerEpoch: b.ProducerEpoch, Outcome: i.open.OutcomeAt(b.ProducerEpoch, r.Offset), Codec: b.Codec(), Record: r}, nil) {
 					return
 				}
 			}

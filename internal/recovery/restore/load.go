@@ -27,7 +27,7 @@ func (req Request) selection(clusterID string) ([]*saved, error) {
 			return nil, errors.New("the backup has several topics: select the one for --topic with --source-topic")
 		}
 		all = append(all, &saved{backup: t, Item: &Item{
-			SourceTopic: t.Topic, Topic: cmp.Or(req.Topic, t.Topic), Partition: t.Partition, ProducerID: t.ProducerID, StartOffset: t.StartOffset,
+			SourceTopic: t.Topic, Topic: cmp.Or(req.Topic, t.Topic), Partition: t.Partition, ProducerID: t.ProducerID, StartOffset: t.StartOffset, Boundary: t.Boundary,
 		}})
 	}
 	if len(all) == 0 {

@@ -7,12 +7,13 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // checkOrigin compares a saved transaction with the partition that it was saved from.
 // lastMs is the timestamp of its last record.
-func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan *Plan, lastMs int64) error {
+func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan *Plan, kept *proof.Set, lastMs int64) error {
 	t, tp := s.backup, s.backup.TopicPartition()
 	s.source, s.fate = partitionDigest(t.ClusterID, t.TopicID, tp), elsewhere
 	partitions, err := cluster.Partitions(t.Topic)
@@ -43,7 +44,39 @@ func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan 
 		s.fate, s.retained = stillOpen, open
 	}
 	if t.Version == 1 && len(s.records) > 0 {
-		return s.checkOutcome(ctx, cluster, lastMs)
+		err = s.checkOutcome(ctx, cluster, lastMs)
+	}
+	if err == nil && kept != nil && len(s.records) > 0 {
+		err = s.applyProof(ctx, cluster, kept)
+	}
+	return err
+}
+
+// applyProof decides on the records again. An outcome that the proof contradicts becomes unknown.
+func (s *saved) applyProof(ctx context.Context, cluster *logread.Cluster, kept *proof.Set) error {
+	t := s.backup
+	subject := &evidence.Subject{Partition: t.TopicPartition(), Kept: kept, Producer: logread.Producer{ProducerID: t.ProducerID, CurrentTxnStartOffset: t.StartOffset}}
+	if len(kept.Of(subject.Key())) == 0 && !slices.ContainsFunc(s.records, func(r *record) bool { return r.outcome == undecided }) {
+		return nil
+	}
+	evidence.Recall(ctx, cluster, subject, s.records[len(s.records)-1].offset)
+	if subject.Err != nil {
+		return subject.Err
+	}
+	s.Notes = append(s.Notes, subject.Facts...)
+	contradicted := subject.Reason == lag.OutcomeContradictory
+	for _, r := range s.records {
+		proven := outcomeOf(subject.OutcomeAt(r.epoch, r.offset))
+		if r.outcome == undecided {
+			r.outcome = proven
+		}
+		contradicted = contradicted || proven != undecided && proven != r.outcome
+	}
+	if contradicted {
+		s.note("The kept proof contradicts the backup or itself, so the outcome is unknown.")
+		for _, r := range s.records {
+			r.outcome = undecided
+		}
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -20,6 +21,8 @@ type Request struct {
 	SourceTopic     string
 	SourcePartition lag.Optional[int32]
 	From, To        lag.Optional[int64]
+	// Kept is proof from earlier, or nil. It decides on records that were saved as unknown.
+	Kept *proof.Set
 	// Include lists the reasons to override.
 	Include []Reason
 	// Abort makes the restore a rewrite. Execute calls it once to write the ABORT markers of
@@ -60,6 +63,8 @@ type Item struct {
 	Partition   int32  `json:"partition"`
 	ProducerID  int64  `json:"producer_id"`
 	StartOffset int64  `json:"start_offset"`
+	// Boundary is the probable last offset of a committed transaction that later records follow.
+	Boundary *int64 `json:"boundary,omitempty"`
 	// Records is the number to restore. Skipped counts the others.
 	Records int            `json:"records"`
 	Skipped map[Reason]int `json:"skipped,omitempty"`
@@ -80,6 +85,9 @@ func (i *Item) Details() (lines []string) {
 	for _, e := range explanations {
 		n := i.Skipped[e.reason]
 		switch {
+		case n > 0 && e.reason == Unknown && i.Boundary != nil:
+			lines = append(lines, fmt.Sprintf("Skipped %d: the outcome is unknown. The records up to offset %d are probably committed, and the later ones belong to the producer's next transaction. "+
+				"To restore only the former, pass --include unknown --to %[2]d.", n, *i.Boundary))
 		case n > 0 && e.doubt:
 			lines = append(lines, fmt.Sprintf("WARNING: Skipped %d: %s.", n, e.text))
 		case n > 0:

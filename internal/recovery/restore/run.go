@@ -80,7 +80,7 @@ func (r *run) add(ctx context.Context, s *saved) (err error) {
 	if s.Topic == offsetsTopic {
 		return s.explainOffsets()
 	}
-	if err := s.checkOrigin(ctx, r.cluster, r.plan, lastMs); err != nil {
+	if err := s.checkOrigin(ctx, r.cluster, r.plan, r.Kept, lastMs); err != nil {
 		return err
 	}
 	return s.checkOffsets(ctx, r.cluster, r.Request)
