@@ -325,7 +325,7 @@ func TestSubjectPagesExplainTheBlocker(t *testing.T) {
 	headline := "<b>" + html.EscapeString(statusOf(view).Report().Transactions[0].Partitions[0].Headline)
 	for _, query := range []string{"group=billing", "topic=orders", "transaction=billing-7"} {
 		page := get(handler(view), http.MethodGet, "/?"+query).Body.String()
-		for _, want := range []string{headline, "Not read. The diagnose and repair commands", "lso-exporter repair", ">Runbook<"} {
+		for _, want := range []string{headline, "Not read yet. The exporter reads it", "lso-exporter repair", ">Runbook<"} {
 			if !strings.Contains(page, want) {
 				t.Errorf("%s: the page lacks %q", query, want)
 			}

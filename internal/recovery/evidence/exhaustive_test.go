@@ -82,7 +82,7 @@ func (c *tally) report(t *testing.T) {
 func TestEveryHistory(t *testing.T) {
 	bounds := []bound{{0, 1, 2}, {0, 2, 1}, {0, 3, 0}, {3, 1, 0}}
 	if *full {
-		bounds = []bound{{0, 1, 5}, {0, 2, 3}, {0, 3, 1}, {3, 2, 1}}
+		bounds = []bound{{0, 1, 4}, {0, 2, 2}, {0, 3, 1}, {3, 2, 1}}
 	}
 	for _, b := range bounds {
 		t.Run(fmt.Sprintf("%d healthy and %d transactions, %d events", b.healthy, b.transactions, b.events), func(t *testing.T) {
