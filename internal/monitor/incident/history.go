@@ -72,11 +72,11 @@ type hold struct {
 	cluster string
 	topic   lag.TopicID
 	lso     lag.Offset
-	missed  int // consecutive views with metadata that lacked its topic
+	missed  int // consecutive views with metadata that lacked its partition
 }
 
-// topicGrace is for how many incomplete views a missing topic keeps its incident open. A
-// sidecar that fails to read its group has no topics in that view.
+// topicGrace is for how many incomplete views a missing partition keeps its incident open. A
+// sidecar that fails to read its group has no partitions in that view.
 const topicGrace = 100
 
 // History turns views into incidents. The zero value is empty and ready. It is safe
@@ -98,10 +98,11 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 	h.held = make(map[Partition]*hold, len(unseen))
 	usual := make(map[string]time.Duration)
 	cluster, described := view.Cluster.Get()
-	listed := make(map[string]bool)
+	listed := make(map[Partition]bool) // of unseen, whether or not their offsets were read
+	unreadable := make(map[string]bool)
 	for _, topic := range view.Topics {
-		if len(unseen) > 0 {
-			listed[topic.Name] = true
+		if topic.Unreadable {
+			unreadable[topic.Name] = true
 		}
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
@@ -109,6 +110,9 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 				usual[p.Application] = d
 			}
 			at := Partition{topic.Name, p.Number}
+			if unseen[at] != nil {
+				listed[at] = true
+			}
 			lso, read := p.LastStable.Get()
 			if !read || !p.Below && unseen[at] == nil {
 				continue
@@ -124,7 +128,7 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 		}
 	}
 	for at, held := range unseen {
-		if described && !listed[at.Topic] {
+		if described && !listed[at] && !unreadable[at.Topic] {
 			held.missed++
 		}
 		if view.Complete() || held.missed > topicGrace {
