@@ -77,11 +77,12 @@ func (a Alerts) Thresholds() map[string]time.Duration {
 	}
 }
 
-// Absolute returns the Thresholds that differ from their defaults. The operator chose
-// these, so learned cadence does not extend them.
+// Absolute returns the Thresholds that are below their defaults. The operator wants these alerts
+// sooner, so learned cadence does not extend them. It extends all others, so that raising a
+// threshold never makes an alert fire earlier.
 func (a Alerts) Absolute() map[string]time.Duration {
 	chosen, defaults := a.Thresholds(), defaultAlerts().Thresholds()
-	maps.DeleteFunc(chosen, func(key string, d time.Duration) bool { return d == defaults[key] })
+	maps.DeleteFunc(chosen, func(key string, d time.Duration) bool { return d >= defaults[key] })
 	return chosen
 }
 
@@ -98,7 +99,7 @@ var defaultObjective = LagObjective{Groups: regexp.MustCompile(matchAll), Offset
 const week = 7 * 24 * time.Hour
 
 var alertSettings = []setting{
-	duration("alerts.stalled", "alerts.stalled", "How long a transaction may hold the last stable offset. Learned cadence extends only the default.",
+	duration("alerts.stalled", "alerts.stalled", "How long a transaction may hold the last stable offset. Learned cadence extends it, unless it is below the default.",
 		func(c *Config) *time.Duration { return &c.Alerts.Stalled }, time.Second, week),
 	duration("alerts.overdue", "alerts.overdue", "How long a transaction may have the verdict overdue.",
 		func(c *Config) *time.Duration { return &c.Alerts.Overdue }, 0, week),
@@ -106,9 +107,9 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.Completing }, 0, week),
 	duration("alerts.coordinator_completing", "alerts.coordinator-completing", "How long a transaction may stay in PrepareCommit or PrepareAbort. Use several times transactions.census_interval.",
 		func(c *Config) *time.Duration { return &c.Alerts.CoordinatorCompleting }, time.Minute, week),
-	duration("alerts.pending_commit", "alerts.pending-commit", "How long a transactional offset commit may be pending. Learned cadence extends only the default.",
+	duration("alerts.pending_commit", "alerts.pending-commit", "How long a transactional offset commit may be pending. Learned cadence extends it, unless it is below the default.",
 		func(c *Config) *time.Duration { return &c.Alerts.PendingCommit }, time.Second, week),
-	duration("alerts.group_blocked", "alerts.group-blocked", "How long a transaction may block a group. Learned cadence extends only the default.",
+	duration("alerts.group_blocked", "alerts.group-blocked", "How long a transaction may block a group. Learned cadence extends it, unless it is below the default.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupBlocked }, time.Second, week),
 	duration("alerts.group_stopped", "alerts.group-stopped", "How long a group may be in the state stopped.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupStopped }, 0, week),

@@ -234,8 +234,7 @@ func addresses(key, flag, help string, field func(*Config) *[]string, check func
 
 func anyText(string) error { return nil }
 
-// longestText is the length limit of a name, in characters. It equals that of a
-// label value (metrics.MaxLabelValue).
+// longestText is the length limit of a name, in characters.
 const longestText = 1024
 
 // oneLine accepts one line of printable text.

@@ -15,7 +15,7 @@ var labelName = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9_]{0,62}$`)
 
 // takenLabels are the labels of metrics, targets and alerts.
 var takenLabels = strings.Fields(`job instance le quantile alertname alertstate severity objective
-	topic partition group consumergroup application broker condition episode allowance deadline detail
+	topic partition group consumergroup application broker condition episode topic_id allowance deadline detail
 	transactional_id producer_id producer_epoch coordinator verdict reason age_source state type protocol_type result
 	kind error api collector label metric selection shard shards version revision goversion fingerprint granularity
 	id address host port rack name offset check topic_id cluster_id controller internal dir value`)

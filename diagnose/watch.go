@@ -96,6 +96,14 @@ func (w *Watch) See(view *lag.View) {
 	}
 }
 
+// Snapshot returns a watch that reports on the views seen so far. Its reports may be built
+// concurrently with each other, and while w sees further views.
+func (w *Watch) Snapshot() *Watch {
+	own := *w
+	own.first, own.unreadable, own.missingIDs = maps.Clone(w.first), maps.Clone(w.unreadable), slices.Clone(w.missingIDs)
+	return &own
+}
+
 // forgetDenials clears the topics from which records have been fetched.
 func (w *Watch) forgetDenials(view *lag.View) {
 	fetched := func(row lag.GroupPartitionView) bool {

@@ -7,9 +7,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 )
 
-// applicationRetention is how long a transaction duration is kept after the
-// application last held a partition.
-const applicationRetention = time.Hour
+// unlearnedRetention is how long an application without a usual duration is kept after it last
+// held a partition. Names that are used only once must not pile up.
+const unlearnedRetention = time.Hour
 
 // applicationTracker learns how long an application keeps its transactions open.
 //
@@ -64,7 +64,7 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 
 // hold records the transaction that holds a partition in this sweep.
 func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
-	name := t.settings.Application(b.TransactionalID)
+	name := t.applicationOf(b.TransactionalID)
 	a := t.applications[name]
 	if a == nil {
 		a = &applicationTracker{duration: cadence.Cycles{ShortStart: true}} // Flink delays its first checkpoint at random
@@ -81,6 +81,16 @@ func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
 	case Overdue, Hanging, Ownerless:
 		m.holder.open = false
 	}
+}
+
+// applicationOf matches an ID once per sweep, however many partitions it holds.
+func (t *Tracker) applicationOf(id string) string {
+	name, matched := t.matched[id]
+	if !matched {
+		name = t.settings.Application(id)
+		t.matched[id] = name
+	}
+	return name
 }
 
 // end records a transaction that ended before its deadline. Parallel transactions
@@ -106,8 +116,10 @@ func (a *applicationTracker) begin(started time.Time, threshold time.Duration) {
 // forgetApplications drops idle applications, and the candidates that the
 // transaction log shows to have been aborted.
 func (t *Tracker) forgetApplications(view *View) {
+	t.matched = make(map[string]string)
 	for name, a := range t.applications {
-		if view.Ended.Sub(a.seen) > applicationRetention {
+		idle := view.Ended.Sub(a.seen)
+		if idle > cadence.Remembered || idle > unlearnedRetention && a.duration.Count() == 0 {
 			delete(t.applications, name)
 		}
 	}
@@ -121,23 +133,40 @@ func (t *Tracker) forgetApplications(view *View) {
 	}
 }
 
+// OpenFor returns how long the transaction that holds the partition is known to have been open.
+func (p *PartitionView) OpenFor() time.Duration {
+	switch b := p.Blocker; {
+	case b == nil:
+	case b.Verdict == Completing:
+		// A marker takes a moment. That does not make a normal transaction a long one.
+	case b.AgeSource == AgeByCoordinator, b.Timeout.known:
+		return max(p.StalledFor, b.Age)
+	case b.Verdict.NeedsRepair():
+		// Only here do a producer's timestamps count. They may be those of a backfill, and so
+		// they must never be the reason why a transaction is reported.
+		return max(p.StalledFor, b.Age)
+	}
+	return p.StalledFor
+}
+
 // Held reports whether a transaction holds the partition for longer than normal:
 // for at least threshold, and beyond the usual duration for its application.
-func (p *PartitionView) Held(threshold time.Duration) bool {
+func (p *PartitionView) Held(threshold time.Duration) bool { return p.HeldAt(p.OpenFor(), threshold) }
+
+// HeldAt is Held for a caller that knows the transaction's age from earlier views. Group
+// states, conditions and metrics all follow this one decision.
+func (p *PartitionView) HeldAt(age, threshold time.Duration) bool {
 	if !p.Below {
 		return false
 	}
-	lasted := p.StalledFor
+	var timeout time.Duration
 	if b := p.Blocker; b != nil {
-		switch {
-		case b.Verdict == Hanging, b.Verdict == Ownerless, b.Verdict == Overdue, p.NearTimeout() && b.Age >= threshold:
+		if b.Verdict.NeedsRepair() || b.Verdict == Overdue {
 			return true
-		case b.Verdict != Completing && b.AgeSource == AgeByCoordinator:
-			// A producer's timestamps prove nothing: they may be those of a backfill.
-			lasted = max(lasted, b.Age)
 		}
+		timeout = b.Timeout.value
 	}
-	return lasted >= cadence.LateAfter(threshold, p.UsualTransaction.value)
+	return age >= max(threshold, cadence.Allowance(p.UsualTransaction.value, timeout))
 }
 
 // A transaction is near its timeout once it has used NearTimeoutShare of it and has

@@ -22,7 +22,7 @@ type partitionTracker struct {
 	// blocker is nil while no transaction was found to hold the partition.
 	blocker *blockerTracker
 	holder  *holder
-	// ordinary means that the last view had an ongoing transaction of a normal age here.
+	// ordinary means that the last view had an ongoing transaction here, within its usual duration.
 	ordinary bool
 
 	// recordFrom is the highest offset from which a Fetch found a committed record.

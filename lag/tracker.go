@@ -41,7 +41,8 @@ type Tracker struct {
 
 	// Buffers that Observe reuses.
 	aboveNow map[groupPartition]struct{}
-	index    map[string]int // topic name → index in the view being built
+	matched  map[string]string // transactional ID → application, in this sweep
+	index    map[string]int    // topic name → index in the view being built
 }
 
 // topicTracker is the state of one topic.
@@ -127,6 +128,7 @@ func (s Settings) NewTracker() *Tracker {
 		groups:       make(map[string]*groupTracker),
 		above:        make(map[groupPartition]struct{}),
 		aboveNow:     make(map[groupPartition]struct{}),
+		matched:      make(map[string]string),
 		index:        make(map[string]int),
 	}
 }
@@ -187,7 +189,7 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 				p.Blocker = nil
 			}
 			t.observeHolder(&tracked.partitions[j], &p)
-			tracked.partitions[j].ordinary = ongoing && !p.Held(t.settings.Policy.HeldAfter)
+			tracked.partitions[j].ordinary = ongoing && p.UsualTransaction.known && !p.Held(t.settings.Policy.HeldAfter)
 			backing = append(backing, p)
 		}
 		t.index[topic.Name] = len(view.Topics)

@@ -2,9 +2,9 @@ package metrics
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -27,7 +27,7 @@ var blockerSources = []source{
 	declare(Metric{
 		Name: blockingTransactionInfo, Type: Gauge, Section: 4, Collector: "transactions",
 		Meaning: "Always 1. The transaction that holds the partition's last stable offset, with its verdict. Unknown labels are empty. Only the 1,000 oldest are exported.",
-		Sparse:  "while the partition has a blocking transaction",
+		Sparse:  "while the partition has a blocking transaction that is not ordinary for it",
 	}, partitionLabels,
 		[]string{"transactional_id", "producer_id", "producer_epoch", "coordinator", "verdict", "reason", "age_source"},
 		func(o *objects) []labelled[*lag.PartitionView] { return o.named },
@@ -70,7 +70,7 @@ var blockerSources = []source{
 	declare(Metric{
 		Name: "kafka_partition_usual_transaction_seconds", Type: Gauge, Unit: "seconds", Section: 4, Collector: "transactions",
 		Meaning: "Usual transaction duration of the application that last held the partition: learned, or set by transactions.durations.",
-		Sparse:  "for applications whose transactions regularly outlast transactions.look_up_after",
+		Sparse:  "for applications whose transactions regularly outlast transactions.look_up_after; with granularity compact, 90s",
 	}, partitionLabels, []string{"application"}, func(o *objects) []labelled[*lag.PartitionView] { return o.cadenced },
 		func(p *lag.PartitionView, add emit) {
 			usual, _ := p.UsualTransaction.Get()
@@ -79,34 +79,33 @@ var blockerSources = []source{
 
 	ofBlocked(Metric{
 		Name: "kafka_partition_open_transactions", Type: Gauge, Unit: "transactions",
-		Meaning: "Producers that have a transaction open in the partition.",
+		Meaning: "Producers that have a transaction open in the partition. While the blocking one takes its usual time, they are counted only once.",
 	}, func(p *lag.PartitionView, add emit) { known(p.Blocker.OpenTransactions, add) }),
 }
 
-// setBlocked lists the partitions with a blocker, and those within
-// MaxBlockingTransactions.
+// namesBlocker reports whether a partition's blocker gets a series with its identity. That would
+// be a new series for every transaction, so ordinary ones have none.
+func (o *objects) namesBlocker(topic string, p *lag.PartitionView) bool {
+	if o.transactionInTrouble(topic, p) {
+		return true
+	}
+	if stall := o.conditions.Find(condition.Stalled, condition.OfPartition(topic, p.Number)); stall != nil {
+		return stall.Concern != condition.Ordinary
+	}
+	return !p.UsualTransaction.IsKnown()
+}
+
+// setBlocked lists the partitions with a blocker, and applies MaxBlockingTransactions.
 func (o *objects) setBlocked() {
 	for _, l := range o.partitions {
 		if l.object.Blocker != nil {
 			o.blocked = append(o.blocked, l)
 		}
 	}
-	o.named = o.blocked
-	if o.cut = len(o.blocked) - MaxBlockingTransactions; o.cut > 0 {
-		oldest := make([]int, len(o.blocked))
-		for i := range oldest {
-			oldest[i] = i
-		}
-		slices.SortStableFunc(oldest, func(a, b int) int {
-			return cmp.Compare(o.blocked[b].object.Blocker.Age, o.blocked[a].object.Blocker.Age)
-		})
-		oldest = oldest[:MaxBlockingTransactions]
-		slices.Sort(oldest)
-		o.named = make([]labelled[*lag.PartitionView], len(oldest))
-		for i, at := range oldest {
-			o.named[i] = o.blocked[at]
-		}
-	}
+	o.noteCut(blockingTransactionInfo, len(o.named)-MaxBlockingTransactions)
+	o.named = keepFirst(o.named, MaxBlockingTransactions, func(a, b labelled[*lag.PartitionView]) int {
+		return cmp.Compare(b.object.Blocker.Age, a.object.Blocker.Age)
+	})
 	for _, l := range o.named {
 		o.note("transactional_id", l.object.Blocker.TransactionalID)
 	}

@@ -116,7 +116,7 @@ func TestBlockingTransactionsAreCut(t *testing.T) {
 }
 
 func TestTransactionalIDsThatCannotBeShownAreCounted(t *testing.T) {
-	long := strings.Repeat("x", MaxLabelValue+1)
+	long := strings.Repeat("x", MaxLabelBytes+1)
 	e := at(0, Options{})
 	e.Publish(blocked(
 		&lag.Blocker{Verdict: lag.Hanging, TransactionalID: long + "a", Coordinator: 1},

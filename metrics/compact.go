@@ -1,10 +1,13 @@
 package metrics
 
 import (
+	"cmp"
 	"iter"
+	"math"
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -66,19 +69,69 @@ func (o *objects) countedRows() iter.Seq[labelled[*lag.GroupPartitionView]] {
 	}
 }
 
-// partitionInTrouble reports whether the compact profile shows a partition.
-func partitionInTrouble(p *lag.PartitionView) bool {
-	return p.Held(time.Second) || p.Blocker != nil && p.Blocker.Verdict != lag.OngoingTransaction ||
-		p.Leader == lag.NoBroker || p.InSync < p.Replicas || p.Regressions != lag.Regressions{}
+// inTrouble reports whether a subject has a condition of some kinds that needs attention.
+func (o *objects) inTrouble(subject condition.Subject, kinds ...*condition.Kind) bool {
+	return slices.ContainsFunc(kinds, func(k *condition.Kind) bool {
+		c := o.conditions.Find(k, subject)
+		return c != nil && c.Concern == condition.Trouble
+	})
+}
+
+// transactionInTrouble reports whether a partition's transaction needs attention. The other
+// kinds of a partition come with one of these two.
+func (o *objects) transactionInTrouble(topic string, p *lag.PartitionView) bool {
+	return (p.StalledFor > 0 || p.Blocker != nil) && o.inTrouble(condition.OfPartition(topic, p.Number), condition.Stalled, condition.Completing)
+}
+
+// replicasInTrouble reports whether a partition lacks replicas or has lost offsets.
+func replicasInTrouble(p *lag.PartitionView) bool {
+	return p.Leader == lag.NoBroker || p.InSync < p.Replicas || p.Regressions != lag.Regressions{}
+}
+
+// commitInTrouble reports whether the compact profile shows a pending offset commit.
+func (o *objects) commitInTrouble(group string, p lag.PendingCommit) bool {
+	subject := condition.OfPartition(p.Topic, p.Partition)
+	subject.Group = group
+	return o.inTrouble(subject, condition.PendingCommit)
+}
+
+// limitCompact bounds the detail of the compact profile. Partitions without a leader and the
+// longest stalls come first. A group's topic is shown with all its partitions or none.
+func (o *objects) limitCompact() {
+	urgency := func(l labelled[*lag.PartitionView]) time.Duration {
+		if l.object.Leader == lag.NoBroker {
+			return math.MaxInt64
+		}
+		return l.object.OpenFor() / time.Minute // the same for the partitions of one transaction
+	}
+	o.noteCut("kafka_partition_leader", len(o.partitions)-maxCompactPartitions)
+	o.partitions = keepFirst(o.partitions, maxCompactPartitions, func(a, b labelled[*lag.PartitionView]) int { return cmp.Compare(urgency(b), urgency(a)) })
+
+	left := maxCompactRows
+	o.detailedRows = slices.DeleteFunc(o.detailedRows, func(run rowRun) bool {
+		if len(run.object) > left {
+			o.noteCut("kafka_group_partition_lso_lag", len(run.object))
+			return true
+		}
+		left -= len(run.object)
+		return false
+	})
+	o.noteCut("kafka_group_partition_pending_offset_commit_seconds", len(o.pending)-maxCompactRows)
+	o.pending = keepFirst(o.pending, maxCompactRows, func(a, b labelled[*lag.PendingCommit]) int { return cmp.Compare(b.object.For, a.object.For) })
 }
 
 // groupInTrouble reports whether the compact profile shows a group's partitions of a
 // topic. It shows all or none, so that sums are right. Rule files of release 0.2 also need
 // them to recognize a lag that is harmless.
-func groupInTrouble(t *lag.GroupTopicView) bool {
+func (o *objects) groupInTrouble(group string, t *lag.GroupTopicView) bool {
 	switch t.State {
-	case lag.StateAhead, lag.StateLost, lag.StateBlocked, lag.StateStopped:
+	case lag.StateAhead, lag.StateLost, lag.StateStopped:
 		return true
+	case lag.StateBlocked:
+		stopped := slices.ContainsFunc(t.Partitions, func(p lag.GroupPartitionView) bool { return p.State == lag.StateStopped })
+		if stopped || o.inTrouble(condition.Subject{Group: group, Topic: t.Topic}, condition.Blocked) {
+			return true
+		}
 	case lag.StateInactive:
 		if behind, _ := t.LSOLag.Get(); behind > 0 && !slices.ContainsFunc(t.Partitions, func(p lag.GroupPartitionView) bool { return p.HasUnread }) {
 			return true

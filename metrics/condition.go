@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"encoding/base64"
 	"maps"
 	"slices"
 	"strings"
@@ -36,23 +37,24 @@ var conditionSources = []source{
 	ofConditions(Metric{
 		Name: "kafka_condition_seconds", Unit: "seconds, as of the sweep",
 		Meaning: "How long something has been wrong with a partition, group, application or broker. The label condition says what. Labels that do not apply are empty.",
-		Sparse:  "while the condition holds, and as 0 for five minutes after aborting, fencing or not_recovered",
+		Sparse:  "while the condition holds, for an ordinary transaction only after 90s, and as 0 for five minutes after aborting, fencing or not_recovered",
 	}, func(o *objects, add emit) {
-		for i := range o.conditions.All {
-			c, deadline := &o.conditions.All[i], ""
-			otherShard := c.Kind.Level == condition.Partition && !o.shard.Owns(c.Topic)
-			// The rules compare the backlog themselves. They need these only for its members.
-			needless := c.Dormant && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds)
-			if otherShard || needless {
-				continue
+		for _, c := range o.exported {
+			shown, deadline, topicID := *c, "", ""
+			if !o.identifies(c) {
+				shown.Episode, shown.TopicID, shown.Detail = "", lag.TopicID{}, ""
+				shown.Cause.TransactionalID, shown.Cause.Deadline = "", time.Time{}
 			}
-			if !c.Cause.Deadline.IsZero() {
-				deadline = c.Cause.Deadline.UTC().Truncate(time.Second).String()
+			if !shown.Cause.Deadline.IsZero() {
+				deadline = shown.Cause.Deadline.UTC().Truncate(time.Second).String()
+			}
+			if shown.TopicID != (lag.TopicID{}) {
+				topicID = base64.RawURLEncoding.EncodeToString(shown.TopicID[:]) // as Kafka prints it
 			}
 			add(c.For.Seconds(), c.Kind.Name, c.Group, c.Topic, c.Partition, c.Application+c.Cause.Application, c.Broker,
-				c.Episode, c.Allowance, c.Cause.Name(), string(c.Cause.Verdict), deadline, c.Detail)
+				shown.Episode, c.Allowance, shown.Cause.Name(), string(c.Cause.Verdict), deadline, shown.Detail, topicID)
 		}
-	}, "condition", "group", "topic", "partition", "application", "broker", "episode", "allowance", "transactional_id", "verdict", "deadline", "detail"),
+	}, "condition", "group", "topic", "partition", "application", "broker", "episode", "allowance", "transactional_id", "verdict", "deadline", "detail", "topic_id"),
 
 	ofConditions(Metric{
 		Name: "kafka_condition_allowance_seconds", Unit: "seconds",
@@ -97,6 +99,32 @@ var conditionSources = []source{
 		Name:    "kafka_group_dormant",
 		Meaning: "Always 1. The group has no members, and this exporter has not seen it run within alerts.group_seen.",
 	}, condition.Dormant),
+}
+
+// identifies reports whether a condition has the labels that change with every transaction.
+func (o *objects) identifies(c *condition.Condition) bool {
+	return c.Concern == condition.Trouble || c.Concern == condition.Unfamiliar && !o.compact
+}
+
+// setConditions lists the conditions that have a series.
+func (o *objects) setConditions() {
+	var trouble, others []*condition.Condition
+	for i := range o.conditions.All {
+		switch c := &o.conditions.All[i]; {
+		case c.Kind.Level == condition.Partition && !o.shard.Owns(c.Topic):
+		case c.Dormant && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds):
+			// The rules compare the backlog themselves. They need these only for its members.
+		case !c.Kind.OfTransaction && c.Kind != condition.PendingCommit:
+			o.exported = append(o.exported, c)
+		case c.Concern == condition.Trouble:
+			trouble = append(trouble, c)
+		case o.identifies(c), c.For >= condition.Brief:
+			others = append(others, c)
+		}
+	}
+	limited := slices.Concat(limitConditions(trouble, maxTrouble), limitConditions(others, maxOthers))
+	o.noteCut("kafka_condition_seconds", len(trouble)+len(others)-len(limited))
+	o.exported = append(limited, o.exported...)
 }
 
 // conditionsInfo lets the rules notice an exporter that lacks conditionSources.

@@ -72,25 +72,24 @@ func (e *Exposition) Withdraw() { e.page.Store(nil) }
 // compresses the view before it returns, in the formats of the scrapes that it expects
 // before the next view. It panics if the view holds an object twice.
 func (e *Exposition) Publish(view *lag.View) {
-	cut := e.show(view)
-	if !slices.Contains(e.options.Without, "transactions") {
-		e.Self.counter(seriesCut, blockingTransactionInfo).Add(float64(cut))
+	for metric, n := range e.show(view) {
+		e.Self.counter(seriesCut, metric).Add(float64(n))
 	}
 	e.Self.gauge(sweepInterval).Set(view.Period.Seconds())
 	e.Self.log.announce(view)
-	e.Self.log.add(view.TransactionLog)
+	e.Self.log.add(view)
 }
 
-// show is Publish without updating counters. It returns the number of omitted series.
-func (e *Exposition) show(view *lag.View) (cut int) {
-	next := newPage(view, &e.options)
+// show is Publish without updating counters. It returns the number of omitted series by metric.
+func (e *Exposition) show(view *lag.View) (cut map[string]int) {
+	next := newPage(view, &e.options, &e.Self.log.applications)
 	for format := range encodings {
 		if e.scrapes[format].expects(e.options.Now(), view.Period) {
 			next.compressed[format]()
 		}
 	}
 	e.page.Store(next)
-	return max(0, next.objects.cut)
+	return next.objects.cut
 }
 
 // Granularity returns the granularity in effect.
@@ -105,7 +104,7 @@ func (e *Exposition) Series(granularity Granularity) (n int) {
 	}
 	if options, judged := e.options, p.objects.conditions; granularity != options.Granularity {
 		options.Granularity, options.Judge = granularity, func(*lag.View) *condition.Set { return judged }
-		p = newPage(p.view, &options)
+		p = newPage(p.view, &options, &e.Self.log.applications)
 	}
 	for i := range sources {
 		p.each(&sources[i], func([]*label, float64) { n++ })

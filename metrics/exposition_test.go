@@ -363,8 +363,8 @@ func TestOddNames(t *testing.T) {
 	names := []string{
 		"", " ", `"`, `\`, `\"`, "\n", `\n`, "\r\n", "\t", "{}", `a="b",c`, "#", "\x00", "\u2028", "ünïcödé", "日本語", "\U0001F600",
 		"Source: Custom Source -> Sink: Unnamed-7df19f87deec5680128845fd9a6ca18d-1",
-		strings.Repeat("x", 1000), strings.Repeat("界", 1000), strings.Repeat(`"`, MaxLabelValue),
-		strings.Repeat("x", MaxLabelValue-1) + "~",
+		strings.Repeat("x", 500), strings.Repeat("界", 170), strings.Repeat(`"`, MaxLabelBytes),
+		strings.Repeat("x", MaxLabelBytes-1) + "~",
 	}
 	slices.Sort(names)
 	e := at(0, Options{})
@@ -382,9 +382,9 @@ func TestOddNames(t *testing.T) {
 
 // Names that cannot be encoded are sanitized and counted, and stay distinct.
 func TestAlteredNames(t *testing.T) {
-	long := strings.Repeat("x", MaxLabelValue+1)
+	long := strings.Repeat("x", MaxLabelBytes+1)
 	names := []string{
-		long, long + "y", long + "z", strings.Repeat("界", MaxLabelValue+1),
+		long, long + "y", long + "z", strings.Repeat("界", MaxLabelBytes+1),
 		"\xff", "\xfe", "a\xffb", "a\xfeb", "a\xff\xffb", "a\uFFFDb", "\xed\xa0\x80", "\xc3(",
 	}
 	for _, name := range slices.Clone(names) { // a group may bear the altered name of another
@@ -405,8 +405,8 @@ func TestAlteredNames(t *testing.T) {
 			t.Errorf("%s: %d of %d groups have different names", accept, len(different), len(got))
 		}
 		for _, name := range got {
-			if n := len([]rune(name)); n > MaxLabelValue {
-				t.Errorf("%s: a name of %d characters", accept, n)
+			if n := len(name); n >= 512 {
+				t.Errorf("%s: a name of %d bytes", accept, n)
 			}
 		}
 	}

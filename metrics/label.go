@@ -8,7 +8,13 @@ import (
 	"unicode/utf8"
 )
 
-// MaxLabelValue is the maximum length of a label value, in characters.
+// MaxLabelBytes is the maximum length of a label value. Hosted services reject a whole scrape
+// for one long value.
+const MaxLabelBytes = 511
+
+// MaxLabelValue is an upper bound of the characters in a label value.
+//
+// Deprecated: use MaxLabelBytes, which is the limit.
 const MaxLabelValue = 1024
 
 // alteredSuffix ends every altered value: "~" and 128 bits of a hash.
@@ -17,9 +23,9 @@ var alteredSuffix = regexp.MustCompile(`~[0-9a-f]{32}$`)
 const alteredSuffixLength = 33
 
 // LabelValue returns the label value for a Kafka name, and whether it had to be
-// altered. Valid UTF-8 of up to MaxLabelValue characters is unchanged. In any other
+// altered. Valid UTF-8 of up to MaxLabelBytes is unchanged. In any other
 // name, invalid bytes become U+FFFD, and "~" and 32 hex digits of the name's SHA-256
-// are appended. The name is truncated to fit MaxLabelValue.
+// are appended. The name is truncated to fit MaxLabelBytes.
 //
 // Different names get different values. A name that already ends like an altered value
 // is therefore altered too.
@@ -27,13 +33,13 @@ func LabelValue(name string) (value string, altered bool) {
 	if len(name) < alteredSuffixLength && utf8.ValidString(name) {
 		return name, false // the common case
 	}
-	if utf8.RuneCountInString(name) <= MaxLabelValue && utf8.ValidString(name) && !alteredSuffix.MatchString(name) {
+	if len(name) <= MaxLabelBytes && utf8.ValidString(name) && !alteredSuffix.MatchString(name) {
 		return name, false
 	}
-	shown := []rune(strings.ToValidUTF8(name, "\uFFFD"))
-	if most := MaxLabelValue - alteredSuffixLength; len(shown) > most {
-		shown = shown[:most]
+	shown := strings.ToValidUTF8(name, "\uFFFD")
+	if most := MaxLabelBytes - alteredSuffixLength; len(shown) > most {
+		shown = strings.ToValidUTF8(shown[:most], "") // without a character that was cut in two
 	}
 	hash := sha256.Sum256([]byte(name))
-	return string(shown) + "~" + hex.EncodeToString(hash[:16]), true
+	return shown + "~" + hex.EncodeToString(hash[:16]), true
 }

@@ -24,8 +24,7 @@ type objects struct {
 	partitions   []labelled[*lag.PartitionView]
 	cadenced     []labelled[*lag.PartitionView] // with a usual transaction duration
 	blocked      []labelled[*lag.PartitionView] // held by a transaction
-	named        []labelled[*lag.PartitionView] // the blocked ones within MaxBlockingTransactions
-	cut          int                            // how many exceed it; 0 or less for none
+	named        []labelled[*lag.PartitionView] // those whose blocker is named
 	groups       []labelled[*lag.GroupView]
 	groupTopics  []labelled[*lag.GroupTopicView]
 	detailedRows []rowRun // the partitions whose offsets are shown
@@ -37,12 +36,15 @@ type objects struct {
 	partitionIntervals []labelled[time.Duration]
 
 	conditions *condition.Set
+	exported   []*condition.Condition
 	scoped     bool
 	compact    bool
 	shard      shard.Shard
 
 	// altered counts the altered values by label.
 	altered map[string]int
+	// cut counts the series that a limit omits, by metric.
+	cut map[string]int
 
 	topicLabels    map[string]*label
 	numbers        map[int32]*label // the labels of partitions beyond usualPartitions
@@ -51,11 +53,12 @@ type objects struct {
 }
 
 // objectsOf lists the objects of a view. It panics if the view holds one twice.
-func objectsOf(view *lag.View, options *Options) *objects {
-	o := &objects{altered: make(map[string]int), topicLabels: make(map[string]*label, len(view.Topics)), numbers: make(map[int32]*label)}
+func objectsOf(view *lag.View, options *Options, applications *applicationLabels) *objects {
+	o := &objects{cut: make(map[string]int), altered: make(map[string]int), topicLabels: make(map[string]*label, len(view.Topics)), numbers: make(map[int32]*label)}
 	if options.Cluster != "" {
 		o.base = []*label{o.pair(options.ClusterLabel, options.Cluster)}
 	}
+	o.conditions, o.scoped, o.shard = options.Judge(view), options.Scoped, options.Shard
 	o.views = []labelled[*lag.View]{{view, o.base}}
 	if c, ok := view.Cluster.Get(); ok && options.Shard.OwnsCluster() {
 		o.clusters = append(o.clusters, labelled[*lag.Cluster]{&c, o.base})
@@ -78,11 +81,14 @@ func objectsOf(view *lag.View, options *Options) *objects {
 		ascending("groups", view.Groups, i, func(g *lag.GroupView) string { return g.Name })
 		o.addGroup(&view.Groups[i], compact)
 	}
+	if compact {
+		o.limitCompact()
+	}
 	o.setChecks(view.Audit)
-	o.setTransactions(view)
+	o.setTransactions(view, applications)
 	o.setBlocked()
 	o.setGroupStates(options.Scoped)
-	o.conditions, o.scoped, o.shard = options.Judge(view), options.Scoped, options.Shard
+	o.setConditions()
 	return o
 }
 
@@ -103,10 +109,15 @@ func (o *objects) addTopic(t *lag.TopicView, compact bool) {
 	for i := range t.Partitions {
 		ascending("partitions", t.Partitions, i, func(p *lag.PartitionView) int32 { return p.Number })
 		p := &t.Partitions[i]
-		if !compact || partitionInTrouble(p) {
+		shown := !compact || o.transactionInTrouble(t.Name, p) || replicasInTrouble(p)
+		if shown {
 			o.partitions = append(o.partitions, labelled[*lag.PartitionView]{p, o.labels(o.partition(p.Number), topic)})
 		}
-		if p.UsualTransaction.IsKnown() {
+		if shown && p.Blocker != nil && o.namesBlocker(t.Name, p) {
+			o.named = append(o.named, o.partitions[len(o.partitions)-1])
+		}
+		// Rule files of release 0.2 remember it per partition. A brief one excuses nothing there.
+		if usual, known := p.UsualTransaction.Get(); known && (shown || usual > condition.Brief) {
 			o.cadenced = append(o.cadenced, labelled[*lag.PartitionView]{p, o.labels(o.partition(p.Number), topic)})
 		}
 	}
@@ -121,7 +132,7 @@ func (o *objects) addGroup(g *lag.GroupView, compact bool) {
 		ascending("topics of a group", g.Topics, i, func(t *lag.GroupTopicView) string { return t.Topic })
 		t, topic := &g.Topics[i], o.topic(g.Topics[i].Topic)
 		o.groupTopics = append(o.groupTopics, labelled[*lag.GroupTopicView]{t, o.labels(group, topic)})
-		if compact && !groupInTrouble(t) {
+		if compact && !o.groupInTrouble(g.Name, t) {
 			continue
 		}
 		o.detailedRows = append(o.detailedRows, rowRun{t.Partitions, o.groupTopics[len(o.groupTopics)-1].labels})
@@ -132,7 +143,7 @@ func (o *objects) addGroup(g *lag.GroupView, compact bool) {
 	}
 	for i, p := range g.Pending {
 		ascending("pending commits", g.Pending, i, func(p *lag.PendingCommit) string { return sortKey(p.Topic, p.Partition) })
-		if !compact || p.For > 0 {
+		if !compact || o.commitInTrouble(g.Name, p) {
 			o.pending = append(o.pending, labelled[*lag.PendingCommit]{&g.Pending[i], o.labels(group, o.partition(p.Partition), o.pair("topic", p.Topic))})
 		}
 	}
@@ -209,6 +220,13 @@ func ascending[T any, K int32 | lag.BrokerID | string](what string, list []T, i 
 func (o *objects) note(label, name string) {
 	if _, altered := LabelValue(name); altered {
 		o.altered[label]++
+	}
+}
+
+// noteCut records how many series of a metric exceed its limit, if any do.
+func (o *objects) noteCut(metric string, excess int) {
+	if excess > 0 {
+		o.cut[metric] += excess
 	}
 }
 

@@ -20,8 +20,8 @@ type page struct {
 }
 
 // newPage panics if the view holds an object twice.
-func newPage(view *lag.View, options *Options) *page {
-	p := &page{view: view, options: options, objects: objectsOf(view, options)}
+func newPage(view *lag.View, options *Options, applications *applicationLabels) *page {
+	p := &page{view: view, options: options, objects: objectsOf(view, options, applications)}
 	for e := range encodings {
 		p.compressed[e] = sync.OnceValue(func() []segment {
 			segments, buffer := make([]segment, len(sources)), make([]byte, 2*chunkSize)

@@ -73,7 +73,7 @@ var (
 	clockSkew = own("lso_exporter_clock_skew_total", Counter, "timestamps",
 		"Total record timestamps that were more than a second ahead of the exporter's clock.")
 	alteredLabelValues = own("lso_exporter_altered_label_values", Gauge, "values",
-		"Names that were altered because they exceed 1,024 characters or are not valid UTF-8, by label.", "label")
+		"Names that were altered because they exceed 511 bytes or are not valid UTF-8, by label.", "label")
 	buildInfo = ofProcess(own("lso_exporter_build_info", Gauge, "",
 		"Always 1. The exporter's version.", "version", "revision", "goversion"))
 	reloadSuccessful = ofProcess(own("lso_exporter_config_last_reload_successful", Gauge, "",

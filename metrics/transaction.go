@@ -10,7 +10,7 @@ import (
 var transactionSources = []source{
 	declare(Metric{
 		Name: "kafka_transactional_ids", Type: Gauge, Unit: "transactional IDs", Section: 6, Collector: "transactions",
-		Meaning: "Transactional IDs by state and application, counted every transactions.census_interval. Absent if a coordinator is unavailable or ACLs hide some IDs.",
+		Meaning: "Transactional IDs by state and application, counted every transactions.census_interval. Applications beyond the first 200 count as other. Absent if a coordinator is unavailable or ACLs hide some IDs.",
 	}, nil, []string{"state", "application"}, func(o *objects) []labelled[*lag.IDCount] { return o.idCounts },
 		func(c *lag.IDCount, add emit) { add(float64(c.Count), string(c.State), c.Application) }),
 
@@ -23,12 +23,21 @@ var transactionSources = []source{
 }
 
 // setTransactions lists the objects of the last census.
-func (o *objects) setTransactions(view *lag.View) {
+func (o *objects) setTransactions(view *lag.View, applications *applicationLabels) {
 	counts, _ := view.TransactionalIDs.Get()
-	for i := range counts {
+	others := make(map[lag.TransactionState]*lag.IDCount)
+	for i, c := range counts {
 		ascending("counts of transactional ids", counts, i, func(c *lag.IDCount) string { return string(c.State) + "\x00" + c.Application })
-		o.idCounts = append(o.idCounts, labelled[*lag.IDCount]{&counts[i], o.base})
-		o.note("application", counts[i].Application)
+		if applications.of(c.Application, view.Ended) != otherApplication {
+			o.idCounts = append(o.idCounts, labelled[*lag.IDCount]{&counts[i], o.base})
+			o.note("application", c.Application)
+			continue
+		}
+		if others[c.State] == nil {
+			others[c.State] = &lag.IDCount{State: c.State, Application: otherApplication}
+			o.idCounts = append(o.idCounts, labelled[*lag.IDCount]{others[c.State], o.base})
+		}
+		others[c.State].Count += c.Count
 	}
 	for i := range view.Completing {
 		c := &view.Completing[i]

@@ -50,6 +50,8 @@ type logSums struct {
 	registry *prometheus.Registry
 	readable atomic.Bool // the last sweep read the whole log
 
+	applications applicationLabels
+
 	mu   sync.Mutex
 	seen map[string]time.Time // by application label
 
@@ -61,7 +63,8 @@ type logSums struct {
 func newLogSums(o Options) *logSums {
 	s := &logSums{
 		registry: prometheus.NewRegistry(), seen: make(map[string]time.Time),
-		completed: counterVec(o, transactionsCompleted), initialized: counterVec(o, idInitializations), takenOver: counterVec(o, idTakeovers),
+		applications: applicationLabels{used: make(map[string]time.Time)},
+		completed:    counterVec(o, transactionsCompleted), initialized: counterVec(o, idInitializations), takenOver: counterVec(o, idTakeovers),
 		duration:   bothHistograms(o, transactionDuration, transactionBuckets),
 		completion: bothHistograms(o, transactionCompletion, completionBuckets),
 		partitions: bothHistograms(o, transactionPartitions, partitionBuckets),
@@ -85,7 +88,7 @@ func (s *logSums) announce(view *lag.View) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	start := func(application string) {
-		name, _ := LabelValue(application)
+		name := s.label(application, view)
 		s.seen[name] = view.Ended
 		s.initialized.WithLabelValues(name)
 		s.takenOver.WithLabelValues(name)
@@ -104,6 +107,7 @@ func (s *logSums) announce(view *lag.View) {
 		}
 	}
 	s.expire(view.Ended)
+	s.applications.expire(view.Ended)
 }
 
 // applicationRetention is how long an application without transactional IDs and
@@ -125,22 +129,29 @@ func (s *logSums) expire(now time.Time) {
 	}
 }
 
-// add counts the records of one view. log may be nil.
-func (s *logSums) add(log *lag.TransactionLog) {
+// label returns the label value of an application.
+func (s *logSums) label(application string, view *lag.View) string {
+	name, _ := LabelValue(s.applications.of(application, view.Ended))
+	return name
+}
+
+// add counts the records of one view.
+func (s *logSums) add(view *lag.View) {
+	log := view.TransactionLog
 	if log == nil {
 		return
 	}
 	for _, application := range log.Initialized {
-		name, _ := LabelValue(application)
+		name := s.label(application, view)
 		s.initialized.WithLabelValues(name).Inc()
 	}
 	for _, application := range log.TakenOver {
-		name, _ := LabelValue(application)
+		name := s.label(application, view)
 		s.takenOver.WithLabelValues(name).Inc()
 	}
 	for i := range log.Ended {
 		e := &log.Ended[i]
-		name, _ := LabelValue(e.Application)
+		name := s.label(e.Application, view)
 		labels := []string{string(e.Result), name}
 		s.completed.WithLabelValues(labels...).Inc()
 		if d, ok := e.Duration.Get(); ok {

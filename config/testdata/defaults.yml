@@ -444,8 +444,8 @@ audit:
 
 # Thresholds of the alert rules that `lso-exporter rules` prints.
 alerts:
-  # How long a transaction may hold the last stable offset. Learned cadence extends only
-  # the default.
+  # How long a transaction may hold the last stable offset. Learned cadence extends it,
+  # unless it is below the default.
   # --alerts.stalled, LSO_EXPORTER_ALERTS_STALLED; source: default
   stalled: 10m
 
@@ -463,12 +463,13 @@ alerts:
   # default
   coordinator_completing: 5m
 
-  # How long a transactional offset commit may be pending. Learned cadence extends only
-  # the default.
+  # How long a transactional offset commit may be pending. Learned cadence extends it,
+  # unless it is below the default.
   # --alerts.pending-commit, LSO_EXPORTER_ALERTS_PENDING_COMMIT; source: default
   pending_commit: 5m
 
-  # How long a transaction may block a group. Learned cadence extends only the default.
+  # How long a transaction may block a group. Learned cadence extends it, unless it is
+  # below the default.
   # --alerts.group-blocked, LSO_EXPORTER_ALERTS_GROUP_BLOCKED; source: default
   group_blocked: 5m
 

@@ -23,7 +23,7 @@ func collectorOptions(c config.Config) collector.Options {
 		GroupNames:     literalNames(c.Groups),
 		LookUpAfter:    c.Transactions.LookUpAfter,
 		CensusPeriod:   c.Transactions.CensusInterval,
-		Application:    newApplicationNames(c.Transactions.Applications.Of).of,
+		Application:    c.Transactions.Applications.Of,
 		AuditPeriod:    c.Audit.Interval,
 		StillAfter:     c.GroupStates.StillAfter,
 		Topics:         matcher(c.Topics),

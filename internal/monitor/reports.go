@@ -3,6 +3,7 @@ package monitor
 import (
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
@@ -12,14 +13,24 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// reports builds the report of the last view on demand. It is safe for concurrent use.
-type reports struct {
-	mu    sync.Mutex
-	watch *diagnose.Watch
-	seen  bool
-	last  *diagnose.Report // nil until the last view's report is requested
+// nameRetention is how long an application is known after a view last had it. It is longer than
+// any transactions.census_interval.
+const nameRetention = 48 * time.Hour
 
+// reports builds the report of the last view on demand. One goroutine calls see, and any number
+// may request reports. Those work on a snapshot, so they never hold up a sweep.
+type reports struct {
+	watch *diagnose.Watch
+	last  atomic.Pointer[snapshot] // nil before the first view
+
+	mu           sync.Mutex
 	applications map[string]time.Time // when a view last had each
+}
+
+// snapshot is the state after one view.
+type snapshot struct {
+	watch  *diagnose.Watch
+	report func() *diagnose.Report // builds it once
 }
 
 // newReports returns a reports without a view.
@@ -31,17 +42,18 @@ func newReports(c config.Config, kafka *collector.Kafka, judge func(*lag.View) *
 
 // see records the view of the next sweep.
 func (r *reports) see(view *lag.View) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	r.watch.See(view)
 	r.watch.Investigate(attachedEvidence)
-	r.seen, r.last = true, nil
 	r.recordApplications(view)
+	watch := r.watch.Snapshot()
+	r.last.Store(&snapshot{watch, sync.OnceValue(watch.Report)})
 }
 
 // recordApplications remembers a view's applications. One view is not enough to tell an idle
 // application from a wrong name.
 func (r *reports) recordApplications(view *lag.View) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	maps.DeleteFunc(r.applications, func(_ string, at time.Time) bool { return view.Ended.Sub(at) > nameRetention })
 	counts, _ := view.TransactionalIDs.Get()
 	for _, count := range counts {
@@ -61,22 +73,25 @@ func (r *reports) recordApplications(view *lag.View) {
 	}
 }
 
-// report returns the report of the last view, or nil before the first.
-func (r *reports) report() *diagnose.Report {
+// knows reports whether a recent view had an application.
+func (r *reports) knows(application string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.last == nil && r.seen {
-		r.last = r.watch.Report()
+	return !r.applications[application].IsZero()
+}
+
+// report returns the report of the last view, or nil before the first.
+func (r *reports) report() *diagnose.Report {
+	if last := r.last.Load(); last != nil {
+		return last.report()
 	}
-	return r.last
+	return nil
 }
 
 // reportOn returns the report of the last view for a selection, or nil before the first.
 func (r *reports) reportOn(s diagnose.Selection) *diagnose.Report {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !r.seen {
-		return nil
+	if last := r.last.Load(); last != nil {
+		return last.watch.ReportOnSeen(s, r.knows)
 	}
-	return r.watch.ReportOnSeen(s, func(application string) bool { return !r.applications[application].IsZero() })
+	return nil
 }

@@ -20,10 +20,10 @@ func TestOddNames(t *testing.T) {
 			"Source: Custom Source -> Sink: Unnamed-7df19f87deec5680128845fd9a6ca18d-1",
 			`quo"ted`, `back\slash`, `\`, `"`, `\"`, `\n`, "new\nline", "\n", "carriage\rreturn", "tab\tbed", "nul\x00", "",
 			" ", " spaces around ", "colon:ised", "brace}", `a"} 1`, "a\",topic=\"b", "comma,", "#hash", "ünïcödé 日本語 🦊",
-			"\u202eright-to-left", strings.Repeat("x", 1000), strings.Repeat("日", 1024),
+			"\u202eright-to-left", strings.Repeat("x", 511), strings.Repeat("日", 170),
 		}
 		altered := []string{
-			strings.Repeat("y", 1025), strings.Repeat("y", 1024) + "z", strings.Repeat("y", 5000),
+			strings.Repeat("y", 512), strings.Repeat("y", 511) + "z", strings.Repeat("日", 171), strings.Repeat("y", 5000),
 			"not \xff UTF-8", "not \xfe UTF-8", "x~" + strings.Repeat("0", 32),
 		}
 		w := newWorld(t, 1, nil)

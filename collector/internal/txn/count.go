@@ -3,7 +3,6 @@ package txn
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -88,7 +87,7 @@ func (n *Counter) count(ctx context.Context, coverage *coverage, census *lag.Cen
 
 func (n *Counter) sum(states map[string]lag.TransactionState) []lag.IDCount {
 	counts := make(map[string]map[lag.TransactionState]lag.Count)
-	for _, id := range slices.Sorted(maps.Keys(states)) { // Application may limit its names by arrival
+	for id := range states {
 		application := n.Application(id)
 		if counts[application] == nil {
 			counts[application] = make(map[lag.TransactionState]lag.Count)

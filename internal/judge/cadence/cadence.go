@@ -17,6 +17,10 @@ const (
 	// LongestCycle bounds what Cycles learns: a longer cycle is an outage.
 	LongestCycle = 20 * time.Minute
 
+	// Remembered is how long a transaction duration is kept without a new transaction. It spans
+	// a weekend, a holiday week and a weekly job.
+	Remembered = 8 * 24 * time.Hour
+
 	// unit makes LongestCycle fit into 16 bits. There is one Cycles for each committed
 	// offset, so its size matters.
 	unit = 100 * time.Millisecond

@@ -28,3 +28,14 @@ func AtRisk(timeout, usual time.Duration) (age time.Duration, inTime bool) {
 	}
 	return age, false
 }
+
+// Allowance returns the age up to which a transaction is normal for its application: neither
+// late nor at risk of timing out. usual and timeout are 0 if unknown.
+func Allowance(usual, timeout time.Duration) time.Duration {
+	late := LateAfter(0, usual)
+	if timeout == 0 {
+		return late
+	}
+	risk, _ := AtRisk(timeout, usual)
+	return min(late, risk)
+}

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"maps"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -15,22 +16,26 @@ var Aborting = &Kind{
 	NextStep: "Look for a repeating exception in the application's log.",
 	Meaning:  "An application keeps aborting transactions and has committed none for 150 seconds.",
 	Runbook:  "transactions-aborting",
-	finder:   func() func(*sweep) { return make(failures).findAborts },
+	finder:   func() func(*sweep) { return aborts{make(failures), make(map[string]time.Time)}.find },
 }
 
 // withoutCommit is how long an application must have committed nothing.
 const withoutCommit = 150 * time.Second
 
-func (m failures) findAborts(s *sweep) {
+// aborts tracks the applications that abort, and the recent commits of all.
+type aborts struct {
+	failures  failures
+	committed map[string]time.Time // by application, within withoutCommit
+}
+
+func (m aborts) find(s *sweep) {
+	maps.DeleteFunc(m.committed, func(_ string, at time.Time) bool { return s.Ended.Sub(at) > withoutCommit })
 	for _, e := range s.log().Ended {
-		if e.Result != lag.Committed {
-			m.record(e.Application, s.Ended)
+		if e.Result == lag.Committed {
+			m.committed[e.Application] = s.Ended
+		} else {
+			m.failures.record(e.Application, s.Ended)
 		}
 	}
-	for _, e := range s.log().Ended {
-		if f := m[e.Application]; f != nil && e.Result == lag.Committed {
-			f.committed = s.Ended
-		}
-	}
-	m.report(s, func(f *failing, _ int) bool { return s.Ended.Sub(f.committed) > withoutCommit })
+	m.failures.report(s, func(application string, _ int) bool { return m.committed[application].IsZero() })
 }

@@ -16,10 +16,14 @@ var Blocked = &Kind{
 }
 
 func findBlocked(s *sweep) {
-	if len(s.set.All) == 0 {
-		return // nothing is stalled
+	stalled := make(map[string]bool) // by topic
+	for i := range s.set.All {
+		stalled[s.set.All[i].Topic] = true
 	}
 	for g, t := range s.groupTopics() {
+		if !stalled[t.Topic] {
+			continue
+		}
 		var oldest *Condition
 		blocked := rows(t, func(row *lag.GroupPartitionView) bool {
 			if !row.Waits && row.State != lag.StateBlocked {
@@ -35,8 +39,9 @@ func findBlocked(s *sweep) {
 			continue
 		}
 		c := *oldest
-		if c.Subject = (Subject{Group: g.Name, Topic: t.Topic}); len(blocked) > 0 {
-			c.Episode, c.Detail = oldest.Partition+"@"+oldest.Episode, owners(g, blocked)+" "+oldest.Detail
+		c.Subject, c.Episode = Subject{Group: g.Name, Topic: t.Topic}, oldest.Partition+"@"+oldest.Episode
+		if len(blocked) > 0 {
+			c.Detail = owners(g, blocked) + " " + oldest.Detail
 		}
 		s.add(c)
 	}
@@ -48,6 +53,9 @@ func findBlocked(s *sweep) {
 func outranks(a, b *Condition) bool {
 	if a.Excused != b.Excused {
 		return b.Excused
+	}
+	if a.Concern != b.Concern {
+		return a.Concern < b.Concern
 	}
 	return a.For > b.For+b.For/10
 }

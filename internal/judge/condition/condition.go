@@ -43,7 +43,7 @@ type Kind struct {
 	// Setting is the key of the time for which it must hold before the alert fires. It is
 	// empty if the alert fires at once.
 	Setting string
-	// Relaxed means that learned cadence extends that time, unless the operator set it.
+	// Relaxed means that learned cadence extends that time, unless the operator lowered it.
 	Relaxed bool
 	// Event marks something that happened at one moment. It holds for EventLasts after the
 	// last occurrence, and its duration is the time since then.
@@ -94,6 +94,8 @@ type Condition struct {
 	// Kafka such as the stalled offset. Every exporter derives the same one, which lets the
 	// rules continue the duration across a restart. It is empty if there is no such value.
 	Episode string
+	// TopicID tells a re-created topic from the one before, whose offsets recur. It may be zero.
+	TopicID lag.TopicID
 	// Allowance is the key in Set.Allowances of the cadence that can excuse it, or empty.
 	// The rules remember allowances for a process that has not learned them yet.
 	Allowance string
@@ -105,6 +107,9 @@ type Condition struct {
 	// Ended marks a condition that no longer holds. It is exported as 0 for a while, where
 	// the rules could not otherwise tell its end from a missed scrape.
 	Ended bool
+
+	// Concern decides how many series it is worth.
+	Concern Concern
 
 	// Cause is the blocking transaction, as far as it is known.
 	Cause Cause

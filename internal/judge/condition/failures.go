@@ -27,11 +27,10 @@ func (s *sweep) log() *lag.TransactionLog {
 type failures map[string]*failing
 
 type failing struct {
-	recent    []failure // within failureWindow, oldest first
-	last      time.Time // of any failure
-	committed time.Time
-	since     time.Time // of the condition; zero if it does not hold
-	held      time.Time // when it last held
+	recent []failure // within failureWindow, oldest first
+	last   time.Time // of any failure
+	since  time.Time // of the condition; zero if it does not hold
+	held   time.Time // when it last held
 }
 
 // failure counts the failures of one sweep.
@@ -55,7 +54,7 @@ func (m failures) record(application string, at time.Time) {
 
 // report adds a condition for each application whose failures outlast a burst and pass a
 // test.
-func (m failures) report(s *sweep, test func(f *failing, count int) bool) {
+func (m failures) report(s *sweep, test func(application string, count int) bool) {
 	maps.DeleteFunc(m, func(_ string, f *failing) bool { return s.Ended.Sub(f.last) > EventLasts })
 	for _, name := range slices.Sorted(maps.Keys(m)) {
 		f, count := m[name], 0
@@ -64,13 +63,15 @@ func (m failures) report(s *sweep, test func(f *failing, count int) bool) {
 			count += e.count
 		}
 		repeated := count > 0 && (!f.since.IsZero() || f.last.Sub(f.recent[0].at) >= burst)
-		if !repeated || !test(f, count) {
-			if f.since = (time.Time{}); s.Ended.Sub(f.held) < endedFor {
+		if !repeated || !test(name, count) {
+			f.since = time.Time{}
+			if s.Ended.Sub(f.held) < endedFor {
 				s.add(Condition{Subject: Subject{Application: name}, Ended: true})
 			}
 			continue
 		}
-		if f.held = s.Ended; f.since.IsZero() {
+		f.held = s.Ended
+		if f.since.IsZero() {
 			f.since = f.recent[0].at
 		}
 		s.add(Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since)})

@@ -20,7 +20,7 @@ func (m failures) findTakeovers(s *sweep) {
 	for _, application := range s.log().TakenOver {
 		m.record(application, s.Ended)
 	}
-	m.report(s, func(f *failing, count int) bool {
-		return count > usualTakeovers && s.Ended.Sub(f.last) <= failureWindow/2
+	m.report(s, func(application string, count int) bool {
+		return count > usualTakeovers && s.Ended.Sub(m[application].last) <= failureWindow/2
 	})
 }

@@ -2,6 +2,7 @@ package condition
 
 import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // NearTimeout holds while an open transaction is at risk of timing out, provided that an
@@ -15,13 +16,21 @@ var NearTimeout = &Kind{
 	Runbook:  "transaction-near-timeout",
 	finder: stateless(func(s *sweep) {
 		for subject, p := range s.partitions() {
-			stall := s.set.Find(Stalled, subject)
-			if stall == nil || !p.NearTimeout() {
+			if !deadlineIsNear(p) {
 				continue
 			}
-			if _, inTime := cadence.AtRisk(value(p.Blocker.Timeout), value(p.UsualTransaction)); inTime {
+			if stall := s.set.Find(Stalled, subject); stall != nil {
 				s.add(*stall)
 			}
 		}
 	}),
+}
+
+// deadlineIsNear reports whether a partition's transaction is at risk while there is time to act.
+func deadlineIsNear(p *lag.PartitionView) bool {
+	if !p.NearTimeout() {
+		return false
+	}
+	_, inTime := cadence.AtRisk(value(p.Blocker.Timeout), value(p.UsualTransaction))
+	return inTime
 }

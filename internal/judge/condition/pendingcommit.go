@@ -2,6 +2,7 @@ package condition
 
 import (
 	"strconv"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -20,24 +21,66 @@ var PendingCommit = &Kind{
 }
 
 func findPendingCommits(s *sweep) {
+	offsets := s.topic("__consumer_offsets")
 	for i := range s.Groups {
 		g := &s.Groups[i]
-		if len(g.Pending) == 0 {
+		log := &lag.PartitionView{}
+		if offsets != nil && len(offsets.Partitions) > 0 {
+			log = &offsets.Partitions[lag.Keeper(g.Name, len(offsets.Partitions))]
+		}
+		limit := pendingLimitOf(s, g, log)
+		// A short allowance excuses nothing. It only has to replace one that the rules remember.
+		if limit.learned > Brief || limit.learned > 0 && len(g.Pending) > 0 {
+			s.set.Allowances[pendingKey(g.Name)] = limit.learned
+		}
+		if len(g.Pending) > 0 {
+			addPendingCommits(s, g, limit, s.set.Find(Stalled, OfPartition("__consumer_offsets", log.Number)))
+		}
+	}
+}
+
+// pendingLimit is how long a group's offset commit is normally pending. It lasts as long as its
+// transaction, which is the group's commit cycle, or that of the application on its partition of
+// __consumer_offsets. The rules remember only what was learned, so that a setting ends at once.
+type pendingLimit struct{ declared, learned time.Duration }
+
+func pendingLimitOf(s *sweep, g *lag.GroupView, log *lag.PartitionView) (limit pendingLimit) {
+	add := func(usual lag.Optional[time.Duration], declared bool) {
+		if allowed := cadence.LateAfter(0, value(usual)); declared {
+			limit.declared = max(limit.declared, allowed)
+		} else {
+			limit.learned = max(limit.learned, allowed)
+		}
+	}
+	add(g.CommitInterval, s.policy.CommitInterval(g.Name) > 0)
+	add(log.UsualTransaction, log.Application != "" && s.policy.TransactionDuration(log.Application) > 0)
+	return limit
+}
+
+func pendingKey(group string) string { return "pending/" + group }
+
+// addPendingCommits adds a group's conditions. stall is that of its partition of
+// __consumer_offsets, or nil. If it holds, the transaction is known to be abnormal.
+func addPendingCommits(s *sweep, g *lag.GroupView, limit pendingLimit, stall *Condition) {
+	abnormal := stall != nil && stall.Holds()
+	for _, commit := range g.Pending {
+		c := Condition{Subject: Subject{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition))}, For: commit.For}
+		switch {
+		case abnormal:
+			c.Allowance, c.Concern = stall.Allowance, stall.Concern
+		case commit.For < max(s.policy.HeldAfter, limit.declared):
 			continue
+		case commit.For < limit.learned:
+			c.Allowance, c.Excused, c.Concern = pendingKey(g.Name), true, Ordinary
+		case commit.For < earliestAlert:
+			c.Allowance, c.Concern = pendingKey(g.Name), Unfamiliar
+		default:
+			c.Allowance = pendingKey(g.Name)
 		}
-		usual, logStalled := value(g.CommitInterval), false
-		if t := s.topic("__consumer_offsets"); t != nil && len(t.Partitions) > 0 {
-			log := &t.Partitions[lag.Keeper(g.Name, len(t.Partitions))]
-			usual, logStalled = max(usual, value(log.UsualTransaction)), s.set.Holds(Stalled, OfPartition(t.Name, log.Number))
+		if s.policy.exceedsOwn(commit.For, s.kind.Setting) {
+			c.Concern = Trouble
 		}
-		for _, commit := range g.Pending {
-			if commit.For >= s.policy.HeldAfter || logStalled {
-				s.add(Condition{
-					Subject: Subject{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition))},
-					For:     commit.For, Allowance: s.allowanceOf(g, ofCommits), Detail: owners(g, nil),
-					Excused: !logStalled && commit.For < cadence.LateAfter(s.policy.HeldAfter, usual),
-				})
-			}
-		}
+		c.Detail = owners(g, nil)
+		s.add(c)
 	}
 }

@@ -21,7 +21,7 @@ type Policy struct {
 	// StoppedAlertsAfter is how long a group may be stopped before it alerts.
 	StoppedAlertsAfter time.Duration
 
-	// Absolute holds the thresholds that the operator set, by Kind.Setting. Learned cadence
+	// Absolute holds the thresholds that the operator lowered, by Kind.Setting. Learned cadence
 	// does not extend them.
 	Absolute map[string]time.Duration
 	// TransactionDuration returns the configured transaction duration of an application, or

@@ -33,73 +33,142 @@ type stalls struct {
 	timeouts   map[string]time.Duration // of the applications with a usual duration
 }
 
+// stall is the current or last stall of a partition.
 type stall struct {
+	topic       lag.TopicID
 	lso         lag.Offset
 	since, seen time.Time
-	dated       bool // the coordinator has returned its start time
-	cause       Cause
-	detail      string
+	blocker     *lag.Blocker // of the last conclusive lookup, or else the last lookup; may be nil
+	application string       // of blocker
+	earlier     precedents
 }
 
 func (m *stalls) find(s *sweep) {
-	maps.DeleteFunc(m.partitions, func(_ Subject, st *stall) bool { return s.Ended.Sub(st.seen) > memory })
+	maps.DeleteFunc(m.partitions, func(at Subject, st *stall) bool {
+		idle := s.Ended.Sub(st.seen)
+		return idle > cadence.Remembered || idle > memory && s.topic(at.Topic) == nil
+	})
 	m.allow(s)
-	for subject, p := range s.partitions() {
-		held := p.Held(s.policy.HeldAfter)
-		if !held && p.StalledFor == 0 && p.Blocker == nil {
-			continue // an ordinary short transaction
+	for i := range s.Topics {
+		t := &s.Topics[i]
+		for j := range t.Partitions {
+			if p := &t.Partitions[j]; p.Below {
+				m.judge(s, t, p)
+			}
 		}
-		st := m.partitions[subject]
-		if lso := value(p.LastStable); st == nil || st.lso != lso {
-			st = &stall{lso: lso, since: s.Ended, cause: Cause{Verdict: lag.Unknown}}
-			m.partitions[subject] = st
-		}
-		st.update(s, p, held)
-		age := s.Ended.Sub(st.since)
-		held = held || age >= cadence.LateAfter(s.policy.HeldAfter, value(p.UsualTransaction))
-		configured := s.policy.TransactionDuration(p.Application) > 0
-		if !held && (age < s.policy.HeldAfter || configured) {
-			continue
-		}
-		c := Condition{Subject: subject, For: age, Episode: offset(st.lso), Cause: st.cause, Detail: st.detail}
-		if verdict := st.cause.Verdict; p.Application != "" && !configured && !verdict.NeedsRepair() && verdict != lag.Overdue {
-			c.Allowance = applicationKey(p.Application)
-		}
-		if limit, set := s.policy.Absolute[s.kind.Setting]; !held && (!set || age <= limit) {
-			// Every checkpoint gets here. Without the values that change, it needs no new series.
-			c.Excused, c.Episode, c.Detail = true, "", ""
-			c.Cause = Cause{Application: st.cause.Application, Verdict: lag.OngoingTransaction}
-		}
-		s.add(c)
 	}
 }
 
-// update applies a sweep to the stall.
-func (st *stall) update(s *sweep, p *lag.PartitionView, held bool) {
-	age, b := p.StalledFor, p.Blocker
-	switch {
-	case b == nil:
-	case b.AgeSource == lag.AgeByCoordinator:
-		// A marker takes a moment. That is no reason to report a transaction that was normal.
-		if st.dated = true; b.Verdict != lag.Completing || held {
-			age = max(age, b.Age)
-		}
-	case held && !st.dated && p.StalledFor >= s.policy.StillAfter:
-		// A producer's timestamps may be those of a backfill. They count only once the stall
-		// is abnormal by observation too.
-		age = max(age, b.Age)
+// judge adds the condition of a partition whose LSO is below its HWM, if it has one.
+func (m *stalls) judge(s *sweep, t *lag.TopicView, p *lag.PartitionView) {
+	if p.StalledFor == 0 && p.Blocker == nil {
+		return // the LSO has just moved
 	}
-	if st.seen = s.Ended; s.Ended.Add(-age).Before(st.since) {
+	subject := OfPartition(t.Name, p.Number)
+	st := m.partitions[subject]
+	if !st.continues(s, t, p) {
+		if p.OpenFor() < s.policy.HeldAfter && !p.Held(s.policy.HeldAfter) {
+			return
+		}
+		st = st.next(s, t, p)
+		m.partitions[subject] = st
+	}
+	st.update(s, p)
+
+	age, configured := st.age(), s.policy.TransactionDuration(p.Application) > 0
+	held := p.HeldAt(age, s.policy.HeldAfter)
+	concern := st.concern(s, p, held)
+	if !held && (configured || concern == Ordinary && age < Brief) {
+		return // otherwise it is exported, for rules with a lower threshold than the exporter's
+	}
+	c := Condition{
+		Subject: subject, For: age, Episode: offset(st.lso), TopicID: t.ID, Cause: causeOf(st.blocker, st.application),
+		Excused: !held, Concern: concern,
+	}
+	if st.blocker != nil {
+		c.Detail = describe(st.blocker)
+	}
+	if p.Application != "" && !configured && !outlivesTimeout(c.Cause.Verdict) {
+		c.Allowance = applicationKey(p.Application)
+	}
+	s.add(c)
+}
+
+// continues reports whether a partition still has this stall, which may be nil.
+func (st *stall) continues(s *sweep, t *lag.TopicView, p *lag.PartitionView) bool {
+	return st != nil && st.topic == t.ID && st.lso == value(p.LastStable) && s.Ended.Sub(st.seen) <= memory
+}
+
+// next returns the stall that follows this one, which may be nil.
+func (st *stall) next(s *sweep, t *lag.TopicView, p *lag.PartitionView) *stall {
+	next := &stall{topic: t.ID, lso: value(p.LastStable), since: s.Ended}
+	if st == nil || st.topic != t.ID {
+		return next
+	}
+	next.earlier = st.earlier
+	if st.age() < earliestAlert && !outlivesTimeout(st.verdict()) {
+		next.earlier.add(st.age() + s.Period) // it ended at some time before the next sweep
+	}
+	return next
+}
+
+// update applies a sweep to the stall.
+func (st *stall) update(s *sweep, p *lag.PartitionView) {
+	age, b := p.OpenFor(), p.Blocker
+	if b != nil && b.AgeSource == lag.AgeByCoordinator && p.Held(s.policy.HeldAfter) {
+		age = max(age, b.Age) // a marker that is late adds to the transaction's time
+	}
+	st.seen = s.Ended
+	if age > st.age() {
 		st.since = s.Ended.Add(-age)
 	}
-	if b == nil || b.Verdict == lag.Unknown && st.cause.Verdict != lag.Unknown {
-		return
+	if b != nil && (b.Verdict != lag.Unknown || st.verdict() == lag.Unknown) {
+		st.blocker, st.application = b, p.Application
 	}
-	st.cause = Cause{TransactionalID: b.TransactionalID, Verdict: b.Verdict, Deadline: value(b.Deadline)}
+}
+
+// age returns the transaction's age when it was last seen.
+func (st *stall) age() time.Duration { return st.seen.Sub(st.since) }
+
+func (st *stall) verdict() lag.Verdict { return causeOf(st.blocker, "").Verdict }
+
+// concern rates the stall. held is the decision of package lag.
+func (st *stall) concern(s *sweep, p *lag.PartitionView, held bool) Concern {
+	age, verdict := st.age(), st.verdict()
+	// No earlier transaction can have been seen if this one is older than the process.
+	first := age >= s.set.Observed
+	switch {
+	case outlivesTimeout(verdict), s.policy.exceedsOwn(age, "alerts.stalled", "alerts.group_blocked"):
+		return Trouble
+	case !held:
+		return Ordinary
+	case age >= earliestAlert, deadlineIsNear(p):
+		return Trouble
+	case st.earlier.cover(age):
+		return Ordinary
+	case verdict == lag.Unknown:
+		// Its age may be far more than this process has seen. The rules know, by its episode.
+		return Trouble
+	case age < Brief, first:
+		return Unfamiliar
+	}
+	return Trouble
+}
+
+// outlivesTimeout reports whether a verdict means that no timeout has ended or will end a
+// transaction. No cadence explains that.
+func outlivesTimeout(v lag.Verdict) bool { return v.NeedsRepair() || v == lag.Overdue }
+
+// causeOf returns the cause for a blocker, which may be nil.
+func causeOf(b *lag.Blocker, application string) Cause {
+	if b == nil {
+		return Cause{Verdict: lag.Unknown}
+	}
+	cause := Cause{TransactionalID: b.TransactionalID, Verdict: b.Verdict, Deadline: value(b.Deadline)}
 	if b.TransactionalID != "" {
-		st.cause.Application = p.Application
+		cause.Application = application
 	}
-	st.detail = describe(b)
+	return cause
 }
 
 // describe returns a sentence about a blocking transaction.
@@ -137,12 +206,7 @@ func (m *stalls) allow(s *sweep) {
 		maps.DeleteFunc(m.timeouts, func(name string, _ time.Duration) bool { return usual[name] == 0 })
 	}
 	for name, duration := range usual {
-		allowed := cadence.LateAfter(0, duration)
-		if timeout := m.timeouts[name]; timeout > 0 {
-			risk, _ := cadence.AtRisk(timeout, duration)
-			allowed = min(allowed, risk)
-		}
-		s.set.Allowances[applicationKey(name)] = allowed
+		s.set.Allowances[applicationKey(name)] = cadence.Allowance(duration, m.timeouts[name])
 	}
 }
 
@@ -151,15 +215,24 @@ func (m *stalls) allow(s *sweep) {
 func ofVerdict(verdict lag.Verdict) func() func(*sweep) {
 	return stateless(func(s *sweep) {
 		for subject, p := range s.partitions() {
-			if stall := s.set.Find(Stalled, subject); p.Blocker != nil && p.Blocker.Verdict == verdict && (stall != nil || p.StalledFor > 0) {
-				c := Condition{Subject: subject, Episode: offset(value(p.LastStable)), Detail: describe(p.Blocker), Excused: stall == nil || stall.Excused}
-				c.Cause = Cause{TransactionalID: p.Blocker.TransactionalID, Verdict: verdict, Deadline: value(p.Blocker.Deadline)}
-				if c.Cause.TransactionalID != "" {
-					c.Cause.Application = p.Application
-				}
-				// A checkpoint's marker takes a moment, but not longer.
-				added := s.add(c)
-				added.Excused = added.Excused && added.For < s.policy.HeldAfter
+			if p.Blocker == nil || p.Blocker.Verdict != verdict {
+				continue
+			}
+			stall := s.set.Find(Stalled, subject)
+			if stall == nil && p.StalledFor == 0 {
+				continue
+			}
+			c := s.add(Condition{
+				Subject: subject, Episode: offset(value(p.LastStable)), TopicID: s.topic(subject.Topic).ID,
+				Cause: causeOf(p.Blocker, p.Application), Detail: describe(p.Blocker),
+			})
+			// A checkpoint's marker takes a moment, but not longer. Until then the stall decides.
+			switch {
+			case c.For >= s.policy.HeldAfter:
+			case stall == nil:
+				c.Excused, c.Concern = true, Ordinary
+			default:
+				c.Excused, c.Concern = stall.Excused, stall.Concern
 			}
 		}
 	})

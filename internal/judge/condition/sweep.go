@@ -27,6 +27,7 @@ const memory = 30 * time.Minute
 // the next one continues it.
 type episode struct {
 	id          string
+	topic       lag.TopicID
 	since, seen time.Time
 }
 
@@ -40,8 +41,8 @@ func (s *sweep) add(c Condition) *Condition {
 	k := key{c.Kind, c.Subject}
 	if c.Episode != "" {
 		e, since := s.episodes[k], s.Ended.Add(-c.For)
-		if e == nil || e.id != c.Episode || since.Before(e.since) {
-			e = &episode{id: c.Episode, since: since}
+		if e == nil || e.id != c.Episode || e.topic != c.TopicID || since.Before(e.since) {
+			e = &episode{id: c.Episode, topic: c.TopicID, since: since}
 			s.episodes[k] = e
 		}
 		e.seen, c.For = s.Ended, s.Ended.Sub(e.since)

@@ -94,7 +94,7 @@ func send[R kmsg.Response](w client, clientID string, broker int32, req kmsg.Req
 				return nil
 			}
 		}
-		if !kerr.IsRetriable(err) || attempt == 600 {
+		if !kerr.IsRetriable(err) && err != kerr.ConcurrentTransactions || attempt == 600 {
 			return fmt.Errorf("%s: %w", kmsg.NameForKey(req.Key()), err)
 		}
 		w.sleep(50 * time.Millisecond)

@@ -1,0 +1,52 @@
+package condition
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+)
+
+// Concern is how likely a transaction is to need an operator. Transactions are open all the time
+// where applications use them, so metrics spend series only on those of concern. It changes
+// neither reports nor the time of an alert.
+type Concern int
+
+// The concerns, most serious first. Conditions that no transaction causes are always Trouble.
+const (
+	// Trouble: it alerts, or it will if it lasts.
+	Trouble Concern = iota
+	// Unfamiliar: it is slow, but that may be normal for an application that is not known yet.
+	Unfamiliar
+	// Ordinary: cadence excuses it, or earlier transactions took as long and ended in time.
+	Ordinary
+)
+
+// Brief is the age below which a transaction that is ongoing and within its timeout is no
+// Trouble. It covers checkpoints of one minute, which are common.
+const Brief = 90 * time.Second
+
+// earliestAlert is the default of alerts.group_blocked and alerts.pending_commit. No default
+// threshold on the age of a transaction is lower.
+const earliestAlert = 5 * time.Minute
+
+// exceedsOwn reports whether an age is above the threshold that the operator has lowered for one
+// of some settings. Cadence does not extend those.
+func (p *Policy) exceedsOwn(age time.Duration, settings ...string) bool {
+	for _, setting := range settings {
+		if limit, lowered := p.Absolute[setting]; lowered && age > limit {
+			return true
+		}
+	}
+	return false
+}
+
+// precedents holds the two longest stalls of a partition that ended before they could alert,
+// longest first. Unlike cadence they need no rhythm and no transactional ID.
+type precedents [2]time.Duration
+
+func (p *precedents) add(lasted time.Duration) {
+	p[0], p[1] = max(p[0], lasted), max(p[1], min(p[0], lasted))
+}
+
+// cover reports whether two stalls were about as long as an age. One could be an accident.
+func (p precedents) cover(age time.Duration) bool { return age < cadence.LateAfter(0, p[1]) }
