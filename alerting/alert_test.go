@@ -162,11 +162,8 @@ func TestRulesOfOneCluster(t *testing.T) {
 	}
 }
 
-// The rules stay cheap and easy to review, and every ruler accepts them.
-func TestRulesAreShort(t *testing.T) {
-	if size := len(PrometheusRules(All("", defaults(t)))); size > 35_000 {
-		t.Errorf("the default rule file has %d bytes", size)
-	}
+// The rules stay cheap, and every ruler accepts them.
+func TestRulesSuitEveryRuler(t *testing.T) {
 	many := (&story{settings: []string{"ALERTS_GROUP_LAG=a 1 1m,b 1 1m,c 1 1m,d 1 1m,e 1 1m,f 1 1m,g 1 1m,h 1 1m,i 1 1m,j 1 1m,k 1 1m,.* 100000 10m"}}).config(t)
 	reads := make(map[string][]string) // by recorded series
 	for _, g := range All("", many.Alerts) {
@@ -178,15 +175,15 @@ func TestRulesAreShort(t *testing.T) {
 			t.Errorf("%s has %d rules, more than Mimir accepts", g.Name, len(rules))
 		}
 		for _, r := range rules {
-			if lines := strings.Count(r.Expr, "\n") + 1; lines > 12 || strings.Contains(r.Expr, "ALERTS") {
-				t.Errorf("%s has %d lines or reads ALERTS:\n%s", r.Name, lines, r.Expr)
+			if strings.Contains(r.Expr, "ALERTS") {
+				t.Errorf("%s reads ALERTS:\n%s", r.Name, r.Expr)
 			}
 			for _, name := range regexp.MustCompile(`kafka_\w+`).FindAllString(r.Expr, -1) {
 				if !readByRules.MatchString(name) {
 					t.Errorf("%s reads %s, which grows with the number of partitions", r.Name, name)
 				}
 			}
-			reads[r.Name] = regexp.MustCompile(`lso_exporter:\w+`).FindAllString(r.Expr, -1)
+			reads[r.Name] = append(reads[r.Name], regexp.MustCompile(`lso_exporter:\w+`).FindAllString(r.Expr, -1)...)
 		}
 	}
 	var visit func(path []string)

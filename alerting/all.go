@@ -19,7 +19,7 @@ func All(cluster string, thresholds config.Alerts) []Group {
 	}
 	groups := slices.Concat([]Group{{
 		// The shared records are here, because a deadline page cannot wait for another group.
-		Name: "partitions", Title: "Blocking transactions", Records: append(s.conditionRecords(), s.applicationRecords()...),
+		Name: "partitions", Title: "Blocking transactions", Records: append(s.conditionRecords(), s.transactionRecords()...),
 		Alerts: s.alertsOf(func(k *condition.Kind) bool { return k.OfTransaction }),
 	},
 		{Name: "applications", Title: "Transactional applications (with the txnlog collector)", Alerts: at(condition.Application)},
@@ -30,7 +30,7 @@ func All(cluster string, thresholds config.Alerts) []Group {
 		},
 	}, s.lagGroups(), []Group{
 		{Name: "exporter", Title: "The exporter itself", Alerts: s.exporterAlerts()},
-		{Name: "history", Interval: historyInterval, Records: s.historyRecords()},
+		{Name: "history", Interval: historyInterval, Records: append(s.historyRecords(), s.transactionHistory()...)},
 	})
 	for i := range groups {
 		g := &groups[i]

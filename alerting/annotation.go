@@ -1,10 +1,12 @@
 package alerting
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // ofCluster appends the cluster name, if the alert has one.
@@ -57,7 +59,8 @@ func best(label string) string { return "{{(first (sortByLabel `verdict` .)).Lab
 
 // cause prints a label of the transaction behind the alert.
 func (s scope) cause(label string) string {
-	return s.query(conditions+`{%s,verdict!=""}`, ofSubject, best(label), "unknown")
+	// Without staleness markers, the series of earlier transactions stay visible. They are younger.
+	return s.query("topk by(verdict) (1, "+conditions+`{%s,verdict!=""})`, ofSubject, best(label), "unknown")
 }
 
 // subjectText names the subject of a kind's alert at the start of a sentence.
@@ -70,8 +73,13 @@ func (s scope) subjectText(k *condition.Kind) string {
 	}[k.Level] + s.ofCluster()
 }
 
-// annotate sets the annotations of a kind's alert. Alerts of one level have the same
-// queries, so that the rule file holds each only once.
+// verdicts holds the kinds that imply a verdict.
+var verdicts = map[*condition.Kind]lag.Verdict{
+	condition.Hanging: lag.Hanging, condition.Ownerless: lag.Ownerless, condition.Overdue: lag.Overdue, condition.Completing: lag.Completing,
+}
+
+// annotate sets the annotations of a kind's alert. A ruler runs their queries for every alert in
+// every evaluation, so an annotation has at most one, and none for what the alert implies.
 func (s scope) annotate(a *Alert, k *condition.Kind) {
 	a.Summary, a.Description, a.NextStep = s.subjectText(k)+" "+k.Summary, k.Impact, k.NextStep
 	// A stall can be examined from Kafka alone. The others need a running exporter's history.
@@ -82,7 +90,7 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 	switch {
 	case k.OfTransaction:
 		a.NextStep += run + "--bootstrap-server=HOST:PORT --topic={{$labels.topic}}" // topic names have no shell metacharacters
-		a.Extra = map[string]string{"transactional_id": s.cause("transactional_id"), "verdict": s.cause("verdict")}
+		a.Extra = map[string]string{"transactional_id": s.cause("transactional_id"), "verdict": cmp.Or(string(verdicts[k]), s.cause("verdict"))}
 	case k.Level == condition.Application:
 		queryExporter("application")
 		a.Extra = map[string]string{"detail": s.query(conditions+`{%s,topic=""}`, "application", "Exporter: "+first("instance")+".", "")}
@@ -96,7 +104,10 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 		a.Extra["blocked_groups"] = s.query("topk(10, max by(group) ("+conditions+"{%s,"+named(condition.Blocked)+"}))", "topic", list("group", group), "none known")
 	}
 	if k.Level == condition.Partition && k.Critical {
-		a.Description = condition.Stalled.Impact + " " + s.query(conditions+`{%s,group=""}`, subjects[k.Level], best("detail"), "")
+		a.Description = condition.Stalled.Impact + `{{with $labels.application}} Application: {{printf "%q" .}}.{{end}}`
+		if verdicts[k] != "" { // a repair needs the producer ID and epoch
+			a.Description = condition.Stalled.Impact + " " + s.query(conditions+"{%s,"+named(k)+"}", subjects[k.Level], first("detail"), "")
+		}
 		if k != condition.Stalled {
 			a.Extra["impact"] = k.Impact
 		}

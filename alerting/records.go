@@ -47,13 +47,16 @@ const (
 	replacement = 15 * time.Minute
 )
 
+// ofGroups matches the conditions that the records of this file cover.
+var ofGroups = kinds("!~", aboutTransactions)
+
 // fresh drops the series of stale exporters from a query.
 func (s scope) fresh(query string) string { return query + s.on("unless", ofTarget, s.series(stale)) }
 
 func (s scope) historyRecords() []Record {
 	return []Record{{
 		Name: firstStart,
-		Expr: fmt.Sprintf("min by(%s) (%s)", s.by(ofCondition), s.over("min_over_time", start, episodeMemory, `episode!=""`)) +
+		Expr: fmt.Sprintf("min by(%s) (%s)", s.by(ofCondition), s.over("min_over_time", start, episodeMemory, ofGroups, `episode!=""`)) +
 			s.on("and", ofCondition, s.last(start, replacement)),
 	},
 		{Name: pastAllowed, Expr: s.most("allowance", s.last(allowances, remembered))},
@@ -76,17 +79,17 @@ func (s scope) conditionRecords() []Record {
 		Expr: s.most("group", s.series("kafka_group_dormant")) + s.on("unless", "group", s.series(pastRunning)),
 	}, {
 		Name: start,
-		Expr: fmt.Sprintf("time() - %s", s.most(ofCondition+", application, allowance", s.fresh(s.series(conditions, `condition!~"lag_.*"`))+
+		Expr: fmt.Sprintf("time() - %s", s.most(ofCondition+", application, allowance", s.fresh(s.series(conditions, ofGroups, `condition!~"lag_.*"`))+
 			fmt.Sprintf("\nunless (%s and on(%s) %s)", s.series(conditions, `condition=~"stopped|lost|retention_.*"`), s.by("group"), s.series(abandoned)))),
 	}, {
 		Name: age,
 		Expr: comment("How long a condition has held, across exporter restarts.",
 			fmt.Sprintf("time() - min by(%s) (%s or %s)", s.by(ofCondition), s.series(firstStart), s.series(start))+
-				s.on("and", ofCondition, s.series(start))+s.on("and", ofCondition, s.series(conditions))),
+				s.on("and", ofCondition, s.series(start, ofGroups))+s.on("and", ofCondition, s.series(conditions))),
 	}, {
 		Name: allowed,
 		Expr: comment("The age that cadence excuses.",
-			s.most(ofCondition, "0 * "+s.last(start, 5*time.Minute, `allowance!=""`)+s.on("+", "allowance", "group_left() "+
+			s.most(ofCondition, "0 * "+s.last(start, 5*time.Minute, ofGroups, `allowance!=""`)+s.on("+", "allowance", "group_left() "+
 				s.most("allowance", s.series(allowances)+" or on("+s.by("allowance")+") "+s.series(pastAllowed))))),
 	}, {
 		// Records of one rule group have the same labels, including any that the ruler adds.

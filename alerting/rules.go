@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"gopkg.in/yaml.v3"
@@ -16,9 +15,7 @@ const fileHeader = `# Printed by "lso-exporter rules". docs/reference/alerts.md 
 
 // PrometheusRules returns a rule file for Prometheus, Thanos or Mimir.
 func PrometheusRules(groups []Group) []byte {
-	// The encoder indents every list below its key, which YAML does not need.
-	text := string(file(mapping("groups", groupNodes(groups))))
-	return []byte(strings.NewReplacer("\n      ", "\n  ", "\n  ", "\n").Replace(text))
+	return file(mapping("groups", groupNodes(groups)))
 }
 
 // PrometheusRule returns the rules as a custom resource of the Prometheus Operator. An
@@ -56,35 +53,7 @@ func groupNodes(groups []Group) *yaml.Node {
 			list.Content = append(list.Content, group)
 		}
 	}
-	shareAnnotations(list)
 	return list
-}
-
-// shareAnnotations writes a repeated annotation once and refers to it by a YAML alias.
-func shareAnnotations(groups *yaml.Node) {
-	const shortest = 30 // an alias makes a shorter one harder to read
-	first, anchors := make(map[string]*yaml.Node), make(map[string]int)
-	for _, group := range groups.Content {
-		for _, rule := range group.Content[len(group.Content)-1].Content {
-			pairs := rule.Content[len(rule.Content)-1].Content // the annotations, if it has any
-			for i := 0; i < len(pairs); i += 2 {
-				key, value := pairs[i].Value, pairs[i+1]
-				name := key[strings.LastIndexByte(key, '_')+1:]
-				switch original := first[value.Value]; {
-				case len(value.Value) < shortest:
-				case original == nil:
-					first[value.Value] = value
-				default:
-					if original.Anchor == "" {
-						if original.Anchor, anchors[name] = name, anchors[name]+1; anchors[name] > 1 {
-							original.Anchor += strconv.Itoa(anchors[name])
-						}
-					}
-					pairs[i+1] = &yaml.Node{Kind: yaml.AliasNode, Value: original.Anchor, Alias: original}
-				}
-			}
-		}
-	}
 }
 
 func addRecords(rules *yaml.Node, records []Record) {
@@ -109,7 +78,6 @@ func (a *Alert) node() *yaml.Node {
 	labels := map[string]string{"severity": string(a.Severity)}
 	maps.Copy(labels, a.Labels)
 	add(rule, "labels", texts(labels))
-	rule.Content[len(rule.Content)-1].Style = yaml.FlowStyle
 	if annotations := a.Annotations(); len(annotations) > 0 {
 		add(rule, "annotations", texts(annotations))
 	}

@@ -235,7 +235,7 @@ var basicStories = []story{
 		firing: []firing{{"KafkaLSOStalled", held0(), 0, 10}},
 	},
 	{
-		name: "the same, with an age from producer timestamps only", minutes: 10,
+		name: "the same, with producer timestamps only, which may be those of a backfill", minutes: 12,
 		exporters: []*exporter{watched(clusterOf(blue, []partition{{
 			topic: "orders", lso: steady(1193596434), hwm: steady(1193599999),
 			blocker: func(float64) *blocker {
@@ -243,8 +243,8 @@ var basicStories = []story{
 			},
 		}}))},
 		firing: []firing{
-			{"KafkaLSOStalled", orders0(), 1, 10},
-			{"LSOExporterUnauthorized", exporterA(), 5, 10},
+			{"KafkaLSOStalled", orders0(), 11, 12},
+			{"LSOExporterUnauthorized", exporterA(), 5, 12},
 		},
 	},
 	{

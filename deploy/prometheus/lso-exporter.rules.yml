@@ -1,529 +1,821 @@
 # Printed by "lso-exporter rules". docs/reference/alerts.md lists the settings.
 groups:
-- name: lso-exporter-partitions
-  rules:
-  - record: lso_exporter:stale
-    expr: |
-      time() - max by(cluster,job,instance) (lso_exporter_last_sweep_timestamp_seconds) > 150
-      unless time() - max by(cluster,job,instance) (lso_exporter_last_sweep_timestamp_seconds)
-        <= 3 * max by(cluster,job,instance) (lso_exporter_sweep_interval_seconds)
-  - record: lso_exporter:abandoned
-    expr: |
-      max by(cluster,group) (kafka_group_dormant)
-      unless on(cluster,group) lso_exporter:past_running
-  - record: lso_exporter:start
-    expr: |
-      time() - max by(cluster,condition,group,topic,partition,broker,episode,application,allowance) (
-        kafka_condition_seconds{condition!~"lag_.*"}
-        unless on(cluster,job,instance) lso_exporter:stale
-        unless (kafka_condition_seconds{condition=~"stopped|lost|retention_.*"} and on(cluster,group) lso_exporter:abandoned)
-      )
-  - record: lso_exporter:age
-    expr: |
-      # How long a condition has held, across exporter restarts.
-      time() - min by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:first_start or lso_exporter:start)
-      and on(cluster,condition,group,topic,partition,broker,episode) lso_exporter:start
-      and on(cluster,condition,group,topic,partition,broker,episode) kafka_condition_seconds
-  - record: lso_exporter:allowance
-    expr: |
-      # The age that cadence excuses.
-      max by(cluster,condition,group,topic,partition,broker,episode) (
-        0 * last_over_time(lso_exporter:start{allowance!=""}[5m])
-        + on(cluster,allowance) group_left() max by(cluster,allowance) (kafka_condition_allowance_seconds or on(cluster,allowance) lso_exporter:past_allowance)
-      )
-  - record: lso_exporter:unusual
-    expr: lso_exporter:age unless lso_exporter:age <= lso_exporter:allowance
-  - record: lso_exporter:due_since
-    expr: |
-      time() + 0 * (last_over_time(lso_exporter:start{application!=""}[5m]) or on(cluster,condition,group,topic,partition,broker,episode) lso_exporter:start)
-      and on(cluster,condition,group,topic,partition,broker,episode) (
-        lso_exporter:unusual{condition="stalled"} > 600
-        or lso_exporter:unusual{condition="overdue"} > 60
-        or lso_exporter:unusual{condition="completing"} > 60
-        or lso_exporter:unusual{condition="blocked"} > 300
-        or lso_exporter:unusual{condition=~"near_timeout|hanging|ownerless"}
-      )
-  - record: lso_exporter:application
-    expr: |
-      # The application at the first alert.
-      group by(cluster,group,topic,partition,application) (bottomk by(cluster,group,topic,partition) (
-        1, min_over_time(lso_exporter:due_since[6h])
-        and on(cluster,group,topic,partition,episode) lso_exporter:start
-        or on(cluster,group,topic,partition) lso_exporter:start{condition=~"stalled|completing|blocked"}
-      ))
-  - alert: KafkaLSOStalled
-    expr: |
-      max by(cluster,topic,partition) (lso_exporter:unusual{condition="stalled"} > 600)
-      * on(cluster,group,topic,partition) group_left(application) lso_exporter:application
-    keep_firing_for: 4m30s
-    labels: {severity: critical}
-    annotations:
-      blocked_groups: &groups '{{with printf `topk(10, max by(group) (kafka_condition_seconds{cluster=%q,topic=%q,condition="blocked"}))` (or $labels.cluster "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
-      description: &description read_committed consumers and log compaction cannot get past the last stable offset. {{with printf `kafka_condition_seconds{cluster=%q,topic=%q,partition=%q,group=""}` (or $labels.cluster "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.detail}}{{end}}
-      last_stable_offset: &offset '{{with printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""}` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
-      next_step: &step If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/lso-stalled.md
-      summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} is stalled by an open transaction ({{$value | humanizeDuration}})'
-      transactional_id: &id '{{with printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""}` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
-      verdict: &verdict '{{with printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""}` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
-  - alert: KafkaTransactionNearTimeout
-    expr: |
-      max by(cluster,topic,partition) (lso_exporter:unusual{condition="near_timeout"})
-      * on(cluster,group,topic,partition) group_left(application) lso_exporter:application
-    keep_firing_for: 5m
-    labels: {severity: critical}
-    annotations:
-      blocked_groups: *groups
-      deadline: '{{with printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""}` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.deadline}}{{else}}unknown{{end}}'
-      description: *description
-      impact: The coordinator aborts the transaction at its deadline. If that has passed, check for missing records.
-      last_stable_offset: *offset
-      next_step: *step
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transaction-near-timeout.md
-      summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} is held by a transaction that is close to its timeout'
-      transactional_id: *id
-      verdict: *verdict
-  - alert: KafkaTransactionHanging
-    expr: |
-      max by(cluster,topic,partition) (lso_exporter:unusual{condition="hanging"})
-      * on(cluster,group,topic,partition) group_left(application) lso_exporter:application
-    keep_firing_for: 5m
-    labels: {severity: critical}
-    annotations:
-      blocked_groups: *groups
-      description: *description
-      impact: Its coordinator no longer tracks it here, so it will never time out. The producer's next transaction on this partition would end it with its own outcome.
-      last_stable_offset: *offset
-      next_step: &step2 'Do not abort it yet: its records may have been acknowledged as committed. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}'
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/hanging-transaction.md
-      summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} is held by a hanging transaction'
-      transactional_id: *id
-      verdict: *verdict
-  - alert: KafkaTransactionOwnerless
-    expr: |
-      max by(cluster,topic,partition) (lso_exporter:unusual{condition="ownerless"})
-      * on(cluster,group,topic,partition) group_left(application) lso_exporter:application
-    keep_firing_for: 5m
-    labels: {severity: critical}
-    annotations:
-      blocked_groups: *groups
-      description: *description
-      impact: It will never time out.
-      last_stable_offset: *offset
-      next_step: *step2
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/ownerless-transaction.md
-      summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} is held by a transaction that no coordinator knows'
-      transactional_id: *id
-      verdict: *verdict
-  - alert: KafkaTransactionOverdue
-    expr: |
-      max by(cluster,topic,partition) (lso_exporter:unusual{condition="overdue"} > 60)
-      * on(cluster,group,topic,partition) group_left(application) lso_exporter:application
-    keep_firing_for: 5m
-    labels: {severity: critical}
-    annotations:
-      blocked_groups: *groups
-      description: *description
-      impact: Its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state.
-      last_stable_offset: *offset
-      next_step: A two-phase sink such as Flink loses these records in the abort, which follows as soon as the coordinator recovers. Save them first, as the runbook describes. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/overdue-transaction.md
-      summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} is held by a transaction that is past its deadline'
-      transactional_id: *id
-      verdict: *verdict
-  - alert: KafkaTransactionCompleting
-    expr: |
-      max by(cluster,topic,partition) (lso_exporter:unusual{condition="completing"} > 60)
-      * on(cluster,group,topic,partition) group_left(application) lso_exporter:application
-    keep_firing_for: 5m
-    labels: {severity: warning}
-    annotations:
-      blocked_groups: *groups
-      description: The transaction was committed or aborted, but its marker is not yet written or replicated.
-      last_stable_offset: *offset
-      next_step: Compare the partition's in-sync replicas with min.insync.replicas. Look for followers that have stopped fetching. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/completing-too-long.md
-      summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} waits for a transaction marker'
-      transactional_id: *id
-      verdict: *verdict
-  - alert: KafkaGroupBlockedByTransaction
-    expr: |
-      max by(cluster,group,topic) (lso_exporter:unusual{condition="blocked"} > 300)
-      * on(cluster,group,topic,partition) group_left(application) lso_exporter:application
-    keep_firing_for: 4m
-    labels: {severity: warning}
-    annotations:
-      description: The group has read everything up to the last stable offset.
-      detail: '{{with printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""}` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.detail}}{{else}}unknown{{end}}'
-      next_step: Do not restart its consumers, which would not help. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-blocked.md
-      summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} is blocked by an open transaction
-      transactional_id: *id
-      verdict: *verdict
-- name: lso-exporter-applications
-  rules:
-  - alert: KafkaTransactionTimedOut
-    expr: time() - max by(cluster,application) (max_over_time(lso_exporter:start{condition="timed_out"}[10m])) < 600
-    keep_firing_for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: The coordinator aborted it. A two-phase sink such as Flink has lost its records if they were part of a completed checkpoint.
-      detail: &detail '{{with printf `kafka_condition_seconds{cluster=%q,application=%q,topic=""}` (or $labels.cluster "") $labels.application | query}}Exporter: {{(first .).Labels.instance}}.{{end}}'
-      next_step: Check that the application is running. For a two-phase sink, check its output for missing records. Run lso-exporter diagnose --exporter=HOST:PORT --application='{{reReplaceAll `'` `'\''` $labels.application}}'
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transaction-timed-out.md
-      summary: Application {{printf "%q" $labels.application}}{{with $labels.cluster}} in {{.}}{{end}} had a transaction time out
-  - alert: KafkaTransactionsAborting
-    expr: |
-      max by(cluster,application) (
-        last_over_time(kafka_condition_seconds{condition="aborting"}[3m])
-        unless on(cluster,job,instance) lso_exporter:stale
-      ) > 0
-    for: 5m
-    keep_firing_for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: read_committed consumers get no records from it, and their lag looks normal. The usual causes are a record that always fails and a restart loop.
-      detail: *detail
-      next_step: Look for a repeating exception in the application's log. Run lso-exporter diagnose --exporter=HOST:PORT --application='{{reReplaceAll `'` `'\''` $labels.application}}'
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transactions-aborting.md
-      summary: Application {{printf "%q" $labels.application}}{{with $labels.cluster}} in {{.}}{{end}} keeps aborting transactions and commits none
-  - alert: KafkaProducersFencing
-    expr: |
-      max by(cluster,application) (
-        last_over_time(kafka_condition_seconds{condition="fencing"}[3m])
-        unless on(cluster,job,instance) lso_exporter:stale
-      ) > 0
-    for: 5m
-    keep_firing_for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: Two instances share a transactional ID, or one instance keeps replacing its producer.
-      detail: *detail
-      next_step: Search the application's logs for ProducerFencedException. Give each instance its own transactional ID prefix. Run lso-exporter diagnose --exporter=HOST:PORT --application='{{reReplaceAll `'` `'\''` $labels.application}}'
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/producers-fencing.md
-      summary: Application {{printf "%q" $labels.application}}{{with $labels.cluster}} in {{.}}{{end}} has producers that keep fencing each other
-- name: lso-exporter-coordinators
-  rules:
-  - alert: KafkaCoordinatorCompleting
-    expr: |
-      max by(cluster,broker) (max_over_time(lso_exporter:unusual{condition="coordinator_completing"}[10m])) > 300
-      and on(cluster,broker) lso_exporter:unusual{condition="coordinator_completing"}
-    keep_firing_for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: It is stuck in PrepareCommit or PrepareAbort, so its producer cannot begin the next one.
-      next_step: Find the transaction with kafka-transactions.sh list, and describe it. The listed partitions lack their marker. If there are none, restart the broker.
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/coordinator-completing.md
-      summary: Broker {{$labels.broker}}{{with $labels.cluster}} in {{.}}{{end}} has a transaction that does not complete
-- name: lso-exporter-groups
-  interval: 30s
-  rules:
-  - record: lso_exporter:explained
-    expr: |
-      lso_exporter:past_usual_unread
-      >= on(cluster,group,topic) max by(cluster,group,topic) (
-        kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds
-        or last_over_time(kafka_group_unread_seconds[3m]) or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
-      )
-  - record: lso_exporter:late
-    expr: |
-      lso_exporter:unusual{condition=~"stopped|not_recovered"} - lso_exporter:allowance
-      or lso_exporter:unusual{condition=~"stopped|not_recovered"}
-  - alert: KafkaGroupStopped
-    expr: |
-      max by(cluster,group,topic) (
-        lso_exporter:late > 300
-        # A new exporter continues a crash loop, unless one has seen it end.
-        or lso_exporter:late
-          and on(cluster,group,topic) max_over_time(lso_exporter:late{condition="not_recovered"}[10m]) > 300
-          unless on(cluster,group,topic) last_over_time(kafka_condition_seconds{condition="not_recovered"}[10m]) == 0
-      )
-    keep_firing_for: 5m
-    labels: {severity: critical}
-    annotations:
-      description: It does not commit in time, and no transaction blocks it.
-      detail: &detail2 '{{$s := 0}}{{range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
-      next_step: Check the application and its log. On a partition without a committed offset, a restart can skip records. If it is idle by design, add it to groups.commit_intervals; if it is retired, to alerts.ephemeral_groups. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-stopped.md
-      summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} has stopped with records to read
-  - alert: KafkaGroupOffsetCommitPending
-    expr: |
-      max by(cluster,group,topic,partition) (max_over_time(lso_exporter:unusual{condition="pending_commit"}[10m])) > 300
-      and on(cluster,group,topic,partition) lso_exporter:unusual{condition="pending_commit"}
-    keep_firing_for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: The offset was committed in a transaction that is still open on __consumer_offsets. Consumers that require stable offsets cannot start on this partition.
-      detail: *detail2
-      next_step: Find that transaction. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/pending-offset-commits.md
-      summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} has a pending offset commit
-  - alert: KafkaGroupCommitsAhead
-    expr: max by(cluster,group,topic) (lso_exporter:unusual{condition="ahead"} > 300)
-    keep_firing_for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: The topic was re-created or truncated, or the offsets come from another cluster. The group will skip records or start over, depending on auto.offset.reset.
-      detail: *detail2
-      next_step: Before you restart the consumers, find the cause. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-ahead.md
-      summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} has committed offsets above the high watermark
-  - alert: KafkaGroupCommitsLost
-    expr: max by(cluster,group,topic) (lso_exporter:unusual{condition="lost"} > 300)
-    keep_firing_for: 5m
-    labels: {severity: critical}
-    annotations:
-      description: Retention or DeleteRecords was faster than the group.
-      detail: *detail2
-      next_step: Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-lost.md
-      summary: 'Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} has lost records: they were deleted before it read them'
-  - alert: KafkaGroupSkippedRecords
-    expr: time() - max by(cluster,group,topic) (max_over_time(lso_exporter:start{condition="skipped"}[10m])) < 600
-    keep_firing_for: 5m
-    labels: {severity: critical}
-    annotations:
-      description: Deletion overtook the group, and it continued after the gap.
-      detail: *detail2
-      next_step: Increase the retention. Rewind to the records that still exist. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/skipped-records.md
-      summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} skipped records
-  - alert: KafkaGroupRetentionNear
-    expr: max by(cluster,group,topic) (lso_exporter:unusual{condition="retention_near"})
-    keep_firing_for: 4m
-    labels: {severity: warning}
-    annotations:
-      description: &description2 Kafka deletes them whether or not they were read.
-      detail: *detail2
-      next_step: &step3 Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-      runbook_url: &url https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/retention-deadline.md
-      summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} has unread records near the end of their retention
-  - alert: KafkaGroupRetentionImminent
-    expr: max by(cluster,group,topic) (lso_exporter:unusual{condition="retention_imminent"})
-    keep_firing_for: 4m30s
-    labels: {severity: critical}
-    annotations:
-      description: *description2
-      detail: *detail2
-      next_step: *step3
-      runbook_url: *url
-      summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} is about to lose unread records to retention
-  - alert: KafkaGroupFallingBehind
-    expr: max by(cluster,group,topic) (lso_exporter:unusual{condition="falling_behind"})
-    keep_firing_for: 2m30s
-    labels: {severity: warning}
-    annotations:
-      description: It reads more slowly than records arrive.
-      detail: *detail2
-      next_step: Add consumers, or look for a hot key. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/falling-behind.md
-      summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} is falling behind
-- name: lso-exporter-lag-1
-  interval: 1m
-  rules:
-  - alert: KafkaGroupLSOLagOffsets
-    expr: |
-      max by(cluster,group,topic) (
-        (kafka_group_unread_offsets or kafka_group_topic_lso_lag
-        or last_over_time(kafka_group_unread_offsets[3m]) or last_over_time(kafka_group_topic_lso_lag[3m])) > 100000
-        unless on(cluster,job,instance) lso_exporter:stale
-        or sum by(cluster,group,topic) (max by(cluster,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!=""}[3m]))) > 100000
-      )
-      unless on(cluster,group) lso_exporter:abandoned
-      unless on(cluster,group,topic) lso_exporter:explained
-    for: 5m
-    keep_firing_for: 3m
-    labels: {objective: .* 100000 10m, severity: warning}
-    annotations:
-      description: &description3 No transaction blocks these records. The group is too slow or has stopped.
-      detail: *detail2
-      next_step: &step4 Compare the group's consume rate with the topic's produce rate. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-      runbook_url: &url2 https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
-      summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} is {{$value}} offsets behind the last stable offset; its objective is 100000
-  - alert: KafkaGroupLSOLagSeconds
-    expr: |
-      max by(cluster,group,topic) (
-        (kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds
-        or last_over_time(kafka_group_unread_seconds[3m]) or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])) > 600
-        unless on(cluster,job,instance) lso_exporter:stale
-      )
-      unless on(cluster,group) lso_exporter:abandoned
-      unless on(cluster,group,topic) lso_exporter:explained
-    for: 5m
-    keep_firing_for: 4m
-    labels: {objective: .* 100000 10m, severity: warning}
-    annotations:
-      description: *description3
-      detail: *detail2
-      next_step: *step4
-      runbook_url: *url2
-      summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} has a readable record that is {{$value | humanizeDuration}} old; its objective is 10m
-- name: lso-exporter-exporter
-  rules:
-  - alert: LSOExporterDown
-    expr: |
-      max by(cluster) (lso_exporter:past_target)
-      unless on(cluster) lso_exporter_last_sweep_success
-      or on() absent(lso_exporter_last_sweep_success)
-    for: 5m
-    labels: {severity: critical}
-    annotations:
-      description: None can be scraped, so no other alert can fire for it.
-      next_step: &step5 Check the target's error in Prometheus, then the exporter's process and log.
-      runbook_url: &url3 https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-down.md
-      summary: No exporter monitors {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}}
-  - alert: LSOExporterTargetDown
-    expr: |
-      max by(cluster,job,instance) (lso_exporter:past_target)
-      and on(job,instance) up == 0
-    for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: Its metrics are missing, unless another exporter has them.
-      next_step: *step5
-      runbook_url: *url3
-      summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} cannot be scraped
-  - alert: LSOExporterBlind
-    expr: |
-      max by(cluster) (
-        last_over_time(lso_exporter_partitions_read[2m30s])
-        unless on(cluster,job,instance) lso_exporter:stale
-      ) == 0
-      # A cluster without topics is not an error.
-      and (max by(cluster) (last_over_time(lso_exporter_last_sweep_success[2m30s])) == 0
-        or max by(cluster) (last_over_time(lso_exporter_selection_empty[2m30s])))
-    for: 5m
-    labels: {severity: critical}
-    annotations:
-      description: The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.
-      next_step: Check that the brokers are up. The exporter's log names the cause.
-      runbook_url: &url4 https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-incomplete.md
-      summary: No exporter reads any offsets of {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}}
-  - alert: LSOExporterSelectsNothing
-    expr: |
-      max by(cluster,job,selection) (last_over_time(lso_exporter_selection_empty[2m30s]))
-      # One idle sidecar among several is normal.
-      unless on(cluster,job) (
-        lso_exporter_partitions_read > 0
-        unless on(cluster,job,instance) lso_exporter_selection_empty
-      )
-    for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: The job monitors nothing, so its alerts cannot fire.
-      next_step: Compare the settings with the rejected names in the exporter's log.
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-selects-nothing.md
-      summary: 'Job {{$labels.job}}{{with $labels.cluster}} in {{.}}{{end}}: the {{$labels.selection}} settings select nothing'
-  - record: lso_exporter:shards_incomplete
-    expr: |
-      max by(cluster,shards) (lso_exporter_shard_info)
-      unless count_values by(cluster) ("shards", count by(cluster,shards) (max by(cluster,shards,shard) (lso_exporter_shard_info)))
-  - alert: LSOExporterShardMissing
-    expr: |
-      max by(cluster,shards,shard) (
-        lso_exporter:past_shard unless on(cluster,shards,shard) lso_exporter_shard_info
-        and on(cluster,shards) lso_exporter:shards_incomplete
-        or lso_exporter:shards_incomplete
-        unless on(cluster,shards) (lso_exporter:past_shard unless on(cluster,shards,shard) lso_exporter_shard_info)
-      )
-    for: 5m
-    labels: {severity: critical}
-    annotations:
-      description: Its topics and groups have no metrics and cannot alert. The other shards do not take them over.
-      next_step: Check the shard's pod and its target in Prometheus.
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-shard-missing.md
-      summary: '{{with $labels.shard}}Shard {{.}}{{else}}A shard{{end}}{{with $labels.cluster}} in {{.}}{{end}} is missing (shard.count is {{$labels.shards}})'
-  - alert: LSOExporterStale
-    expr: |
-      max by(cluster,job,instance) (lso_exporter:stale)
-      or max by(cluster,job,instance) (lso_exporter_last_sweep_success)
-      unless on(cluster,job,instance) lso_exporter_last_sweep_timestamp_seconds
-    for: 1m
-    keep_firing_for: 1m
-    labels: {severity: critical}
-    annotations:
-      description: No sweep has ended in the last 2m30s. Other alerts ignore this exporter.
-      next_step: Compare the clocks of Prometheus and the exporter. Then check its log and CPU usage.
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-stale.md
-      summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has stale data
-  - alert: LSOExporterIncomplete
-    expr: max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s])) == 0
-    for: 15m
-    labels: {severity: warning}
-    annotations:
-      description: 'The affected partitions and groups cannot alert. Errors: {{with printf `topk(10, sum by(kind) (increase(lso_exporter_errors_total{cluster=%q,job=%q,instance=%q}[10m])) > 0)` (or $labels.cluster "") $labels.job $labels.instance | query}}{{range $i, $s := sortByLabel `kind` .}}{{if $i}}, {{end}}{{$s.Labels.kind}}{{end}}{{else}}none recently{{end}}.'
-      next_step: &step6 Find the error in the exporter's log.
-      runbook_url: *url4
-      summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has incomplete data
-  - alert: LSOExporterAuthenticationFailed
-    expr: |
-      max by(cluster,job,instance) (increase(lso_exporter_errors_total{kind=~"authentication|tls"}[5m])) > 0
-      and max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s])) == 0
-    for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: 'A certificate or the credentials are rejected or unavailable. Broker IDs: {{with printf `topk(10, sum by(broker) (increase(lso_exporter_requests_total{error=~"authentication|tls",cluster=%q,job=%q,instance=%q}[10m])) > 0)` (or $labels.cluster "") $labels.job $labels.instance | query}}{{range $i, $s := sortByLabel `broker` .}}{{if $i}}, {{end}}{{$s.Labels.broker}}{{end}}{{else}}none contacted{{end}}.'
-      next_step: *step6
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-authentication-failed.md
-      summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} fails SASL authentication or the TLS handshake
-  - alert: LSOExporterUnauthorized
-    expr: |
-      max by(cluster,job,instance) (increase(lso_exporter_errors_total{kind="unauthorized"}[5m])) > 0
-      or max by(cluster,job,instance) (last_over_time(kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"}[2m30s]))
-    for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: The affected topics, groups and transactions cannot alert.
-      next_step: Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-unauthorized.md
-      summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} is missing a Kafka ACL
-  - alert: LSOExporterReloadFailed
-    expr: |
-      max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s]))
-      and on(job,instance) last_over_time(lso_exporter_config_last_reload_successful[2m30s]) == 0
-    for: 10m
-    labels: {severity: warning}
-    annotations:
-      description: The previous one stays in effect. A restart would probably fail.
-      next_step: &step7 Fix the errors in the exporter's log.
-      runbook_url: &url5 https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-reload-failed.md
-      summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} could not reload its configuration
-  - alert: LSOExporterConfigRejected
-    expr: |
-      max by(cluster,job,instance) (last_over_time(lso_exporter_config_last_reload_successful[2m30s])) == 0
-      unless on(job,instance) last_over_time(lso_exporter_last_sweep_success[2m30s])
-    for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: It keeps its pod ready, but monitors nothing.
-      next_step: *step7
-      runbook_url: *url5
-      summary: Sidecar {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has no valid configuration
-  - alert: LSOExporterOutdated
-    expr: |
-      max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s]))
-      unless max by(cluster,job,instance) (last_over_time(lso_exporter_conditions_info[2m30s]))
-    for: 5m
-    labels: {severity: warning}
-    annotations:
-      description: It exports no conditions, so its partitions and groups cannot alert.
-      next_step: Upgrade it, or load the rules that its own version prints.
-      runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-outdated.md
-      summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} is too old for these rules
-- name: lso-exporter-history
-  interval: 1m
-  rules:
-  - record: lso_exporter:first_start
-    expr: |
-      min by(cluster,condition,group,topic,partition,broker,episode) (min_over_time(lso_exporter:start{episode!=""}[6h]))
-      and on(cluster,condition,group,topic,partition,broker,episode) last_over_time(lso_exporter:start[15m])
-  - record: lso_exporter:past_allowance
-    expr: max by(cluster,allowance) (last_over_time(kafka_condition_allowance_seconds[1d]))
-  - record: lso_exporter:past_usual_unread
-    expr: max by(cluster,group,topic) (max_over_time(kafka_group_usual_unread_seconds[1d]))
-  - record: lso_exporter:past_running
-    expr: max by(cluster,group) (last_over_time(kafka_group_running{group!~"(console|perf)-consumer-.*"}[1d]))
-  - record: lso_exporter:past_target
-    expr: max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[1d]))
-  - record: lso_exporter:past_shard
-    expr: max by(cluster,shards,shard) (last_over_time(lso_exporter_shard_info[1d]))
+  - name: lso-exporter-partitions
+    rules:
+      - record: lso_exporter:stale
+        expr: |
+          time() - max by(cluster,job,instance) (lso_exporter_last_sweep_timestamp_seconds) > 150
+          unless time() - max by(cluster,job,instance) (lso_exporter_last_sweep_timestamp_seconds)
+            <= 3 * max by(cluster,job,instance) (lso_exporter_sweep_interval_seconds)
+      - record: lso_exporter:abandoned
+        expr: |
+          max by(cluster,group) (kafka_group_dormant)
+          unless on(cluster,group) lso_exporter:past_running
+      - record: lso_exporter:start
+        expr: |
+          time() - max by(cluster,condition,group,topic,partition,broker,episode,application,allowance) (
+            kafka_condition_seconds{condition!~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|timed_out|aborting|fencing|coordinator_completing|pending_commit", condition!~"lag_.*"}
+            unless on(cluster,job,instance) lso_exporter:stale
+            unless (kafka_condition_seconds{condition=~"stopped|lost|retention_.*"} and on(cluster,group) lso_exporter:abandoned)
+          )
+      - record: lso_exporter:age
+        expr: |
+          # How long a condition has held, across exporter restarts.
+          time() - min by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:first_start or lso_exporter:start)
+          and on(cluster,condition,group,topic,partition,broker,episode) lso_exporter:start{condition!~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|timed_out|aborting|fencing|coordinator_completing|pending_commit"}
+          and on(cluster,condition,group,topic,partition,broker,episode) kafka_condition_seconds
+      - record: lso_exporter:allowance
+        expr: |
+          # The age that cadence excuses.
+          max by(cluster,condition,group,topic,partition,broker,episode) (
+            0 * last_over_time(lso_exporter:start{condition!~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|timed_out|aborting|fencing|coordinator_completing|pending_commit", allowance!=""}[5m])
+            + on(cluster,allowance) group_left() max by(cluster,allowance) (kafka_condition_allowance_seconds or on(cluster,allowance) lso_exporter:past_allowance)
+          )
+      - record: lso_exporter:unusual
+        expr: lso_exporter:age unless lso_exporter:age <= lso_exporter:allowance
+      - record: lso_exporter:start
+        expr: |
+          min by(cluster,condition,group,topic,partition,broker,episode,topic_id) (
+            timestamp(kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked", episode!=""})
+            - (
+              kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked", episode!=""} > 90
+              or kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked", episode!="", verdict!="ongoing"}
+            )
+            unless on(cluster,job,instance) lso_exporter:stale
+          )
+        labels:
+          of: transactions
+      - record: lso_exporter:episode_start
+        expr: |
+          min by(cluster,condition,group,topic,partition,broker,episode) (
+            lso_exporter:first_start{condition=~"stalled|overdue|completing|blocked"}
+            and on(cluster,condition,group,topic,partition,broker,episode,topic_id) (
+              kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked"}
+              or max by(cluster,condition,group,topic,partition,broker,episode) (kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked"})
+            )
+            or lso_exporter:first_start{condition=~"stalled|overdue|completing|blocked"}
+            and on(cluster,condition,group,topic,partition,broker,episode) kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked", topic_id=""}
+          )
+      - record: lso_exporter:due_since
+        expr: |
+          time() * group by(cluster,condition,group,topic,partition,broker,episode,topic_id,application) (
+            last_over_time(kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked", application!=""}[5m])
+            or on(cluster,condition,group,topic,partition,broker,episode) kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked"}
+          )
+          and on(cluster,condition,group,topic,partition,broker,episode) (
+            max by(cluster,condition,group,topic,partition,broker,episode) (
+              (
+                # The age since an earlier exporter saw it begin, if that is more.
+                timestamp(kafka_condition_seconds{condition="stalled"})
+                  - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                  > kafka_condition_seconds{condition="stalled"}
+                or kafka_condition_seconds{condition="stalled"}
+              )
+              unless on(cluster,job,instance) lso_exporter:stale
+            ) > 600
+            unless on(cluster,condition,group,topic,partition,broker,episode) (
+              # Learned cadence excuses it, unless the threshold is below its default.
+              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="stalled", allowance!=""}[5m]))
+              <= on(cluster,allowance) group_left() max by(cluster,allowance) (
+                kafka_condition_allowance_seconds
+                or on(cluster,allowance) lso_exporter:past_allowance
+                or on(cluster,allowance) lso_exporter:week_allowance
+              )
+            )
+            or max by(cluster,condition,group,topic,partition,broker,episode) (
+              kafka_condition_seconds{condition="near_timeout"}
+              unless on(cluster,job,instance) lso_exporter:stale
+            )
+            unless on(cluster,condition,group,topic,partition,broker,episode) (
+              # Learned cadence excuses it, unless the threshold is below its default.
+              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="near_timeout", allowance!=""}[5m]))
+              <= on(cluster,allowance) group_left() max by(cluster,allowance) (
+                kafka_condition_allowance_seconds
+                or on(cluster,allowance) lso_exporter:past_allowance
+                or on(cluster,allowance) lso_exporter:week_allowance
+              )
+            )
+            or max by(cluster,condition,group,topic,partition,broker,episode) (
+              kafka_condition_seconds{condition="hanging"}
+              unless on(cluster,job,instance) lso_exporter:stale
+            )
+            or max by(cluster,condition,group,topic,partition,broker,episode) (
+              kafka_condition_seconds{condition="ownerless"}
+              unless on(cluster,job,instance) lso_exporter:stale
+            )
+            or max by(cluster,condition,group,topic,partition,broker,episode) (
+              (
+                # The age since an earlier exporter saw it begin, if that is more.
+                timestamp(kafka_condition_seconds{condition="overdue"})
+                  - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                  > kafka_condition_seconds{condition="overdue"}
+                or kafka_condition_seconds{condition="overdue"}
+              )
+              unless on(cluster,job,instance) lso_exporter:stale
+            ) > 60
+            or max by(cluster,condition,group,topic,partition,broker,episode) (
+              (
+                # The age since an earlier exporter saw it begin, if that is more.
+                timestamp(kafka_condition_seconds{condition="completing"})
+                  - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                  > kafka_condition_seconds{condition="completing"}
+                or kafka_condition_seconds{condition="completing"}
+              )
+              unless on(cluster,job,instance) lso_exporter:stale
+            ) > 60
+            or max by(cluster,condition,group,topic,partition,broker,episode) (
+              (
+                # The age since an earlier exporter saw it begin, if that is more.
+                timestamp(kafka_condition_seconds{condition="blocked"})
+                  - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                  > kafka_condition_seconds{condition="blocked"}
+                or kafka_condition_seconds{condition="blocked"}
+              )
+              unless on(cluster,job,instance) lso_exporter:stale
+            ) > 300
+            unless on(cluster,condition,group,topic,partition,broker,episode) (
+              # Learned cadence excuses it, unless the threshold is below its default.
+              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="blocked", allowance!=""}[5m]))
+              <= on(cluster,allowance) group_left() max by(cluster,allowance) (
+                kafka_condition_allowance_seconds
+                or on(cluster,allowance) lso_exporter:past_allowance
+                or on(cluster,allowance) lso_exporter:week_allowance
+              )
+            )
+          )
+      - record: lso_exporter:application
+        expr: |
+          # The application at the first alert.
+          group by(cluster,group,topic,partition,application) (bottomk by(cluster,group,topic,partition) (
+            1, min_over_time(lso_exporter:due_since[6h])
+            and on(cluster,group,topic,partition,episode,topic_id) (
+              kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked"}
+              or max by(cluster,group,topic,partition,episode) (kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked"})
+            )
+          ))
+      - alert: KafkaLSOStalled
+        expr: |
+          max by(cluster,topic,partition) (
+            max by(cluster,condition,group,topic,partition,broker,episode) (
+              (
+                # The age since an earlier exporter saw it begin, if that is more.
+                timestamp(kafka_condition_seconds{condition="stalled"})
+                  - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                  > kafka_condition_seconds{condition="stalled"}
+                or kafka_condition_seconds{condition="stalled"}
+              )
+              unless on(cluster,job,instance) lso_exporter:stale
+            ) > 600
+            unless on(cluster,condition,group,topic,partition,broker,episode) (
+              # Learned cadence excuses it, unless the threshold is below its default.
+              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="stalled", allowance!=""}[5m]))
+              <= on(cluster,allowance) group_left() max by(cluster,allowance) (
+                kafka_condition_allowance_seconds
+                or on(cluster,allowance) lso_exporter:past_allowance
+                or on(cluster,allowance) lso_exporter:week_allowance
+              )
+            )
+          )
+          * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
+            topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
+            or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="stalled", application!=""})
+            or on(cluster,group,topic,partition) kafka_condition_seconds{condition="stalled"}
+          )
+        keep_firing_for: 4m30s
+        labels:
+          severity: critical
+        annotations:
+          blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{cluster=%q,topic=%q,condition="blocked"}))` (or $labels.cluster "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
+          description: 'read_committed consumers and log compaction cannot get past the last stable offset.{{with $labels.application}} Application: {{printf "%q" .}}.{{end}}'
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          next_step: If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/lso-stalled.md
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} is stalled by an open transaction ({{$value | humanizeDuration}})'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
+      - alert: KafkaTransactionNearTimeout
+        expr: |
+          max by(cluster,topic,partition) (
+            max by(cluster,condition,group,topic,partition,broker,episode) (
+              kafka_condition_seconds{condition="near_timeout"}
+              unless on(cluster,job,instance) lso_exporter:stale
+            )
+            unless on(cluster,condition,group,topic,partition,broker,episode) (
+              # Learned cadence excuses it, unless the threshold is below its default.
+              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="near_timeout", allowance!=""}[5m]))
+              <= on(cluster,allowance) group_left() max by(cluster,allowance) (
+                kafka_condition_allowance_seconds
+                or on(cluster,allowance) lso_exporter:past_allowance
+                or on(cluster,allowance) lso_exporter:week_allowance
+              )
+            )
+          )
+          * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
+            topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
+            or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="near_timeout", application!=""})
+            or on(cluster,group,topic,partition) kafka_condition_seconds{condition="near_timeout"}
+          )
+        keep_firing_for: 5m
+        labels:
+          severity: critical
+        annotations:
+          blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{cluster=%q,topic=%q,condition="blocked"}))` (or $labels.cluster "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
+          deadline: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.deadline}}{{else}}unknown{{end}}'
+          description: 'read_committed consumers and log compaction cannot get past the last stable offset.{{with $labels.application}} Application: {{printf "%q" .}}.{{end}}'
+          impact: The coordinator aborts the transaction at its deadline. If that has passed, check for missing records.
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          next_step: If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transaction-near-timeout.md
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} is held by a transaction that is close to its timeout'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
+      - alert: KafkaTransactionHanging
+        expr: |
+          max by(cluster,topic,partition) (
+            max by(cluster,condition,group,topic,partition,broker,episode) (
+              kafka_condition_seconds{condition="hanging"}
+              unless on(cluster,job,instance) lso_exporter:stale
+            )
+          )
+          * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
+            topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
+            or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="hanging", application!=""})
+            or on(cluster,group,topic,partition) kafka_condition_seconds{condition="hanging"}
+          )
+        keep_firing_for: 5m
+        labels:
+          severity: critical
+        annotations:
+          blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{cluster=%q,topic=%q,condition="blocked"}))` (or $labels.cluster "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
+          description: read_committed consumers and log compaction cannot get past the last stable offset. {{with printf `kafka_condition_seconds{cluster=%q,topic=%q,partition=%q,condition="hanging"}` (or $labels.cluster "") $labels.topic $labels.partition | query}}{{(first .).Labels.detail}}{{end}}
+          impact: Its coordinator no longer tracks it here, so it will never time out. The producer's next transaction on this partition would end it with its own outcome.
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          next_step: 'Do not abort it yet: its records may have been acknowledged as committed. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/hanging-transaction.md
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} is held by a hanging transaction'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          verdict: hanging
+      - alert: KafkaTransactionOwnerless
+        expr: |
+          max by(cluster,topic,partition) (
+            max by(cluster,condition,group,topic,partition,broker,episode) (
+              kafka_condition_seconds{condition="ownerless"}
+              unless on(cluster,job,instance) lso_exporter:stale
+            )
+          )
+          * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
+            topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
+            or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="ownerless", application!=""})
+            or on(cluster,group,topic,partition) kafka_condition_seconds{condition="ownerless"}
+          )
+        keep_firing_for: 5m
+        labels:
+          severity: critical
+        annotations:
+          blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{cluster=%q,topic=%q,condition="blocked"}))` (or $labels.cluster "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
+          description: read_committed consumers and log compaction cannot get past the last stable offset. {{with printf `kafka_condition_seconds{cluster=%q,topic=%q,partition=%q,condition="ownerless"}` (or $labels.cluster "") $labels.topic $labels.partition | query}}{{(first .).Labels.detail}}{{end}}
+          impact: It will never time out.
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          next_step: 'Do not abort it yet: its records may have been acknowledged as committed. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/ownerless-transaction.md
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} is held by a transaction that no coordinator knows'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          verdict: ownerless
+      - alert: KafkaTransactionOverdue
+        expr: |
+          max by(cluster,topic,partition) (
+            max by(cluster,condition,group,topic,partition,broker,episode) (
+              (
+                # The age since an earlier exporter saw it begin, if that is more.
+                timestamp(kafka_condition_seconds{condition="overdue"})
+                  - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                  > kafka_condition_seconds{condition="overdue"}
+                or kafka_condition_seconds{condition="overdue"}
+              )
+              unless on(cluster,job,instance) lso_exporter:stale
+            ) > 60
+          )
+          * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
+            topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
+            or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="overdue", application!=""})
+            or on(cluster,group,topic,partition) kafka_condition_seconds{condition="overdue"}
+          )
+        keep_firing_for: 5m
+        labels:
+          severity: critical
+        annotations:
+          blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{cluster=%q,topic=%q,condition="blocked"}))` (or $labels.cluster "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
+          description: read_committed consumers and log compaction cannot get past the last stable offset. {{with printf `kafka_condition_seconds{cluster=%q,topic=%q,partition=%q,condition="overdue"}` (or $labels.cluster "") $labels.topic $labels.partition | query}}{{(first .).Labels.detail}}{{end}}
+          impact: Its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state.
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          next_step: A two-phase sink such as Flink loses these records in the abort, which follows as soon as the coordinator recovers. Save them first, as the runbook describes. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/overdue-transaction.md
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} is held by a transaction that is past its deadline'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          verdict: overdue
+      - alert: KafkaTransactionCompleting
+        expr: |
+          max by(cluster,topic,partition) (
+            max by(cluster,condition,group,topic,partition,broker,episode) (
+              (
+                # The age since an earlier exporter saw it begin, if that is more.
+                timestamp(kafka_condition_seconds{condition="completing"})
+                  - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                  > kafka_condition_seconds{condition="completing"}
+                or kafka_condition_seconds{condition="completing"}
+              )
+              unless on(cluster,job,instance) lso_exporter:stale
+            ) > 60
+          )
+          * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
+            topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
+            or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="completing", application!=""})
+            or on(cluster,group,topic,partition) kafka_condition_seconds{condition="completing"}
+          )
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{cluster=%q,topic=%q,condition="blocked"}))` (or $labels.cluster "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
+          description: The transaction was committed or aborted, but its marker is not yet written or replicated.
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          next_step: Compare the partition's in-sync replicas with min.insync.replicas. Look for followers that have stopped fetching. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/completing-too-long.md
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} waits for a transaction marker'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          verdict: completing
+      - alert: KafkaGroupBlockedByTransaction
+        expr: |
+          max by(cluster,group,topic) (
+            max by(cluster,condition,group,topic,partition,broker,episode) (
+              (
+                # The age since an earlier exporter saw it begin, if that is more.
+                timestamp(kafka_condition_seconds{condition="blocked"})
+                  - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                  > kafka_condition_seconds{condition="blocked"}
+                or kafka_condition_seconds{condition="blocked"}
+              )
+              unless on(cluster,job,instance) lso_exporter:stale
+            ) > 300
+            unless on(cluster,condition,group,topic,partition,broker,episode) (
+              # Learned cadence excuses it, unless the threshold is below its default.
+              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="blocked", allowance!=""}[5m]))
+              <= on(cluster,allowance) group_left() max by(cluster,allowance) (
+                kafka_condition_allowance_seconds
+                or on(cluster,allowance) lso_exporter:past_allowance
+                or on(cluster,allowance) lso_exporter:week_allowance
+              )
+            )
+          )
+          * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
+            topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
+            or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="blocked", application!=""})
+            or on(cluster,group,topic,partition) kafka_condition_seconds{condition="blocked"}
+          )
+        keep_firing_for: 4m
+        labels:
+          severity: warning
+        annotations:
+          description: The group has read everything up to the last stable offset.
+          detail: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.detail}}{{else}}unknown{{end}}'
+          next_step: Do not restart its consumers, which would not help. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-blocked.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} is blocked by an open transaction
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.cluster "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
+  - name: lso-exporter-applications
+    rules:
+      - record: lso_exporter:start
+        expr: |
+          min by(cluster,condition,application) (
+            timestamp(kafka_condition_seconds{condition="timed_out"})
+            - kafka_condition_seconds{condition="timed_out"}
+            unless on(cluster,job,instance) lso_exporter:stale
+          )
+        labels:
+          of: timeouts
+      - alert: KafkaTransactionTimedOut
+        expr: time() - max by(cluster,application) (max_over_time(lso_exporter:start{condition="timed_out"}[10m])) < 600
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: The coordinator aborted it. A two-phase sink such as Flink has lost its records if they were part of a completed checkpoint.
+          detail: '{{with printf `kafka_condition_seconds{cluster=%q,application=%q,topic=""}` (or $labels.cluster "") $labels.application | query}}Exporter: {{(first .).Labels.instance}}.{{end}}'
+          next_step: Check that the application is running. For a two-phase sink, check its output for missing records. Run lso-exporter diagnose --exporter=HOST:PORT --application='{{reReplaceAll `'` `'\''` $labels.application}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transaction-timed-out.md
+          summary: Application {{printf "%q" $labels.application}}{{with $labels.cluster}} in {{.}}{{end}} had a transaction time out
+      - alert: KafkaTransactionsAborting
+        expr: |
+          max by(cluster,application) (
+            last_over_time(kafka_condition_seconds{condition="aborting"}[3m])
+            unless on(cluster,job,instance) lso_exporter:stale
+          ) > 0
+        for: 5m
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: read_committed consumers get no records from it, and their lag looks normal. The usual causes are a record that always fails and a restart loop.
+          detail: '{{with printf `kafka_condition_seconds{cluster=%q,application=%q,topic=""}` (or $labels.cluster "") $labels.application | query}}Exporter: {{(first .).Labels.instance}}.{{end}}'
+          next_step: Look for a repeating exception in the application's log. Run lso-exporter diagnose --exporter=HOST:PORT --application='{{reReplaceAll `'` `'\''` $labels.application}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transactions-aborting.md
+          summary: Application {{printf "%q" $labels.application}}{{with $labels.cluster}} in {{.}}{{end}} keeps aborting transactions and commits none
+      - alert: KafkaProducersFencing
+        expr: |
+          max by(cluster,application) (
+            last_over_time(kafka_condition_seconds{condition="fencing"}[3m])
+            unless on(cluster,job,instance) lso_exporter:stale
+          ) > 0
+        for: 5m
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: Two instances share a transactional ID, or one instance keeps replacing its producer.
+          detail: '{{with printf `kafka_condition_seconds{cluster=%q,application=%q,topic=""}` (or $labels.cluster "") $labels.application | query}}Exporter: {{(first .).Labels.instance}}.{{end}}'
+          next_step: Search the application's logs for ProducerFencedException. Give each instance its own transactional ID prefix. Run lso-exporter diagnose --exporter=HOST:PORT --application='{{reReplaceAll `'` `'\''` $labels.application}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/producers-fencing.md
+          summary: Application {{printf "%q" $labels.application}}{{with $labels.cluster}} in {{.}}{{end}} has producers that keep fencing each other
+  - name: lso-exporter-coordinators
+    rules:
+      - alert: KafkaCoordinatorCompleting
+        expr: |
+          max by(cluster,broker) (max_over_time(kafka_condition_seconds{condition="coordinator_completing"}[10m])) > 300
+          and on(cluster,broker) (
+            kafka_condition_seconds{condition="coordinator_completing"}
+            unless on(cluster,job,instance) lso_exporter:stale
+          )
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: It is stuck in PrepareCommit or PrepareAbort, so its producer cannot begin the next one.
+          next_step: Find the transaction with kafka-transactions.sh list, and describe it. The listed partitions lack their marker. If there are none, restart the broker.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/coordinator-completing.md
+          summary: Broker {{$labels.broker}}{{with $labels.cluster}} in {{.}}{{end}} has a transaction that does not complete
+  - name: lso-exporter-groups
+    interval: 30s
+    rules:
+      - record: lso_exporter:explained
+        expr: |
+          lso_exporter:past_usual_unread
+          >= on(cluster,group,topic) max by(cluster,group,topic) (
+            kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds
+            or last_over_time(kafka_group_unread_seconds[3m]) or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
+          )
+      - record: lso_exporter:late
+        expr: |
+          lso_exporter:unusual{condition=~"stopped|not_recovered"} - lso_exporter:allowance
+          or lso_exporter:unusual{condition=~"stopped|not_recovered"}
+      - alert: KafkaGroupStopped
+        expr: |
+          max by(cluster,group,topic) (
+            lso_exporter:late > 300
+            # A new exporter continues a crash loop, unless one has seen it end.
+            or lso_exporter:late
+              and on(cluster,group,topic) max_over_time(lso_exporter:late{condition="not_recovered"}[10m]) > 300
+              unless on(cluster,group,topic) last_over_time(kafka_condition_seconds{condition="not_recovered"}[10m]) == 0
+          )
+        keep_firing_for: 5m
+        labels:
+          severity: critical
+        annotations:
+          description: It does not commit in time, and no transaction blocks it.
+          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
+          next_step: Check the application and its log. On a partition without a committed offset, a restart can skip records. If it is idle by design, add it to groups.commit_intervals; if it is retired, to alerts.ephemeral_groups. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-stopped.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} has stopped with records to read
+      - alert: KafkaGroupOffsetCommitPending
+        expr: |
+          max by(cluster,group,topic,partition) (max_over_time(kafka_condition_seconds{condition="pending_commit"}[10m])) > 300
+          and on(cluster,group,topic,partition) (
+            kafka_condition_seconds{condition="pending_commit"}
+            unless on(cluster,job,instance) lso_exporter:stale
+          )
+          unless on(cluster,group,topic,partition) (
+            # Learned cadence excuses it, unless the threshold is below its default.
+            max by(cluster,group,topic,partition,allowance) (max_over_time(kafka_condition_seconds{condition="pending_commit", allowance!=""}[10m]))
+            <= on(cluster,allowance) group_left() max by(cluster,allowance) (
+              kafka_condition_allowance_seconds
+              or on(cluster,allowance) lso_exporter:past_allowance
+              or on(cluster,allowance) lso_exporter:week_allowance
+            )
+          )
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: The offset was committed in a transaction that is still open on __consumer_offsets. Consumers that require stable offsets cannot start on this partition.
+          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
+          next_step: Find that transaction. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/pending-offset-commits.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}} has a pending offset commit
+      - alert: KafkaGroupCommitsAhead
+        expr: max by(cluster,group,topic) (lso_exporter:unusual{condition="ahead"} > 300)
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: The topic was re-created or truncated, or the offsets come from another cluster. The group will skip records or start over, depending on auto.offset.reset.
+          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
+          next_step: Before you restart the consumers, find the cause. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-ahead.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} has committed offsets above the high watermark
+      - alert: KafkaGroupCommitsLost
+        expr: max by(cluster,group,topic) (lso_exporter:unusual{condition="lost"} > 300)
+        keep_firing_for: 5m
+        labels:
+          severity: critical
+        annotations:
+          description: Retention or DeleteRecords was faster than the group.
+          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
+          next_step: Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-lost.md
+          summary: 'Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} has lost records: they were deleted before it read them'
+      - alert: KafkaGroupSkippedRecords
+        expr: time() - max by(cluster,group,topic) (max_over_time(lso_exporter:start{condition="skipped"}[10m])) < 600
+        keep_firing_for: 5m
+        labels:
+          severity: critical
+        annotations:
+          description: Deletion overtook the group, and it continued after the gap.
+          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
+          next_step: Increase the retention. Rewind to the records that still exist. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/skipped-records.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} skipped records
+      - alert: KafkaGroupRetentionNear
+        expr: max by(cluster,group,topic) (lso_exporter:unusual{condition="retention_near"})
+        keep_firing_for: 4m
+        labels:
+          severity: warning
+        annotations:
+          description: Kafka deletes them whether or not they were read.
+          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
+          next_step: Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/retention-deadline.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} has unread records near the end of their retention
+      - alert: KafkaGroupRetentionImminent
+        expr: max by(cluster,group,topic) (lso_exporter:unusual{condition="retention_imminent"})
+        keep_firing_for: 4m30s
+        labels:
+          severity: critical
+        annotations:
+          description: Kafka deletes them whether or not they were read.
+          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
+          next_step: Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/retention-deadline.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} is about to lose unread records to retention
+      - alert: KafkaGroupFallingBehind
+        expr: max by(cluster,group,topic) (lso_exporter:unusual{condition="falling_behind"})
+        keep_firing_for: 2m30s
+        labels:
+          severity: warning
+        annotations:
+          description: It reads more slowly than records arrive.
+          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
+          next_step: Add consumers, or look for a hot key. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/falling-behind.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} is falling behind
+  - name: lso-exporter-lag-1
+    interval: 1m
+    rules:
+      - alert: KafkaGroupLSOLagOffsets
+        expr: |
+          max by(cluster,group,topic) (
+            (kafka_group_unread_offsets or kafka_group_topic_lso_lag
+            or last_over_time(kafka_group_unread_offsets[3m]) or last_over_time(kafka_group_topic_lso_lag[3m])) > 100000
+            unless on(cluster,job,instance) lso_exporter:stale
+            or sum by(cluster,group,topic) (max by(cluster,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!=""}[3m]))) > 100000
+          )
+          unless on(cluster,group) lso_exporter:abandoned
+          unless on(cluster,group,topic) lso_exporter:explained
+        for: 5m
+        keep_firing_for: 3m
+        labels:
+          objective: .* 100000 10m
+          severity: warning
+        annotations:
+          description: No transaction blocks these records. The group is too slow or has stopped.
+          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
+          next_step: Compare the group's consume rate with the topic's produce rate. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} is {{$value}} offsets behind the last stable offset; its objective is 100000
+      - alert: KafkaGroupLSOLagSeconds
+        expr: |
+          max by(cluster,group,topic) (
+            (kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds
+            or last_over_time(kafka_group_unread_seconds[3m]) or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])) > 600
+            unless on(cluster,job,instance) lso_exporter:stale
+          )
+          unless on(cluster,group) lso_exporter:abandoned
+          unless on(cluster,group,topic) lso_exporter:explained
+        for: 5m
+        keep_firing_for: 4m
+        labels:
+          objective: .* 100000 10m
+          severity: warning
+        annotations:
+          description: No transaction blocks these records. The group is too slow or has stopped.
+          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
+          next_step: Compare the group's consume rate with the topic's produce rate. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} has a readable record that is {{$value | humanizeDuration}} old; its objective is 10m
+  - name: lso-exporter-exporter
+    rules:
+      - alert: LSOExporterDown
+        expr: |
+          max by(cluster) (lso_exporter:past_target)
+          unless on(cluster) lso_exporter_last_sweep_success
+          or on() absent(lso_exporter_last_sweep_success)
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          description: None can be scraped, so no other alert can fire for it.
+          next_step: Check the target's error in Prometheus, then the exporter's process and log.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-down.md
+          summary: No exporter monitors {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}}
+      - alert: LSOExporterTargetDown
+        expr: |
+          max by(cluster,job,instance) (lso_exporter:past_target)
+          and on(job,instance) up == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: Its metrics are missing, unless another exporter has them.
+          next_step: Check the target's error in Prometheus, then the exporter's process and log.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-down.md
+          summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} cannot be scraped
+      - alert: LSOExporterBlind
+        expr: |
+          max by(cluster) (
+            last_over_time(lso_exporter_partitions_read[2m30s])
+            unless on(cluster,job,instance) lso_exporter:stale
+          ) == 0
+          # A cluster without topics is not an error.
+          and (max by(cluster) (last_over_time(lso_exporter_last_sweep_success[2m30s])) == 0
+            or max by(cluster) (last_over_time(lso_exporter_selection_empty[2m30s])))
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          description: The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.
+          next_step: Check that the brokers are up. The exporter's log names the cause.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-incomplete.md
+          summary: No exporter reads any offsets of {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}}
+      - alert: LSOExporterSelectsNothing
+        expr: |
+          max by(cluster,job,selection) (last_over_time(lso_exporter_selection_empty[2m30s]))
+          # One idle sidecar among several is normal.
+          unless on(cluster,job) (
+            lso_exporter_partitions_read > 0
+            unless on(cluster,job,instance) lso_exporter_selection_empty
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: The job monitors nothing, so its alerts cannot fire.
+          next_step: Compare the settings with the rejected names in the exporter's log.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-selects-nothing.md
+          summary: 'Job {{$labels.job}}{{with $labels.cluster}} in {{.}}{{end}}: the {{$labels.selection}} settings select nothing'
+      - record: lso_exporter:shards_incomplete
+        expr: |
+          max by(cluster,shards) (lso_exporter_shard_info)
+          unless count_values by(cluster) ("shards", count by(cluster,shards) (max by(cluster,shards,shard) (lso_exporter_shard_info)))
+      - alert: LSOExporterShardMissing
+        expr: |
+          max by(cluster,shards,shard) (
+            lso_exporter:past_shard unless on(cluster,shards,shard) lso_exporter_shard_info
+            and on(cluster,shards) lso_exporter:shards_incomplete
+            or lso_exporter:shards_incomplete
+            unless on(cluster,shards) (lso_exporter:past_shard unless on(cluster,shards,shard) lso_exporter_shard_info)
+          )
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          description: Its topics and groups have no metrics and cannot alert. The other shards do not take them over.
+          next_step: Check the shard's pod and its target in Prometheus.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-shard-missing.md
+          summary: '{{with $labels.shard}}Shard {{.}}{{else}}A shard{{end}}{{with $labels.cluster}} in {{.}}{{end}} is missing (shard.count is {{$labels.shards}})'
+      - alert: LSOExporterStale
+        expr: |
+          max by(cluster,job,instance) (lso_exporter:stale)
+          or max by(cluster,job,instance) (lso_exporter_last_sweep_success)
+          unless on(cluster,job,instance) lso_exporter_last_sweep_timestamp_seconds
+        for: 1m
+        keep_firing_for: 1m
+        labels:
+          severity: critical
+        annotations:
+          description: No sweep has ended in the last 2m30s. Other alerts ignore this exporter.
+          next_step: Compare the clocks of Prometheus and the exporter. Then check its log and CPU usage.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-stale.md
+          summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has stale data
+      - alert: LSOExporterIncomplete
+        expr: max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s])) == 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          description: 'The affected partitions and groups cannot alert. Errors: {{with printf `topk(10, sum by(kind) (increase(lso_exporter_errors_total{cluster=%q,job=%q,instance=%q}[10m])) > 0)` (or $labels.cluster "") $labels.job $labels.instance | query}}{{range $i, $s := sortByLabel `kind` .}}{{if $i}}, {{end}}{{$s.Labels.kind}}{{end}}{{else}}none recently{{end}}.'
+          next_step: Find the error in the exporter's log.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-incomplete.md
+          summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has incomplete data
+      - alert: LSOExporterAuthenticationFailed
+        expr: |
+          max by(cluster,job,instance) (increase(lso_exporter_errors_total{kind=~"authentication|tls"}[5m])) > 0
+          and max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s])) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: 'A certificate or the credentials are rejected or unavailable. Broker IDs: {{with printf `topk(10, sum by(broker) (increase(lso_exporter_requests_total{error=~"authentication|tls",cluster=%q,job=%q,instance=%q}[10m])) > 0)` (or $labels.cluster "") $labels.job $labels.instance | query}}{{range $i, $s := sortByLabel `broker` .}}{{if $i}}, {{end}}{{$s.Labels.broker}}{{end}}{{else}}none contacted{{end}}.'
+          next_step: Find the error in the exporter's log.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-authentication-failed.md
+          summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} fails SASL authentication or the TLS handshake
+      - alert: LSOExporterUnauthorized
+        expr: |
+          max by(cluster,job,instance) (increase(lso_exporter_errors_total{kind="unauthorized"}[5m])) > 0
+          or max by(cluster,job,instance) (last_over_time(kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"}[2m30s]))
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: The affected topics, groups and transactions cannot alert.
+          next_step: Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-unauthorized.md
+          summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} is missing a Kafka ACL
+      - alert: LSOExporterReloadFailed
+        expr: |
+          max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s]))
+          and on(job,instance) last_over_time(lso_exporter_config_last_reload_successful[2m30s]) == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          description: The previous one stays in effect. A restart would probably fail.
+          next_step: Fix the errors in the exporter's log.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-reload-failed.md
+          summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} could not reload its configuration
+      - alert: LSOExporterConfigRejected
+        expr: |
+          max by(cluster,job,instance) (last_over_time(lso_exporter_config_last_reload_successful[2m30s])) == 0
+          unless on(job,instance) last_over_time(lso_exporter_last_sweep_success[2m30s])
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: It keeps its pod ready, but monitors nothing.
+          next_step: Fix the errors in the exporter's log.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-reload-failed.md
+          summary: Sidecar {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has no valid configuration
+      - alert: LSOExporterOutdated
+        expr: |
+          max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s]))
+          unless max by(cluster,job,instance) (last_over_time(lso_exporter_conditions_info[2m30s]))
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: It exports no conditions, so its partitions and groups cannot alert.
+          next_step: Upgrade it, or load the rules that its own version prints.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-outdated.md
+          summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} is too old for these rules
+  - name: lso-exporter-history
+    interval: 1m
+    rules:
+      - record: lso_exporter:first_start
+        expr: |
+          min by(cluster,condition,group,topic,partition,broker,episode) (min_over_time(lso_exporter:start{condition!~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|timed_out|aborting|fencing|coordinator_completing|pending_commit", episode!=""}[6h]))
+          and on(cluster,condition,group,topic,partition,broker,episode) last_over_time(lso_exporter:start[15m])
+      - record: lso_exporter:past_allowance
+        expr: max by(cluster,allowance) (last_over_time(kafka_condition_allowance_seconds[1d]))
+      - record: lso_exporter:past_usual_unread
+        expr: max by(cluster,group,topic) (max_over_time(kafka_group_usual_unread_seconds[1d]))
+      - record: lso_exporter:past_running
+        expr: max by(cluster,group) (last_over_time(kafka_group_running{group!~"(console|perf)-consumer-.*"}[1d]))
+      - record: lso_exporter:past_target
+        expr: max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[1d]))
+      - record: lso_exporter:past_shard
+        expr: max by(cluster,shards,shard) (last_over_time(lso_exporter_shard_info[1d]))
+      - record: lso_exporter:first_start
+        expr: |
+          min by(cluster,condition,group,topic,partition,broker,episode,topic_id) (min_over_time(lso_exporter:start{condition=~"stalled|overdue|completing|blocked", episode!=""}[6h]))
+          and on(cluster,condition,group,topic,partition,broker,episode) last_over_time(lso_exporter:start{condition=~"stalled|overdue|completing|blocked"}[15m])
+        labels:
+          of: transactions
+      - record: lso_exporter:week_allowance
+        expr: |
+          max by(cluster,allowance) (
+            last_over_time(lso_exporter:past_allowance{allowance=~"application/.*"}[1h] offset 1d)
+            or on(cluster,allowance) last_over_time(lso_exporter:past_allowance{allowance=~"application/.*"}[1h] offset 2d)
+            or on(cluster,allowance) last_over_time(lso_exporter:past_allowance{allowance=~"application/.*"}[1h] offset 3d)
+            or on(cluster,allowance) last_over_time(lso_exporter:past_allowance{allowance=~"application/.*"}[1h] offset 4d)
+            or on(cluster,allowance) last_over_time(lso_exporter:past_allowance{allowance=~"application/.*"}[1h] offset 5d)
+            or on(cluster,allowance) last_over_time(lso_exporter:past_allowance{allowance=~"application/.*"}[1h] offset 6d)
+            or on(cluster,allowance) last_over_time(lso_exporter:past_allowance{allowance=~"application/.*"}[1h] offset 1w)
+          )

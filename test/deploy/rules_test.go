@@ -20,8 +20,8 @@ import (
 )
 
 // The chart's rule template is the output of package alerting with placeholders:
-// __runbooks__, __ephemeral__, __cluster__, __age/SETTING__ for the series that depends
-// on whether a threshold has its default, a lag objective's __objective__, __groups__ and
+// __runbooks__, __ephemeral__, __cluster__, __allowance/SETTING__ for the matcher that
+// depends on whether a threshold is below its default, a lag objective's __objective__, __groups__ and
 // __offsets__, and for each number that depends on a threshold
 //
 //	__FORMAT/SETTING/PERCENT/MIN/MAX__
@@ -49,10 +49,6 @@ func TestRuleTemplate(t *testing.T) {
 		}
 	}
 	_, rules, _ := strings.Cut(strings.Join(template, ""), "\ngroups:")
-	for _, k := range condition.Kinds() {
-		selector := "{condition=" + strconv.Quote(k.Name)
-		rules = strings.ReplaceAll(rules, "lso_exporter:age"+selector, "__age/"+k.Setting+"__"+selector)
-	}
 	same(t, filepath.Join(helm, "lso-exporter/files/rules.template.yml"), []byte("# "+generated+"\ngroups:"+rules))
 }
 
@@ -114,5 +110,12 @@ func probeRules(key string, value time.Duration) []string {
 		}
 	}
 	names := strings.NewReplacer(alerts.GroupLag[0].String(), "__objective__", fmt.Sprint(alerts.GroupLag[0].Offsets), "__offsets__")
-	return numberOrText.FindAllString(names.Replace(string(alerting.PrometheusRules(alerting.All("", alerts)))), -1)
+	rules := names.Replace(string(alerting.PrometheusRules(alerting.All("", alerts))))
+	for _, k := range condition.Kinds() {
+		if selector := "{condition=" + strconv.Quote(k.Name) + ", "; k.Relaxed && k.Setting != "" {
+			placeholder := selector + "__allowance/" + k.Setting + "__"
+			rules = strings.NewReplacer(selector+`allowance!=""`, placeholder, selector+`allowance="none"`, placeholder).Replace(rules)
+		}
+	}
+	return numberOrText.FindAllString(rules, -1)
 }

@@ -16,10 +16,10 @@ are described in test/deploy/rules_test.go.
 {{- $text := include "lso-exporter.fillDurations" (list (toJson (dict "groups" $groups)) $c) -}}
 {{- $text = replace "__cluster__" (get $c "cluster_label") $text -}}
 {{- $settings := include "lso-exporter.settings" . | fromYaml -}}
-{{- range regexFindAll `__age/[a-z_.]+__` $text -1 | uniq -}}
-  {{- $key := trimAll "_" . | trimPrefix "age/" -}}
-  {{- $default := eq (include "lso-exporter.millis" (get $c $key)) (include "lso-exporter.millis" (get $settings $key).default) -}}
-  {{- $text = replace . (ternary "lso_exporter:unusual" "lso_exporter:age" $default) $text -}}
+{{- range regexFindAll `__allowance/[a-z_.]+__` $text -1 | uniq -}}
+  {{- $key := trimAll "_" . | trimPrefix "allowance/" -}}
+  {{- $lowered := lt (include "lso-exporter.millis" (get $c $key) | int64) (include "lso-exporter.millis" (get $settings $key).default | int64) -}}
+  {{- $text = replace . (ternary `allowance=\"none\"` `allowance!=\"\"` $lowered) $text -}}
 {{- end -}}
 {{- $text = regexReplaceAll `,"(for|keep_firing_for)":"0s"` $text "" -}}
 {{- $text = include "lso-exporter.fill" (list $text `"__ephemeral__"` (get $c "alerts.ephemeral_groups" | quote)) -}}
