@@ -165,7 +165,8 @@ user: 65532
 #   - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
 env: []
 
-# Additional configMap, secret, projected and csi volumes, and their mounts.
+# Additional configMap, secret, projected, csi and persistentVolumeClaim volumes, and their
+# mounts. A claim keeps the files of config.transactions.proof_directory.
 #
 # volumes:
 #   - {name: company-ca, configMap: {name: company-ca}}

@@ -125,6 +125,8 @@ transactions.applications: {kind: list of patterns, default: [ "streams", "flink
 transactions.census_interval: {kind: duration, default: "1m", min: 60000, max: 86400000}
 transactions.durations: {kind: list of patterns, default: []}
 transactions.look_up_after: {kind: duration, default: "10s", min: 1000, max: 3600000}
+transactions.outcomes: {kind: boolean, default: true}
+transactions.proof_directory: {kind: text, default: ""}
 web.config_file: {kind: path, default: ""}
 web.health_listen_address: {kind: text, default: ""}
 web.listen_address: {kind: list of addresses, default: [ ":10308" ]}
