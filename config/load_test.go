@@ -58,7 +58,7 @@ func TestDefaults(t *testing.T) {
 		Kafka:        Kafka{Brokers: []string{"kafka-1:9092"}, ClientID: "lso-exporter", RequestTimeout: time.Second, SASL: SASL{Mechanism: "none"}},
 		Sweep:        Sweep{Interval: 10 * time.Second, Timeout: 7500 * time.Millisecond},
 		Collectors:   Collectors{Offsets: true, Groups: true, Transactions: true, Replicas: true, Audit: true},
-		Transactions: Transactions{LookUpAfter: 10 * time.Second, CensusInterval: time.Minute, Applications: defaultApplications()},
+		Transactions: Transactions{LookUpAfter: 10 * time.Second, CensusInterval: time.Minute, Applications: defaultApplications(), Outcomes: true},
 		GroupStates:  GroupStates{StillAfter: time.Minute, ReadableLag: true, TimeIndex: true, PendingCommits: true},
 		Audit:        Audit{Interval: 10 * time.Minute},
 		Alerts: Alerts{
@@ -169,6 +169,8 @@ func TestEverySettingFromEverySource(t *testing.T) {
 		"collectors.txnlog":                    {text: "true"},
 		"collectors.audit":                     {text: "false"},
 		"transactions.look_up_after":           {text: "30s"},
+		"transactions.outcomes":                {text: "false"},
+		"transactions.proof_directory":         {text: "/var/lib/proof"},
 		"transactions.census_interval":         {text: "2m"},
 		"transactions.applications":            {text: "streams,team-(.*)-x", yaml: "[streams, team-(.*)-x]"},
 		"alerts.coordinator_completing":        {text: "2m"},

@@ -77,6 +77,10 @@ func TestCatalogueMatchesScrapes(t *testing.T) {
 	compact.Publish(view)
 	maps.Copy(shown, familiesOf(t, text(t, compact)))
 	maps.Copy(shown, familiesOf(t, text(t, forecasting(Options{Cluster: "blue"}, func(*lag.View) {}))))
+	hanging, held := at(0, Options{Cluster: "blue"}), viewWithRareValues()
+	held.Topics[0].Partitions[0].Blocker = &lag.Blocker{Verdict: lag.Hanging, Evidence: &lag.Evidence{Committed: true}}
+	hanging.Publish(held)
+	maps.Copy(shown, familiesOf(t, text(t, hanging)))
 	maps.Copy(shown, familiesOf(t, text(t, e)))
 	for _, m := range Catalogue() {
 		family := shown[m.Name]

@@ -192,10 +192,11 @@ var rules = map[string]func(*verdict, sample){
 	blocker:      (*verdict).blocker,
 	blockerAge:   (*verdict).blockerAge,
 	blockerEnd:   (*verdict).deadline,
-	openCount:    (*verdict).openTransactions,
-	leader:       (*verdict).leader,
-	replicas:     (*verdict).replicas,
-	inSync:       (*verdict).inSync,
+	"kafka_partition_hanging_transaction_outcome": nil, // the model in package evidence judges outcomes
+	openCount: (*verdict).openTransactions,
+	leader:    (*verdict).leader,
+	replicas:  (*verdict).replicas,
+	inSync:    (*verdict).inSync,
 
 	committed:   (*verdict).committed,
 	hwmLag:      (*verdict).hwmLag,
