@@ -135,3 +135,20 @@ func TestLiveTransactionHidesNoCommittedHang(t *testing.T) {
 		s.mustShow("orders", 0, "a")
 	})
 }
+
+func TestDataInBetweenChangesNoOutcome(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newFragile(t, "")
+		s.create("orders", []int32{2})
+		writer := s.writer("app")
+		s.leaveOpen(writer, kgo.TryCommit, record("orders", 0, "a"))
+		filler := connect(t, s.cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
+		for range 80 {
+			s.must(filler.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 900_000)}).FirstErr())
+		}
+		s.begin(writer, "orders", 0, 1)
+		s.command(1, "diagnose --wait 5s", "was committed")
+		s.endOffline(writer, kgo.TryAbort)
+		s.command(0, "repair --all", "Outcome: merged")
+	})
+}
