@@ -5,7 +5,6 @@ import (
 	"compress/gzip"
 	"encoding/binary"
 	"hash/crc32"
-	"sync"
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -27,6 +26,7 @@ const targetBytes = 512 << 10
 
 // Batch collects records for one Produce request.
 type Batch struct {
+	compressors    *compressors
 	limit          int64
 	codec          kgo.CompressionCodecType
 	count          int32
@@ -35,7 +35,7 @@ type Batch struct {
 }
 
 // NewBatch returns an empty batch for a topic that accepts batches of some size.
-func NewBatch(limit int64) *Batch { return &Batch{limit: limit} }
+func (c *compressors) NewBatch(limit int64) *Batch { return &Batch{compressors: c, limit: limit} }
 
 // Len returns the number of records.
 func (b *Batch) Len() int { return int(b.count) }
@@ -65,7 +65,7 @@ func (b *Batch) Add(r logread.Record, codec kgo.CompressionCodecType) bool {
 }
 
 // Fits reports whether a topic that accepts batches of some size can take a record.
-func Fits(r logread.Record, codec kgo.CompressionCodecType, limit int64) bool {
+func (c *compressors) Fits(r logread.Record, codec kgo.CompressionCodecType, limit int64) bool {
 	const recordBytes, perHeaderBytes = 32, 10 // upper bounds of the varints
 	size := headerBytes + recordBytes + len(r.Key) + len(r.Value)
 	for _, h := range r.Headers {
@@ -74,7 +74,7 @@ func Fits(r logread.Record, codec kgo.CompressionCodecType, limit int64) bool {
 	if int64(size) <= limit {
 		return true
 	}
-	b := NewBatch(limit)
+	b := c.NewBatch(limit)
 	b.Add(r, codec)
 	data, _ := b.compress()
 	return b.fits(data)
@@ -92,10 +92,10 @@ func (b *Batch) compress() ([]byte, kgo.CompressionCodecType) {
 			data, codec = packed, used
 		}
 	}
-	if original := compressors()[b.codec]; original != nil {
+	if original := b.compressors.byCodec[b.codec]; original != nil {
 		try(original)
 	}
-	for _, strong := range strongCompressors() {
+	for _, strong := range b.compressors.strong {
 		if !b.fits(data) {
 			try(strong)
 		}
@@ -103,19 +103,24 @@ func (b *Batch) compress() ([]byte, kgo.CompressionCodecType) {
 	return data, codec
 }
 
-var compressors = sync.OnceValue(func() map[kgo.CompressionCodecType]kgo.Compressor {
-	return map[kgo.CompressionCodecType]kgo.Compressor{
-		kgo.CodecGzip: compressor(kgo.GzipCompression()), kgo.CodecSnappy: compressor(kgo.SnappyCompression()),
-		kgo.CodecLz4: compressor(kgo.Lz4Compression()), kgo.CodecZstd: compressor(kgo.ZstdCompression()),
-	}
-})
+// compressors are shared by the batches of a Writer.
+type compressors struct {
+	byCodec map[kgo.CompressionCodecType]kgo.Compressor
+	strong  []kgo.Compressor
+}
 
-var strongCompressors = sync.OnceValue(func() []kgo.Compressor {
-	return []kgo.Compressor{
-		compressor(kgo.GzipCompression().WithLevel(gzip.BestCompression)),
-		compressor(kgo.ZstdCompression().WithLevel(int(zstd.SpeedBestCompression))),
+func newCompressors() *compressors {
+	return &compressors{
+		byCodec: map[kgo.CompressionCodecType]kgo.Compressor{
+			kgo.CodecGzip: compressor(kgo.GzipCompression()), kgo.CodecSnappy: compressor(kgo.SnappyCompression()),
+			kgo.CodecLz4: compressor(kgo.Lz4Compression()), kgo.CodecZstd: compressor(kgo.ZstdCompression()),
+		},
+		strong: []kgo.Compressor{
+			compressor(kgo.GzipCompression().WithLevel(gzip.BestCompression)),
+			compressor(kgo.ZstdCompression().WithLevel(int(zstd.SpeedBestCompression))),
+		},
 	}
-})
+}
 
 func compressor(codec kgo.CompressionCodec) kgo.Compressor {
 	c, _ := kgo.DefaultCompressor(codec) // it only rejects unknown codecs

@@ -75,6 +75,7 @@ type Writer struct {
 	// because reading transaction.max.timeout.ms needs another ACL.
 	Timeout time.Duration
 
+	*compressors
 	cluster *logread.Cluster
 	source  logread.Source
 	turn    int // selects the broker of the next request that any broker can serve
@@ -84,7 +85,7 @@ type Writer struct {
 func NewWriter(cluster *logread.Cluster, client Client) *Writer {
 	source := cluster.Source
 	source.Client = seedless{client}
-	return &Writer{Timeout: maxTimeout, cluster: cluster, source: source}
+	return &Writer{Timeout: maxTimeout, compressors: newCompressors(), cluster: cluster, source: source}
 }
 
 // Fenced reports whether an error means that a timeout or another process has aborted

@@ -57,11 +57,11 @@ const (
 type openTransaction struct {
 	kind        ledger.Kind
 	firstOffset int64
-	// copies are the saved records that it copies, according to its ID.
-	copies map[*record]struct{}
+	// copies are the saved records that it copies, according to its ID, by offset.
+	copies []*record
 	// lookalikes counts its records that equal saved ones, by group.
 	lookalikes map[int32]int32
-	// values has the age of its newest value of each saved key.
+	// values has the age of its newest value of each saved key, apart from copies.
 	values map[int32]age
 }
 
@@ -155,8 +155,8 @@ func (d *destination) end(producer int64, marker logread.Marker) {
 	if t == nil || marker == logread.Abort {
 		return
 	}
-	for r := range t.copies {
-		r.delivery = max(r.delivery, byAnotherRun)
+	for _, r := range t.copies {
+		d.deliver(r)
 	}
 	switch {
 	case t.kind == ledger.EarlierRestore:
@@ -184,10 +184,15 @@ func (d *destination) attribute(lookalikes map[int32]int32) {
 		}
 	}
 	for _, r := range copied {
-		r.delivery = byAnotherRun
-		if d.config.Compacted {
-			d.newest[r.key] = max(d.newest[r.key], r.offset)
-		}
+		d.deliver(r)
+	}
+}
+
+// deliver records a committed copy, which is as old as its original.
+func (d *destination) deliver(r *record) {
+	r.delivery = max(r.delivery, byAnotherRun)
+	if d.config.Compacted {
+		d.newest[r.key] = max(d.newest[r.key], r.offset)
 	}
 }
 
@@ -227,7 +232,7 @@ const noProducer = -1
 func newOpenTransaction(b *logread.Batch, kind ledger.Kind) *openTransaction {
 	return &openTransaction{
 		kind: kind, firstOffset: b.FirstOffset,
-		copies: make(map[*record]struct{}), lookalikes: make(map[int32]int32), values: make(map[int32]age),
+		lookalikes: make(map[int32]int32), values: make(map[int32]age),
 	}
 }
 
@@ -237,12 +242,14 @@ func (d *destination) readRecords(t *openTransaction, b *logread.Batch, copies *
 	originalAt := func(offset int64) (int64, bool) {
 		return copies.Original(int64(b.FirstSequence) + offset - b.FirstOffset)
 	}
+	before := len(t.copies)
 	for offset := b.FirstOffset; copies != nil && offset <= b.LastOffset(); offset++ {
 		if original, listed := originalAt(offset); listed {
-			for _, r := range d.between(original, original) {
-				t.copies[r] = struct{}{}
-			}
+			t.copies = append(t.copies, d.between(original, original)...)
 		}
+	}
+	if len(t.copies)-before == int(b.LastOffsetDelta)+1 {
+		return nil // the keys of saved records are known
 	}
 	// In another log, a mirror can have written the records.
 	mayCopy := copies == nil && (!d.local || t.kind == ledger.Unlisted || t.kind == ledger.EarlierRestore)
@@ -291,11 +298,13 @@ func (d *destination) keyOf(key []byte) (int32, bool) {
 
 // between returns the records in a range of offsets, including both ends.
 func (d *destination) between(first, last int64) []*record {
-	search := func(offset int64) int {
-		at, _ := slices.BinarySearchFunc(d.records, offset, func(r *record, offset int64) int { return cmp.Compare(r.offset, offset) })
-		return at
-	}
-	return d.records[search(first):search(last+1)]
+	from, _ := search(d.records, first)
+	to, _ := search(d.records, last+1)
+	return d.records[from:to]
+}
+
+func search(records []*record, offset int64) (int, bool) {
+	return slices.BinarySearchFunc(records, offset, func(r *record, offset int64) int { return cmp.Compare(r.offset, offset) })
 }
 
 func (d *destination) superseded(r *record) bool {
@@ -304,7 +313,7 @@ func (d *destination) superseded(r *record) bool {
 
 // mayCopy reports whether a transaction has a record that is or may be a copy of r.
 func (t *openTransaction) mayCopy(r *record) bool {
-	_, copied := t.copies[r]
+	_, copied := search(t.copies, r.offset)
 	return copied || t.lookalikes[r.group] > 0
 }
 

@@ -56,7 +56,7 @@ func newDestination(ctx context.Context, cluster *logread.Cluster, tp logread.To
 
 // load indexes the records of a saved transaction, also those that are not selected: an
 // earlier run can have copied them. It returns the timestamp of the last.
-func (d *destination) load(ctx context.Context, source logread.Source, s *saved, req Request) (lastMs int64, err error) {
+func (d *destination) load(ctx context.Context, source logread.Source, w *produce.Writer, s *saved, req Request) (lastMs int64, err error) {
 	const reportEvery = 1024 // records
 	from, _ := req.From.Get()
 	to, limited := req.To.Get()
@@ -71,7 +71,7 @@ func (d *destination) load(ctx context.Context, source logread.Source, s *saved,
 		s.records = append(s.records, &record{
 			of: s, offset: r.Offset, line: r.Line, content: contentFingerprint(r.Record, d.config), key: d.addKey(r.Key),
 			epoch: r.ProducerEpoch, outcome: outcomeOf(r.Outcome), selected: r.Offset >= from && (!limited || r.Offset <= to),
-			flaw: d.flawOf(r, nowMs),
+			flaw: d.flawOf(w, r, nowMs),
 		})
 		lastMs = r.TimestampMs
 	}
@@ -91,13 +91,13 @@ func (d *destination) addKey(key []byte) int32 {
 	return index
 }
 
-func (d *destination) flawOf(r backup.Record, nowMs int64) flaw {
+func (d *destination) flawOf(w *produce.Writer, r backup.Record, nowMs int64) flaw {
 	const noTimestamp = -1
 	switch {
 	case d.Partition == nil:
 	case d.config.Compacted && r.Key == nil:
 		return keyless
-	case !produce.Fits(r.Record, r.Codec, d.config.MaxBatchBytes):
+	case !w.Fits(r.Record, r.Codec, d.config.MaxBatchBytes):
 		return tooLarge
 	case d.config.LogAppendTime || r.TimestampMs == noTimestamp:
 	case nowMs-r.TimestampMs > d.config.MaxPastMs:

@@ -73,7 +73,7 @@ func (r *run) add(ctx context.Context, s *saved) (err error) {
 		}
 	}
 	r.plan.Transactions = append(r.plan.Transactions, s.Item)
-	lastMs, err := d.load(ctx, r.cluster.Source, s, r.Request)
+	lastMs, err := d.load(ctx, r.cluster.Source, r.writer, s, r.Request)
 	if err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func (r *run) recall(d *destination) {
 			copied = slices.DeleteFunc(slices.Clone(d.records), func(rec *record) bool { return !rec.selected })
 		}
 		for _, rec := range copied {
-			rec.delivery = byAnotherRun
+			d.deliver(rec)
 		}
 	}
 }

@@ -85,7 +85,7 @@ func (r *run) write(ctx context.Context, t *produce.Transaction, c *chunk) error
 	began := time.Now()
 	sent, sentBytes := 0, int64(0)
 	for _, p := range c.parts {
-		batch := produce.NewBatch(p.config.MaxBatchBytes)
+		batch := r.writer.NewBatch(p.config.MaxBatchBytes)
 		for left := p.records; len(left) > 0; left = left[batch.Len():] {
 			if err := r.checkPace(time.Since(began), sentBytes, c.bytes); err != nil {
 				return err
