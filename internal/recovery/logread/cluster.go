@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -150,6 +151,15 @@ func (c *Cluster) TopicID(topic string) string {
 		return ""
 	}
 	return base64.RawURLEncoding.EncodeToString(id[:])
+}
+
+// Absent reports whether a topic does not exist, as opposed to being hidden by an ACL.
+func (c *Cluster) Absent(ctx context.Context, topic string) bool {
+	if c.topics[topic] != nil || len(c.brokers) == 0 {
+		return false
+	}
+	resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, c.brokers[0], &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}})
+	return err == nil && len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == kerr.UnknownTopicOrPartition.Code
 }
 
 // Brokers returns the IDs of the live brokers.

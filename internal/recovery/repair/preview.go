@@ -7,6 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // byPartition groups items. The rewrites of a partition share one restore, which keeps
@@ -69,6 +70,27 @@ func (p *Plan) checkAccess(ctx context.Context, cluster *logread.Cluster) {
 	if access, _ := cluster.Access(ctx, marked[0].open.Partition); access.MarkerDenied { // after an error, the marker's response tells
 		for _, i := range marked {
 			i.Refusal = ErrMarkerACL
+		}
+	}
+}
+
+var errCopied = &Refusal{"copied", "a restore has already delivered copies of these records, so a COMMIT marker would duplicate them: pass --abort, then restore any others from the backup"}
+
+// checkCopies refuses the operator's COMMIT marker for records that have copies. Earlier
+// releases committed the copies of a rewrite first, and its evidence can be gone by now.
+func (r *Repairer) checkCopies(ctx context.Context, cluster *logread.Cluster, plan *Plan) {
+	for _, i := range plan.feasible() {
+		if i.Action != Commit || i.Outcome == lag.OutcomeCommitted {
+			continue
+		}
+		t, err := i.transaction(ctx, cluster)
+		if err != nil {
+			continue // saving reports it
+		}
+		// A commit needs no DescribeConfigs ACL, so an error is no refusal.
+		preview, err := r.Restorer.Plan(ctx, restore.Request{Transactions: []*backup.Transaction{t}})
+		if err == nil && preview.Transactions[0].Skipped[restore.Visible] > 0 {
+			i.Refusal = errCopied
 		}
 	}
 }

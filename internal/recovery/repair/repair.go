@@ -90,6 +90,7 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	plan.addOffsets(ctx, cluster)
 	plan.Transactions = append(plan.Transactions, unfinished...)
 	r.previewRewrites(ctx, cluster, plan)
+	r.checkCopies(ctx, cluster, plan)
 	plan.checkAccess(ctx, cluster)
 	return plan, ctx.Err()
 }

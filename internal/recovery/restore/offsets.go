@@ -19,7 +19,7 @@ func OpenOffsets(ctx context.Context, cluster *logread.Cluster, producers []int6
 	open = make(map[int64][]backup.OpenOffsets)
 	partitions, err := cluster.Partitions(offsetsTopic)
 	described := cluster.Producers(ctx, partitions...)
-	complete = err == nil
+	complete = err == nil || cluster.Absent(ctx, offsetsTopic)
 	for _, tp := range partitions {
 		complete = complete && described[tp].Err == nil
 		for _, id := range producers {
