@@ -9,7 +9,7 @@ STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint workflows generate kafka model hangs parity suites frameworks alerts oracle rulers browser pictures chart image kubernetes bench bench-process vuln ci judge
+.PHONY: help build test race lint workflows generate kafka model protocol hangs parity suites frameworks alerts oracle rulers browser pictures chart image kubernetes bench bench-process vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 15
@@ -43,6 +43,9 @@ parity: ## Compare client files with Kafka's own client, and try tunnels, on a r
 
 model: ## Check transaction outcomes in every history up to the full bounds, and in long random ones.
 	GOGC=800 go test -count=1 -timeout 60m -v -run Histor ./internal/recovery/evidence -full
+
+protocol: ## Interrupt a restore and a rewrite before each of their requests (20 minutes).
+	GOGC=400 go test -count=1 -timeout 60m -v -run TestRestoreProtocol ./cmd/lso-exporter -every-step
 
 hangs: ## Create hanging transactions on a real Kafka and repair them (10 minutes; JDK 17, Maven, confluent-kafka).
 	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 60m -v ./test/e2e/hangs -hangs $(HANGS)

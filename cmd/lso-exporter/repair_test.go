@@ -83,9 +83,12 @@ var fragile = []int32{2}
 
 // newFragile returns a cluster whose transaction coordinator is broker 1.
 func newFragile(t *testing.T, vendor string) *site {
-	cluster := startCluster(t, simbroker.Config{Vendor: vendor, Brokers: 3, Properties: map[string]string{
-		"transaction.state.log.num.partitions": "1", "offsets.topic.num.partitions": "1",
-	}})
+	return newFragileWith(t, vendor, map[string]string{})
+}
+
+func newFragileWith(t *testing.T, vendor string, properties map[string]string) *site {
+	properties["transaction.state.log.num.partitions"], properties["offsets.topic.num.partitions"] = "1", "1"
+	cluster := startCluster(t, simbroker.Config{Vendor: vendor, Brokers: 3, Properties: properties})
 	client := connect(t, cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	s := &site{t: t, cluster: cluster, client: client, admin: kadm.NewClient(client)}
 	s.create("__transaction_state", []int32{1})

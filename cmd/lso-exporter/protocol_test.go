@@ -1,0 +1,312 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
+)
+
+var everyStep = flag.Bool("every-step", false, "check the restore protocol at every step instead of a sample")
+
+// stepper holds one command before each of its requests. It knows the command by its client ID.
+type stepper struct {
+	// before reports whether to pause before a request. The command pauses once at most.
+	before          func(kmsg.Key) bool
+	paused, resumed chan struct{}
+	held, dead      atomic.Bool
+}
+
+const steppedClient = "stepped"
+
+type steppedConn struct {
+	net.Conn
+	*stepper
+}
+
+func (c steppedConn) Write(frame []byte) (int, error) {
+	const keyAt, clientIDAt = 4, 14
+	if len(frame) < clientIDAt || !bytes.HasPrefix(frame[clientIDAt:], []byte(steppedClient)) {
+		return c.Conn.Write(frame)
+	}
+	if !c.held.Load() && c.before(kmsg.Key(binary.BigEndian.Uint16(frame[keyAt:]))) && !c.held.Swap(true) {
+		close(c.paused)
+	}
+	if c.held.Load() {
+		<-c.resumed
+	}
+	if c.dead.Load() {
+		return 0, net.ErrClosed
+	}
+	return c.Conn.Write(frame)
+}
+
+// interrupt runs a command, and an event before the first request that before selects. The
+// event can kill the command. reached is false if the command ended first.
+func (s *site) interrupt(line string, before func(kmsg.Key) bool, event func(kill func())) (status int, output string, reached bool) {
+	stop, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	st := &stepper{before: before, paused: make(chan struct{}), resumed: make(chan struct{})}
+	dial := socket.Dial
+	socket.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return steppedConn{conn, st}, nil
+	}
+	defer func() { socket.Dial = dial }()
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		var stdout, stderr string
+		status, stdout, stderr = s.start(stop, line+" --kafka.client-id "+steppedClient)
+		output = stdout + stderr
+	}()
+	select {
+	case <-ended:
+	case <-st.paused:
+		reached = true
+		event(func() { st.dead.Store(true); cancel() })
+		close(st.resumed)
+		<-ended
+	}
+	return status, output, reached
+}
+
+// atStep selects a request by its position among those that read or change a log or a
+// transaction.
+func atStep(step int) func(kmsg.Key) bool {
+	var seen atomic.Int64
+	return func(key kmsg.Key) bool {
+		static := slices.Contains([]kmsg.Key{kmsg.ApiVersions, kmsg.Metadata, kmsg.FindCoordinator, kmsg.DescribeConfigs}, key)
+		return !static && seen.Add(1) == int64(step)+1
+	}
+}
+
+// shape is the state of a partition before the command.
+type shape struct {
+	rewrite, compacted, equal bool
+	producers                 int
+}
+
+// trial is one history with its oracle.
+type trial struct {
+	*site
+	shape
+	hanging []*kgo.Client
+	// committed has the applications' committed records, oldest first.
+	committed []*kgo.Record
+	// exposed: a producer's own commit may have delivered its aborted record.
+	exposed bool
+	began   time.Time
+}
+
+func (tr *trial) record(key, value string) *kgo.Record {
+	if tr.equal {
+		key, value = "shared", "equal"
+	}
+	r := keyed(key, value)
+	r.Timestamp = tr.began
+	return r
+}
+
+// newTrial lets each producer commit two records and abort one, all without markers. The
+// producers' records alternate. For a restore, they are then saved and aborted.
+func newTrial(t *testing.T, sh shape) *trial {
+	tr := &trial{site: newFragile(t, ""), shape: sh, began: time.Now()}
+	tr.create("orders", fragile)
+	if sh.compacted {
+		tr.configure("orders", "cleanup.policy", "compact")
+	}
+	for n := range sh.producers {
+		tr.hanging = append(tr.hanging, tr.writer(fmt.Sprint("app-", n)))
+	}
+	tr.loseMarkers(kgo.TryCommit, func(n int) *kgo.Record { return tr.record("shared", fmt.Sprint("shared-", n)) },
+		func(n int) *kgo.Record { return tr.record(fmt.Sprint("own-", n), fmt.Sprint("own-", n)) })
+	tr.loseMarkers(kgo.TryAbort, func(int) *kgo.Record { return keyed("shared", "withdrawn") })
+	if !sh.rewrite {
+		tr.command(0, "repair --all --save --backup saved.jsonl")
+		tr.abortByHand("orders")
+	}
+	return tr
+}
+
+func (tr *trial) loseMarkers(how kgo.TransactionEndTry, rounds ...func(producer int) *kgo.Record) {
+	for _, cl := range tr.hanging {
+		tr.must(cl.BeginTransaction())
+	}
+	for _, next := range rounds {
+		for n, cl := range tr.hanging {
+			r := next(n)
+			tr.must(cl.ProduceSync(tr.t.Context(), r).FirstErr())
+			if how == kgo.TryCommit {
+				tr.committed = append(tr.committed, r)
+			}
+		}
+	}
+	tr.must(errors.Join(tr.cluster.Stop(2), tr.cluster.Stop(3)))
+	for _, cl := range tr.hanging {
+		tr.end(cl, how)
+	}
+	time.Sleep(2 * time.Second)
+	tr.must(errors.Join(tr.cluster.Start(3), tr.cluster.Start(2)))
+	time.Sleep(10 * time.Second)
+}
+
+func (tr *trial) line(backup string) string {
+	if tr.rewrite {
+		return "repair --all --execute --backup " + backup
+	}
+	return "restore --execute --backup saved.jsonl"
+}
+
+func (tr *trial) commitRecord(cl *kgo.Client, r *kgo.Record) {
+	tr.must(cl.BeginTransaction())
+	tr.must(cl.ProduceSync(tr.t.Context(), r).FirstErr())
+	tr.end(cl, kgo.TryCommit)
+	tr.committed = append(tr.committed, r)
+}
+
+// otherRun runs the command for the first or the last of the records.
+func (tr *trial) otherRun(first bool) {
+	producer, selection := tr.producers-1, "--source-topic orders --from 1"
+	if first {
+		producer, selection = 0, "--to 0"
+	}
+	if tr.rewrite {
+		selection = fmt.Sprint("--transactional-id app-", producer)
+		tr.start(tr.t.Context(), "repair --execute --backup other.jsonl "+selection)
+		return
+	}
+	tr.start(tr.t.Context(), tr.line("")+" "+selection)
+}
+
+// events return the backup file for a rerun of repair.
+var events = map[string]func(tr *trial, kill func()) string{
+	"plain write": func(tr *trial, _ func()) string {
+		r := tr.record("shared", "new")
+		tr.must(tr.client.ProduceSync(tr.t.Context(), r).FirstErr())
+		tr.committed = append(tr.committed, r)
+		return "saved.jsonl"
+	},
+	"transactional write": func(tr *trial, _ func()) string {
+		tr.commitRecord(tr.writer("other"), tr.record("shared", "new"))
+		return "saved.jsonl"
+	},
+	"hanging producer commits": func(tr *trial, _ func()) string {
+		tr.commitRecord(tr.hanging[0], keyed("shared", "next"))
+		tr.exposed = tr.rewrite
+		return "again.jsonl"
+	},
+	"kill": func(_ *trial, kill func()) string {
+		kill()
+		return "saved.jsonl"
+	},
+	"kill, write and other run": func(tr *trial, kill func()) string {
+		kill()
+		tr.commitRecord(tr.writer("other"), tr.record("shared", "new"))
+		tr.otherRun(false)
+		return "again.jsonl"
+	},
+	"run for the first records": func(tr *trial, _ func()) string {
+		tr.otherRun(true)
+		return "again.jsonl"
+	},
+	"run for the last records": func(tr *trial, _ func()) string {
+		tr.otherRun(false)
+		return "again.jsonl"
+	},
+}
+
+// judge returns what is wrong with the records that a read_committed consumer receives.
+// In a compacted topic, a value may be missing if its key has a newer one.
+func (tr *trial) judge() error {
+	want, newest := make(map[string]int), make(map[string]string)
+	for _, r := range tr.committed {
+		want[string(r.Value)]++
+		newest[string(r.Key)] = string(r.Value)
+	}
+	var values []string
+	got, last := make(map[string]int), make(map[string]string)
+	for _, r := range tr.visible("orders", 0) {
+		values = append(values, string(r.Value))
+		got[string(r.Value)]++
+		last[string(r.Key)] = string(r.Value)
+	}
+	if got["withdrawn"] > 1 || got["withdrawn"] == 1 && !tr.exposed {
+		return fmt.Errorf("an aborted record was delivered: %q", values)
+	}
+	for _, r := range tr.committed {
+		key, value := string(r.Key), string(r.Value)
+		switch {
+		case got[value] > want[value]:
+			return fmt.Errorf("%s is duplicated: %q", value, values)
+		case !tr.compacted && got[value] < want[value]:
+			return fmt.Errorf("%s is lost: %q", value, values)
+		case tr.compacted && last[key] != newest[key]:
+			return fmt.Errorf("%s ends as %q instead of %q: %q", key, last[key], newest[key], values)
+		}
+	}
+	return nil
+}
+
+func shapes() (all []shape) {
+	for producers := 1; producers <= 3; producers++ {
+		for bits := range 8 {
+			all = append(all, shape{rewrite: bits&1 != 0, compacted: bits&2 != 0, equal: bits&4 != 0, producers: producers})
+		}
+	}
+	return all
+}
+
+// Each event happens before each request of a rewrite and of a restore. A command that
+// succeeds must have finished the job. One that fails is run once more.
+func TestRestoreProtocol(t *testing.T) {
+	const sampleStride = 97 // a prime, so that the sample reaches other steps in each case
+	histories, position := 0, 0
+	for _, sh := range shapes() {
+		for _, name := range slices.Sorted(maps.Keys(events)) {
+			t.Run(fmt.Sprintf("%+v/%s", sh, name), func(t *testing.T) {
+				step, stride := 0, 1
+				if !*everyStep {
+					position++
+					step, stride = position*position%sampleStride, sampleStride
+					if position%3 != 0 {
+						t.Skip("not run: use make protocol")
+					}
+				}
+				for reached := true; reached && !t.Failed(); step += stride {
+					histories++
+					inDirectory(t, func(t *testing.T) {
+						tr, backup := newTrial(t, sh), "saved.jsonl"
+						var status int
+						var output string
+						status, output, reached = tr.interrupt(tr.line(backup), atStep(step), func(kill func()) { backup = events[name](tr, kill) })
+						if status != 0 {
+							_, stdout, stderr := tr.start(t.Context(), tr.line(backup))
+							output += "\nThe second run:\n" + stdout + stderr
+						}
+						if err := tr.judge(); err != nil {
+							t.Errorf("step %d: %v\n%s", step, err, output)
+						}
+					})
+				}
+			})
+		}
+	}
+	t.Logf("%d histories", histories)
+}
