@@ -11,12 +11,6 @@ import (
 // late is a recorded series that only KafkaGroupStopped needs.
 const late = "lso_exporter:late"
 
-// subjects are the labels of each level, without the cluster's.
-var subjects = map[condition.Level]string{
-	condition.Partition: "topic, partition", condition.GroupTopic: ofGroupTopic, condition.GroupPartition: ofSubject,
-	condition.Application: "application", condition.Broker: "broker",
-}
-
 // earlier is by how many tenths of alerts.keep_firing an alert resolves early. Each ends one
 // evaluation before the alerts that inhibit it (docs/alertmanager.yml).
 var earlier = map[*condition.Kind]int{

@@ -100,3 +100,25 @@ func duration(d time.Duration) string { return model.Duration(d.Round(time.Milli
 
 // seconds formats a duration as a number of seconds.
 func seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) }
+
+// aboutTransactions reports whether transactions.go has the rules of a kind.
+func aboutTransactions(k *condition.Kind) bool {
+	return k.OfTransaction || k == condition.PendingCommit || k.Level == condition.Application || k.Level == condition.Broker
+}
+
+// kinds matches the conditions of the kinds that pass a test. operator is =~ or !~.
+func kinds(operator string, test func(*condition.Kind) bool) string {
+	var names []string
+	for _, k := range condition.Kinds() {
+		if test(k) {
+			names = append(names, k.Name)
+		}
+	}
+	return "condition" + operator + quote(strings.Join(names, "|"))
+}
+
+// subjects are the labels of each level, without the cluster's.
+var subjects = map[condition.Level]string{
+	condition.Partition: "topic, partition", condition.GroupTopic: ofGroupTopic, condition.GroupPartition: ofSubject,
+	condition.Application: "application", condition.Broker: "broker",
+}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
@@ -28,11 +27,6 @@ const (
 // lookback is how long Prometheus shows a sample by default.
 const lookback = 5 * time.Minute
 
-// aboutTransactions reports whether this file has the rules of a kind.
-func aboutTransactions(k *condition.Kind) bool {
-	return k.OfTransaction || k == condition.PendingCommit || k.Level == condition.Application || k.Level == condition.Broker
-}
-
 // blocking reports whether a blocking transaction causes a kind, and timed whether its alert
 // also has a threshold.
 func blocking(k *condition.Kind) bool { return k.OfTransaction }
@@ -41,17 +35,6 @@ func timed(k *condition.Kind) bool    { return k.OfTransaction && k.Setting != "
 // recordedFor returns the label that tells apart the rules which record one name. The names are
 // those of earlier rule files, whose memory then outlasts an upgrade.
 func recordedFor(what string) map[string]string { return map[string]string{"of": what} }
-
-// kinds matches the conditions of the kinds that pass a test. operator is =~ or !~.
-func kinds(operator string, test func(*condition.Kind) bool) string {
-	var names []string
-	for _, k := range condition.Kinds() {
-		if test(k) {
-			names = append(names, k.Name)
-		}
-	}
-	return "condition" + operator + quote(strings.Join(names, "|"))
-}
 
 func (s scope) setTransactionExpr(a *Alert, k *condition.Kind) {
 	labels, threshold := subjects[k.Level], s.Thresholds()[k.Setting]
@@ -160,7 +143,7 @@ func (s scope) transactionHistory() []Record {
 	// than all samples of the metric.
 	const day = 24 * time.Hour
 	earlier := ""
-	for ago := day; ago < cadence.Remembered; ago += day {
+	for ago := day; ago < condition.Remembered; ago += day {
 		then := fmt.Sprintf("last_over_time(%s[1h] offset %s)", s.series(pastAllowed, `allowance=~"application/.*"`), duration(ago))
 		if earlier == "" {
 			earlier = then

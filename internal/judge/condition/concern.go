@@ -25,6 +25,9 @@ const (
 // Trouble. It covers checkpoints of one minute, which are common.
 const Brief = 90 * time.Second
 
+// Remembered is how long the exporter keeps a transaction duration, and so must the rules.
+const Remembered = cadence.Remembered
+
 // earliestAlert is the default of alerts.group_blocked and alerts.pending_commit. No default
 // threshold on the age of a transaction is lower.
 const earliestAlert = 5 * time.Minute
