@@ -17,6 +17,9 @@ type GroupStates struct {
 	// CommitsLastRecord matches the groups that commit the offset of their last processed
 	// record instead of the next one; nil for none.
 	CommitsLastRecord *regexp.Regexp
+	// ReadsPartially matches the groups without members that omit partitions on purpose; nil
+	// for none.
+	ReadsPartially *regexp.Regexp
 	// ReadableLag fetches records to check whether a waiting group has anything to read.
 	ReadableLag bool
 	// TimeIndex looks up the timestamps of records written before the exporter started.
@@ -40,6 +43,8 @@ var groupSettings = []setting{
 		func(c *Config) **regexp.Regexp { return &c.GroupStates.ReadUncommitted }, false),
 	expression("groups.commits_last_record", "groups.commits-last-record", "Groups that commit the offset of their last processed record instead of the next one. That record does not count as unread, but any further one does.",
 		func(c *Config) **regexp.Regexp { return &c.GroupStates.CommitsLastRecord }, false),
+	expression("groups.reads_partially", "groups.reads-partially", "Groups without members that read only some partitions of their topics on purpose. Partitions on which they have never committed are ignored.",
+		func(c *Config) **regexp.Regexp { return &c.GroupStates.ReadsPartially }, false),
 	boolean("groups.readable_lag", "groups.readable-lag", "Fetch records to check whether a waiting group has anything to read. Needs the Read ACL on the topics. Without it, a stopped group is undetermined.",
 		func(c *Config) *bool { return &c.GroupStates.ReadableLag }),
 	boolean("groups.time_index", "groups.time-index", "Look up the timestamps of records written before the exporter started. Without it, time lag is absent until a group has read past those records.",

@@ -217,11 +217,6 @@ func (r *reporter) held(topic string, partition int32) bool {
 	return r.judged.Holds(condition.Stalled, subject) || r.judged.Holds(condition.Completing, subject)
 }
 
-// conditionOf names the condition behind each kind of entry that makes a report HeldBack.
-var conditionOf = map[Kind]*condition.Kind{
-	KindAhead: condition.Ahead, KindLost: condition.Lost, KindBlocked: condition.Blocked, KindStopped: condition.Stopped,
-}
-
 // conditions lists the conditions of the selection. It runs after the entries are added.
 func (r *reporter) conditions() {
 	entries := make(map[condition.Subject]bool)
@@ -233,9 +228,13 @@ func (r *reporter) conditions() {
 			}
 		}
 	}
-	for _, g := range r.report.Groups {
-		if g.HeldBack {
-			entries[condition.Subject{Group: g.Group, Topic: g.Topic}] = true
+	described := make(map[*condition.Condition]bool)
+	groups := make(map[condition.Subject]*Group) // the first entry of each
+	for i := range r.report.Groups {
+		if g := &r.report.Groups[i]; g.HeldBack {
+			subject := condition.Subject{Group: g.Group, Topic: g.Topic}
+			entries[subject], described[g.cause] = true, true
+			groups[subject] = cmp.Or(groups[subject], g)
 		}
 	}
 	for i := range r.judged.All {
@@ -247,59 +246,29 @@ func (r *reporter) conditions() {
 		// Whoever asks an exporter about a group by name follows an alert, which knows that the
 		// group should run.
 		requested := c.Dormant && r.Unending && len(r.Groups) > 0
-		if (c.Holds() || requested) && r.concerns(c, entries[subject]) {
-			out := newCondition(c, entries[subject] && slices.Contains(inEntries, c.Kind))
-			r.advise(&out, c)
-			if out.Explained && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds) {
-				r.mention(&out)
-			}
-			r.report.Conditions = append(r.report.Conditions, out)
+		if !c.Holds() && !requested || !r.concerns(c, entries[subject]) {
+			continue
 		}
-	}
-}
-
-// mention adds a condition to the entry of its group and topic, so that whoever follows its
-// alert finds it there.
-func (r *reporter) mention(c *Condition) {
-	for i := range r.report.Groups {
-		if g := &r.report.Groups[i]; g.HeldBack && g.Group == c.Group && g.Topic == c.Topic {
-			g.meaning("As a result, %s.", c.Headline)
-			return
+		// An entry says more than the conditions of a transaction, and lag is a consequence of it.
+		lagging := c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds
+		covered := c.Kind.OfTransaction || c.Kind.Level == condition.GroupPartition || c.Kind == condition.Stopped || lagging
+		out := newCondition(c, described[c] || entries[subject] && covered)
+		r.advise(&out, c)
+		if g := groups[subject]; g != nil && lagging {
+			g.meaning("As a result, %s.", out.Headline)
 		}
-	}
-}
-
-// advise adds figures and commands to the conditions that follow from forecasts.
-func (r *reporter) advise(out *Condition, c *condition.Condition) {
-	f, retention := r.judged.Forecasts.Of(c.Group, c.Topic), r.view.Retention[c.Topic]
-	switch c.Kind {
-	case condition.Skipped:
-		out.Meaning = append(out.Meaning, skipSentences(f.Skips)...)
-		out.NextStep = "Increase the retention, or make the group faster. Only the source can restore the deleted records."
-		for _, arguments := range rewinds(f, func(partition int32) (start lag.Offset) {
-			if p := r.partition(c.Topic, partition); p != nil {
-				start, _ = p.LogStart.Get()
-			}
-			return start
-		}) {
-			out.Commands = append(out.Commands, r.tool("kafka-consumer-groups.sh")+" "+arguments)
-		}
-		if len(out.Commands) > 0 {
-			out.NextStep += " If the consumers' log confirms a reset to the end, stop them and rewind. The group then also processes every later record again."
-		}
-	case condition.RetentionNear, condition.RetentionImminent:
-		out.Explained = c.Kind == condition.RetentionNear && r.judged.Holds(condition.RetentionImminent, c.Subject)
-		out.Meaning = append(out.Meaning, cmp.Or(newForecast(f, retention).Sentence, "The deadline of some partitions is unknown."))
-		out.NextStep += " Check the free disk space first: this command at least doubles what the topic keeps."
-		out.Commands = []string{r.tool("kafka-configs.sh") + " " + extension(c.Topic, retention)}
+		r.report.Conditions = append(r.report.Conditions, out)
 	}
 }
 
 // forecasts lists the outlook of the selected groups.
 func (r *reporter) forecasts() {
+	listed := make(map[groupOn]bool)
+	for _, c := range r.report.Conditions {
+		listed[groupOn{c.Group, c.Topic}] = true
+	}
 	for _, f := range r.judged.Forecasts.All {
-		blocked := func(c Condition) bool { return c.Group == f.Group && c.Topic == f.Topic }
-		if f.Behind && selected(r.Groups, f.Group) && selected(r.Topics, f.Topic) && (!r.ofProducers() || slices.ContainsFunc(r.report.Conditions, blocked)) {
+		if f.Behind && selected(r.Groups, f.Group) && selected(r.Topics, f.Topic) && (!r.ofProducers() || listed[groupOn{f.Group, f.Topic}]) {
 			r.report.Forecasts = append(r.report.Forecasts, newForecast(f, r.view.Retention[f.Topic]))
 		}
 	}
@@ -307,12 +276,6 @@ func (r *reporter) forecasts() {
 	slices.SortStableFunc(r.report.Forecasts, func(a, b Forecast) int {
 		return cmp.Compare(*cmp.Or(a.RetentionHeadroomSeconds, never), *cmp.Or(b.RetentionHeadroomSeconds, never))
 	})
-}
-
-// inEntries are the kinds that add nothing to an entry on the same subject.
-var inEntries = []*condition.Kind{
-	condition.Stalled, condition.NearTimeout, condition.Hanging, condition.Ownerless, condition.Overdue, condition.Completing,
-	condition.Blocked, condition.Stopped, condition.PendingCommit, condition.Ahead, condition.Lost, condition.LagOffsets, condition.LagSeconds,
 }
 
 // concerns reports whether a condition belongs to the selection. listed means that its

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -44,15 +43,18 @@ func (r *reporter) explainGroup(f *Group) {
 		most := f.most(func(p *GroupPartition) *lag.Count { return p.Ahead })
 		f.Headline = fmt.Sprintf("%s on %s is ahead: it has committed up to %s above the end of the log", who, where, count(most, "offset"))
 		f.meaning("Its consumers will start over or skip records, depending on auto.offset.reset.")
-		f.meaning("The cause is an unclean leader election, a re-created topic, or offsets copied from another cluster.")
-		f.remedy("Resetting to the latest offset skips every record that the group has not read. If that is acceptable, stop its members and replace --dry-run with --execute:")
-		f.Commands = append(f.Commands, r.groupsTool(f, "--reset-offsets")+" --to-latest --dry-run")
+		r.adviseAhead(f)
 		f.Runbook = runbookOf(condition.Ahead)
 	case KindLost:
 		most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost })
 		f.Headline = fmt.Sprintf("%s on %s has lost up to %s: they were removed from the log before it read them", who, where, count(most, "offset"))
 		f.meaning("Its committed offset stays below the log start offset. Its consumers will continue according to auto.offset.reset.")
-		f.remedy("If the group should run, increase the topic's retention before more is lost. Then find out why it stopped.")
+		if f.cause != nil && f.cause.Deadline.Backdated > 0 {
+			f.meaning("%s", f.cause.Hint)
+			f.remedy(fixTimestamps)
+		} else {
+			f.remedy("If the group should run, increase the topic's retention before more is lost. Then find out why it stopped.")
+		}
 		f.Runbook = runbookOf(condition.Lost)
 	case KindBlocked:
 		f.Headline = fmt.Sprintf("%s on %s is blocked: an open transaction makes %s unreadable", who, where, lagOf(f.HWMLag, "offset"))
@@ -67,7 +69,7 @@ func (r *reporter) explainGroup(f *Group) {
 		r.explainConsuming(f, who, where)
 	case KindUnassigned:
 		f.Headline = fmt.Sprintf("%s is no longer assigned %s: its committed offsets there are %s behind", who, where, lagOf(f.LSOLag, "offset"))
-		f.meaning("The group has members, but it has changed its subscription.")
+		f.meaning("The group has changed its subscription, and reads other topics.")
 		f.remedy("Deleting the offsets loses the group's position. If it will not read this topic again:")
 		f.Commands = append(f.Commands, r.groupsTool(f, "--delete-offsets"))
 	case KindInactive:
@@ -86,9 +88,30 @@ func (r *reporter) explainGroup(f *Group) {
 	}
 }
 
+// adviseAhead offers the resets that suit the causes that are still possible. The one that skips
+// records comes last.
+func (r *reporter) adviseAhead(f *Group) {
+	reset := r.groupsTool(f, "--reset-offsets")
+	if f.cause != nil && f.cause.Hint != "" {
+		f.meaning("%s", f.cause.Hint)
+		f.remedy("Stop the members, and reset the group to the start of the new topic. Replace --dry-run with --execute:")
+		f.Commands = []string{reset + " --to-earliest --dry-run"}
+		return
+	}
+	f.meaning("The cause is an unclean leader election, a re-created topic, or offsets copied from another cluster.")
+	f.remedy("Find the cause first. For copied offsets, reset the group with --to-datetime to a time before the copy.")
+	f.remedy("After a re-creation, the first command reads the topic from its start. After an unclean election, the second one continues at the end: " +
+		"it skips every record that the group has not read. Stop the members, and replace --dry-run with --execute:")
+	f.Commands = []string{reset + " --to-earliest --dry-run", reset + " --to-latest --dry-run"}
+}
+
 // groupsTool returns a kafka-consumer-groups.sh command for an entry.
 func (r *reporter) groupsTool(f *Group, action string) string {
-	return fmt.Sprintf("%s %s %s %s", r.tool("kafka-consumer-groups.sh"), action, option("--group", f.Group), option("--topic", f.Topic))
+	tool := "kafka-consumer-groups.sh"
+	if f.Type == lag.ShareGroup {
+		tool = "kafka-share-groups.sh"
+	}
+	return fmt.Sprintf("%s %s %s %s", r.tool(tool), action, option("--group", f.Group), option("--topic", f.Topic))
 }
 
 // waited is the longest time that the group has had something to read without committing.
@@ -103,24 +126,48 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 	f.Headline = fmt.Sprintf("%s on %s is stopped: %s to read and no commit for %s", who, where, lagOf(behind, "offset"), span(f.waited()))
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
-	if i := slices.IndexFunc(f.view.Topics, func(t lag.GroupTopicView) bool { return t.Topic == f.Topic }); i >= 0 && condition.OneRecordBehind(f.view, &f.view.Topics[i]) {
-		f.meaning("It is exactly one record behind on every partition. Its client may commit the offset of the last processed record instead of the next one.")
-		f.remedy("If it has processed that record, make the client commit the offset plus one. If you cannot change it, add the group to groups.commits_last_record.")
-	}
-	switch r.explainCommitInside(f) {
-	case 0:
+	r.explainPage(f)
+	switch pending := r.explainCommitInside(f); {
+	case f.cause != nil && f.cause.Hint != "":
+		f.remedy("%s", f.cause.Hint)
+	case pending == 0:
 		f.remedy("No transaction blocks it. " + checkConsumers)
-	case len(f.Partitions):
-	default:
+	case pending < len(f.Partitions):
 		f.remedy("No transaction blocks its other partitions. " + checkConsumers)
+	}
+	if f.Members != nil && *f.Members == 0 {
+		f.remedy("If it is retired, or a copy of offsets that MirrorMaker keeps, add it to alerts.ephemeral_groups.")
 	}
 }
 
-// explainUncommitted describes assigned partitions without a committed offset.
+// explainPage says when a running exporter's alert on a stop fires, and why then.
+func (r *reporter) explainPage(f *Group) {
+	if f.cause == nil || !r.Unending {
+		return
+	}
+	when := "is due"
+	if f.cause.DueIn > 0 {
+		when = "is due in " + span(f.cause.DueIn)
+	}
+	switch e := f.topic.Expectation; {
+	case e.Provisional:
+		f.meaning("The page %s. The group has not been seen working, so it gets as long as an hourly job, unless an earlier exporter knew it.", when)
+	case e.Basis == lag.BasisConfigured:
+		f.meaning("The page %s. By the configuration, a commit is late after %s.", when, span(max(r.StillAfter, e.LateAfter)))
+	default:
+		f.meaning("The page %s. The usual wait is %s, so a commit is late after %s.", when, span(e.Usual), span(max(r.StillAfter, e.LateAfter)))
+	}
+}
+
+// explainUncommitted describes partitions without a committed offset.
 func (r *reporter) explainUncommitted(f *Group, who, where string) {
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
 	switch {
+	case f.Kind == KindStopped && f.Partitions[0].Owner == nil:
+		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited %s, and no member is assigned there", who, where, span(f.waited()))
+		f.meaning("The group reads other partitions of the topic. Its members may not have discovered these yet (metadata.max.age.ms).")
+		f.remedy("With auto.offset.reset=latest, the next rebalance skips these records. To keep them, stop the members and reset these partitions with --to-earliest.")
 	case f.Kind == KindStopped:
 		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited %s for its first commit", who, where, span(f.waited()))
 		f.meaning("The group commits on other partitions. Its member may be stuck on the first record here.")
@@ -191,8 +238,7 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	if r.explainCommitInside(f) == len(f.Partitions) {
 		return
 	}
-	usual, _ := f.view.CommitInterval.Get()
-	if limit := cadence.LateAfter(r.StillAfter, usual); f.waited() < limit {
+	if limit := max(r.StillAfter, f.topic.Expectation.LateAfter); f.waited() < limit {
 		f.meaning("This group counts as stopped after %s without a commit.", span(limit))
 		f.remedy("Run again with a longer --wait.")
 		return

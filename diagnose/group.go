@@ -73,7 +73,10 @@ type Group struct {
 	overtaken   bool // a committed offset is below the log start offset, not yet confirmed
 	uncommitted bool // the group uses read_uncommitted on this topic
 	view        *lag.GroupView
-	pace        float64
+	topic       *lag.GroupTopicView
+	// cause is the condition that the entry describes, or nil.
+	cause *condition.Condition
+	pace  float64
 }
 
 // GroupPartition holds a group's offsets on one partition.
@@ -118,14 +121,9 @@ func (r *reporter) groups() {
 		if !selected(r.Groups, g.Name) {
 			continue
 		}
-		for j := range g.Topics {
-			if t := &g.Topics[j]; selected(r.Topics, t.Topic) {
+		for t := range g.AllTopics {
+			if selected(r.Topics, t.Topic) {
 				r.addEntries(g, t, t.Partitions)
-				r.addEntries(g, t, t.Uncommitted)
-			}
-		}
-		for j := range g.UncommittedTopics {
-			if t := &g.UncommittedTopics[j]; selected(r.Topics, t.Topic) {
 				r.addEntries(g, t, t.Uncommitted)
 			}
 		}
@@ -141,19 +139,21 @@ func (r *reporter) groups() {
 
 // addEntries adds one entry for each kind among the rows of a group on a topic.
 func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView) {
-	byKind := make(map[Kind]*Group)
+	byKind, causes := make(map[Kind]*Group), r.causesOf(g, t)
 	for i := range rows {
 		row := &rows[i]
-		kind := r.kindOf(g, t, row)
+		kind := r.kindOf(g, t, row, causes[row])
 		if kind == "" {
 			continue
 		}
 		f := byKind[kind]
 		if f == nil {
 			f = newGroup(g, t.Topic, kind)
-			f.HeldBack = r.judged.Holds(conditionOf[kind], condition.Subject{Group: g.Name, Topic: t.Topic})
-			f.uncommitted = r.readsUncommitted(g.Name, t)
+			f.topic, f.uncommitted = t, r.readsUncommitted(g.Name, t)
 			byKind[kind] = f
+		}
+		if c := causes[row]; c != nil && Kind(c.Kind.Name) == kind {
+			f.cause, f.HeldBack = c, c.Holds()
 		}
 		r.addRow(f, t, row)
 	}
@@ -163,6 +163,25 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 			r.report.Groups = append(r.report.Groups, *f)
 		}
 	}
+}
+
+// causesOf returns the condition behind the state of each partition. These kinds have the names
+// of the states. A blocked group is one condition for all partitions with that state.
+func (r *reporter) causesOf(g *lag.GroupView, t *lag.GroupTopicView) map[*lag.GroupPartitionView]*condition.Condition {
+	causes, subject := make(map[*lag.GroupPartitionView]*condition.Condition), condition.Subject{Group: g.Name, Topic: t.Topic}
+	for _, kind := range []*condition.Kind{condition.Stopped, condition.Lost, condition.Ahead} {
+		if c := r.judged.Find(kind, subject); c != nil {
+			for _, row := range c.Rows {
+				causes[row] = c
+			}
+		}
+	}
+	for i := range t.Partitions {
+		if row := &t.Partitions[i]; row.State == lag.StateBlocked {
+			causes[row] = r.judged.Find(condition.Blocked, subject)
+		}
+	}
+	return causes
 }
 
 // newGroup returns an entry without partitions.
@@ -178,6 +197,8 @@ func (r *reporter) worthReporting(f *Group) bool {
 	switch {
 	case r.ofProducers():
 		return false // blocking transactions have their own entries
+	case f.Type == lag.ShareGroup && (f.Kind == KindConsuming || f.Kind == KindCaughtUp):
+		return false // its entry of KindShare has the coordinator's lag
 	case f.Kind == KindConsuming, f.Kind == KindCaughtUp, f.Kind == KindShare:
 		return len(r.Groups) > 0
 	case f.Kind == KindBlocked:
@@ -187,7 +208,7 @@ func (r *reporter) worthReporting(f *Group) bool {
 }
 
 // kindOf returns a row's state, or a remark that refines it; empty if unknown.
-func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView) Kind {
+func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, cause *condition.Condition) Kind {
 	p := r.partition(t.Topic, row.Partition)
 	if row.State == "" || p == nil {
 		return ""
@@ -195,17 +216,19 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 	behind, _ := row.LSOLag.Get()
 	late, _ := r.lagFor(g.Name, t, row).Get()
 	switch state := row.State; {
+	case t.Left && (row.HasUnread || state == lag.StateInactive):
+		return KindUnassigned
 	case state == lag.StateAhead, state == lag.StateLost, state == lag.StateBlocked:
 	case beyond(row, p), (state == lag.StateCaughtUp || state == lag.StateConsuming) && mayHaveLost(row):
 		return KindUndetermined // the classifier has yet to confirm it
-	case row.Unassigned && row.HasUnread:
-		return KindUnassigned
 	case state == lag.StateStopped && row.WaitingFor < r.StillAfter:
 		// Only a tracker with a shorter StillAfter than the report's gets here.
 		if r.Watch.pace(g.Name, t.Topic, row) > 0 {
 			return KindConsuming
 		}
 		return KindUndetermined
+	case state == lag.StateStopped && cause == nil: // its member works off a backlog elsewhere
+		return KindSlow
 	case state == lag.StateConsuming && late >= r.StillAfter+usualDelay(g, p):
 		return KindSlow
 	case state == lag.StateCaughtUp && behind > 0 && !p.Below && !g.CommitsLastRecord:
@@ -243,28 +266,28 @@ func (r *reporter) lagFor(group string, t *lag.GroupTopicView, row *lag.GroupPar
 	return row.LSOLagFor
 }
 
-// waiting lists the groups that have nothing to read because a partition is
-// held.
+// waiting lists the groups that have nothing to read because a partition is held.
 func (r *reporter) waiting(topic string, p *lag.PartitionView) []string {
-	var names []string
-	for i := range r.view.Groups {
-		g := &r.view.Groups[i]
-		if !selected(r.Groups, g.Name) {
-			continue
-		}
-		for j := range g.Topics {
-			t := &g.Topics[j]
-			if t.Topic != topic {
-				continue
-			}
-			at, found := slices.BinarySearchFunc(t.Partitions, p.Number,
-				func(row lag.GroupPartitionView, number int32) int { return int(row.Partition) - int(number) })
-			if found && t.Partitions[at].State == lag.StateBlocked {
-				names = append(names, g.Name)
+	if r.blocked == nil {
+		r.blocked = make(map[condition.Subject][]string)
+		for i := range r.view.Groups {
+			if g := &r.view.Groups[i]; selected(r.Groups, g.Name) {
+				r.indexBlocked(g)
 			}
 		}
 	}
-	return names
+	return r.blocked[condition.OfPartition(topic, p.Number)]
+}
+
+func (r *reporter) indexBlocked(g *lag.GroupView) {
+	for t := range g.AllTopics {
+		for i := range t.Partitions {
+			if row := &t.Partitions[i]; row.State == lag.StateBlocked {
+				partition := condition.OfPartition(t.Topic, row.Partition)
+				r.blocked[partition] = append(r.blocked[partition], g.Name)
+			}
+		}
+	}
 }
 
 // addRow adds a partition to an entry.

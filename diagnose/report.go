@@ -172,6 +172,8 @@ type reporter struct {
 	topics  map[string]*lag.TopicView
 	// named holds the groups already listed under a transaction.
 	named map[groupOn]bool
+	// blocked holds the blocked groups of each partition, once they were needed.
+	blocked map[condition.Subject][]string
 }
 
 // groupOn is a group on a topic.

@@ -19,14 +19,15 @@ type classifier struct {
 	result  *GroupView
 	tracked *groupTracker
 
-	idle            bool          // no members, and no commit for lateAfter
-	expected        bool          // recently seen running, and not ephemeral
+	rhythm  cadence.Rhythm // of all its topics
+	overall Expectation    // the most patient one
+
+	idle            bool          // no members, and no commit for overall.LateAfter
+	expected        bool          // seen running, and its records have not waited for expectedFor
 	ephemeral       bool          // by configuration
 	readUncommitted bool          // by configuration
-	configured      bool          // the commit interval is configured
 	unseenJob       bool          // it runs rarely by configuration, and has not run yet
-	lateAfter       time.Duration // how long the group may take to commit
-	expectedFor     time.Duration // how long it is expected to run after its last activity
+	expectedFor     time.Duration // how long its records may wait before it counts as abandoned
 
 	// The topic of the last call to partition.
 	topic        *Topic
@@ -36,6 +37,10 @@ type classifier struct {
 // runningAtLeast keeps a group running for long enough that a scrape sees a single commit.
 const runningAtLeast = 2 * time.Minute
 
+// rareJob is the declared commit interval above which a job may not have run since the
+// tracker started.
+const rareJob = 20 * time.Minute
+
 // classify records the group's committed offsets and fills in its states.
 func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	policy := &t.settings.Policy
@@ -44,69 +49,82 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		readUncommitted: t.settings.ReadUncommitted(g.Name), ephemeral: policy.Ephemeral(g.Name),
 	}
 	v.CommitsLastRecord, v.ReadUncommitted = t.skipped(g.Name) > 0, c.readUncommitted
-	c.recordCommits(v)
-	usual := policy.CommitInterval(g.Name)
-	if c.configured = usual > 0; !c.configured {
-		usual, _ = c.tracked.commitInterval()
-		usual = max(usual, c.tracked.runs.Usual())
-	}
-	c.lateAfter = cadence.LateAfter(t.settings.StillAfter, usual)
-	if policy.FixedStillAfter != nil && policy.FixedStillAfter(g.Name) {
-		c.lateAfter = t.settings.StillAfter
-	}
-	// A job that runs rarely is expected for ActiveFor after it became due.
-	c.expectedFor = policy.ActiveFor + c.lateAfter - t.settings.StillAfter
-	c.idle = g.Members == Known(0) && c.tracked.quiet >= c.lateAfter
-	c.expected = !c.ephemeral && s.Ended.Sub(c.tracked.active) < c.expectedFor
-	c.unseenJob = c.configured && usual > cadence.LongestCycle && c.tracked.active.IsZero() && !c.ephemeral
-	v.CommitInterval, v.QuietFor = positive(usual), c.tracked.quiet
-	v.Running, v.Expected = s.Ended.Sub(c.tracked.active) < max(c.lateAfter, runningAtLeast), c.expected
+	waited := c.recordCommits()
+	c.expect(v)
+	m, late := c.tracked, c.overall.LateAfter
+	v.Seen = !m.active.IsZero() && !c.ephemeral
+	// Only time with records to read counts, so a quiet weekend does not retire a group.
+	c.expectedFor = policy.ActiveFor + late - t.settings.StillAfter
+	c.expected = v.Seen && min(waited, s.Ended.Sub(m.active)) < c.expectedFor
+	c.idle = g.Members == Known(0) && m.quiet >= late
+	c.unseenJob = v.Rhythm.Declared && c.overall.Usual > rareJob && m.active.IsZero() && !c.ephemeral
+	v.QuietFor, v.Expected = m.quiet, c.expected
+	v.Running = s.Ended.Sub(m.active) < max(late, runningAtLeast)
 	v.Abandoned = c.idle && !c.expected && !c.unseenJob
-	v.setOwners(g)
+	if g.Members == Known(0) {
+		v.EmptyFor = s.Ended.Sub(m.emptied)
+	}
+	c.setOwners(v)
 	for i := range v.Topics {
 		c.classifyTopic(&v.Topics[i])
 	}
 	c.classifyUncommitted(v)
 }
 
-// recordCommits applies the sweep's committed offsets to the group's state.
-func (c *classifier) recordCommits(v *GroupView) {
-	m, at, settings := c.tracked, c.sample.Ended, &c.tracker.settings
-	moved, complete, skipped := false, true, c.tracker.skipped(v.Name)
-	usual, established := m.commitInterval()
-	var outageAfter time.Duration
-	if established {
-		outageAfter = cadence.LateAfter(settings.StillAfter, usual)
-	}
+// recordCommits applies the sweep's committed offsets to the group's state, and returns the
+// longest current wait.
+func (c *classifier) recordCommits() (waited time.Duration) {
+	m, at := c.tracked, c.sample.Ended
+	moved, complete := false, true
 	for i := range c.group.Commits {
-		for k, commit := range c.group.Commits[i].Partitions {
-			committed, known := commit.Offset.Get()
-			if !known {
-				complete = false
-				continue
-			}
-			tracked := &m.topics[i].partitions[k]
-			appeared := tracked.read == nil && !m.read.IsZero()
-			if tracked.read == nil && c.firstCommit(c.group.Commits[i].Topic, commit.Partition) {
-				tracked.cycled = true
-			}
-			moved = tracked.observe(committed+skipped, c.tracker.ended, settings, outageAfter) || appeared || moved
-		}
+		commits := &c.group.Commits[i]
+		moved = c.recordTopic(commits, m.topics[i]) || moved
+		complete = complete && !slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.known })
+		waited = max(waited, m.topics[i].longestWait)
 	}
 	if moved || c.group.Members.value > 0 {
 		m.active = at
 	}
 	if members, known := c.group.Members.Get(); known {
-		// The last commit of a member that leaves is seen together with its leaving.
-		m.selfAssigned = members == 0 && (m.selfAssigned || moved && m.empty)
-		m.empty = members == 0
+		m.observeMembers(members, moved, at)
 	}
-	if backlog, known := v.LSOLag().Get(); known {
-		m.runs.Observe(cadence.Activity{
-			At: at, Members: c.group.Members.value > 0, Committed: moved, Backlog: int64(backlog), Cycles: usual > 0,
-		}, settings.StillAfter)
+	m.endSweep(moved, complete, at, c.tracker.settings.Period)
+	return waited
+}
+
+// recordTopic applies the committed offsets of one topic, and reports whether any has moved.
+func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTracker) (moved bool) {
+	at, period, skipped := c.sample.Ended, c.tracker.settings.Period, c.tracker.skipped(c.group.Name)
+	var ended cadence.Wait // the longest wait that ends now
+	topic.longestWait = 0
+	for k, commit := range commits.Partitions {
+		m := &topic.partitions[k]
+		committed, known := commit.Offset.Get()
+		switch {
+		case !known:
+			continue
+		case m.read == nil:
+			moved = moved || !c.tracked.read.IsZero()
+			m.cycled = c.firstCommit(commits.Topic, commit.Partition)
+		case committed+skipped != m.committed:
+			moved, topic.left = true, false
+			if w := m.wait(at, period); w.Length > ended.Length {
+				ended = w
+			}
+		}
+		m.observe(committed+skipped, c.tracker.ended, period)
+		topic.longestWait = max(topic.longestWait, m.waited)
 	}
-	m.endSweep(moved, complete, at, settings.Period)
+	ended.Presence = c.tracked.presence(at.Add(-ended.Length))
+	topic.waits.Add(ended)
+	topic.waits.Advance(at, func(partition int32) int64 {
+		if m := topic.commit(partition); m != nil && m.unread {
+			return int64(m.committed)
+		}
+		return math.MaxInt64 // nothing is left to read
+	})
+	topic.rhythm = topic.waits.Rhythm()
+	return moved
 }
 
 // firstCommit reports whether a committed offset that is new to the tracker was made
@@ -141,7 +159,7 @@ func (c *classifier) classifyTopic(v *GroupTopicView) {
 
 // classifyRow fills in one row whose offsets are all known.
 func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView, p *PartitionView, m *commitTracker) {
-	s := c.inputs(topic.Topic, p, m, c.readUncommitted || topic.ReadUncommitted)
+	s := c.inputs(topic, p, m, c.readUncommitted || topic.ReadUncommitted)
 	s.ahead = row.Ahead.value > 0
 	position := s.position()
 	if s.found.whole && position < s.lastStable {
@@ -170,14 +188,17 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	row.Empty = uint32(min(max(0, next-max(row.Committed.value, s.logStart)), math.MaxUint32))
 	m.setUnread(!s.nothingReadable())
+	if topic.Left {
+		m.waited, m.cycled = 0, false // if the group returns, its wait begins then
+	}
 	row.HasUnread, row.WaitingFor = m.unread, m.waited
-	if age, known := row.LSOLagFor.Get(); known && c.configured {
-		s.works = s.works || age < c.lateAfter // no commit was seen yet, but none is due
+	if age, known := row.LSOLagFor.Get(); known && c.result.Rhythm.Declared {
+		s.works = s.works || age < c.overall.LateAfter // no commit was seen yet, but none is due
 		if c.unseenJob && m.waited >= c.tracker.settings.StillAfter {
 			// The job's period may be longer than this process has run. Its oldest unread
 			// record shows when it last ran.
 			row.WaitingFor = max(age, m.waited)
-			s.waited, s.expected = row.WaitingFor >= c.lateAfter, age < c.expectedFor
+			s.waited, s.expected = row.WaitingFor >= c.overall.LateAfter, age < c.expectedFor
 			s.idle = !s.expected
 			c.result.Expected = c.result.Expected || s.expected
 		}
@@ -185,8 +206,8 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	row.State, row.Waits, row.RecordSeen = s.state(), s.waits(), s.recordSeen()
 	row.LostNoRecords = s.committed < s.logStart && s.lostNoRecords
 	row.setBlocked(m, c.sample.Ended, p.StalledFor)
-	if !m.cycled || m.end == 0 {
-		m.left = row.LSOLag.value
+	if m.end == 0 {
+		m.endAtCommit = s.lastStable
 	}
 	m.end = s.lastStable
 	c.learnLastRecord(row, p, m)
@@ -206,14 +227,15 @@ func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, 
 }
 
 // inputs applies the sweep's fetches and returns the inputs of a group's state.
-func (c *classifier) inputs(topic string, p *PartitionView, m *commitTracker, readUncommitted bool) stateInputs {
+func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTracker, readUncommitted bool) stateInputs {
 	s := inputsAt(m.committed, p)
-	s.still, s.waited, s.works = m.watched >= c.lateAfter, m.waited >= c.lateAfter, m.works
+	s.still, s.waited = m.watched >= topic.Expectation.LateAfter, m.waited >= topic.Expectation.LateAfter
+	s.works, s.left = m.works, topic.Left
 	s.idle, s.expected, s.empty = c.idle, c.expected, c.group.Members == Known(0)
-	s.selfAssigned = !c.ephemeral && (c.group.ProtocolType == "" || c.tracked.selfAssigned)
+	s.selfAssigned = c.selfAssigned()
 	s.stalled, s.readUncommitted = p.Held(c.tracker.settings.Policy.HeldAfter), readUncommitted
 
-	read, tracked := c.partition(topic, p.Number)
+	read, tracked := c.partition(topic.Topic, p.Number)
 	fetched := m.fetched()
 	for i := range read.Fetches {
 		f, none := &read.Fetches[i], fetched.found(&s).committed == 0
@@ -231,6 +253,11 @@ func (c *classifier) inputs(topic string, p *PartitionView, m *commitTracker, re
 	}
 	s.lostNoRecords = m.fetched().emptyUntil >= s.logStart
 	return s
+}
+
+// selfAssigned reports whether the group runs without members, as Flink does.
+func (c *classifier) selfAssigned() bool {
+	return !c.ephemeral && (c.group.ProtocolType == "" || c.tracked.selfAssigned)
 }
 
 // partition returns a partition of the sample and its state.
@@ -255,30 +282,42 @@ func (c *classifier) history(m *partitionTracker, read *Partition, position Offs
 	return m.history
 }
 
-// setOwners sets the assigned member of each partition with a committed offset.
-func (g *GroupView) setOwners(of *Group) {
-	assignment, known := of.Assignment.Get()
-	if !known || !of.assigns() {
-		return
-	}
+// setOwners sets the assigned member of each partition with a committed offset, and decides
+// which topics the group has left. Only an assignment of other topics shows that. The decision
+// stands while the group has no members, rebalances or is assigned nothing at all.
+func (c *classifier) setOwners(g *GroupView) {
+	assignment, known := c.group.Assignment.Get()
+	known = known && c.group.assigns()
 	for i := range g.Topics {
-		var assigned []AssignedPartition
-		at, found := slices.BinarySearchFunc(assignment, g.Topics[i].Topic,
-			func(a TopicAssignment, name string) int { return strings.Compare(a.Topic, name) })
-		if found {
-			assigned = assignment[at].Partitions
+		t, tracked := &g.Topics[i], c.tracked.commitsOn(g.Topics[i].Topic)
+		assigned := assignedOn(assignment, t.Topic)
+		if known && (len(assignment) > 0 || c.group.AssignedElsewhere) {
+			tracked.left = len(assigned) == 0
 		}
-		for k := range g.Topics[i].Partitions {
-			row := &g.Topics[i].Partitions[k]
-			at, found := slices.BinarySearchFunc(assigned, row.Partition,
-				func(a AssignedPartition, number int32) int { return int(a.Partition) - int(number) })
-			switch {
-			case !found:
-				row.Unassigned = len(g.MemberList) > 0
-			case assigned[at].Member >= 0:
-				row.Owner = &g.MemberList[assigned[at].Member]
-			}
+		t.Left = tracked.left
+		for k := 0; known && k < len(t.Partitions); k++ {
+			t.Partitions[k].setOwner(assigned, g.MemberList)
 		}
+	}
+}
+
+// assignedOn returns the assigned partitions of a topic.
+func assignedOn(assignment []TopicAssignment, topic string) []AssignedPartition {
+	at, found := slices.BinarySearchFunc(assignment, topic, func(a TopicAssignment, name string) int { return strings.Compare(a.Topic, name) })
+	if !found {
+		return nil
+	}
+	return assignment[at].Partitions
+}
+
+// setOwner sets Owner or Unassigned. A partition that moves between members has neither.
+func (r *GroupPartitionView) setOwner(assigned []AssignedPartition, members []Member) {
+	at, found := slices.BinarySearchFunc(assigned, r.Partition, func(a AssignedPartition, number int32) int { return int(a.Partition) - int(number) })
+	switch {
+	case !found:
+		r.Unassigned = len(members) > 0
+	case assigned[at].Member >= 0 && assigned[at].Member < len(members):
+		r.Owner = &members[assigned[at].Member]
 	}
 }
 

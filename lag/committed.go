@@ -1,7 +1,6 @@
 package lag
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -19,18 +18,20 @@ const groupRetention = time.Hour
 
 // groupTracker is the state of one group.
 type groupTracker struct {
-	read   time.Time             // when its offsets were last read
-	quiet  time.Duration         // how long all its offsets were observed unchanged
-	topics []topicCommitsTracker // by name
+	read   time.Time              // when its offsets were last read
+	quiet  time.Duration          // how long all its offsets were observed unchanged
+	topics []*topicCommitsTracker // by name
 
-	active       time.Time // when it last had a member or committed
-	empty        bool      // it had no members when it was last described
-	selfAssigned bool      // it commits without members
-	lastRecord   bool      // it was seen to commit its last record's offset instead of the next
-	runs         cadence.Runs
+	active       time.Time     // when it last had a member or committed
+	emptyAt      time.Time     // when it was last described without members
+	joined       time.Time     // since when it has members; zero while it has none
+	emptied      time.Time     // since when it has none
+	served       time.Duration // its longest time with members
+	selfAssigned bool          // it commits without members
+	lastRecord   bool          // it was seen to commit its last record's offset instead of the next
 
 	pending     map[topicPartition]pendingTracker // nil while there is none
-	uncommitted map[topicPartition]*commitTracker // assigned partitions without a committed offset
+	uncommitted map[topicPartition]*commitTracker // partitions without a committed offset
 }
 
 // topicPartition names a partition.
@@ -47,6 +48,11 @@ type topicCommitsTracker struct {
 
 	// uncommitted is when a committed offset was last seen above the LSO, or zero.
 	uncommitted time.Time
+	left        bool // when the group last had an assignment, that lacked this topic
+
+	waits       cadence.Waits
+	rhythm      cadence.Rhythm // of waits, as of the last sweep
+	longestWait time.Duration  // of the partitions, as of the last sweep
 }
 
 // commitTracker is the state of one committed offset. A cluster can have millions, so what
@@ -58,16 +64,14 @@ type commitTracker struct {
 	waited    time.Duration // the last part of watched in which there was something to read
 	blocked   *time.Time    // since when the group is blocked here; nil if it is not
 	fetches   *fetched      // nil before the first Fetch
-	// end is the LSO of the previous sweep. left is how much the last commit left unread.
-	end          Offset
-	left         Count
-	partition    int32
-	interval     cadence.Cycles
-	unread       bool // the previous sweep saw something to read
-	cycled       bool // the start of the current cycle was seen
-	works        bool // it was seen to move, or with nothing to read
-	oneLeft      bool // it is stopped with exactly one record to read
-	oneLeftAgain bool // so it was before its last commit, and it has not caught up since
+	// end is the LSO of the previous sweep, and endAtCommit the LSO before the last commit.
+	end, endAtCommit Offset
+	partition        int32
+	unread           bool // the previous sweep saw something to read
+	cycled           bool // the start of the current cycle was seen
+	works            bool // it was seen to move, or with nothing to read
+	oneLeft          bool // it is stopped with exactly one record to read
+	oneLeftAgain     bool // so it was before its last commit, and it has not caught up since
 }
 
 // fetched is what fetches have found after a committed offset.
@@ -88,90 +92,36 @@ func (m *commitTracker) fetched() fetched {
 }
 
 // observe applies the committed offset that a sweep read. Only observed time counts: a
-// gap of more than three periods does not. A wait of outageAfter is not learned, unless
-// that is 0. It modifies nothing that a copy of m shares.
-func (m *commitTracker) observe(committed Offset, at *time.Time, s *Settings, outageAfter time.Duration) (moved bool) {
+// gap of more than three periods does not. It modifies nothing that a copy of m shares.
+func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Duration) {
 	switch {
 	case m.read == nil:
 	case committed != m.committed:
-		left, progress := Count(max(0, m.end-committed)), Count(max(0, committed-m.committed))
-		// A tenth of the progress and one marker are noise.
-		grew := left > m.left+progress/10+1
-		if m.cycled && (outageAfter == 0 || m.waited < outageAfter) {
-			m.learn(observedTime(*m.read, *at, s.Period), grew, s.StillAfter)
-		}
-		// A commit that reads almost nothing does not make a grown backlog normal. A crash
-		// loop would otherwise be learned between two bursts of input.
-		if !grew || progress >= left/10 {
-			m.left = left
-		}
-		m.oneLeft, m.oneLeftAgain = false, m.oneLeft
-		moved, m.works, m.cycled = true, true, true
+		m.oneLeftAgain = m.oneLeft
+		m.oneLeft = false
+		m.works, m.cycled = true, true
 		m.watched, m.waited = 0, 0
+		m.endAtCommit = m.end
 		if f := m.fetches; f != nil && (f.emptyUntil != 0 || f.readableFrom != 0) {
 			m.fetches = &fetched{fetchTracker: f.fetchTracker}
 		}
 	default:
-		elapsed := observedTime(*m.read, *at, s.Period)
+		elapsed := observedTime(*m.read, *at, period)
 		m.watched += elapsed
 		if m.unread {
 			m.waited += elapsed
 		}
 	}
 	m.committed, m.read = committed, at
-	return moved
-}
-
-// learn records the commit cycle that ends now, unless it is no evidence of a healthy
-// rhythm. grew means that it left a larger backlog than the previous one.
-func (m *commitTracker) learn(elapsed time.Duration, grew bool, prompt time.Duration) {
-	cycle := m.cycle(prompt)
-	if grew && cadence.LateAfter(prompt, cycle+elapsed) > prompt {
-		return // it would excuse a consumer that does not keep up
-	}
-	// After a long idle time, a short wait says little: the record may have come just
-	// before a rare commit. It must not become the only sample.
-	if m.interval.Count() <= 1 && m.watched >= cadence.LongestCycle && m.waited < 5*prompt {
-		return
-	}
-	if m.interval.Count() == 0 {
-		// It kept a record waiting, after an idle time that may be part of the cycle.
-		m.interval.ShortStart = cycle > 0 && m.watched-cycle >= prompt
-	}
-	m.interval.Learn(cycle + elapsed)
-}
-
-// cycle returns the length of the commit cycle that ends now. A consumer that
-// commits promptly after a rare record is not slow, so its idle time does not count.
-func (m *commitTracker) cycle(prompt time.Duration) time.Duration {
-	if m.waited >= prompt && m.watched < cadence.LongestCycle {
-		return m.watched
-	}
-	return m.waited
 }
 
 // setUnread records whether there is something to read.
 func (m *commitTracker) setUnread(unread bool) {
 	m.unread = unread
 	if !unread {
-		m.works, m.waited, m.oneLeftAgain = true, 0, false
+		m.works, m.cycled = true, true
+		m.waited, m.oneLeftAgain = 0, false
 	}
-}
-
-// commitInterval returns the usual commit interval of the group's slowest partition,
-// or 0. A single cycle may be an outage, so it counts only while no partition has more.
-func (m *groupTracker) commitInterval() (usual time.Duration, established bool) {
-	var confirmed, first time.Duration
-	for i := range m.topics {
-		for j := range m.topics[i].partitions {
-			if c := &m.topics[i].partitions[j].interval; c.Count() > 1 {
-				confirmed, established = max(confirmed, c.Usual()), established || c.Established()
-			} else {
-				first = max(first, c.Usual())
-			}
-		}
-	}
-	return cmp.Or(confirmed, first), established
 }
 
 // skipped returns how many offsets after its committed one a group has processed.
@@ -198,18 +148,16 @@ func (t *Tracker) trackGroup(g *Group) *groupTracker {
 		m = &groupTracker{}
 		t.groups[g.Name] = m
 	}
-	topics := make([]topicCommitsTracker, 0, len(g.Commits))
+	topics := make([]*topicCommitsTracker, 0, len(g.Commits))
 	for i := range g.Commits {
 		c := &g.Commits[i]
-		var now topicCommitsTracker
-		if before := m.commitsOn(c.Topic); before != nil {
-			now = *before
-		} else {
-			now.topic = c.Topic
+		now := m.commitsOn(c.Topic)
+		if now == nil {
+			now = &topicCommitsTracker{topic: c.Topic}
 		}
 		if topic := t.topics[c.Topic]; topic != nil {
 			if recreated(now.id, topic.id) {
-				now = topicCommitsTracker{topic: c.Topic}
+				now = &topicCommitsTracker{topic: c.Topic}
 			}
 			if topic.id != (TopicID{}) {
 				now.id = topic.id
@@ -225,11 +173,11 @@ func (t *Tracker) trackGroup(g *Group) *groupTracker {
 // commitsOn returns the group's state on a topic, or nil.
 func (m *groupTracker) commitsOn(topic string) *topicCommitsTracker {
 	i, found := slices.BinarySearchFunc(m.topics, topic,
-		func(m topicCommitsTracker, name string) int { return strings.Compare(m.topic, name) })
+		func(m *topicCommitsTracker, name string) int { return strings.Compare(m.topic, name) })
 	if !found {
 		return nil
 	}
-	return &m.topics[i]
+	return m.topics[i]
 }
 
 // align makes m.partitions match commits, keeping existing entries.
@@ -270,6 +218,24 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 		m.quiet += observedTime(m.read, at, period)
 	}
 	m.read = at
+}
+
+// observeMembers applies the number of members. moved means that some offset changed.
+func (m *groupTracker) observeMembers(members int, moved bool, at time.Time) {
+	// The last commit of a member that leaves is seen together with its leaving.
+	wasEmpty := !m.emptyAt.IsZero() && m.joined.IsZero()
+	m.selfAssigned = members == 0 && (m.selfAssigned || moved && wasEmpty)
+	switch {
+	case members == 0 && !wasEmpty:
+		m.emptyAt, m.emptied = at, at
+		m.joined = time.Time{}
+	case members == 0:
+		m.emptyAt = at
+	case m.joined.IsZero():
+		m.joined = at
+	default:
+		m.served = max(m.served, at.Sub(m.joined))
+	}
 }
 
 // forgetGroups drops the groups that were not read for groupRetention.

@@ -28,6 +28,7 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, memory *blocks[G
 		Coordinator: g.Coordinator, State: g.State, Members: g.Members, MemberList: g.MemberList,
 	}
 	v.setShares(g)
+	g = g.positions(s)
 	if !g.CommitsRead {
 		return v
 	}
@@ -52,18 +53,13 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, memory *blocks[G
 		v.Uncommitted = Known(tally.uncommitted)
 	}
 	t.classify(view, s, g, &v)
+	if g.Shares.known { // nothing that describes committed offsets applies
+		v.ShareTopics, v.Topics = v.Topics, nil
+		v.Uncommitted, v.Orphans = Optional[Count]{}, Optional[Count]{}
+		return v
+	}
 	t.observePending(view, s, g, &v)
 	return v
-}
-
-// setShares copies a share group's offsets.
-func (g *GroupView) setShares(of *Group) {
-	shares, _ := of.Shares.Get()
-	for i := range shares {
-		for _, p := range shares[i].Partitions {
-			g.Shares = append(g.Shares, ShareView{shares[i].Topic, p})
-		}
-	}
 }
 
 // topic returns a topic of the view being built, or nil.

@@ -12,7 +12,7 @@ const (
 	StateAhead GroupState = "ahead"
 	// StateLost: the committed offset is below the log start offset and does not move.
 	StateLost GroupState = "lost"
-	// StateInactive: the group has no members, does not commit and is not expected to.
+	// StateInactive: the group has left the topic, or has no members and is not expected to run.
 	StateInactive GroupState = "inactive"
 	// StateBlocked: the group has read everything up to a stalled LSO.
 	StateBlocked GroupState = "blocked"
@@ -49,6 +49,7 @@ type stateInputs struct {
 	stalled bool // a transaction holds the partition for longer than normal
 
 	empty           bool // the group has no members
+	left            bool // the group has left the topic
 	idle            bool // the group has no members and does not commit
 	expected        bool // the group should be running
 	selfAssigned    bool // the group runs without members, as Flink does
@@ -91,13 +92,15 @@ func (s *stateInputs) recordSeen() bool {
 // so the result does not depend on the age of this process.
 func (s *stateInputs) waits() bool {
 	running := !s.empty && !s.idle || s.selfAssigned
-	return running && !s.readUncommitted && s.lastStable < s.highWatermark && s.nothingReadable()
+	return running && !s.left && !s.readUncommitted && s.lastStable < s.highWatermark && s.nothingReadable()
 }
 
 // state returns the first state that applies.
 func (s *stateInputs) state() GroupState {
 	nothing := s.nothingReadable()
 	switch {
+	case s.left && (!nothing || s.ahead || s.committed < s.logStart || s.stalled):
+		return StateInactive
 	case s.ahead:
 		return StateAhead
 	case s.committed < s.logStart && s.still && !s.lostNoRecords:

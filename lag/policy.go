@@ -34,8 +34,12 @@ type Policy struct {
 	// record instead of the next one. Default: only groups that were seen to.
 	CommitsLastRecord func(group string) bool
 
-	// ActiveFor is how long a group is expected to run after it last had a member
-	// or committed. Default: 24 hours.
+	// ReadsPartially reports whether a group without members reads only some partitions of
+	// its topics on purpose. It may be nil.
+	ReadsPartially func(group string) bool
+
+	// ActiveFor is how long records may wait for a group without members before it counts as
+	// abandoned. Default: 24 hours.
 	ActiveFor time.Duration
 
 	// HeldAfter replaces Settings.StalledAfter as the time after which a

@@ -9,11 +9,17 @@ type Retention struct {
 	// on the topic is missing.
 	Read, Denied bool
 
-	// Deletes means that cleanup.policy includes "delete". Tiered is remote.storage.enable.
+	// Deletes means that cleanup.policy includes "delete". Tiered is remote.storage.enable,
+	// or redpanda.remote.write.
 	Deletes, Tiered bool
 	// Time is retention.ms, and Bytes is retention.bytes. Each is unknown without a limit.
 	Time  Optional[time.Duration]
 	Bytes Optional[int64]
+	// Tombstones is delete.retention.ms. It is known if cleanup.policy includes "compact".
+	Tombstones Optional[time.Duration]
+	// Offsets is the broker's offsets.retention.minutes. It is unknown without the
+	// DescribeConfigs ACL on the cluster.
+	Offsets Optional[time.Duration]
 
 	// Stamps holds timestamp lookups around the groups' next records, by partition.
 	Stamps map[int32][]Stamp

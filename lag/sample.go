@@ -128,6 +128,8 @@ type Group struct {
 	// was described, except for a rebalancing classic group. It is known and empty if the
 	// group's protocol does not assign partitions.
 	Assignment Optional[[]TopicAssignment]
+	// AssignedElsewhere means that the group is assigned topics that are not monitored.
+	AssignedElsewhere bool
 
 	// CommitsRead reports whether the group's committed offsets were read.
 	CommitsRead bool

@@ -201,20 +201,27 @@ type GroupView struct {
 
 	// Topics holds the topics with committed offsets, sorted by name.
 	Topics []GroupTopicView
-	// UncommittedTopics holds the assigned topics that have records and no committed
-	// offset, by name. Only their Topic, State and Uncommitted are set.
+	// UncommittedTopics holds the assigned topics without a committed offset, by name. Only
+	// their Topic, State, Expectation and Uncommitted are set.
 	UncommittedTopics []GroupTopicView
+	// ShareTopics is Topics for a share group, with start offsets as committed offsets.
+	ShareTopics []GroupTopicView
 
-	// CommitInterval is the configured or learned time between two commits.
+	// CommitInterval is the configured time between two commits, or the group's longest usual
+	// wait for one.
 	CommitInterval Optional[time.Duration]
+	Rhythm         Rhythm
 	// QuietFor is how long all committed offsets have been observed unchanged.
 	QuietFor time.Duration
+	// EmptyFor is how long the group has been observed without members.
+	EmptyFor time.Duration
 	// Abandoned means that the group has no members, does not commit and is not
 	// expected to run.
 	Abandoned bool
 	// Running means that the group has members, or that its next commit is not due yet.
-	// Expected means that it was running within Policy.ActiveFor and is not ephemeral.
-	Running, Expected bool
+	// Seen means that the tracker has seen it running and that it is not ephemeral. Expected
+	// adds that its records have not waited for Policy.ActiveFor since.
+	Running, Seen, Expected bool
 	// CommitsLastRecord means that the group commits the offset of its last processed
 	// record, by configuration or by evidence. Its states and time lags start after that
 	// record. Its lags in offsets include it.
@@ -250,8 +257,8 @@ type GroupTopicView struct {
 	Topic      string
 	Partitions []GroupPartitionView // those with a committed offset, by number
 
-	// Uncommitted holds the assigned partitions that have records and no committed
-	// offset, by number. They have a state but no lag.
+	// Uncommitted holds the partitions that have records and no committed offset, by number,
+	// if the group should read them. They have a state but no lag.
 	Uncommitted []GroupPartitionView
 
 	// LSOLag and HWMLag are the sums over Partitions. Each is known only when
@@ -265,6 +272,11 @@ type GroupTopicView struct {
 	// State is the partition state with the highest precedence. It is empty if an unknown
 	// partition might take precedence.
 	State GroupState
+
+	// Expectation is how long its records may wait for a commit.
+	Expectation Expectation
+	// Left means that the group has changed its subscription and no longer reads the topic.
+	Left bool
 
 	// ReadUncommitted means that a committed offset was above the LSO within the last
 	// day, which indicates a read_uncommitted consumer.

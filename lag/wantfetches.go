@@ -65,8 +65,7 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	var m commitTracker
 	if u.commit != nil {
 		m = *u.commit
-		m.cycled = false // the copy need not learn the cycle, which is slow
-		m.observe(u.committed, &sample.Ended, &t.settings, 0)
+		m.observe(u.committed, &sample.Ended, t.settings.Period)
 	}
 	fetched := m.fetched()
 	waiting := m.waited >= t.settings.StillAfter || t.settings.Policy.FetchEarly && m.waited > 0
@@ -89,7 +88,7 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	return c, true
 }
 
-// eachUncommitted calls f for each assigned partition without a committed offset on
+// eachUncommitted calls f for each partition without a committed offset on
 // which records have arrived.
 func (t *Tracker) eachUncommitted(s *Sample, f func(*unread)) {
 	for i := range s.Groups {

@@ -95,7 +95,7 @@ func (t *Tracker) eachUnread(s *Sample, f func(*unread)) {
 	for _, live := range []bool{true, false} {
 		u := &unread{live: live}
 		for i := range s.Groups {
-			if g := &s.Groups[i]; g.CommitsRead && t.live(g, s.Ended) == live {
+			if g := s.Groups[i].positions(s); g.CommitsRead && t.live(g, s.Ended) == live {
 				for j := range g.Commits {
 					t.eachUnreadOn(s, g, &g.Commits[j], u, f)
 				}

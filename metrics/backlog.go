@@ -34,26 +34,34 @@ var wholeTopic = newLabel("partition", "")
 // of the partitions, so it yields each one.
 func (o *objects) backlogs(yield func(labelled[backlog]) bool) {
 	var labels []*label
-	next := o.groupTopics // in the order of the groups
+	// of yields the backlog on some partitions.
+	of := func(l labelled[*lag.GroupTopicView], rows []lag.GroupPartitionView, partition *label, retired bool, total condition.Backlog) bool {
+		b := backlog{condition.Backlog{Offsets: lag.Known[lag.Count](0), Age: lag.Known[time.Duration](0)}, total}
+		if !retired {
+			b.unread = condition.BacklogOf(l.object, rows)
+		}
+		labels = append(append(labels[:0], l.labels...), partition)
+		sortPairs(labels)
+		return yield(labelled[backlog]{b, labels})
+	}
+	committed, shared := o.groupTopics, o.shareTopics // in the order of the groups
 	for _, g := range o.groups {
-		topics, retired := next[:len(g.object.Topics)], o.conditions.Retired[g.object.Name]
-		next = next[len(topics):]
+		topics := committed[:len(g.object.Topics)]
+		if len(g.object.ShareTopics) > 0 {
+			topics = shared[:len(g.object.ShareTopics)]
+		}
+		committed, shared = committed[len(g.object.Topics):], shared[len(g.object.ShareTopics):]
+		retired := o.conditions.Retired[g.object.Name]
 		for _, l := range topics {
-			t := l.object
-			of := func(rows []lag.GroupPartitionView, partition *label, total condition.Backlog) bool {
-				b := backlog{condition.Backlog{Offsets: lag.Known[lag.Count](0), Age: lag.Known[time.Duration](0)}, total}
-				if !retired {
-					b.unread = condition.BacklogOf(t, rows)
-				}
-				labels = append(append(labels[:0], l.labels...), partition)
-				sortPairs(labels)
-				return yield(labelled[backlog]{b, labels})
+			t, total := l.object, condition.Backlog{}
+			if len(g.object.Topics) > 0 { // a share group has no totals
+				total = condition.Backlog{Offsets: t.LSOLag, Age: t.LSOLagFor}
 			}
-			if !o.scoped && !of(t.Partitions, wholeTopic, condition.Backlog{Offsets: t.LSOLag, Age: t.LSOLagFor}) {
+			if !o.scoped && !of(l, t.Partitions, wholeTopic, retired, total) {
 				return
 			}
 			for i := 0; o.scoped && i < len(t.Partitions); i++ {
-				if !of(t.Partitions[i:i+1], o.partition(t.Partitions[i].Partition), condition.Backlog{}) {
+				if !of(l, t.Partitions[i:i+1], o.partition(t.Partitions[i].Partition), retired, condition.Backlog{}) {
 					return
 				}
 			}

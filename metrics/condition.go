@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"cmp"
 	"encoding/base64"
 	"maps"
 	"slices"
@@ -32,12 +33,21 @@ func ofGroupsThat(m Metric, test func(*lag.GroupView) bool) source {
 	}, groupLabels...)
 }
 
+// byGroupTopic emits a duration for each group and topic, in order.
+func byGroupTopic(values map[condition.Subject]time.Duration, add emit) {
+	for _, subject := range slices.SortedFunc(maps.Keys(values), func(a, b condition.Subject) int {
+		return cmp.Or(strings.Compare(a.Group, b.Group), strings.Compare(a.Topic, b.Topic))
+	}) {
+		add(values[subject].Seconds(), subject.Group, subject.Topic)
+	}
+}
+
 // conditionSources are the metrics that the alert rules read.
 var conditionSources = []source{
 	ofConditions(Metric{
 		Name: "kafka_condition_seconds", Unit: "seconds, as of the sweep",
 		Meaning: "How long something has been wrong with a partition, group, application or broker. The label condition says what. Labels that do not apply are empty.",
-		Sparse:  "while the condition holds, for an ordinary transaction only after 90s, and as 0 for five minutes after aborting, fencing or not_recovered",
+		Sparse:  "while the condition holds, for an ordinary transaction only after 90s, and as 0 for five minutes after aborting or fencing",
 	}, func(o *objects, add emit) {
 		for _, c := range o.exported {
 			shown, deadline, topicID := *c, "", ""
@@ -83,12 +93,19 @@ var conditionSources = []source{
 		Meaning: "Value of kafka_group_unread_seconds that the cadence of the group and its producers explains. The default objective does not apply below it.",
 		Sparse:  "if one of these cycles is longer than a minute",
 	}, func(o *objects, add emit) {
-		for _, subject := range slices.SortedFunc(maps.Keys(o.conditions.UsualLags), func(a, b condition.Subject) int {
-			return strings.Compare(a.Group+"\x00"+a.Topic, b.Group+"\x00"+b.Topic)
-		}) {
-			add(o.conditions.UsualLags[subject].Seconds(), subject.Group, subject.Topic)
-		}
+		byGroupTopic(o.conditions.UsualLags, add)
 	}, groupTopicLabels...)),
+
+	ofConditions(Metric{
+		Name: "kafka_group_provisional_allowance_seconds", Unit: "seconds", Collector: "groups",
+		Meaning: "Further time that a stopped group gets, because this exporter has not seen it working. The rules ignore it if an earlier exporter has.",
+		Sparse:  "in that case",
+	}, func(o *objects, add emit) { byGroupTopic(o.conditions.Provisional, add) }, groupTopicLabels...),
+
+	ofGroupsThat(Metric{
+		Name:    "kafka_group_cadence_known",
+		Meaning: "Always 1. This exporter has seen the group working for about ten minutes, and knows its usual wait.",
+	}, func(g *lag.GroupView) bool { return g.Rhythm.Established }),
 
 	ofGroupsThat(Metric{
 		Name:    "kafka_group_running",
@@ -97,7 +114,7 @@ var conditionSources = []source{
 
 	ofGroupsThat(Metric{
 		Name:    "kafka_group_dormant",
-		Meaning: "Always 1. The group has no members, and this exporter has not seen it run within alerts.group_seen.",
+		Meaning: "Always 1. The group has no members, and this exporter has not seen it run, or its records have waited for alerts.group_seen.",
 	}, condition.Dormant),
 }
 

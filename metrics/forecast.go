@@ -5,7 +5,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
-	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 )
 
 // ofForecast declares a metric of each group that is behind on a topic. A scoped exporter
@@ -31,18 +31,18 @@ func (o *objects) atRisk(f *forecast.Forecast) bool {
 var forecastSources = []source{
 	ofForecast(Metric{
 		Name: "kafka_group_skipped_offsets_total", Type: Counter, Unit: "offsets",
-		Meaning: "Offsets that the group passed without reading them. The reason deleted is an upper bound. The reason reset counts records that still existed when the group jumped to the end.",
+		Meaning: "Offsets that the group passed without reading them. The reason deleted is an upper bound. The reason reset counts records that still existed when the group may have jumped to the end.",
 		Sparse:  "after a skip, and as 0 while retention is near",
 	}, func(o *objects, f *forecast.Forecast, add emit) {
 		if f.Deleted > 0 || o.atRisk(f) {
-			add(float64(f.Deleted), string(forecast.Deleted))
-			add(float64(f.Reset), string(forecast.Reset))
+			add(float64(f.Deleted), string(history.Deleted))
+			add(float64(f.Reset), string(history.Reset))
 		}
 	}, "reason"),
 
 	ofForecast(Metric{
 		Name: "kafka_group_topic_retention_headroom_seconds", Type: Gauge, Unit: "seconds, as of the sweep",
-		Meaning: "Lower bound of the time until retention.ms deletes a record that the group has not read, by record timestamps. 0 if that can happen now.",
+		Meaning: "Lower bound of the time until the group can lose an unread record: by retention.ms, by delete.retention.ms on a compacted topic, or by the expiry of its offsets while it has no members. 0 if that can happen now.",
 		Sparse:  "while the group is a minute behind, stopped or blocked; with granularity compact, only in those two states, while falling behind, or after half the retention",
 	}, func(o *objects, f *forecast.Forecast, add emit) {
 		if !o.compact || f.Waiting || len(f.Notable) > 0 {
@@ -58,20 +58,18 @@ var forecastSources = []source{
 
 	ofForecast(Metric{
 		Name: "kafka_group_topic_catch_up_seconds", Type: Gauge, Unit: "seconds, as of the sweep",
-		Meaning: "Time until the group has caught up on its slowest partition, at the current rates.",
-		Sparse:  "while the backlog shrinks on every partition that is behind",
+		Meaning: "Time until the group has caught up on the partitions of its slowest member, at the current rates.",
+		Sparse:  "while the backlog of every member that is behind shrinks",
 	}, func(_ *objects, f *forecast.Forecast, add emit) { seconds(f.CatchUp, add) }),
 
 	atLevel(perTopic, declare(Metric{
 		Name: "kafka_group_topic_backlog", Type: Gauge, Unit: "offsets", Section: 5, Collector: "groups",
-		Meaning: "Work that more replicas could do, for autoscalers. Records behind an open transaction and known markers count 0. A partition with records and no committed offset counts 1. Absent if any partition is unknown.",
+		Meaning: "Work that more replicas could do, for autoscalers. Records behind an open transaction and known markers count 0. A partition without a committed offset counts 1, and a topic that the group has left 0. Absent if any partition is unknown.",
 	}, nil, groupTopicLabels, func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} }, func(o *objects, add emit) {
 		for _, l := range o.groups {
-			for _, topics := range [][]lag.GroupTopicView{l.object.Topics, l.object.UncommittedTopics} {
-				for i := range topics {
-					if backlog, known := forecast.Backlog(o.views[0].object, l.object, &topics[i]).Get(); known {
-						add(float64(backlog), l.object.Name, topics[i].Topic)
-					}
+			for t := range l.object.AllTopics {
+				if backlog, known := forecast.Backlog(o.views[0].object, l.object, t).Get(); known {
+					add(float64(backlog), l.object.Name, t.Topic)
 				}
 			}
 		}

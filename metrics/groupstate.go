@@ -16,7 +16,7 @@ var groupStateSources = []source{
 		Meaning: "Always 1. State of the group on the topic: the first of its partitions' states in the order ahead, lost, blocked, stopped, undetermined, consuming, caught_up, inactive. No sample while a partition is unknown and no other shows a problem.",
 	}, groupTopicLabels, []string{"state"},
 		func(o *objects) []labelled[*lag.GroupTopicView] {
-			return slices.Concat(o.groupTopics, o.uncommittedTopics)
+			return slices.Concat(o.groupTopics, o.uncommittedTopics, o.shareTopics)
 		},
 		func(t *lag.GroupTopicView, add emit) {
 			if t.State != "" {
@@ -34,7 +34,7 @@ var groupStateSources = []source{
 
 	ofGroup(Metric{
 		Name: "kafka_group_commit_interval_seconds", Type: Gauge, Unit: "seconds", Section: 5,
-		Meaning: "Usual time between two commits of the group while it has records to read: learned, or set by groups.commit_intervals. A learned value is not below the sweep interval.",
+		Meaning: "Usual wait of a record for the group's commit, on its slowest topic: learned, or set by groups.commit_intervals. A learned value is not below the sweep interval.",
 		Sparse:  "once a whole commit cycle was observed, or if it is configured",
 	}, func(g *lag.GroupView, add emit) { seconds(g.CommitInterval, add) }),
 
@@ -70,6 +70,11 @@ func (o *objects) setGroupStates(sidecar bool) {
 		for i := range g.Topics {
 			o.addPartitionStates(g, &g.Topics[i], g.Topics[i].Partitions, sidecar)
 			o.addPartitionStates(g, &g.Topics[i], g.Topics[i].Uncommitted, sidecar)
+		}
+		for i := range g.ShareTopics {
+			t := &g.ShareTopics[i]
+			o.shareTopics = append(o.shareTopics, labelled[*lag.GroupTopicView]{t, o.labels(o.pair("group", g.Name), o.pair("topic", t.Topic))})
+			o.addPartitionStates(g, t, t.Partitions, sidecar)
 		}
 		for i := range g.UncommittedTopics {
 			t := &g.UncommittedTopics[i]

@@ -32,6 +32,7 @@ type objects struct {
 	shares       []labelled[*lag.ShareView]
 
 	uncommittedTopics  []labelled[*lag.GroupTopicView]
+	shareTopics        []labelled[*lag.GroupTopicView]
 	statedRows         []rowRun // the partitions whose state is shown
 	partitionIntervals []labelled[time.Duration]
 

@@ -52,6 +52,9 @@ func collectorOptions(c config.Config) collector.Options {
 	if re := c.GroupStates.CommitsLastRecord; re != nil {
 		options.Policy.CommitsLastRecord = re.MatchString
 	}
+	if re := c.GroupStates.ReadsPartially; re != nil {
+		options.Policy.ReadsPartially = re.MatchString
+	}
 	if re := c.GroupStates.ReadUncommitted; re != nil {
 		options.ReadUncommitted = re.MatchString
 	}
@@ -104,8 +107,8 @@ func matcher(f config.Filter) func(string) bool {
 func policyOf(o collector.Options) condition.Policy {
 	return condition.Policy{
 		HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter,
-		FixedStillAfter: o.Policy.FixedStillAfter, TransactionDuration: o.Policy.TransactionDuration,
-		CommitInterval: o.Policy.CommitInterval, CommitsLastRecord: o.Policy.CommitsLastRecord, Ephemeral: o.Policy.Ephemeral,
+		TransactionDuration: o.Policy.TransactionDuration,
+		CommitsLastRecord:   o.Policy.CommitsLastRecord, Ephemeral: o.Policy.Ephemeral,
 	}
 }
 

@@ -13,8 +13,9 @@ import (
 
 // assignments collects the partitions that the members of a group are assigned.
 type assignments struct {
-	topo   *topology.Topology
-	owners map[string][]lag.AssignedPartition // by topic
+	topo      *topology.Topology
+	owners    map[string][]lag.AssignedPartition // by topic
+	elsewhere bool                               // a topic that is not monitored is assigned
 }
 
 func newAssignments(topo *topology.Topology) *assignments {
@@ -27,7 +28,11 @@ func inTransit(member int) int { return ^member }
 
 func (a *assignments) add(topic string, partitions []int32, member int) {
 	name, wanted := a.topo.Intern(topic)
-	if !wanted || len(partitions) == 0 {
+	if len(partitions) == 0 {
+		return
+	}
+	if !wanted {
+		a.elsewhere = true
 		return
 	}
 	owners := slices.Grow(a.owners[name], len(partitions))
@@ -50,9 +55,9 @@ func (a *assignments) addTasks(tasks []kmsg.TaskIDs, sources map[string][]string
 	}
 }
 
-// list returns the assignments in order. If several members name a partition, the
+// assign sets a group's assignment, in order. If several members name a partition, the
 // first current owner takes precedence.
-func (a *assignments) list() lag.Optional[[]lag.TopicAssignment] {
+func (a *assignments) assign(g *lag.Group) {
 	var topics []lag.TopicAssignment
 	for name, owners := range a.owners {
 		slices.SortStableFunc(owners, func(a, b lag.AssignedPartition) int {
@@ -62,17 +67,19 @@ func (a *assignments) list() lag.Optional[[]lag.TopicAssignment] {
 		topics = append(topics, lag.TopicAssignment{Topic: name, Partitions: owners})
 	}
 	slices.SortFunc(topics, func(a, b lag.TopicAssignment) int { return strings.Compare(a.Topic, b.Topic) })
-	return lag.Known(topics)
+	g.Assignment, g.AssignedElsewhere = lag.Known(topics), a.elsewhere
 }
 
-// classicAssignment decodes the assignment of a classic group. It is unknown during a
+// assignClassic decodes the assignment of a classic group. It stays unknown during a
 // rebalance, and empty for protocols that do not assign partitions, such as Connect.
-func classicAssignment(d *kmsg.DescribeGroupsResponseGroup, topo *topology.Topology) lag.Optional[[]lag.TopicAssignment] {
+func assignClassic(g *lag.Group, d *kmsg.DescribeGroupsResponseGroup, topo *topology.Topology) {
+	g.Assignment = lag.Optional[[]lag.TopicAssignment]{}
 	if d.ProtocolType != "consumer" || len(d.Members) == 0 {
-		return lag.Known[[]lag.TopicAssignment](nil)
+		g.Assignment = lag.Known[[]lag.TopicAssignment](nil)
+		return
 	}
 	if d.State != "Stable" {
-		return lag.Optional[[]lag.TopicAssignment]{}
+		return
 	}
 	sum := newAssignments(topo)
 	for i := range d.Members {
@@ -81,13 +88,13 @@ func classicAssignment(d *kmsg.DescribeGroupsResponseGroup, topo *topology.Topol
 			continue // a member without an assignment
 		}
 		if err := a.ReadFrom(d.Members[i].MemberAssignment); err != nil {
-			return lag.Optional[[]lag.TopicAssignment]{}
+			return
 		}
 		for _, t := range a.Topics {
 			sum.add(t.Topic, t.Partitions, i)
 		}
 	}
-	return sum.list()
+	sum.assign(g)
 }
 
 // sourceTopics returns the topics that each subtopology reads.

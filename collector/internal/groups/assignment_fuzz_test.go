@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Brokers pass assignments through unchecked. Whatever clients put there, each
@@ -18,7 +19,9 @@ func FuzzClassicAssignment(f *testing.F) {
 			ProtocolType: "consumer", State: "Stable",
 			Members: []kmsg.DescribeGroupsResponseGroupMember{{MemberAssignment: first}, {MemberAssignment: second}},
 		}
-		topics, _ := classicAssignment(&group, topology.New(&kmsg.MetadataResponse{}, func(string) bool { return true })).Get()
+		var g lag.Group
+		assignClassic(&g, &group, topology.New(&kmsg.MetadataResponse{}, func(string) bool { return true }))
+		topics, _ := g.Assignment.Get()
 		for _, topic := range topics {
 			for i, p := range topic.Partitions {
 				if p.Member < 0 || p.Member > 1 || i > 0 && topic.Partitions[i-1].Partition >= p.Partition {

@@ -64,7 +64,8 @@ func (s *session) applyClassic(resp *kmsg.DescribeGroupsResponse, _ broker.Origi
 		for i, m := range g.Members {
 			e.MemberList[i] = lag.Member{ID: m.MemberID, InstanceID: kafka.String(m.InstanceID), ClientID: m.ClientID, Host: m.ClientHost}
 		}
-		e.ProtocolType, e.Assignment = g.ProtocolType, classicAssignment(&g, s.topo)
+		e.ProtocolType = g.ProtocolType
+		assignClassic(&e.Group, &g, s.topo)
 	}
 }
 
@@ -87,7 +88,7 @@ func (s *session) applyConsumer(resp *kmsg.ConsumerGroupDescribeResponse, _ brok
 				sum.add(t.Topic, t.Partitions, inTransit(i))
 			}
 		}
-		e.Assignment = sum.list()
+		sum.assign(&e.Group)
 	}
 }
 
@@ -106,7 +107,7 @@ func (s *session) applyShare(resp *kmsg.ShareGroupDescribeResponse, _ broker.Ori
 				sum.add(t.Topic, t.Partitions, i)
 			}
 		}
-		e.Assignment = sum.list()
+		sum.assign(&e.Group)
 	}
 }
 
@@ -124,6 +125,6 @@ func (s *session) applyStreams(resp *kmsg.StreamsGroupDescribeResponse, _ broker
 			sum.addTasks(m.Assignment.ActiveTasks, sources, i)
 			sum.addTasks(m.TargetAssignment.ActiveTasks, sources, inTransit(i))
 		}
-		e.Assignment = sum.list()
+		sum.assign(&e.Group)
 	}
 }

@@ -14,14 +14,20 @@ import (
 )
 
 const (
-	remoteStorageProperty = "remote.storage.enable"
-	tieringAge            = 10 * time.Minute
+	remoteStorageProperty   = "remote.storage.enable"
+	redpandaStorageProperty = "redpanda.remote.write"
+	tieringAge              = 10 * time.Minute
 
 	policyProperty, timeProperty, bytesProperty = "cleanup.policy", "retention.ms", "retention.bytes"
+	tombstonesProperty                          = "delete.retention.ms"
 
 	// retentionAge is short, so that an alert ends soon after the operator has extended the
 	// retention. Properties that cannot be read again are dropped after tieringAge.
 	retentionAge = time.Minute
+
+	// offsetsProperty changes only with a restart of the brokers, which also log each denied request.
+	offsetsProperty = "offsets.retention.minutes"
+	offsetsAge      = time.Hour
 )
 
 // retention is the state of one topic.
@@ -38,18 +44,36 @@ func (t *retention) due(now time.Time) bool {
 
 func (t *retention) apply(resource kmsg.DescribeConfigsResponseResource, now time.Time) {
 	ms, err := strconv.ParseInt(kafka.Config(resource, timeProperty), 10, 64)
-	if t.Denied = resource.ErrorCode == kerr.TopicAuthorizationFailed.Code; err != nil {
+	t.Denied = resource.ErrorCode == kerr.TopicAuthorizationFailed.Code
+	if err != nil {
 		return
 	}
+	policy := kafka.Config(resource, policyProperty)
 	t.read, t.Retention = now, lag.Retention{
-		Read: true, Deletes: strings.Contains(kafka.Config(resource, policyProperty), "delete"),
-		Tiered: kafka.Config(resource, remoteStorageProperty) == "true", Stamps: t.Stamps,
+		Read: true, Deletes: strings.Contains(policy, "delete"), Time: limit(ms), Stamps: t.Stamps,
+		Tiered: kafka.Config(resource, remoteStorageProperty) == "true" || kafka.Config(resource, redpandaStorageProperty) == "true",
 	}
-	// Long.MAX_VALUE is a common way to write "forever".
-	if ms >= 0 && ms < math.MaxInt64/int64(4*time.Millisecond) {
-		t.Time = lag.Known(time.Duration(ms) * time.Millisecond)
+	if ms, err := strconv.ParseInt(kafka.Config(resource, tombstonesProperty), 10, 64); err == nil && strings.Contains(policy, "compact") {
+		t.Tombstones = limit(ms)
 	}
 	if bytes, err := strconv.ParseInt(kafka.Config(resource, bytesProperty), 10, 64); err == nil && bytes >= 0 {
 		t.Bytes = lag.Known(bytes)
 	}
+}
+
+// limit converts a property in milliseconds. -1 and Long.MAX_VALUE both mean "forever".
+func limit(ms int64) (none lag.Optional[time.Duration]) {
+	if ms < 0 || ms >= math.MaxInt64/int64(4*time.Millisecond) {
+		return none
+	}
+	return lag.Known(time.Duration(ms) * time.Millisecond)
+}
+
+// offsetRetention returns a broker's offsets.retention.minutes.
+func offsetRetention(resource kmsg.DescribeConfigsResponseResource) (unknown lag.Optional[time.Duration]) {
+	minutes, err := strconv.ParseInt(kafka.Config(resource, offsetsProperty), 10, 32)
+	if err != nil {
+		return unknown
+	}
+	return limit(minutes * time.Minute.Milliseconds())
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -31,6 +32,7 @@ func (r *Reader) ReadRetention(ctx context.Context, round *broker.Round, topo *t
 	}
 	result := make(map[string]lag.Retention, len(r.retention))
 	for name, t := range r.retention {
+		t.Offsets = r.offsets
 		result[name] = t.Retention
 	}
 	return result
@@ -89,10 +91,18 @@ func (r *Reader) readProperties(ctx context.Context, round *broker.Round, now ti
 		for _, name := range part {
 			r.retention[name].sent = now
 		}
-		req := kafka.DescribeConfigs(kmsg.ConfigResourceTypeTopic, part, policyProperty, timeProperty, bytesProperty, remoteStorageProperty)
-		broker.Send(ctx, round.Caller(broker.Lookup, broker.Groups), round.Any(), req, func(resp *kmsg.DescribeConfigsResponse, _ broker.Origin) {
+		req := kafka.DescribeConfigs(kmsg.ConfigResourceTypeTopic, part, policyProperty, timeProperty, bytesProperty,
+			tombstonesProperty, remoteStorageProperty, redpandaStorageProperty)
+		id := round.Any()
+		if now.Sub(r.offsetsSent) >= offsetsAge {
+			r.offsetsSent = now
+			req.Resources = append(req.Resources, kafka.DescribeConfigs(kmsg.ConfigResourceTypeBroker, []string{strconv.Itoa(int(id))}, offsetsProperty).Resources...)
+		}
+		broker.Send(ctx, round.Caller(broker.Lookup, broker.Groups), id, req, func(resp *kmsg.DescribeConfigsResponse, _ broker.Origin) {
 			for _, resource := range resp.Resources {
-				if t := r.retention[resource.ResourceName]; t != nil {
+				if resource.ResourceType == kmsg.ConfigResourceTypeBroker {
+					r.offsets = offsetRetention(resource)
+				} else if t := r.retention[resource.ResourceName]; t != nil {
 					t.apply(resource, now)
 				}
 			}

@@ -36,6 +36,9 @@ type Reader struct {
 	expires time.Time
 
 	retention map[string]*retention // of the topics on which a group is behind
+
+	offsets     lag.Optional[time.Duration] // offsets.retention.minutes
+	offsetsSent time.Time
 }
 
 // learnTiering reads the property for the topics of some partitions. It sends nothing

@@ -1,6 +1,9 @@
 package condition
 
-import "github.com/lso-exporter/lso-exporter/lag"
+import (
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
 
 // Ahead holds while a committed offset is above the high watermark.
 var Ahead = &Kind{
@@ -11,11 +14,17 @@ var Ahead = &Kind{
 	NextStep: "Before you restart the consumers, find the cause.",
 	Meaning:  "A committed offset is above the high watermark.",
 	Runbook:  "commits-ahead",
-	finder: stateless(func(s *sweep) {
-		for g, t := range s.groupTopics() {
-			if ahead := rows(t, inState(lag.StateAhead)); len(ahead) > 0 {
-				s.add(ofGroup(g, t, ahead))
-			}
+	finder: ofEachSubject(func(s *sweep, h *history.Subject) {
+		ahead := rows(h.TopicView, inState(lag.StateAhead))
+		if len(ahead) == 0 {
+			return
 		}
+		c := ofRows(h, ahead)
+		c.Episode = episodeOf(ahead[0])
+		if h.Recreated {
+			c.Hint = "The topic was deleted and created again."
+			c.Detail = c.Hint + " " + c.Detail
+		}
+		s.addTimed(c)
 	}),
 }

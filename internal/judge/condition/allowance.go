@@ -1,68 +1,92 @@
 package condition
 
 import (
-	"maps"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-// The rules remember every allowance for a day, so that a new process need not learn it
-// again. A configured value must end with its setting, so it never has the key of a learned one.
 
 // Always is an allowance that excuses any duration.
 const Always = 365 * 24 * time.Hour
 
-// The prefixes of a group's learned allowances.
+// The prefixes of a group's allowances. The rules remember the learned ones, so that a new
+// process need not learn them again. A configured value must end with its setting, so it has a
+// key of its own.
 const (
-	ofCommits   = "group/"      // its commit interval
-	ofOneRecord = "one-record/" // the same, or Always if it commits its last record's offset
-	ofSlowness  = "slow/"       // Always if its commit interval is long
+	withoutMembers = "group/"
+	withMembers    = "members/"
+	ofOneRecord    = "one-record/" // as withMembers, or Always if it commits its last record's offset
+	ofEmptyLoss    = "lost/"       // Always if deleted offsets held no record
+	configured     = "configured/"
+
+	// LearnedAllowances matches the keys of the learned ones.
+	LearnedAllowances = "(" + withoutMembers + "|" + withMembers + "|" + ofOneRecord + "|" + ofEmptyLoss + ").*"
 )
 
-// configured reports whether the operator has said when a group's commit is late.
-func (s *sweep) configured(g *lag.GroupView) bool {
-	return s.policy.CommitInterval(g.Name) > 0 || s.policy.FixedStillAfter(g.Name)
+// lateAfter returns how long a subject may have records to read without committing.
+func (s *sweep) lateAfter(h *history.Subject) time.Duration {
+	return max(s.policy.StillAfter, h.TopicView.Expectation.LateAfter)
 }
 
-// allowanceOf returns the key for a condition of a group. A configured allowance is set
-// together with the condition, so the rules never need a remembered value of it.
-func (s *sweep) allowanceOf(g *lag.GroupView, learned string) (key string) {
-	if !s.configured(g) {
-		return learned + g.Name
+// pagesAfter returns the wait after which a subject pages, unless the rules know it better.
+func (s *sweep) pagesAfter(h *history.Subject) time.Duration {
+	late := s.lateAfter(h)
+	if h.TopicView.Expectation.Provisional {
+		late = cadence.LateAfter(late, cadence.ProvisionalWait)
 	}
-	if extra := s.lateAfter(g) - s.policy.StillAfter; extra > 0 {
-		key = "configured/" + g.Name
-		s.set.Allowances[key] = extra
-	}
-	return key
+	return late + s.policy.StoppedAlertsAfter
 }
 
-// slowGroups holds when each group last had a learned allowance.
-type slowGroups map[string]time.Time
+// ofWait returns the condition of partitions that have waited for too long.
+func (s *sweep) ofWait(h *history.Subject, affected []*lag.GroupPartitionView, wait time.Duration) Condition {
+	c, e := ofRows(h, affected), h.TopicView.Expectation
+	c.For, c.DueIn = wait-s.policy.StillAfter, s.pagesAfter(h)-wait
+	c.Allowance = s.allowanceOf(h, withoutMembers)
+	if e.Basis == lag.BasisWithMembers {
+		c.Allowance = s.allowanceOf(h, withMembers)
+	}
+	switch {
+	case e.Provisional:
+		c.Detail += " Its usual wait is not known yet."
+		s.set.Provisional[c.Subject] = s.pagesAfter(h) - s.policy.StoppedAlertsAfter - s.policy.StillAfter
+	case e.Usual >= time.Minute:
+		c.Detail += " Its usual wait is " + roughly(e.Usual) + "."
+	case e.Basis != lag.BasisConfigured:
+		c.Detail += " Its usual wait is under a minute."
+	}
+	return c
+}
 
-// allow sets the learned allowances of groups. A short commit interval sets none, because it
-// may be that within one run of a batch job whose period only the rules remember. An allowance
-// that this process withdraws is 0 for a while, so that the rules forget it.
-func (m slowGroups) allow(s *sweep) {
-	maps.DeleteFunc(m, func(_ string, at time.Time) bool { return s.Ended.Sub(at) > endedFor })
+// allowanceOf returns the key for a subject's wait. A configured allowance is set together
+// with the condition, so the rules never need a remembered value of it.
+func (s *sweep) allowanceOf(h *history.Subject, learned string) (key string) {
+	switch basis := h.TopicView.Expectation.Basis; {
+	case basis == lag.BasisConfigured && s.lateAfter(h) > s.policy.StillAfter:
+		s.set.Allowances[configured+h.Group] = s.lateAfter(h) - s.policy.StillAfter
+		return configured + h.Group
+	case basis == lag.BasisConfigured, basis == lag.BasisTopic && learned != ofOneRecord:
+		return ""
+	}
+	return learned + h.Group
+}
+
+// allowGroups sets the learned allowances. A group that has only had short waits gets none,
+// because it may be within one run of a batch job whose period only the rules remember.
+func (s *sweep) allowGroups() {
 	for i := range s.Groups {
-		g, all := &s.Groups[i], s.set.Allowances
-		if s.configured(g) {
-			continue
-		}
-		extra := s.lateAfter(g) - s.policy.StillAfter
-		if extra > 0 {
-			m[g.Name] = s.Ended
-		}
-		if _, recently := m[g.Name]; recently && g.CommitInterval.IsKnown() {
-			all[ofCommits+g.Name], all[ofOneRecord+g.Name], all[ofSlowness+g.Name] = extra, extra, 0
-			if extra > 0 {
-				all[ofSlowness+g.Name] = Always
+		g := &s.Groups[i]
+		allow := func(prefix string, usual lag.Optional[time.Duration]) {
+			if usual.IsKnown() {
+				s.set.Allowances[prefix+g.Name] = cadence.LateAfter(s.policy.StillAfter, value(usual)) - s.policy.StillAfter
 			}
 		}
+		allow(withoutMembers, g.Rhythm.WithoutMembers)
+		allow(withMembers, g.Rhythm.WithMembers)
+		allow(ofOneRecord, g.Rhythm.WithMembers)
 		if g.CommitsLastRecord && !s.policy.CommitsLastRecord(g.Name) {
-			all[ofOneRecord+g.Name] = Always
+			s.set.Allowances[ofOneRecord+g.Name] = Always
 		}
 	}
 }

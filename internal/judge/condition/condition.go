@@ -17,6 +17,7 @@ import (
 	"unicode"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -115,6 +116,15 @@ type Condition struct {
 	Cause Cause
 	// Detail is further sentences about this subject.
 	Detail string
+
+	// Rows are the partitions that a condition of a group concerns.
+	Rows []*lag.GroupPartitionView
+	// Hint names the likely cause, if one is known. Detail includes it.
+	Hint string
+	// Deadline is the nearest one behind a condition on retention.
+	Deadline forecast.Deadline
+	// DueIn is the time until a stopped group pages, unless the rules know the group better.
+	DueIn time.Duration
 }
 
 // Holds reports whether reports count the condition.
@@ -141,6 +151,9 @@ type Set struct {
 	All []Condition
 	// Allowances are the durations that learned cadence excuses, by Condition.Allowance.
 	Allowances map[string]time.Duration
+	// Provisional holds the allowances of stopped groups that have not been seen working. The
+	// rules apply them only if no exporter has seen that, and never remember them.
+	Provisional map[Subject]time.Duration
 	// UsualLags are the time lags that cadence explains, by group and topic.
 	UsualLags map[Subject]time.Duration
 	// Retired holds the ephemeral groups without members. No memory of the rules can make them
@@ -148,6 +161,8 @@ type Set struct {
 	Retired map[string]bool
 	// Forecasts holds what is expected to happen to each group on each topic.
 	Forecasts *forecast.Set
+	// Removals holds the committed offsets that disappeared recently, oldest first.
+	Removals []history.Removal
 	// Observed is the time since the tracker's first view.
 	Observed time.Duration
 

@@ -1,6 +1,11 @@
 package condition
 
-import "github.com/lso-exporter/lso-exporter/lag"
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
 
 // FallingBehind holds while a group commits, but its lag keeps growing on some partition.
 // A group that stops again and again has its own alert.
@@ -11,19 +16,19 @@ var FallingBehind = &Kind{
 	NextStep: "Add consumers, or look for a hot key.",
 	Meaning:  "A group commits, but its lag has grown in three successive windows of at least 5 minutes.",
 	Runbook:  "falling-behind",
-	finder: stateless(func(s *sweep) {
-		for _, f := range s.set.Forecasts.All {
-			var affected []*lag.GroupPartitionView
-			c := Condition{Subject: Subject{Group: f.Group, Topic: f.Topic}}
-			for _, p := range f.Notable {
-				if p.FallingFor > 0 {
-					affected, c.For = append(affected, p.Row), max(c.For, p.FallingFor)
-				}
+	finder: ofEachSubject(func(s *sweep, h *history.Subject) {
+		var affected []*lag.GroupPartitionView
+		var longest time.Duration
+		for _, p := range s.notable(h) {
+			if p.FallingFor > 0 {
+				affected, longest = append(affected, p.Row), max(longest, p.FallingFor)
 			}
-			if len(affected) > 0 && !s.set.Holds(Stopped, c.Subject) && !s.set.Holds(NotRecovered, c.Subject) {
-				c.Detail = owners(f.GroupView, affected)
-				s.add(c)
-			}
+		}
+		subject := Subject{Group: h.Group, Topic: h.Topic}
+		if len(affected) > 0 && !s.set.Holds(Stopped, subject) && !s.set.Holds(NotRecovered, subject) {
+			c := ofRows(h, affected)
+			c.For = longest
+			s.put(c)
 		}
 	}),
 }

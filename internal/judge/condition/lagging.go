@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -24,45 +25,41 @@ func lagKind(name, alert, summary, meaning string, exceeds func(Backlog, Objecti
 	return &Kind{
 		Name: name, Alert: alert, Level: GroupTopic, Setting: "alerts.group_lag_for",
 		Summary:  summary,
-		Impact:   "No transaction blocks these records. The group is too slow or has stopped.",
+		Impact:   "No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.",
 		NextStep: "Compare the group's consume rate with the topic's produce rate.",
 		Meaning:  meaning,
 		Runbook:  "group-lag",
-		finder:   func() func(*sweep) { return (&lagging{exceeds: exceeds}).find },
+		finder:   ofEachSubject(func(s *sweep, h *history.Subject) { findLagging(s, h, exceeds) }),
 	}
 }
 
-type lagging struct {
-	exceeds func(Backlog, Objective) bool
-	since   map[Subject]time.Time
+// farBehindShare is the part of the average backlog from which a partition is named. Naming the
+// others would change the detail in every sweep.
+const farBehindShare = 4
+
+func findLagging(s *sweep, h *history.Subject, exceeds func(Backlog, Objective) bool) {
+	t, objective := h.TopicView, s.objectiveOf(h.Group)
+	backlog, usual := BacklogOf(t, t.Partitions), usualLag(h)
+	if usual > 0 {
+		s.set.UsualLags[Subject{Group: h.Group, Topic: h.Topic}] = usual
+	}
+	explained := !objective.Absolute && backlog.Age.IsKnown() && value(backlog.Age) <= usual
+	if !exceeds(backlog, objective) || explained {
+		return
+	}
+	c := ofRows(h, rows(t, func(row *lag.GroupPartitionView) bool {
+		return unread(row) && value(row.LSOLag) >= value(backlog.Offsets)/lag.Count(farBehindShare*len(t.Partitions))
+	}))
+	c.Dormant = Dormant(h.GroupView)
+	s.addTimed(c)
 }
 
-func (m *lagging) find(s *sweep) {
-	since := make(map[Subject]time.Time)
-	var group *lag.GroupView
-	var objective Objective
-	for g, t := range s.groupTopics() {
-		if g != group {
-			group, objective = g, s.policy.Objective(g.Name)
-		}
-		subject, backlog, usual := Subject{Group: g.Name, Topic: t.Topic}, BacklogOf(t, t.Partitions), usualLag(s, g, t.Topic)
-		if usual > 0 {
-			s.set.UsualLags[subject] = usual
-		}
-		explained := !objective.Absolute && backlog.Age.IsKnown() && value(backlog.Age) <= usual
-		if !m.exceeds(backlog, objective) || explained {
-			continue
-		}
-		if since[subject] = m.since[subject]; since[subject].IsZero() {
-			since[subject] = s.Ended
-		}
-		// Naming only the partitions that are far behind keeps the detail the same between sweeps.
-		behind := rows(t, func(row *lag.GroupPartitionView) bool {
-			return unread(row) && value(row.LSOLag) >= value(backlog.Offsets)/lag.Count(4*len(t.Partitions))
-		})
-		s.add(Condition{Subject: subject, For: s.Ended.Sub(since[subject]), Detail: owners(g, behind), Dormant: Dormant(g)})
+// objectiveOf returns a group's objective. Matching its name is slow, and its subjects are adjacent.
+func (s *sweep) objectiveOf(group string) Objective {
+	if s.objective.group != group {
+		s.objective.group, s.objective.Objective = group, s.policy.Objective(group)
 	}
-	m.since = since
+	return s.objective.Objective
 }
 
 // Backlog is the lag that counts against an objective. It excludes transaction markers,
@@ -80,12 +77,11 @@ func BacklogOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Ba
 	var offsets lag.Count
 	var age time.Duration
 	counted, dated := true, true
-	exempt := left(t)
 	for i := range partitions {
 		switch row := &partitions[i]; {
 		case row.State == "":
 			counted, dated = false, false
-		case unread(row) && !exempt:
+		case unread(row) && !t.Left:
 			offsets, age = offsets+value(row.LSOLag), max(age, value(row.LSOLagFor))
 			dated = dated && row.LSOLagFor.IsKnown()
 		}
@@ -103,23 +99,15 @@ func BacklogOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Ba
 const longCycle = time.Minute
 
 // usualLag returns the time lag that cadence explains, or 0. A record first waits for its
-// producer's commit and then for the group's.
-func usualLag(s *sweep, g *lag.GroupView, topic string) time.Duration {
+// producer's commit and then for the group's. A learned wait counts only without members: members
+// that have become slow are late, however regularly.
+func usualLag(h *history.Subject) time.Duration {
 	var usual time.Duration
-	for _, cycle := range []time.Duration{value(g.CommitInterval), usualTransaction(s, topic)} {
-		if cycle > longCycle {
-			usual += cycle
-		}
+	if e := h.TopicView.Expectation; e.Usual > longCycle && e.Basis != lag.BasisWithMembers {
+		usual = e.Usual
+	}
+	if transaction := h.UsualTransaction(); transaction > longCycle {
+		usual += transaction
 	}
 	return cadence.LateAfter(0, usual)
-}
-
-// usualTransaction returns the longest usual transaction duration on a topic, or 0.
-func usualTransaction(s *sweep, topic string) (longest time.Duration) {
-	if t := s.topic(topic); t != nil {
-		for i := range t.Partitions {
-			longest = max(longest, value(t.Partitions[i].UsualTransaction))
-		}
-	}
-	return longest
 }

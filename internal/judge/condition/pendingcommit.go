@@ -52,7 +52,7 @@ func pendingLimitOf(s *sweep, g *lag.GroupView, log *lag.PartitionView) (limit p
 			limit.learned = max(limit.learned, allowed)
 		}
 	}
-	add(g.CommitInterval, s.policy.CommitInterval(g.Name) > 0)
+	add(g.CommitInterval, g.Rhythm.Declared)
 	add(log.UsualTransaction, log.Application != "" && s.policy.TransactionDuration(log.Application) > 0)
 	return limit
 }

@@ -12,11 +12,8 @@ type Policy struct {
 	// StillAfter is how long a group may have records to read without committing.
 	// Default: 1m.
 	StillAfter time.Duration
-	// FixedStillAfter is that of lag.Policy.
-	FixedStillAfter func(group string) bool
-	// CommitInterval, CommitsLastRecord and Ephemeral are those of lag.Policy. A view has their
-	// effect, but does not say whether it was configured or learned.
-	CommitInterval               func(group string) time.Duration
+	// CommitsLastRecord and Ephemeral are those of lag.Policy. A view has their effect, but does
+	// not say whether it was configured or learned.
 	CommitsLastRecord, Ephemeral func(group string) bool
 	// StoppedAlertsAfter is how long a group may be stopped before it alerts.
 	StoppedAlertsAfter time.Duration
@@ -41,12 +38,10 @@ type Objective struct {
 
 func (p Policy) withDefaults() Policy {
 	p.HeldAfter, p.StillAfter = cmp.Or(p.HeldAfter, 10*time.Second), cmp.Or(p.StillAfter, time.Minute)
-	for _, of := range []*func(string) time.Duration{&p.CommitInterval, &p.TransactionDuration} {
-		if *of == nil {
-			*of = func(string) time.Duration { return 0 }
-		}
+	if p.TransactionDuration == nil {
+		p.TransactionDuration = func(string) time.Duration { return 0 }
 	}
-	for _, test := range []*func(string) bool{&p.FixedStillAfter, &p.CommitsLastRecord, &p.Ephemeral} {
+	for _, test := range []*func(string) bool{&p.CommitsLastRecord, &p.Ephemeral} {
 		if *test == nil {
 			*test = func(string) bool { return false }
 		}

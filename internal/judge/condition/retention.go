@@ -1,9 +1,12 @@
 package condition
 
 import (
+	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -16,9 +19,7 @@ var RetentionNear = &Kind{
 	NextStep: "Increase the retention, then find out why the group is behind.",
 	Meaning:  "A group's next record has used most of its retention, and the group is not catching up.",
 	Runbook:  "retention-deadline",
-	finder: endangered(forecast.Holding, func(retention time.Duration) time.Duration {
-		return max(retention/4, min(retention/2, 2*time.Hour))
-	}),
+	finder:   endangered(forecast.Holding, margin{share: 4, least: 2 * time.Hour, mostShare: 2}),
 }
 
 // RetentionImminent holds while a group will lose records unless somebody acts.
@@ -29,56 +30,103 @@ var RetentionImminent = &Kind{
 	NextStep: RetentionNear.NextStep,
 	Meaning:  "A group's next record has little retention left, and the group is stopped, blocked or losing ground.",
 	Runbook:  RetentionNear.Runbook,
-	finder: endangered(forecast.Losing, func(retention time.Duration) time.Duration {
-		return max(retention/5, min(retention/3, time.Hour))
-	}),
+	finder:   endangered(forecast.Losing, margin{share: 5, least: time.Hour, mostShare: 3}),
 }
 
-// endangered returns the finder of groups whose heading is at least as bad as worst, and
-// whose deadline is within a margin of at most half the retention.
-func endangered(worst forecast.Heading, margin func(retention time.Duration) time.Duration) func() func(*sweep) {
-	return func() func(*sweep) {
-		since := make(starts)
-		return func(s *sweep) {
-			since.expire(s)
-			for _, f := range s.set.Forecasts.All {
-				var affected []*lag.GroupPartitionView
-				for _, p := range f.Notable {
-					near := func(deadline lag.Optional[forecast.Deadline]) bool {
-						d, known := deadline.Get()
-						// A group that works off a burst loses ground, but may finish in time.
-						return known && d.Left <= margin(d.Of) && (!p.CatchUp.IsKnown() || value(p.CatchUp) > d.Left/2)
-					}
-					if p.Heading >= worst && (near(p.ByTime) || near(p.BySize)) {
-						affected = append(affected, p.Row)
-					}
+// A margin is how long before a deadline a condition begins. It is a share of the limit, so that
+// one rule suits every topic. The least value leaves a person time to act. The greatest share
+// keeps a group with ordinary lag on a short-lived topic from alerting.
+type margin struct{ share, least, mostShare time.Duration }
+
+func (m margin) of(limit time.Duration) time.Duration {
+	return max(limit/m.share, min(limit/m.mostShare, m.least))
+}
+
+// TooEarly is the allowance of a deadline whose cause may be an ordinary pause. It continues an
+// alert that is firing, but starts none.
+const TooEarly = "too-early"
+
+// consequences says what each limit other than the retention of records costs.
+var consequences = map[forecast.Limit]string{
+	forecast.Tombstones:   "The limit is delete.retention.ms: after that, the group can miss that a key was deleted.",
+	forecast.OffsetExpiry: "The limit is offsets.retention.minutes: the committed offsets expire, and the group then follows auto.offset.reset.",
+}
+
+// endangered returns the finder of groups that have a deadline within a margin, and that are stuck
+// or have at least the heading worst.
+func endangered(worst forecast.Heading, m margin) func() func(*sweep) {
+	return ofEachSubject(func(s *sweep, h *history.Subject) {
+		var affected []*lag.GroupPartitionView
+		var nearest forecast.Deadline
+		allowance := TooEarly
+		for _, p := range s.notable(h) {
+			lasted, stuck := s.trouble(h, p.Row)
+			for _, d := range p.Deadlines {
+				// A group that works off a burst loses ground, but may finish in half the time left.
+				inTime := !stuck && p.CatchUp.IsKnown() && value(p.CatchUp) <= d.Left/2
+				if d.Left > m.of(d.Of) || inTime || !stuck && p.Heading < worst {
+					continue
 				}
-				if subject := (Subject{Group: f.Group, Topic: f.Topic}); len(affected) > 0 {
-					s.add(Condition{Subject: subject, For: since.lasted(s, subject), Dormant: Dormant(f.GroupView), Detail: owners(f.GroupView, affected)})
+				if len(affected) == 0 || d.Left < nearest.Left {
+					nearest = d
 				}
+				if s.cannotWait(h, stuck, lasted, d.Left) {
+					allowance = ""
+				}
+				affected = append(affected, p.Row)
 			}
 		}
-	}
-}
-
-// starts holds when conditions without an episode began.
-type starts map[Subject]episode
-
-// lasted returns how long a subject's condition has held.
-func (m starts) lasted(s *sweep, subject Subject) time.Duration {
-	e, known := m[subject]
-	if e.seen = s.Ended; !known {
-		e.since = s.Ended
-	}
-	m[subject] = e
-	return s.Ended.Sub(e.since)
-}
-
-// expire forgets the conditions that have ended. One that a few views lack continues.
-func (m starts) expire(s *sweep) {
-	for subject, e := range m {
-		if s.Ended.Sub(e.seen) > endedFor {
-			delete(m, subject)
+		if len(affected) == 0 {
+			return
 		}
+		c := ofRows(h, slices.Compact(affected))
+		c.Allowance, c.Dormant, c.Deadline = allowance, neverSeen(h.GroupView), nearest
+		if consequence := consequences[nearest.Limit]; consequence != "" {
+			c.Hint, c.Detail = consequence, consequence+" "+c.Detail
+		}
+		c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
+		s.addTimed(c)
+	})
+}
+
+// notable returns the partitions of a subject that fall behind or near a deadline.
+func (s *sweep) notable(h *history.Subject) []forecast.Partition {
+	if f := s.set.Forecasts.Of(h.Group, h.Topic); f != nil {
+		return f.Notable
+	}
+	return nil
+}
+
+// trouble returns for how long a group has been stuck on a partition, or else behind.
+func (s *sweep) trouble(h *history.Subject, row *lag.GroupPartitionView) (lasted time.Duration, stuck bool) {
+	subject := Subject{Group: h.Group, Topic: h.Topic}
+	if c := s.set.Find(Blocked, subject); c != nil && row.State == lag.StateBlocked {
+		return c.For, true
+	}
+	if c := s.set.Find(Stopped, subject); c != nil && row.WaitingFor >= s.lateAfter(h) {
+		return c.For + s.policy.StillAfter, true
+	}
+	if len(h.Readings) > 0 {
+		lasted = (h.Readings[len(h.Readings)-1].At - h.Readings[0].At).Duration()
+	}
+	return lasted, row.State == lag.StateLost || row.State == lag.StateInactive
+}
+
+// cannotWait reports whether a deadline must alert. It waits as long as a stop does, unless that
+// leaves no time to act and a third of the time is used. A record that was past its deadline from
+// the start, as in a replay, shows nothing by that.
+func (s *sweep) cannotWait(h *history.Subject, stuck bool, lasted, left time.Duration) bool {
+	patience := s.lateAfter(h) + s.policy.StoppedAlertsAfter
+	if stuck && !Dormant(h.GroupView) {
+		patience = s.pagesAfter(h)
+	}
+	return lasted >= patience || left > 0 && left <= min(patience-lasted, 2*lasted)+cadence.TimeToAct
+}
+
+// nameTimestamps says so if the timestamps of a group's records are why retention deletes them.
+func (c *Condition) nameTimestamps(f *forecast.Forecast) {
+	if f != nil && f.Nearest.Backdated > 0 {
+		c.Hint = "The records have timestamps that are much older than their arrival, and retention follows the timestamps."
+		c.Detail, c.Deadline = c.Hint+" "+c.Detail, f.Nearest
 	}
 }

@@ -1,36 +1,42 @@
 package condition
 
 import (
+	"fmt"
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Skipped holds after a group's commit passed records that it had not read.
 var Skipped = &Kind{
 	Name: "skipped", Alert: "KafkaGroupSkippedRecords", Level: GroupTopic, Critical: true, Event: true,
-	Summary:  "skipped records",
+	Summary:  "probably skipped records",
 	Impact:   "Deletion overtook the group, and it continued after the gap.",
 	NextStep: "Increase the retention. Rewind to the records that still exist.",
 	Meaning:  "A group continued after records that were deleted before it read them, in the last 10 minutes.",
 	Runbook:  "skipped-records",
-	finder:   stateless(findSkipped),
+	finder:   ofEachSubject(findSkipped),
 }
 
-func findSkipped(s *sweep) {
-	for _, f := range s.set.Forecasts.All {
-		recent := slices.DeleteFunc(slices.Clone(f.Skips), func(k forecast.Skip) bool { return s.Ended.Sub(k.At) >= EventLasts })
-		if len(recent) == 0 {
-			continue
+func findSkipped(s *sweep, h *history.Subject) {
+	offsets := make(map[history.Cause]lag.Count)
+	var partitions []int32
+	for _, k := range h.Skips {
+		if s.Ended.Sub(k.At) < EventLasts {
+			offsets[k.Cause] += k.Offsets()
+			partitions = append(partitions, k.Partition)
 		}
-		affected := rows(f.TopicView, func(row *lag.GroupPartitionView) bool {
-			return slices.ContainsFunc(recent, func(k forecast.Skip) bool { return k.Partition == row.Partition })
-		})
-		detail := owners(f.GroupView, affected)
-		if slices.ContainsFunc(recent, func(k forecast.Skip) bool { return k.Cause == forecast.Reset }) {
-			detail += " It jumped to the end of the log."
-		}
-		s.add(Condition{Subject: Subject{Group: f.Group, Topic: f.Topic}, For: s.Ended.Sub(recent[len(recent)-1].At), Detail: detail})
 	}
+	if len(partitions) == 0 {
+		return
+	}
+	c := ofRows(h, rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return slices.Contains(partitions, row.Partition) }))
+	c.For = s.Ended.Sub(h.Skips[len(h.Skips)-1].At)
+	c.Detail = fmt.Sprintf("Up to %d offsets were deleted before it read them. %s", offsets[history.Deleted], c.Detail)
+	if jump := offsets[history.Reset]; jump > 0 {
+		c.Detail += fmt.Sprintf(" It may also have jumped over %d to the end of the log.", jump)
+	}
+	c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
+	s.put(c)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -15,17 +16,17 @@ func Kinds() []*Kind {
 		Stalled, NearTimeout, Hanging, Ownerless, Overdue, Completing, Blocked,
 		TimedOut, Aborting, Fencing, CoordinatorCompleting,
 		Stopped, NotRecovered, PendingCommit, Ahead, Lost, LagOffsets, LagSeconds,
-		Skipped, RetentionNear, RetentionImminent, FallingBehind,
+		PartitionsUnread, OffsetsRemoved, Skipped, RetentionNear, RetentionImminent, FallingBehind,
 	}
 }
 
 // Tracker judges the consecutive views of one cluster. It is not safe for concurrent use.
 type Tracker struct {
-	policy    Policy
-	finders   []func(*sweep) // by Kinds
-	episodes  map[key]*episode
-	first     time.Time
-	forecasts forecast.Tracker
+	policy   Policy
+	finders  []func(*sweep) // by Kinds
+	episodes map[key]*episode
+	first    time.Time
+	history  history.Store
 
 	view *lag.View // the last one
 	set  *Set
@@ -41,7 +42,10 @@ func NewTracker(policy Policy) *Tracker {
 }
 
 // Reconfigure replaces the policy from the next view on, and keeps the state.
-func (t *Tracker) Reconfigure(policy Policy) { t.policy = policy.withDefaults() }
+func (t *Tracker) Reconfigure(policy Policy) {
+	t.policy = policy.withDefaults()
+	t.history.Rescope()
+}
 
 // Judge returns the conditions of the next view. For the same view it returns the same set,
 // so several presenters can share a tracker.
@@ -52,9 +56,11 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 	if t.first.IsZero() {
 		t.first = view.Ended
 	}
-	s := &sweep{View: view, policy: &t.policy, episodes: t.episodes, set: &Set{
+	t.history.Observe(view, t.policy.StillAfter)
+	s := &sweep{View: view, policy: &t.policy, history: &t.history, episodes: t.episodes, set: &Set{
 		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration), Retired: make(map[string]bool),
-		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: t.forecasts.Observe(view),
+		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
+		Provisional: make(map[Subject]time.Duration), Removals: slices.Clone(t.history.Removals),
 	}}
 	if t.set != nil {
 		s.set.All = slices.Grow(s.set.All, len(t.set.All)) // most conditions continue

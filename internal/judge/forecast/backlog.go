@@ -1,13 +1,19 @@
 package forecast
 
-import "github.com/lso-exporter/lso-exporter/lag"
+import (
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
 
 // Backlog returns the work that more replicas of a group could do on a topic. It is unknown
 // if any partition is, because an autoscaler would take a partial sum for less work.
 func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown lag.Optional[lag.Count]) {
-	topic := topicOf(view, t.Topic)
+	topic := history.Topic(view, t.Topic)
 	if topic == nil || topic.Unreadable || view.Coverage.Scoped {
 		return unknown
+	}
+	if t.Left {
+		return lag.Known[lag.Count](0)
 	}
 	var total lag.Count
 	rows, readUncommitted := t.Partitions, g.ReadUncommitted || t.ReadUncommitted
@@ -17,10 +23,9 @@ func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown l
 			return unknown
 		}
 		if len(rows) == 0 || rows[0].Partition != p.Number {
-			// Its lag depends on auto.offset.reset. One is enough to start a consumer.
-			if p.LastStable != p.LogStart || readUncommitted && p.HighWatermark != p.LogStart {
-				total++
-			}
+			// One keeps a consumer running, even on an empty partition. A consumer that started
+			// later would skip the records before it, unless auto.offset.reset is earliest.
+			total++
 			continue
 		}
 		switch row := &rows[0]; {

@@ -1,30 +1,140 @@
 package forecast
 
 import (
+	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// byTime returns the deadline that retention.ms sets for a group's next record. Retention
-// stops at the high watermark, not at the last stable offset, so a blocked group has one too.
-func byTime(view *lag.View, r *lag.Retention, row *lag.GroupPartitionView) (d lag.Optional[Deadline], why Reason) {
-	limit, limited := r.Time.Get()
+// Limit is a property of Kafka that can cost a group its unread records.
+type Limit string
+
+// The limits.
+const (
+	RetentionTime  Limit = "retention.ms"
+	RetentionBytes Limit = "retention.bytes"
+	// Tombstones: compaction removes a key's deletion, which the group then never sees.
+	Tombstones Limit = "delete.retention.ms"
+	// OffsetExpiry: the group continues according to auto.offset.reset.
+	OffsetExpiry Limit = "offsets.retention.minutes"
+)
+
+// Deadline is when a limit can cost the next unread record.
+type Deadline struct {
+	Limit Limit
+	// Left is the time until then, and Of the whole time that the limit gives.
+	Left, Of time.Duration
+	// Backdated is the age of the record's timestamp, if that is much older than the record.
+	Backdated time.Duration
+}
+
+// Reason is why a group that is behind has no headroom.
+type Reason string
+
+// The reasons.
+const (
+	Unlimited   Reason = "no_time_limit"                // no limit applies
+	Denied      Reason = "no_describe_configs_on_topic" // a missing ACL
+	NotRead     Reason = "retention_not_read"           // not yet, or the request failed
+	NoTimestamp Reason = "timestamp_not_found"          // not yet, or the lookups failed
+	Incomplete  Reason = "partition_not_read"
+)
+
+// backdatedShare is the part of the retention by which a timestamp must precede its record's
+// arrival to be named as a cause. A skewed clock or a buffering producer stays below it.
+const backdatedShare = 0.1
+
+// limits computes the deadlines of one subject.
+type limits struct {
+	view           *lag.View
+	subject        *history.Subject
+	retention      lag.Retention
+	bytesPerOffset float64    // 0 if retention.bytes cannot be estimated
+	buffer         []Deadline // reused by deadlines
+}
+
+func limitsOf(view *lag.View, s *history.Subject) limits {
+	l := limits{view: view, subject: s, retention: view.Retention[s.Topic]}
+	// Log directories hold only the local part of a tiered topic.
+	if r := &l.retention; r.Bytes.IsKnown() && r.Deletes && !r.Tiered && len(view.Storage.LogDirs) > 0 {
+		l.bytesPerOffset = bytesPerOffset(view, s.Log)
+	}
+	return l
+}
+
+// deadlines returns those of a group's next record, and the reason if the earliest time limit
+// is unknown. Retention stops at the high watermark, not at the last stable offset, so a blocked
+// group has deadlines too. The list is valid until the next call.
+func (l *limits) deadlines(row *lag.GroupPartitionView) (list []Deadline, why Reason) {
+	r := &l.retention
 	switch {
 	case r.Denied:
-		return d, Denied
+		return nil, Denied
 	case !r.Read:
-		return d, NotRead
-	case !r.Deletes || !limited:
-		return d, Unlimited
+		return nil, NotRead
 	}
-	timestamp, found := waitOf(view, "", row).timestamp(r.Stamps[row.Partition], limit, view.Ended.UnixMilli())
-	if !found {
-		return d, NoTimestamp
+	list = l.buffer[:0]
+	add := func(limit Limit, of, used time.Duration) {
+		// A client can set any timestamp, so the time used may be far outside the limit.
+		list = append(list, Deadline{Limit: limit, Left: (of - max(-of, min(of, used))).Truncate(time.Second), Of: of})
 	}
-	// A client can set any timestamp, so the age may not fit into a duration.
-	age := max(-limit, min(limit, view.Ended.Sub(time.UnixMilli(timestamp))))
-	return lag.Known(Deadline{Left: (limit - age).Truncate(time.Second), Of: limit}), ""
+	waited := max(value(history.Age(row)), row.WaitingFor)
+	if of, limited := r.Time.Get(); limited && r.Deletes {
+		why = NoTimestamp
+		if timestamp, found := waitOf(l.view, "", row).timestamp(r.Stamps[row.Partition], of, l.view.Ended.UnixMilli()); found {
+			why = ""
+			age := l.view.Ended.Sub(time.UnixMilli(timestamp))
+			add(RetentionTime, of, age)
+			if age > waited && float64(age-waited) > backdatedShare*float64(of)+float64(waited) {
+				list[0].Backdated = age
+			}
+		}
+	}
+	if of, limited := r.Tombstones.Get(); limited {
+		add(Tombstones, of, waited)
+	}
+	if of, limited := r.Offsets.Get(); limited && l.subject.GroupView.Members == lag.Known(0) && l.subject.GroupView.Type != lag.ShareGroup {
+		add(OffsetExpiry, of, l.unused(row))
+	}
+	if len(list) == 0 && why == "" {
+		why = Unlimited
+	}
+	l.buffer = append(list, l.bySize(row)...)
+	return l.buffer, why
+}
+
+// unused returns how much of the offset retention a partition has used. Kafka counts from when a
+// classic consumer group became empty, and from the partition's last commit for all others. If
+// that was before the history began, the age of the next record is the best estimate.
+func (l *limits) unused(row *lag.GroupPartitionView) time.Duration {
+	g, used := l.subject.GroupView, l.subject.UnchangedFor(row.Partition)
+	if g.ProtocolType == "consumer" && (g.Type == lag.Classic || g.Type == lag.UnknownGroup) {
+		used = g.EmptyFor
+	}
+	if !g.Seen {
+		return max(used, value(history.Age(row)))
+	}
+	return used
+}
+
+// bySize estimates the deadline that retention.bytes sets, if it can. Kafka keeps at least that
+// many bytes of each partition, so a record is safe until as many follow it.
+func (l *limits) bySize(row *lag.GroupPartitionView) []Deadline {
+	readings := l.subject.Readings
+	if l.bytesPerOffset <= 0 || len(readings) == 0 {
+		return nil
+	}
+	from, now := &readings[max(0, len(readings)-2*history.ReadingsPerWindow)], &readings[len(readings)-1]
+	_, arrived := now.Of(row.Partition).Since(from.Of(row.Partition))
+	rate, kept := float64(arrived)/float64(now.At-from.At), float64(value(l.retention.Bytes))/l.bytesPerOffset
+	of, known := seconds(kept / rate).Get()
+	if !known || arrived <= 0 || (now.At-from.At).Duration() < history.BehindAfter {
+		return nil
+	}
+	left := seconds((kept - float64(value(row.HWMLag)-lag.Count(row.Empty))) / rate)
+	return []Deadline{{Limit: RetentionBytes, Left: value(left), Of: of}}
 }
 
 // bytesPerOffset returns the average size of a topic's offsets on disk, or 0 if the view
@@ -34,7 +144,10 @@ func bytesPerOffset(view *lag.View, topic *lag.TopicView) float64 {
 	brokers := make(map[lag.BrokerID]bool)
 	for i := range view.Storage.LogDirs {
 		dir := &view.Storage.LogDirs[i]
-		bytes, brokers[dir.Broker] = bytes+float64(dir.TopicBytes[topic.Name]), true
+		if !strings.HasPrefix(dir.Path, "remote://") { // Redpanda's overlaps with the local ones
+			bytes += float64(dir.TopicBytes[topic.Name])
+		}
+		brokers[dir.Broker] = true
 	}
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
@@ -47,27 +160,4 @@ func bytesPerOffset(view *lag.View, topic *lag.TopicView) float64 {
 		return 0
 	}
 	return bytes / offsets
-}
-
-// bySize estimates the deadline that retention.bytes sets. Kafka keeps at least that many
-// bytes of each partition, so a record is safe until as many follow it.
-func bySize(limit int64, bytesPerOffset, offsetsPerSecond float64, row *lag.GroupPartitionView) (d lag.Optional[Deadline]) {
-	const longest = 100 * 365 * 24 * 3600
-	kept := float64(limit) / bytesPerOffset
-	if bytesPerOffset <= 0 || offsetsPerSecond <= 0 || kept/offsetsPerSecond > longest {
-		return d
-	}
-	left := max(0, kept-float64(value(row.HWMLag)-lag.Count(row.Empty)))
-	return lag.Known(Deadline{Left: seconds(left / offsetsPerSecond), Of: seconds(kept / offsetsPerSecond)})
-}
-
-// seconds returns a duration in whole seconds.
-func seconds(s float64) time.Duration { return time.Duration(s+0.5) * time.Second }
-
-// lower returns the earlier of a time that may be unknown and a deadline that may be.
-func lower(least lag.Optional[time.Duration], deadline lag.Optional[Deadline]) lag.Optional[time.Duration] {
-	if d, known := deadline.Get(); known && (!least.IsKnown() || d.Left < value(least)) {
-		return lag.Known(d.Left)
-	}
-	return least
 }

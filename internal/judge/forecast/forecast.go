@@ -1,19 +1,22 @@
-// Package forecast derives from consecutive views what has happened to a group's unread
-// records, and what will: skipped records, the time until retention deletes some, and the
-// time to catch up. Package condition decides which of that is a problem.
+// Package forecast estimates what will happen to a group's unread records: the time until Kafka
+// deletes some, and the time to catch up. Every estimate is a function of a subject's history.
+// Package condition decides which of that is a problem.
 //
-// The package is pure: it has no clock, goroutine or I/O. docs/concepts/forecasts.md
-// explains it to operators.
+// docs/concepts/forecasts.md explains the estimates to operators.
 package forecast
 
 import (
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Subject is a group on a topic.
-type Subject struct{ Group, Topic string }
+type Subject = history.Key
+
+// Skip is a range of offsets that a group passed without reading them.
+type Skip = history.Skip
 
 // Set holds the forecasts of one view. It is immutable.
 type Set struct {
@@ -31,81 +34,131 @@ func (s *Set) Of(group, topic string) *Forecast {
 	if s == nil {
 		return nil
 	}
-	return s.index[Subject{group, topic}]
+	return s.index[Subject{Group: group, Topic: topic}]
 }
 
 // Forecast is the outlook of a group on a topic.
 type Forecast struct {
 	Subject
-	// GroupView and TopicView are the subject in the view.
-	GroupView *lag.GroupView
-	TopicView *lag.GroupTopicView
 	// Behind means that the group is behind on some partition, and Waiting that it is stopped
 	// or blocked on one.
 	Behind, Waiting bool
-	// Notable holds the partitions that fall behind or have used half their retention, by number.
+	// Notable holds the partitions that fall behind or have used half their time, by number.
 	Notable []Partition
 
-	// Headroom is a lower bound of the time until retention.ms deletes an unread record.
-	// NoHeadroom says why it is unknown, if the group is behind.
+	// Headroom is a lower bound of the time until a time limit costs an unread record, and
+	// Nearest is that deadline. NoHeadroom says why they are unknown, if the group is behind.
 	Headroom   lag.Optional[time.Duration]
+	Nearest    Deadline
 	NoHeadroom Reason
 	// SizeHeadroom estimates the same for retention.bytes.
 	SizeHeadroom lag.Optional[time.Duration]
-	// CatchUp is the time until the slowest partition has caught up. It is unknown unless
-	// every partition that is behind is on its way.
+	// CatchUp is the time until the slowest member has caught up. It is unknown unless every
+	// member that is behind is on its way.
 	CatchUp lag.Optional[time.Duration]
 
-	// Deleted and Reset count the offsets skipped since the tracker first saw the subject.
+	// Deleted, Reset and Skips are those of the history.
 	Deleted, Reset lag.Count
-	// Skips holds the most recent skips, oldest first.
-	Skips []Skip
+	Skips          []Skip
 }
 
 // Partition is the outlook on a partition on which a group is behind.
 type Partition struct {
 	Row *lag.GroupPartitionView
-	// ByTime and BySize are the deadlines that retention.ms and retention.bytes set.
-	ByTime, BySize lag.Optional[Deadline]
-	Heading        Heading
-	CatchUp        lag.Optional[time.Duration]
+	// Deadlines holds the limits of which half is used.
+	Deadlines []Deadline
+	Heading   Heading
+	// CatchUp is that of the partition's member.
+	CatchUp lag.Optional[time.Duration]
 	// FallingFor is how long the lag has grown, once it has for several windows. It is 0
 	// otherwise.
 	FallingFor time.Duration
 }
 
-// Deadline is when retention can delete the next unread record.
-type Deadline struct {
-	// Left is the time until then, and Of how long the topic keeps a record.
-	Left, Of time.Duration
+// From returns the forecasts of the view that a store has just observed.
+func From(view *lag.View, store *history.Store) *Set {
+	set := &Set{Skips: store.Skips, index: make(map[Subject]*Forecast)}
+	for _, s := range store.Subjects {
+		f := Forecast{Subject: s.Key, Deleted: s.Deleted, Reset: s.Reset, Skips: s.Skips}
+		if !s.TopicView.Left {
+			f.estimate(view, s)
+		}
+		if f.Behind || len(f.Skips) > 0 {
+			set.index[f.Subject] = new(f)
+			set.All = append(set.All, set.index[f.Subject])
+		}
+	}
+	return set
 }
 
-// Heading is how the age of the next unread record develops.
-type Heading uint8
+// estimate includes every partition on which the group is behind.
+func (f *Forecast) estimate(view *lag.View, s *history.Subject) {
+	var trends *trends
+	var limits limits
+	complete, recovering := true, true
+	for i := range s.TopicView.Partitions {
+		row := &s.TopicView.Partitions[i]
+		complete = complete && row.State != ""
+		if !history.Behind(row) {
+			continue
+		}
+		if !f.Behind {
+			f.Behind = true
+			trends, limits = trendsOf(view, s), limitsOf(view, s)
+		}
+		p := trends.of(row)
+		f.addDeadlines(&p, &limits)
+		f.Waiting = f.Waiting || row.State == lag.StateStopped || row.State == lag.StateBlocked
+		f.CatchUp = lag.Known(max(value(f.CatchUp), value(p.CatchUp)))
+		recovering = recovering && p.CatchUp.IsKnown() && p.FallingFor == 0
+		if p.FallingFor > 0 || len(p.Deadlines) > 0 {
+			f.Notable = append(f.Notable, p)
+		}
+	}
+	// A value that lacks a partition would be too optimistic.
+	var unknown lag.Optional[time.Duration]
+	if f.Behind && !complete {
+		f.NoHeadroom, f.SizeHeadroom = Incomplete, unknown
+	}
+	if f.NoHeadroom != "" {
+		f.Headroom = unknown
+	}
+	if !recovering || !complete {
+		f.CatchUp = unknown
+	}
+}
 
-// The headings.
-const (
-	Undecided Heading = iota // not observed for long enough
-	Gaining                  // the backlog shrinks, and the age does not grow
-	Holding
-	Losing // the group commits, but the age grows
-	Stuck  // the group is stopped, blocked or inactive
-)
-
-// Reason is why a group that is behind has no headroom.
-type Reason string
-
-// The reasons.
-const (
-	Unlimited   Reason = "no_time_limit"                // retention.ms is -1, or the topic is only compacted
-	Denied      Reason = "no_describe_configs_on_topic" // a missing ACL
-	NotRead     Reason = "retention_not_read"           // not yet, or the request failed
-	NoTimestamp Reason = "timestamp_not_found"          // not yet, or the lookups failed
-	Incomplete  Reason = "partition_not_read"
-)
+// addDeadlines includes a partition's deadlines in the headrooms.
+func (f *Forecast) addDeadlines(p *Partition, l *limits) {
+	deadlines, why := l.deadlines(p.Row)
+	if why != "" {
+		f.NoHeadroom = why
+	}
+	for _, d := range deadlines {
+		switch {
+		case d.Limit == RetentionBytes && (!f.SizeHeadroom.IsKnown() || d.Left < value(f.SizeHeadroom)):
+			f.SizeHeadroom = lag.Known(d.Left)
+		case d.Limit != RetentionBytes && (!f.Headroom.IsKnown() || d.Left < value(f.Headroom)):
+			f.Headroom, f.Nearest = lag.Known(d.Left), d
+		}
+		if d.Left <= d.Of/2 {
+			p.Deadlines = append(p.Deadlines, d)
+		}
+	}
+}
 
 // value returns a value that may be unknown, or its zero value.
 func value[T any](o lag.Optional[T]) T {
 	v, _ := o.Get()
 	return v
+}
+
+// seconds returns a duration in whole seconds. It is unknown beyond a century, which no longer
+// fits into calculations.
+func seconds(s float64) (unknown lag.Optional[time.Duration]) {
+	const century = 100 * 365 * 24 * 3600
+	if !(s <= century) { // also if it is not a number
+		return unknown
+	}
+	return lag.Known(time.Duration(max(0, s)+0.5) * time.Second)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -24,10 +25,9 @@ func Waits(view *lag.View, previous []Wait) []Wait {
 	}
 	waits := previous[:0]
 	for i := range view.Groups {
-		for j := range view.Groups[i].Topics {
-			t := &view.Groups[i].Topics[j]
+		for t := range view.Groups[i].AllTopics {
 			for k := range t.Partitions {
-				if row := &t.Partitions[k]; behind(row) {
+				if row := &t.Partitions[k]; history.Behind(row) && !t.Left {
 					waits = append(waits, waitOf(view, t.Topic, row))
 				}
 			}
@@ -37,7 +37,8 @@ func Waits(view *lag.View, previous []Wait) []Wait {
 }
 
 func waitOf(view *lag.View, topic string, row *lag.GroupPartitionView) Wait {
-	return Wait{topic, row.Partition, next(row), view.Ended.Add(-max(value(age(row)), row.WaitingFor)).UnixMilli()}
+	next := value(row.Committed) + lag.Offset(value(row.Lost)) + lag.Offset(row.Empty)
+	return Wait{topic, row.Partition, next, view.Ended.Add(-max(value(history.Age(row)), row.WaitingFor)).UnixMilli()}
 }
 
 // Search finds the timestamps by which retention deletes some records of one partition.

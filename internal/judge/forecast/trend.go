@@ -1,181 +1,148 @@
 package forecast
 
 import (
+	"math"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
+// Heading is how the age of the next unread record develops.
+type Heading uint8
+
+// The headings.
 const (
-	// shortestWindow is the time over which minima are compared, and rates measured.
-	shortestWindow = 5 * time.Minute
-	// rises is the number of successive windows in which a lag must grow.
-	rises = 3
-	// significant is how many times the sampling error a backlog must shrink. It bounds the
-	// error of the time to catch up to a sixth.
-	significant = 6
+	Undecided Heading = iota // not observed for long enough
+	Gaining                  // the backlog shrinks, and the age does not grow
+	Holding
+	Losing // the age grows
 )
 
-// ticks are tenths of a second. A cluster can have 100,000 trends, so their size matters.
-type ticks uint32
+// significant is how many times the sampling error a backlog must shrink. It bounds the error
+// of the time to catch up to a sixth.
+const significant = 6
 
-const tick = 100 * time.Millisecond
-
-func ticksOf(d time.Duration) ticks { return ticks(saturated(lag.Count(max(0, d) / tick))) }
-
-func (t ticks) duration() time.Duration { return time.Duration(t) * tick }
-
-// rhythm is what makes the lag of a healthy group vary.
-type rhythm struct {
-	period, window ticks
-	usual          ticks // the age that the rhythm explains
+// trends are the functions of one subject's readings.
+type trends struct {
+	readings []history.Reading
+	period   history.Seconds // the sampling error: a commit can be this old when a sweep reads it
+	ordinary history.Seconds // the age that the group's rhythm explains
+	catchUp  map[*lag.Member]lag.Optional[time.Duration]
 }
 
-// rhythmOf takes the sweep period, and the commit interval plus the transaction duration.
-func rhythmOf(period, cycle time.Duration) rhythm {
-	return rhythm{max(1, ticksOf(period)), ticksOf(max(shortestWindow, 3*cycle)), ticksOf(cadence.LateAfter(behindAfter, cycle))}
-}
-
-// reading is a group's progress on a partition at one time.
-type reading struct {
-	at        ticks  // since the tracker's first view
-	committed uint32 // wraps around, so only differences count
-	minima
-}
-
-// minima are the least backlog and age in a window. They cancel a sawtooth.
-type minima struct {
-	backlog uint32 // to the high watermark, because the LSO moves in steps
-	age     ticks
-}
-
-// trend is the state of a partition on which a group is behind. Its readings are taken
-// right after commits, when the lag is at the bottom of its sawtooth.
-type trend struct {
-	began, seen    ticks
-	committed      uint32 // when it was last seen
-	last           reading
-	from, nextFrom reading // the backlog's drain is measured since from
-
-	windowBegan, risingSince ticks
-	previous, window         minima // zero before the first
-	rises                    uint8
-
-	followed bool    // the trend is in use
-	aligned  bool    // last followed a commit
-	moving   Heading // when it was last not stuck
-}
-
-func newTrend(now reading) trend {
-	t := trend{began: now.at, seen: now.at, followed: true}
-	t.restart(now)
+func trendsOf(view *lag.View, s *history.Subject) *trends {
+	t := &trends{
+		readings: s.Readings, period: history.Seconds(max(1, view.Period/time.Second)),
+		ordinary: history.Seconds(cadence.LateAfter(history.BehindAfter, s.Cycle()) / time.Second),
+		catchUp:  make(map[*lag.Member]lag.Optional[time.Duration]),
+	}
+	if len(s.Readings) > 1 {
+		// A member's partitions share its capacity, and a client may work on one at a time.
+		for _, rows := range s.ByMember(func(*lag.GroupPartitionView) bool { return true }) {
+			t.catchUp[rows[0].Owner] = t.timeToCatchUp(rows, s.TopicView.Expectation.LateAfter)
+		}
+	}
 	return t
 }
 
-// restart forgets the drain, after a stop or a jump.
-func (t *trend) restart(now reading) {
-	t.last, t.from, t.nextFrom, t.committed, t.aligned = now, now, now, now.committed, false
+// of returns the trends of a partition.
+func (t *trends) of(row *lag.GroupPartitionView) Partition {
+	p := Partition{Row: row, CatchUp: t.catchUp[row.Owner]}
+	if len(t.readings) > 1 {
+		p.Heading, p.FallingFor = t.heading(&p), t.fallingFor(row.Partition)
+	}
+	return p
 }
 
-// observe applies a reading.
-func (t *trend) observe(now reading, r rhythm) {
-	if !t.aligned && now.committed != t.committed {
-		t.began = now.at // without a reading to compare with, nothing shows that it does not gain
+// timeToCatchUp divides a member's backlog by its rate of decrease. It measures over the last
+// window, or from further back until the decrease is significant, but never across a stop.
+func (t *trends) timeToCatchUp(rows []*lag.GroupPartitionView, late time.Duration) (left lag.Optional[time.Duration]) {
+	last := len(t.readings) - 1
+	now := &t.readings[last]
+	backlog, idle := totals(rows, now)
+	for i := last - 1; i >= 0 && idle.Duration() < max(late, history.BehindAfter); i-- {
+		from := &t.readings[i]
+		_, idleThen := totals(rows, from)
+		if idleThen.Duration() >= max(late, history.BehindAfter) || left.IsKnown() && last-i > history.ReadingsPerWindow {
+			break
+		}
+		// Reading is measured from commit to commit, which cancels the sawtooth.
+		read, arrived := history.Progress(rows, from, now)
+		reading, arriving := float64(now.At-idle-from.At+idleThen), float64(now.At-from.At)
+		if read <= 0 || reading <= 0 || arriving <= 0 {
+			continue
+		}
+		speed, input := float64(read)/reading, float64(arrived)/arriving
+		if (speed-input)*reading >= significant*speed*float64(t.period) {
+			left = seconds((backlog - speed*float64(idle)) / (speed - input))
+		} else if left.IsKnown() {
+			break // the backlog was still growing then
+		}
 	}
-	// After a gap, the commit may be older than the reading suggests.
-	fresh := now.committed != t.committed && now.at-t.seen < 2*r.period-r.period/4
-	if t.committed, t.seen = now.committed, now.at; !fresh {
-		return
-	}
-	switch t.last = now; {
-	case !t.aligned || now.backlog >= t.from.backlog:
-		t.from, t.nextFrom, t.aligned = now, now, true // measure from the peak
-	case now.at-t.nextFrom.at < r.window:
-	case drained(t.nextFrom, now, r) || now.at-t.nextFrom.at >= 6*r.window || now.backlog >= t.nextFrom.backlog:
-		t.from, t.nextFrom = t.nextFrom, now
-	}
-	t.compare(now, r)
+	return left
 }
 
-// compare counts the successive windows whose minima rose. A burst raises the age but not the
-// backlog, and more traffic the backlog but not the age, so both must rise.
-func (t *trend) compare(now reading, r rhythm) {
-	if t.window != (minima{}) && now.at-t.windowBegan < r.window {
-		t.window = minima{min(t.window.backlog, now.backlog), min(t.window.age, now.age)}
-		return
+// totals returns the backlog of some partitions, and the time since the last commit on any that
+// has one.
+func totals(rows []*lag.GroupPartitionView, r *history.Reading) (backlog float64, idle history.Seconds) {
+	idle = math.MaxUint16
+	for _, row := range rows {
+		if c := r.Of(row.Partition); c.Known && c.Backlog > 0 {
+			backlog += float64(c.Backlog)
+			idle = min(idle, c.Waited())
+		}
 	}
-	if t.previous != (minima{}) && t.window.backlog > t.previous.backlog && t.window.age > t.previous.age+r.period {
-		t.rises = min(t.rises+1, rises)
-	} else {
-		t.rises, t.risingSince = 0, t.windowBegan
-	}
-	t.previous, t.windowBegan, t.window = t.window, now.at, now.minima
+	return backlog, idle
 }
 
-// drained reports whether a backlog shrank by more than sampling explains. A commit can be
-// up to one period old when a sweep reads it.
-func drained(from, to reading, r rhythm) bool {
-	if to.at <= from.at || to.backlog >= from.backlog {
-		return false
+// minima returns the least backlog and age of a partition in a window. The last one is 0.
+// known is false if the window has no reading of the partition.
+func (t *trends) minima(partition int32, window int) (backlog uint32, age history.Seconds, known bool) {
+	backlog, age = math.MaxUint32, math.MaxInt32
+	end := len(t.readings) - window*history.ReadingsPerWindow
+	for i := max(0, end-history.ReadingsPerWindow); i < end; i++ {
+		if c := t.readings[i].Of(partition); c.Known {
+			backlog, age, known = min(backlog, c.Backlog), min(age, c.Age()), true
+		}
 	}
-	perPeriod := float64(to.committed-from.committed) * float64(r.period) / float64(to.at-from.at)
-	return float64(from.backlog-to.backlog) >= significant*perPeriod
+	return backlog, age, known
 }
 
-// catchUp returns the time until the backlog is gone at the current rates.
-func (t *trend) catchUp(now ticks, r rhythm) (d lag.Optional[time.Duration]) {
-	if !drained(t.from, t.last, r) {
-		return d
-	}
-	perSecond := float64(t.from.backlog-t.last.backlog) / (t.last.at - t.from.at).duration().Seconds()
-	const longest = 365 * 24 * 3600
-	if left := float64(t.last.backlog)/perSecond - (now - t.last.at).duration().Seconds(); left < longest {
-		return lag.Known(seconds(max(0, left)))
-	}
-	return d
-}
-
-// fallingFor returns how long the lag has grown, or 0 if it has not for long enough.
-func (t *trend) fallingFor(now ticks, r rhythm) time.Duration {
-	if t.rises < rises || t.last.age <= r.usual || drained(t.from, t.last, r) {
+// fallingFor returns how long a partition's lag has grown, if it did in every window. A burst
+// raises the age but not the backlog, and more traffic the backlog but not the age, so both must
+// rise.
+func (t *trends) fallingFor(partition int32) time.Duration {
+	now := &t.readings[len(t.readings)-1]
+	if len(t.readings) <= history.Windows*history.ReadingsPerWindow || now.Of(partition).Age() <= t.ordinary {
 		return 0
 	}
-	return (now - t.risingSince).duration()
+	backlog, age := now.Of(partition).Backlog+1, now.Of(partition).Age()+t.period+1
+	for window := range history.Windows {
+		earlierBacklog, earlierAge, known := t.minima(partition, window)
+		if !known || earlierBacklog >= backlog || earlierAge+t.period >= age {
+			return 0
+		}
+		backlog, age = earlierBacklog, earlierAge
+	}
+	return (now.At - t.readings[1].At).Duration()
 }
 
-// heading returns the heading of a group that is not stuck.
-func (t *trend) heading(now ticks, r rhythm) Heading {
-	least := t.window.age
-	if t.previous != (minima{}) {
-		least = min(least, t.previous.age)
-	}
+// heading compares a partition's age with that of the last two windows.
+func (t *trends) heading(p *Partition) Heading {
+	now := &t.readings[len(t.readings)-1]
+	age := now.Of(p.Row.Partition).Age()
+	_, recent, _ := t.minima(p.Row.Partition, 0)
+	_, earlier, _ := t.minima(p.Row.Partition, 1)
+	grown := age - min(recent, earlier)
 	switch {
-	case drained(t.from, t.last, r) && t.last.age <= t.from.age:
+	case p.CatchUp.IsKnown() && age-recent <= t.period:
 		return Gaining
-	case t.aligned && t.last.age > max(least+2*r.period, r.usual):
+	case grown > 2*t.period && age > t.ordinary: // each of the two ages has the sampling error
 		return Losing
-	case now-t.began < 2*r.usual:
+	case now.At-t.readings[0].At < 2*t.ordinary: // two commits show no trend before that
 		return Undecided
 	}
 	return Holding
-}
-
-// growth measures how fast a log grows.
-type growth struct{ from, next end }
-
-type end struct {
-	at     ticks
-	offset lag.Offset
-}
-
-// observe returns the offsets per second, or 0 if that is not known yet.
-func (g *growth) observe(now end, r rhythm) float64 {
-	if now.at-g.next.at >= r.window {
-		g.from, g.next = g.next, now
-	}
-	if span := (now.at - g.from.at).duration(); span >= behindAfter {
-		return float64(now.offset-g.from.offset) / span.Seconds()
-	}
-	return 0
 }

@@ -53,7 +53,7 @@ func (s Snapshot) Groups(q Query) (*Page[Group], error) {
 	var items []Group
 	forecasts := s.forecasts()
 	for _, g := range s.View.Groups {
-		topics := slices.Concat(g.Topics, g.UncommittedTopics)
+		topics := slices.Concat(g.Topics, g.ShareTopics, g.UncommittedTopics)
 		if len(topics) == 0 {
 			topics = []lag.GroupTopicView{{}}
 		}

@@ -1,0 +1,117 @@
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+const fixTimestamps = "Fix the producer's timestamps, which must be in milliseconds, or set message.timestamp.type=LogAppendTime on the topic."
+
+// advise adds figures and commands to the conditions on deadlines and losses.
+func (r *reporter) advise(out *Condition, c *condition.Condition) {
+	f := r.judged.Forecasts.Of(c.Group, c.Topic)
+	switch c.Kind {
+	case condition.Skipped:
+		r.adviseOnSkips(out, c, f.Skips)
+	case condition.OffsetsRemoved:
+		for _, removal := range r.judged.Removals {
+			if removal.Key == (history.Key{Group: c.Group, Topic: c.Topic}) {
+				out.Commands = append(out.Commands, r.restoreCommands(removal)...)
+			}
+		}
+		out.NextStep += " If they have started since, stop them first. The group then processes the later records again."
+	case condition.RetentionNear, condition.RetentionImminent:
+		out.Explained = c.Kind == condition.RetentionNear && r.judged.Holds(condition.RetentionImminent, c.Subject)
+		out.Meaning = append(out.Meaning, cmp.Or(newForecast(f, r.view.Retention[c.Topic]).Sentence, "The deadline of some partitions is unknown."))
+		r.adviseOnDeadline(out, c)
+	}
+}
+
+func (r *reporter) adviseOnSkips(out *Condition, c *condition.Condition, skips []history.Skip) {
+	const latest = 10
+	for _, k := range skips[max(0, len(skips)-latest):] {
+		what := "were deleted first. It may have fetched some of them before"
+		if k.Cause == history.Reset {
+			what = "still existed. Its commit passed them so fast that it may have reset to the end"
+		}
+		out.Meaning = append(out.Meaning, fmt.Sprintf("Partition %d: offsets %d to %d (%s) %s.", k.Partition, k.From, k.To-1, number(k.Offsets()), what))
+	}
+	out.NextStep = "Increase the retention, or make the group faster."
+	if c.Deadline.Backdated > 0 {
+		out.NextStep = fixTimestamps
+	}
+	out.NextStep += " Only the source can restore the deleted records."
+	var rewound []int32
+	for _, k := range skips {
+		p := r.partition(k.Topic, k.Partition)
+		if k.Cause != history.Reset || p == nil || slices.Contains(rewound, k.Partition) {
+			continue
+		}
+		if start, _ := p.LogStart.Get(); start < k.To { // some of the records still exist
+			rewound = append(rewound, k.Partition)
+			out.Commands = append(out.Commands, r.resetCommand(k.Group, k.Topic, k.Partition, max(k.From, start)))
+		}
+	}
+	if len(out.Commands) > 0 {
+		out.NextStep += " If the consumers' log confirms a reset to the end, stop them and rewind. The group then also processes every later record again."
+	}
+}
+
+// restoreCommands returns the commands that commit removed offsets again.
+func (r *reporter) restoreCommands(removal history.Removal) (commands []string) {
+	for _, last := range removal.Offsets {
+		commands = append(commands, r.resetCommand(removal.Group, removal.Topic, last.Partition, last.Offset))
+	}
+	return commands
+}
+
+func (r *reporter) resetCommand(group, topic string, partition int32, to lag.Offset) string {
+	return fmt.Sprintf("%s --reset-offsets %s %s --to-offset %d --execute",
+		r.tool("kafka-consumer-groups.sh"), option("--group", group), option("--topic", fmt.Sprint(topic, ":", partition)), to)
+}
+
+// adviseOnDeadline offers to double the limits of a topic, if that would keep the records.
+func (r *reporter) adviseOnDeadline(out *Condition, c *condition.Condition) {
+	const least = time.Hour // leaves time to find the cause
+	retention, d := r.view.Retention[c.Topic], c.Deadline
+	var values string
+	switch d.Limit {
+	case forecast.OffsetExpiry:
+		out.NextStep = "Start a member of the group, which keeps its offsets. If you cannot, save the output of this command:"
+		out.Commands = []string{r.tool("kafka-consumer-groups.sh") + " --describe " + option("--group", c.Group)}
+		return
+	case forecast.Tombstones:
+		values = fmt.Sprint("delete.retention.ms=", max(2*d.Of, least).Milliseconds())
+	default:
+		values = extension(retention, least)
+	}
+	if d.Backdated > 0 {
+		out.NextStep = fixTimestamps + " The next record is dated " + span(d.Backdated) + " ago."
+		if d.Backdated >= max(2*d.Of, least) {
+			out.NextStep += " Doubling the retention would not keep it."
+			return
+		}
+	}
+	out.NextStep += " Check the free disk space first: this command at least doubles what the topic keeps."
+	out.Commands = []string{fmt.Sprintf("%s --alter --entity-type topics %s --add-config %s", r.tool("kafka-configs.sh"), option("--entity-name", c.Topic), values)}
+}
+
+// extension returns the properties that double a topic's retention.
+func extension(r lag.Retention, least time.Duration) string {
+	var values []string
+	if limit, limited := r.Time.Get(); limited {
+		values = append(values, fmt.Sprint("retention.ms=", max(2*limit, least).Milliseconds()))
+	}
+	if limit, limited := r.Bytes.Get(); limited {
+		values = append(values, fmt.Sprint("retention.bytes=", max(2*limit, limit))) // doubling can overflow
+	}
+	return strings.Join(values, ",")
+}

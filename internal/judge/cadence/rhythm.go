@@ -1,0 +1,63 @@
+package cadence
+
+import "time"
+
+const (
+	// ProvisionalWait stands in for the usual wait of a group that has not been seen working.
+	// Nothing shows yet that it is not an hourly job.
+	ProvisionalWait = time.Hour
+	// enoughEvidence is how long a group must be seen working to be known. It is ten minutes,
+	// less the sweeps at both ends. Most batch jobs have ended their run by then.
+	enoughEvidence = 9 * time.Minute
+)
+
+// Rhythm is how a group waits for its commits, on one topic or on all of them.
+type Rhythm struct {
+	// Habits is indexed by Presence. A service that scales to zero waits long without members,
+	// and must still page quickly if its members freeze.
+	Habits [2]Habit
+	// Evidence is the length of all waits but the longest, which may be an accident.
+	Evidence time.Duration
+}
+
+// Habit summarizes the waits with one Presence.
+type Habit struct {
+	// Usual is the longest wait that is no exception, or 0.
+	Usual, Longest time.Duration
+	Count          int
+}
+
+func (h Habit) merge(o Habit) Habit {
+	return Habit{Usual: max(h.Usual, o.Usual), Longest: max(h.Longest, o.Longest), Count: max(h.Count, o.Count)}
+}
+
+// Prompt reports whether the group repeatedly committed so soon that a threshold needs no
+// extension.
+func (h Habit) Prompt(threshold time.Duration) bool {
+	return h.Count > 1 && LateAfter(threshold, h.Usual) == threshold
+}
+
+// Merge returns the rhythm of a group from those of its topics. The slowest topic counts,
+// because a topic with sparse input shows only a part of each cycle.
+func (r Rhythm) Merge(o Rhythm) Rhythm {
+	for p := range r.Habits {
+		r.Habits[p] = r.Habits[p].merge(o.Habits[p])
+	}
+	r.Evidence = max(r.Evidence, o.Evidence)
+	return r
+}
+
+// Habit returns the habit that applies to a wait. Losing its members does not make a group
+// faster, so a wait without them may take as long as one with them.
+func (r Rhythm) Habit(p Presence) Habit {
+	h := r.Habits[p]
+	h.Usual = max(h.Usual, r.Habits[WithMembers].Usual)
+	h.Longest = max(h.Longest, r.Habits[WithMembers].Longest)
+	return h
+}
+
+// Established reports whether the group has been seen working for long enough to judge any
+// wait. served is its longest time with members, which counts if it commits promptly.
+func (r Rhythm) Established(threshold, served time.Duration) bool {
+	return r.Evidence >= enoughEvidence || served >= enoughEvidence && r.Habits[WithMembers].Prompt(threshold)
+}

@@ -1,0 +1,134 @@
+package condition
+
+import (
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// ofEachSubject returns the finder that judges each group on each topic that it has not left.
+func ofEachSubject(find func(*sweep, *history.Subject)) func() func(*sweep) {
+	return stateless(func(s *sweep) {
+		for _, h := range s.history.Subjects {
+			if !h.TopicView.Left {
+				find(s, h)
+			}
+		}
+	})
+}
+
+// groups yields the subjects of each group.
+func (s *sweep) groups() iter.Seq[[]*history.Subject] {
+	return func(yield func([]*history.Subject) bool) {
+		for rest := s.history.Subjects; len(rest) > 0; {
+			n := 1
+			for n < len(rest) && rest[n].Group == rest[0].Group {
+				n++
+			}
+			if !yield(rest[:n]) {
+				return
+			}
+			rest = rest[n:]
+		}
+	}
+}
+
+// Dormant reports whether a group has no members and this process has no evidence that it
+// should run. The rules may know better, because Prometheus has a longer memory.
+func Dormant(g *lag.GroupView) bool { return g.Members == lag.Known(0) && !g.Expected }
+
+// neverSeen reports whether a dormant group has not run during this process either. One that
+// has is still warned before it loses records.
+func neverSeen(g *lag.GroupView) bool { return Dormant(g) && !g.Seen }
+
+// unread reports whether a partition has a record for the group. A transaction marker takes
+// an offset, so a lag of 1 counts only if the record was seen.
+func unread(row *lag.GroupPartitionView) bool {
+	return row.HasUnread && (value(row.LSOLag) > 1 || row.RecordSeen || row.State == lag.StateStopped)
+}
+
+// rows returns the partitions of a group's topic that pass a test.
+func rows(t *lag.GroupTopicView, test func(*lag.GroupPartitionView) bool) (passed []*lag.GroupPartitionView) {
+	for _, list := range [][]lag.GroupPartitionView{t.Partitions, t.Uncommitted} {
+		for i := range list {
+			if test(&list[i]) {
+				passed = append(slices.Grow(passed, len(list)-i), &list[i])
+			}
+		}
+	}
+	return passed
+}
+
+// inState returns a test for rows.
+func inState(state lag.GroupState) func(*lag.GroupPartitionView) bool {
+	return func(row *lag.GroupPartitionView) bool { return row.State == state }
+}
+
+// ofRows returns a condition of some partitions of a subject.
+func ofRows(h *history.Subject, affected []*lag.GroupPartitionView) Condition {
+	return Condition{Subject: Subject{Group: h.Group, Topic: h.Topic}, Rows: affected, Detail: owners(h.GroupView, affected)}
+}
+
+// episodeOf returns a partition and its committed offset, or "" if it has none.
+func episodeOf(row *lag.GroupPartitionView) string {
+	if committed, known := row.Committed.Get(); known {
+		return strconv.Itoa(int(row.Partition)) + "@" + offset(committed)
+	}
+	return ""
+}
+
+// A detail is a label value, which some Prometheus services limit. The client IDs of Kafka
+// Streams have about 100 characters.
+const (
+	maxPartitions = 10
+	maxMembers    = 3
+)
+
+// owners names a group's affected partitions and the members that they are assigned to.
+func owners(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
+	var numbers, members, sentences []string
+	var previous *lag.Member
+	for _, row := range affected {
+		if len(numbers) <= maxPartitions {
+			numbers = append(numbers, strconv.Itoa(int(row.Partition)))
+		}
+		if m := row.Owner; m != nil && m != previous && len(members) <= maxMembers {
+			if member := text(m.ClientID) + " at " + text(strings.TrimPrefix(m.Host, "/")); !slices.Contains(members, member) {
+				members = append(members, member)
+			}
+		}
+		previous = row.Owner
+	}
+	if len(numbers) > 0 {
+		sentences = append(sentences, "It concerns "+plural(len(numbers), "partition")+" "+enumerate(numbers, maxPartitions)+".")
+	}
+	if len(members) > 0 {
+		sentences = append(sentences, "Assigned to "+enumerate(members, maxMembers)+".")
+	}
+	if n, known := g.Members.Get(); known {
+		sentences = append(sentences, "The group has "+strconv.Itoa(n)+" "+plural(n, "member")+".")
+	}
+	return strings.Join(sentences, " ")
+}
+
+func plural(n int, noun string) string {
+	if n == 1 {
+		return noun
+	}
+	return noun + "s"
+}
+
+func enumerate(items []string, limit int) string {
+	if len(items) > limit {
+		return strings.Join(items[:limit], ", ") + " and more"
+	}
+	return strings.Join(items, ", ")
+}
+
+// roughly formats a duration in whole minutes, so that a detail does not change in every sweep.
+func roughly(d time.Duration) string { return strings.TrimSuffix(d.Round(time.Minute).String(), "0s") }

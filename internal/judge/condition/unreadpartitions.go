@@ -1,0 +1,28 @@
+package condition
+
+import (
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// PartitionsUnread holds while a group without members commits on a topic, but never on some of
+// its partitions that get records. It may omit them on purpose, so this is no page.
+var PartitionsUnread = &Kind{
+	Name: "partitions_unread", Alert: "KafkaGroupPartitionsUnread", Level: GroupTopic,
+	Setting:  Stopped.Setting,
+	Summary:  "does not read some partitions",
+	Impact:   "They get new records, and the group commits only on the others. It may not have discovered added partitions.",
+	NextStep: "With auto.offset.reset=latest, a restart skips these records. If it omits the partitions on purpose, add it to groups.reads_partially.",
+	Meaning:  "A group without members commits on a topic, but has no offset on partitions that get records.",
+	Runbook:  "partitions-unread",
+	finder: ofEachSubject(func(s *sweep, h *history.Subject) {
+		g := h.GroupView
+		omitted := rows(h.TopicView, func(row *lag.GroupPartitionView) bool {
+			committedSince := g.QuietFor < row.WaitingFor
+			return g.Members == lag.Known(0) && !row.Committed.IsKnown() && row.RecordSeen && row.WaitingFor >= s.lateAfter(h) && committedSince
+		})
+		if len(omitted) > 0 {
+			s.addTimed(ofRows(h, omitted))
+		}
+	}),
+}

@@ -1,0 +1,66 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Removal is the expiry or deletion of a running group's committed offsets on one topic.
+type Removal struct {
+	Key
+	At time.Time `json:"at"`
+	// Offsets holds the last committed offset of each partition, by partition number.
+	Offsets []Offset `json:"offsets"`
+}
+
+// Offset is the committed offset of one partition.
+type Offset struct {
+	Partition int32      `json:"partition"`
+	Offset    lag.Offset `json:"offset"`
+}
+
+// Rescope must be called if the next view may cover other groups or topics. What it lacks
+// has then not been removed.
+func (s *Store) Rescope() {
+	for _, subject := range s.all {
+		subject.running = false
+	}
+}
+
+// recordRemovals forgets the committed offsets that a view has shown to be gone. They left the
+// scope if there is one, and were removed otherwise.
+func (s *Store) recordRemovals(view *lag.View, now Seconds) {
+	s.Removals = slices.DeleteFunc(s.Removals, func(r Removal) bool { return view.Ended.Sub(r.At) > memory })
+	known := len(s.Removals)
+	for _, subject := range s.all {
+		var gone []Offset
+		for partition := range subject.positions {
+			p := &subject.positions[partition]
+			// It takes two sweeps. Deleting a topic deletes its offsets, and one sweep may see only that.
+			if p.read == 0 || (now-p.read).Duration() <= view.Period*3/2 || !subject.absent(view) {
+				continue
+			}
+			gone = append(gone, Offset{int32(partition), p.committed})
+			*p = position{}
+		}
+		if len(gone) == 0 || view.Coverage.Scoped || !subject.running {
+			continue
+		}
+		if log := Topic(view, subject.Topic); log != nil && log.ID == subject.id {
+			s.Removals = append(s.Removals, Removal{subject.Key, view.Ended, gone})
+		}
+	}
+	slices.SortFunc(s.Removals[known:], func(a, b Removal) int {
+		return cmp.Or(strings.Compare(a.Group, b.Group), strings.Compare(a.Topic, b.Topic))
+	})
+}
+
+// absent reports whether a view would have shown the subject's committed offsets if they existed.
+func (s *Subject) absent(view *lag.View) bool {
+	i, found := slices.BinarySearchFunc(view.Groups, s.Group, func(g lag.GroupView, name string) int { return strings.Compare(g.Name, name) })
+	return view.Complete() || found && view.Groups[i].Uncommitted.IsKnown()
+}

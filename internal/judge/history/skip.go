@@ -1,0 +1,192 @@
+package history
+
+import (
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Cause is why a group skipped some offsets.
+type Cause string
+
+// The causes.
+const (
+	// Deleted: retention or DeleteRecords removed them first. The consumer may have fetched
+	// some of them before, so the range is an upper bound.
+	Deleted Cause = "deleted"
+	// Reset: the group then reached the end of the log so fast that it may have jumped there, as
+	// auto.offset.reset=latest does. These records still existed.
+	Reset Cause = "reset"
+)
+
+// Skip is a range of offsets that a group passed without reading them.
+type Skip struct {
+	At        time.Time `json:"at"`
+	Group     string    `json:"group"`
+	Topic     string    `json:"topic"`
+	Partition int32     `json:"partition"`
+	Cause     Cause     `json:"reason"`
+	// From is the first skipped offset, and To the first one after them.
+	From lag.Offset `json:"from"`
+	To   lag.Offset `json:"to"`
+}
+
+// Offsets returns the size of the range.
+func (s Skip) Offsets() lag.Count { return lag.Count(s.To - s.From) }
+
+const (
+	// jumpFactor is how many ordinary commits one commit must advance to be a jump.
+	jumpFactor = 3
+	// atEndShare is the backlog that a jump to the end can leave, as a part of the jump. More
+	// records arrive before the next sweep.
+	atEndShare = 0.25
+	// rateDecay is the weight of the previous peak rate at each commit. A burst then counts for
+	// about ten commits.
+	rateDecay = 0.8
+	// sampledSweeps is how many sweeps of reading one observed commit can hold, if the group
+	// commits more often than it is read.
+	sampledSweeps = 3
+)
+
+// purgedTopic matches the topics whose records Kafka Streams deletes once it has committed them.
+var purgedTopic = regexp.MustCompile(`(?i)(-repartition|-subscription-(registration|response)(-\d+)?-topic)$`)
+
+// position is the last observation of one committed offset. There is one for each committed
+// offset of the cluster, so its size matters.
+type position struct {
+	committed lag.Offset
+	lost      uint32  // offsets between committed and the log start
+	empty     uint32  // offsets after committed that are known to hold no record
+	read      Seconds // when it was observed; 0 for never
+	moved     Seconds // when it last changed, or was first observed
+	waiting   Seconds // when it last changed or had nothing to read
+	rate      float32 // the recent peak of its progress, in offsets per second
+	record    bool    // a record was seen after committed
+	pace      pace
+}
+
+// pace is how a group was doing before deletion reached its committed offset.
+type pace uint8
+
+const (
+	keepingUp pace = iota // its next record was no older than an ordinary commit explains
+	trailing
+	stuck // it was stopped or blocked
+)
+
+// UnchangedFor returns how long a partition's committed offset has been observed unchanged.
+func (s *Subject) UnchangedFor(partition int32) time.Duration {
+	return (s.positions[partition].read - s.positions[partition].moved).Duration()
+}
+
+// RecordDeleted reports whether the offsets below the log start that a group has not committed
+// may hold a record. A single one is usually the last transaction marker of an idle topic.
+func (s *Subject) RecordDeleted(row *lag.GroupPartitionView) bool {
+	return value(row.Lost) > 1 || s.positions[row.Partition].record
+}
+
+// recordPositions applies the committed offsets of a view, and returns the skips that they reveal.
+func (s *Subject) recordPositions(view *lag.View, now Seconds) (skips []Skip) {
+	rows := s.TopicView.Partitions
+	if len(rows) > 0 {
+		s.positions = grown(s.positions, int(rows[len(rows)-1].Partition)+1)
+	}
+	retention, cycle := view.Retention[s.Topic], s.Cycle()
+	for i := range rows {
+		row, log := &rows[i], s.Partition(rows[i].Partition)
+		p := &s.positions[row.Partition]
+		if log == nil || row.State == "" || !row.HWMLag.IsKnown() {
+			if p.read > 0 {
+				p.read = now // the offset still exists
+			}
+			continue
+		}
+		if p.read > 0 && value(row.Committed) > p.committed {
+			skips = append(skips, s.advance(view, row, value(log.LogStart), now)...)
+		}
+		p.observe(row, now, cadence.LateAfter(BehindAfter, cycle))
+	}
+	// Without the policy "delete", only compaction can have removed the records.
+	if len(skips) == 0 || retention.Read && !retention.Deletes || strings.HasPrefix(s.Topic, s.Group) && purgedTopic.MatchString(s.Topic) {
+		return nil
+	}
+	for _, k := range skips {
+		if k.Cause == Deleted {
+			s.Deleted += k.Offsets()
+		} else {
+			s.Reset += k.Offsets()
+		}
+	}
+	s.Skips = append(s.Skips, skips...)
+	s.Skips = s.Skips[max(0, len(s.Skips)-maxSkips):]
+	return skips
+}
+
+// observe applies a row whose offsets are known. ordinary is the age that its rhythm explains.
+func (p *position) observe(row *lag.GroupPartitionView, now Seconds, ordinary time.Duration) {
+	if p.read == 0 || value(row.Committed) != p.committed {
+		*p = position{committed: value(row.Committed), moved: now, waiting: now, rate: p.rate}
+	}
+	p.read, p.lost = now, saturated(value(row.Lost))
+	if !row.HasUnread && row.State != lag.StateBlocked && p.lost == 0 {
+		p.waiting = now
+	}
+	switch {
+	case p.lost == 0:
+		p.empty, p.pace = row.Empty, keepingUp
+		p.record = p.record || row.RecordSeen || row.State == lag.StateBlocked || row.State == lag.StateStopped
+	case row.LostNoRecords:
+		p.empty = max(p.empty, p.lost)
+	}
+	switch {
+	case row.State == lag.StateStopped || row.State == lag.StateBlocked || row.State == lag.StateLost:
+		p.pace = stuck
+	case value(Age(row)) >= ordinary:
+		p.pace = max(p.pace, trailing)
+	}
+}
+
+// advance returns the skips of a commit, and learns the rate from one without any.
+//
+// Deletion close to the end of the log, or an application that deletes what it has read, can
+// pass a committed offset although every record was read. A commit therefore skipped records
+// only if the group was stuck, or trailed and was passed by more than one ordinary commit.
+func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, logStart lag.Offset, now Seconds) (skips []Skip) {
+	p, committed, expected := &s.positions[row.Partition], value(row.Committed), s.TopicView.Expectation
+	took := max(1, now-p.waiting).Duration()
+	ordinary := lag.Offset(float64(p.rate) * min(took, cadence.LateAfter(sampledSweeps*view.Period, expected.Usual)).Seconds())
+	from, overtaken := p.committed+lag.Offset(p.empty), p.lost > 0
+	if committed < logStart {
+		logStart = p.committed + lag.Offset(p.lost) // deletion has overtaken it again
+	}
+	skip := func(cause Cause, from, to lag.Offset) []Skip {
+		return append(skips, Skip{view.Ended, s.Group, s.Topic, row.Partition, cause, from, to})
+	}
+	switch gap := logStart - from; {
+	case p.pace == keepingUp:
+	case p.rate == 0 && (!overtaken || expected.Provisional && took < firstCycle):
+	case value(row.Lost) > 0 && (gap <= 0 || committed < logStart):
+		// A consumer that resets to the log start can be overtaken before every commit. Only its
+		// speed tells it from one that commits records that it had fetched.
+		if p.rate > 0 && committed-from > jumpFactor*ordinary+1 {
+			return skip(Deleted, from, committed)
+		}
+	case gap <= 0, gap == 1 && !p.record: // at most a transaction marker
+	case !overtaken && committed == logStart: // a purge ends exactly at the commit
+	case p.pace == stuck || float64(gap) > cadence.Tolerance*float64(ordinary):
+		skips = skip(Deleted, from, logStart)
+		if jump := committed - logStart; jump > max(1, jumpFactor*ordinary) && float64(value(row.LSOLag)) <= atEndShare*float64(jump) {
+			skips = skip(Reset, logStart, committed)
+		}
+		return skips
+	}
+	p.rate = max(rateDecay*p.rate, float32(float64(committed-p.committed)/took.Seconds()))
+	return nil
+}
+
+// firstCycle is how long the first observed commit of a group may take and still be ordinary.
+// It is the wait after which a group that is known to be fast pages.
+const firstCycle = 6 * time.Minute

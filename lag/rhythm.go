@@ -1,0 +1,132 @@
+package lag
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+)
+
+// Rhythm is what a tracker has learned about how long a group's records wait for a commit
+// (docs/concepts/group-states.md).
+type Rhythm struct {
+	// Declared means that the operator has set the commit interval, so nothing is learned.
+	Declared bool
+	// Established means that the group has been seen working for long enough.
+	Established bool
+	// WithMembers and WithoutMembers are the usual waits. Each is known if the rhythm is
+	// established and has a wait that extends Settings.StillAfter, even an unusual one.
+	WithMembers, WithoutMembers Optional[time.Duration]
+}
+
+// Expectation is how long records may wait for a group's commit on one topic.
+type Expectation struct {
+	// Usual is the usual wait, or 0. A longer wait than LateAfter makes the group stopped.
+	Usual, LateAfter time.Duration
+	Basis            Basis
+	// Provisional means that the group has not been seen working for long enough to call a
+	// longer wait abnormal.
+	Provisional bool
+}
+
+// Basis is where an Expectation comes from.
+type Basis uint8
+
+// The bases.
+const (
+	BasisWithoutMembers Basis = iota // the group's waits without members
+	BasisWithMembers                 // the group's waits with members
+	BasisTopic                       // the topic's own waits, which are short although the group's are long
+	BasisConfigured
+)
+
+// startingUp is how long a group counts as without members after one has joined. A job has
+// members before its first commit, and so has a consumer in a crash loop.
+const startingUp = 5 * time.Minute
+
+// expect sets the group's rhythm and its expectation on each topic.
+func (c *classifier) expect(v *GroupView) {
+	settings, m := &c.tracker.settings, c.tracked
+	for i := range m.topics {
+		c.rhythm = c.rhythm.Merge(m.topics[i].rhythm)
+	}
+	usual := c.rhythm.Habit(cadence.WithoutMembers).Usual
+	declared := settings.Policy.CommitInterval(v.Name)
+	switch fixed := settings.Policy.FixedStillAfter; {
+	case declared > 0:
+		usual, v.Rhythm.Declared = declared, true
+		c.overall = Expectation{Usual: usual, LateAfter: cadence.LateAfter(settings.StillAfter, usual), Basis: BasisConfigured}
+	case fixed != nil && fixed(v.Name):
+		c.overall = Expectation{LateAfter: settings.StillAfter, Basis: BasisConfigured}
+	default:
+		c.overall = Expectation{Usual: usual, LateAfter: cadence.LateAfter(settings.StillAfter, usual)}
+		v.Rhythm = c.learned()
+	}
+	v.CommitInterval = positive(usual)
+	for i := range v.Topics {
+		v.Topics[i].Expectation = c.expectation(m.commitsOn(v.Topics[i].Topic))
+	}
+}
+
+func (c *classifier) learned() (r Rhythm) {
+	threshold := c.tracker.settings.StillAfter
+	r.Established = c.rhythm.Established(threshold, c.tracked.served)
+	usual := func(p cadence.Presence) Optional[time.Duration] {
+		habit := c.rhythm.Habit(p)
+		if !r.Established || cadence.LateAfter(threshold, habit.Longest) == threshold {
+			return Optional[time.Duration]{}
+		}
+		return Known(habit.Usual)
+	}
+	r.WithMembers, r.WithoutMembers = usual(cadence.WithMembers), usual(cadence.WithoutMembers)
+	return r
+}
+
+// expectation returns the expectation on a topic, which is nil without committed offsets.
+func (c *classifier) expectation(topic *topicCommitsTracker) Expectation {
+	if c.overall.Basis == BasisConfigured {
+		return c.overall
+	}
+	if topic == nil {
+		topic = &topicCommitsTracker{}
+	}
+	threshold := c.tracker.settings.StillAfter
+	presence := c.tracked.presence(c.sample.Ended.Add(-topic.longestWait - startingUp))
+	habit, own := c.rhythm.Habit(presence), topic.rhythm.Habit(presence)
+	e := Expectation{Usual: habit.Usual, Provisional: !c.result.Rhythm.Established}
+	if presence == cadence.WithMembers {
+		e.Basis = BasisWithMembers
+		e.Provisional = e.Provisional && !habit.Prompt(threshold)
+	}
+	if own.Prompt(threshold) && !habit.Prompt(threshold) {
+		e.Usual, e.Basis = own.Usual, BasisTopic
+	}
+	e.LateAfter = cadence.LateAfter(threshold, e.Usual)
+	return e
+}
+
+// presence returns whether the group has had members ever since a time.
+func (m *groupTracker) presence(since time.Time) cadence.Presence {
+	if m.emptyAt.Before(since) {
+		return cadence.WithMembers
+	}
+	return cadence.WithoutMembers
+}
+
+// leastRead is how many offsets a group must read after a wait, if that many were waiting.
+// It keeps a crash loop on an idle topic from passing for a rhythm.
+const leastRead = 100
+
+// wait returns the wait that a commit in this sweep ends. Its length is 0 if its start was not
+// observed. m is the state before the commit.
+func (m *commitTracker) wait(at time.Time, period time.Duration) cadence.Wait {
+	if !m.cycled {
+		return cadence.Wait{}
+	}
+	length := m.waited
+	if m.watched-m.waited < 2*period {
+		length = m.watched // records arrived before the first sweep of the cycle could see them
+	}
+	// A group that replays a backlog works if it reads as much as has arrived.
+	until := min(m.end, m.committed+max(m.end-m.endAtCommit, leastRead))
+	return cadence.Wait{Ended: at, Length: length + observedTime(*m.read, at, period), Partition: m.partition, Until: int64(until)}
+}
