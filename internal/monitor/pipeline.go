@@ -32,8 +32,10 @@ type Pipeline struct {
 	mu         sync.Mutex
 	exposition *metrics.Exposition
 
+	// judging guards the tracker against a reload. judged is the result of its last step.
 	judging    sync.Mutex
 	conditions *condition.Tracker
+	judged     atomic.Pointer[condition.Set]
 }
 
 // NewPipeline returns a pipeline that has not swept yet. It sets options.Observer and
@@ -50,11 +52,14 @@ func NewPipeline(client collector.Client, options collector.Options, page metric
 // View returns the last published view, or nil.
 func (p *Pipeline) View() *lag.View { return p.view.Load() }
 
-// Judge returns the conditions of the last view.
-func (p *Pipeline) Judge(view *lag.View) *condition.Set {
+// Judge returns the conditions of the view that is being published, or was published last.
+func (p *Pipeline) Judge(*lag.View) *condition.Set { return p.judged.Load() }
+
+// judge is the step from a view to its conditions. Presenters only read its result.
+func (p *Pipeline) judge(view *lag.View) {
 	p.judging.Lock()
 	defer p.judging.Unlock()
-	return p.conditions.Judge(view)
+	p.judged.Store(p.conditions.Judge(view))
 }
 
 // SetPolicy replaces the policy of conditions from the next view on.
@@ -105,7 +110,7 @@ func (p *Pipeline) publish(view *lag.View) {
 	}
 }
 
-// expose publishes a view as metrics, or returns why that failed.
+// expose judges a view and publishes it as metrics, or returns why that failed.
 func (p *Pipeline) expose(view *lag.View) (failure string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -114,6 +119,7 @@ func (p *Pipeline) expose(view *lag.View) (failure string) {
 			failure = fmt.Sprint("invalid data from the cluster: ", cause)
 		}
 	}()
+	p.judge(view)
 	p.exposition.Publish(view)
 	return ""
 }
