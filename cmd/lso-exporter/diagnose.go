@@ -164,6 +164,9 @@ func printReport(p *cli.Process, flags *diagnoseFlags, report *diagnose.Report, 
 	if flags.output == "json" {
 		err = report.JSON(p.Stdout)
 	} else {
+		if len(flags.groups) > 0 {
+			report.Audit.Checks = nil // the cluster's settings say nothing about one group
+		}
 		err = report.Text(p.Stdout, colours(p))
 	}
 	if err != nil {
