@@ -14,8 +14,9 @@
 //   - Series from an exporter with stale data raise no alert.
 //   - Two exporters of one cluster raise one alert.
 //   - An alert's labels do not change while it fires. Values that can are annotations.
-//   - No rule reads its own output or ALERTS, and every match names its labels. They
-//     therefore work on rulers that add labels or lack staleness markers.
+//   - Nothing resolves while no exporter reads the cluster.
+//   - Every match names its labels, so they work on rulers that add labels or lack staleness
+//     markers. ALERTS and a rule's own output only continue what has begun.
 package alerting
 
 import (

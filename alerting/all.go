@@ -15,23 +15,31 @@ func All(cluster string, thresholds config.Alerts) []Group {
 	s := scope{cluster: cluster, Alerts: thresholds}
 	s.ClusterLabel = cmp.Or(s.ClusterLabel, config.DefaultClusterLabel)
 	at := func(levels ...condition.Level) []Alert {
-		return s.alertsOf(func(k *condition.Kind) bool { return !k.OfTransaction && slices.Contains(levels, k.Level) })
+		return s.transactionAlerts(func(k *condition.Kind) bool { return !k.OfTransaction && slices.Contains(levels, k.Level) })
 	}
+	waits, deadlines := s.groupAlerts()
 	groups := slices.Concat([]Group{{
 		// The shared records are here, because a deadline page cannot wait for another group.
-		Name: "partitions", Title: "Blocking transactions", Records: append(s.conditionRecords(), s.transactionRecords()...),
-		Alerts: s.alertsOf(func(k *condition.Kind) bool { return k.OfTransaction }),
+		Name: "partitions", Title: "Blocking transactions", Records: append([]Record{s.staleRecord(), s.blindRecord()}, s.transactionRecords()...),
+		Alerts: s.transactionAlerts(func(k *condition.Kind) bool { return k.OfTransaction }),
 	},
 		{Name: "applications", Title: "Transactional applications (with the txnlog collector)", Alerts: at(condition.Application)},
 		{Name: "coordinators", Title: "Transaction coordinators", Alerts: at(condition.Broker)},
 		{
 			Name: "groups", Title: "Consumer groups", Interval: intervalFor(s.GroupStopped, 10),
-			Records: []Record{s.explainedRecord()}, Alerts: at(condition.GroupTopic, condition.GroupPartition),
+			Records: append(s.groupRecords(), s.explainedRecord()), Alerts: append(waits, at(condition.GroupPartition)...),
 		},
-	}, s.lagGroups(), []Group{
-		{Name: "exporter", Title: "The exporter itself", Alerts: s.exporterAlerts()},
-		{Name: "history", Interval: historyInterval, Records: append(s.historyRecords(), s.transactionHistory()...)},
-	})
+		{Name: "deadlines", Title: "Deadlines, losses and trends of consumer groups", Interval: intervalFor(s.GroupStopped, 10), Alerts: deadlines},
+	}, s.lagGroups())
+	for _, g := range groups {
+		for i := range g.Alerts {
+			s.holdWhileBlind(&g.Alerts[i])
+		}
+	}
+	groups = append(groups,
+		Group{Name: "exporter", Title: "The exporter itself", Alerts: s.exporterAlerts()},
+		Group{Name: "history", Interval: historyInterval, Records: append(s.historyRecords(), s.transactionHistory()...)},
+	)
 	for i := range groups {
 		g := &groups[i]
 		if g.Name = "lso-exporter-" + g.Name; cluster != "" {

@@ -94,7 +94,9 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 	case k.Level == condition.Application:
 		queryExporter("application")
 		a.Extra = map[string]string{"detail": s.query(conditions+`{%s,topic=""}`, "application", "Exporter: "+first("instance")+".", "")}
-	case k.Level != condition.Broker:
+	case k.Level == condition.GroupTopic:
+		s.annotateGroup(a, k)
+	case k.Level == condition.GroupPartition:
 		queryExporter("group")
 		a.Extra = map[string]string{"detail": s.members()}
 	}
@@ -116,7 +118,7 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 		a.Extra["detail"] = s.cause("detail")
 	}
 	if k == condition.Stalled {
-		a.Summary += " ({{$value | humanizeDuration}})"
+		a.Summary += "{{with $value}} ({{humanizeDuration .}}){{end}}"
 	}
 	if k == condition.NearTimeout {
 		a.Extra["deadline"] = s.cause("deadline")

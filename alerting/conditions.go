@@ -1,15 +1,10 @@
 package alerting
 
 import (
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
-
-// late is a recorded series that only KafkaGroupStopped needs.
-const late = "lso_exporter:late"
 
 // earlier is by how many tenths of alerts.keep_firing an alert resolves early. Each ends one
 // evaluation before the alerts that inhibit it (docs/alertmanager.yml).
@@ -18,12 +13,12 @@ var earlier = map[*condition.Kind]int{
 	condition.RetentionImminent: 1, condition.RetentionNear: 2, condition.FallingBehind: 5,
 }
 
-// alertsOf returns the alerts of the kinds that pass a test.
-func (s scope) alertsOf(test func(*condition.Kind) bool) (alerts []Alert) {
+// transactionAlerts returns the alerts on transactions whose kinds pass a test.
+func (s scope) transactionAlerts(test func(*condition.Kind) bool) (alerts []Alert) {
 	for _, k := range condition.Kinds() {
-		if test(k) && !slices.Contains([]*condition.Kind{condition.NotRecovered, condition.LagOffsets, condition.LagSeconds}, k) {
+		if aboutTransactions(k) && test(k) {
 			a := s.alertOf(k)
-			s.setExpr(&a, k)
+			s.setTransactionExpr(&a, k)
 			alerts = append(alerts, a)
 		}
 	}
@@ -54,26 +49,4 @@ func (s scope) exceeds(k *condition.Kind) string {
 		return ""
 	}
 	return " > " + seconds(s.Thresholds()[k.Setting])
-}
-
-// due selects the conditions of a kind that have held for long enough.
-func (s scope) due(k *condition.Kind) string { return s.series(unusual, named(k)) + s.exceeds(k) }
-
-func (s scope) setExpr(a *Alert, k *condition.Kind) {
-	labels := subjects[k.Level]
-	switch {
-	case aboutTransactions(k):
-		s.setTransactionExpr(a, k)
-	case k.Event:
-		a.Expr = fmt.Sprintf("time() - %s < %s", s.most(labels, s.over("max_over_time", start, condition.EventLasts, named(k))), seconds(condition.EventLasts))
-	case k == condition.Stopped:
-		both := s.series(unusual, `condition=~"`+k.Name+"|"+condition.NotRecovered.Name+`"`)
-		a.Records = []Record{{Name: late, Expr: both + " - " + s.series(allowed) + "\nor " + both}}
-		a.Expr = s.most(labels, s.series(late)+s.exceeds(k)+"\n"+comment("A new exporter continues a crash loop, unless one has seen it end.", "or "+s.series(late))+
-			s.on("  and", labels, s.over("max_over_time", late, 10*time.Minute, named(condition.NotRecovered))+s.exceeds(k))+
-			s.on("  unless", labels, s.last(conditions, 10*time.Minute, named(condition.NotRecovered))+" == 0"))
-		a.Thresholds = append(a.Thresholds, Threshold{"alerts.group_seen", duration(s.GroupSeen)})
-	default:
-		a.Expr = s.most(labels, s.due(k))
-	}
 }

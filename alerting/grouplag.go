@@ -54,7 +54,7 @@ func (s scope) lagAlerts(o config.LagObjective, matchers []string) (alerts []Ale
 	gap := longestGap(s.GroupLagFor)
 	add := func(k *condition.Kind, exceeded, summary string) {
 		a := s.alertOf(k)
-		a.Expr = exceeded + s.on("unless", "group", s.series(abandoned))
+		a.Expr = exceeded + s.unlessDormant(expected)
 		if !o.Absolute() {
 			a.Expr += s.on("unless", ofGroupTopic, s.series(explained))
 		}
@@ -67,11 +67,11 @@ func (s scope) lagAlerts(o config.LagObjective, matchers []string) (alerts []Ale
 		partitions := s.most(ofSubject, s.last(backlogOffsets.unread, gap, append([]string{`partition!=""`}, matchers...)...))
 		add(condition.LagOffsets, s.most(ofGroupTopic, s.fresh(fmt.Sprintf("(%s) > %d", s.backlog(backlogOffsets, gap, matchers...), o.Offsets))+
 			fmt.Sprintf("\nor sum by(%s) (%s) > %d", s.by(ofGroupTopic), partitions, o.Offsets)),
-			fmt.Sprintf(" is {{$value}} offsets behind the last stable offset; its objective is %d", o.Offsets))
+			fmt.Sprintf(" is {{with $value}}{{.}}{{else}}too many{{end}} offsets behind the last stable offset; its objective is %d", o.Offsets))
 	}
 	if o.Age > 0 {
 		add(condition.LagSeconds, s.most(ofGroupTopic, s.fresh(fmt.Sprintf("(%s) > %s", s.backlog(backlogSeconds, gap, matchers...), seconds(o.Age)))),
-			" has a readable record that is {{$value | humanizeDuration}} old; its objective is "+duration(o.Age))
+			" has a readable record that is {{with $value}}{{humanizeDuration .}}{{else}}too{{end}} old; its objective is "+duration(o.Age))
 	}
 	return alerts
 }

@@ -1,9 +1,6 @@
 package alerting
 
-import (
-	"fmt"
-	"time"
-)
+import "time"
 
 // Metrics of the exporter.
 const (
@@ -27,12 +24,8 @@ const (
 
 // Recorded series of the present.
 const (
-	stale     = "lso_exporter:stale"
-	abandoned = "lso_exporter:abandoned"
-	start     = "lso_exporter:start"
-	age       = "lso_exporter:age"
-	allowed   = "lso_exporter:allowance"
-	unusual   = "lso_exporter:unusual"
+	stale = "lso_exporter:stale"
+	start = "lso_exporter:start"
 )
 
 const (
@@ -47,18 +40,12 @@ const (
 	replacement = 15 * time.Minute
 )
 
-// ofGroups matches the conditions that the records of this file cover.
-var ofGroups = kinds("!~", aboutTransactions)
-
 // fresh drops the series of stale exporters from a query.
 func (s scope) fresh(query string) string { return query + s.on("unless", ofTarget, s.series(stale)) }
 
 func (s scope) historyRecords() []Record {
-	return []Record{{
-		Name: firstStart,
-		Expr: fmt.Sprintf("min by(%s) (%s)", s.by(ofCondition), s.over("min_over_time", start, episodeMemory, ofGroups, `episode!=""`)) +
-			s.on("and", ofCondition, s.last(start, replacement)),
-	},
+	return []Record{
+		{Name: pastKnown, Expr: s.most("group", s.last(cadenceKnown, remembered))},
 		{Name: pastAllowed, Expr: s.most("allowance", s.last(allowances, remembered))},
 		{Name: pastUsualLag, Expr: s.most(ofGroupTopic, s.over("max_over_time", "kafka_group_usual_unread_seconds", remembered))},
 		{Name: pastRunning, Expr: s.most("group", s.last("kafka_group_running", s.GroupSeen, "group!~"+quote(s.EphemeralPattern())))},
@@ -67,33 +54,12 @@ func (s scope) historyRecords() []Record {
 	}
 }
 
-// conditionRecords merge the conditions of all exporters, past and present.
-func (s scope) conditionRecords() []Record {
+// staleRecord selects the exporters whose last sweep is too old.
+func (s scope) staleRecord() Record {
 	sweepAge := "time() - " + s.most(ofTarget, s.series(lastSweep))
-	return []Record{{
+	return Record{
 		Name: stale,
 		Expr: sweepAge + " > " + seconds(s.ExporterStale) + "\nunless " + sweepAge +
 			"\n  <= 3 * " + s.most(ofTarget, s.series("lso_exporter_sweep_interval_seconds")),
-	}, {
-		Name: abandoned,
-		Expr: s.most("group", s.series("kafka_group_dormant")) + s.on("unless", "group", s.series(pastRunning)),
-	}, {
-		Name: start,
-		Expr: fmt.Sprintf("time() - %s", s.most(ofCondition+", application, allowance", s.fresh(s.series(conditions, ofGroups, `condition!~"lag_.*"`))+
-			fmt.Sprintf("\nunless (%s and on(%s) %s)", s.series(conditions, `condition=~"stopped|lost|retention_.*"`), s.by("group"), s.series(abandoned)))),
-	}, {
-		Name: age,
-		Expr: comment("How long a condition has held, across exporter restarts.",
-			fmt.Sprintf("time() - min by(%s) (%s or %s)", s.by(ofCondition), s.series(firstStart), s.series(start))+
-				s.on("and", ofCondition, s.series(start, ofGroups))+s.on("and", ofCondition, s.series(conditions))),
-	}, {
-		Name: allowed,
-		Expr: comment("The age that cadence excuses.",
-			s.most(ofCondition, "0 * "+s.last(start, 5*time.Minute, ofGroups, `allowance!=""`)+s.on("+", "allowance", "group_left() "+
-				s.most("allowance", s.series(allowances)+" or on("+s.by("allowance")+") "+s.series(pastAllowed))))),
-	}, {
-		// Records of one rule group have the same labels, including any that the ruler adds.
-		Name: unusual,
-		Expr: fmt.Sprintf("%[1]s unless %[1]s <= %s", s.series(age), s.series(allowed)),
-	}}
+	}
 }

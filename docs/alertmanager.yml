@@ -12,11 +12,17 @@ route:
       # Each route groups by cause, so that one incident is one notification and
       # does not wait for the group_interval of another.
       routes:
+        # A deadline or a loss is a notification of its own. PagerDuty and Opsgenie would
+        # otherwise add it to an acknowledged incident, and page nobody.
+        - matchers: [alertname =~ "KafkaTransactionNearTimeout|KafkaGroup(RetentionImminent|CommitsLost|SkippedRecords)"]
+          group_by: [cluster, alertname, application, group]
+          receiver: kafka-pager
+          group_interval: 1m
+          repeat_interval: 2h
         # A transaction spans partitions and topics, and blocks many groups.
         - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers|GroupBlocked).*"]
           group_by: [cluster, application]
           routes:
-            # The deadline page can follow the page on the stall, and may have only 3m left.
             - {matchers: [severity = "critical"], receiver: kafka-pager, repeat_interval: 2h, group_interval: 1m}
         - matchers: [alertname =~ "KafkaGroup.*"]
           group_by: [cluster, group]
@@ -51,6 +57,11 @@ inhibit_rules:
   - source_matchers: [alertname =~ "KafkaTransaction.*|KafkaLSOStalled"]
     target_matchers: [alertname = "KafkaGroupBlockedByTransaction"]
     equal: [cluster, topic]
+
+  # Groups that stop together are one incident.
+  - source_matchers: [alertname = "KafkaGroupsStopped"]
+    target_matchers: [alertname = "KafkaGroupStopped"]
+    equal: [cluster]
 
   # A group that has stopped or lost records also lags.
   - source_matchers: [alertname =~ "KafkaGroupStopped|KafkaGroupCommitsLost"]
