@@ -35,7 +35,7 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("save", "Only save the open records to --backup, also those of live transactions.").BoolVar(&f.Save)
 	command.Flag("commit", "Commit one transaction of unknown outcome. Its records become visible.").BoolVar(&f.commit)
 	command.Flag("abort", "Abort one transaction whose outcome is unknown. Its records are lost.").BoolVar(&f.abort)
-	command.Flag("rewrite", "Consent to a rewrite that leaves one producer's doubtful records in the backup.").BoolVar(&f.Rewrite)
+	command.Flag("rewrite", "Let a rewrite leave one producer's doubtful records in the backup.").BoolVar(&f.Rewrite)
 	command.Flag("producer-stopped", "Confirm that the producers are stopped, if the plan asks for it.").BoolVar(&f.ProducerStopped)
 	f.proof.add(command)
 	outputFlag(command, &f.output)
