@@ -6,6 +6,8 @@ metadata:
 spec:
   scaleTargetRef:
     name: billing
+  # Scaling to zero needs auto.offset.reset=earliest in the consumer, or it can skip records.
+  # Before KEDA 2.19, use 1: the fallback does not start an application that is at zero.
   minReplicaCount: 0
   maxReplicaCount: 12 # the number of partitions
   # While the backlog is unknown, keep the current replicas, and at least one.
