@@ -92,6 +92,7 @@ func TestEverySettingFromEverySource(t *testing.T) {
 	values := map[string]struct{ text, yaml string }{
 		"cluster":                              {text: "blue"},
 		"cluster_label":                        {text: "kafka_cluster"},
+		"groups.reads_partially":               {text: "sampler-.*"},
 		"groups.commits_last_record":           {text: "legacy-.*"},
 		"granularity":                          {text: "topic"},
 		"kafka.brokers":                        {text: "a:1,b:2", yaml: "[a:1, b:2]"},

@@ -246,6 +246,8 @@ var rules = map[string]func(*verdict, sample){
 	"kafka_group_topic_catch_up_seconds":                   nil,
 	"kafka_group_topic_retention_headroom_seconds":         nil,
 	"kafka_group_topic_size_headroom_estimate_seconds":     nil,
+	"kafka_group_provisional_allowance_seconds":            nil,
+	"kafka_group_cadence_known":                            (*verdict).groupInfo,
 	"kafka_group_dormant":                                  nil,
 	"kafka_group_running":                                  nil,
 	"kafka_group_unread_offsets":                           nil,

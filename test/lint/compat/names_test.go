@@ -85,10 +85,13 @@ func TestChartValues(t *testing.T) {
 	keeps(t, "chart-values", values)
 }
 
+// A metric keeps its released labels. It may gain others after them.
 func TestMetrics(t *testing.T) {
 	var lines []string
 	for _, m := range metrics.Catalogue() {
-		lines = append(lines, fmt.Sprintf("%s %s %v", m.Name, m.Type, m.Labels))
+		for n := range len(m.Labels) + 1 {
+			lines = append(lines, fmt.Sprintf("%s %s %v", m.Name, m.Type, m.Labels[:n]))
+		}
 	}
 	keeps(t, "metrics", lines)
 }

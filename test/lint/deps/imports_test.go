@@ -27,11 +27,15 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "lag is pure arithmetic: it must not depend on Prometheus or on the Kafka client, whose types carry sentinels such as -1",
 	},
 	{
-		packages: []string{"internal/judge/forecast"}, own: []string{"lag", "internal/judge/cadence"},
+		packages: []string{"internal/judge/history"}, own: []string{"lag", "internal/judge/cadence"},
+		why: "a history follows from views alone",
+	},
+	{
+		packages: []string{"internal/judge/forecast"}, own: []string{"lag", "internal/judge/cadence", "internal/judge/history"},
 		why: "forecasts follow from views alone",
 	},
 	{
-		packages: []string{"internal/judge/condition"}, own: []string{"lag", "internal/judge/cadence", "internal/judge/forecast"},
+		packages: []string{"internal/judge/condition"}, own: []string{"lag", "internal/judge/cadence", "internal/judge/history", "internal/judge/forecast"},
 		why: "conditions follow from views and a policy alone, so that every presenter can import them",
 	},
 	{
@@ -44,7 +48,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:    "it only opens connections, and its callers supply the secrets",
 	},
 	{
-		packages: []string{"metrics"}, own: []string{"lag", "internal/judge/forecast", "internal/judge/condition", "internal/monitor/shard"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
+		packages: []string{"metrics"}, own: []string{"lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/monitor/shard"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
@@ -52,7 +56,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"lag", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
