@@ -55,6 +55,7 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, memory *blocks[G
 	t.classify(view, s, g, &v)
 	if g.Shares.known { // nothing that describes committed offsets applies
 		v.ShareTopics, v.Topics = v.Topics, nil
+		v.limitShareLags()
 		v.Uncommitted, v.Orphans = Optional[Count]{}, Optional[Count]{}
 		return v
 	}

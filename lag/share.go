@@ -15,15 +15,35 @@ func (g *Group) positions(s *Sample) *Group {
 			if !p.Start.known || topic == nil {
 				continue
 			}
-			// Start offsets are read after the high watermarks, so they can be above them.
 			if read := partitionOf(topic, p.Partition); read != nil && offsetOf(read.HighWatermark).known {
-				p.Start.value = min(p.Start.value, offsetOf(read.HighWatermark).value)
+				// Start offsets are read after the high watermarks, so they can be above them. The
+				// stored one also trails the last acknowledgement, which only the lag includes.
+				if end := offsetOf(read.HighWatermark).value; p.Start.value > end || p.Lag == Known[Count](0) {
+					p.Start.value = end
+				}
 			}
 			commits.Partitions = append(commits.Partitions, Commit{p.Partition, p.Start})
 		}
 		copied.Commits = append(copied.Commits, commits)
 	}
 	return &copied
+}
+
+// limitShareLags lowers each lag to the coordinator's figure, which omits the acknowledged
+// records above the start offset.
+func (g *GroupView) limitShareLags() {
+	reported := make(map[topicPartition]Optional[Count], len(g.Shares))
+	for _, share := range g.Shares {
+		reported[topicPartition{share.Topic, share.Partition}] = share.Lag
+	}
+	for _, t := range g.ShareTopics {
+		for i := range t.Partitions {
+			row := &t.Partitions[i]
+			if most, known := reported[topicPartition{t.Topic, row.Partition}].Get(); known {
+				row.LSOLag.value, row.HWMLag.value = min(row.LSOLag.value, most), min(row.HWMLag.value, most)
+			}
+		}
+	}
 }
 
 // setShares copies a share group's offsets.
