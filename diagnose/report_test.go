@@ -220,6 +220,10 @@ var states = map[string]scene{
 		group(v, "billing", "payments", 0, 10586, lag.StateCaughtUp)
 	}}).about(func(o *Options) { o.Groups = []string{"billing"} }),
 	"unassigned": stood(func(v *lag.View) {
+		row := group(v, "billing", "orders", 3, 9123, lag.StateInactive)
+		row.Owner, row.Unassigned, v.Groups[0].Topics[0].Left = nil, true, true
+	}),
+	"stopped-without-an-owner": stood(func(v *lag.View) {
 		row := group(v, "billing", "orders", 3, 9123, lag.StateStopped)
 		row.Owner, row.Unassigned = nil, true
 	}),

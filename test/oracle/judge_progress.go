@@ -39,7 +39,8 @@ var states = map[string]struct {
 	"lost":  {"a group is said to have lost something and has not", true, func(v *verdict, r ref) bool { return v.has(lost, r) }},
 	"inactive": {"a group with members is said to be inactive", false, func(v *verdict, r ref) bool {
 		n, ok := v.page.get(members, ref{group: r.group})
-		return !ok || n == 0
+		left := v.has(unassigned, r) || !v.show(unassigned) || !v.settled(r.group)
+		return !ok || n == 0 || left
 	}},
 	"blocked":      {"a group is said to be blocked where nothing holds it", true, func(v *verdict, r ref) bool { return v.has(blockedFor, r) || !v.show(blockedFor) }},
 	"stopped":      {"a group is said to have stopped with nothing to read", true, (*verdict).unreadHWM},
@@ -81,7 +82,13 @@ func (v *verdict) topicState(s sample) {
 	if !v.show(committed) {
 		return
 	}
-	if name := s.labels["state"]; (name == "undetermined" || name == "stopped") && v.uncommittedRecords(s.labels["group"], s.labels["topic"]) {
+	if v.page.byName[groupInfo][ref{group: s.labels["group"]}].labels["type"] == "share" {
+		v.shareState(s)
+		return
+	}
+	n, counted := v.page.get(members, ref{group: s.labels["group"]})
+	awaited := s.labels["state"] == "undetermined" || s.labels["state"] == "stopped" && (!counted || n > 0)
+	if awaited && v.uncommittedRecords(s.labels["group"], s.labels["topic"]) {
 		return
 	}
 	holds, any := 0, 0
@@ -98,12 +105,22 @@ func (v *verdict) topicState(s sample) {
 	}
 }
 
-// uncommittedRecords reports whether a group with members lacks a committed offset on
-// a partition of the topic that is not empty.
-func (v *verdict) uncommittedRecords(group, topic string) bool {
-	if n, ok := v.page.get(members, ref{group: group}); ok && n == 0 {
-		return false
+// shareState judges that a share group whose coordinator reports no lag has nothing to read.
+func (v *verdict) shareState(s sample) {
+	for r := range v.page.byName[shareStart] {
+		lag, known := v.page.get(shareLag, r)
+		if r.group == s.labels["group"] && r.topic == s.labels["topic"] && (!known || lag > 0) {
+			return
+		}
 	}
+	if v.show(shareStart) && s.labels["state"] != "caught_up" && s.labels["state"] != "inactive" {
+		v.wrong(s, "caught_up or inactive", "a share group without lag is said to have something to read")
+	}
+}
+
+// uncommittedRecords reports whether a group lacks a committed offset on a partition of the
+// topic that is not empty.
+func (v *verdict) uncommittedRecords(group, topic string) bool {
 	for r, end := range v.page.byName[lastStable] {
 		start, _ := v.page.get(logStart, r)
 		if r.topic == topic && end.value > start && !v.has(committed, ref{group: group, topic: topic, partition: r.partition}) {
