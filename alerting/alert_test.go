@@ -175,8 +175,10 @@ func TestRulesSuitEveryRuler(t *testing.T) {
 			t.Errorf("%s has %d rules, more than Mimir accepts", g.Name, len(rules))
 		}
 		for _, r := range rules {
-			if strings.Contains(r.Expr, "ALERTS") {
-				t.Errorf("%s reads ALERTS:\n%s", r.Name, r.Expr)
+			for _, selector := range regexp.MustCompile(`ALERTS(\{[^,]*)?`).FindAllString(r.Expr, -1) {
+				if selector != "ALERTS{alertname="+quote(r.Name) {
+					t.Errorf("%s reads another alert, which would make it depend on the order of rules: %s", r.Name, selector)
+				}
 			}
 			for _, name := range regexp.MustCompile(`kafka_\w+`).FindAllString(r.Expr, -1) {
 				if !readByRules.MatchString(name) {
@@ -189,6 +191,9 @@ func TestRulesSuitEveryRuler(t *testing.T) {
 	var visit func(path []string)
 	visit = func(path []string) {
 		for _, next := range reads[path[len(path)-1]] {
+			if next == groupStart && path[len(path)-1] == groupStart {
+				continue // it only carries its own value across a restart
+			}
 			if _, recorded := reads[next]; !recorded || slices.Contains(path, next) {
 				t.Fatalf("%v reads %s, which is not recorded or is its own output", path, next)
 			}

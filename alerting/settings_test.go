@@ -13,6 +13,14 @@ func reconfiguredAt(minute float64, c *cluster, before, after condition.Policy) 
 	return exporters
 }
 
+// declaring makes the commit intervals of some exporters configured.
+func declaring(exporters []*exporter, which ...int) []*exporter {
+	for _, i := range which {
+		exporters[i].declares = true
+	}
+	return exporters
+}
+
 func declared(d time.Duration) func(string) time.Duration {
 	return func(string) time.Duration { return d }
 }
@@ -29,23 +37,22 @@ func stopsAtFive(interval course) *cluster {
 var settingStories = []story{
 	{
 		name: "a declared commit interval is removed", minutes: 14,
-		exporters: reconfiguredAt(3, stopsAtFive(steady(1440).until(3, steady(0))), condition.Policy{CommitInterval: declared(24 * time.Hour)}, condition.Policy{}),
+		exporters: declaring(replacedAt(3, stopsAtFive(steady(1440).until(3, steady(0)))), 0),
 		firing:    []firing{{"KafkaGroupStopped", billing(), 10, 14}},
 	},
 	{
 		name: "a declared commit interval is shortened", minutes: 14,
-		exporters: reconfiguredAt(3, stopsAtFive(steady(1440).until(3, steady(0.5))),
-			condition.Policy{CommitInterval: declared(24 * time.Hour)}, condition.Policy{CommitInterval: declared(30 * time.Second)}),
-		firing: []firing{{"KafkaGroupStopped", billing(), 10, 14}},
+		exporters: declaring(replacedAt(3, stopsAtFive(steady(1440).until(3, steady(0.5)))), 0, 1),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 10, 14}},
 	},
 	{
 		name: "a declared commit interval replaces a learned one", minutes: 14,
-		exporters: reconfiguredAt(3, stopsAtFive(steady(15).until(3, steady(0.5))), condition.Policy{}, condition.Policy{CommitInterval: declared(30 * time.Second)}),
+		exporters: declaring(replacedAt(3, stopsAtFive(steady(15).until(3, steady(0.5)))), 1),
 		firing:    []firing{{"KafkaGroupStopped", billing(), 10, 14}},
 	},
 	{
 		name: "groups.still_after replaces a learned interval", minutes: 14,
-		exporters: reconfiguredAt(3, stopsAtFive(steady(15).until(3, steady(0))), condition.Policy{}, condition.Policy{FixedStillAfter: everyGroup}),
+		exporters: declaring(replacedAt(3, stopsAtFive(steady(15).until(3, steady(0)))), 1),
 		firing:    []firing{{"KafkaGroupStopped", billing(), 10, 14}},
 	},
 	{

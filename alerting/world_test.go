@@ -144,6 +144,8 @@ type exporter struct {
 	sharded present
 	// policy is its configuration of conditions.
 	policy condition.Policy
+	// declares means that the commit intervals are configured, not learned.
+	declares bool
 
 	held    map[string]memory  // by partition
 	since   map[string]float64 // by what began
@@ -291,7 +293,7 @@ func (e *exporter) page(m float64) map[string]float64 {
 
 // readByRules matches the metrics of a view that the rules may read. Their number of series
 // follows problems, groups or group topics.
-var readByRules = regexp.MustCompile(`^kafka_(condition_.*|group_(running|dormant|topic_lso_lag|topic_max_lso_lag_seconds|(usual_)?unread_.*)|partition_blocking_transaction_info)$`)
+var readByRules = regexp.MustCompile(`^kafka_(condition_.*|group_(running|dormant|cadence_known|provisional_allowance_seconds|topic_lso_lag|topic_max_lso_lag_seconds|(usual_)?unread_.*)|partition_blocking_transaction_info)$`)
 
 func minutes(n float64) time.Duration { return time.Duration(n * float64(time.Minute)) }
 
@@ -385,6 +387,13 @@ func (e *exporter) group(m float64, g group) lag.GroupView {
 		v.CommitInterval = lag.Known(minutes(g.interval(m)))
 	}
 	t := lag.GroupTopicView{Topic: g.topic, State: lag.GroupState(g.state(m))}
+	if usual, known := v.CommitInterval.Get(); known {
+		t.Expectation = lag.Expectation{Usual: usual, LateAfter: max(time.Minute, usual*3/2)}
+		v.Rhythm = lag.Rhythm{Established: true, WithoutMembers: v.CommitInterval}
+	}
+	if e.declares {
+		t.Expectation.Basis, v.Rhythm = lag.BasisConfigured, lag.Rhythm{Declared: true}
+	}
 	rows := g.rows
 	if rows == nil {
 		rows = []row{{committed: steady(10), lag: steady(5)}}
@@ -419,6 +428,8 @@ func (e *exporter) group(m float64, g group) lag.GroupView {
 		e.since["seen "+g.name] = m
 	}
 	_, v.Expected = e.since["seen "+g.name]
+	v.Seen = v.Expected
+	t.Left = !slices.ContainsFunc(t.Partitions, func(p lag.GroupPartitionView) bool { return !p.Unassigned })
 	v.CommitsLastRecord = e.policy.CommitsLastRecord != nil && e.policy.CommitsLastRecord(g.name)
 	v.Topics = []lag.GroupTopicView{withTotals(t)}
 	return v

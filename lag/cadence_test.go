@@ -13,26 +13,28 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 		cycles []int // seconds between commits
 		idle   bool  // there is nothing to read between commits
 		wait   int   // if set, the first cycle has something to read only in its last seconds
+		crawls bool  // each commit reads one record of a large backlog
 		want   time.Duration
 	}{
 		{reason: "nothing before a whole cycle"},
 		{reason: "one cycle", cycles: []int{600}, want: 10 * time.Minute},
-		{reason: "an outage", cycles: []int{30, 900}, want: 30 * time.Second},
-		{reason: "four outages in a row", cycles: []int{30, 30, 30, 30, 30, 900, 900, 900, 900}, want: 30 * time.Second},
-		{reason: "cycles beyond the bound", cycles: []int{1800, 1800, 1800}},
+		{reason: "an outage", cycles: append(slices.Repeat([]int{30}, 80), 900), want: 30 * time.Second},
+		{reason: "a new rhythm after a day of the old one", cycles: append(slices.Repeat([]int{30}, 2880), 900, 900), want: 15 * time.Minute},
+		{reason: "two outages, long ago", cycles: append([]int{900, 900}, slices.Repeat([]int{30}, 600)...), want: 30 * time.Second},
+		{reason: "a crash loop", cycles: []int{600, 600, 600}, crawls: true},
+		{reason: "cycles beyond the bound", cycles: []int{4200, 4200, 4200}},
 		{reason: "an extra commit at a savepoint", cycles: []int{600, 600, 100}, want: 10 * time.Minute},
-		{reason: "one commit after a long idle time", cycles: []int{1800}, idle: true},
+		{reason: "one commit after a long idle time", cycles: []int{1800}, idle: true, want: tick},
 		{reason: "a prompt consumer of rare records", cycles: []int{600, 600}, idle: true, want: tick},
 		{reason: "a slow consumer whose first record came late", cycles: []int{480, 480}, wait: 30, want: 8 * time.Minute},
-		{reason: "an outage after a prompt commit", cycles: []int{480, 900}, wait: 10, want: tick},
 	} {
 		tracker, now := NewTracker(tick), 0
 		var view *View
 		for offset, cycle := range slices.Concat([]int{10}, c.cycles, []int{10}) {
 			for until := now + cycle; now < until; now += 10 {
-				end := Offset(1000)
-				if c.wait > 0 {
-					end = Offset(offset + 1) // a backlog that grows and is not read would be a crash loop
+				end := Offset(offset + 1)
+				if c.crawls {
+					end = 1000
 				}
 				if c.idle || c.wait > 0 && offset <= 1 && (offset == 0 || until-now > c.wait) {
 					end = Offset(offset)

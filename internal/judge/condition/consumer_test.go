@@ -69,15 +69,15 @@ func (s *spans) add(now time.Duration) {
 // watch runs a consumer and returns when its stopped and lag alerts were due.
 func watch(length time.Duration, settings lag.Policy, objective Objective, behave func(*consumer)) (stopped, lagging spans) {
 	views := lag.Settings{Period: sweepInterval, Policy: settings}.NewTracker()
-	conditions := NewTracker(Policy{StoppedAlertsAfter: alertAfter, FixedStillAfter: settings.FixedStillAfter,
-		CommitInterval: settings.CommitInterval, CommitsLastRecord: settings.CommitsLastRecord, Objective: func(string) Objective { return objective }})
+	conditions := NewTracker(Policy{StoppedAlertsAfter: alertAfter,
+		CommitsLastRecord: settings.CommitsLastRecord, Objective: func(string) Objective { return objective }})
 	subject := Subject{Group: "g", Topic: "t"}
 	for c := (&consumer{members: 1}); c.now <= length; c.now += sweepInterval {
 		behave(c)
 		set := conditions.Judge(views.Observe(c.sample(views)))
 		due := func(k *Kind) bool {
 			found := set.Find(k, subject)
-			return found != nil && found.Holds() && found.For-set.Allowances[found.Allowance] > alertAfter
+			return found != nil && found.Holds() && found.For-max(set.Allowances[found.Allowance], set.Provisional[subject]) > alertAfter
 		}
 		if due(Stopped) || due(NotRecovered) {
 			stopped.add(c.now)
@@ -158,44 +158,44 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 		behave func(*consumer)
 		want   spans // within five hours
 	}{
-		"a crash loop of 10 minutes":   {behave: degrades(crashLoop(10*time.Minute, 1)), want: spans{{36, 300}}},
-		"a crash loop of 5 minutes":    {behave: degrades(crashLoop(5*time.Minute, 1)), want: spans{{36, 300}}},
-		"a crash loop that reads half": {behave: degrades(crashLoop(5*time.Minute, 300)), want: spans{{36, 300}}},
+		"a crash loop of 10 minutes":                {behave: degrades(crashLoop(10*time.Minute, 1)), want: spans{{36, 39}, {41, 300}}},
+		"a crash loop of 5 minutes":                 {behave: degrades(crashLoop(5*time.Minute, 1)), want: spans{{37, 300}}},
+		"a crash loop that reads half is only slow": {behave: degrades(crashLoop(5*time.Minute, 300))},
 		"a crash loop that is fixed": {behave: degrades(func(c *consumer) {
 			if crashLoop(5*time.Minute, 1)(c); c.now >= 90*time.Minute {
 				c.members, c.committed = 1, min(c.end, c.committed+30) // the backlog takes two hours
 			}
-		}), want: spans{{36, 90}}},
-		"a crash loop that is up for 90 seconds":        {behave: degrades(backsOff(90*time.Second, 1)), want: spans{{38, 300}}},
-		"a crash loop that gains ground while it is up": {behave: degrades(backsOff(90*time.Second, 30)), want: spans{{38, 300}}},
-		"a crash loop that is up for four minutes":      {behave: degrades(backsOff(4*time.Minute, 25)), want: spans{{41, 300}}},
-		"a crash loop that catches up while it is up":   {behave: degrades(backsOff(2*time.Minute, 200))},
-		"a crash loop with input every 15 minutes":      {behave: inBursts(15*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{61, 300}}},
-		"a crash loop with input every 30 minutes":      {behave: inBursts(30*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{91, 94}, {96, 300}}},
+		}), want: spans{{37, 89}}},
+		"a crash loop that is up for 90 seconds":                     {behave: degrades(backsOff(90*time.Second, 1)), want: spans{{37, 300}}},
+		"a crash loop that gains ground while it is up is only slow": {behave: degrades(backsOff(90*time.Second, 30))},
+		"a crash loop that is up for three minutes":                  {behave: degrades(backsOff(3*time.Minute, 1)), want: spans{{40, 300}}},
+		"a crash loop that catches up while it is up":                {behave: degrades(backsOff(2*time.Minute, 200))},
+		"a crash loop with input every 15 minutes":                   {behave: inBursts(15*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{75, 300}}},
+		"a crash loop with input every 30 minutes":                   {behave: inBursts(30*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{120, 300}}},
 		"a crash loop that was up for long and is fixed": {behave: degrades(func(c *consumer) {
 			if c.now < 90*time.Minute {
-				backsOff(90*time.Second, 30)(c)
+				backsOff(90*time.Second, 1)(c)
 			} else {
 				c.members, c.committed = 1, min(c.end, c.committed+30)
 			}
-		}), want: spans{{38, 93}}},
+		}), want: spans{{37, 90}}},
 		"two short pauses, and slow recoveries": {behave: degrades(func(c *consumer) {
 			if minute := c.now / time.Minute; minute >= 32 && minute < 36 || minute >= 38 {
 				c.committed = min(c.end, c.committed+21)
 			}
 		})},
-		"commits degrade to every 15 minutes": {behave: degrades(func(c *consumer) {
+		"commits degrade to every 15 minutes, and are learned": {behave: degrades(func(c *consumer) {
 			if c.every(15 * time.Minute) {
 				c.catchUp()
 			}
-		}), want: spans{{36, 300}}},
-		"each cycle is a fifth longer": {behave: degrades(func(c *consumer) {
+		}), want: spans{{36, 44}}},
+		"each cycle is a fifth longer, which is only slow": {behave: degrades(func(c *consumer) {
 			if c.now >= next {
 				c.catchUp()
 				interval = min(interval*6/5, 19*time.Minute)
 				next = c.now + interval
 			}
-		}), want: spans{{69, 300}}},
+		})},
 		"a pause of two minutes, then half speed": {behave: degrades(func(c *consumer) {
 			if c.now > 32*time.Minute {
 				c.committed += 10
@@ -206,12 +206,12 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 				c.members = 1
 				c.catchUp()
 			}
-		}), want: spans{{36, 45}, {106, 300}}},
+		}), want: spans{{36, 44}, {106, 300}}},
 
-		"a job every 15 minutes":                     {behave: batch(15*time.Minute, never), want: spans{{8, 15}}},
-		"an hourly job":                              {behave: batch(time.Hour, never), want: spans{{8, 60}}},
-		"an hourly job that dies":                    {behave: batch(time.Hour, 150*time.Minute), want: spans{{8, 60}, {217, 300}}},
-		"each run of a rarer job resolves the alert": {behave: batch(2*time.Hour, never), want: spans{{8, 120}, {128, 240}, {248, 300}}},
+		"a job every 15 minutes":                     {behave: batch(15*time.Minute, never)},
+		"an hourly job":                              {behave: batch(time.Hour, never)},
+		"an hourly job that dies":                    {behave: batch(time.Hour, 150*time.Minute), want: spans{{214, 300}}},
+		"each run of a rarer job resolves the alert": {behave: batch(2*time.Hour, never), want: spans{{97, 119}, {217, 239}}},
 		"scale to zero, waking at a lag of 10": {behave: func(c *consumer) {
 			if c.every(4 * time.Minute) {
 				c.end++
@@ -220,13 +220,13 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 				c.members = 1
 				c.catchUp()
 			}
-		}, want: spans{{10, 39}}},
+		}},
 
-		"off by one is recognized the second time": {behave: oneBehind(time.Hour, never), want: spans{{6, 59}}},
+		"off by one is recognized the second time": {behave: oneBehind(time.Hour, never)},
 		"off by one, declared":                     {policy: declared, behave: oneBehind(time.Hour, never)},
-		"off by one, declared, and then dead":      {policy: declared, behave: oneBehind(time.Hour, 30*time.Minute), want: spans{{66, 300}}},
+		"off by one, declared, and then dead":      {policy: declared, behave: oneBehind(time.Hour, 210*time.Minute), want: spans{{246, 300}}},
 		"a changed still_after is absolute": {policy: lag.Policy{FixedStillAfter: func(string) bool { return true }},
-			behave: batch(15*time.Minute, 16*time.Minute), want: spans{{8, 15}, {22, 300}}},
+			behave: batch(15*time.Minute, 16*time.Minute), want: spans{{8, 14}, {22, 300}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got, _ := watch(5*time.Hour, c.policy, Objective{}, c.behave); !slices.Equal(got, c.want) {
@@ -250,15 +250,16 @@ func TestNightlyJob(t *testing.T) {
 	}
 }
 
-// A group that always commits every 15 minutes meets the default objective, but not one
+// A job without members that commits every 15 minutes meets the default objective, but not one
 // that the operator wrote.
 func TestObjectiveIsAbsolute(t *testing.T) {
 	slow := func(c *consumer) {
-		if c.end += 20; c.every(15 * time.Minute) {
+		c.end, c.members = c.end+20, 0
+		if c.every(15 * time.Minute) {
 			c.catchUp()
 		}
 	}
-	for absolute, want := range map[bool]int{false: 29, true: 119} {
+	for absolute, want := range map[bool]int{false: 14, true: 119} {
 		if _, lagging := watch(119*time.Minute+50*time.Second, lag.Policy{}, Objective{Age: 10 * time.Minute, Absolute: absolute}, slow); lagging[len(lagging)-1][1] != want {
 			t.Errorf("absolute %t: exceeded in the minutes %v, want the last to be %d", absolute, lagging, want)
 		}

@@ -77,11 +77,16 @@ func relapsingFor(readings []history.Reading, rows []*lag.GroupPartitionView) ti
 // inputRate returns the offsets that arrive per second. It omits the busiest time between two
 // readings, so that one bulk load does not count as normal input.
 func inputRate(readings []history.Reading, rows []*lag.GroupPartitionView) float64 {
-	var total, most int64
+	type interval struct{ offsets, seconds float64 }
+	var total interval
+	busiest := interval{seconds: 1}
 	for i := 1; i < len(readings); i++ {
 		_, arrived := history.Progress(rows, &readings[i-1], &readings[i])
-		total += arrived
-		most = max(most, arrived)
+		this := interval{float64(arrived), float64(readings[i].At - readings[i-1].At)}
+		total = interval{total.offsets + this.offsets, total.seconds + this.seconds}
+		if this.offsets*busiest.seconds > busiest.offsets*this.seconds {
+			busiest = this
+		}
 	}
-	return float64(total-most) / float64(max(1, readings[len(readings)-1].At-readings[0].At))
+	return (total.offsets - busiest.offsets) / max(1, total.seconds-busiest.seconds)
 }

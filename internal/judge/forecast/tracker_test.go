@@ -6,10 +6,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 const period = 10 * time.Second
+
+// tracker forecasts consecutive views.
+type tracker struct{ store history.Store }
+
+func (t *tracker) Observe(view *lag.View) *Set {
+	t.store.Observe(view, time.Minute)
+	return From(view, &t.store)
+}
 
 // log is a partition with one group. One record arrives per second.
 type log struct {
@@ -50,17 +59,28 @@ func TestSkips(t *testing.T) {
 		{name: "prefetched records", logs: append(slow, log{start: 400, committed: 20, end: 1000}, log{start: 400, committed: 30, end: 1000}, log{start: 400, committed: 405, end: 1000}), deleted: 370},
 		{name: "resets that never reach the log start", logs: append(slow, log{start: 200, committed: 110, end: 1000}, log{start: 300, committed: 190, end: 1000}), deleted: 180},
 		{name: "a marker", logs: []log{{committed: 9, end: 10}, {start: 10, committed: 9, end: 10}, {start: 10, committed: 11, end: 11}}},
-		{name: "one record", logs: []log{{committed: 9, end: 10, record: true}, {start: 10, committed: 9, end: 10}, {start: 10, committed: 11, end: 11}}, deleted: 1},
+		{name: "one record", logs: []log{{committed: 9, end: 10, record: true, state: lag.StateStopped}, {start: 10, committed: 9, end: 10}, {start: 10, committed: 11, end: 11}}, deleted: 1},
 		{name: "purge by Kafka Streams", topic: "app-x-repartition", logs: append(slow, log{start: 900, committed: 1000, end: 1000})},
 		{name: "purge between a sidecar's reads", topic: "app-x-repartition", logs: append(slow, log{start: 20, committed: 10, end: 1000}, log{start: 20, committed: 30, end: 1000}),
 			amend: func(_ int, v *lag.View) { v.Coverage.Scoped = true }},
 		{name: "re-created topic", logs: append(slow, log{start: 400, committed: 1000, end: 1000}), amend: recreated},
 		{name: "compaction", logs: append(slow, log{start: 400, committed: 1000, end: 1000}),
 			amend: func(_ int, v *lag.View) { v.Retention = map[string]lag.Retention{"": {Read: true}} }},
+		{name: "purge of a foreign-key join", topic: "app-KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000014-topic", logs: append(slow, log{start: 900, committed: 1000, end: 1000})},
+		{name: "deletion passes a group that keeps up", logs: []log{{committed: 10, end: 15}, {committed: 20, end: 25}, {start: 2025, committed: 20, end: 2030}, {start: 2025, committed: 2030, end: 2030}}},
+		{name: "a loss after an earlier purge", deleted: 390, reset: 600, logs: []log{
+			{committed: 0, end: 0}, {start: 5, committed: 10, end: 10}, {start: 5, committed: 10, end: 1000}, {start: 5, committed: 20, end: 1010}, {start: 410, committed: 1010, end: 1010}}},
+		{name: "a partition that returns to a sidecar", logs: append(slow, log{}, log{}, log{}, log{start: 400, committed: 1000, end: 1000}),
+			amend: func(sweep int, v *lag.View) {
+				v.Coverage.Scoped = true
+				if sweep >= 2 && sweep <= 4 {
+					v.Groups[0].Topics[0].Partitions = nil
+				}
+			}},
 		{name: "fast recovery", logs: append(slow, log{start: 10, committed: 1000, end: 1000})},
 	} {
-		var tracker Tracker
-		counted := make(map[Cause]lag.Count)
+		var tracker tracker
+		counted := make(map[history.Cause]lag.Count)
 		for sweep, l := range tt.logs {
 			view := viewOf(sweep, tt.topic, 1, l)
 			if tt.amend != nil {
@@ -70,7 +90,7 @@ func TestSkips(t *testing.T) {
 				counted[k.Cause] += k.Offsets()
 			}
 		}
-		if counted[Deleted] != tt.deleted || counted[Reset] != tt.reset {
+		if counted[history.Deleted] != tt.deleted || counted[history.Reset] != tt.reset {
 			t.Errorf("%s: counted %v, want %d deleted and %d reset", tt.name, counted, tt.deleted, tt.reset)
 		}
 	}
@@ -78,7 +98,7 @@ func TestSkips(t *testing.T) {
 
 // One partition falls behind while the other one drains faster, so the total lag shrinks.
 func TestSkewIsNotHidden(t *testing.T) {
-	var tracker Tracker
+	var tracker tracker
 	var f *Forecast
 	for sweep := range 150 {
 		n := lag.Offset(sweep)
@@ -86,30 +106,6 @@ func TestSkewIsNotHidden(t *testing.T) {
 	}
 	if len(f.Notable) != 1 || f.Notable[0].Row.Partition != 0 || f.Notable[0].FallingFor == 0 || f.CatchUp.IsKnown() {
 		t.Errorf("partitions %+v, topic %v", f.Notable, f.CatchUp)
-	}
-}
-
-// A group that keeps its distance stops. Its restart may take time only if its records have some.
-func TestPauseEndsBeforeTheDeadline(t *testing.T) {
-	const distance = 3600
-	for left, want := range map[time.Duration]time.Duration{time.Hour: pause, 5 * time.Minute: 80 * time.Second, time.Minute: time.Minute} {
-		var tracker Tracker
-		for sweep := 0; ; sweep++ {
-			waited, l := time.Duration(max(0, sweep-60))*period, log{committed: lag.Offset(10 * min(sweep, 60)), end: lag.Offset(distance + 10*sweep)}
-			if waited >= time.Minute {
-				l.state = lag.StateStopped
-			}
-			view := viewOf(sweep, "orders", 1, l)
-			view.Groups[0].Topics[0].Partitions[0].WaitingFor = waited
-			stamp := lag.Stamp{Offset: l.committed, Timestamp: lag.Known(view.Ended.Add(-distance*time.Second - waited).UnixMilli())}
-			view.Retention = map[string]lag.Retention{"orders": {Read: true, Deletes: true, Time: lag.Known(distance*time.Second + left), Stamps: map[int32][]lag.Stamp{0: {stamp}}}}
-			if tracker.Observe(view).Of("app", "orders").Notable[0].Heading == Stuck {
-				if waited != want {
-					t.Errorf("with %v left: stuck after %v, want %v", left, waited, want)
-				}
-				break
-			}
-		}
 	}
 }
 
@@ -136,7 +132,7 @@ func BenchmarkTracker(b *testing.B) {
 		runtime.ReadMemStats(&stats)
 		return float64(stats.HeapAlloc) / (1 << 20)
 	}
-	var tracker Tracker
+	var tracker tracker
 	var set *Set
 	var waits []Wait
 	before := heap()
