@@ -9,7 +9,7 @@ STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint workflows generate kafka model protocol hangs parity suites frameworks alerts oracle rulers browser pictures chart image kubernetes bench bench-process vuln ci judge
+.PHONY: help build test race lint workflows generate kafka model protocol hangs parity suites frameworks alerts oracle stories rulers browser pictures chart image kubernetes bench bench-process vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 15
@@ -62,6 +62,9 @@ alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanag
 
 oracle: ## Check the alert rules against 200 seeded histories; needs promtool.
 	LSO_PROMETHEUS=1 go test -timeout 60m ./test/e2e/alertoracle -histories 200 -retention 200
+
+stories: ## Check the notifications of every story and of 1,000 seeded consumers; needs promtool.
+	LSO_PROMETHEUS=1 go test -timeout 90m -run 'TestStories|TestVariations' ./test/e2e/alertoracle -long-stories -variations 1000
 
 rulers: ## Run the rule scenarios on Prometheus 3 and vmalert; needs Debian's victoria-metrics (vmalert runs for 18 minutes).
 	GOBIN=$(CURDIR)/dist go install -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.316.0

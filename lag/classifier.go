@@ -49,13 +49,13 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		readUncommitted: t.settings.ReadUncommitted(g.Name), ephemeral: policy.Ephemeral(g.Name),
 	}
 	v.CommitsLastRecord, v.ReadUncommitted = t.skipped(g.Name) > 0, c.readUncommitted
-	waited := c.recordCommits()
+	c.recordCommits()
 	c.expect(v)
 	m, late := c.tracked, c.overall.LateAfter
 	v.Seen = !m.active.IsZero() && !c.ephemeral
 	// Only time with records to read counts, so a quiet weekend does not retire a group.
 	c.expectedFor = policy.ActiveFor + late - t.settings.StillAfter
-	c.expected = v.Seen && min(waited, s.Ended.Sub(m.active)) < c.expectedFor
+	c.expected = v.Seen && s.Ended.Sub(m.settled) < c.expectedFor
 	c.idle = g.Members == Known(0) && m.quiet >= late
 	c.unseenJob = v.Rhythm.Declared && c.overall.Usual > rareJob && m.active.IsZero() && !c.ephemeral
 	v.QuietFor, v.Expected = m.quiet, c.expected
@@ -71,25 +71,26 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	c.classifyUncommitted(v)
 }
 
-// recordCommits applies the sweep's committed offsets to the group's state, and returns the
-// longest current wait.
-func (c *classifier) recordCommits() (waited time.Duration) {
+// recordCommits applies the sweep's committed offsets to the group's state.
+func (c *classifier) recordCommits() {
 	m, at := c.tracked, c.sample.Ended
-	moved, complete := false, true
+	moved, complete, waits := false, true, false
 	for i := range c.group.Commits {
 		commits := &c.group.Commits[i]
 		moved = c.recordTopic(commits, m.topics[i]) || moved
 		complete = complete && !slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.known })
-		waited = max(waited, m.topics[i].longestWait)
+		waits = waits || m.topics[i].longestWait > 0
 	}
 	if moved || c.group.Members.value > 0 {
 		m.active = at
+	}
+	if m.active.Equal(at) || !waits {
+		m.settled = at
 	}
 	if members, known := c.group.Members.Get(); known {
 		m.observeMembers(members, moved, at)
 	}
 	m.endSweep(moved, complete, at, c.tracker.settings.Period)
-	return waited
 }
 
 // recordTopic applies the committed offsets of one topic, and reports whether any has moved.

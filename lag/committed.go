@@ -23,6 +23,7 @@ type groupTracker struct {
 	topics []*topicCommitsTracker // by name
 
 	active       time.Time     // when it last had a member or committed
+	settled      time.Time     // when it was last active, or had no record waiting
 	emptyAt      time.Time     // when it was last described without members
 	joined       time.Time     // since when it has members; zero while it has none
 	emptied      time.Time     // since when it has none

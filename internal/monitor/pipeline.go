@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -46,6 +47,16 @@ func NewPipeline(client collector.Client, options collector.Options, page metric
 	page.Judge = p.Judge
 	p.exposition = metrics.NewExposition(page)
 	p.connect(collector.NewRunner, client, options)
+	return p
+}
+
+// NewSerialPipeline returns the pipeline of a configuration on a clock that the caller advances.
+// Its sweeps send one request at a time.
+func NewSerialPipeline(client collector.Client, c config.Config, now func() time.Time) *Pipeline {
+	options, page := collectorOptions(c), expositionOptions(c)
+	options.Serial, options.Now, page.Now = true, now, now
+	p := NewPipeline(client, options, page)
+	p.SetPolicy(Policy(c))
 	return p
 }
 

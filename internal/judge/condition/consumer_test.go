@@ -165,10 +165,10 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 			if crashLoop(5*time.Minute, 1)(c); c.now >= 90*time.Minute {
 				c.members, c.committed = 1, min(c.end, c.committed+30) // the backlog takes two hours
 			}
-		}), want: spans{{37, 89}}},
+		}), want: spans{{37, 90}}},
 		"a crash loop that is up for 90 seconds":                     {behave: degrades(backsOff(90*time.Second, 1)), want: spans{{37, 300}}},
 		"a crash loop that gains ground while it is up is only slow": {behave: degrades(backsOff(90*time.Second, 30))},
-		"a crash loop that is up for three minutes":                  {behave: degrades(backsOff(3*time.Minute, 1)), want: spans{{40, 300}}},
+		"a crash loop that is up for three minutes":                  {behave: degrades(backsOff(3*time.Minute, 1)), want: spans{{38, 300}}},
 		"a crash loop that catches up while it is up":                {behave: degrades(backsOff(2*time.Minute, 200))},
 		"a crash loop with input every 15 minutes":                   {behave: inBursts(15*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{75, 300}}},
 		"a crash loop with input every 30 minutes":                   {behave: inBursts(30*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{120, 300}}},
@@ -259,9 +259,9 @@ func TestObjectiveIsAbsolute(t *testing.T) {
 			c.catchUp()
 		}
 	}
-	for absolute, want := range map[bool]int{false: 14, true: 119} {
-		if _, lagging := watch(119*time.Minute+50*time.Second, lag.Policy{}, Objective{Age: 10 * time.Minute, Absolute: absolute}, slow); lagging[len(lagging)-1][1] != want {
-			t.Errorf("absolute %t: exceeded in the minutes %v, want the last to be %d", absolute, lagging, want)
+	for absolute, want := range map[bool]int{false: 0, true: 8} {
+		if _, lagging := watch(119*time.Minute+50*time.Second, lag.Policy{}, Objective{Age: 10 * time.Minute, Absolute: absolute}, slow); len(lagging) != want {
+			t.Errorf("absolute %t: exceeded in the minutes %v, want %d times", absolute, lagging, want)
 		}
 	}
 }

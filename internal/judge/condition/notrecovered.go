@@ -74,8 +74,8 @@ func relapsingFor(readings []history.Reading, rows []*lag.GroupPartitionView) ti
 	return (readings[last].At - readings[first-1].At).Duration()
 }
 
-// inputRate returns the offsets that arrive per second. It omits the busiest time between two
-// readings, so that one bulk load does not count as normal input.
+// inputRate returns the offsets that arrive per second. It omits the busiest short time between
+// two readings, so that one bulk load does not count as normal input.
 func inputRate(readings []history.Reading, rows []*lag.GroupPartitionView) float64 {
 	type interval struct{ offsets, seconds float64 }
 	var total interval
@@ -84,7 +84,7 @@ func inputRate(readings []history.Reading, rows []*lag.GroupPartitionView) float
 		_, arrived := history.Progress(rows, &readings[i-1], &readings[i])
 		this := interval{float64(arrived), float64(readings[i].At - readings[i-1].At)}
 		total = interval{total.offsets + this.offsets, total.seconds + this.seconds}
-		if this.offsets*busiest.seconds > busiest.offsets*this.seconds {
+		if this.seconds < longestRun.Seconds() && this.offsets*busiest.seconds > busiest.offsets*this.seconds {
 			busiest = this
 		}
 	}

@@ -26,11 +26,12 @@ type client struct {
 }
 
 func startCluster(t *testing.T) client {
-	const never = "86400000"
+	const never = "2000000000"
 	sim, err := simbroker.Start(simbroker.Config{Brokers: 1, Clock: simbroker.Simulated(epoch), Seed: 1, Properties: map[string]string{
 		"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1",
 		"transaction.state.log.num.partitions": "1", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
 		"group.consumer.session.timeout.ms": never, "group.consumer.max.session.timeout.ms": never,
+		"transaction.max.timeout.ms": "3600000", "offsets.retention.minutes": "43200",
 		"transaction.partition.verification.enable": "false", // lets a transaction hang
 	}})
 	if err != nil {
@@ -89,8 +90,12 @@ type producer struct {
 }
 
 func (c client) initProducer(name string) *producer {
+	return c.initProducerFor(name, transactionTimeout)
+}
+
+func (c client) initProducerFor(name string, timeout time.Duration) *producer {
 	resp := send(c, &kmsg.InitProducerIDRequest{Version: 2, TransactionalID: &name, ProducerID: -1, ProducerEpoch: -1,
-		TransactionTimeoutMillis: int32(transactionTimeout.Milliseconds())},
+		TransactionTimeoutMillis: int32(timeout.Milliseconds())},
 		func(r *kmsg.InitProducerIDResponse) int16 { return r.ErrorCode })
 	return &producer{c, name, commitlog.Producing{Producer: kafka.Producer{ID: kafka.ProducerID(resp.ProducerID), Epoch: kafka.ProducerEpoch(resp.ProducerEpoch)}, Transactional: true}}
 }

@@ -193,23 +193,28 @@ func (e *exporter) scrape(db *database, now time.Duration) {
 		db.add("up{"+e.target+"}", now, 0)
 		return
 	}
-	db.add("up{"+e.target+"}", now, 1)
-	families, _, err := e.Exposition().Gather()
+	db.scrape(e.t, e.Pipeline, e.target, e.start, now)
+}
+
+// scrape stores the metrics that the rules read. start is the time 0.
+func (db *database) scrape(t *testing.T, p *monitor.Pipeline, target string, start time.Time, now time.Duration) {
+	db.add("up{"+target+"}", now, 1)
+	families, _, err := p.Exposition().Gather()
 	if err != nil {
-		e.t.Fatal(err)
+		t.Fatal(err)
 	}
 	for _, family := range families {
 		if !db.queried[family.GetName()] {
 			continue
 		}
 		for _, m := range family.Metric {
-			series := family.GetName() + "{" + e.target
+			series := family.GetName() + "{" + target
 			for _, l := range m.Label {
 				series += "," + l.GetName() + "=" + strconv.Quote(l.GetValue())
 			}
 			value := m.Gauge.GetValue() + m.Counter.GetValue()
 			if strings.HasSuffix(family.GetName(), "_timestamp_seconds") {
-				value -= float64(e.start.Unix()) // promtool's time starts at 0
+				value -= float64(start.Unix()) // promtool's time starts at 0
 			}
 			db.add(series+"}", now, value)
 		}

@@ -40,6 +40,9 @@ groups:
 
 // database holds the input of promtool.
 type database struct {
+	// step is the interval of scrapes and evaluations, and length the last time.
+	step, length time.Duration
+
 	rules   []byte
 	jobs    bool // the rules are new enough for the habits of jobs
 	groups  []string
@@ -53,6 +56,10 @@ func newDatabase(t *testing.T, path string) *database {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return databaseOf(t, content, scrapeInterval, length)
+}
+
+func databaseOf(t *testing.T, content []byte, step, length time.Duration) *database {
 	var file struct {
 		Groups []struct {
 			Name  string
@@ -62,13 +69,14 @@ func newDatabase(t *testing.T, path string) *database {
 	if err := yaml.Unmarshal(content, &file); err != nil {
 		t.Fatal(err)
 	}
-	db := &database{queried: map[string]bool{}, series: map[string][]float64{}}
+	db := &database{step: step, length: length, queried: map[string]bool{}, series: map[string][]float64{}}
 	for _, g := range file.Groups {
 		db.groups = append(db.groups, g.Name)
 		for _, rule := range g.Rules {
 			delete(rule, "annotations")
 		}
 	}
+	var err error
 	if db.rules, err = yaml.Marshal(file); err != nil {
 		t.Fatal(err)
 	}
@@ -81,9 +89,9 @@ func newDatabase(t *testing.T, path string) *database {
 
 func (db *database) add(series string, at time.Duration, value float64) {
 	if db.series[series] == nil {
-		db.series[series] = slices.Repeat([]float64{math.NaN()}, int(length/scrapeInterval)+1)
+		db.series[series] = slices.Repeat([]float64{math.NaN()}, int(db.length/db.step)+1)
 	}
-	db.series[series][at/scrapeInterval] = value
+	db.series[series][at/db.step] = value
 }
 
 // fill sets a series to 1 for a time range.
@@ -109,23 +117,24 @@ func notation(values []float64) string {
 	return strings.Join(words, " ")
 }
 
-// violations evaluates the rules and returns each violation with its first time.
-func (db *database) violations(t *testing.T) []string {
+// evaluate runs the rules and a further group named oracle, and returns the samples of a query at
+// the end, as promtool prints them. promtool prints them because it expects none.
+func (db *database) evaluate(t *testing.T, oracle, query string) []string {
 	var test strings.Builder
 	fmt.Fprintf(&test, `
 rule_files: [rules.yml, oracle.yml]
-evaluation_interval: %[1]v
+evaluation_interval: %[1]ds
 group_eval_order: [%s, oracle]
 tests:
-  - interval: %[1]v
-    promql_expr_test: [{expr: "min_over_time(violation[1d])", eval_time: %[3]v}]
+  - interval: %[1]ds
+    promql_expr_test: [{expr: "%[3]s", eval_time: %ds}]
     input_series:
-`, scrapeInterval, strings.Join(db.groups, ", "), length)
+`, int(db.step.Seconds()), strings.Join(db.groups, ", "), query, int(db.length.Seconds()))
 	for series, values := range db.series {
-		fmt.Fprintf(&test, "      - {series: '%s', values: '%s'}\n", series, notation(values))
+		fmt.Fprintf(&test, "      - {series: '%s', values: '%s'}\n", strings.ReplaceAll(series, "'", "''"), notation(values))
 	}
 	dir := t.ArtifactDir()
-	for name, content := range map[string]string{"rules.yml": string(db.rules), "oracle.yml": verdictRules, "test.yml": test.String()} {
+	for name, content := range map[string]string{"rules.yml": string(db.rules), "oracle.yml": oracle, "test.yml": test.String()} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -133,9 +142,14 @@ tests:
 	command := exec.Command("promtool", "test", "rules", filepath.Join(dir, "test.yml"))
 	command.Env = append(os.Environ(), "GOGC=800")
 	output, err := command.CombinedOutput()
-	found := regexp.MustCompile(`\{alertname=[^}]*kind=[^}]*\} [0-9.E+]+`).FindAllString(string(output), -1)
+	found := regexp.MustCompile(`\{[^}]*alertname=[^}]*kind=[^}]*\} [0-9.E+]+`).FindAllString(string(output), -1)
 	if err != nil && found == nil {
 		t.Fatalf("promtool: %v\n%s", err, output)
 	}
 	return found
+}
+
+// violations evaluates the rules and returns each violation with its first time.
+func (db *database) violations(t *testing.T) []string {
+	return db.evaluate(t, verdictRules, "min_over_time(violation[1d])")
 }

@@ -1,0 +1,102 @@
+package alertoracle
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+)
+
+var variations = flag.Int("variations", 0, "number of seeded consumers")
+
+// A world has fewer failing consumers than make a mass stop.
+const consumersPerWorld, failuresPerWorld = 25, 8
+
+// consumer is a seeded rhythm with steady input.
+type consumer struct {
+	name          string
+	period, phase time.Duration
+	run           time.Duration // how long it reads in each period
+	members       presence
+}
+
+// presence is when a consumer has a member.
+type presence string
+
+const (
+	neverJoins presence = "no-members"
+	joinsToRun presence = "job"
+	staysIn    presence = "member"
+)
+
+func newConsumer(random *rand.Rand, seed int) consumer {
+	const tick = 10 * time.Second
+	c := consumer{period: tick, run: tick, members: []presence{neverJoins, joinsToRun, staysIn}[random.IntN(3)]}
+	if random.IntN(4) > 0 {
+		c.period = between(random, minute, hour).Truncate(tick)
+		c.phase = between(random, 0, c.period).Truncate(tick)
+	}
+	if c.members == joinsToRun && c.period > 3*minute {
+		c.run = between(random, 2*tick, min(c.period/3, 8*minute)).Truncate(tick)
+	}
+	c.name = fmt.Sprintf("%d-%s-runs-%v-in-%v", seed, c.members, c.run, c.period)
+	return c
+}
+
+// step runs one tick.
+func (c *consumer) step(g *group) {
+	running := (g.now+c.phase)%c.period < c.run
+	g.attend(c.members == staysIn || c.members == joinsToRun && running)
+	if running {
+		g.read(plenty)
+	}
+}
+
+// add starts the consumer, and returns what on-call wants for it. It may die, or change its rhythm.
+func (c *consumer) add(w *world, random *rand.Rand, dies bool) wanted {
+	records := 1 + random.IntN(20)
+	g := w.topic(c.name, 1+random.IntN(3)).fed(func() int { return records }).group()
+	at := between(random, 200*minute, 220*minute)
+	later, want := *c, noPage
+	switch {
+	case dies:
+		// It pages 1.5 usual waits and five minutes after its last commit, which a period precedes.
+		patience := max(minute, c.period*3/2) + pending
+		want = onePage(at-c.period+pending, at+patience+latency)
+	case random.IntN(4) == 0:
+		later.period, want = between(random, 10*minute, 40*minute).Truncate(minute), pages(0, 2)
+	}
+	leaves := random.IntN(2) == 0
+	w.each(func() {
+		switch {
+		case w.now < at:
+			c.step(g)
+		case !dies:
+			later.step(g)
+		case leaves:
+			g.attend(false)
+		}
+	})
+	return want
+}
+
+// Steady rhythms never page, a new rhythm pages at most twice, and a failure pages in time.
+func TestVariations(t *testing.T) {
+	if *variations == 0 {
+		t.Skip("not run: use make stories")
+	}
+	for from := *first; from < *first+*variations; from += consumersPerWorld {
+		s := &story{length: 330 * minute, scrape: minute, wanted: make(map[string]wanted)}
+		s.setup = func(w *world) {
+			random := rand.New(rand.NewPCG(uint64(from), 2))
+			restart := between(random, 190*minute, 400*minute).Truncate(minute)
+			w.restarts = func() bool { return w.now == restart }
+			for i := range consumersPerWorld {
+				c := newConsumer(random, from+i)
+				s.wanted[c.name] = c.add(w, random, i < failuresPerWorld)
+			}
+		}
+		t.Run(fmt.Sprint("from seed ", from), s.check)
+	}
+}
