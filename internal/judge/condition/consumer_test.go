@@ -171,7 +171,7 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 		"a crash loop that is up for three minutes":                  {behave: degrades(backsOff(3*time.Minute, 1)), want: spans{{38, 300}}},
 		"a crash loop that catches up while it is up":                {behave: degrades(backsOff(2*time.Minute, 200))},
 		"a crash loop with input every 15 minutes":                   {behave: inBursts(15*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{75, 300}}},
-		"a crash loop with input every 30 minutes":                   {behave: inBursts(30*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{120, 300}}},
+		"a crash loop with input every 30 minutes":                   {behave: inBursts(30*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{109, 300}}},
 		"a crash loop that was up for long and is fixed": {behave: degrades(func(c *consumer) {
 			if c.now < 90*time.Minute {
 				backsOff(90*time.Second, 1)(c)
@@ -259,7 +259,7 @@ func TestObjectiveIsAbsolute(t *testing.T) {
 			c.catchUp()
 		}
 	}
-	for absolute, want := range map[bool]int{false: 0, true: 8} {
+	for absolute, want := range map[bool]int{false: 0, true: 7} {
 		if _, lagging := watch(119*time.Minute+50*time.Second, lag.Policy{}, Objective{Age: 10 * time.Minute, Absolute: absolute}, slow); len(lagging) != want {
 			t.Errorf("absolute %t: exceeded in the minutes %v, want %d times", absolute, lagging, want)
 		}

@@ -118,6 +118,9 @@ func (t *trends) fallingFor(partition int32) time.Duration {
 	if len(t.readings) <= history.Windows*history.ReadingsPerWindow || now.Of(partition).Age() <= t.ordinary {
 		return 0
 	}
+	if read, _ := now.Of(partition).Since(t.readings[len(t.readings)-1-history.ReadingsPerWindow].Of(partition)); read <= 0 {
+		return 0 // it is stopped or blocked, not slow
+	}
 	backlog, age := now.Of(partition).Backlog+1, now.Of(partition).Age()+t.period+1
 	for window := range history.Windows {
 		earlierBacklog, earlierAge, known := t.minima(partition, window)

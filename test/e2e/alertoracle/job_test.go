@@ -47,6 +47,7 @@ type job struct {
 	lastRun            time.Duration // the end of the last run
 	runs               int           // whole runs that the current exporters have seen
 	learned            time.Duration // when one process had seen two
+	known              bool          // one process has seen two whole waits between runs
 }
 
 func newJob(c client, what habit, random *rand.Rand) *job {
@@ -143,6 +144,7 @@ func (j *job) run(now time.Duration, watched bool) {
 	if running && into == 0 && watched {
 		j.runs++
 	}
+	j.known = j.known || j.runs >= 3 && running && into >= time.Minute && watched
 	if j.runs >= 2 && into == jobRuns+2*time.Minute {
 		j.learned = min(j.learned, now)
 	}
@@ -160,13 +162,16 @@ func (h *history) expectationsOf(j *job) []expectation {
 		}
 		return []expectation{{alert: stopped, due: due, end: j.to, over: j.to + time.Minute}, {alert: lagging, over: j.to}}
 	case degrading:
-		// A new exporter takes the slow commits for the group's cadence.
-		end := j.to
+		// The slow commits become its rhythm.
+		end := j.from + jobPeriod
 		if i := slices.IndexFunc(h.restarts, func(at time.Duration) bool { return at > j.from-latency }); i >= 0 {
 			end = min(end, h.restarts[i])
 		}
 		return []expectation{{alert: stopped, due: due, end: end, over: j.to + time.Minute}, {alert: lagging, over: j.to}}
 	case retiring:
+		if !j.known { // it gets as long as an hourly job
+			return []expectation{{alert: stopped, over: length}, {alert: lagging, over: length}}
+		}
 		due = h.after(j.lastRun, allowed(time.Minute, jobPeriod)+time.Minute) + pending
 		return []expectation{{alert: stopped, due: due, end: length, over: length}, {alert: lagging, over: length}}
 	case nightlyDead:

@@ -193,8 +193,10 @@ func (p *pipeline) consume(fault incident) {
 		switch {
 		case offset == before, fault == partitionStuck && n == 1:
 			continue
-		case fault == consumerSlow:
-			offset, p.commits.next = before+1, p.commits.next+15*time.Second
+		case fault == consumerSlow: // it reads a sixth, and each partition delays the next commit
+			const delay = 15 * time.Second
+			offset = before + int64((p.commits.cycle+partitions*delay)/writeInterval/6)
+			p.commits.next += delay
 		}
 		p.commit(p.name, p.member, p.name, int32(n), offset)
 		if p.committed[n] = offset; n == 0 {
