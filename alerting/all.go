@@ -3,7 +3,6 @@ package alerting
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
@@ -50,11 +49,4 @@ func All(cluster string, thresholds config.Alerts) []Group {
 		}
 	}
 	return groups
-}
-
-// intervalFor returns the interval that evaluates a threshold some number of times. Alerts on
-// consumer groups can fire by the thousand, and a ruler expands the annotations of each one in
-// every evaluation. That is most of what the rules cost.
-func intervalFor(threshold time.Duration, evaluations int) time.Duration {
-	return max(min(threshold, 5*time.Minute)/time.Duration(evaluations), 5*time.Second)
 }

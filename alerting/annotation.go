@@ -2,41 +2,11 @@ package alerting
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-// ofCluster appends the cluster name, if the alert has one.
-func (s scope) ofCluster() string {
-	return "{{with $labels." + s.ClusterLabel + "}} in {{.}}{{end}}"
-}
-
-// query returns a template that runs a query while the annotation is expanded. The result
-// does not become a label of the alert. format has %s for matchers that repeat the alert's
-// labels, quoted so that any name is safe. then sees the samples as ".".
-func (s scope) query(format, labels, then, otherwise string) string {
-	if otherwise != "" {
-		otherwise = "{{else}}" + otherwise
-	}
-	return "{{with " + s.samples(format, labels) + "}}" + then + otherwise + "{{end}}"
-}
-
-// samples returns the pipeline of a query.
-func (s scope) samples(format, labels string) string {
-	var matchers []string
-	arguments := ""
-	for _, label := range s.subject(labels) {
-		argument := "$labels." + label
-		if label == s.ClusterLabel || labels == ofSubject && label != "topic" {
-			argument = "(or " + argument + ` "")` // an absent label is nil in older versions of vmalert
-		}
-		matchers, arguments = append(matchers, label+"=%q"), arguments+" "+argument
-	}
-	return fmt.Sprintf("printf `%s`%s | query", fmt.Sprintf(format, strings.Join(matchers, ",")), arguments)
-}
 
 // members prints the most specific detail of a group's conditions on a topic, which is sorted
 // last. The template filters, because a matcher on "detail" reads all its values in the index.
@@ -44,18 +14,6 @@ func (s scope) members() string {
 	return "{{$s := 0}}{{range " + s.samples(conditions+"{%s}", ofGroupTopic) + " | sortByLabel `detail`}}" +
 		"{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}"
 }
-
-// list prints a value of all samples, sorted by a label. value is a template of the sample $s.
-func list(label, value string) string {
-	return "{{range $i, $s := sortByLabel `" + label + "` .}}{{if $i}}, {{end}}" + value + "{{end}}"
-}
-
-// first prints a label of the first sample.
-func first(label string) string { return "{{(first .).Labels." + label + "}}" }
-
-// best prints a label of the sample of an exporter that knows the verdict, because
-// "unknown" is sorted last.
-func best(label string) string { return "{{(first (sortByLabel `verdict` .)).Labels." + label + "}}" }
 
 // cause prints a label of the transaction behind the alert.
 func (s scope) cause(label string) string {
@@ -123,4 +81,31 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 	if k == condition.NearTimeout {
 		a.Extra["deadline"] = s.cause("deadline")
 	}
+}
+
+// annotateGroup adds the command and the figures to an alert on a group and topic. Each takes one
+// query. The template selects the condition, because a matcher on it would drop the other metrics.
+func (s scope) annotateGroup(a *Alert, k *condition.Kind) {
+	const backlog, headroom, catchUp = "kafka_group_topic_backlog", "kafka_group_topic_retention_headroom_seconds", "kafka_group_topic_catch_up_seconds"
+	metrics := func(names ...string) string { return `{__name__=~"` + strings.Join(names, "|") + `",%s}` }
+	a.NextStep += " Run lso-exporter diagnose --exporter=" + s.query(metrics(conditions, backlogOffsets.total), ofGroupTopic, first("instance"), "HOST:PORT") +
+		" --group='{{reReplaceAll `'` `'\\''` $labels.group}}'"
+	own := "`" + k.Name + "`"
+	if k == condition.Stopped {
+		own += " `" + condition.NotRecovered.Name + "`"
+		a.Summary += "{{with $value}}, for over {{humanizeDuration .}}{{end}}"
+	}
+	a.Extra = map[string]string{"detail": strings.Join([]string{
+		"{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}",
+		"{{range " + s.samples(metrics(conditions, backlog, headroom, catchUp), ofGroupTopic) + "}}{{$name := or .Labels.condition .Labels.__name__}}",
+		"{{if eq $name " + own + "}}{{$own = .}}",
+		"{{else if eq $name `" + backlog + "`}}{{$backlog = .}}",
+		"{{else if eq $name `" + headroom + "`}}{{$headroom = .}}",
+		"{{else if eq $name `" + catchUp + "`}}{{$catchUp = .}}{{end}}{{end}}",
+		"{{with $own}}{{.Labels.detail}}{{end}}",
+		"{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}",
+		"{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}",
+		"{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}",
+		"{{with $own}} Exporter: {{.Labels.instance}}.{{end}}",
+	}, "")}
 }

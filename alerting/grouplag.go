@@ -10,15 +10,6 @@ import (
 
 const explained = "lso_exporter:explained"
 
-// A backlog is a measure of the lag that counts against an objective. The exporter has a
-// sample of unread only where that differs from the topic's total.
-type backlog struct{ unread, total string }
-
-var (
-	backlogOffsets = backlog{"kafka_group_unread_offsets", "kafka_group_topic_lso_lag"}
-	backlogSeconds = backlog{"kafka_group_unread_seconds", "kafka_group_topic_max_lso_lag_seconds"}
-)
-
 // backlog selects each exporter's value of a measure, or its last one within a gap. The present
 // comes first, so that an earlier sample of unread cannot hide the total.
 func (s scope) backlog(b backlog, gap time.Duration, matchers ...string) string {

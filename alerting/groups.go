@@ -3,7 +3,6 @@ package alerting
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
@@ -11,14 +10,12 @@ import (
 
 // Metrics of the exporter about groups.
 const (
-	dormant      = "kafka_group_dormant"
-	cadenceKnown = "kafka_group_cadence_known"
-	provisional  = "kafka_group_provisional_allowance_seconds"
+	dormant     = "kafka_group_dormant"
+	provisional = "kafka_group_provisional_allowance_seconds"
 )
 
 // Recorded series about groups.
 const (
-	pastKnown    = "lso_exporter:past_cadence_known"
 	hasRun       = "lso_exporter:group_has_run"
 	expected     = "lso_exporter:group_expected"
 	groupAllowed = "lso_exporter:group_allowance"
@@ -169,31 +166,4 @@ func (s scope) massStopAlert() Alert {
 	due := " > " + seconds(-massLead)
 	a.Expr = count(due) + s.on("and", "", block(count(due+" < "+seconds(massWindow))+"\nor "+s.firing(&a)))
 	return a
-}
-
-// annotateGroup adds the command and the figures to an alert on a group and topic. Each takes one
-// query. The template selects the condition, because a matcher on it would drop the other metrics.
-func (s scope) annotateGroup(a *Alert, k *condition.Kind) {
-	const backlog, headroom, catchUp = "kafka_group_topic_backlog", "kafka_group_topic_retention_headroom_seconds", "kafka_group_topic_catch_up_seconds"
-	metrics := func(names ...string) string { return `{__name__=~"` + strings.Join(names, "|") + `",%s}` }
-	a.NextStep += " Run lso-exporter diagnose --exporter=" + s.query(metrics(conditions, backlogOffsets.total), ofGroupTopic, first("instance"), "HOST:PORT") +
-		" --group='{{reReplaceAll `'` `'\\''` $labels.group}}'"
-	own := "`" + k.Name + "`"
-	if k == condition.Stopped {
-		own += " `" + condition.NotRecovered.Name + "`"
-		a.Summary += "{{with $value}}, for over {{humanizeDuration .}}{{end}}"
-	}
-	a.Extra = map[string]string{"detail": strings.Join([]string{
-		"{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}",
-		"{{range " + s.samples(metrics(conditions, backlog, headroom, catchUp), ofGroupTopic) + "}}{{$name := or .Labels.condition .Labels.__name__}}",
-		"{{if eq $name " + own + "}}{{$own = .}}",
-		"{{else if eq $name `" + backlog + "`}}{{$backlog = .}}",
-		"{{else if eq $name `" + headroom + "`}}{{$headroom = .}}",
-		"{{else if eq $name `" + catchUp + "`}}{{$catchUp = .}}{{end}}{{end}}",
-		"{{with $own}}{{.Labels.detail}}{{end}}",
-		"{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}",
-		"{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}",
-		"{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}",
-		"{{with $own}} Exporter: {{.Labels.instance}}.{{end}}",
-	}, "")}
 }

@@ -4,10 +4,11 @@ import "time"
 
 // Metrics of the exporter.
 const (
-	conditions = "kafka_condition_seconds"
-	allowances = "kafka_condition_allowance_seconds"
-	lastSweep  = "lso_exporter_last_sweep_timestamp_seconds"
-	shardInfo  = "lso_exporter_shard_info"
+	conditions   = "kafka_condition_seconds"
+	allowances   = "kafka_condition_allowance_seconds"
+	cadenceKnown = "kafka_group_cadence_known"
+	lastSweep    = "lso_exporter_last_sweep_timestamp_seconds"
+	shardInfo    = "lso_exporter_shard_info"
 	// alive is a metric that every exporter has from startup.
 	alive = "lso_exporter_last_sweep_success"
 )
@@ -17,6 +18,7 @@ const (
 	firstStart   = "lso_exporter:first_start"
 	pastAllowed  = "lso_exporter:past_allowance"
 	pastUsualLag = "lso_exporter:past_usual_unread"
+	pastKnown    = "lso_exporter:past_cadence_known"
 	pastRunning  = "lso_exporter:past_running"
 	pastTarget   = "lso_exporter:past_target"
 	pastShard    = "lso_exporter:past_shard"
@@ -63,3 +65,19 @@ func (s scope) staleRecord() Record {
 			"\n  <= 3 * " + s.most(ofTarget, s.series("lso_exporter_sweep_interval_seconds")),
 	}
 }
+
+// intervalFor returns the interval that evaluates a threshold some number of times. Alerts on
+// consumer groups can fire by the thousand, and a ruler expands the annotations of each one in
+// every evaluation. That is most of what the rules cost.
+func intervalFor(threshold time.Duration, evaluations int) time.Duration {
+	return max(min(threshold, 5*time.Minute)/time.Duration(evaluations), 5*time.Second)
+}
+
+// A backlog is a measure of the lag that counts against an objective. The exporter has a
+// sample of unread only where that differs from the topic's total.
+type backlog struct{ unread, total string }
+
+var (
+	backlogOffsets = backlog{"kafka_group_unread_offsets", "kafka_group_topic_lso_lag"}
+	backlogSeconds = backlog{"kafka_group_unread_seconds", "kafka_group_topic_max_lso_lag_seconds"}
+)

@@ -238,9 +238,6 @@ const (
 	// registrationDelay is how much older than its transaction a record usually is at
 	// most. The client stamps it before it adds the partition.
 	registrationDelay = time.Second
-
-	// plausibleAge is the maximum age accepted from a client-supplied timestamp.
-	plausibleAge = 10 * 365 * 24 * time.Hour
 )
 
 // blockerTracker tracks one blocker across sweeps.

@@ -11,6 +11,9 @@ import (
 // grow with age.
 const maxPoints = 128
 
+// plausibleAge is the maximum age accepted from a client-supplied timestamp.
+const plausibleAge = 10 * 365 * 24 * time.Hour
+
 // clockTolerance is how far a record's timestamp may be ahead of the exporter's clock
 // before it counts as skewed.
 const clockTolerance = time.Second
