@@ -29,14 +29,14 @@ func TestSkippedRecordsStayVisible(t *testing.T) {
 		s.produce("orders", 0, 1000)
 		for _, offset := range []int64{125, 130, 135} {
 			s.commit("billing", "orders", 0, offset)
-			time.Sleep(12 * time.Second)
+			time.Sleep(30 * time.Second)
 		}
 		if _, err := s.admin.DeleteRecords(t.Context(), kadm.Offsets{"orders": {0: {Topic: "orders", At: 400}}}); err != nil {
 			t.Fatal(err)
 		}
 		s.commit("billing", "orders", 0, 1000)
 		time.Sleep(time.Minute)
-		s.diagnoseExporter("--group=billing").mustSay(t, 1, `^HELD BACK: group billing on orders skipped records`, `offsets 135 to 399 \(265\)`, `offsets 400 to 999 \(600\)`,
+		s.diagnoseExporter("--group=billing").mustSay(t, 1, `^HELD BACK: group billing on orders probably skipped records`, `offsets 135 to 399 \(265\)`, `offsets 400 to 999 \(600\)`,
 			`^    kafka-consumer-groups.sh --bootstrap-server \S+ --reset-offsets --group billing --topic orders:0 --to-offset 400 --execute$`)
 		time.Sleep(10 * time.Minute)
 		s.diagnoseExporter("--group=billing").mustSay(t, 0, `^HEALTHY`)
@@ -64,7 +64,7 @@ func TestBlockedGroupHasADeadline(t *testing.T) {
 		s.begin(s.writer("import-7"), "orders", 0, 3)
 		time.Sleep(7*time.Minute + 30*time.Second)
 		for _, d := range []diagnosis{s.diagnoseExporter("--group=billing"), s.diagnose("--group=billing")} {
-			d.mustSay(t, 1, `^group billing on orders is about to lose unread records to retention`, `Assigned to: worker-1 at 127\.0\.0\.1`, `records in 2 m \d+ s at the earliest`,
+			d.mustSay(t, 1, `^group billing on orders is about to lose unread records to retention`, `Assigned to worker-1 at 127\.0\.0\.1`, `records in 2 m \d+ s at the earliest`,
 				`^    kafka-configs.sh --bootstrap-server \S+ --alter --entity-type topics --entity-name orders --add-config retention.ms=3600000$`)
 		}
 		s.mustServe("/", "; retention in 2 m")

@@ -494,8 +494,9 @@ alerts:
   # --alerts.commits, LSO_EXPORTER_ALERTS_COMMITS; source: default
   commits: 5m
 
-  # How long a group is expected to run after it last had a member or committed. Group
-  # states use this too.
+  # How long records may wait for a group without members before it counts as abandoned.
+  # Alerts on deadlines and losses continue for eight times as long. Group states use this
+  # too.
   # --alerts.group-seen, LSO_EXPORTER_ALERTS_GROUP_SEEN; source: default
   group_seen: 24h
 
@@ -577,6 +578,11 @@ groups:
   # That record does not count as unread, but any further one does.
   # --groups.commits-last-record, LSO_EXPORTER_GROUPS_COMMITS_LAST_RECORD; source: default
   commits_last_record: ""
+
+  # Groups without members that read only some partitions of their topics on purpose.
+  # Partitions on which they have never committed are ignored.
+  # --groups.reads-partially, LSO_EXPORTER_GROUPS_READS_PARTIALLY; source: default
+  reads_partially: ""
 
   # Fetch records to check whether a waiting group has anything to read. Needs the Read
   # ACL on the topics. Without it, a stopped group is undetermined.
