@@ -447,7 +447,7 @@ func TestOddNamesOfGroups(t *testing.T) {
 		for _, group := range []string{
 			`"`, `\`, `\"`, "\n", "a\nb", "a:b", "{}", "ünï界",
 			"Source: Custom Source -> Sink: Unnamed-7df19f87deec5680128845fd9a6ca18d-1",
-			strings.Repeat("x", metrics.MaxLabelValue),
+			strings.Repeat("x", metrics.MaxLabelBytes),
 		} {
 			s.commit(group, "orders", 0, 4)
 			want[fmt.Sprintf(`kafka_group_partition_lso_lag{group=%q,partition="0",topic="orders"}`, group)] = 6

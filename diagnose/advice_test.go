@@ -1,0 +1,88 @@
+package diagnose
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// backdated is a scene of a group whose next record arrived two minutes ago with an older
+// timestamp. The topic keeps records for an hour.
+func backdated(by time.Duration) scene {
+	return stood(func(v *lag.View) {
+		group(v, "billing", "orders", 3, 9123, lag.StateStopped).LSOLagFor = lag.Known(2 * time.Minute)
+		v.Retention = map[string]lag.Retention{"orders": {
+			Read: true, Deletes: true, Time: lag.Known(time.Hour),
+			Stamps: map[int32][]lag.Stamp{3: {{Offset: 9123, Timestamp: lag.Known(noon.Add(-by).UnixMilli())}}},
+		}}
+	})
+}
+
+// hangOn is a scene of a stopped group and a hanging transaction on another topic.
+func hangOn(topic string) scene {
+	return stood(func(v *lag.View) {
+		v.Topics[3].Name = topic // still the last by name
+		held(v, topic, 1, blocker(lag.Hanging, lag.CompleteCommit, time.Hour))
+		group(v, "shipping", "orders", 3, 9123, lag.StateStopped)
+	})
+}
+
+func TestAdviceSuitsTheCause(t *testing.T) {
+	for name, c := range map[string]struct {
+		scene        scene
+		says, avoids []string
+	}{
+		"a re-created topic is read from its start": {
+			scene: scene{sweeps: []time.Duration{2 * time.Second, 0}, change: func(v *lag.View, n int) {
+				v.Topics[2].ID = lag.TopicID{byte(1 + n)}
+				group(v, "billing", "orders", 3, 10600, lag.StateAhead)
+			}},
+			says:   []string{"The topic was deleted and created again.", "--group billing --topic orders --to-earliest --dry-run"},
+			avoids: []string{"--to-latest"},
+		},
+		"a stop names a hang on the group's changelog": {
+			scene: hangOn("shipping-counts-changelog"),
+			says:  []string{"The probable cause is the hanging transaction on shipping-counts-changelog-1"},
+		},
+		"a stop ignores the changelog of another application": {
+			scene:  hangOn("search-counts-changelog"),
+			says:   []string{"group shipping on orders-3 is stopped"},
+			avoids: []string{"probable cause"},
+		},
+		"removed offsets can be restored": {
+			scene: scene{sweeps: []time.Duration{10 * time.Second, 0}, change: func(v *lag.View, n int) {
+				if n == 0 {
+					group(v, "billing", "orders", 3, 9123, lag.StateConsuming)
+					v.Groups[0].Seen = true
+				}
+			}},
+			says: []string{"It had committed 9123 on partition 3.", "--reset-offsets --group billing --topic orders:3 --to-offset 9123 --execute"},
+		},
+		"a longer retention keeps slightly old timestamps": {
+			scene: backdated(58 * time.Minute),
+			says:  []string{fixTimestamps, "--add-config retention.ms=7200000"},
+		},
+		"no retention is offered for very old timestamps": {
+			scene:  backdated(30 * 24 * time.Hour),
+			says:   []string{fixTimestamps, "Doubling the retention would not keep it."},
+			avoids: []string{"kafka-configs.sh"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			report := c.scene.report()
+			unwrapped := strings.Join(strings.Fields(report), " ")
+			for _, text := range c.says {
+				if !strings.Contains(unwrapped, text) {
+					t.Errorf("no %q in\n%s", text, report)
+				}
+			}
+			for _, text := range c.avoids {
+				if strings.Contains(unwrapped, text) {
+					t.Errorf("%q in\n%s", text, report)
+				}
+			}
+		})
+	}
+}
