@@ -1,6 +1,7 @@
 package alerting
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -30,6 +31,37 @@ func retaining(retention float64, committed, logStart course, state string) *clu
 // lenient keeps the lag objectives out of a story.
 var lenient = []string{"ALERTS_GROUP_LAG=.* 100000 10h"}
 
+// massStopAtTwo is a cluster in which ten groups stop at minute 2.
+func massStopAtTwo() *cluster {
+	c := clusterOf(blue, nil)
+	for i := range massStop {
+		c.groups = append(c.groups, group{name: fmt.Sprint("app-", i), topic: "orders", members: steady(1), state: stateUntil("consuming", 2, "stopped")})
+	}
+	return c
+}
+
+// losingOffsets is a cluster whose group billing expires at minute 2.
+func losingOffsets() *cluster {
+	c := retaining(10_000, growing(10_000, 100), steady(0), "consuming")
+	read := c.amend
+	c.amend = func(m float64, v *lag.View) {
+		read(m, v)
+		if m >= 2 {
+			v.Groups = nil
+		}
+	}
+	return c
+}
+
+// omitting is a cluster whose group billing has no members, and never commits on partition 1.
+func omitting() *cluster {
+	c := clusterOf(blue, nil, group{name: "billing", topic: "orders", members: steady(0), state: inState("consuming")})
+	c.amend = func(m float64, v *lag.View) {
+		v.Groups[0].Topics[0].Uncommitted = []lag.GroupPartitionView{{Partition: 1, State: lag.StateUndetermined, RecordSeen: true, WaitingFor: minutes(m)}}
+	}
+	return c
+}
+
 var forecastStories = []story{
 	{
 		name: "retention nears the next record of a stopped group", minutes: 13, settings: lenient,
@@ -48,10 +80,27 @@ var forecastStories = []story{
 	{
 		name: "a group reads nine records in ten", minutes: 23, settings: lenient,
 		exporters: []*exporter{watched(retaining(10_000, growing(9800, 90), steady(0), "consuming"))},
-		firing:    []firing{{"KafkaGroupFallingBehind", billing(), 21, 23}},
+		firing:    []firing{{"KafkaGroupFallingBehind", billing(), 20, 23}},
 	},
 	{
 		name: "a constant lag is not falling behind", minutes: 23, settings: lenient,
 		exporters: []*exporter{watched(retaining(10_000, growing(9000, 100), steady(0), "consuming"))},
+	},
+	{
+		name: "committed offsets expire", minutes: 19, exporters: []*exporter{watched(losingOffsets())},
+		firing: []firing{{"KafkaGroupOffsetsRemoved", billing(), 3, 17}},
+	},
+	{
+		name: "a group without members omits a partition", minutes: 8, exporters: []*exporter{watched(omitting())},
+		firing: []firing{{"KafkaGroupPartitionsUnread", billing(), 7, 8}},
+	},
+	{
+		name: "ten groups stop together", minutes: 8, exporters: []*exporter{watched(massStopAtTwo())},
+		firing: func() (all []firing) {
+			for _, g := range massStopAtTwo().groups {
+				all = append(all, firing{"KafkaGroupStopped", of("group", g.name, "topic", "orders"), 7, 8})
+			}
+			return append(all, firing{"KafkaGroupMassStop", of(), 7, 8})
+		}(),
 	},
 }

@@ -152,7 +152,7 @@ func (s scope) groupExpr(a *Alert, k *condition.Kind) string {
 
 func (s scope) massStopAlert() Alert {
 	a := Alert{
-		Name: "KafkaGroupsStopped", Severity: Critical, Subject: s.subject(""), Runbook: "groups-stopped",
+		Name: "KafkaGroupMassStop", Severity: Critical, Subject: s.subject(""), Runbook: "groups-stopped",
 		KeepFiring:  s.KeepFiring * 7 / 5, // outlasts the alerts that it inhibits
 		Summary:     "{{with $value}}{{.}}{{else}}Many{{end}} groups" + s.ofCluster() + " have stopped together",
 		Description: "They probably share a cause, such as a database, a deployment or a credential. Their own pages are inhibited.",

@@ -83,7 +83,11 @@ func TestNotificationsAreSeparatePerGroupAndApplication(t *testing.T) {
 		}
 		checked[owner] = true
 		got := exampleRoute(t).of(t, map[string]string{"alertname": a.Name, "severity": string(a.Severity)}).GroupBy
-		if want := []string{"cluster", owner}; !slices.Equal(got, want) {
+		want := []string{"cluster", owner}
+		if slices.Contains([]string{"KafkaTransactionNearTimeout", "KafkaGroupRetentionImminent", "KafkaGroupCommitsLost", "KafkaGroupSkippedRecords"}, a.Name) {
+			want = []string{"cluster", "alertname", "application", "group"} // it pages again after an acknowledged page
+		}
+		if !slices.Equal(got, want) {
 			t.Errorf("%s is grouped by %s, want %s", a.Name, strings.Join(got, ", "), strings.Join(want, ", "))
 		}
 	}

@@ -300,9 +300,9 @@ var basicStories = []story{
 			return []*exporter{e}
 		}(),
 		firing: []firing{
-			{"KafkaLSOStalled", held0(), 13, 27},
-			{"KafkaTransactionHanging", held0(), 3, 27},
-			{"KafkaGroupBlockedByTransaction", blockedBilling(), 8, 26},
+			{"KafkaLSOStalled", held0(), 13, 60}, // nothing shows that they have ended
+			{"KafkaTransactionHanging", held0(), 3, 60},
+			{"KafkaGroupBlockedByTransaction", blockedBilling(), 8, 60},
 			{"LSOExporterStale", exporterA(), 24, 60},
 		},
 	},

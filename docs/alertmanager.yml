@@ -14,7 +14,7 @@ route:
       routes:
         # A deadline or a loss is a notification of its own. PagerDuty and Opsgenie would
         # otherwise add it to an acknowledged incident, and page nobody.
-        - matchers: [alertname =~ "KafkaTransactionNearTimeout|KafkaGroup(RetentionImminent|CommitsLost|SkippedRecords)"]
+        - matchers: [alertname =~ "KafkaTransactionNearTimeout|KafkaGroupRetentionImminent|KafkaGroupCommitsLost|KafkaGroupSkippedRecords"]
           group_by: [cluster, alertname, application, group]
           receiver: kafka-pager
           group_interval: 1m
@@ -59,7 +59,7 @@ inhibit_rules:
     equal: [cluster, topic]
 
   # Groups that stop together are one incident.
-  - source_matchers: [alertname = "KafkaGroupsStopped"]
+  - source_matchers: [alertname = "KafkaGroupMassStop"]
     target_matchers: [alertname = "KafkaGroupStopped"]
     equal: [cluster]
 

@@ -12,7 +12,10 @@ groups:
           # Clusters whose exporters are all down, stale or without a broker.
           max by(cluster) (lso_exporter:past_target and on(job,instance) up)
           unless on(cluster) (
-            lso_exporter_partitions_read > 0
+            (
+              max_over_time(lso_exporter_partitions_read[1m30s]) > 0
+              or max_over_time(lso_exporter_last_sweep_success[1m30s]) > 0
+            )
             unless on(cluster,job,instance) lso_exporter:stale
           )
       - record: lso_exporter:start
@@ -598,15 +601,15 @@ groups:
           next_step: Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-lost.md
           summary: 'Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} has lost records: they were deleted before it read them'
-      - alert: KafkaGroupsStopped
+      - alert: KafkaGroupMassStop
         expr: |
           count by(cluster) (max by(cluster,group) (lso_exporter:group_stop_overdue > -30)) >= 10
           and on(cluster) (
             count by(cluster) (max by(cluster,group) (lso_exporter:group_stop_overdue > -30 < 600)) >= 10
-            or ALERTS{alertname="KafkaGroupsStopped", alertstate="firing"}
+            or ALERTS{alertname="KafkaGroupMassStop", alertstate="firing"}
           )
           # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(cluster) (ALERTS{alertname="KafkaGroupsStopped", alertstate="firing"}) and on(cluster) lso_exporter:blind
+          or 0 * max by(cluster) (ALERTS{alertname="KafkaGroupMassStop", alertstate="firing"}) and on(cluster) lso_exporter:blind
         keep_firing_for: 7m
         labels:
           severity: critical

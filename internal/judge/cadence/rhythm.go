@@ -16,7 +16,8 @@ type Rhythm struct {
 	// Habits is indexed by Presence. A service that scales to zero waits long without members,
 	// and must still page quickly if its members freeze.
 	Habits [2]Habit
-	// Evidence is the length of all waits but the longest, which may be an accident.
+	// Evidence is the length of all waits but the longest, which may be an accident. If all
+	// were short, it is the time that they span, so that a group with rare input becomes known.
 	Evidence time.Duration
 }
 
@@ -59,5 +60,6 @@ func (r Rhythm) Habit(p Presence) Habit {
 // Established reports whether the group has been seen working for long enough to judge any
 // wait. served is its longest time with members, which counts if it commits promptly.
 func (r Rhythm) Established(threshold, served time.Duration) bool {
-	return r.Evidence >= enoughEvidence || served >= enoughEvidence && r.Habits[WithMembers].Prompt(threshold)
+	members := r.Habits[WithMembers]
+	return r.Evidence >= enoughEvidence || served >= enoughEvidence && members.Count > 0 && LateAfter(threshold, members.Usual) == threshold
 }

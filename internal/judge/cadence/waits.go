@@ -54,6 +54,7 @@ type Wait struct {
 type Waits struct {
 	daily, hourly tallies
 	total         time.Duration // of all confirmed waits; the clock of hourly
+	first         time.Time     // when the first of them ended
 	unconfirmed   []Wait
 	// lastShort and lastLong are the latest accepted waits of each size.
 	lastShort, lastLong Wait
@@ -79,14 +80,14 @@ func (h *Waits) Add(w Wait) {
 		last = &h.lastShort
 	}
 	overlaps := w.Ended.Add(-w.Length / 2).Before(last.Ended)
-	if w.Length <= 0 || w.Length > LongestWait || overlaps && w.Length < LateAfter(0, last.Length) {
+	if w.Length <= 0 || overlaps && w.Length < LateAfter(0, last.Length) {
 		return
 	}
 	*last = w
 	switch {
 	case w.Length <= shortWait:
 		h.count(w)
-	case len(h.unconfirmed) < maxUnconfirmed:
+	case w.Length <= LongestWait && len(h.unconfirmed) < maxUnconfirmed:
 		h.unconfirmed = append(h.unconfirmed, w)
 	}
 }
@@ -109,6 +110,9 @@ func (h *Waits) Advance(now time.Time, committed func(partition int32) int64) {
 func dayOf(t time.Time) int32 { return int32(t.Unix() / int64(24*time.Hour/time.Second)) }
 
 func (h *Waits) count(w Wait) {
+	if h.total == 0 {
+		h.first = w.Ended
+	}
 	h.total += w.Length
 	t := tally{
 		longest: w.Length, spent: w.Length, count: 1, presence: w.Presence, day: dayOf(w.Ended),
@@ -168,5 +172,8 @@ func (h *Waits) Rhythm() (r Rhythm) {
 		r.Habits[p] = h.daily.habit(Presence(p), everything).merge(h.hourly.habit(Presence(p), everything))
 	}
 	r.Evidence = everything - max(r.Habits[WithMembers].Longest, r.Habits[WithoutMembers].Longest)
+	if everything > 0 && h.lastLong.Length == 0 {
+		r.Evidence = h.lastShort.Ended.Sub(h.first)
+	}
 	return r
 }

@@ -103,7 +103,8 @@ func TestEstablished(t *testing.T) {
 		"one long pause":             {newDiary().works(2 * m).away(58 * m).works(2 * m), 2 * m, false},
 		"two long pauses":            {newDiary().away(58 * m).away(58 * m), 0, true},
 		"a service with rare input":  {newDiary().works(m), 10 * m, true},
-		"members with just one wait": {newDiary().works(m / 2), 10 * m, false},
+		"members that never commit":  {newDiary(), 10 * m, false},
+		"rare input without members": {newDiary().away(m / 2).idles(10 * m).away(m / 2), 0, true},
 	} {
 		if got := c.Rhythm().Established(m, c.served); got != c.want {
 			t.Errorf("%s: %t, want %t", reason, got, c.want)

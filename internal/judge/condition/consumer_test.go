@@ -158,7 +158,7 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 		behave func(*consumer)
 		want   spans // within five hours
 	}{
-		"a crash loop of 10 minutes":                {behave: degrades(crashLoop(10*time.Minute, 1)), want: spans{{36, 39}, {41, 300}}},
+		"a crash loop of 10 minutes":                {behave: degrades(crashLoop(10*time.Minute, 1)), want: spans{{36, 300}}},
 		"a crash loop of 5 minutes":                 {behave: degrades(crashLoop(5*time.Minute, 1)), want: spans{{37, 300}}},
 		"a crash loop that reads half is only slow": {behave: degrades(crashLoop(5*time.Minute, 300))},
 		"a crash loop that is fixed": {behave: degrades(func(c *consumer) {

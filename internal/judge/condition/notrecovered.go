@@ -35,7 +35,7 @@ func findNotRecovered(s *sweep, h *history.Subject) {
 	for _, rows := range h.ByMember(func(row *lag.GroupPartitionView) bool {
 		return len(h.Readings) > 1 && history.Behind(row) && row.HasUnread
 	}) {
-		if lasted := relapsingFor(h.Readings, rows); lasted >= s.lateAfter(h) {
+		if lasted := relapsingFor(h.Readings, rows, s.lateAfter(h)+s.policy.StoppedAlertsAfter); lasted >= s.lateAfter(h) {
 			affected, longest = append(affected, rows...), max(longest, lasted)
 		}
 	}
@@ -48,8 +48,9 @@ func findNotRecovered(s *sweep, h *history.Subject) {
 }
 
 // relapsingFor returns the time from a member's first stop to its last one, as far back as it has
-// read next to nothing. It is 0 without a commit between two stops.
-func relapsingFor(readings []history.Reading, rows []*lag.GroupPartitionView) time.Duration {
+// read next to nothing. It is 0 unless a commit lies between two stops, or follows one that
+// lasted until it was due.
+func relapsingFor(readings []history.Reading, rows []*lag.GroupPartitionView, due time.Duration) time.Duration {
 	stalled := func(r *history.Reading) bool {
 		return !slices.ContainsFunc(rows, func(row *lag.GroupPartitionView) bool { return !r.Of(row.Partition).Stalled })
 	}
@@ -65,10 +66,16 @@ func relapsingFor(readings []history.Reading, rows []*lag.GroupPartitionView) ti
 			first, last, running = i, max(last, i), readings[i-1].At
 		}
 	}
-	if last <= first+1 || !slices.ContainsFunc(readings[first+1:last], func(r history.Reading) bool {
-		read, _ := history.Progress(rows, &readings[first], &r)
+	committed := func(from, to *history.Reading) bool {
+		read, _ := history.Progress(rows, from, to)
 		return read != 0
-	}) {
+	}
+	if last == 0 {
+		return 0
+	}
+	relapsed := last > first+1 && slices.ContainsFunc(readings[first+1:last], func(r history.Reading) bool { return committed(&readings[first], &r) })
+	wasDue := readings[last-1].Of(rows[0].Partition).Waited().Duration() >= due && committed(&readings[last-1], now)
+	if !relapsed && !wasDue {
 		return 0
 	}
 	return (readings[last].At - readings[first-1].At).Duration()

@@ -167,7 +167,8 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, logStart 
 	}
 	switch gap := logStart - from; {
 	case p.pace == keepingUp:
-	case p.rate == 0 && (!overtaken || expected.Provisional && took < firstCycle):
+	case p.rate == 0 && expected.Provisional && took < firstCycle: // it may be an ordinary commit
+	case p.rate == 0 && p.pace != stuck && !overtaken:
 	case value(row.Lost) > 0 && (gap <= 0 || committed < logStart):
 		// A consumer that resets to the log start can be overtaken before every commit. Only its
 		// speed tells it from one that commits records that it had fetched.

@@ -39,6 +39,7 @@ groups.include: {kind: regular expression, default: ".*"}
 groups.pending_commits: {kind: boolean, default: true}
 groups.read_uncommitted: {kind: regular expression, default: ""}
 groups.readable_lag: {kind: boolean, default: true}
+groups.reads_partially: {kind: regular expression, default: ""}
 groups.still_after: {kind: duration, default: "1m", min: 1000, max: 86400000}
 groups.time_index: {kind: boolean, default: true}
 kafka.address_map: {kind: list of address pairs, default: []}

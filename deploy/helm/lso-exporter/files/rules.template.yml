@@ -7,32 +7,17 @@ groups:
           time() - max by(__cluster__,job,instance) (lso_exporter_last_sweep_timestamp_seconds) > __seconds/alerts.exporter_stale/100/0/0__
           unless time() - max by(__cluster__,job,instance) (lso_exporter_last_sweep_timestamp_seconds)
             <= 3 * max by(__cluster__,job,instance) (lso_exporter_sweep_interval_seconds)
-      - record: lso_exporter:abandoned
+      - record: lso_exporter:blind
         expr: |
-          max by(__cluster__,group) (kafka_group_dormant)
-          unless on(__cluster__,group) lso_exporter:past_running
-      - record: lso_exporter:start
-        expr: |
-          time() - max by(__cluster__,condition,group,topic,partition,broker,episode,application,allowance) (
-            kafka_condition_seconds{condition!~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|timed_out|aborting|fencing|coordinator_completing|pending_commit", condition!~"lag_.*"}
+          # Clusters whose exporters are all down, stale or without a broker.
+          max by(__cluster__) (lso_exporter:past_target and on(job,instance) up)
+          unless on(__cluster__) (
+            (
+              max_over_time(lso_exporter_partitions_read[1m30s]) > 0
+              or max_over_time(lso_exporter_last_sweep_success[1m30s]) > 0
+            )
             unless on(__cluster__,job,instance) lso_exporter:stale
-            unless (kafka_condition_seconds{condition=~"stopped|lost|retention_.*"} and on(__cluster__,group) lso_exporter:abandoned)
           )
-      - record: lso_exporter:age
-        expr: |
-          # How long a condition has held, across exporter restarts.
-          time() - min by(__cluster__,condition,group,topic,partition,broker,episode) (lso_exporter:first_start or lso_exporter:start)
-          and on(__cluster__,condition,group,topic,partition,broker,episode) lso_exporter:start{condition!~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|timed_out|aborting|fencing|coordinator_completing|pending_commit"}
-          and on(__cluster__,condition,group,topic,partition,broker,episode) kafka_condition_seconds
-      - record: lso_exporter:allowance
-        expr: |
-          # The age that cadence excuses.
-          max by(__cluster__,condition,group,topic,partition,broker,episode) (
-            0 * last_over_time(lso_exporter:start{condition!~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|timed_out|aborting|fencing|coordinator_completing|pending_commit", allowance!=""}[5m])
-            + on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (kafka_condition_allowance_seconds or on(__cluster__,allowance) lso_exporter:past_allowance)
-          )
-      - record: lso_exporter:unusual
-        expr: lso_exporter:age unless lso_exporter:age <= lso_exporter:allowance
       - record: lso_exporter:start
         expr: |
           min by(__cluster__,condition,group,topic,partition,broker,episode,topic_id) (
@@ -181,6 +166,8 @@ groups:
             or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="stalled", application!=""})
             or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="stalled"}
           )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaLSOStalled", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/90/0/0__
         labels:
           severity: critical
@@ -190,7 +177,7 @@ groups:
           last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
           runbook_url: __runbooks__lso-stalled.md
-          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is stalled by an open transaction ({{$value | humanizeDuration}})'
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is stalled by an open transaction{{with $value}} ({{humanizeDuration .}}){{end}}'
           transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
       - alert: KafkaTransactionNearTimeout
@@ -215,6 +202,8 @@ groups:
             or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="near_timeout", application!=""})
             or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="near_timeout"}
           )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaTransactionNearTimeout", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
@@ -242,6 +231,8 @@ groups:
             or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="hanging", application!=""})
             or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="hanging"}
           )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaTransactionHanging", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
@@ -268,6 +259,8 @@ groups:
             or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="ownerless", application!=""})
             or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="ownerless"}
           )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaTransactionOwnerless", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
@@ -300,6 +293,8 @@ groups:
             or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="overdue", application!=""})
             or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="overdue"}
           )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaTransactionOverdue", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
@@ -332,6 +327,8 @@ groups:
             or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="completing", application!=""})
             or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="completing"}
           )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaTransactionCompleting", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
@@ -372,6 +369,8 @@ groups:
             or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="blocked", application!=""})
             or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="blocked"}
           )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic,application) (ALERTS{alertname="KafkaGroupBlockedByTransaction", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/80/0/0__
         labels:
           severity: warning
@@ -395,7 +394,10 @@ groups:
         labels:
           of: timeouts
       - alert: KafkaTransactionTimedOut
-        expr: time() - max by(__cluster__,application) (max_over_time(lso_exporter:start{condition="timed_out"}[10m])) < 600
+        expr: |
+          time() - max by(__cluster__,application) (max_over_time(lso_exporter:start{condition="timed_out"}[10m])) < 600
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,application) (ALERTS{alertname="KafkaTransactionTimedOut", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
@@ -411,6 +413,8 @@ groups:
             last_over_time(kafka_condition_seconds{condition="aborting"}[__duration/alerts.producers_failing/65/65000/180000__])
             unless on(__cluster__,job,instance) lso_exporter:stale
           ) > 0
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,application) (ALERTS{alertname="KafkaTransactionsAborting", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         for: __duration/alerts.producers_failing/100/0/0__
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
@@ -427,6 +431,8 @@ groups:
             last_over_time(kafka_condition_seconds{condition="fencing"}[__duration/alerts.producers_failing/65/65000/180000__])
             unless on(__cluster__,job,instance) lso_exporter:stale
           ) > 0
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,application) (ALERTS{alertname="KafkaProducersFencing", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         for: __duration/alerts.producers_failing/100/0/0__
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
@@ -446,6 +452,8 @@ groups:
             kafka_condition_seconds{condition="coordinator_completing"}
             unless on(__cluster__,job,instance) lso_exporter:stale
           )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,broker) (ALERTS{alertname="KafkaCoordinatorCompleting", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
@@ -457,6 +465,88 @@ groups:
   - name: lso-exporter-groups
     interval: __duration/alerts.group_stopped/10/5000/30000__
     rules:
+      - record: lso_exporter:group_has_run
+        expr: |
+          # Groups without members that were seen running.
+          max by(__cluster__,group) (kafka_group_dormant)
+          and on(__cluster__,group) (
+            lso_exporter:past_running
+            or on(__cluster__,group) lso_exporter:past_running offset __duration/alerts.group_seen/100/0/0__
+            or on(__cluster__,group) lso_exporter:past_running offset __duration/alerts.group_seen/200/0/0__
+            or on(__cluster__,group) lso_exporter:past_running offset __duration/alerts.group_seen/300/0/0__
+            or on(__cluster__,group) lso_exporter:past_running offset __duration/alerts.group_seen/400/0/0__
+            or on(__cluster__,group) lso_exporter:past_running offset __duration/alerts.group_seen/500/0/0__
+            or on(__cluster__,group) lso_exporter:past_running offset __duration/alerts.group_seen/600/0/0__
+            or on(__cluster__,group) lso_exporter:past_running offset __duration/alerts.group_seen/700/0/0__
+          )
+      - record: lso_exporter:group_expected
+        expr: |
+          # Those of them that ran recently, or whose records have not waited for long.
+          max by(__cluster__,group) (lso_exporter:group_has_run)
+          and on(__cluster__,group) (lso_exporter:past_running or max by(__cluster__,group) (kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds) <= __seconds/alerts.group_seen/100/0/0__)
+      - record: lso_exporter:group_allowance
+        expr: |
+          # The wait that cadence excuses, by this exporter or an earlier one.
+          max by(__cluster__,allowance) (
+            kafka_condition_allowance_seconds
+            or (
+              lso_exporter:past_allowance{allowance=~"(group/|members/|one-record/|lost/).*"}
+              or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"(group/|members/|one-record/|lost/).*"} offset 1d
+              or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"(group/|members/|one-record/|lost/).*"} offset 2d
+              or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"(group/|members/|one-record/|lost/).*"} offset 3d
+              or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"(group/|members/|one-record/|lost/).*"} offset 4d
+              or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"(group/|members/|one-record/|lost/).*"} offset 5d
+              or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"(group/|members/|one-record/|lost/).*"} offset 6d
+              or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"(group/|members/|one-record/|lost/).*"} offset 1w
+            )
+          )
+          and on(__cluster__,allowance) kafka_condition_seconds{condition=~"stopped|not_recovered|ahead|lost"}
+      - record: lso_exporter:group_start
+        expr: |
+          # When a wait began. Its own last value carries that across exporter restarts.
+          min by(__cluster__,condition,group,topic,episode) (
+            timestamp(kafka_condition_seconds{condition=~"stopped|not_recovered|ahead|lost", episode!=""}) - kafka_condition_seconds{condition=~"stopped|not_recovered|ahead|lost", episode!=""}
+            unless on(__cluster__,job,instance) lso_exporter:stale
+            or last_over_time(lso_exporter:group_start[10m])
+          )
+          and on(__cluster__,condition,group,topic,episode) kafka_condition_seconds{condition=~"stopped|not_recovered|ahead|lost", episode!=""}
+      - record: lso_exporter:group_age
+        expr: |
+          # How long it had lasted at its last sample, which may lack a staleness marker.
+          max by(__cluster__,condition,group,topic,allowance) (
+            (
+              timestamp(kafka_condition_seconds{condition=~"stopped|not_recovered|ahead|lost", episode!=""}) - on(__cluster__,condition,group,topic,episode) group_left() max by(__cluster__,condition,group,topic,episode) (lso_exporter:group_start)
+              or kafka_condition_seconds{condition=~"stopped|not_recovered|ahead|lost"}
+            )
+            unless on(__cluster__,job,instance) lso_exporter:stale
+          )
+      - record: lso_exporter:group_late
+        expr: |
+          # The part of that age that cadence does not excuse.
+          max by(__cluster__,condition,group,topic) (
+            lso_exporter:group_age - on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (lso_exporter:group_allowance)
+            or lso_exporter:group_age
+          ) >= 0
+      - record: lso_exporter:group_stop_overdue
+        expr: |
+          # How long a stop has been due. A group that no exporter has seen working gets more time.
+          (
+            max by(__cluster__,group,topic) (lso_exporter:group_late{condition=~"stopped|not_recovered"}) - (
+              max by(__cluster__,group,topic) (kafka_group_provisional_allowance_seconds)
+              unless on(__cluster__,group) (
+                lso_exporter:past_cadence_known
+                or on(__cluster__,group) lso_exporter:past_cadence_known offset 1d
+                or on(__cluster__,group) lso_exporter:past_cadence_known offset 2d
+                or on(__cluster__,group) lso_exporter:past_cadence_known offset 3d
+                or on(__cluster__,group) lso_exporter:past_cadence_known offset 4d
+                or on(__cluster__,group) lso_exporter:past_cadence_known offset 5d
+                or on(__cluster__,group) lso_exporter:past_cadence_known offset 6d
+                or on(__cluster__,group) lso_exporter:past_cadence_known offset 1w
+              )
+            )
+            or max by(__cluster__,group,topic) (lso_exporter:group_late{condition=~"stopped|not_recovered"})
+          ) - __seconds/alerts.group_stopped/100/0/0__
+          unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
       - record: lso_exporter:explained
         expr: |
           lso_exporter:past_usual_unread
@@ -464,28 +554,70 @@ groups:
             kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds
             or last_over_time(kafka_group_unread_seconds[3m]) or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
           )
-      - record: lso_exporter:late
-        expr: |
-          lso_exporter:unusual{condition=~"stopped|not_recovered"} - lso_exporter:allowance
-          or lso_exporter:unusual{condition=~"stopped|not_recovered"}
       - alert: KafkaGroupStopped
         expr: |
-          max by(__cluster__,group,topic) (
-            lso_exporter:late > __seconds/alerts.group_stopped/100/0/0__
-            # A new exporter continues a crash loop, unless one has seen it end.
-            or lso_exporter:late
-              and on(__cluster__,group,topic) max_over_time(lso_exporter:late{condition="not_recovered"}[10m]) > __seconds/alerts.group_stopped/100/0/0__
-              unless on(__cluster__,group,topic) last_over_time(kafka_condition_seconds{condition="not_recovered"}[10m]) == 0
+          max by(__cluster__,group,topic) (lso_exporter:group_age{condition=~"stopped|not_recovered"})
+          and on(__cluster__,group,topic) (
+            lso_exporter:group_stop_overdue > 0
+            or lso_exporter:group_stop_overdue and on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupStopped", alertstate="firing"}
           )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupStopped", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
         annotations:
-          description: It does not commit in time, and no transaction blocks it.
-          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
-          next_step: Check the application and its log. On a partition without a committed offset, a restart can skip records. If it is idle by design, add it to groups.commit_intervals; if it is retired, to alerts.ephemeral_groups. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          description: It does not commit in time, although records are readable.
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `stopped` `not_recovered`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: Check the application and its log. On a partition without a committed offset, a restart can skip records. If it is idle by design, add it to groups.commit_intervals; if it is retired or a mirrored copy, to alerts.ephemeral_groups. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__group-stopped.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has stopped with records to read
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has stopped with records to read{{with $value}}, for over {{humanizeDuration .}}{{end}}
+      - alert: KafkaGroupCommitsAhead
+        expr: |
+          max by(__cluster__,group,topic) (lso_exporter:group_late{condition="ahead"}) > __seconds/alerts.commits/100/0/0__
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupCommitsAhead", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
+        labels:
+          severity: warning
+        annotations:
+          description: The topic was re-created or truncated, or the offsets come from another cluster. The group will skip records or start over, depending on auto.offset.reset.
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `ahead`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: Before you restart the consumers, find the cause. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: __runbooks__commits-ahead.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has committed offsets above the high watermark
+      - alert: KafkaGroupCommitsLost
+        expr: |
+          max by(__cluster__,group,topic) (lso_exporter:group_late{condition="lost"}) > __seconds/alerts.commits/100/0/0__
+          unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupCommitsLost", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
+        labels:
+          severity: critical
+        annotations:
+          description: Retention or DeleteRecords was faster than the group.
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lost`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: __runbooks__commits-lost.md
+          summary: 'Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has lost records: they were deleted before it read them'
+      - alert: KafkaGroupMassStop
+        expr: |
+          count by(__cluster__) (max by(__cluster__,group) (lso_exporter:group_stop_overdue > -30)) >= 10
+          and on(__cluster__) (
+            count by(__cluster__) (max by(__cluster__,group) (lso_exporter:group_stop_overdue > -30 < 600)) >= 10
+            or ALERTS{alertname="KafkaGroupMassStop", alertstate="firing"}
+          )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__) (ALERTS{alertname="KafkaGroupMassStop", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+        keep_firing_for: __duration/alerts.keep_firing/140/0/0__
+        labels:
+          severity: critical
+        annotations:
+          description: They probably share a cause, such as a database, a deployment or a credential. Their own pages are inhibited.
+          next_step: List them with the query ALERTS{alertname="KafkaGroupStopped"}, and look for what they share.
+          runbook_url: __runbooks__groups-stopped.md
+          summary: '{{with $value}}{{.}}{{else}}Many{{end}} groups{{with $labels.__cluster__}} in {{.}}{{end}} have stopped together'
       - alert: KafkaGroupOffsetCommitPending
         expr: |
           max by(__cluster__,group,topic,partition) (max_over_time(kafka_condition_seconds{condition="pending_commit"}[__duration/alerts.pending_commit/200/180000/0__])) > __seconds/alerts.pending_commit/100/0/0__
@@ -502,6 +634,8 @@ groups:
               or on(__cluster__,allowance) lso_exporter:week_allowance
             )
           )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic,partition) (ALERTS{alertname="KafkaGroupOffsetCommitPending", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
@@ -511,70 +645,115 @@ groups:
           next_step: Find that transaction. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__pending-offset-commits.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} has a pending offset commit
-      - alert: KafkaGroupCommitsAhead
-        expr: max by(__cluster__,group,topic) (lso_exporter:unusual{condition="ahead"} > __seconds/alerts.commits/100/0/0__)
+  - name: lso-exporter-deadlines
+    interval: __duration/alerts.group_stopped/10/5000/30000__
+    rules:
+      - alert: KafkaGroupPartitionsUnread
+        expr: |
+          max by(__cluster__,group,topic) (
+            kafka_condition_seconds{condition="partitions_unread"}
+            unless on(__cluster__,job,instance) lso_exporter:stale
+          ) > __seconds/alerts.group_stopped/100/0/0__
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupPartitionsUnread", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
         annotations:
-          description: The topic was re-created or truncated, or the offsets come from another cluster. The group will skip records or start over, depending on auto.offset.reset.
-          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
-          next_step: Before you restart the consumers, find the cause. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-          runbook_url: __runbooks__commits-ahead.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has committed offsets above the high watermark
-      - alert: KafkaGroupCommitsLost
-        expr: max by(__cluster__,group,topic) (lso_exporter:unusual{condition="lost"} > __seconds/alerts.commits/100/0/0__)
+          description: They get new records, and the group commits only on the others. It may not have discovered added partitions.
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `partitions_unread`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: With auto.offset.reset=latest, a restart skips these records. If it omits the partitions on purpose, add it to groups.reads_partially. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: __runbooks__partitions-unread.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} does not read some partitions
+      - alert: KafkaGroupOffsetsRemoved
+        expr: |
+          max by(__cluster__,group,topic) (
+            kafka_condition_seconds{condition="offsets_removed"}
+            unless on(__cluster__,job,instance) lso_exporter:stale
+          )
+          or max by(__cluster__,group,topic) (min_over_time(kafka_condition_seconds{condition="offsets_removed"}[8m55s])) < 65
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupOffsetsRemoved", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
-          severity: critical
+          severity: warning
         annotations:
-          description: Retention or DeleteRecords was faster than the group.
-          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
-          next_step: Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-          runbook_url: __runbooks__commits-lost.md
-          summary: 'Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has lost records: they were deleted before it read them'
+          description: They expired or were deleted. Its consumers will skip records or start over, depending on auto.offset.reset.
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `offsets_removed`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: If the group is retired, do nothing. Otherwise restore the offsets before its consumers start. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: __runbooks__offsets-removed.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has lost its committed offsets
       - alert: KafkaGroupSkippedRecords
-        expr: time() - max by(__cluster__,group,topic) (max_over_time(lso_exporter:start{condition="skipped"}[10m])) < 600
+        expr: |
+          max by(__cluster__,group,topic) (
+            kafka_condition_seconds{condition="skipped"}
+            unless on(__cluster__,job,instance) lso_exporter:stale
+          )
+          or max by(__cluster__,group,topic) (min_over_time(kafka_condition_seconds{condition="skipped"}[8m55s])) < 65
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupSkippedRecords", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
         annotations:
           description: Deletion overtook the group, and it continued after the gap.
-          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
-          next_step: Increase the retention. Rewind to the records that still exist. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `skipped`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: Increase the retention. Rewind to the records that still exist. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__skipped-records.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} skipped records
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} probably skipped records
       - alert: KafkaGroupRetentionNear
-        expr: max by(__cluster__,group,topic) (lso_exporter:unusual{condition="retention_near"})
+        expr: |
+          max by(__cluster__,group,topic) (
+            kafka_condition_seconds{condition="retention_near"}
+            unless on(__cluster__,job,instance) lso_exporter:stale
+          )
+          and on(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_near", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionNear", alertstate="firing"})
+          unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupRetentionNear", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/80/0/0__
         labels:
           severity: warning
         annotations:
           description: Kafka deletes them whether or not they were read.
-          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
-          next_step: Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `retention_near`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__retention-deadline.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has unread records near the end of their retention
       - alert: KafkaGroupRetentionImminent
-        expr: max by(__cluster__,group,topic) (lso_exporter:unusual{condition="retention_imminent"})
+        expr: |
+          max by(__cluster__,group,topic) (
+            kafka_condition_seconds{condition="retention_imminent"}
+            unless on(__cluster__,job,instance) lso_exporter:stale
+          )
+          and on(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_imminent", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionImminent", alertstate="firing"})
+          unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupRetentionImminent", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/90/0/0__
         labels:
           severity: critical
         annotations:
           description: Kafka deletes them whether or not they were read.
-          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
-          next_step: Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `retention_imminent`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__retention-deadline.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is about to lose unread records to retention
       - alert: KafkaGroupFallingBehind
-        expr: max by(__cluster__,group,topic) (lso_exporter:unusual{condition="falling_behind"})
+        expr: |
+          max by(__cluster__,group,topic) (
+            kafka_condition_seconds{condition="falling_behind"}
+            unless on(__cluster__,job,instance) lso_exporter:stale
+          )
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupFallingBehind", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/50/0/0__
         labels:
           severity: warning
         annotations:
           description: It reads more slowly than records arrive.
-          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
-          next_step: Add consumers, or look for a hot key. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `falling_behind`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: Add consumers, or look for a hot key. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__falling-behind.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is falling behind
   - name: lso-exporter-lag-1
@@ -588,18 +767,20 @@ groups:
             unless on(__cluster__,job,instance) lso_exporter:stale
             or sum by(__cluster__,group,topic) (max by(__cluster__,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))) > __offsets__
           )
-          unless on(__cluster__,group) lso_exporter:abandoned
+          unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupLSOLagOffsets", alertstate="firing", objective="__objective__"}) and on(__cluster__) lso_exporter:blind
         for: __duration/alerts.group_lag_for/100/0/0__
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
         labels:
           objective: __objective__
           severity: warning
         annotations:
-          description: No transaction blocks these records. The group is too slow or has stopped.
-          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
-          next_step: Compare the group's consume rate with the topic's produce rate. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lag_offsets`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: Compare the group's consume rate with the topic's produce rate. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__group-lag.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is {{$value}} offsets behind the last stable offset; its objective is __offsets__
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is {{with $value}}{{.}}{{else}}too many{{end}} offsets behind the last stable offset; its objective is __offsets__
       - alert: KafkaGroupLSOLagSeconds
         expr: |
           max by(__cluster__,group,topic) (
@@ -607,18 +788,20 @@ groups:
             or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
             unless on(__cluster__,job,instance) lso_exporter:stale
           )
-          unless on(__cluster__,group) lso_exporter:abandoned
+          unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
+          # Nothing resolves while no exporter reads the cluster.
+          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupLSOLagSeconds", alertstate="firing", objective="__objective__"}) and on(__cluster__) lso_exporter:blind
         for: __duration/alerts.group_lag_for/100/0/0__
         keep_firing_for: __duration/alerts.keep_firing/80/0/0__
         labels:
           objective: __objective__
           severity: warning
         annotations:
-          description: No transaction blocks these records. The group is too slow or has stopped.
-          detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
-          next_step: Compare the group's consume rate with the topic's produce rate. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lag_seconds`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: Compare the group's consume rate with the topic's produce rate. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__group-lag.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has a readable record that is {{$value | humanizeDuration}} old; its objective is __duration/age/100/0/0__
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has a readable record that is {{with $value}}{{humanizeDuration .}}{{else}}too{{end}} old; its objective is __duration/age/100/0/0__
   - name: lso-exporter-exporter
     rules:
       - alert: LSOExporterDown
@@ -786,10 +969,8 @@ groups:
   - name: lso-exporter-history
     interval: 1m
     rules:
-      - record: lso_exporter:first_start
-        expr: |
-          min by(__cluster__,condition,group,topic,partition,broker,episode) (min_over_time(lso_exporter:start{condition!~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|timed_out|aborting|fencing|coordinator_completing|pending_commit", episode!=""}[6h]))
-          and on(__cluster__,condition,group,topic,partition,broker,episode) last_over_time(lso_exporter:start[15m])
+      - record: lso_exporter:past_cadence_known
+        expr: max by(__cluster__,group) (last_over_time(kafka_group_cadence_known[1d]))
       - record: lso_exporter:past_allowance
         expr: max by(__cluster__,allowance) (last_over_time(kafka_condition_allowance_seconds[1d]))
       - record: lso_exporter:past_usual_unread
