@@ -278,7 +278,7 @@ func (e *exporter) page(m float64) map[string]float64 {
 	e.metrics.Publish(e.view(m))
 	families, _, _ := e.metrics.Gather()
 	for _, family := range families {
-		if name := family.GetName(); readByRules.MatchString(name) {
+		if name := family.GetName(); readByRules.MatchString(name) || readByAnnotations.MatchString(name) {
 			for _, sample := range family.Metric {
 				var pairs []string
 				for _, l := range sample.Label {
@@ -294,6 +294,9 @@ func (e *exporter) page(m float64) map[string]float64 {
 // readByRules matches the metrics of a view that the rules may read. Their number of series
 // follows problems, groups or group topics.
 var readByRules = regexp.MustCompile(`^kafka_(condition_.*|group_(running|dormant|cadence_known|provisional_allowance_seconds|topic_lso_lag|topic_max_lso_lag_seconds|(usual_)?unread_.*)|partition_blocking_transaction_info)$`)
+
+// readByAnnotations matches the further metrics whose values annotations print.
+var readByAnnotations = regexp.MustCompile(`^kafka_group_topic_(backlog|retention_headroom_seconds|catch_up_seconds)$`)
 
 func minutes(n float64) time.Duration { return time.Duration(n * float64(time.Minute)) }
 

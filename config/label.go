@@ -18,7 +18,7 @@ var takenLabels = strings.Fields(`job instance le quantile alertname alertstate 
 	topic partition group consumergroup application broker condition episode topic_id allowance deadline detail
 	transactional_id producer_id producer_epoch coordinator verdict reason age_source state type protocol_type result
 	kind error api collector label metric selection shard shards version revision goversion fingerprint granularity
-	id address host port rack name offset check topic_id cluster_id controller internal dir value`)
+	id address host port rack name offset check outcome cluster_id controller internal dir value`)
 
 // CheckClusterLabel returns an error unless name can be the label of the cluster's name.
 func CheckClusterLabel(name string) error {

@@ -27,6 +27,7 @@ type groupTracker struct {
 	emptyAt      time.Time     // when it was last described without members
 	joined       time.Time     // since when it has members; zero while it has none
 	emptied      time.Time     // since when it has none
+	commits      int           // the sweeps in which an offset changed
 	served       time.Duration // its longest time with members
 	selfAssigned bool          // it commits without members
 	lastRecord   bool          // it was seen to commit its last record's offset instead of the next
@@ -215,6 +216,7 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 	switch {
 	case moved:
 		m.quiet = 0
+		m.commits++
 	case complete && !m.read.IsZero():
 		m.quiet += observedTime(m.read, at, period)
 	}

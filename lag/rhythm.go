@@ -61,7 +61,9 @@ func (c *classifier) expect(v *GroupView) {
 		c.overall = Expectation{Usual: usual, LateAfter: cadence.LateAfter(settings.StillAfter, usual)}
 		v.Rhythm = c.learned()
 	}
-	v.CommitInterval = positive(usual)
+	if v.Rhythm.Declared || m.commits > 1 { // a first wait may be a small part of a cycle
+		v.CommitInterval = positive(usual)
+	}
 	for i := range v.Topics {
 		v.Topics[i].Expectation = c.expectation(m.commitsOn(v.Topics[i].Topic))
 	}

@@ -16,8 +16,8 @@ type Rhythm struct {
 	// Habits is indexed by Presence. A service that scales to zero waits long without members,
 	// and must still page quickly if its members freeze.
 	Habits [2]Habit
-	// Evidence is the length of all waits but the longest, which may be an accident. If all
-	// were short, it is the time that they span, so that a group with rare input becomes known.
+	// Evidence is the length of all waits but the longest, which may be an accident. With
+	// several waits it is at least the time that they span, so that a group with rare input becomes known.
 	Evidence time.Duration
 }
 

@@ -23,6 +23,10 @@ const (
 	// similar is the ratio up to which two lengths share a tally.
 	similar = 1.25
 
+	// sampleSize is how many waits show a rhythm although each may be only a part of a cycle, as
+	// with rare input. The longest of three is rarely less than half a cycle.
+	sampleSize = 3
+
 	// usualShare is the part of all waiting that waits of some length must fill to be usual.
 	// A job that pauses for six minutes in an hour just reaches it, and shorter pauses never page.
 	usualShare = 0.1
@@ -54,7 +58,7 @@ type Wait struct {
 type Waits struct {
 	daily, hourly tallies
 	total         time.Duration // of all confirmed waits; the clock of hourly
-	first         time.Time     // when the first of them ended
+	first, latest time.Time     // the ends of confirmed waits, with no overlong one between them
 	unconfirmed   []Wait
 	// lastShort and lastLong are the latest accepted waits of each size.
 	lastShort, lastLong Wait
@@ -87,7 +91,9 @@ func (h *Waits) Add(w Wait) {
 	switch {
 	case w.Length <= shortWait:
 		h.count(w)
-	case w.Length <= LongestWait && len(h.unconfirmed) < maxUnconfirmed:
+	case w.Length > LongestWait:
+		h.first, h.latest = time.Time{}, time.Time{}
+	case len(h.unconfirmed) < maxUnconfirmed:
 		h.unconfirmed = append(h.unconfirmed, w)
 	}
 }
@@ -110,9 +116,10 @@ func (h *Waits) Advance(now time.Time, committed func(partition int32) int64) {
 func dayOf(t time.Time) int32 { return int32(t.Unix() / int64(24*time.Hour/time.Second)) }
 
 func (h *Waits) count(w Wait) {
-	if h.total == 0 {
+	if h.first.IsZero() {
 		h.first = w.Ended
 	}
+	h.latest = w.Ended
 	h.total += w.Length
 	t := tally{
 		longest: w.Length, spent: w.Length, count: 1, presence: w.Presence, day: dayOf(w.Ended),
@@ -172,8 +179,8 @@ func (h *Waits) Rhythm() (r Rhythm) {
 		r.Habits[p] = h.daily.habit(Presence(p), everything).merge(h.hourly.habit(Presence(p), everything))
 	}
 	r.Evidence = everything - max(r.Habits[WithMembers].Longest, r.Habits[WithoutMembers].Longest)
-	if everything > 0 && h.lastLong.Length == 0 {
-		r.Evidence = h.lastShort.Ended.Sub(h.first)
+	if r.Habits[WithMembers].Count+r.Habits[WithoutMembers].Count >= sampleSize && len(h.unconfirmed) == 0 {
+		r.Evidence = max(r.Evidence, h.latest.Sub(h.first))
 	}
 	return r
 }

@@ -100,11 +100,12 @@ func TestEstablished(t *testing.T) {
 	}{
 		"a short run":                {newDiary().works(8 * m), 8 * m, false},
 		"ten minutes of work":        {newDiary().works(10 * m), 0, true},
-		"one long pause":             {newDiary().works(2 * m).away(58 * m).works(2 * m), 2 * m, false},
+		"one long pause":             {newDiary().away(58 * m), 2 * m, false},
+		"a job that is too rare":     {newDiary().works(2 * m).away(120 * m).works(2 * m), 2 * m, false},
 		"two long pauses":            {newDiary().away(58 * m).away(58 * m), 0, true},
 		"a service with rare input":  {newDiary().works(m), 10 * m, true},
 		"members that never commit":  {newDiary(), 10 * m, false},
-		"rare input without members": {newDiary().away(m / 2).idles(10 * m).away(m / 2), 0, true},
+		"rare input without members": {newDiary().away(m / 2).idles(5 * m).away(2 * m).idles(5 * m).away(m / 2), 0, true},
 	} {
 		if got := c.Rhythm().Established(m, c.served); got != c.want {
 			t.Errorf("%s: %t, want %t", reason, got, c.want)
