@@ -24,7 +24,7 @@ const (
 	natBrokers    = nodeAddress + ":9093"
 	natAddress    = "10.88.0.254" // no pod has it, but it has a route
 
-	exporterImage = "registry.example/lso-exporter:0.2.0"
+	exporterImage = "registry.example/lso-exporter:0.4.0"
 	appImage      = "registry.example/app:1"
 	repository    = "../.."
 )
