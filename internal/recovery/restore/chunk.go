@@ -22,7 +22,7 @@ type part struct {
 }
 
 func (c *chunk) add(d *destination, rec *record) bool {
-	c.full = c.count > 0 && c.bytes+rec.line.Length > c.limit || !c.manifest.Add(d.source, d.digest, rec.offset)
+	c.full = c.count > 0 && c.bytes+rec.line().Length > c.limit || !c.manifest.Add(d.source, d.digest, rec.offset)
 	if c.full {
 		return false
 	}
@@ -31,7 +31,7 @@ func (c *chunk) add(d *destination, rec *record) bool {
 	}
 	last := c.parts[len(c.parts)-1]
 	last.records = append(last.records, rec)
-	c.bytes += rec.line.Length
+	c.bytes += rec.line().Length
 	c.count++
 	return true
 }

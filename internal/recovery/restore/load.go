@@ -69,7 +69,8 @@ func (d *destination) load(ctx context.Context, source logread.Source, w *produc
 			source.Report("reading the saved records of %s at offset %d", s.backup.TopicPartition(), r.Offset)
 		}
 		s.records = append(s.records, &record{
-			of: s, offset: r.Offset, line: r.Line, content: contentFingerprint(r.Record, d.config), key: d.addKey(r.Key),
+			of: s, offset: r.Offset, lineStart: r.Line.Start, lineLength: uint32(r.Line.Length),
+			content: contentFingerprint(r.Record, d.config), key: d.addKey(r.Key),
 			epoch: r.ProducerEpoch, outcome: outcomeOf(r.Outcome), selected: r.Offset >= from && (!limited || r.Offset <= to),
 			flaw: d.flawOf(w, r, nowMs),
 		})

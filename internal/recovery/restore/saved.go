@@ -96,8 +96,11 @@ func outcomeOf(o lag.Outcome) outcome {
 type record struct {
 	of      *saved
 	offset  int64
-	line    backup.Line
 	content fingerprint
+	// lineStart and lineLength locate it in the backup. As a backup.Line, they would not
+	// let the struct fit in 64 bytes.
+	lineStart  int64
+	lineLength uint32
 	// key indexes the keys of a compacted destination.
 	key int32
 	// group indexes the records with equal content, and rank is its position among them.
@@ -107,6 +110,10 @@ type record struct {
 	selected    bool
 	flaw        flaw
 	delivery    delivery
+}
+
+func (r *record) line() backup.Line {
+	return backup.Line{Start: r.lineStart, Length: int64(r.lineLength)}
 }
 
 func (r *record) reprocessed() bool {

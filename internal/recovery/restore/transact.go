@@ -109,7 +109,7 @@ func (r *run) write(ctx context.Context, t *produce.Transaction, c *chunk) error
 func (p *part) fill(batch *produce.Batch, records []*record) (bytes int64, err error) {
 	batch.Reset()
 	for _, rec := range records {
-		content, err := rec.of.backup.Reread(rec.line)
+		content, err := rec.of.backup.Reread(rec.line())
 		if err != nil {
 			return 0, err
 		}
@@ -119,7 +119,7 @@ func (p *part) fill(batch *produce.Batch, records []*record) (bytes int64, err e
 		if !batch.Add(content.Record, content.Codec) {
 			break
 		}
-		bytes += rec.line.Length
+		bytes += rec.line().Length
 	}
 	return bytes, nil
 }
