@@ -13,8 +13,9 @@ type Rhythm struct {
 	Declared bool
 	// Established means that the group has been seen working for long enough.
 	Established bool
-	// WithMembers and WithoutMembers are the usual waits. Each is known if the rhythm is
-	// established and has a wait that extends Settings.StillAfter, even an unusual one.
+	// WithMembers and WithoutMembers are the usual waits. Each is known if it extends
+	// Settings.StillAfter and rests on more than one wait. In an established rhythm, one wait
+	// of that length is enough, even an unusual one.
 	WithMembers, WithoutMembers Optional[time.Duration]
 }
 
@@ -74,7 +75,8 @@ func (c *classifier) learned() (r Rhythm) {
 	r.Established = c.rhythm.Established(threshold, c.tracked.served)
 	usual := func(p cadence.Presence) Optional[time.Duration] {
 		habit := c.rhythm.Habit(p)
-		if !r.Established || cadence.LateAfter(threshold, habit.Longest) == threshold {
+		repeated := habit.Count > 1 && !habit.Prompt(threshold)
+		if !r.Established && !repeated || cadence.LateAfter(threshold, habit.Longest) == threshold {
 			return Optional[time.Duration]{}
 		}
 		return Known(habit.Usual)

@@ -179,7 +179,8 @@ func (r *reader) read(now time.Duration) {
 // judge compares a sweep's results with what is known so far.
 func (r *reader) judge(now time.Duration, set *condition.Set) {
 	holds := func(kind *condition.Kind) bool {
-		return set.Holds(kind, condition.Subject{Group: r.name, Topic: r.topic})
+		c := set.Find(kind, condition.Subject{Group: r.name, Topic: r.topic})
+		return c != nil && c.Holds() && c.Allowance != condition.TooEarly
 	}
 	for _, kind := range []*condition.Kind{condition.Skipped, condition.RetentionNear, condition.RetentionImminent, condition.FallingBehind} {
 		if holds(kind) && (r.name == "healthy" || now < r.from || kind == condition.Skipped && r.lost == 0) {
