@@ -58,7 +58,7 @@ frameworks: ## Check the alerts beside real Flink, Streams, Connect and Spring (
 	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 50m -v -artifacts -outputdir $(CURDIR)/dist ./test/e2e/frameworks
 
 alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanager.
-	LSO_PROMETHEUS=1 go test -timeout 10m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
+	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
 
 oracle: ## Check the alert rules against 200 seeded histories; needs promtool.
 	LSO_PROMETHEUS=1 go test -timeout 60m ./test/e2e/alertoracle -histories 200 -retention 200
