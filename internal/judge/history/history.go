@@ -40,9 +40,11 @@ type Subject struct {
 	// Recreated means that the topic ID changed during this history.
 	Recreated bool
 
-	id        lag.TopicID
-	seen      time.Time
-	running   bool       // GroupView.Seen, which outlasts the view
+	id      lag.TopicID
+	seen    time.Time
+	running bool // GroupView.Seen, which outlasts the view
+	// expected is that of the previous view, because the wait that a commit ends must not excuse it.
+	expected  lag.Expectation
 	positions []position // by partition number
 }
 

@@ -109,6 +109,7 @@ func (s *Subject) recordPositions(view *lag.View, now Seconds) (skips []Skip) {
 		}
 		p.observe(row, now, cadence.LateAfter(BehindAfter, cycle))
 	}
+	s.expected = s.TopicView.Expectation
 	// Without the policy "delete", only compaction can have removed the records.
 	if len(skips) == 0 || retention.Read && !retention.Deletes || strings.HasPrefix(s.Topic, s.Group) && purgedTopic.MatchString(s.Topic) {
 		return nil
@@ -155,7 +156,7 @@ func (p *position) observe(row *lag.GroupPartitionView, now Seconds, ordinary ti
 // pass a committed offset although every record was read. A commit therefore skipped records
 // only if the group was stuck, or trailed and was passed by more than one ordinary commit.
 func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, logStart lag.Offset, now Seconds) (skips []Skip) {
-	p, committed, expected := &s.positions[row.Partition], value(row.Committed), s.TopicView.Expectation
+	p, committed, expected := &s.positions[row.Partition], value(row.Committed), s.expected
 	took := max(1, now-p.waiting).Duration()
 	ordinary := lag.Offset(float64(p.rate) * min(took, cadence.LateAfter(sampledSweeps*view.Period, expected.Usual)).Seconds())
 	from, overtaken := p.committed+lag.Offset(p.empty), p.lost > 0
