@@ -31,7 +31,7 @@ func (o *observations) decide() decision {
 	switch {
 	case c.hidden == lag.OutcomeUnknown:
 		if !o.unread {
-			o.note("Coordinator's log: the records of epoch %d in %s are compacted.", o.ProducerEpoch, o.Source)
+			o.note("Coordinator's log: the records of epoch %d in %s are compacted, or never existed.", o.ProducerEpoch, o.Source)
 		}
 		d.reason = lag.OutcomeCompacted
 		return d
