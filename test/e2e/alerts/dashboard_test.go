@@ -33,8 +33,9 @@ scrape_configs:
 
 // deployments lists further exporters of the demo's cluster, by their cluster label.
 var deployments = map[string][]string{
-	"shards":  {"--shard.count=2 --shard.index=0 --collector.txnlog", "--shard.count=2 --shard.index=1 --collector.txnlog"},
-	"compact": {"--granularity=compact --collector.txnlog"},
+	"shards": {"--shard.count=2 --shard.index=0 --collector.txnlog", "--shard.count=2 --shard.index=1 --collector.txnlog"},
+	// Compact shows a young transaction only if the exporter has the lower threshold too.
+	"compact": {"--granularity=compact --collector.txnlog --alerts.stalled=12s"},
 	"sidecars": {
 		"--scope.kind=assigned --scope.host=127.0.0.1 --groups.include=dispatch", "--scope.kind=assigned --scope.host=127.0.0.1 --groups.exclude=dispatch",
 		"--scope.kind=auto --groups.include=dispatch|bookkeeping", // it duplicates their partitions
