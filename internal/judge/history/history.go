@@ -1,7 +1,7 @@
 // Package history keeps one bounded history for each group on each topic. It holds observations
 // only: packages forecast and condition are functions of it, with no state of their own.
 //
-// A subject's history begins anew if its topic is re-created, and a partition's if it leaves
+// A subject's history starts again if its topic is re-created, and a partition's if it leaves
 // the scope. The package is pure: it has no clock, goroutine or I/O.
 package history
 
