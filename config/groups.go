@@ -29,13 +29,14 @@ type GroupStates struct {
 }
 
 // Fixed reports whether StillAfter applies to a group whatever cadence is learned for it.
-// That is so if the operator changed StillAfter and declared no interval for the group.
+// That is so if the operator lowered StillAfter and declared no interval for the group. Raising it
+// never makes an alert fire earlier.
 func (g GroupStates) Fixed(group string) bool {
-	return g.StillAfter != defaultGroupStates().StillAfter && g.CommitIntervals.Of(group) == 0
+	return g.StillAfter < defaultGroupStates().StillAfter && g.CommitIntervals.Of(group) == 0
 }
 
 var groupSettings = []setting{
-	duration("groups.still_after", "groups.still-after", "How long a group may have records to read without committing before it is stopped. Learned cadence extends only the default.",
+	duration("groups.still_after", "groups.still-after", "How long a group may have records to read without committing before it is stopped. Learned cadence extends it, unless it is below the default.",
 		func(c *Config) *time.Duration { return &c.GroupStates.StillAfter }, time.Second, 24*time.Hour),
 	cadences("groups.commit_intervals", "groups.commit-intervals", "Commit intervals that replace the learned ones. Each entry is a regular expression for group names and a duration, such as `flink-.* 10m`. The first matching entry applies. The group is stopped after 1.5 times that duration.",
 		func(c *Config) **Cadences { return &c.GroupStates.CommitIntervals }),

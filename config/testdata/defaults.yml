@@ -559,7 +559,7 @@ groups:
   exclude: ""
 
   # How long a group may have records to read without committing before it is stopped.
-  # Learned cadence extends only the default.
+  # Learned cadence extends it, unless it is below the default.
   # --groups.still-after, LSO_EXPORTER_GROUPS_STILL_AFTER; source: default
   still_after: 1m
 
