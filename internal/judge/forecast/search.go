@@ -157,6 +157,10 @@ func (s *Search) probe(w Wait, now int64) (timestamp int64, wanted bool) {
 		return max(w.appended-precision/2, low+max(precision, (now-low)/16)), w.appended+(now-w.appended)/8-low > tolerance
 	}
 	width := b.high.Asked - low
-	guess := low + int64(float64(width)*float64(w.offset-b.low.Offset)/float64(b.high.Offset-b.low.Offset))
+	share := float64(w.offset-b.low.Offset) / float64(b.high.Offset-b.low.Offset)
+	if !b.high.Timestamp.IsKnown() {
+		share = 0.5 // the log ended at some time before that lookup
+	}
+	guess := low + int64(share*float64(width))
 	return min(max(guess, low+width/8), b.high.Asked-width/8), width > tolerance
 }
