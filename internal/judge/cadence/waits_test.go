@@ -123,3 +123,54 @@ func TestHistoryIsBounded(t *testing.T) {
 		t.Errorf("%d daily and %d hourly tallies, %d unconfirmed waits", len(d.daily), len(d.hourly), len(d.unconfirmed))
 	}
 }
+
+func TestShortWaitsNeedNoConfirmation(t *testing.T) {
+	for length, want := range map[time.Duration]int{0: 0, shortWait: 1, shortWait + time.Second: 0} {
+		d := newDiary()
+		d.Add(Wait{Ended: d.now, Length: length, Until: 1})
+		if got := d.Rhythm().Habits[WithoutMembers].Count; got != want {
+			t.Errorf("%v: %d waits, want %d", length, got, want)
+		}
+	}
+}
+
+func TestBoundsOfTheHistory(t *testing.T) {
+	const day = 24 * time.Hour
+	for reason, c := range map[string]struct {
+		*diary
+		want Habit
+	}{
+		"the longest wait":       {newDiary().away(LongestWait), Habit{LongestWait, LongestWait, 1}},
+		"the last day":           {newDiary().away(time.Hour).idles(keptDays * day), Habit{time.Hour, time.Hour, 1}},
+		"the day after":          {newDiary().away(time.Hour).idles((keptDays + 1) * day), Habit{}},
+		"waits of similar sizes": {newDiary().away(10 * time.Minute).away(601 * time.Second), Habit{601 * time.Second, 601 * time.Second, 2}},
+	} {
+		if got := c.Rhythm().Habits[WithoutMembers]; got != c.want {
+			t.Errorf("%s: %+v, want %+v", reason, got, c.want)
+		}
+	}
+}
+
+func TestAnUnconfirmedWaitExpires(t *testing.T) {
+	for days, want := range map[time.Duration]int{keptDays: 1, keptDays + 1: 0} {
+		d := newDiary()
+		d.Add(Wait{Ended: d.now, Length: time.Hour, Until: 1})
+		d.Advance(d.now.Add(days*24*time.Hour), func(int32) int64 { return 0 })
+		if len(d.unconfirmed) != want {
+			t.Errorf("after %d days: %d waits, want %d", days, len(d.unconfirmed), want)
+		}
+	}
+}
+
+func TestMergeTakesTheSlowestTopic(t *testing.T) {
+	fast, slow := newDiary().works(time.Hour).Rhythm(), newDiary().spend(20*time.Minute, 10*time.Minute, WithMembers).Rhythm()
+	if got := fast.Merge(slow); got.Habit(WithMembers).Usual != 10*time.Minute || got.Evidence != fast.Evidence {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestOneWaitIsNoPromptHabit(t *testing.T) {
+	if newDiary().works(30 * time.Second).Rhythm().Habit(WithMembers).Prompt(time.Minute) {
+		t.Error("one wait counts as a habit")
+	}
+}

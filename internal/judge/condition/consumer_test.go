@@ -8,84 +8,16 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// consumer is group g on one partition of topic t, with a real tracker of views. Its
-// behaviour sets the fields before each sweep.
-type consumer struct {
-	now            time.Duration
-	end, committed lag.Offset
-	members        int
-}
-
-const (
-	sweepInterval = 10 * time.Second
-	alertAfter    = 5 * time.Minute
-	never         = time.Duration(-1)
-)
-
-var origin = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-
-func (c *consumer) every(period time.Duration) bool { return c.now%period == 0 }
-
-// catchUp commits everything.
-func (c *consumer) catchUp() { c.committed = c.end }
-
-// runs is a job that has a member for two minutes of each period.
-func (c *consumer) runs(period time.Duration) {
-	if c.members = 0; c.now%period < 2*time.Minute {
-		c.members = 1
-		c.catchUp()
-	}
-}
-
-// sample returns what a sweep reads. Every offset is a record.
-func (c *consumer) sample(tracker *lag.Tracker) lag.Sample {
-	at := origin.Add(c.now)
-	read := func(o lag.Offset) lag.Reading {
-		return lag.Reading{Offset: o, Within: &lag.Window{Sent: at, Answered: at}}
-	}
-	s := lag.Sample{Started: at, Ended: at, Cluster: lag.Known(lag.Cluster{}),
-		Topics: []lag.Topic{{Name: "t", Partitions: []lag.Partition{{LogStart: read(0), HighWatermark: read(c.end), LastStable: read(c.end), LogEnd: read(c.end)}}}},
-		Groups: []lag.Group{{Name: "g", ProtocolType: "consumer", Members: lag.Known(c.members), CommitsRead: true,
-			Commits: []lag.TopicCommits{{Topic: "t", Partitions: []lag.Commit{{Offset: lag.Known(c.committed)}}}}}},
-	}
-	for _, f := range tracker.WantFetches(&s) {
-		n := lag.Count(c.end - f.From)
-		s.Topics[0].Partitions[0].Fetches = []lag.Fetch{{From: f.From, Until: c.end, Committed: n, All: n}}
-	}
-	return s
-}
-
-// spans are the times in which an alert's condition was due, in whole minutes.
-type spans [][2]int
-
-func (s *spans) add(now time.Duration) {
-	if minute, n := int(now/time.Minute), len(*s); n > 0 && (*s)[n-1][1] >= minute-1 {
-		(*s)[n-1][1] = minute
-	} else {
-		*s = append(*s, [2]int{minute, minute})
-	}
-}
-
 // watch runs a consumer and returns when its stopped and lag alerts were due.
 func watch(length time.Duration, settings lag.Policy, objective Objective, behave func(*consumer)) (stopped, lagging spans) {
-	views := lag.Settings{Period: sweepInterval, Policy: settings}.NewTracker()
-	conditions := NewTracker(Policy{StoppedAlertsAfter: alertAfter,
-		CommitsLastRecord: settings.CommitsLastRecord, Objective: func(string) Objective { return objective }})
-	subject := Subject{Group: "g", Topic: "t"}
-	for c := (&consumer{members: 1}); c.now <= length; c.now += sweepInterval {
-		behave(c)
-		set := conditions.Judge(views.Observe(c.sample(views)))
-		due := func(k *Kind) bool {
-			found := set.Find(k, subject)
-			return found != nil && found.Holds() && found.For-max(set.Allowances[found.Allowance], set.Provisional[subject]) > alertAfter
+	run{length: length, settings: settings, objective: objective, behave: behave}.each(func(now time.Duration, set *Set) {
+		if due(set, Stopped) || due(set, NotRecovered) {
+			stopped.add(now)
 		}
-		if due(Stopped) || due(NotRecovered) {
-			stopped.add(c.now)
+		if set.Holds(LagSeconds, reader) {
+			lagging.add(now)
 		}
-		if set.Holds(LagSeconds, subject) {
-			lagging.add(c.now)
-		}
-	}
+	})
 	return stopped, lagging
 }
 
@@ -158,8 +90,12 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 		behave func(*consumer)
 		want   spans // within five hours
 	}{
-		"a crash loop of 10 minutes":                {behave: degrades(crashLoop(10*time.Minute, 1)), want: spans{{36, 300}}},
-		"a crash loop of 5 minutes":                 {behave: degrades(crashLoop(5*time.Minute, 1)), want: spans{{37, 300}}},
+		"a crash loop of 10 minutes": {behave: degrades(crashLoop(10*time.Minute, 1)), want: spans{{36, 300}}},
+		"a crash loop of 5 minutes":  {behave: degrades(crashLoop(5*time.Minute, 1)), want: spans{{37, 300}}},
+		"a crash loop beside an offline partition": {behave: degrades(func(c *consumer) {
+			c.on(1).offline = true
+			crashLoop(5*time.Minute, 1)(c)
+		}), want: spans{{37, 300}}},
 		"a crash loop that reads half is only slow": {behave: degrades(crashLoop(5*time.Minute, 300))},
 		"a crash loop that is fixed": {behave: degrades(func(c *consumer) {
 			if crashLoop(5*time.Minute, 1)(c); c.now >= 90*time.Minute {
@@ -225,7 +161,7 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 		"off by one is recognized the second time": {behave: oneBehind(time.Hour, never)},
 		"off by one, declared":                     {policy: declared, behave: oneBehind(time.Hour, never)},
 		"off by one, declared, and then dead":      {policy: declared, behave: oneBehind(time.Hour, 210*time.Minute), want: spans{{246, 300}}},
-		"a changed still_after is absolute": {policy: lag.Policy{FixedStillAfter: func(string) bool { return true }},
+		"a lowered still_after is absolute": {policy: lag.Policy{FixedStillAfter: func(string) bool { return true }},
 			behave: batch(15*time.Minute, 16*time.Minute), want: spans{{8, 14}, {22, 300}}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -23,76 +23,21 @@ func (t *tracker) Observe(view *lag.View) *Set {
 // log is a partition with one group. One record arrives per second.
 type log struct {
 	start, committed, end lag.Offset
-	state                 lag.GroupState // default: consuming
-	record                bool
 }
 
 func viewOf(sweep int, topic string, id byte, logs ...log) *lag.View {
 	t, g := lag.TopicView{Name: topic, ID: lag.TopicID{id}}, lag.GroupTopicView{Topic: topic}
 	for i, l := range logs {
 		behind := lag.Count(l.end - max(l.start, l.committed))
-		if l.state == "" {
-			l.state = lag.StateConsuming
-		}
 		t.Partitions = append(t.Partitions, lag.PartitionView{Number: int32(i), LogStart: lag.Known(l.start), LastStable: lag.Known(l.end), HighWatermark: lag.Known(l.end)})
 		g.Partitions = append(g.Partitions, lag.GroupPartitionView{
 			Partition: int32(i), Committed: lag.Known(l.committed), LSOLag: lag.Known(behind), HWMLag: lag.Known(behind), Lost: lag.Known(lag.Count(max(0, l.start-l.committed))),
-			LSOLagFor: lag.Known(time.Duration(behind) * time.Second), State: l.state, HasUnread: behind > 0, RecordSeen: l.record,
+			LSOLagFor: lag.Known(time.Duration(behind) * time.Second), State: lag.StateConsuming, HasUnread: behind > 0,
 		})
 	}
 	return &lag.View{
 		Ended: time.Unix(1e9, 0).Add(time.Duration(sweep) * period), Period: period,
 		Topics: []lag.TopicView{t}, Groups: []lag.GroupView{{Name: "app", Topics: []lag.GroupTopicView{g}}},
-	}
-}
-
-func TestSkips(t *testing.T) {
-	slow := []log{{committed: 0, end: 1000}, {committed: 10, end: 1000}}
-	recreated := func(sweep int, v *lag.View) { v.Topics[0].ID[1] = byte(sweep / 2) }
-	for _, tt := range []struct {
-		name, topic    string
-		logs           []log
-		amend          func(sweep int, v *lag.View)
-		deleted, reset lag.Count
-	}{
-		{name: "jump between two sweeps", logs: append(slow, log{start: 400, committed: 1000, end: 1000}), deleted: 390, reset: 600},
-		{name: "prefetched records", logs: append(slow, log{start: 400, committed: 20, end: 1000}, log{start: 400, committed: 30, end: 1000}, log{start: 400, committed: 405, end: 1000}), deleted: 370},
-		{name: "resets that never reach the log start", logs: append(slow, log{start: 200, committed: 110, end: 1000}, log{start: 300, committed: 190, end: 1000}), deleted: 180},
-		{name: "a marker", logs: []log{{committed: 9, end: 10}, {start: 10, committed: 9, end: 10}, {start: 10, committed: 11, end: 11}}},
-		{name: "one record", logs: []log{{committed: 9, end: 10, record: true, state: lag.StateStopped}, {start: 10, committed: 9, end: 10}, {start: 10, committed: 11, end: 11}}, deleted: 1},
-		{name: "purge by Kafka Streams", topic: "app-x-repartition", logs: append(slow, log{start: 900, committed: 1000, end: 1000})},
-		{name: "purge between a sidecar's reads", topic: "app-x-repartition", logs: append(slow, log{start: 20, committed: 10, end: 1000}, log{start: 20, committed: 30, end: 1000}),
-			amend: func(_ int, v *lag.View) { v.Coverage.Scoped = true }},
-		{name: "re-created topic", logs: append(slow, log{start: 400, committed: 1000, end: 1000}), amend: recreated},
-		{name: "compaction", logs: append(slow, log{start: 400, committed: 1000, end: 1000}),
-			amend: func(_ int, v *lag.View) { v.Retention = map[string]lag.Retention{"": {Read: true}} }},
-		{name: "purge of a foreign-key join", topic: "app-KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000014-topic", logs: append(slow, log{start: 900, committed: 1000, end: 1000})},
-		{name: "deletion passes a group that keeps up", logs: []log{{committed: 10, end: 15}, {committed: 20, end: 25}, {start: 2025, committed: 20, end: 2030}, {start: 2025, committed: 2030, end: 2030}}},
-		{name: "a loss after an earlier purge", deleted: 390, reset: 600, logs: []log{
-			{committed: 0, end: 0}, {start: 5, committed: 10, end: 10}, {start: 5, committed: 10, end: 1000}, {start: 5, committed: 20, end: 1010}, {start: 410, committed: 1010, end: 1010}}},
-		{name: "a partition that returns to a sidecar", logs: append(slow, log{}, log{}, log{}, log{start: 400, committed: 1000, end: 1000}),
-			amend: func(sweep int, v *lag.View) {
-				v.Coverage.Scoped = true
-				if sweep >= 2 && sweep <= 4 {
-					v.Groups[0].Topics[0].Partitions = nil
-				}
-			}},
-		{name: "fast recovery", logs: append(slow, log{start: 10, committed: 1000, end: 1000})},
-	} {
-		var tracker tracker
-		counted := make(map[history.Cause]lag.Count)
-		for sweep, l := range tt.logs {
-			view := viewOf(sweep, tt.topic, 1, l)
-			if tt.amend != nil {
-				tt.amend(sweep, view)
-			}
-			for _, k := range tracker.Observe(view).Skips {
-				counted[k.Cause] += k.Offsets()
-			}
-		}
-		if counted[history.Deleted] != tt.deleted || counted[history.Reset] != tt.reset {
-			t.Errorf("%s: counted %v, want %d deleted and %d reset", tt.name, counted, tt.deleted, tt.reset)
-		}
 	}
 }
 
@@ -106,6 +51,29 @@ func TestSkewIsNotHidden(t *testing.T) {
 	}
 	if len(f.Notable) != 1 || f.Notable[0].Row.Partition != 0 || f.Notable[0].FallingFor == 0 || f.CatchUp.IsKnown() {
 		t.Errorf("partitions %+v, topic %v", f.Notable, f.CatchUp)
+	}
+}
+
+func TestOnlySubjectsThatAreBehindOrSkippedHaveAForecast(t *testing.T) {
+	var tracker tracker
+	for sweep, step := range []struct {
+		log
+		state           lag.GroupState
+		behind, waiting bool
+		deleted         lag.Count
+	}{
+		{log{committed: 0, end: 10}, lag.StateConsuming, false, false, 0},
+		{log{committed: 10, end: 1000}, lag.StateConsuming, true, false, 0},
+		{log{committed: 10, end: 1000}, lag.StateBlocked, true, true, 0},
+		{log{committed: 10, end: 1000}, lag.StateStopped, true, true, 0},
+		{log{start: 400, committed: 1000, end: 1000}, lag.StateCaughtUp, false, false, 390},
+	} {
+		view := viewOf(sweep, "orders", 1, step.log)
+		view.Groups[0].Topics[0].Partitions[0].State = step.state
+		f := tracker.Observe(view).Of("app", "orders")
+		if f == nil != (sweep == 0) || f != nil && (f.Behind != step.behind || f.Waiting != step.waiting || f.Deleted != step.deleted) {
+			t.Errorf("sweep %d: %+v", sweep, f)
+		}
 	}
 }
 

@@ -77,3 +77,18 @@ func TestReadingsAreBoundedAndEndWithTheTopic(t *testing.T) {
 		t.Errorf("after a re-creation: %d readings, re-created %t", len(s.Readings), s.Recreated)
 	}
 }
+
+func TestSubjectsAndRemovalsExpire(t *testing.T) {
+	var store Store
+	store.Observe(viewAt(0), time.Minute)
+	const removedIn, sweepsOfMemory = 2, int(memory / period)
+	for sweep := 1; sweep <= removedIn+sweepsOfMemory+1; sweep++ {
+		view := viewAt(sweep)
+		view.Groups = nil
+		store.Observe(view, time.Minute)
+		remembered, removed := sweep <= sweepsOfMemory, sweep >= removedIn && sweep <= removedIn+sweepsOfMemory
+		if len(store.all) == 1 != remembered || len(store.Removals) == 1 != removed {
+			t.Fatalf("sweep %d: %d subjects, %d removals", sweep, len(store.all), len(store.Removals))
+		}
+	}
+}

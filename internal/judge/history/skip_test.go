@@ -1,0 +1,146 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// log is a partition with one group. One record arrives per second.
+type log struct {
+	start, committed, end lag.Offset
+	state                 lag.GroupState // default: consuming
+	record                bool           // a Fetch has found one
+	waited                time.Duration
+}
+
+func viewOf(sweep int, topic string, logs ...log) *lag.View {
+	t, g := lag.TopicView{Name: topic, ID: lag.TopicID{1}}, lag.GroupTopicView{Topic: topic}
+	for i, l := range logs {
+		behind := lag.Count(l.end - max(l.start, l.committed))
+		if l.state == "" {
+			l.state = lag.StateConsuming
+		}
+		t.Partitions = append(t.Partitions, lag.PartitionView{Number: int32(i), LogStart: lag.Known(l.start), LastStable: lag.Known(l.end), HighWatermark: lag.Known(l.end)})
+		g.Partitions = append(g.Partitions, lag.GroupPartitionView{
+			Partition: int32(i), Committed: lag.Known(l.committed), LSOLag: lag.Known(behind), HWMLag: lag.Known(behind), Lost: lag.Known(lag.Count(max(0, l.start-l.committed))),
+			LSOLagFor: lag.Known(time.Duration(behind) * time.Second), State: l.state, HasUnread: behind > 0, RecordSeen: l.record, WaitingFor: l.waited,
+		})
+	}
+	return &lag.View{
+		Ended: time.Unix(1e9, 0).Add(time.Duration(sweep) * period), Period: period,
+		Topics: []lag.TopicView{t}, Groups: []lag.GroupView{{Name: "app", Seen: true, Topics: []lag.GroupTopicView{g}}},
+	}
+}
+
+func firstTopic(v *lag.View) *lag.GroupTopicView { return &v.Groups[0].Topics[0] }
+
+func TestSkips(t *testing.T) {
+	// This group is far behind, and reads ten records per sweep.
+	slow := func(then ...log) []log {
+		return append([]log{{committed: 0, end: 1000}, {committed: 10, end: 1000}}, then...)
+	}
+	jump, stopped := slow(log{start: 400, committed: 1000, end: 1000}), log{committed: 10, end: 1000, state: lag.StateStopped}
+	provisional := func(_ int, v *lag.View) { firstTopic(v).Expectation.Provisional = true }
+	for name, c := range map[string]struct {
+		topic string
+		logs  []log
+		amend func(sweep int, v *lag.View)
+		want  string
+	}{
+		"a jump between two sweeps":      {logs: jump, want: "deleted 10-400 reset 400-1000"},
+		"a reset to the log start":       {logs: slow(log{start: 400, committed: 410, end: 1000}), want: "deleted 10-400"},
+		"three ordinary commits":         {logs: slow(log{start: 400, committed: 430, end: 430}), want: "deleted 10-400"},
+		"more than that":                 {logs: slow(log{start: 400, committed: 431, end: 431}), want: "deleted 10-400 reset 400-431"},
+		"a jump that leaves a quarter":   {logs: slow(log{start: 400, committed: 800, end: 900}), want: "deleted 10-400 reset 400-800"},
+		"fast reading that leaves more":  {logs: slow(log{start: 400, committed: 800, end: 901}), want: "deleted 10-400"},
+		"passed by an ordinary commit":   {logs: slow(log{start: 25, committed: 30, end: 1000})},
+		"passed by more":                 {logs: slow(log{start: 26, committed: 30, end: 1000}), want: "deleted 10-26"},
+		"passed by little while stopped": {logs: slow(stopped, log{start: 12, committed: 20, end: 1000}), want: "deleted 10-12"},
+		"fast recovery":                  {logs: slow(stopped, log{start: 10, committed: 1000, end: 1000})},
+		"a rewind":                       {logs: slow(log{start: 5, committed: 5, end: 1000})},
+		"it deletes what it has read":    {logs: slow(log{start: 500, committed: 500, end: 1000})},
+		"overtaken, and at the log start": {logs: slow(log{start: 500, committed: 10, end: 1000}, log{start: 500, committed: 500, end: 1000}),
+			want: "deleted 10-500"},
+		"prefetched records": {logs: slow(log{start: 400, committed: 20, end: 1000}, log{start: 400, committed: 30, end: 1000}, log{start: 400, committed: 405, end: 1000}),
+			want: "deleted 30-400"},
+		"three commits of prefetched records": {logs: slow(log{start: 400, committed: 41, end: 1000})},
+		"resets that never reach the log start": {logs: slow(log{start: 200, committed: 110, end: 1000}, log{start: 300, committed: 190, end: 1000}),
+			want: "deleted 10-110 deleted 110-190"},
+		"overtaken again after a reset": {logs: slow(log{start: 200, committed: 10, end: 1000}, log{start: 300, committed: 210, end: 1000}), want: "deleted 10-200"},
+		"deletion passes a group that keeps up": {logs: []log{
+			{committed: 10, end: 15}, {committed: 20, end: 25}, {start: 2025, committed: 20, end: 2030}, {start: 2025, committed: 2030, end: 2030}}},
+		"a loss after an earlier purge": {want: "deleted 20-410 reset 410-1010", logs: []log{
+			{}, {start: 5, committed: 10, end: 10}, {start: 5, committed: 10, end: 1000}, {start: 5, committed: 20, end: 1010}, {start: 410, committed: 1010, end: 1010}}},
+
+		"a marker": {logs: []log{{committed: 9, end: 10}, {start: 10, committed: 9, end: 10, state: lag.StateLost}, {start: 10, committed: 11, end: 11}}},
+		"one record": {logs: []log{{committed: 9, end: 10, record: true}, {start: 10, committed: 9, end: 10, state: lag.StateLost}, {start: 10, committed: 11, end: 11}},
+			want: "deleted 9-10"},
+		"one record of an open transaction": {logs: []log{{committed: 9, end: 10, state: lag.StateBlocked}, {start: 10, committed: 11, end: 11}}, want: "deleted 9-10"},
+		"aborted records": {logs: slow(stopped, log{start: 400, committed: 410, end: 1000}), want: "deleted 60-400",
+			amend: func(_ int, v *lag.View) { firstTopic(v).Partitions[0].Empty = 50 }},
+		"deleted offsets without a record": {logs: slow(stopped, log{start: 400, committed: 10, end: 1000}, log{start: 400, committed: 410, end: 1000}),
+			amend: func(_ int, v *lag.View) { firstTopic(v).Partitions[0].LostNoRecords = true }},
+
+		"an unknown speed":               {logs: []log{{end: 1000}, {start: 400, committed: 410, end: 1000}}},
+		"an unknown speed, but stopped":  {logs: []log{stopped, {start: 400, committed: 410, end: 1000}}, want: "deleted 10-400"},
+		"it may be a first cycle":        {logs: append(slices.Repeat([]log{stopped}, 35), log{start: 400, committed: 410, end: 1000}), amend: provisional},
+		"too long for a first cycle":     {logs: append(slices.Repeat([]log{stopped}, 36), log{start: 400, committed: 410, end: 1000}), amend: provisional, want: "deleted 10-400"},
+		"a new group with a known speed": {logs: jump, amend: provisional, want: "deleted 10-400 reset 400-1000"},
+
+		"a repartition topic":         {topic: "app-x-repartition", logs: jump},
+		"a foreign-key join":          {topic: "app-KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000014-topic", logs: jump},
+		"another application's topic": {topic: "x-repartition", logs: jump, want: "deleted 10-400 reset 400-1000"},
+		"a re-created topic":          {logs: jump, amend: func(sweep int, v *lag.View) { v.Topics[0].ID[1] = byte(sweep / 2) }},
+		"compaction":                  {logs: jump, amend: func(_ int, v *lag.View) { v.Retention = map[string]lag.Retention{"": {Read: true}} }},
+		"a partition that returns to a sidecar": {logs: slow(log{}, log{}, log{}, jump[2]), amend: func(sweep int, v *lag.View) {
+			v.Coverage.Scoped = true
+			if sweep >= 2 && sweep <= 4 {
+				firstTopic(v).Partitions = nil
+			}
+		}},
+		"a partition that was offline": {logs: slow(log{}, log{}, log{}, jump[2]), want: "deleted 10-400 reset 400-1000", amend: func(sweep int, v *lag.View) {
+			if sweep >= 2 && sweep <= 4 {
+				firstTopic(v).Partitions[0] = lag.GroupPartitionView{}
+			}
+		}},
+	} {
+		var store Store
+		var found []string
+		counted := make(map[Cause]lag.Count)
+		for sweep, l := range c.logs {
+			view := viewOf(sweep, c.topic, l)
+			if c.amend != nil {
+				c.amend(sweep, view)
+			}
+			store.Observe(view, time.Minute)
+			for _, k := range store.Skips {
+				found = append(found, fmt.Sprintf("%s %d-%d", k.Cause, k.From, k.To))
+				counted[k.Cause] += lag.Count(k.To - k.From)
+			}
+		}
+		s := store.Subjects[0]
+		if got := strings.Join(found, " "); got != c.want || s.Deleted != counted[Deleted] || s.Reset != counted[Reset] || len(s.Skips) != len(found) {
+			t.Errorf("%s: %q, want %q; counted %d and %d", name, got, c.want, s.Deleted, s.Reset)
+		}
+	}
+}
+
+func TestOneDeletedOffsetMayBeAMarker(t *testing.T) {
+	for _, c := range []struct {
+		lost         lag.Offset
+		record, want bool
+	}{{1, false, false}, {1, true, true}, {2, false, true}} {
+		var store Store
+		store.Observe(viewOf(0, "t", log{end: 5, record: c.record}), time.Minute)
+		view := viewOf(6, "t", log{start: c.lost, end: 5})
+		store.Observe(view, time.Minute)
+		if s := store.Subjects[0]; s.RecordDeleted(&firstTopic(view).Partitions[0]) != c.want || s.UnchangedFor(0) != time.Minute {
+			t.Errorf("%+v: unchanged for %v", c, s.UnchangedFor(0))
+		}
+	}
+}
