@@ -4,12 +4,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/groups"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/collector/internal/metadata"
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/internal/input/podname"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -24,8 +24,7 @@ import (
 // Several instances may thus select the same partition.
 type AutoScope struct {
 	// AtAddress, Pod and ClientID recognize the instance's members: by their address, by the
-	// pod's name in their client ID or instance ID, or by their client ID. In each group
-	// the first that matches any member applies. Each may be empty.
+	// pod's name in their instance ID or client ID, or by their client ID. Each may be empty.
 	AtAddress func(lag.Member) bool
 	Pod       string
 	ClientID  *regexp.Regexp
@@ -39,32 +38,32 @@ type AutoScope struct {
 }
 
 // members returns the scope of the group reader.
+//
+// When a static member rejoins, Kafka keeps its previous address, which may by now be another
+// pod's. That address therefore identifies no member. It only suggests the group.
 func (a *AutoScope) members() *groups.Scope {
+	atAddress := func(m lag.Member) bool { return a.AtAddress != nil && a.AtAddress(m) }
 	return &groups.Scope{
 		Named: a.NamedGroups, Patient: a.NamedGroups || a.NamedTopics || a.TransactionalIDs != nil,
 		Rules: []groups.Rule{
-			{By: "its address", Universal: true, Accepts: func(_ string, m lag.Member) bool { return a.AtAddress != nil && a.AtAddress(m) }},
+			{By: "the pod's name", Accepts: func(_ string, m lag.Member) bool { return podname.In(m.InstanceID, a.Pod) }},
+			{By: "its address", Reach: groups.AllDynamic, Accepts: func(_ string, m lag.Member) bool { return m.InstanceID == "" && atAddress(m) }},
 			{By: "the pod's name", Accepts: func(group string, m lag.Member) bool {
 				// Java's default client ID is consumer-GROUP-1, and a StatefulSet's pod may be GROUP-1.
-				return containsName(m.InstanceID, a.Pod) || containsName(strings.TrimPrefix(m.ClientID, "consumer-"+group+"-"), a.Pod)
+				return podname.In(strings.TrimPrefix(m.ClientID, "consumer-"+group+"-"), a.Pod)
 			}},
 			{By: "its client ID", Accepts: func(_ string, m lag.Member) bool { return a.ClientID != nil && a.ClientID.MatchString(m.ClientID) }},
+			{By: "a static member's address, which may be stale, so all members count", Reach: groups.OnlyGroup, Accepts: func(_ string, m lag.Member) bool { return atAddress(m) }},
 		},
 	}
 }
 
-// containsName reports whether id contains name with no letter or digit next to it, so
-// that app-10 does not contain app-1.
-func containsName(id, name string) bool {
-	alphanumeric := func(at int) bool {
-		return at >= 0 && at < len(id) && (unicode.IsLetter(rune(id[at])) || unicode.IsDigit(rune(id[at])))
-	}
-	for at := 0; name != "" && at < len(id); at++ {
-		if strings.HasPrefix(id[at:], name) && !alphanumeric(at-1) && !alphanumeric(at+len(name)) {
-			return true
-		}
-	}
-	return false
+// assignedMembers returns the group reader's scope for Options.Assigned.
+func (o *Options) assignedMembers() *groups.Scope {
+	return &groups.Scope{Rules: []groups.Rule{
+		{By: "the pod's name", Accepts: func(_ string, m lag.Member) bool { return o.AssignedStatic != nil && o.AssignedStatic(m) }},
+		{By: "its address or client ID", Accepts: func(_ string, m lag.Member) bool { return o.Assigned(m) }},
+	}}
 }
 
 // namedTopics returns a watch for each named topic that no group divides among its members.

@@ -21,6 +21,8 @@ func TestAutoRecognizesMembers(t *testing.T) {
 	rules := (&AutoScope{AtAddress: at("10.0.0.1"), Pod: "app-1", ClientID: regexp.MustCompile("^shared$")}).members().Rules
 	for m, want := range map[lag.Member]string{
 		{Host: "/10.0.0.1", ClientID: "app-1"}:             "its address",
+		{Host: "/10.0.0.1", InstanceID: "app-1"}:           "the pod's name",
+		{Host: "/10.0.0.1", InstanceID: "app-0"}:           "a static member's address, which may be stale, so all members count",
 		{ClientID: "app-1"}:                                "the pod's name",
 		{ClientID: "app-10.app-1-StreamThread-2-consumer"}: "the pod's name",
 		{InstanceID: "app-1_0"}:                            "the pod's name",
@@ -116,6 +118,60 @@ func TestAutoSkipsTheGroupsOfOtherPods(t *testing.T) {
 		theirs.state, theirs.members = "Empty", 0
 		if got, want := shownBy(s.Sweep(t.Context())), "refunds-0 0 5 7 9, b refunds-0@4; "; got != want {
 			t.Errorf("without members: %s, want %s", got, want)
+		}
+	})
+}
+
+// Kafka keeps a static member's first address. Here the pod has since got that of the member
+// "books-1", and its own member is listed elsewhere.
+func TestAutoDistrustsTheAddressOfAStaticMember(t *testing.T) {
+	static := func(id, host string) lag.Member { return lag.Member{InstanceID: id, Host: "/" + host} }
+	dynamic := func(host string) lag.Member { return lag.Member{Host: "/" + host} }
+	for name, c := range map[string]struct {
+		members []lag.Member
+		want    []bool
+	}{
+		"instance IDs are pod names":    {[]lag.Member{static("books-0", "10.0.0.40"), static("books-1", "10.0.0.41")}, []bool{true, false}},
+		"instance IDs are others":       {[]lag.Member{static("a", "10.0.0.40"), static("b", "10.0.0.41")}, []bool{true, true}},
+		"the own member has not joined": {[]lag.Member{static("books-1", "10.0.0.41"), static("books-2", "10.0.0.42")}, []bool{true, true}},
+		"static and dynamic members":    {[]lag.Member{static("books-0", "10.0.0.40"), dynamic("10.0.0.41"), dynamic("10.0.0.42")}, []bool{true, true, false}},
+		"a dynamic member of the pod":   {[]lag.Member{static("books-1", "10.0.0.41"), dynamic("10.0.0.41")}, []bool{false, true}},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			f := newFake(1)
+			f.topic("calm", 1)
+			g := f.group("books", 1).commit("calm", 0, 3)
+			g.members, g.assigned, g.identities = len(c.members), []string{"calm"}, c.members
+			options := autoOptions("10.0.0.41", []string{"books"}, nil)
+			options.Auto.Pod = "books-0"
+			sample := NewSweeper(f, options).Sweep(t.Context())
+			// The fake assigns the partition to the first member.
+			if watches := shownBy(sample) != ""; watches != c.want[0] {
+				t.Fatalf("watches %s", watched(sample))
+			}
+			for _, group := range sample.Groups {
+				for i, m := range group.MemberList {
+					if m.OutOfScope == c.want[i] {
+						t.Errorf("member %d: %+v", i, m)
+					}
+				}
+			}
+		})
+	}
+}
+
+// A pod that is recognized by address in one group may be any static member of another.
+func TestAutoKeepsAGroupOfStaticMembers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		f.topic("orders", 1)
+		f.topic("refunds", 1)
+		dynamic, static := f.group("a", 1).commit("orders", 0, 3), f.group("b", 1).commit("refunds", 0, 4)
+		dynamic.members, dynamic.assigned, static.members, static.assigned = 1, []string{"orders"}, 1, []string{"refunds"}
+		static.identities = []lag.Member{{InstanceID: "first", Host: "/10.0.0.9"}}
+		sample := NewSweeper(f, autoOptions("127.0.0.1", []string{"a", "b"}, nil)).Sweep(t.Context())
+		if got := watched(sample); !strings.Contains(got, `refunds 0: group "b" is named and none of its members is recognized`) {
+			t.Errorf("watches %s", got)
 		}
 	})
 }

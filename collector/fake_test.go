@@ -459,6 +459,9 @@ func (f *fake) describeClassic(broker int32, r *kmsg.DescribeGroupsRequest) kmsg
 			for i := range g.members {
 				m := kmsg.NewDescribeGroupsResponseGroupMember()
 				m.MemberID, m.ClientID, m.ClientHost = fakeMember(i), "client", "/127.0.0.1"
+				if i < len(g.identities) {
+					m.InstanceID, m.ClientHost = &g.identities[i].InstanceID, g.identities[i].Host
+				}
 				if g.state == "Stable" {
 					m.MemberAssignment = classicAssignment(g.assigned)
 				}

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // timeIndex is the step of a ListOffsets request by timestamp.
@@ -13,6 +15,7 @@ const timeIndex step = -1
 
 // fakeGroupMore holds the optional state of a fake group.
 type fakeGroupMore struct {
+	identities    []lag.Member     // instance ID and host of the first members of a classic group
 	target        []string         // topics of a KIP-848 group that members are to get
 	describeError int16            // of ConsumerGroupDescribe and its kin
 	tasks         map[string]int32 // of a streams group: subtopology → its one task

@@ -101,6 +101,9 @@ type Options struct {
 	// Assigned limits sweeps to the groups and partitions of the members that it accepts,
 	// for a sidecar. It must be safe for concurrent use.
 	Assigned func(lag.Member) bool
+	// AssignedStatic, unless nil, accepts members by their instance ID. In a group in which it
+	// accepts one, Assigned is ignored, because a static member's address can be stale.
+	AssignedStatic func(lag.Member) bool
 
 	// TransactionalIDs limits sweeps to the IDs that it matches in full and the partitions
 	// that they write to. No groups are read. It excludes Assigned.

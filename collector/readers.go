@@ -35,7 +35,7 @@ func newReaders(o *Options, clusterID string) *readers {
 	case o.Auto != nil:
 		members, ids = o.Auto.members(), txn.NewScope(o.Auto.TransactionalIDs)
 	case o.Assigned != nil:
-		members = &groups.Scope{Rules: []groups.Rule{{By: "its address or client ID", Accepts: func(_ string, m lag.Member) bool { return o.Assigned(m) }}}}
+		members = o.assignedMembers()
 	}
 	return &readers{
 		clusterID: clusterID,

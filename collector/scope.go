@@ -68,6 +68,9 @@ func (s *scopeReader) read(ctx context.Context, round *broker.Round, committed *
 	}
 	for i, w := range watches {
 		watches[i].Partitions = slices.DeleteFunc(slices.Clone(w.Partitions), func(n int32) bool { _, exists := topo.Index(w.Topic, n); return !exists })
+		if t := topo.Topic(w.Topic); t != nil {
+			watches[i].Of = int(t.End - t.First)
+		}
 	}
 	sample.Unmatched = unmatched
 	if o.Auto != nil {

@@ -16,6 +16,9 @@ type Scope struct {
 	ClientID *regexp.Regexp
 	// Pod is the pod's name, by which ScopeAuto also recognizes members.
 	Pod string
+	// PodAtHost is the name of the pod whose address is the Host of ScopeAssigned. It identifies
+	// static members, whose address can be stale.
+	PodAtHost string
 	// TransactionalIDs matches whole IDs; nil for none.
 	TransactionalIDs *regexp.Regexp
 
@@ -104,6 +107,9 @@ func (l *Loaded) applyScopeDefaults(names []assignment) (problems Problems) {
 	complete := explicit && selectsMembers && !(l.sidecar && pod != "")
 	if s.Kind == ScopeAuto || s.Kind == ScopeAssigned && !complete {
 		fill("scope.host", ip, Origin{Source: fromEnvironment, Key: podIPVariable})
+	}
+	if s.Kind == ScopeAssigned && ip != "" && s.Host == ip {
+		s.PodAtHost = pod
 	}
 	if s.Kind != ScopeAuto {
 		return problems

@@ -201,8 +201,8 @@ func (r *reporter) explainOwners(f *Group) {
 			continue
 		}
 		text := fmt.Sprintf("%s at %s", name(p.Owner.ClientID), name(p.Owner.Host))
-		if p.Owner.InstanceID != "" {
-			text += " (instance " + name(p.Owner.InstanceID) + ")"
+		if p.Owner.InstanceID != "" { // Kafka keeps a static member's first address
+			text = fmt.Sprintf("%s (instance %s)", name(p.Owner.ClientID), name(p.Owner.InstanceID))
 		}
 		if !slices.Contains(owners, text) {
 			owners = append(owners, text)

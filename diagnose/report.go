@@ -11,6 +11,7 @@ package diagnose
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"time"
 
@@ -49,6 +50,8 @@ type Options struct {
 	Disabled []string
 	// TopicsFiltered and GroupsFiltered are set if include or exclude can hide some.
 	TopicsFiltered, GroupsFiltered bool
+	// ScopeIDs matches the transactional IDs that a scope follows. Nil matches none.
+	ScopeIDs *regexp.Regexp
 	// LikelyFilters holds the expressions to suggest if a filter selects nothing.
 	LikelyFilters map[lag.Selection]string
 

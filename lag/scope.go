@@ -30,6 +30,8 @@ type Watch struct {
 	Why        string
 	Topic      string
 	Partitions []int32 // sorted
+	// Of is the number of partitions that the topic has.
+	Of int
 }
 
 // What names the partitions, as in "orders 0-2,5".

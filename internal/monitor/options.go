@@ -7,6 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/input/podname"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -67,7 +68,7 @@ func collectorOptions(c config.Config) collector.Options {
 		}
 		options.CensusPeriod = 0
 	case config.ScopeAssigned:
-		options.Assigned = assigned(c.Scope)
+		options.Assigned, options.AssignedStatic = assigned(c.Scope), assignedStatic(c.Scope)
 		options.CensusPeriod = 0
 	case config.ScopeTransactionalID:
 		options.TransactionalIDs = c.Scope.TransactionalIDs
@@ -81,6 +82,14 @@ func assigned(s config.Scope) func(lag.Member) bool {
 	local := atAddress(s.Host)
 	return func(m lag.Member) bool {
 		return (s.Host == "" || local(m)) && (s.ClientID == nil || s.ClientID.MatchString(m.ClientID))
+	}
+}
+
+// assignedStatic returns the filter of a scope's static members. The pod's name takes the place
+// of its address.
+func assignedStatic(s config.Scope) func(lag.Member) bool {
+	return func(m lag.Member) bool {
+		return podname.In(m.InstanceID, s.PodAtHost) && (s.ClientID == nil || s.ClientID.MatchString(m.ClientID))
 	}
 }
 
@@ -151,7 +160,7 @@ func diagnoseOptions(c config.Config, kafka *collector.Kafka) diagnose.Options {
 	return diagnose.Options{
 		Bootstrap: strings.Join(c.Kafka.Brokers, ","), Principal: kafka.Principal, CommandConfig: commandConfig(c.Kafka),
 		HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter, ReadUncommitted: o.ReadUncommitted,
-		TopicsFiltered: o.Topics != nil, GroupsFiltered: o.Groups != nil,
+		ScopeIDs: c.Scope.TransactionalIDs, TopicsFiltered: o.Topics != nil, GroupsFiltered: o.Groups != nil,
 		LikelyFilters: map[lag.Selection]string{lag.SelectTopics: likelyFilter(c.Topics), lag.SelectGroups: likelyFilter(c.Groups)},
 	}
 }

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -10,7 +11,8 @@ import (
 // A Scope limits a reader to the partitions of some members.
 type Scope struct {
 	// Rules recognize the scope's members. In each group, only the first rule that
-	// accepts any member applies, so that a vague rule does not widen an exact one.
+	// accepts any member applies, so that a vague rule does not widen an exact one. A rule
+	// with the reach AllDynamic always applies.
 	Rules []Rule
 	// Named means that the filter names the application's groups. A group without a
 	// recognized member is then read in full.
@@ -27,9 +29,20 @@ type Rule struct {
 	// By completes "recognized by".
 	By      string
 	Accepts func(group string, m lag.Member) bool
-	// Universal means that a rule that recognizes one of the scope's members recognizes all.
-	Universal bool
+	Reach   Reach
 }
+
+// Reach is what follows when a rule accepts a member.
+type Reach int
+
+const (
+	// OneMember means that the member is the scope's.
+	OneMember Reach = iota
+	// AllDynamic adds that the rule accepts every dynamic member of the scope, in any group.
+	AllDynamic
+	// OnlyGroup means that the group is probably the scope's, but any member may be its own.
+	OnlyGroup
+)
 
 // A claim is the scope's part of one group. The zero value claims nothing.
 type claim struct {
@@ -58,15 +71,16 @@ func (s *session) applyScope(scope *Scope) {
 	}
 }
 
-// dropForeign releases the named groups that only others consume. That is certain while a
-// universal rule recognizes a member in another group.
+// dropForeign releases the named groups that only others consume. That is certain for a group
+// of dynamic members while an AllDynamic rule recognizes a member in another group.
 func (s *Scope) dropForeign(groups map[string]*entry) {
 	certain := false
 	for _, e := range groups {
-		certain = certain || e.claim.member && slices.ContainsFunc(s.Rules, func(r Rule) bool { return r.Universal && r.By == e.claim.by })
+		certain = certain || e.claim.member && slices.ContainsFunc(s.Rules, func(r Rule) bool { return r.Reach == AllDynamic && r.By == e.claim.by })
 	}
+	static := func(m lag.Member) bool { return m.InstanceID != "" }
 	for _, e := range groups {
-		if certain && e.claim.whole && !e.claim.member && len(e.MemberList) > 0 {
+		if certain && e.claim.whole && !e.claim.member && len(e.MemberList) > 0 && !slices.ContainsFunc(e.MemberList, static) {
 			e.claim, e.outside = claim{topics: topicsOf(&e.Group)}, true
 		}
 	}
@@ -112,13 +126,15 @@ func (s *Scope) recognize(g *lag.Group) (by string) {
 		g.MemberList[i].OutOfScope = true
 	}
 	for _, rule := range s.Rules {
-		for i, m := range g.MemberList {
-			if rule.Accepts(g.Name, m) {
-				g.MemberList[i].OutOfScope, by = false, rule.By
-			}
+		accepts := func(m lag.Member) bool { return rule.Accepts(g.Name, m) }
+		if by != "" && rule.Reach != AllDynamic || !slices.ContainsFunc(g.MemberList, accepts) {
+			continue
 		}
-		if by != "" {
-			break
+		by = cmp.Or(by, rule.By)
+		for i, m := range g.MemberList {
+			if rule.Reach == OnlyGroup || accepts(m) {
+				g.MemberList[i].OutOfScope = false
+			}
 		}
 	}
 	return by

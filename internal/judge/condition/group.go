@@ -98,7 +98,11 @@ func owners(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
 			numbers = append(numbers, strconv.Itoa(int(row.Partition)))
 		}
 		if m := row.Owner; m != nil && m != previous && len(members) <= maxMembers {
-			if member := text(m.ClientID) + " at " + text(strings.TrimPrefix(m.Host, "/")); !slices.Contains(members, member) {
+			member := text(m.ClientID) + " at " + text(strings.TrimPrefix(m.Host, "/"))
+			if m.InstanceID != "" { // Kafka keeps a static member's first address
+				member = text(m.ClientID) + " (instance " + text(m.InstanceID) + ")"
+			}
+			if !slices.Contains(members, member) {
 				members = append(members, member)
 			}
 		}

@@ -39,7 +39,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "conditions follow from views and a policy alone, so that every presenter can import them",
 	},
 	{
-		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/judge/forecast", "collector/security", "internal/monitor/shard"), others: []string{"github.com/twmb/franz-go"},
+		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/input/podname"), others: []string{"github.com/twmb/franz-go"},
 		why: "the collector reads Kafka and returns only samples",
 	},
 	{
@@ -70,6 +70,10 @@ var boundaries = append(layerBoundaries(), []boundary{
 	{
 		packages: []string{"internal/monitor/shard"},
 		why:      "ownership is a pure function of a name",
+	},
+	{
+		packages: []string{"internal/input/podname"},
+		why:      "it only compares strings",
 	},
 	{
 		packages: []string{"dashboards"},
