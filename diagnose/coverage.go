@@ -56,6 +56,7 @@ func (r *reporter) coverage() {
 		add("nothing_selected", string(lag.SelectScope), "no partition was read, because the scope's transactional IDs have had no open transaction; "+
 			"to find one that already hangs, name their topics with --topic, or in the topics.include of a sidecar")
 	}
+	r.outsideScope()
 	for _, collector := range r.Disabled {
 		add("disabled", "collector "+collector, fmt.Sprintf("the %[1]s collector is disabled; enable it with --collector.%[1]s", collector))
 	}

@@ -219,3 +219,36 @@ func TestDiagnoseOverridesTheNamesOfASidecar(t *testing.T) {
 		shop.diagnoseInPod(append(names, "LSO_EXPORTER_SCOPE_KIND=all"), "--topic=refunds").mustSay(t, 2, `topics.exclude hides it`)
 	})
 }
+
+// Brokers list a static member at its first address, so the scope assigned needs the pod's name too.
+func TestAssignedFindsAStaticMemberAtAStaleAddress(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		shop := newShop(t)
+		shop.joinBilling(kgo.InstanceID("app-0"))
+		shop.joinBilling(kgo.InstanceID("app-1"))
+		time.Sleep(30 * time.Second)
+		newSidecar(t, shop.cluster, "app-1", "--scope.kind=assigned").await(scopeCounts(2, 0, 0, 0))
+	})
+}
+
+func TestSidecarIsNotHealthyForWhatItDoesNotWatch(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		shop := newShop(t)
+		for p := range int32(4) {
+			shop.commit("billing", "orders", p, 10)
+		}
+		shop.joinBilling(kgo.InstanceID("app-0"))
+		shop.joinBilling(kgo.InstanceID("app-1"))
+		time.Sleep(30 * time.Second)
+		half := newSidecar(t, shop.cluster, "app-0", "--groups.include=billing", "--topics.include=orders|invoices")
+		whole := newSidecar(t, shop.cluster, "other-0", "--groups.include=billing")
+		time.Sleep(11 * time.Minute)
+		half.diagnoseExporter("--group=billing").mustSay(t, 2, `^UNKNOWN: this exporter watches only a part of group billing; .*without --exporter, or ask the sidecar of app-1`)
+		half.diagnoseExporter("--topic=orders").mustSay(t, 2, `^UNKNOWN: this exporter watches only 2 of the 4 partitions of topic orders`)
+		half.diagnoseExporter("--topic=invoices").mustSay(t, 0, `^HEALTHY`)
+		half.diagnoseExporter().mustSay(t, 0, `^HEALTHY.*only the exporter's scope`)
+		whole.diagnoseExporter("--group=billing").mustSay(t, 0, `^HEALTHY`)
+		whole.diagnoseExporter("--topic=orders").mustSay(t, 0, `^HEALTHY`)
+		whole.diagnoseExporter("--transactional-id=checkout-1").mustSay(t, 2, `^UNKNOWN: transactional ID checkout-1 may write to partitions that this exporter does not watch`)
+	})
+}

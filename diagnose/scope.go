@@ -1,0 +1,90 @@
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// membersNamed is how many other members a sentence lists.
+const membersNamed = 3
+
+// outsideScope lists the selected groups, topics and transactional IDs of which a scoped
+// exporter watches only a part. A report on them is never healthy.
+func (r *reporter) outsideScope() {
+	watches, scoped := r.view.Scope.Get()
+	if !scoped {
+		return
+	}
+	add := func(subject, fact, others string) {
+		r.report.Untold = append(r.report.Untold, Untold{
+			Kind: "filtered", Subject: subject, Count: 1, Sentence: fact + "; run the command without --exporter" + others,
+		})
+	}
+	for i := range r.view.Groups {
+		if g := &r.view.Groups[i]; slices.Contains(r.Groups, g.Name) && partlyWatched(g, watches) {
+			add("group "+g.Name, "this exporter watches only a part of group "+name(g.Name), otherSidecars(g))
+		}
+	}
+	for _, topic := range r.Topics {
+		if watched, of := watchedPartitions(watches, topic); watched < of {
+			add("topic "+topic, fmt.Sprintf("this exporter watches only %d of the %d partitions of topic %s", watched, of, name(topic)), "")
+		}
+	}
+	for _, id := range r.TransactionalIDs {
+		if len(r.Topics) == 0 && (r.ScopeIDs == nil || !r.ScopeIDs.MatchString(id)) {
+			add("transactional ID "+id, fmt.Sprintf("transactional ID %s may write to partitions that this exporter does not watch", name(id)), "")
+		}
+	}
+}
+
+// partlyWatched reports whether a group may have partitions outside the scope.
+func partlyWatched(g *lag.GroupView, watches []lag.Watch) bool {
+	if len(g.MemberList) > 0 {
+		return slices.ContainsFunc(g.MemberList, func(m lag.Member) bool { return m.OutOfScope })
+	}
+	// The scope may keep the partitions of a member that has left.
+	return slices.ContainsFunc(watches, func(w lag.Watch) bool {
+		return w.Reason == lag.WatchMember && len(w.Partitions) < w.Of &&
+			slices.ContainsFunc(g.Topics, func(t lag.GroupTopicView) bool { return t.Topic == w.Topic })
+	})
+}
+
+// otherSidecars continues a sentence with the members whose sidecars watch the rest of a group.
+func otherSidecars(g *lag.GroupView) string {
+	var members []string
+	for _, m := range g.MemberList {
+		member := name(cmp.Or(m.InstanceID, strings.TrimPrefix(m.Host, "/")))
+		if m.OutOfScope && !slices.Contains(members, member) {
+			members = append(members, member)
+		}
+	}
+	switch {
+	case len(members) == 0:
+		return ""
+	case len(members) == 1:
+		return ", or ask the sidecar of " + members[0]
+	case len(members) > membersNamed:
+		members = append(members[:membersNamed], "and the others")
+	}
+	return ", or ask the sidecars of " + strings.Join(members, ", ")
+}
+
+// watchedPartitions counts the watched partitions of a topic, and all of them. Both are 0 if
+// no watch names it.
+func watchedPartitions(watches []lag.Watch, topic string) (watched, of int) {
+	numbers := make(map[int32]bool)
+	for _, w := range watches {
+		if w.Topic != topic {
+			continue
+		}
+		of = w.Of
+		for _, n := range w.Partitions {
+			numbers[n] = true
+		}
+	}
+	return len(numbers), of
+}
