@@ -243,3 +243,22 @@ func TestProblemsNameTheJAASFile(t *testing.T) {
 		}
 	}
 }
+
+// An error about an untrusted CA must name the place in which the user set the trusted ones.
+func TestCASettingNamesItsSource(t *testing.T) {
+	const file = "bootstrap.servers=kafka:9092\nsecurity.protocol=SSL\n"
+	for _, c := range []struct{ properties, flag, want string }{
+		{"ssl.truststore.location=ca.p12", "", "ssl.truststore.location in "},
+		{"ssl.ca.location=ca.pem", "", "ssl.ca.location in "},
+		{"ssl.truststore.location=ca.p12", "--kafka.tls.ca-file=other.pem", ""},
+		{"", "", ""},
+	} {
+		loaded, err := Load(clientSources(t, file+c.properties, strings.Fields(c.flag)...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := loaded.config.Kafka.TLS.CASetting; strings.TrimSuffix(got, loaded.config.Kafka.CommandConfig) != c.want {
+			t.Errorf("%s %s: got %q, want %q and the file", c.properties, c.flag, got, c.want)
+		}
+	}
+}

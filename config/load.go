@@ -168,6 +168,7 @@ func (l *Loaded) apply(ctx context.Context, assignments []assignment, offline bo
 			problems = append(problems, *problem)
 		}
 	}
+	l.nameCASetting()
 	return append(problems, l.applyScopeDefaults(fallbacks)...)
 }
 

@@ -17,6 +17,9 @@ type TLS struct {
 	Enabled bool
 	// CAFile is a file or directory of trusted CAs; empty for the system's.
 	CAFile string
+	// CASetting names the source of the trusted CAs as the user wrote it, unless that is
+	// kafka.tls.ca_file.
+	CASetting string
 	// CertFile and KeyFile are the client certificate and its key.
 	CertFile, KeyFile string
 	// ServerName is the name expected in broker certificates; empty for the host.
@@ -152,4 +155,17 @@ func explainStore(err error, passwordSetting string) string {
 		return fmt.Sprintf("%v (%s)", err, passwordSetting)
 	}
 	return err.Error()
+}
+
+// nameCASetting lets errors name the setting or client property to correct.
+func (l *Loaded) nameCASetting() {
+	k := &l.config.Kafka
+	if k.TLS.CAPEM != (Secret{}) {
+		k.TLS.CASetting = "kafka.tls.ca_pem"
+	}
+	for _, key := range []string{"kafka.tls.ca_file", "kafka.tls.ca_pem"} {
+		if origin, set := l.origins[key]; set && origin.Source == k.CommandConfig {
+			k.TLS.CASetting = origin.Key + " in " + origin.Source
+		}
+	}
 }

@@ -47,6 +47,8 @@ type TLS struct {
 	// CAFile is a file or directory of CA certificates. Default: the system trust
 	// store.
 	CAFile string
+	// CASetting is what errors call the source of the CA certificates. Default: kafka.tls.ca_file.
+	CASetting string
 	// CertFile and KeyFile hold the client certificate chain and its key. For a
 	// keystore, both name the same file.
 	CertFile, KeyFile string

@@ -59,7 +59,7 @@ func (c *tlsClient) handshake(ctx context.Context, conn net.Conn, address, host 
 	if explained := c.clientCertificateError(err, address); explained != nil {
 		return nil, explained
 	}
-	return nil, handshakeError(err, address, "kafka.tls.ca_file", true)
+	return nil, handshakeError(err, address, cmp.Or(c.settings.CASetting, "kafka.tls.ca_file"), true)
 }
 
 // config separates SNI from the name that is verified, which crypto/tls couples.

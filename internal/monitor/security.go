@@ -35,7 +35,7 @@ func tlsSettings(t config.TLS) *security.TLS {
 	}
 	settings := &security.TLS{
 		CAFile: t.CAFile, CertFile: cmp.Or(t.KeystoreFile, t.CertFile), KeyFile: cmp.Or(t.KeystoreFile, t.KeyFile),
-		CAPEM: t.CAPEM, CertPEM: t.CertPEM, KeyPEM: t.KeyPEM,
+		CASetting: t.CASetting, CAPEM: t.CAPEM, CertPEM: t.CertPEM, KeyPEM: t.KeyPEM,
 		CAPassword: t.CAPassword, KeystorePassword: t.KeystorePassword, KeyPassword: t.KeyPassword,
 		ServerName: t.ServerName, Insecure: t.InsecureSkipVerify, SkipHostname: t.SkipHostnameVerification, CipherSuites: t.CipherSuites,
 	}

@@ -5,8 +5,11 @@ package tunnel
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"strings"
+	"sync/atomic"
+	"syscall"
 
 	"golang.org/x/net/proxy"
 
@@ -89,10 +92,46 @@ func (r Route) Dial(ctx context.Context, network, address string) (net.Conn, err
 		dial, via = r.dialProxy, append(via, "through the proxy "+r.Proxy+" (kafka.socks5_proxy)")
 	}
 	conn, err := dial(ctx, network, target)
-	if err != nil && via != nil {
+	switch {
+	case via == nil:
+		return conn, err
+	case err != nil:
 		return nil, &Error{strings.Join(via, ", "), err}
 	}
-	return conn, err
+	return &tunneled{Conn: conn, via: strings.Join(via, ", ")}, nil
+}
+
+// errNoResponse hides the end of the connection, which callers would blame on TLS alone.
+var errNoResponse = errors.New("the connection closed before the broker's first byte, so the tunnel probably cannot reach it; " +
+	"check the address and the tunnel's log, and then whether kafka.tls.enabled suits the listener")
+
+// A tunneled connection may lead nowhere. ssh and kubectl port-forward accept it before they
+// connect to the broker, and report a failure only by closing it.
+type tunneled struct {
+	net.Conn
+	via       string
+	responded atomic.Bool
+}
+
+func (c *tunneled) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if n > 0 {
+		c.responded.Store(true)
+	}
+	return n, c.explain(err)
+}
+
+func (c *tunneled) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	return n, c.explain(err)
+}
+
+func (c *tunneled) explain(err error) error {
+	closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	if closed && !c.responded.Load() {
+		return &Error{c.via, errNoResponse}
+	}
+	return err
 }
 
 func (r Route) dialProxy(ctx context.Context, network, address string) (net.Conn, error) {

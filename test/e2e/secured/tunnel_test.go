@@ -132,6 +132,24 @@ func TestProxy(t *testing.T) {
 	requireNoLeak(t, output, w.secrets["plain"], w.secrets["wrong"])
 }
 
+// ssh -D and kubectl port-forward accept a connection, and close it if the broker is unreachable.
+func TestTunnelThatLeadsNowhere(t *testing.T) {
+	t.Parallel() // the commands retry before they give up
+	const broker, nowhere = "kafka.invalid:9092", "127.0.0.1:1"
+	for setting, flag := range map[string]string{
+		"kafka.socks5_proxy": "--kafka.socks5-proxy=" + socksProxy(t, map[string]string{broker: nowhere}, ""),
+		"kafka.address_map":  "--kafka.address-map=" + broker + "=" + portForward(t, nowhere),
+	} {
+		for _, tls := range []string{"--kafka.tls.enabled", "--no-kafka.tls.enabled"} {
+			output := expect(t, nil, []string{"diagnose", "--wait=0s", "--bootstrap-server", broker, flag, tls}, 2,
+				"("+setting+"): the connection closed before the broker's first byte, so the tunnel probably cannot reach it")
+			if strings.Contains(output, "TLS") {
+				t.Errorf("%s, %s: the report blames TLS\n%s", setting, tls, output)
+			}
+		}
+	}
+}
+
 func TestUnreachableAdvertisedAddress(t *testing.T) {
 	t.Parallel() // the commands retry before they give up
 	w := onSimulator(t)
