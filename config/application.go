@@ -15,6 +15,9 @@ const OtherApplication = "other"
 // withUUID matches a name, a random UUID and any counters after it.
 const withUUID = `(.+?)[-._:]?(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})[-._:\d]*`
 
+// generated is a character of the suffixes that Kubernetes generates, which have no vowels.
+const generated = `[bcdf-hj-np-tv-z2456789]`
+
 // builtinPatterns match the transactional IDs that common clients generate.
 var builtinPatterns = map[string][]string{
 	// <application.id>-<random UUID>-<thread>, and with a producer for each task
@@ -28,9 +31,14 @@ var builtinPatterns = map[string][]string{
 	"connect": {`(connect-cluster-.+)`, `(.+)-\d+`},
 	// <prefix><number>, <prefix><group>.<topic>.<partition>.
 	"spring": {withUUID, `(.*[^-._\d])[-._]?\d+`},
-	// Pod names: <name>-<hash>-<random> in a Deployment, <name>-<index> in a StatefulSet.
+	// Pod names: <name>-<hash>-<random> in a Deployment, <name>-<index> in a StatefulSet,
+	// <name>-<random> in a DaemonSet or Job, with a Job's time or index before the random part.
 	// A number may follow.
-	"kubernetes": {`(.+)-[bcdf-hj-np-tv-z2456789]{6,10}-[bcdf-hj-np-tv-z2456789]{5}(?:[-._]\d+)?`, `(.+)-\d+(?:[-._]\d+)?`},
+	"kubernetes": {
+		`(.+)-` + generated + `{6,10}-` + generated + `{5}(?:[-._]\d+)?`,
+		`(.+?)(?:-\d+)?-` + generated + `{5}(?:[-._]\d+)?`,
+		`(.+)-\d+(?:[-._]\d+)?`,
+	},
 	// An ID without digits is the application name.
 	"plain": {`(\D+)`},
 }

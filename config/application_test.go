@@ -12,6 +12,10 @@ func TestApplications(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ reason, id, want string }{
+		{"a Job's pod", "export2-bcj7c", "export2"},
+		{"a Job's pod with a suffix of letters", "export-bcjxc", "export"},
+		{"a CronJob's pod", "nightly-29971440-x7k2p", "nightly"},
+		{"an indexed Job's pod, with a number", "import-3-x7k2p-0", "import"},
 		{"a Streams application, at each start another id", "fraud-check-9b2c7b36-9f0e-4b2f-8c61-6f1d1b0a9f7e-3", "fraud-check"},
 		{"Streams with a producer for each task", "fraud-check-2_17", "fraud-check"},
 		{"Flink's sink: subtask and checkpoint", "orders-sink-3-1842", "orders-sink"},

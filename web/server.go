@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"strings"
 	"time"
 
 	toolkit "github.com/prometheus/exporter-toolkit/web"
@@ -39,6 +40,7 @@ const stopTimeout = 5 * time.Second
 // earlier. configFile is a web configuration file of Prometheus' exporter toolkit, or
 // empty for plain HTTP.
 func Serve(ctx context.Context, listeners []net.Listener, handler http.Handler, configFile string, logger *slog.Logger) error {
+	toolkitLogger := slog.New(ofHTTP{logger.Handler()})
 	// Each listener needs its own server, because the toolkit modifies it.
 	servers := make([]*http.Server, len(listeners))
 	failed := make(chan error, len(listeners))
@@ -51,7 +53,7 @@ func Serve(ctx context.Context, listeners []net.Listener, handler http.Handler, 
 			ErrorLog:          slog.NewLogLogger(logger.Handler(), slog.LevelWarn),
 		}
 		go func() {
-			err := toolkit.Serve(l, servers[i], &toolkit.FlagConfig{WebConfigFile: &configFile}, logger)
+			err := toolkit.Serve(l, servers[i], &toolkit.FlagConfig{WebConfigFile: &configFile}, toolkitLogger)
 			if errors.Is(err, http.ErrServerClosed) {
 				err = nil
 			}
@@ -77,4 +79,14 @@ func Serve(ctx context.Context, listeners []net.Listener, handler http.Handler, 
 		err = errors.Join(err, <-failed)
 	}
 	return err
+}
+
+// ofHTTP rewords the toolkit's "TLS is disabled.", which readers take to be about Kafka.
+type ofHTTP struct{ slog.Handler }
+
+func (h ofHTTP) Handle(ctx context.Context, r slog.Record) error {
+	if state, ok := strings.CutPrefix(r.Message, "TLS is "); ok {
+		r.Message = "HTTPS is " + strings.TrimSuffix(state, ".") + " on the exporter's own port"
+	}
+	return h.Handler.Handle(ctx, r)
 }

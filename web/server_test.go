@@ -196,3 +196,11 @@ func writeCertificate(t *testing.T, dir string) *x509.CertPool {
 	pool.AppendCertsFromPEM(write("cert.pem", "CERTIFICATE", certificate))
 	return pool
 }
+
+func TestLogSaysWhichPortHasNoTLS(t *testing.T) {
+	var log strings.Builder
+	slog.New(ofHTTP{slog.NewTextHandler(&log, nil)}).Info("TLS is disabled.", "http2", false)
+	if !strings.Contains(log.String(), `msg="HTTPS is disabled on the exporter's own port" http2=false`) {
+		t.Error(log.String())
+	}
+}

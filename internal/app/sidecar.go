@@ -8,6 +8,8 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -29,6 +31,18 @@ type Sidecar struct {
 	Prepare func() (serve func() error, err error)
 }
 
+// missingSettings explains a sidecar without any setting. Its ConfigMap is optional, so Kubernetes
+// does not report a wrong reference.
+const missingSettings = "no LSO_EXPORTER_ variable reached this container; check that the ConfigMap in its envFrom exists " +
+	"in the pod's namespace, and with kustomize that the kustomization sets namespace"
+
+// isSetting reports whether an environment entry configures the exporter. Kubernetes adds the
+// excluded ones for a Service named lso-exporter.
+func isSetting(entry string) bool {
+	name, own := strings.CutPrefix(entry, "LSO_EXPORTER_")
+	return own && !strings.HasPrefix(name, "PORT") && !strings.HasPrefix(name, "SERVICE_")
+}
+
 // Run returns when the process receives a termination signal.
 func (s Sidecar) Run() {
 	var waiting *standby
@@ -45,7 +59,11 @@ func (s Sidecar) Run() {
 		c := config.Salvage(s.Process.Stop, config.Sources{File: s.Flags.File, Environment: s.Process.Environment, Flags: s.Flags})
 		logger := newLogOutput(s.Process.Stderr, c.Log).logger()
 		if reason := inOneLine(err); reason != logged {
-			logger.Error().Str("reason", reason).Msg("configuration rejected; the sidecar monitors nothing until it is fixed")
+			event := logger.Error().Str("reason", reason)
+			if s.Flags.File == "" && !slices.ContainsFunc(s.Process.Environment, isSetting) {
+				event = event.Str("hint", missingSettings)
+			}
+			event.Msg("configuration rejected; the sidecar monitors nothing until it is fixed")
 			logged = reason
 		}
 		if waiting == nil {

@@ -39,6 +39,17 @@ func TestSidecarSurvivesAnInvalidCommandLine(t *testing.T) {
 	}
 }
 
+// kustomize leaves a reference to a ConfigMap of another namespace unresolved.
+func TestSidecarWithoutSettingsNamesItsConfigMap(t *testing.T) {
+	const hint = "check that the ConfigMap in its envFrom exists"
+	for variable, want := range map[string]bool{"LSO_EXPORTER_SERVICE_HOST=10.0.0.1": true, "LSO_EXPORTER_GROUPS_INCLUDE=billing": false} {
+		s := serve(t, []string{variable}, "--sidecar")
+		if log := s.log.String(); !strings.Contains(log, rejected) || strings.Contains(log, hint) != want {
+			t.Errorf("%s:\n%s", variable, log)
+		}
+	}
+}
+
 func TestSidecarWaitsForItsPort(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
