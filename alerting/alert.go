@@ -14,7 +14,8 @@
 //   - Series from an exporter with stale data raise no alert.
 //   - Two exporters of one cluster raise one alert.
 //   - An alert's labels do not change while it fires. Values that can are annotations.
-//   - Nothing resolves while no exporter reads the cluster.
+//   - Nothing resolves while no exporter reads the cluster, or while the last one that
+//     reported it is blind.
 //   - Every match names its labels, so they work on rulers that add labels or lack staleness
 //     markers. ALERTS and a rule's own output only continue what has begun.
 package alerting

@@ -78,7 +78,7 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 	}
 	known := map[string][]string{
 		"condition": names,
-		"reason":    textsOf(lag.Reasons()),
+		"reason":    append(textsOf(lag.Reasons()), textsOf([]lag.WatchReason{lag.WatchTopic, lag.WatchTransactionalID})...),
 		"kind":      textsOf([]lag.MissKind{lag.MissUnauthorized, lag.MissAuthentication, lag.MissTLS}),
 		"error":     textsOf([]lag.MissKind{lag.MissAuthentication, lag.MissTLS}),
 	}
@@ -93,7 +93,7 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 				}
 				for _, matcher := range matched.FindAllStringSubmatch(m[2], -1) {
 					label, operator := matcher[1], matcher[2]
-					ofTarget := label == "job" || label == "instance" || label == "cluster" && metric.Cluster
+					ofTarget := label == "job" || label == "instance" || label == "namespace" || label == "cluster" && metric.Cluster
 					if !ofTarget && !slices.Contains(metric.Labels, label) {
 						t.Errorf("%s asks for %s by %s, which it has not", a.Name, m[1], label)
 					}
@@ -147,11 +147,11 @@ func TestRulesOfOneCluster(t *testing.T) {
 			t.Errorf("a group of rules is named %s, as for another cluster", g.Name)
 		}
 		for _, a := range g.Alerts {
-			if a.Name == "LSOExporterConfigRejected" {
-				continue // such a sidecar has no cluster
+			if slices.Contains([]string{"LSOExporterConfigRejected", "LSOExporterTargetDown", "LSOExporterClusterConflict"}, a.Name) {
+				continue // their exporters may have no cluster, or the wrong one
 			}
 			for _, m := range selector.FindAllStringSubmatch(a.conditions(), -1) {
-				if ofProcess[m[1]] && strings.Contains(a.Expr, "\nand on(job,instance) last_over_time("+m[1]) {
+				if ofProcess[m[1]] && strings.Contains(a.Expr, " and on(job,instance) last_over_time("+m[1]) {
 					continue
 				}
 				if !strings.Contains(m[2], `cluster="blue"`) {
@@ -175,7 +175,7 @@ func TestRulesSuitEveryRuler(t *testing.T) {
 			t.Errorf("%s has %d rules, more than Mimir accepts", g.Name, len(rules))
 		}
 		for _, r := range rules {
-			for _, selector := range regexp.MustCompile(`ALERTS(\{[^,]*)?`).FindAllString(r.Expr, -1) {
+			for _, selector := range regexp.MustCompile(`ALERTS(\{[^,}]*)?`).FindAllString(r.Expr, -1) {
 				if selector != "ALERTS{alertname="+quote(r.Name) {
 					t.Errorf("%s reads another alert, which would make it depend on the order of rules: %s", r.Name, selector)
 				}
@@ -191,7 +191,7 @@ func TestRulesSuitEveryRuler(t *testing.T) {
 	var visit func(path []string)
 	visit = func(path []string) {
 		for _, next := range reads[path[len(path)-1]] {
-			if next == groupStart && path[len(path)-1] == groupStart {
+			if next == path[len(path)-1] && (next == groupStart || next == witness) {
 				continue // it only carries its own value across a restart
 			}
 			if _, recorded := reads[next]; !recorded || slices.Contains(path, next) {

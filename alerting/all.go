@@ -19,7 +19,7 @@ func All(cluster string, thresholds config.Alerts) []Group {
 	waits, deadlines := s.groupAlerts()
 	groups := slices.Concat([]Group{{
 		// The shared records are here, because a deadline page cannot wait for another group.
-		Name: "partitions", Title: "Blocking transactions", Records: append([]Record{s.staleRecord(), s.blindRecord()}, s.transactionRecords()...),
+		Name: "partitions", Title: "Blocking transactions", Records: slices.Concat([]Record{s.staleRecord(), s.namespaceRecord()}, s.blindRecords(), s.transactionRecords()),
 		Alerts: s.transactionAlerts(func(k *condition.Kind) bool { return k.OfTransaction }),
 	},
 		{Name: "applications", Title: "Transactional applications (with the txnlog collector)", Alerts: at(condition.Application)},
@@ -28,10 +28,11 @@ func All(cluster string, thresholds config.Alerts) []Group {
 			Name: "groups", Title: "Consumer groups", Interval: intervalFor(s.GroupStopped, 10),
 			Records: append(s.groupRecords(), s.explainedRecord()), Alerts: append(waits, at(condition.GroupPartition)...),
 		},
-		{Name: "deadlines", Title: "Deadlines, losses and trends of consumer groups", Interval: intervalFor(s.GroupStopped, 10), Alerts: deadlines},
+		{Name: "deadlines", Title: "Warnings on deadlines and trends of consumer groups", Interval: intervalFor(s.GroupStopped, 10), Alerts: deadlines},
 	}, s.lagGroups())
 	for _, g := range groups {
 		for i := range g.Alerts {
+			s.locateSubject(&g.Alerts[i])
 			s.holdWhileBlind(&g.Alerts[i])
 		}
 	}

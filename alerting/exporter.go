@@ -8,7 +8,11 @@ import (
 // scrapeGap is how long an alert about an exporter outlasts failed scrapes.
 const scrapeGap = 150 * time.Second
 
+// absentAfter is how long rules may exist without any exporter. It leaves time to install one.
+const absentAfter = time.Hour
+
 const (
+	clusterInfo      = "lso_exporter_cluster_info"
 	partitionsRead   = "lso_exporter_partitions_read"
 	selectionEmpty   = "lso_exporter_selection_empty"
 	errorsTotal      = "lso_exporter_errors_total"
@@ -19,11 +23,16 @@ const (
 var ofProcess scope
 
 func (s scope) exporterAlerts() []Alert {
-	return []Alert{
-		s.exporterDown(), s.exporterTargetDown(), s.exporterBlind(), s.exporterSelectsNothing(), s.exporterShardMissing(),
+	alerts := []Alert{
+		s.exporterDown(), s.exporterAbsent(), s.exporterTargetDown(), s.exporterBlind(), s.exporterTargetBlind(),
+		s.exporterSelectsNothing(), s.exporterShardMissing(), s.exporterClusterConflict(),
 		s.exporterStale(), s.exporterIncomplete(), s.exporterAuthenticationFailed(), s.exporterUnauthorized(),
 		s.exporterReloadFailed(), s.exporterConfigRejected(), s.exporterOutdated(),
 	}
+	for i := range alerts {
+		s.locateExporter(&alerts[i])
+	}
+	return alerts
 }
 
 func (s scope) ofExporter() string { return "{{$labels.instance}}" + s.ofCluster() }
@@ -48,34 +57,100 @@ func (s scope) recent(metric, matcher, label, otherwise string) string {
 	return s.query("topk(10, sum by("+label+") (increase("+metric+"{"+matcher+"%s}[10m])) > 0)", ofTarget, list(label, "{{$s.Labels."+label+"}}"), otherwise)
 }
 
+// unknownTargets selects the targets of exporters that have not responded within a day. Nothing
+// says which cluster they are for.
+func unknownTargets(selected string) string {
+	return selected + " unless on(job,instance) " + pastTarget
+}
+
 func (s scope) exporterDown() Alert {
-	gone := fmt.Sprintf("absent(%s)", s.series(alive))
-	if s.cluster == "" {
-		// The alert for no exporter at all is redundant if recorded series name the
-		// clusters.
-		gone = s.most("", s.series(pastTarget)) + s.on("unless", "", alive) + "\nor on() " + gone
-	}
+	// A sidecar ends with its pod. It is missed only while its workload has a pod.
+	expected := s.series(pastTarget, "job!~"+sidecarJob) + "\nor " + s.series(pastTarget) + " and on(job) up"
 	return Alert{
-		Name: "LSOExporterDown", Severity: Critical, Subject: s.subject(""),
-		Expr: gone, For: s.ExporterDown,
+		Name: "LSOExporterDown", Severity: Critical, Subject: s.subject(""), For: s.ExporterDown,
+		Expr: s.most("", expected) + s.on("unless", "", s.series(alive)) +
+			fmt.Sprintf("\nor on() absent(%s) and on() (%s)", s.series(alive), unknownTargets("up{"+ownJobs+"} == 0")),
 		Summary:     "No exporter monitors " + s.toCluster(),
 		Description: "None can be scraped, so no other alert can fire for it.",
 		NextStep:    "Check the target's error in Prometheus, then the exporter's process and log.",
 		Runbook:     "exporter-down",
-		Meaning:     "No exporter of a cluster can be scraped. Without the `cluster` setting, this covers every cluster seen in the last day.",
+		Meaning:     "No exporter of a cluster can be scraped, although one is a target or a standalone one ran within a day.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }
 
+func (s scope) exporterAbsent() Alert {
+	return Alert{
+		Name: "LSOExporterAbsent", Severity: Warning, Subject: s.subject(""), For: absentAfter,
+		Expr:        fmt.Sprintf("absent(%s) unless on() (%s)", s.series(pastTarget), unknownTargets("up{"+ownJobs+"} == 0")),
+		Summary:     "Prometheus has found no exporter of " + s.toCluster(),
+		Description: "The rules are loaded, but no other alert can fire.",
+		NextStep:    "Install an exporter, or check the scrape configuration.",
+		Runbook:     "exporter-down",
+		Meaning:     "The rules have been loaded for " + duration(absentAfter) + ", and no exporter was scraped within a day.",
+	}
+}
+
+// failing continues a query of targets by keeping those without a success in alerts.exporter_down.
+// It takes the place of "for", which would start again with each new pod of a failing job.
+// present selects a series of every target, and recent those of the jobs that may count as a whole.
+func (s scope) failing(present, recent string, succeeded func(window time.Duration) string) string {
+	window := max(s.ExporterDown, shortestWindow)
+	job := fmt.Sprintf("last_over_time(%s[%s] offset %[2]s) unless on(job) %s", recent, duration(window), succeeded(2*window))
+	return "\nunless on(job,instance) " + succeeded(window) + "\n" + comment("It is old enough, or its whole job has been failing.",
+		"and on(job,instance) "+block(fmt.Sprintf("%s offset %s\nor %s and on(job) %s", present, duration(window), recent, block(job))))
+}
+
 func (s scope) exporterTargetDown() Alert {
+	// Another program on the exporter's port can respond too.
+	own := "up{" + ownJobs + "}"
+	silent := fmt.Sprintf("%s unless on(job,instance) (%s or %s)", own, alive, reloadSuccessful)
+	responded := func(window time.Duration) string {
+		return block(ofProcess.last(alive, window) + "\nor " + ofProcess.last(reloadSuccessful, window))
+	}
+	targets := s.most(ofTarget, s.series(pastTarget)+" and on(job,instance) (up == 0 or "+silent+")") +
+		"\nor max by(job,instance) (" + unknownTargets(silent) + ")"
 	return Alert{
 		Name: "LSOExporterTargetDown", Severity: Warning, Subject: s.subject(ofTarget),
-		Expr: s.most(ofTarget, s.series(pastTarget)) + "\nand on(job,instance) up == 0", For: s.ExporterDown,
+		Expr:        block(targets) + s.failing("up", own, responded),
 		Summary:     "Exporter " + s.ofExporter() + " cannot be scraped",
 		Description: "Its metrics are missing, unless another exporter has them.",
-		NextStep:    "Check the target's error in Prometheus, then the exporter's process and log.",
+		NextStep:    "Check the target's error in Prometheus, then network policies and the exporter's log.",
 		Runbook:     "exporter-down",
-		Meaning:     "Prometheus cannot scrape an exporter that it has scraped within a day.",
+		Meaning:     "Prometheus cannot scrape an exporter that it has scraped within a day, or whose job's name ends in `lso-exporter`.",
+		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
+	}
+}
+
+func (s scope) exporterTargetBlind() Alert {
+	others := s.most("", s.series(sighted)) + s.on("and", "", s.series(sighted)+" offset "+duration(blindAfter))
+	return Alert{
+		Name: "LSOExporterTargetBlind", Severity: Warning, Subject: s.subject(ofTarget),
+		Expr: s.fresh(s.latest(partitionsRead)+" == 0 and on(job,instance) up") + s.failing(s.series(alive), s.series(alive), s.readWithin) +
+			"\n" + comment("Otherwise LSOExporterBlind fires.", "and on("+s.by("")+") "+block(others)),
+		Summary:     "Exporter " + s.ofExporter() + " reads no offsets",
+		Description: "It cannot reach the brokers, although other exporters do. What only it watches cannot alert.",
+		NextStep:    "Check network policies and its credentials. Its log names the cause.",
+		Runbook:     "exporter-incomplete",
+		Meaning:     "The sweeps of one exporter fail and read no partition, while others read the cluster.",
+		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
+	}
+}
+
+// exporterClusterConflict checks the label on which all deduplication depends.
+func (s scope) exporterClusterConflict() Alert {
+	pairs := func(selected string) string { return s.most("cluster_id", selected) }
+	label := "$labels." + s.ClusterLabel
+	return Alert{
+		Name: "LSOExporterClusterConflict", Severity: Warning, Subject: s.subject("cluster_id"), For: s.ExporterDown,
+		Expr: fmt.Sprintf("count by(cluster_id) (%s) > 1 and on(cluster_id) %s\nor count by(%s) (%s) > 1",
+			pairs(clusterInfo), s.series(clusterInfo), s.by(""), pairs(s.series(clusterInfo))),
+		Summary: "{{with $labels.cluster_id}}The Kafka cluster {{.}} has several names" +
+			"{{else}}Several Kafka clusters have {{with " + label + "}}the name {{.}}{{else}}no name{{end}}{{end}}",
+		Description: "{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one's alert can hide another's.{{end}}",
+		NextStep:    "Query " + clusterInfo + ". Give all exporters of one Kafka cluster the same cluster setting, and no other exporter.",
+		Runbook:     "exporter-cluster-conflict",
+		Meaning:     "Exporters of one Kafka cluster differ in `cluster`, or exporters of different ones do not.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }

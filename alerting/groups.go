@@ -109,8 +109,9 @@ func (s scope) groupRecords() []Record {
 	}}
 }
 
-// groupAlerts returns the alerts on the waits of groups, and those on their deadlines and losses.
-// The latter read no recorded wait, because the exporter has decided when they are due.
+// groupAlerts returns the pages on groups and the alerts that read a recorded wait, and then the
+// warnings on deadlines and trends. A page stays in the rule group of earlier releases, because a
+// reload would otherwise lose its state.
 func (s scope) groupAlerts() (waits, deadlines []Alert) {
 	for _, k := range condition.Kinds() {
 		if k.Level != condition.GroupTopic || k.OfTransaction || slices.Contains([]*condition.Kind{condition.NotRecovered, condition.LagOffsets, condition.LagSeconds}, k) {
@@ -118,7 +119,7 @@ func (s scope) groupAlerts() (waits, deadlines []Alert) {
 		}
 		a := s.alertOf(k)
 		a.Expr = s.groupExpr(&a, k)
-		if slices.Contains(ofWait, k) {
+		if k.Critical || slices.Contains(ofWait, k) {
 			waits = append(waits, a)
 		} else {
 			deadlines = append(deadlines, a)
@@ -137,7 +138,8 @@ func (s scope) groupExpr(a *Alert, k *condition.Kind) string {
 		continues := s.series(stopOverdue) + " and on(" + s.by(ofGroupTopic) + ") " + s.firing(a)
 		return s.most(ofGroupTopic, s.series(groupAge, among(ofStop...))) + s.on("and", ofGroupTopic, block(s.series(stopOverdue)+" > 0\nor "+continues))
 	case condition.Lost:
-		return s.most(ofGroupTopic, s.series(groupLate, named(k))) + s.exceeds(k) + s.unlessDormant(hasRun)
+		late := s.most(ofGroupTopic, s.series(groupLate, named(k)))
+		return block(late+s.exceeds(k)+"\nor "+late+" and on("+s.by(ofGroupTopic)+") "+s.firing(a)) + s.unlessDormant(hasRun)
 	case condition.Ahead:
 		return s.most(ofGroupTopic, s.series(groupLate, named(k))) + s.exceeds(k)
 	case condition.RetentionNear, condition.RetentionImminent:

@@ -106,7 +106,7 @@ func markers(n int, readable course) []row {
 	return rows
 }
 
-var stories = slices.Concat(basicStories, gapStories, applicationStories, forecastStories, settingStories)
+var stories = slices.Concat(basicStories, gapStories, applicationStories, forecastStories, settingStories, sidecarStories)
 
 var basicStories = []story{
 	{
@@ -197,7 +197,7 @@ var basicStories = []story{
 			c := clusterOf(blue, []partition{pinned(28, nil)})
 			return []*exporter{
 				{of: c, instance: "a:10308", up: between(0, 15)},
-				{of: c, instance: "b:10308", up: from(16)},
+				{of: c, instance: "b:10308", up: from(16), removed: true},
 			}
 		}(),
 		firing: []firing{
@@ -704,15 +704,15 @@ var basicStories = []story{
 		}(),
 	},
 	{
-		name: "there was never an exporter", minutes: 20,
+		name: "there was never an exporter", minutes: 62,
 		exporters: nil,
-		firing:    []firing{{"LSOExporterDown", map[string]string{}, 5, 20}},
+		firing:    []firing{{"LSOExporterAbsent", map[string]string{}, 60, 62}},
 	},
 	{
-		name: "there was never an exporter of the one cluster", minutes: 20,
+		name: "there was never an exporter of the one cluster", minutes: 62,
 		settings:  []string{"CLUSTER=blue"},
 		exporters: []*exporter{{of: clusterOf(green, nil), instance: "g:10308"}},
-		firing:    []firing{{"LSOExporterDown", of(), 5, 20}},
+		firing:    []firing{{"LSOExporterAbsent", of(), 60, 62}},
 	},
 	{
 		name: "an exporter whose first sweep does not end", minutes: 10,
@@ -747,6 +747,7 @@ var basicStories = []story{
 			{of: clusterOf(blue, nil), instance: "a:10308", incomplete: from(2)},
 			{of: clusterOf(blue, []partition{busy(0)}), instance: "b:10308", incomplete: from(2)},
 		},
+		firing: []firing{{"LSOExporterTargetBlind", exporterA(), 7, 12}},
 	},
 	{
 		name: "an exporter that can read nothing, and is frozen", minutes: 20,
@@ -833,6 +834,7 @@ var basicStories = []story{
 		firing: []firing{
 			{"LSOExporterAuthenticationFailed", exporterA(), 7, 15},
 			{"LSOExporterAuthenticationFailed", of("job", "lso-exporter", "instance", "b:10308"), 9, 15},
+			{"LSOExporterTargetBlind", of("job", "lso-exporter", "instance", "b:10308"), 9, 15},
 		},
 	},
 	{

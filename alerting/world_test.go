@@ -121,11 +121,15 @@ type extra struct {
 type exporter struct {
 	of       *cluster
 	instance string
+	// workload is the NAMESPACE/NAME of a sidecar, whose instance is also its pod's name.
+	workload string
 	// up is when the exporter can be scraped (nil: always). frozen is when it
 	// repeats its last values (nil: never).
 	up, frozen present
 	// removed means that Prometheus has no such target while it is not up.
 	removed bool
+	// listed, unless nil, is when Prometheus has the target.
+	listed present
 	// starts are the minutes at which it restarts and loses its state.
 	starts []float64
 	// without lists the prefixes of metrics that it does not export.
@@ -180,7 +184,7 @@ func watch(exporters []*exporter, minutes int) *world {
 			if page == nil || e.frozen == nil || !e.frozen(m) {
 				page = e.page(m)
 			}
-			if up || !e.removed {
+			if up || !e.removed && (e.listed == nil || e.listed(m)) {
 				w.set(tick, "up{"+labels(e.target())+"}", boolean(up))
 			}
 			if !up {
@@ -228,6 +232,9 @@ func (e *exporter) forget() {
 
 // target returns the target labels that Prometheus adds.
 func (e *exporter) target() map[string]string {
+	if namespace, _, sidecar := strings.Cut(e.workload, "/"); sidecar {
+		return map[string]string{"job": e.workload + "-lso-exporter", "instance": e.instance, "namespace": namespace, "pod": e.instance}
+	}
 	return map[string]string{"job": "lso-exporter", "instance": e.instance}
 }
 
@@ -515,7 +522,7 @@ func (w *world) check(t *testing.T) {
 		}
 		var got []string
 		for _, m := range labelName.FindAllStringSubmatch(quoted.ReplaceAllString("{"+rest, ""), -1) {
-			if !slices.Contains([]string{"cluster", "job", "instance"}, m[1]) {
+			if !slices.Contains([]string{"cluster", "job", "instance", "namespace", "pod"}, m[1]) {
 				got = append(got, m[1])
 			}
 		}

@@ -42,10 +42,13 @@ inhibit_rules:
   - source_matchers: [alertname = "LSOExporterBlind"]
     target_matchers: [alertname = "LSOExporterIncomplete"]
     equal: [cluster]
+  - source_matchers: [alertname = "LSOExporterTargetBlind"]
+    target_matchers: [alertname = "LSOExporterIncomplete"]
+    equal: [cluster, job, instance]
 
   # These failures explain incomplete sweeps.
   - source_matchers: [alertname =~ "LSOExporterUnauthorized|LSOExporterAuthenticationFailed|LSOExporterStale"]
-    target_matchers: [alertname = "LSOExporterIncomplete"]
+    target_matchers: [alertname =~ "LSOExporterIncomplete|LSOExporterTargetBlind"]
     equal: [cluster, job, instance]
 
   # A page on the transaction is more specific than one on the stall.

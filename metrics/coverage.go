@@ -18,6 +18,15 @@ var coverageSources = []source{
 	}, func(v *lag.View, add emit) { add(float64(v.PartitionsRead())) }),
 
 	ofView(Metric{
+		Name: "lso_exporter_cluster_info", Type: Gauge, Section: 2,
+		Meaning: "Always 1. The ID of the cluster that the exporter reads. Unlike kafka_cluster_info, every sidecar and shard has it.",
+	}, func(v *lag.View, add emit) {
+		if c, known := v.Cluster.Get(); known && c.ID != "" {
+			add(1, c.ID)
+		}
+	}, "cluster_id"),
+
+	ofView(Metric{
 		Name: "lso_exporter_selection_empty", Type: Gauge, Section: 2,
 		Meaning: "Always 1. A section of the configuration (topics, groups or scope) selects nothing.",
 		Sparse:  "in that case",

@@ -7,6 +7,16 @@ groups:
           time() - max by(__cluster__,job,instance) (lso_exporter_last_sweep_timestamp_seconds) > __seconds/alerts.exporter_stale/100/0/0__
           unless time() - max by(__cluster__,job,instance) (lso_exporter_last_sweep_timestamp_seconds)
             <= 3 * max by(__cluster__,job,instance) (lso_exporter_sweep_interval_seconds)
+      - record: lso_exporter:namespace
+        expr: |
+          # The namespace of a sidecar that watches it. A producer's takes precedence.
+          topk by(__cluster__,group,topic,partition) (1, max by(__cluster__,group,topic,partition,namespace) (
+            label_replace(
+              2 * group by(__cluster__,group,topic,partition,job) (kafka_condition_seconds{job=~"(.+)/.+-lso-exporter"} and on(job) lso_exporter_scope_partitions{reason=~"topic|transactional_id"} > 0)
+              or group by(__cluster__,group,topic,partition,job) (kafka_condition_seconds{job=~"(.+)/.+-lso-exporter"})
+              or group by(__cluster__,group,topic,job) (kafka_group_unread_offsets{job=~"(.+)/.+-lso-exporter"}), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            )
+          ))
       - record: lso_exporter:blind
         expr: |
           # Clusters whose exporters are all down, stale or without a broker.
@@ -17,6 +27,39 @@ groups:
               or max_over_time(lso_exporter_last_sweep_success[1m30s]) > 0
             )
             unless on(__cluster__,job,instance) lso_exporter:stale
+          )
+      - record: lso_exporter:sighted
+        expr: |
+          max by(__cluster__,job,instance) (lso_exporter_partitions_read > 0 or lso_exporter_last_sweep_success > 0)
+          unless on(__cluster__,job,instance) lso_exporter:stale
+      - record: lso_exporter:witness
+        expr: |
+          # The last report of a condition. Its own value continues while its exporter is blind and no other reports it.
+          max by(__cluster__,condition,group,topic,partition,job,instance) (
+            time() * group by(__cluster__,condition,group,topic,partition,job,instance) (
+              kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|stopped|not_recovered|pending_commit|ahead|lost|lag_offsets|lag_seconds|partitions_unread|offsets_removed|skipped|retention_near|retention_imminent|falling_behind"}
+              unless on(__cluster__,job,instance) lso_exporter:stale
+              and on(__cluster__) count by(__cluster__) (lso_exporter:past_target) > 1
+            )
+            or on(__cluster__,condition,group,topic,partition) (
+              (
+                lso_exporter:witness > time() - 300
+                or lso_exporter:witness and on(job) (
+                  (up{job=~".*lso-exporter"} or lso_exporter_last_sweep_success or up == 0 and on(job,instance) lso_exporter:past_target)
+                  unless on(job,instance) lso_exporter:sighted
+                )
+              )
+              unless on(__cluster__,job,instance) lso_exporter:sighted
+            )
+          )
+      - record: lso_exporter:unobserved
+        expr: |
+          max by(__cluster__,condition,group,topic,partition) (
+            lso_exporter:witness < time() - 90
+            and on(job) (
+              (up{job=~".*lso-exporter"} or lso_exporter_last_sweep_success or up == 0 and on(job,instance) lso_exporter:past_target)
+              unless on(job,instance) lso_exporter:sighted
+            )
           )
       - record: lso_exporter:start
         expr: |
@@ -140,34 +183,44 @@ groups:
           ))
       - alert: KafkaLSOStalled
         expr: |
-          max by(__cluster__,topic,partition) (
-            max by(__cluster__,condition,group,topic,partition,broker,episode) (
-              (
-                # The age since an earlier exporter saw it begin, if that is more.
-                timestamp(kafka_condition_seconds{condition="stalled"})
-                  - on(__cluster__,condition,group,topic,partition,broker,episode) group_left() max by(__cluster__,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                  > kafka_condition_seconds{condition="stalled"}
-                or kafka_condition_seconds{condition="stalled"}
-              )
-              unless on(__cluster__,job,instance) lso_exporter:stale
-            ) > __seconds/alerts.stalled/100/0/0__
-            unless on(__cluster__,condition,group,topic,partition,broker,episode) (
-              # Learned cadence excuses it, unless the threshold is below its default.
-              max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="stalled", __allowance/alerts.stalled__}[5m]))
-              <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                kafka_condition_allowance_seconds
-                or on(__cluster__,allowance) lso_exporter:past_allowance
-                or on(__cluster__,allowance) lso_exporter:week_allowance
+          (
+            max by(__cluster__,topic,partition) (
+              max by(__cluster__,condition,group,topic,partition,broker,episode) (
+                (
+                  # The age since an earlier exporter saw it begin, if that is more.
+                  timestamp(kafka_condition_seconds{condition="stalled"})
+                    - on(__cluster__,condition,group,topic,partition,broker,episode) group_left() max by(__cluster__,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                    > kafka_condition_seconds{condition="stalled"}
+                  or kafka_condition_seconds{condition="stalled"}
+                )
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              ) > __seconds/alerts.stalled/100/0/0__
+              unless on(__cluster__,condition,group,topic,partition,broker,episode) (
+                # Learned cadence excuses it, unless the threshold is below its default.
+                max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="stalled", __allowance/alerts.stalled__}[5m]))
+                <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
+                  kafka_condition_allowance_seconds
+                  or on(__cluster__,allowance) lso_exporter:past_allowance
+                  or on(__cluster__,allowance) lso_exporter:week_allowance
+                )
               )
             )
+            * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
+              topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
+              or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="stalled", application!=""})
+              or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="stalled"}
+            )
           )
-          * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
-            topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
-            or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="stalled", application!=""})
-            or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="stalled"}
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaLSOStalled"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"stalled"})
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,topic,partition,application,namespace) (
+            ALERTS{alertname="KafkaLSOStalled", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaLSOStalled", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"stalled"}
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaLSOStalled", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/90/0/0__
         labels:
           severity: critical
@@ -177,33 +230,43 @@ groups:
           last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
           runbook_url: __runbooks__lso-stalled.md
-          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is stalled by an open transaction{{with $value}} ({{humanizeDuration .}}){{end}}'
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is stalled by an open transaction{{with $value}} ({{humanizeDuration .}}){{end}}{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"stalled"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
           transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
       - alert: KafkaTransactionNearTimeout
         expr: |
-          max by(__cluster__,topic,partition) (
-            max by(__cluster__,condition,group,topic,partition,broker,episode) (
-              kafka_condition_seconds{condition="near_timeout"}
-              unless on(__cluster__,job,instance) lso_exporter:stale
-            )
-            unless on(__cluster__,condition,group,topic,partition,broker,episode) (
-              # Learned cadence excuses it, unless the threshold is below its default.
-              max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="near_timeout", allowance!=""}[5m]))
-              <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                kafka_condition_allowance_seconds
-                or on(__cluster__,allowance) lso_exporter:past_allowance
-                or on(__cluster__,allowance) lso_exporter:week_allowance
+          (
+            max by(__cluster__,topic,partition) (
+              max by(__cluster__,condition,group,topic,partition,broker,episode) (
+                kafka_condition_seconds{condition="near_timeout"}
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              )
+              unless on(__cluster__,condition,group,topic,partition,broker,episode) (
+                # Learned cadence excuses it, unless the threshold is below its default.
+                max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="near_timeout", allowance!=""}[5m]))
+                <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
+                  kafka_condition_allowance_seconds
+                  or on(__cluster__,allowance) lso_exporter:past_allowance
+                  or on(__cluster__,allowance) lso_exporter:week_allowance
+                )
               )
             )
+            * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
+              topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
+              or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="near_timeout", application!=""})
+              or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="near_timeout"}
+            )
           )
-          * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
-            topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
-            or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="near_timeout", application!=""})
-            or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="near_timeout"}
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaTransactionNearTimeout"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"near_timeout"})
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,topic,partition,application,namespace) (
+            ALERTS{alertname="KafkaTransactionNearTimeout", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaTransactionNearTimeout", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"near_timeout"}
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaTransactionNearTimeout", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
@@ -215,24 +278,34 @@ groups:
           last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
           runbook_url: __runbooks__transaction-near-timeout.md
-          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a transaction that is close to its timeout'
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a transaction that is close to its timeout{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"near_timeout"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
           transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
       - alert: KafkaTransactionHanging
         expr: |
-          max by(__cluster__,topic,partition) (
-            max by(__cluster__,condition,group,topic,partition,broker,episode) (
-              kafka_condition_seconds{condition="hanging"}
-              unless on(__cluster__,job,instance) lso_exporter:stale
+          (
+            max by(__cluster__,topic,partition) (
+              max by(__cluster__,condition,group,topic,partition,broker,episode) (
+                kafka_condition_seconds{condition="hanging"}
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              )
+            )
+            * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
+              topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
+              or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="hanging", application!=""})
+              or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="hanging"}
             )
           )
-          * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
-            topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
-            or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="hanging", application!=""})
-            or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="hanging"}
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaTransactionHanging"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"hanging"})
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,topic,partition,application,namespace) (
+            ALERTS{alertname="KafkaTransactionHanging", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaTransactionHanging", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"hanging"}
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaTransactionHanging", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
@@ -243,24 +316,34 @@ groups:
           last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: 'Do not abort it yet: its records may have been acknowledged as committed. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}'
           runbook_url: __runbooks__hanging-transaction.md
-          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a hanging transaction'
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a hanging transaction{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"hanging"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
           transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: hanging
       - alert: KafkaTransactionOwnerless
         expr: |
-          max by(__cluster__,topic,partition) (
-            max by(__cluster__,condition,group,topic,partition,broker,episode) (
-              kafka_condition_seconds{condition="ownerless"}
-              unless on(__cluster__,job,instance) lso_exporter:stale
+          (
+            max by(__cluster__,topic,partition) (
+              max by(__cluster__,condition,group,topic,partition,broker,episode) (
+                kafka_condition_seconds{condition="ownerless"}
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              )
+            )
+            * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
+              topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
+              or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="ownerless", application!=""})
+              or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="ownerless"}
             )
           )
-          * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
-            topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
-            or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="ownerless", application!=""})
-            or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="ownerless"}
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaTransactionOwnerless"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"ownerless"})
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,topic,partition,application,namespace) (
+            ALERTS{alertname="KafkaTransactionOwnerless", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaTransactionOwnerless", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"ownerless"}
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaTransactionOwnerless", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
@@ -271,30 +354,40 @@ groups:
           last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: 'Do not abort it yet: its records may have been acknowledged as committed. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}'
           runbook_url: __runbooks__ownerless-transaction.md
-          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a transaction that no coordinator knows'
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a transaction that no coordinator knows{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"ownerless"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
           transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: ownerless
       - alert: KafkaTransactionOverdue
         expr: |
-          max by(__cluster__,topic,partition) (
-            max by(__cluster__,condition,group,topic,partition,broker,episode) (
-              (
-                # The age since an earlier exporter saw it begin, if that is more.
-                timestamp(kafka_condition_seconds{condition="overdue"})
-                  - on(__cluster__,condition,group,topic,partition,broker,episode) group_left() max by(__cluster__,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                  > kafka_condition_seconds{condition="overdue"}
-                or kafka_condition_seconds{condition="overdue"}
-              )
-              unless on(__cluster__,job,instance) lso_exporter:stale
-            ) > __seconds/alerts.overdue/100/0/0__
+          (
+            max by(__cluster__,topic,partition) (
+              max by(__cluster__,condition,group,topic,partition,broker,episode) (
+                (
+                  # The age since an earlier exporter saw it begin, if that is more.
+                  timestamp(kafka_condition_seconds{condition="overdue"})
+                    - on(__cluster__,condition,group,topic,partition,broker,episode) group_left() max by(__cluster__,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                    > kafka_condition_seconds{condition="overdue"}
+                  or kafka_condition_seconds{condition="overdue"}
+                )
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              ) > __seconds/alerts.overdue/100/0/0__
+            )
+            * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
+              topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
+              or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="overdue", application!=""})
+              or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="overdue"}
+            )
           )
-          * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
-            topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
-            or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="overdue", application!=""})
-            or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="overdue"}
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaTransactionOverdue"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"overdue"})
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,topic,partition,application,namespace) (
+            ALERTS{alertname="KafkaTransactionOverdue", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaTransactionOverdue", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"overdue"}
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaTransactionOverdue", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
@@ -305,30 +398,40 @@ groups:
           last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: A two-phase sink such as Flink loses these records in the abort, which follows as soon as the coordinator recovers. Save them first, as the runbook describes. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
           runbook_url: __runbooks__overdue-transaction.md
-          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a transaction that is past its deadline'
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a transaction that is past its deadline{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"overdue"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
           transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: overdue
       - alert: KafkaTransactionCompleting
         expr: |
-          max by(__cluster__,topic,partition) (
-            max by(__cluster__,condition,group,topic,partition,broker,episode) (
-              (
-                # The age since an earlier exporter saw it begin, if that is more.
-                timestamp(kafka_condition_seconds{condition="completing"})
-                  - on(__cluster__,condition,group,topic,partition,broker,episode) group_left() max by(__cluster__,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                  > kafka_condition_seconds{condition="completing"}
-                or kafka_condition_seconds{condition="completing"}
-              )
-              unless on(__cluster__,job,instance) lso_exporter:stale
-            ) > __seconds/alerts.completing/100/0/0__
+          (
+            max by(__cluster__,topic,partition) (
+              max by(__cluster__,condition,group,topic,partition,broker,episode) (
+                (
+                  # The age since an earlier exporter saw it begin, if that is more.
+                  timestamp(kafka_condition_seconds{condition="completing"})
+                    - on(__cluster__,condition,group,topic,partition,broker,episode) group_left() max by(__cluster__,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                    > kafka_condition_seconds{condition="completing"}
+                  or kafka_condition_seconds{condition="completing"}
+                )
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              ) > __seconds/alerts.completing/100/0/0__
+            )
+            * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
+              topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
+              or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="completing", application!=""})
+              or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="completing"}
+            )
           )
-          * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
-            topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
-            or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="completing", application!=""})
-            or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="completing"}
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaTransactionCompleting"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"completing"})
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,topic,partition,application,namespace) (
+            ALERTS{alertname="KafkaTransactionCompleting", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaTransactionCompleting", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"completing"}
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,topic,partition,application) (ALERTS{alertname="KafkaTransactionCompleting", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
@@ -338,39 +441,49 @@ groups:
           last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: Compare the partition's in-sync replicas with min.insync.replicas. Look for followers that have stopped fetching. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
           runbook_url: __runbooks__completing-too-long.md
-          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} waits for a transaction marker'
+          summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} waits for a transaction marker{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"completing"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
           transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: completing
       - alert: KafkaGroupBlockedByTransaction
         expr: |
-          max by(__cluster__,group,topic) (
-            max by(__cluster__,condition,group,topic,partition,broker,episode) (
-              (
-                # The age since an earlier exporter saw it begin, if that is more.
-                timestamp(kafka_condition_seconds{condition="blocked"})
-                  - on(__cluster__,condition,group,topic,partition,broker,episode) group_left() max by(__cluster__,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                  > kafka_condition_seconds{condition="blocked"}
-                or kafka_condition_seconds{condition="blocked"}
-              )
-              unless on(__cluster__,job,instance) lso_exporter:stale
-            ) > __seconds/alerts.group_blocked/100/0/0__
-            unless on(__cluster__,condition,group,topic,partition,broker,episode) (
-              # Learned cadence excuses it, unless the threshold is below its default.
-              max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="blocked", __allowance/alerts.group_blocked__}[5m]))
-              <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                kafka_condition_allowance_seconds
-                or on(__cluster__,allowance) lso_exporter:past_allowance
-                or on(__cluster__,allowance) lso_exporter:week_allowance
+          (
+            max by(__cluster__,group,topic) (
+              max by(__cluster__,condition,group,topic,partition,broker,episode) (
+                (
+                  # The age since an earlier exporter saw it begin, if that is more.
+                  timestamp(kafka_condition_seconds{condition="blocked"})
+                    - on(__cluster__,condition,group,topic,partition,broker,episode) group_left() max by(__cluster__,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
+                    > kafka_condition_seconds{condition="blocked"}
+                  or kafka_condition_seconds{condition="blocked"}
+                )
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              ) > __seconds/alerts.group_blocked/100/0/0__
+              unless on(__cluster__,condition,group,topic,partition,broker,episode) (
+                # Learned cadence excuses it, unless the threshold is below its default.
+                max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="blocked", __allowance/alerts.group_blocked__}[5m]))
+                <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
+                  kafka_condition_allowance_seconds
+                  or on(__cluster__,allowance) lso_exporter:past_allowance
+                  or on(__cluster__,allowance) lso_exporter:week_allowance
+                )
               )
             )
+            * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
+              topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
+              or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="blocked", application!=""})
+              or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="blocked"}
+            )
           )
-          * on(__cluster__,group,topic,partition) group_left(application) group by(__cluster__,group,topic,partition,application) (
-            topk by(__cluster__,group,topic,partition) (1, timestamp(lso_exporter:application))
-            or on(__cluster__,group,topic,partition) topk by(__cluster__,group,topic,partition) (1, kafka_condition_seconds{condition="blocked", application!=""})
-            or on(__cluster__,group,topic,partition) kafka_condition_seconds{condition="blocked"}
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupBlockedByTransaction"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"blocked"})
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,application,namespace) (
+            ALERTS{alertname="KafkaGroupBlockedByTransaction", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupBlockedByTransaction", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"blocked"}
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic,application) (ALERTS{alertname="KafkaGroupBlockedByTransaction", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
         keep_firing_for: __duration/alerts.keep_firing/80/0/0__
         labels:
           severity: warning
@@ -379,7 +492,7 @@ groups:
           detail: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.detail}}{{else}}unknown{{end}}'
           next_step: Do not restart its consumers, which would not help. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
           runbook_url: __runbooks__group-blocked.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is blocked by an open transaction
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is blocked by an open transaction{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"blocked"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
           transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
   - name: lso-exporter-applications
@@ -396,8 +509,8 @@ groups:
       - alert: KafkaTransactionTimedOut
         expr: |
           time() - max by(__cluster__,application) (max_over_time(lso_exporter:start{condition="timed_out"}[10m])) < 600
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,application) (ALERTS{alertname="KafkaTransactionTimedOut", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,application) (ALERTS{alertname="KafkaTransactionTimedOut", alertstate="firing"} and on(__cluster__) lso_exporter:blind)
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
@@ -413,8 +526,8 @@ groups:
             last_over_time(kafka_condition_seconds{condition="aborting"}[__duration/alerts.producers_failing/65/65000/180000__])
             unless on(__cluster__,job,instance) lso_exporter:stale
           ) > 0
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,application) (ALERTS{alertname="KafkaTransactionsAborting", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,application) (ALERTS{alertname="KafkaTransactionsAborting", alertstate="firing"} and on(__cluster__) lso_exporter:blind)
         for: __duration/alerts.producers_failing/100/0/0__
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
@@ -431,8 +544,8 @@ groups:
             last_over_time(kafka_condition_seconds{condition="fencing"}[__duration/alerts.producers_failing/65/65000/180000__])
             unless on(__cluster__,job,instance) lso_exporter:stale
           ) > 0
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,application) (ALERTS{alertname="KafkaProducersFencing", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,application) (ALERTS{alertname="KafkaProducersFencing", alertstate="firing"} and on(__cluster__) lso_exporter:blind)
         for: __duration/alerts.producers_failing/100/0/0__
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
@@ -452,8 +565,8 @@ groups:
             kafka_condition_seconds{condition="coordinator_completing"}
             unless on(__cluster__,job,instance) lso_exporter:stale
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,broker) (ALERTS{alertname="KafkaCoordinatorCompleting", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,broker) (ALERTS{alertname="KafkaCoordinatorCompleting", alertstate="firing"} and on(__cluster__) lso_exporter:blind)
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
@@ -556,13 +669,29 @@ groups:
           )
       - alert: KafkaGroupStopped
         expr: |
-          max by(__cluster__,group,topic) (lso_exporter:group_age{condition=~"stopped|not_recovered"})
-          and on(__cluster__,group,topic) (
-            lso_exporter:group_stop_overdue > 0
-            or lso_exporter:group_stop_overdue and on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupStopped", alertstate="firing"}
+          (
+            max by(__cluster__,group,topic) (lso_exporter:group_age{condition=~"stopped|not_recovered"})
+            and on(__cluster__,group,topic) (
+              lso_exporter:group_stop_overdue > 0
+              or lso_exporter:group_stop_overdue and on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupStopped", alertstate="firing"}
+            )
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupStopped", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupStopped"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (
+              max by(__cluster__,group,topic) (lso_exporter:group_age{condition=~"stopped|not_recovered"})
+              and on(__cluster__,group,topic) (
+                lso_exporter:group_stop_overdue > 0
+                or lso_exporter:group_stop_overdue and on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupStopped", alertstate="firing"}
+              )
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupStopped", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupStopped", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"stopped|not_recovered"}
+          )
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
@@ -571,12 +700,20 @@ groups:
           detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `stopped` `not_recovered`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
           next_step: Check the application and its log. On a partition without a committed offset, a restart can skip records. If it is idle by design, add it to groups.commit_intervals; if it is retired or a mirrored copy, to alerts.ephemeral_groups. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__group-stopped.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has stopped with records to read{{with $value}}, for over {{humanizeDuration .}}{{end}}
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has stopped with records to read{{with $value}}, for over {{humanizeDuration .}}{{end}}{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"stopped|not_recovered"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupCommitsAhead
         expr: |
-          max by(__cluster__,group,topic) (lso_exporter:group_late{condition="ahead"}) > __seconds/alerts.commits/100/0/0__
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupCommitsAhead", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          (max by(__cluster__,group,topic) (lso_exporter:group_late{condition="ahead"}) > __seconds/alerts.commits/100/0/0__)
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupCommitsAhead"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (max by(__cluster__,group,topic) (lso_exporter:group_late{condition="ahead"}) > __seconds/alerts.commits/100/0/0__)
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupCommitsAhead", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupCommitsAhead", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"ahead"}
+          )
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
@@ -585,13 +722,32 @@ groups:
           detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `ahead`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
           next_step: Before you restart the consumers, find the cause. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__commits-ahead.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has committed offsets above the high watermark
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has committed offsets above the high watermark{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"ahead"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupCommitsLost
         expr: |
-          max by(__cluster__,group,topic) (lso_exporter:group_late{condition="lost"}) > __seconds/alerts.commits/100/0/0__
-          unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupCommitsLost", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          (
+            (
+              max by(__cluster__,group,topic) (lso_exporter:group_late{condition="lost"}) > __seconds/alerts.commits/100/0/0__
+              or max by(__cluster__,group,topic) (lso_exporter:group_late{condition="lost"}) and on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupCommitsLost", alertstate="firing"}
+            )
+            unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
+          )
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupCommitsLost"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (
+              (
+                max by(__cluster__,group,topic) (lso_exporter:group_late{condition="lost"}) > __seconds/alerts.commits/100/0/0__
+                or max by(__cluster__,group,topic) (lso_exporter:group_late{condition="lost"}) and on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupCommitsLost", alertstate="firing"}
+              )
+              unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupCommitsLost", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupCommitsLost", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"lost"}
+          )
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
@@ -600,7 +756,77 @@ groups:
           detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lost`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
           next_step: Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__commits-lost.md
-          summary: 'Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has lost records: they were deleted before it read them'
+          summary: 'Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has lost records: they were deleted before it read them{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"lost"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
+      - alert: KafkaGroupSkippedRecords
+        expr: |
+          (
+            max by(__cluster__,group,topic) (
+              kafka_condition_seconds{condition="skipped"}
+              unless on(__cluster__,job,instance) lso_exporter:stale
+            )
+            or max by(__cluster__,group,topic) (min_over_time(kafka_condition_seconds{condition="skipped"}[8m55s])) < 65
+          )
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupSkippedRecords"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (
+              max by(__cluster__,group,topic) (
+                kafka_condition_seconds{condition="skipped"}
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              )
+              or max by(__cluster__,group,topic) (min_over_time(kafka_condition_seconds{condition="skipped"}[8m55s])) < 65
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupSkippedRecords", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupSkippedRecords", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"skipped"}
+          )
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
+        labels:
+          severity: critical
+        annotations:
+          description: Deletion overtook the group, and it continued after the gap.
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `skipped`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: Increase the retention. Rewind to the records that still exist. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: __runbooks__skipped-records.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} probably skipped records{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"skipped"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
+      - alert: KafkaGroupRetentionImminent
+        expr: |
+          (
+            max by(__cluster__,group,topic) (
+              kafka_condition_seconds{condition="retention_imminent"}
+              unless on(__cluster__,job,instance) lso_exporter:stale
+            )
+            and on(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_imminent", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionImminent", alertstate="firing"})
+            unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
+          )
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupRetentionImminent"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (
+              max by(__cluster__,group,topic) (
+                kafka_condition_seconds{condition="retention_imminent"}
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              )
+              and on(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_imminent", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionImminent", alertstate="firing"})
+              unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupRetentionImminent", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupRetentionImminent", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"retention_imminent"}
+          )
+        keep_firing_for: __duration/alerts.keep_firing/90/0/0__
+        labels:
+          severity: critical
+        annotations:
+          description: Kafka deletes them whether or not they were read.
+          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `retention_imminent`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
+          next_step: Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          runbook_url: __runbooks__retention-deadline.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is about to lose unread records to retention{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"retention_imminent"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupMassStop
         expr: |
           count by(__cluster__) (max by(__cluster__,group) (lso_exporter:group_stop_overdue > -30)) >= 10
@@ -608,8 +834,8 @@ groups:
             count by(__cluster__) (max by(__cluster__,group) (lso_exporter:group_stop_overdue > -30 < 600)) >= 10
             or ALERTS{alertname="KafkaGroupMassStop", alertstate="firing"}
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__) (ALERTS{alertname="KafkaGroupMassStop", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__) (ALERTS{alertname="KafkaGroupMassStop", alertstate="firing"} and on(__cluster__) lso_exporter:blind)
         keep_firing_for: __duration/alerts.keep_firing/140/0/0__
         labels:
           severity: critical
@@ -620,22 +846,47 @@ groups:
           summary: '{{with $value}}{{.}}{{else}}Many{{end}} groups{{with $labels.__cluster__}} in {{.}}{{end}} have stopped together'
       - alert: KafkaGroupOffsetCommitPending
         expr: |
-          max by(__cluster__,group,topic,partition) (max_over_time(kafka_condition_seconds{condition="pending_commit"}[__duration/alerts.pending_commit/200/180000/0__])) > __seconds/alerts.pending_commit/100/0/0__
-          and on(__cluster__,group,topic,partition) (
-            kafka_condition_seconds{condition="pending_commit"}
-            unless on(__cluster__,job,instance) lso_exporter:stale
-          )
-          unless on(__cluster__,group,topic,partition) (
-            # Learned cadence excuses it, unless the threshold is below its default.
-            max by(__cluster__,group,topic,partition,allowance) (max_over_time(kafka_condition_seconds{condition="pending_commit", __allowance/alerts.pending_commit__}[__duration/alerts.pending_commit/200/180000/0__]))
-            <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-              kafka_condition_allowance_seconds
-              or on(__cluster__,allowance) lso_exporter:past_allowance
-              or on(__cluster__,allowance) lso_exporter:week_allowance
+          (
+            max by(__cluster__,group,topic,partition) (max_over_time(kafka_condition_seconds{condition="pending_commit"}[__duration/alerts.pending_commit/200/180000/0__])) > __seconds/alerts.pending_commit/100/0/0__
+            and on(__cluster__,group,topic,partition) (
+              kafka_condition_seconds{condition="pending_commit"}
+              unless on(__cluster__,job,instance) lso_exporter:stale
+            )
+            unless on(__cluster__,group,topic,partition) (
+              # Learned cadence excuses it, unless the threshold is below its default.
+              max by(__cluster__,group,topic,partition,allowance) (max_over_time(kafka_condition_seconds{condition="pending_commit", __allowance/alerts.pending_commit__}[__duration/alerts.pending_commit/200/180000/0__]))
+              <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
+                kafka_condition_allowance_seconds
+                or on(__cluster__,allowance) lso_exporter:past_allowance
+                or on(__cluster__,allowance) lso_exporter:week_allowance
+              )
             )
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic,partition) (ALERTS{alertname="KafkaGroupOffsetCommitPending", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupOffsetCommitPending"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (
+              max by(__cluster__,group,topic,partition) (max_over_time(kafka_condition_seconds{condition="pending_commit"}[__duration/alerts.pending_commit/200/180000/0__])) > __seconds/alerts.pending_commit/100/0/0__
+              and on(__cluster__,group,topic,partition) (
+                kafka_condition_seconds{condition="pending_commit"}
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              )
+              unless on(__cluster__,group,topic,partition) (
+                # Learned cadence excuses it, unless the threshold is below its default.
+                max by(__cluster__,group,topic,partition,allowance) (max_over_time(kafka_condition_seconds{condition="pending_commit", __allowance/alerts.pending_commit__}[__duration/alerts.pending_commit/200/180000/0__]))
+                <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
+                  kafka_condition_allowance_seconds
+                  or on(__cluster__,allowance) lso_exporter:past_allowance
+                  or on(__cluster__,allowance) lso_exporter:week_allowance
+                )
+              )
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupOffsetCommitPending", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupOffsetCommitPending", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"pending_commit"}
+          )
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
@@ -644,18 +895,33 @@ groups:
           detail: '{{$s := 0}}{{range printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query | sortByLabel `detail`}}{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}'
           next_step: Find that transaction. Run lso-exporter diagnose --exporter=HOST:PORT --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__pending-offset-commits.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} has a pending offset commit
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} has a pending offset commit{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,namespace=%q,condition=~"pending_commit"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
   - name: lso-exporter-deadlines
     interval: __duration/alerts.group_stopped/10/5000/30000__
     rules:
       - alert: KafkaGroupPartitionsUnread
         expr: |
-          max by(__cluster__,group,topic) (
-            kafka_condition_seconds{condition="partitions_unread"}
-            unless on(__cluster__,job,instance) lso_exporter:stale
-          ) > __seconds/alerts.group_stopped/100/0/0__
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupPartitionsUnread", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          (
+            max by(__cluster__,group,topic) (
+              kafka_condition_seconds{condition="partitions_unread"}
+              unless on(__cluster__,job,instance) lso_exporter:stale
+            ) > __seconds/alerts.group_stopped/100/0/0__
+          )
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupPartitionsUnread"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (
+              max by(__cluster__,group,topic) (
+                kafka_condition_seconds{condition="partitions_unread"}
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              ) > __seconds/alerts.group_stopped/100/0/0__
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupPartitionsUnread", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupPartitionsUnread", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"partitions_unread"}
+          )
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
@@ -664,16 +930,32 @@ groups:
           detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `partitions_unread`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
           next_step: With auto.offset.reset=latest, a restart skips these records. If it omits the partitions on purpose, add it to groups.reads_partially. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__partitions-unread.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} does not read some partitions
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} does not read some partitions{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"partitions_unread"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupOffsetsRemoved
         expr: |
-          max by(__cluster__,group,topic) (
-            kafka_condition_seconds{condition="offsets_removed"}
-            unless on(__cluster__,job,instance) lso_exporter:stale
+          (
+            max by(__cluster__,group,topic) (
+              kafka_condition_seconds{condition="offsets_removed"}
+              unless on(__cluster__,job,instance) lso_exporter:stale
+            )
+            or max by(__cluster__,group,topic) (min_over_time(kafka_condition_seconds{condition="offsets_removed"}[8m55s])) < 65
           )
-          or max by(__cluster__,group,topic) (min_over_time(kafka_condition_seconds{condition="offsets_removed"}[8m55s])) < 65
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupOffsetsRemoved", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupOffsetsRemoved"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (
+              max by(__cluster__,group,topic) (
+                kafka_condition_seconds{condition="offsets_removed"}
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              )
+              or max by(__cluster__,group,topic) (min_over_time(kafka_condition_seconds{condition="offsets_removed"}[8m55s])) < 65
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupOffsetsRemoved", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupOffsetsRemoved", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"offsets_removed"}
+          )
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: warning
@@ -682,35 +964,34 @@ groups:
           detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `offsets_removed`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
           next_step: If the group is retired, do nothing. Otherwise restore the offsets before its consumers start. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__offsets-removed.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has lost its committed offsets
-      - alert: KafkaGroupSkippedRecords
-        expr: |
-          max by(__cluster__,group,topic) (
-            kafka_condition_seconds{condition="skipped"}
-            unless on(__cluster__,job,instance) lso_exporter:stale
-          )
-          or max by(__cluster__,group,topic) (min_over_time(kafka_condition_seconds{condition="skipped"}[8m55s])) < 65
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupSkippedRecords", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
-        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
-        labels:
-          severity: critical
-        annotations:
-          description: Deletion overtook the group, and it continued after the gap.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `skipped`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: Increase the retention. Rewind to the records that still exist. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-          runbook_url: __runbooks__skipped-records.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} probably skipped records
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has lost its committed offsets{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"offsets_removed"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupRetentionNear
         expr: |
-          max by(__cluster__,group,topic) (
-            kafka_condition_seconds{condition="retention_near"}
-            unless on(__cluster__,job,instance) lso_exporter:stale
+          (
+            max by(__cluster__,group,topic) (
+              kafka_condition_seconds{condition="retention_near"}
+              unless on(__cluster__,job,instance) lso_exporter:stale
+            )
+            and on(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_near", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionNear", alertstate="firing"})
+            unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
           )
-          and on(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_near", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionNear", alertstate="firing"})
-          unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupRetentionNear", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupRetentionNear"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (
+              max by(__cluster__,group,topic) (
+                kafka_condition_seconds{condition="retention_near"}
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              )
+              and on(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_near", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionNear", alertstate="firing"})
+              unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupRetentionNear", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupRetentionNear", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"retention_near"}
+          )
         keep_firing_for: __duration/alerts.keep_firing/80/0/0__
         labels:
           severity: warning
@@ -719,34 +1000,30 @@ groups:
           detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `retention_near`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
           next_step: Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__retention-deadline.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has unread records near the end of their retention
-      - alert: KafkaGroupRetentionImminent
-        expr: |
-          max by(__cluster__,group,topic) (
-            kafka_condition_seconds{condition="retention_imminent"}
-            unless on(__cluster__,job,instance) lso_exporter:stale
-          )
-          and on(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_imminent", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionImminent", alertstate="firing"})
-          unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupRetentionImminent", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
-        keep_firing_for: __duration/alerts.keep_firing/90/0/0__
-        labels:
-          severity: critical
-        annotations:
-          description: Kafka deletes them whether or not they were read.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `retention_imminent`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
-          runbook_url: __runbooks__retention-deadline.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is about to lose unread records to retention
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has unread records near the end of their retention{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"retention_near"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupFallingBehind
         expr: |
-          max by(__cluster__,group,topic) (
-            kafka_condition_seconds{condition="falling_behind"}
-            unless on(__cluster__,job,instance) lso_exporter:stale
+          (
+            max by(__cluster__,group,topic) (
+              kafka_condition_seconds{condition="falling_behind"}
+              unless on(__cluster__,job,instance) lso_exporter:stale
+            )
           )
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupFallingBehind", alertstate="firing"}) and on(__cluster__) lso_exporter:blind
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupFallingBehind"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (
+              max by(__cluster__,group,topic) (
+                kafka_condition_seconds{condition="falling_behind"}
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              )
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupFallingBehind", alertstate="firing"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupFallingBehind", alertstate="firing"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"falling_behind"}
+          )
         keep_firing_for: __duration/alerts.keep_firing/50/0/0__
         labels:
           severity: warning
@@ -755,21 +1032,39 @@ groups:
           detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `falling_behind`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
           next_step: Add consumers, or look for a hot key. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__falling-behind.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is falling behind
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is falling behind{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"falling_behind"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
   - name: lso-exporter-lag-1
     interval: __duration/alerts.group_lag_for/20/5000/60000__
     rules:
       - alert: KafkaGroupLSOLagOffsets
         expr: |
-          max by(__cluster__,group,topic) (
-            (kafka_group_unread_offsets{group=~"__groups__"} or kafka_group_topic_lso_lag{group=~"__groups__"}
-            or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
-            unless on(__cluster__,job,instance) lso_exporter:stale
-            or sum by(__cluster__,group,topic) (max by(__cluster__,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))) > __offsets__
+          (
+            max by(__cluster__,group,topic) (
+              (kafka_group_unread_offsets{group=~"__groups__"} or kafka_group_topic_lso_lag{group=~"__groups__"}
+              or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
+              unless on(__cluster__,job,instance) lso_exporter:stale
+              or sum by(__cluster__,group,topic) (max by(__cluster__,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))) > __offsets__
+            )
+            unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
           )
-          unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupLSOLagOffsets", alertstate="firing", objective="__objective__"}) and on(__cluster__) lso_exporter:blind
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupLSOLagOffsets", objective="__objective__"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (
+              max by(__cluster__,group,topic) (
+                (kafka_group_unread_offsets{group=~"__groups__"} or kafka_group_topic_lso_lag{group=~"__groups__"}
+                or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
+                unless on(__cluster__,job,instance) lso_exporter:stale
+                or sum by(__cluster__,group,topic) (max by(__cluster__,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))) > __offsets__
+              )
+              unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupLSOLagOffsets", alertstate="firing", objective="__objective__"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupLSOLagOffsets", alertstate="firing", objective="__objective__"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"lag_offsets"}
+          )
         for: __duration/alerts.group_lag_for/100/0/0__
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
         labels:
@@ -780,17 +1075,34 @@ groups:
           detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lag_offsets`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
           next_step: Compare the group's consume rate with the topic's produce rate. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__group-lag.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is {{with $value}}{{.}}{{else}}too many{{end}} offsets behind the last stable offset; its objective is __offsets__
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is {{with $value}}{{.}}{{else}}too many{{end}} offsets behind the last stable offset; its objective is __offsets__{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"lag_offsets"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupLSOLagSeconds
         expr: |
-          max by(__cluster__,group,topic) (
-            (kafka_group_unread_seconds{group=~"__groups__"} or kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}
-            or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
-            unless on(__cluster__,job,instance) lso_exporter:stale
+          (
+            max by(__cluster__,group,topic) (
+              (kafka_group_unread_seconds{group=~"__groups__"} or kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}
+              or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
+              unless on(__cluster__,job,instance) lso_exporter:stale
+            )
+            unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
           )
-          unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
-          # Nothing resolves while no exporter reads the cluster.
-          or 0 * max by(__cluster__,group,topic) (ALERTS{alertname="KafkaGroupLSOLagSeconds", alertstate="firing", objective="__objective__"}) and on(__cluster__) lso_exporter:blind
+          * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupLSOLagSeconds", objective="__objective__"}
+            or on(__cluster__,group,topic,partition) lso_exporter:namespace
+            or on(__cluster__,group,topic,partition) (
+              max by(__cluster__,group,topic) (
+                (kafka_group_unread_seconds{group=~"__groups__"} or kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}
+                or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
+                unless on(__cluster__,job,instance) lso_exporter:stale
+              )
+              unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(__cluster__,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupLSOLagSeconds", alertstate="firing", objective="__objective__"} and on(__cluster__) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupLSOLagSeconds", alertstate="firing", objective="__objective__"} and on(__cluster__,group,topic,partition) lso_exporter:unobserved{condition=~"lag_seconds"}
+          )
         for: __duration/alerts.group_lag_for/100/0/0__
         keep_firing_for: __duration/alerts.keep_firing/80/0/0__
         labels:
@@ -801,14 +1113,17 @@ groups:
           detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lag_seconds`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
           next_step: Compare the group's consume rate with the topic's produce rate. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
           runbook_url: __runbooks__group-lag.md
-          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has a readable record that is {{with $value}}{{humanizeDuration .}}{{else}}too{{end}} old; its objective is __duration/age/100/0/0__
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has a readable record that is {{with $value}}{{humanizeDuration .}}{{else}}too{{end}} old; its objective is __duration/age/100/0/0__{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"lag_seconds"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
   - name: lso-exporter-exporter
     rules:
       - alert: LSOExporterDown
         expr: |
-          max by(__cluster__) (lso_exporter:past_target)
+          max by(__cluster__) (
+            lso_exporter:past_target{job!~"(.+)/.+-lso-exporter"}
+            or lso_exporter:past_target and on(job) up
+          )
           unless on(__cluster__) lso_exporter_last_sweep_success
-          or on() absent(lso_exporter_last_sweep_success)
+          or on() absent(lso_exporter_last_sweep_success) and on() (up{job=~".*lso-exporter"} == 0 unless on(job,instance) lso_exporter:past_target)
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
           severity: critical
@@ -817,18 +1132,45 @@ groups:
           next_step: Check the target's error in Prometheus, then the exporter's process and log.
           runbook_url: __runbooks__exporter-down.md
           summary: No exporter monitors {{with $labels.__cluster__}}cluster {{.}}{{else}}the cluster{{end}}
+      - alert: LSOExporterAbsent
+        expr: absent(lso_exporter:past_target) unless on() (up{job=~".*lso-exporter"} == 0 unless on(job,instance) lso_exporter:past_target)
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          description: The rules are loaded, but no other alert can fire.
+          next_step: Install an exporter, or check the scrape configuration.
+          runbook_url: __runbooks__exporter-down.md
+          summary: Prometheus has found no exporter of {{with $labels.__cluster__}}cluster {{.}}{{else}}the cluster{{end}}
       - alert: LSOExporterTargetDown
         expr: |
-          max by(__cluster__,job,instance) (lso_exporter:past_target)
-          and on(job,instance) up == 0
-        for: __duration/alerts.exporter_down/100/0/0__
+          label_replace(
+            (
+              max by(__cluster__,job,instance) (lso_exporter:past_target and on(job,instance) (up == 0 or up{job=~".*lso-exporter"} unless on(job,instance) (lso_exporter_last_sweep_success or lso_exporter_config_last_reload_successful)))
+              or max by(job,instance) (up{job=~".*lso-exporter"} unless on(job,instance) (lso_exporter_last_sweep_success or lso_exporter_config_last_reload_successful) unless on(job,instance) lso_exporter:past_target)
+            )
+            unless on(job,instance) (
+              last_over_time(lso_exporter_last_sweep_success[__duration/alerts.exporter_down/100/65000/0__])
+              or last_over_time(lso_exporter_config_last_reload_successful[__duration/alerts.exporter_down/100/65000/0__])
+            )
+            # It is old enough, or its whole job has been failing.
+            and on(job,instance) (
+              up offset __duration/alerts.exporter_down/100/65000/0__
+              or up{job=~".*lso-exporter"} and on(job) (
+                last_over_time(up{job=~".*lso-exporter"}[__duration/alerts.exporter_down/100/65000/0__] offset __duration/alerts.exporter_down/100/65000/0__) unless on(job) (
+                  last_over_time(lso_exporter_last_sweep_success[__duration/alerts.exporter_down/200/130000/0__])
+                  or last_over_time(lso_exporter_config_last_reload_successful[__duration/alerts.exporter_down/200/130000/0__])
+                )
+              )
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+          )
         labels:
           severity: warning
         annotations:
           description: Its metrics are missing, unless another exporter has them.
-          next_step: Check the target's error in Prometheus, then the exporter's process and log.
+          next_step: Check the target's error in Prometheus, then network policies and the exporter's log.
           runbook_url: __runbooks__exporter-down.md
-          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} cannot be scraped
+          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} cannot be scraped{{if $labels.namespace}}{{with printf `up{job=%q,instance=%q}` $labels.job $labels.instance | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: LSOExporterBlind
         expr: |
           max by(__cluster__) (
@@ -846,13 +1188,47 @@ groups:
           next_step: Check that the brokers are up. The exporter's log names the cause.
           runbook_url: __runbooks__exporter-incomplete.md
           summary: No exporter reads any offsets of {{with $labels.__cluster__}}cluster {{.}}{{else}}the cluster{{end}}
+      - alert: LSOExporterTargetBlind
+        expr: |
+          label_replace(
+            max by(__cluster__,job,instance) (last_over_time(lso_exporter_partitions_read[2m30s])) == 0 and on(job,instance) up
+            unless on(__cluster__,job,instance) lso_exporter:stale
+            unless on(job,instance) (
+              max_over_time(lso_exporter_partitions_read[__duration/alerts.exporter_down/100/65000/0__]) > 0
+              or max_over_time(lso_exporter_last_sweep_success[__duration/alerts.exporter_down/100/65000/0__]) > 0
+            )
+            # It is old enough, or its whole job has been failing.
+            and on(job,instance) (
+              lso_exporter_last_sweep_success offset __duration/alerts.exporter_down/100/65000/0__
+              or lso_exporter_last_sweep_success and on(job) (
+                last_over_time(lso_exporter_last_sweep_success[__duration/alerts.exporter_down/100/65000/0__] offset __duration/alerts.exporter_down/100/65000/0__) unless on(job) (
+                  max_over_time(lso_exporter_partitions_read[__duration/alerts.exporter_down/200/130000/0__]) > 0
+                  or max_over_time(lso_exporter_last_sweep_success[__duration/alerts.exporter_down/200/130000/0__]) > 0
+                )
+              )
+            )
+            # Otherwise LSOExporterBlind fires.
+            and on(__cluster__) (
+              max by(__cluster__) (lso_exporter:sighted)
+              and on(__cluster__) lso_exporter:sighted offset 1m30s
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+          )
+        labels:
+          severity: warning
+        annotations:
+          description: It cannot reach the brokers, although other exporters do. What only it watches cannot alert.
+          next_step: Check network policies and its credentials. Its log names the cause.
+          runbook_url: __runbooks__exporter-incomplete.md
+          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} reads no offsets{{if $labels.namespace}}{{with printf `up{job=%q,instance=%q}` $labels.job $labels.instance | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: LSOExporterSelectsNothing
         expr: |
-          max by(__cluster__,job,selection) (last_over_time(lso_exporter_selection_empty[2m30s]))
-          # One idle sidecar among several is normal.
-          unless on(__cluster__,job) (
-            lso_exporter_partitions_read > 0
-            unless on(__cluster__,job,instance) lso_exporter_selection_empty
+          label_replace(
+            max by(__cluster__,job,selection) (last_over_time(lso_exporter_selection_empty[2m30s]))
+            # One idle sidecar among several is normal.
+            unless on(__cluster__,job) (
+              lso_exporter_partitions_read > 0
+              unless on(__cluster__,job,instance) lso_exporter_selection_empty
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
           )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
@@ -882,11 +1258,33 @@ groups:
           next_step: Check the shard's pod and its target in Prometheus.
           runbook_url: __runbooks__exporter-shard-missing.md
           summary: '{{with $labels.shard}}Shard {{.}}{{else}}A shard{{end}}{{with $labels.__cluster__}} in {{.}}{{end}} is missing (shard.count is {{$labels.shards}})'
+      - alert: LSOExporterClusterConflict
+        expr: |
+          count by(cluster_id) (max by(__cluster__,cluster_id) (lso_exporter_cluster_info)) > 1 and on(cluster_id) lso_exporter_cluster_info
+          or count by(__cluster__) (max by(__cluster__,cluster_id) (lso_exporter_cluster_info)) > 1
+        for: __duration/alerts.exporter_down/100/0/0__
+        labels:
+          severity: warning
+        annotations:
+          description: '{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one''s alert can hide another''s.{{end}}'
+          next_step: Query lso_exporter_cluster_info. Give all exporters of one Kafka cluster the same cluster setting, and no other exporter.
+          runbook_url: __runbooks__exporter-cluster-conflict.md
+          summary: '{{with $labels.cluster_id}}The Kafka cluster {{.}} has several names{{else}}Several Kafka clusters have {{with $labels.__cluster__}}the name {{.}}{{else}}no name{{end}}{{end}}'
       - alert: LSOExporterStale
         expr: |
-          max by(__cluster__,job,instance) (lso_exporter:stale)
-          or max by(__cluster__,job,instance) (lso_exporter_last_sweep_success)
-          unless on(__cluster__,job,instance) lso_exporter_last_sweep_timestamp_seconds
+          (
+            max by(__cluster__,job,instance) (lso_exporter:stale)
+            or max by(__cluster__,job,instance) (lso_exporter_last_sweep_success)
+            unless on(__cluster__,job,instance) lso_exporter_last_sweep_timestamp_seconds
+          )
+          * on(__cluster__,job,instance) group_left(namespace) topk by(__cluster__,job,instance) (1, group by(__cluster__,job,instance,namespace) (
+            ALERTS{alertname="LSOExporterStale"}
+            or on(__cluster__,job,instance) label_replace(
+              max by(__cluster__,job,instance) (lso_exporter:stale)
+              or max by(__cluster__,job,instance) (lso_exporter_last_sweep_success)
+              unless on(__cluster__,job,instance) lso_exporter_last_sweep_timestamp_seconds, "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            )
+          ))
         for: 1m
         keep_firing_for: __duration/alerts.keep_firing/20/0/60000__
         labels:
@@ -895,9 +1293,9 @@ groups:
           description: No sweep has ended in the last __duration/alerts.exporter_stale/100/0/0__. Other alerts ignore this exporter.
           next_step: Compare the clocks of Prometheus and the exporter. Then check its log and CPU usage.
           runbook_url: __runbooks__exporter-stale.md
-          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} has stale data
+          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} has stale data{{if $labels.namespace}}{{with printf `up{job=%q,instance=%q}` $labels.job $labels.instance | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: LSOExporterIncomplete
-        expr: max by(__cluster__,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s])) == 0
+        expr: label_replace(max by(__cluster__,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s])) == 0, "namespace", "$1", "job", "(.+)/.+-lso-exporter")
         for: __duration/alerts.exporter_incomplete/100/0/0__
         labels:
           severity: warning
@@ -905,11 +1303,13 @@ groups:
           description: 'The affected partitions and groups cannot alert. Errors: {{with printf `topk(10, sum by(kind) (increase(lso_exporter_errors_total{__cluster__=%q,job=%q,instance=%q}[10m])) > 0)` (or $labels.__cluster__ "") $labels.job $labels.instance | query}}{{range $i, $s := sortByLabel `kind` .}}{{if $i}}, {{end}}{{$s.Labels.kind}}{{end}}{{else}}none recently{{end}}.'
           next_step: Find the error in the exporter's log.
           runbook_url: __runbooks__exporter-incomplete.md
-          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} has incomplete data
+          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} has incomplete data{{if $labels.namespace}}{{with printf `up{job=%q,instance=%q}` $labels.job $labels.instance | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: LSOExporterAuthenticationFailed
         expr: |
-          max by(__cluster__,job,instance) (increase(lso_exporter_errors_total{kind=~"authentication|tls"}[5m])) > 0
-          and max by(__cluster__,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s])) == 0
+          label_replace(
+            max by(__cluster__,job,instance) (increase(lso_exporter_errors_total{kind=~"authentication|tls"}[5m])) > 0
+            and max by(__cluster__,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s])) == 0, "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+          )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
           severity: warning
@@ -917,11 +1317,13 @@ groups:
           description: 'A certificate or the credentials are rejected or unavailable. Broker IDs: {{with printf `topk(10, sum by(broker) (increase(lso_exporter_requests_total{error=~"authentication|tls",__cluster__=%q,job=%q,instance=%q}[10m])) > 0)` (or $labels.__cluster__ "") $labels.job $labels.instance | query}}{{range $i, $s := sortByLabel `broker` .}}{{if $i}}, {{end}}{{$s.Labels.broker}}{{end}}{{else}}none contacted{{end}}.'
           next_step: Find the error in the exporter's log.
           runbook_url: __runbooks__exporter-authentication-failed.md
-          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} fails SASL authentication or the TLS handshake
+          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} fails SASL authentication or the TLS handshake{{if $labels.namespace}}{{with printf `up{job=%q,instance=%q}` $labels.job $labels.instance | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: LSOExporterUnauthorized
         expr: |
-          max by(__cluster__,job,instance) (increase(lso_exporter_errors_total{kind="unauthorized"}[5m])) > 0
-          or max by(__cluster__,job,instance) (last_over_time(kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"}[2m30s]))
+          label_replace(
+            max by(__cluster__,job,instance) (increase(lso_exporter_errors_total{kind="unauthorized"}[5m])) > 0
+            or max by(__cluster__,job,instance) (last_over_time(kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"}[2m30s])), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+          )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
           severity: warning
@@ -929,11 +1331,13 @@ groups:
           description: The affected topics, groups and transactions cannot alert.
           next_step: Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.
           runbook_url: __runbooks__exporter-unauthorized.md
-          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} is missing a Kafka ACL
+          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} is missing a Kafka ACL{{if $labels.namespace}}{{with printf `up{job=%q,instance=%q}` $labels.job $labels.instance | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: LSOExporterReloadFailed
         expr: |
-          max by(__cluster__,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s]))
-          and on(job,instance) last_over_time(lso_exporter_config_last_reload_successful[2m30s]) == 0
+          label_replace(
+            max by(__cluster__,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s]))
+            and on(job,instance) last_over_time(lso_exporter_config_last_reload_successful[2m30s]) == 0, "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+          )
         for: __duration/alerts.exporter_reload/100/0/0__
         labels:
           severity: warning
@@ -941,11 +1345,13 @@ groups:
           description: The previous one stays in effect. A restart would probably fail.
           next_step: Fix the errors in the exporter's log.
           runbook_url: __runbooks__exporter-reload-failed.md
-          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} could not reload its configuration
+          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} could not reload its configuration{{if $labels.namespace}}{{with printf `up{job=%q,instance=%q}` $labels.job $labels.instance | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: LSOExporterConfigRejected
         expr: |
-          max by(__cluster__,job,instance) (last_over_time(lso_exporter_config_last_reload_successful[2m30s])) == 0
-          unless on(job,instance) last_over_time(lso_exporter_last_sweep_success[2m30s])
+          label_replace(
+            max by(__cluster__,job,instance) (last_over_time(lso_exporter_config_last_reload_successful[2m30s])) == 0
+            unless on(job,instance) last_over_time(lso_exporter_last_sweep_success[2m30s]), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+          )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
           severity: warning
@@ -953,11 +1359,13 @@ groups:
           description: It keeps its pod ready, but monitors nothing.
           next_step: Fix the errors in the exporter's log.
           runbook_url: __runbooks__exporter-reload-failed.md
-          summary: Sidecar {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} has no valid configuration
+          summary: Sidecar {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} has no valid configuration{{if $labels.namespace}}{{with printf `up{job=%q,instance=%q}` $labels.job $labels.instance | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: LSOExporterOutdated
         expr: |
-          max by(__cluster__,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s]))
-          unless max by(__cluster__,job,instance) (last_over_time(lso_exporter_conditions_info[2m30s]))
+          label_replace(
+            max by(__cluster__,job,instance) (last_over_time(lso_exporter_last_sweep_success[2m30s]))
+            unless max by(__cluster__,job,instance) (last_over_time(lso_exporter_conditions_info[2m30s])), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+          )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
           severity: warning
@@ -965,7 +1373,7 @@ groups:
           description: It exports no conditions, so its partitions and groups cannot alert.
           next_step: Upgrade it, or load the rules that its own version prints.
           runbook_url: __runbooks__exporter-outdated.md
-          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} is too old for these rules
+          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} is too old for these rules{{if $labels.namespace}}{{with printf `up{job=%q,instance=%q}` $labels.job $labels.instance | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
   - name: lso-exporter-history
     interval: 1m
     rules:

@@ -70,7 +70,7 @@ are described in test/deploy/rules_test.go.
     {{- if ne "-" (regexMatch "(?i)offsets" .alert | ternary $offsets $age) -}}
       {{- $rule := deepCopy . -}}
       {{- if eq $objective ".* 100000 10m" -}}
-        {{- $_ := set $rule "expr" (print .expr "unless on(__cluster__,group,topic) lso_exporter:explained\n") -}}
+        {{- $_ := set $rule "expr" (regexReplaceAll `(?m)^( *)unless .*kafka_group_dormant.*$` .expr "${0}\n${1}unless on(__cluster__,group,topic) lso_exporter:explained") -}}
       {{- end -}}
       {{- $text := include "lso-exporter.fillDurations" (list (toJson $rule) (merge (dict "age" (last $fields)) (last $))) | replace "__offsets__" $offsets -}}
       {{- $text = include "lso-exporter.fill" (list $text `{group=~"__groups__"}` (and $matchers (printf "{%s}" $matchers))) -}}

@@ -1,0 +1,218 @@
+package alerting
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"gopkg.in/yaml.v3"
+)
+
+// releasedRules is the rule file of the previous release.
+const releasedRules = "../test/e2e/alertoracle/testdata/rules-0.3.0.yml"
+
+// The parts of a rule file that decide when alerts fire.
+type (
+	ruleFile struct {
+		Groups []ruleGroup `yaml:"groups"`
+	}
+	ruleGroup struct {
+		Name  string `yaml:"name"`
+		Rules []rule `yaml:"rules"`
+	}
+	rule struct {
+		Record     string            `yaml:"record,omitempty"`
+		Alert      string            `yaml:"alert,omitempty"`
+		Expr       string            `yaml:"expr"`
+		For        string            `yaml:"for,omitempty"`
+		KeepFiring string            `yaml:"keep_firing_for,omitempty"`
+		Labels     map[string]string `yaml:"labels,omitempty"`
+	}
+)
+
+func (r rule) pages() bool { return r.Labels["severity"] == string(Critical) }
+
+// find returns the index of the alert whose state a reload hands to r, or -1.
+func (g ruleGroup) find(r rule) int {
+	return slices.IndexFunc(g.Rules, func(own rule) bool { return own.Alert == r.Alert && maps.Equal(own.Labels, r.Labels) })
+}
+
+func (f ruleFile) group(name string) ruleGroup {
+	for _, g := range f.Groups {
+		if g.Name == name {
+			return g
+		}
+	}
+	return ruleGroup{}
+}
+
+func bothRuleFiles(t *testing.T) (released, current ruleFile) {
+	t.Helper()
+	content, err := os.ReadFile(releasedRules)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := yaml.Unmarshal(content, &released); err != nil {
+		t.Fatal(err)
+	}
+	if err := yaml.Unmarshal(PrometheusRules(All("", defaults(t))), &current); err != nil {
+		t.Fatal(err)
+	}
+	return released, current
+}
+
+// A reload keeps an alert's state only if its group, name and static labels stay the same.
+func TestCriticalAlertsKeepTheirStateInAnUpgrade(t *testing.T) {
+	released, current := bothRuleFiles(t)
+	for _, g := range released.Groups {
+		for _, r := range g.Rules {
+			if r.pages() && current.group(g.Name).find(r) < 0 {
+				t.Errorf("%s is no longer in the group %s, or has other labels", r.Alert, g.Name)
+			}
+		}
+	}
+}
+
+// reloadedAt returns one file that acts as a reload from released to current does, because
+// promtool cannot reload. It has the records of both, and the critical alerts that both have.
+func reloadedAt(minute int, released, current ruleFile) (merged ruleFile) {
+	only := func(comparison, expr string) string {
+		return fmt.Sprintf("(\n%s\n) and on() vector(time()) %s %d", expr, comparison, minute*60)
+	}
+	for _, g := range current.Groups {
+		// The new records come first, so that the stale marker of an old one cannot displace a sample.
+		var records, alerts []rule
+		old := released.group(g.Name)
+		for _, r := range g.Rules {
+			r.Expr = only(">=", r.Expr)
+			switch i := old.find(r); {
+			case r.Record != "":
+				records = append(records, r)
+			case r.pages() && i >= 0:
+				r.Expr += "\nor " + only("<", old.Rules[i].Expr)
+				alerts = append(alerts, r)
+			}
+		}
+		for _, r := range old.Rules {
+			if r.Record != "" {
+				r.Expr = only("<", r.Expr)
+				records = append(records, r)
+			}
+		}
+		merged.Groups = append(merged.Groups, ruleGroup{g.Name, append(records, alerts...)})
+	}
+	return merged
+}
+
+// The minutes of an upgrade. All incidents page before it, and last beyond its end.
+const (
+	beforeUpgrade = 13
+	afterUpgrade  = 26
+)
+
+// incidents returns one cluster for each way to page, by the alert's name and a variant.
+func incidents() map[string]*cluster {
+	held := func(b *blocker) *cluster { return clusterOf("", []partition{pinned(60, b)}) }
+	billing := func(members course, state string) *cluster {
+		return clusterOf("", nil, group{name: "billing", topic: "orders", members: members, state: stateUntil("consuming", 3, state),
+			rows: []row{{committed: steady(10), lag: steady(50), readable: steady(50)}}})
+	}
+	return map[string]*cluster{
+		"KafkaLSOStalled":              held(ongoing()),
+		"KafkaLSOStalled/no-blocker":   held(nil),
+		"KafkaTransactionNearTimeout":  held(&blocker{id: "billing-7", verdict: "ongoing", began: 2, timeout: 15}),
+		"KafkaTransactionHanging":      held(&blocker{id: "billing-7", verdict: "hanging", began: 2}),
+		"KafkaTransactionOwnerless":    held(&blocker{verdict: "ownerless", began: 2}),
+		"KafkaTransactionOverdue":      held(&blocker{id: "billing-7", verdict: "overdue", began: 2}),
+		"KafkaGroupStopped":            billing(steady(1), "stopped"),
+		"KafkaGroupStopped/no-members": billing(steady(1).until(2, steady(0)), "inactive"),
+		"KafkaGroupCommitsLost":        billing(steady(1), "lost"),
+		"KafkaGroupRetentionImminent":  retaining(30, steady(9000), steady(0), "stopped"),
+		"KafkaGroupSkippedRecords":     retaining(10_000, growing(9000, 50).until(12.5, growing(11_000, 100)), steady(0).until(12, steady(10_500)), "consuming"),
+	}
+}
+
+// replacedInUpgrade returns an exporter of the previous release for each incident, and the one
+// that replaces it. The former lacks the metrics that are new, but judges as today's does.
+func replacedInUpgrade(minute float64, workload string) (all []*exporter) {
+	for name, c := range incidents() {
+		c.name = name
+		all = append(all,
+			&exporter{of: c, workload: workload, instance: "old-" + name, up: between(0, minute), removed: true,
+				without: []string{cadenceKnown, provisional, clusterInfo}},
+			&exporter{of: c, workload: workload, instance: "new-" + name, up: from(minute + 1), removed: true, starts: []float64{minute + 1}})
+	}
+	return all
+}
+
+func TestNoCriticalAlertResolvesInAnUpgrade(t *testing.T) {
+	tool := promtool(t)
+	released, current := bothRuleFiles(t)
+	for name, c := range map[string]struct {
+		rules, exporters int // the minutes of their upgrade
+		workload         string
+	}{
+		"rules first":               {14, 17, ""},
+		"exporters first":           {22, 14, ""},
+		"exporters shortly before":  {16, 14, ""},
+		"both at once, in sidecars": {14, 14, "shop/billing"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			type sample struct {
+				Labels string  `yaml:"labels"`
+				Value  float64 `yaml:"value"`
+			}
+			type check struct {
+				Expr    string   `yaml:"expr"`
+				At      string   `yaml:"eval_time"`
+				Samples []sample `yaml:"exp_samples"`
+			}
+			const firing = `ALERTS{alertstate="firing"}`
+			var checks []check
+			for incident := range incidents() {
+				alert, _, _ := strings.Cut(incident, "/")
+				expr := fmt.Sprintf(`count(ALERTS{alertstate="firing", alertname=%q, cluster=%q})`, alert, incident)
+				checks = append(checks, check{expr, fmt.Sprint(beforeUpgrade, "m"), []sample{{"{}", 1}}})
+			}
+			for m := beforeUpgrade + 1; m <= afterUpgrade; m++ {
+				// A change of labels resolves an alert too. A deadline passes.
+				resolved := fmt.Sprintf("%[1]s offset 1m unless %[1]s", firing)
+				if m > 17 {
+					resolved += ` unless on(alertname) ALERTS{alertname="KafkaTransactionNearTimeout"} offset 1m`
+				}
+				checks = append(checks, check{Expr: resolved, At: fmt.Sprint(m, "m")})
+			}
+			world := watch(replacedInUpgrade(float64(c.exporters), c.workload), afterUpgrade)
+			var input []inputSeries
+			for _, series := range slices.Sorted(maps.Keys(world.series)) {
+				input = append(input, inputSeries{series, values(world.series[series])})
+			}
+			rules := reloadedAt(c.rules, released, current)
+			var order []string
+			for _, g := range rules.Groups {
+				order = append(order, g.Name)
+			}
+			folder := t.TempDir()
+			for file, document := range map[string]any{"rules.yml": rules, "test.yml": map[string]any{
+				"rule_files": []string{"rules.yml"}, "evaluation_interval": "1m", "group_eval_order": order,
+				"tests": []map[string]any{{"interval": fmt.Sprint(60/ticksPerMinute, "s"), "input_series": input, "promql_expr_test": checks}},
+			}} {
+				content, err := yaml.Marshal(document)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if err := os.WriteFile(filepath.Join(folder, file), content, 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if output, err := exec.Command(tool, "test", "rules", filepath.Join(folder, "test.yml")).CombinedOutput(); err != nil {
+				t.Errorf("%v\n%s", err, output)
+			}
+		})
+	}
+}
