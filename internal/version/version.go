@@ -2,36 +2,56 @@
 package version
 
 import (
-	"cmp"
+	_ "embed"
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// release is set by the linker in release builds, so that an untagged build has
-// the same version as its image and charts.
+// next is the content of the file VERSION: the release that this source is, or leads to. The
+// image's tag, the charts and the manifests derive from the same file.
+//
+//go:embed VERSION
+var next string
+
+// release is set by the linker to the output of deploy/release/version, so that a binary has the
+// same version as its image.
 var release string
 
-// Build returns the module version and commit that the Go tool recorded. The version is
-// a tag or a pseudo-version.
+// Build returns the version, and the commit that the Go tool recorded.
 func Build() metrics.Build {
-	build := metrics.Build{GoVersion: runtime.Version()}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return build
+		info = &debug.BuildInfo{}
 	}
-	build.Version = cmp.Or(release, info.Main.Version)
+	return describe(info)
+}
+
+func describe(info *debug.BuildInfo) metrics.Build {
+	var commit, modified string
 	for _, s := range info.Settings {
 		switch {
 		case s.Key == "vcs.revision":
-			build.Revision = s.Value + build.Revision
+			commit = s.Value
 		case s.Key == "vcs.modified" && s.Value == "true":
-			build.Revision += "-modified"
+			modified = "-modified"
 		}
 	}
-	return build
+	version := "v" + strings.TrimSpace(next)
+	switch {
+	case release != "":
+		version = release
+	case strings.HasPrefix(info.Main.Version, version): // built from a tag
+		version = info.Main.Version
+	case commit != "":
+		version += fmt.Sprintf("-g%.12s%s", commit, modified)
+	default:
+		version += "-devel"
+	}
+	return metrics.Build{Version: version, Revision: commit + modified, GoVersion: runtime.Version()}
 }
 
 // Text returns the line that --version prints.

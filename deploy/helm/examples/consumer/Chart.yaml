@@ -5,5 +5,5 @@ type: application
 version: 0.4.0
 dependencies:
   - name: lso-exporter-sidecar
-    version: 0.4.0
+    version: ">=0.4.0-0"
     repository: file://../../lso-exporter-sidecar

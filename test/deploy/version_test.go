@@ -1,0 +1,69 @@
+package deploy
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const versionFile = "internal/version/VERSION"
+
+// The charts and manifests take their version from the binary's file, and the changelog has it.
+func TestOneVersion(t *testing.T) {
+	version := strings.TrimSpace(string(read(t, "../../"+versionFile)))
+	const ofChart, ofImage = `(?m)^((?:appV|v)ersion: ).*`, `(image: ghcr.io/lso-exporter/lso-exporter:).*`
+	for file, pattern := range map[string]string{
+		"helm/lso-exporter/Chart.yaml": ofChart, "helm/lso-exporter-sidecar/Chart.yaml": ofChart,
+		"sidecar/container.yaml": ofImage, "sidecar/component/patch.yaml": ofImage,
+	} {
+		file, line := "../../deploy/"+file, regexp.MustCompile(pattern)
+		if !line.Match(read(t, file)) {
+			t.Errorf("%s has no version", file)
+		}
+		same(t, file, line.ReplaceAll(read(t, file), []byte("${1}"+version)))
+	}
+	if newest := regexp.MustCompile(`(?m)^## .*`).Find(read(t, "../../CHANGELOG.md")); !strings.Contains(string(newest), version) {
+		t.Errorf("the changelog begins with %q, not with %s", newest, version)
+	}
+}
+
+func TestDifferentContentsGetDifferentTags(t *testing.T) {
+	for _, tool := range []string{"bash", "git"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			t.Skip("not run: ", err)
+		}
+	}
+	dir := t.TempDir()
+	for name, content := range map[string][]byte{versionFile: []byte("1.2.3\n"), "deploy/release/version": read(t, "../../deploy/release/version")} {
+		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(dir, name), content, 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const commit = "git add . && git -c user.name=test -c user.email=test@example.org commit --quiet --message change"
+	const ofCommit, ofChanges = `^1\.2\.3-g[0-9a-f]{12}$`, `^1\.2\.3-g[0-9a-f]{12}-m[0-9a-f]{8}$`
+	seen := make(map[string]bool)
+	for _, step := range []struct{ change, want string }{
+		{"git init --quiet && " + commit, ofCommit},
+		{"echo a > new.go", ofChanges},
+		{"echo b > new.go", ofChanges},
+		{commit, ofCommit},
+		{"git tag v1.2.3", `^1\.2\.3$`},
+		{"echo c > new.go", ofChanges},
+		{commit + " && git tag v1.3.0", `^the tag v1.3.0 is not the version 1.2.3 .*\nrefused$`},
+	} {
+		command := exec.Command("bash", "-ec", step.change+"; deploy/release/version || echo refused")
+		command.Dir, command.Env = dir, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir}
+		output, err := command.CombinedOutput()
+		tag := strings.TrimSpace(string(output))
+		if err != nil || seen[tag] || !regexp.MustCompile(step.want).MatchString(tag) {
+			t.Fatalf("after %s: %q, %v; want a new match of %s", step.change, tag, err, step.want)
+		}
+		seen[tag] = true
+	}
+}
