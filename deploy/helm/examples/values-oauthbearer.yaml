@@ -6,7 +6,6 @@ image:
   repository: registry.example/lso-exporter
 
 config:
-  cluster: my-cluster
   kafka:
     brokers: [kafka.example:9093]
     tls:

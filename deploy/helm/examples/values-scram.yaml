@@ -8,7 +8,6 @@ image:
   repository: registry.example/lso-exporter
 
 config:
-  cluster: my-cluster
   kafka:
     brokers: [my-cluster-kafka-bootstrap:9093]
     tls:

@@ -4,7 +4,6 @@ image:
   repository: registry.example/lso-exporter
 
 config:
-  cluster: main
   kafka:
     brokers: [kafka-1:9092, kafka-2:9092, kafka-3:9092]
   # Only one instance needs to audit the cluster.

@@ -11,7 +11,8 @@ image:
   # The release workflow pushes here. For an image that you build, name your own
   # registry (docs/reference/image.md).
   repository: ghcr.io/lso-exporter/lso-exporter
-  # Default: the chart's appVersion. A digest (sha256:...) takes precedence.
+  # Default: the chart's appVersion, which only a published release has. For your own build,
+  # set the tag that deploy/image/build prints. A digest (sha256:...) takes precedence.
   tag: ""
   digest: ""
   pullPolicy: IfNotPresent

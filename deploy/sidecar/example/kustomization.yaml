@@ -1,5 +1,6 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+namespace: default # the generated ConfigMap must be in the workload's namespace
 resources: [deployment.yaml, podmonitor.yaml]
 components: [../component]
 configMapGenerator:

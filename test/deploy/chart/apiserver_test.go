@@ -228,7 +228,9 @@ func commandsOfThePages(t *testing.T, d *desk) {
 	page := read(t, "../../../docs/guides/kubernetes.md")
 	d.write(t, "lso-exporter.yml", "kafka: {brokers: [kafka-1.example:9092, kafka-2.example:9092]}\ncluster: main\nalerts: {stalled: 15m}\n")
 	d.must(t, ".", "lso-exporter rules --config.file=lso-exporter.yml > rules.yml")
-	d.write(t, "values.yaml", block(t, page, "# values.yaml\nimage:"))
+	d.write(t, "values.yaml", block(t, strings.ReplaceAll(page, "\n   ", "\n"), "# values.yaml\nimage:"))
+	d.write(t, "client.properties", "security.protocol=SSL\n")
+	d.write(t, "truststore.p12", "a truststore\n")
 	// The application is that of the examples, as a chart and as a kustomization.
 	if err := os.CopyFS(filepath.Join(d.clone, "my-application"), os.DirFS(filepath.Join(charts, consumer))); err != nil {
 		t.Fatal(err)
@@ -236,7 +238,8 @@ func commandsOfThePages(t *testing.T, d *desk) {
 	chart, _, _ := strings.Cut(read(t, filepath.Join(charts, "examples/consumer/Chart.yaml")), "dependencies:")
 	d.write(t, "my-application/Chart.yaml", chart+block(t, page, "# my-application/Chart.yaml"))
 	d.write(t, "my-application/deployment.yaml", read(t, "../../../deploy/sidecar/example/deployment.yaml"))
-	d.write(t, "my-application/kustomization.yaml", block(t, strings.ReplaceAll(page, "\n   ", "\n"), "# my-application/kustomization.yaml"))
+	d.write(t, "my-application/kustomization.yaml", block(t, page, "# my-application/kustomization.yaml"))
+	d.namespace(t, "my-namespace")
 	d.namespace(t, "kafka")
 
 	for line := range strings.Lines(read(t, "apiserver/commands.txt")) {
@@ -261,7 +264,7 @@ func commandsOfThePages(t *testing.T, d *desk) {
 			}
 			continue
 		}
-		t.Logf("%s\n%s", command, d.must(t, ".", command))
+		t.Logf("%s\n%s", command, d.must(t, ".", command, "TAG=1.0.0-test"))
 	}
 	if pods := d.must(t, ".", "helm template my-application my-application --kube-version "+apiserverVersion); !strings.Contains(pods, "restartPolicy: Always") {
 		t.Errorf("the application has no sidecar:\n%s", pods)

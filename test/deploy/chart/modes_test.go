@@ -32,15 +32,15 @@ func TestWithoutAnExporter(t *testing.T) {
 
 func TestMemoryLimitReachesGo(t *testing.T) {
 	for values, want := range map[string]string{
-		`{}`:                                        "[map[name:GOMEMLIMIT value:217MiB]]",
-		`resources: {limits: {memory: 1.5Gi}}`:      "[map[name:GOMEMLIMIT value:1305MiB]]",
-		`resources: {limits: {memory: 500M}}`:       "[map[name:GOMEMLIMIT value:405MiB]]",
-		`resources: {limits: {memory: 1073741824}}`: "[map[name:GOMEMLIMIT value:870MiB]]",
-		`env: [{name: GOMEMLIMIT, value: 1GiB}]`:    "[map[name:GOMEMLIMIT value:1GiB]]",
-		`resources: null`:                           "<nil>",
+		`{}`:                                        "map[name:GOMEMLIMIT value:217MiB] ",
+		`resources: {limits: {memory: 1.5Gi}}`:      "map[name:GOMEMLIMIT value:1305MiB] ",
+		`resources: {limits: {memory: 500M}}`:       "map[name:GOMEMLIMIT value:405MiB] ",
+		`resources: {limits: {memory: 1073741824}}`: "map[name:GOMEMLIMIT value:870MiB] ",
+		`env: [{name: GOMEMLIMIT, value: 1GiB}]`:    "map[name:GOMEMLIMIT value:1GiB] ",
+		`resources: null`:                           "",
 	} {
 		d := only(t, mustRender(t, standalone, "1.37.2", minimal, values), "Deployment")
-		if got := fmt.Sprint(d.at("spec", "template", "spec", "containers", 0, "env")); got != want {
+		if got := fmt.Sprint(d.at("spec", "template", "spec", "containers", 0, "env")); got != "["+want+configVariable+"]" {
 			t.Errorf("%s: %s", values, got)
 		}
 	}
@@ -129,8 +129,11 @@ func TestShards(t *testing.T) {
 	if set.at("spec", "replicas") != 3.0 || set.at("spec", "strategy") != nil || set.text("spec", "serviceName") != only(t, files, "Service").text("metadata", "name") {
 		t.Errorf("%v", set)
 	}
-	const want = "[map[name:LSO_EXPORTER_SHARD_COUNT value:3] map[name:LSO_EXPORTER_SHARD_INDEX valueFrom:map[fieldRef:map[fieldPath:metadata.name]]]]"
+	const want = "[map[name:LSO_EXPORTER_SHARD_COUNT value:3] map[name:LSO_EXPORTER_SHARD_INDEX valueFrom:map[fieldRef:map[fieldPath:metadata.name]]] " + configVariable + "]"
 	if got := fmt.Sprint(set.at("spec", "template", "spec", "containers", 0, "env")); got != want {
 		t.Errorf("env: %s", got)
 	}
 }
+
+// configVariable ends the variables of every container of the charts.
+const configVariable = "map[name:LSO_EXPORTER_CONFIG_FILE value:/etc/lso-exporter/config/lso-exporter.yml]"

@@ -55,19 +55,20 @@ func (c command) complete() bool {
 // runBy maps each program to the test or ledger that runs its documented
 // commands.
 var runBy = map[string]string{
-	"lso-exporter":         "this package, on the simulator",
-	"mkdir":                "this package, on the simulator",
-	"curl":                 "this package, on the simulator",
-	"go":                   "the tests themselves; this package holds what it names to what there is",
-	"make":                 "as go",
-	"deploy/image/build":   "test/deploy/image",
-	"deploy/release/build": "the release workflow",
-	"docker":               containersLedger,
-	"podman":               containersLedger,
-	"skopeo":               containersLedger,
-	"helm":                 kubernetesLedger,
-	"kubectl":              kubernetesLedger,
-	"promtool":             "alerting and metrics, which run it where it is installed",
+	"lso-exporter":           "this package, on the simulator",
+	"mkdir":                  "this package, on the simulator",
+	"curl":                   "this package, on the simulator",
+	"go":                     "the tests themselves; this package holds what it names to what there is",
+	"make":                   "as go",
+	"deploy/image/build":     "test/deploy/image",
+	"deploy/release/build":   "the release workflow",
+	"deploy/release/version": "test/deploy",
+	"docker":                 containersLedger,
+	"podman":                 containersLedger,
+	"skopeo":                 containersLedger,
+	"helm":                   kubernetesLedger,
+	"kubectl":                kubernetesLedger,
+	"promtool":               "alerting and metrics, which run it where it is installed",
 
 	// test/e2e/alerts tests alert delivery, with different addresses.
 	"prometheus":              "test/e2e/alerts",

@@ -72,7 +72,7 @@ func ofTheProgram(c command) (text string, ours bool) {
 		return c.text, strings.HasPrefix(c.text, "go run ./cmd/")
 	case "docker", "kubectl":
 		// After the image name, or inside the pod.
-		for _, before := range []string{" lso-exporter ", " -- /lso-exporter "} {
+		for _, before := range []string{" -- lso-exporter ", " lso-exporter "} {
 			_, arguments, found := strings.Cut(c.text, before)
 			if found && !strings.Contains(c.text, "docker build") {
 				return "lso-exporter " + arguments, true

@@ -183,7 +183,8 @@ on a wrong unit and on a request above its limit: either keeps the pod from runn
 
 {{/*
 The container's variables, as a YAML list. Takes env and resources. GOMEMLIMIT is
-85% of the memory limit, so that Go collects garbage before the kernel kills it.
+85% of the memory limit, so that Go collects garbage before the kernel kills it. The
+configuration's path lets a command in kubectl exec run without flags.
 */}}
 {{- define "lso-exporter-sidecar.env" -}}
 {{- $env := .env | default list -}}
@@ -192,7 +193,9 @@ The container's variables, as a YAML list. Takes env and resources. GOMEMLIMIT i
 {{- with mulf (include "lso-exporter-sidecar.quantity" $limit) 0.85 | int64 -}}
   {{- $env = append $env (dict "name" "GOMEMLIMIT" "value" (printf "%dMiB" (div . 1048576))) -}}
 {{- end -}}
-{{- with $env }}{{ toYaml . }}{{ end -}}
+{{- $file := list (dict "name" "LSO_EXPORTER_CONFIG_FILE" "value" "/etc/lso-exporter/config/lso-exporter.yml") -}}
+{{- range $env }}{{ if eq .name "LSO_EXPORTER_CONFIG_FILE" }}{{ $file = list }}{{ end }}{{ end -}}
+{{- toYaml (concat $env $file) -}}
 {{- end -}}
 
 {{/* Where the Secret of commandConfig is mounted; empty without one. Takes the values. */}}
