@@ -83,8 +83,8 @@ chart: ## Validate the charts with Helm and Kubernetes (the first build takes 15
 image: ## Build the image twice, compare, and run it; needs Linux, root and buildah.
 	LSO_IMAGE=1 go test -count=1 -timeout 15m -v ./test/deploy/image
 
-kubernetes: ## Run sidecars in real pods, with Kafka and Prometheus (15 minutes; Debian, root, cgroup v1, micromamba).
-	tools=$$(test/kubernetes/tools) && LSO_KUBERNETES=$$tools LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 40m -v ./test/kubernetes
+kubernetes: ## Run the Kubernetes guide and an upgrade in real pods, with Kafka and Prometheus (half an hour; Debian, root, cgroup v1, micromamba).
+	tools=$$(test/kubernetes/tools) && LSO_KUBERNETES=$$tools LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 80m -v ./test/kubernetes
 
 bench: ## Run the benchmarks.
 	go test -run '^$$' -bench . -benchmem ./...

@@ -4,6 +4,7 @@
 #   node.sh up                  start the node and wait until it is Ready
 #   node.sh load IMAGE [NAME]   import an OCI archive; NAME is a further full name for it
 #   node.sh net COMMAND...      run a command in the node's network, with its KUBECONFIG
+#   node.sh next ADDRESS        give the next pod this address, if it is free
 #   node.sh down                end every process of the node and delete its state
 #
 # Environment
@@ -209,6 +210,14 @@ load() { # archive, further name
   [ -z "${2:-}" ] || on_node ctr images tag --force "$imported" "$2"
 }
 
+# The allocator continues after the address that it gave last.
+next() {
+  local pid
+  pid=$(node_pid) || fail "the node is not running"
+  printf %s "${1%.*}.$((${1##*.} - 1))" |
+    nsenter --target "$pid" --user --mount tee /var/lib/cni/networks/pods/last_reserved_ip.0 > /dev/null
+}
+
 down() {
   local pid
   [ -e "$state/node.sh" ] || fail "$state holds no node"
@@ -226,6 +235,7 @@ case ${1:-} in
   up) up ;;
   load) load "${2:?name an OCI archive}" "${3:-}" ;;
   net) pid=$(node_pid) || fail "the node is not running"; exec nsenter --target "$pid" --net "${@:2}" ;;
+  next) next "${2:?name an address}" ;;
   down) down ;;
   _init) init ;;
   _services) services ;;

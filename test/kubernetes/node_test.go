@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lso-exporter/lso-exporter/test/certificates"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
@@ -19,14 +20,17 @@ const (
 	// insideVariable marks the test process that runs in the node's network.
 	insideVariable = "LSO_KUBERNETES_INSIDE"
 
-	nodeAddress   = "10.88.0.1"
-	directBrokers = nodeAddress + ":9092"
-	natBrokers    = nodeAddress + ":9093"
-	natAddress    = "10.88.0.254" // no pod has it, but it has a route
+	nodeAddress    = "10.88.0.1"
+	directBrokers  = nodeAddress + ":9092"
+	natBrokers     = nodeAddress + ":9093"
+	securedBrokers = nodeAddress + ":9094" // SASL_SSL
+	natAddress     = "10.88.0.254"         // no pod has it, but it has a route
 
-	exporterImage = "registry.example/lso-exporter:0.4.0"
+	exporterImage = "registry.example/lso-exporter"
 	appImage      = "registry.example/app:1"
 	repository    = "../.."
+	// previousRelease is the commit from which the test upgrades.
+	previousRelease = "33b05fb7"
 )
 
 // shell runs a script in a directory, with the installed tools first on its path.
@@ -61,8 +65,21 @@ func readFile(t *testing.T, path string) string {
 	return string(content)
 }
 
+// onNode reports whether the test runs in the node's network. Otherwise it has run it there.
+func onNode(t *testing.T) bool {
+	switch {
+	case os.Getenv(toolsVariable) == "":
+		t.Skip("not run: use make kubernetes")
+	case os.Getenv(insideVariable) == "":
+		runOnNode(t)
+		return false
+	}
+	return true
+}
+
 // runOnNode downloads and builds everything, starts the node, and runs the calling test
-// again in the node's network namespace, which has no route out.
+// again in the node's network namespace, which has no route out. TAG and PREVIOUS_TAG are
+// the tags of the two images, and NODE_DIR/previous is the previous release's checkout.
 func runOnNode(t *testing.T) {
 	if _, err := kafka.Jars(t.Context(), kafka.Version(t)); err != nil {
 		t.Fatal(err)
@@ -75,9 +92,13 @@ func runOnNode(t *testing.T) {
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	t.Setenv("NODE_DIR", dir)
+	shell(t, repository, `git clone --quiet --no-checkout . "$NODE_DIR/previous"; git -C "$NODE_DIR/previous" checkout --quiet `+previousRelease)
+	for variable, checkout := range map[string]string{"TAG": repository, "PREVIOUS_TAG": filepath.Join(dir, "previous")} {
+		t.Setenv(variable, strings.TrimSpace(shell(t, checkout, "deploy/release/version")))
+		shell(t, checkout, "deploy/image/build")
+	}
 	shell(t, repository, `
 		chmod 755 "$NODE_DIR"
-		deploy/image/build
 		cp dist/image/lso-exporter "$NODE_DIR"
 		CGO_ENABLED=0 go build -o "$NODE_DIR/app" ./test/kubernetes/app
 		buildah() { command buildah --root "$NODE_DIR/images" --runroot "$NODE_DIR/run" --storage-driver vfs "$@"; }
@@ -88,28 +109,35 @@ func runOnNode(t *testing.T) {
 	t.Cleanup(func() { shell(t, ".", "./node.sh down") })
 	t.Log(shell(t, ".", `./node.sh up
 		./node.sh load "$NODE_DIR/app.tar"
-		./node.sh load ../../dist/lso-exporter.oci.tar `+exporterImage))
+		./node.sh load ../../dist/lso-exporter.oci.tar `+exporterImage+`:$TAG
+		./node.sh load "$NODE_DIR/previous/dist/lso-exporter.oci.tar" `+exporterImage+`:$PREVIOUS_TAG`))
 
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	inside := exec.CommandContext(interrupted, "./node.sh", "net", self, "-test.v", "-test.timeout=25m", "-test.run=^"+t.Name()+"$")
+	inside := exec.CommandContext(interrupted, "./node.sh", "net", self, "-test.v", "-test.timeout=35m", "-test.run=^"+t.Name()+"$")
 	inside.Env, inside.Stdout, inside.Stderr = append(os.Environ(), insideVariable+"=1"), os.Stdout, os.Stderr
 	if err := inside.Run(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// startKafka starts a broker that pods reach at two addresses. At natBrokers it sees all
-// of them come from natAddress.
-func startKafka(t *testing.T) *kafka.Cluster {
+// startKafka starts a broker that pods reach at three addresses. At natBrokers it sees all
+// of them come from natAddress. It writes the CA of securedBrokers to ca.crt in a directory.
+func startKafka(t *testing.T, dir string) *kafka.Cluster {
+	ca := certificates.NewAuthority(t, "Cluster CA")
+	certificates.WriteFile(t, dir, "ca.crt", ca.PEM)
+	keystore := certificates.WriteFile(t, dir, "broker.pem", ca.Issue(t, certificates.Request{Names: []string{nodeAddress}}).KeyStore())
 	cluster := kafka.StartFor(t, kafka.Config{
 		Version: kafka.Version(t), Brokers: 1, Parent: kafka.InMemory(),
-		Listeners:  map[string]string{"DIRECT": "PLAINTEXT", "NAT": "PLAINTEXT"},
-		Advertised: map[string]map[int32]string{"DIRECT": {1: directBrokers}, "NAT": {1: natBrokers}},
+		Listeners:  map[string]string{"DIRECT": "PLAINTEXT", "NAT": "PLAINTEXT", "SCRAM": "SASL_SSL"},
+		Advertised: map[string]map[int32]string{"DIRECT": {1: directBrokers}, "NAT": {1: natBrokers}, "SCRAM": {1: securedBrokers}},
 		Properties: map[string]string{
-			"transaction.max.timeout.ms": "3600000", "group.initial.rebalance.delay.ms": "0",
+			"ssl.keystore.type": "PEM", "ssl.keystore.location": keystore,
+			"listener.name.scram.sasl.enabled.mechanisms":        "SCRAM-SHA-512",
+			"listener.name.scram.scram-sha-512.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;",
+			"transaction.max.timeout.ms":                         "3600000", "group.initial.rebalance.delay.ms": "0",
 			"offsets.topic.num.partitions": "5", "offsets.topic.replication.factor": "1",
 			"transaction.state.log.num.partitions": "5", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
 		},
@@ -124,6 +152,7 @@ func startKafka(t *testing.T) *kafka.Cluster {
 	}
 	// The broker listens on the loopback interface of the node's own network namespace.
 	shell(t, ".", "sysctl -qw net.ipv4.conf.pods.route_localnet=1\n"+forward(directBrokers, direct)+forward(natBrokers, nat)+
+		forward(securedBrokers, cluster.Listener("SCRAM")[1])+
 		"iptables -t nat -A INPUT -p tcp --dport "+natPort+" -j SNAT --to-source "+natAddress)
 	return cluster
 }

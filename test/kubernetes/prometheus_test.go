@@ -18,27 +18,39 @@ import (
 
 const rulesAddress = "127.0.0.1:9090"
 
+// startServer runs a program with a configuration file until the test ends.
+func startServer(t *testing.T, dir, binary string, arguments ...string) {
+	command := exec.CommandContext(t.Context(), binary, append(arguments, "--log.level=error")...)
+	command.Dir, command.Stderr = dir, os.Stderr
+	if err := command.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { command.Wait() })
+}
+
 // startPrometheus starts two servers, because neither packaged one does both jobs.
 // conda-forge's has kubernetes_sd, and forwards its samples to Debian's, which has
-// keep_firing_for and evaluates the rules.
-func startPrometheus(t *testing.T, dir string) {
+// keep_firing_for and evaluates rules.yml. jobs and alerting continue their configurations.
+func startPrometheus(t *testing.T, dir, jobs, alerting string) {
 	const global = "global: {scrape_interval: 5s, evaluation_interval: 5s}\n"
-	shell(t, dir, fmt.Sprintf(`"$NODE_DIR/lso-exporter" rules --alerts.stalled=1m --alerts.group-blocked=30s --alerts.group-stopped=30s --alerts.pending-commit=1m \
-		--alerts.exporter-down=1m --alerts.exporter-incomplete=1m --alerts.keep-firing=%s > lso-exporter.rules.yml`, keepFiring))
-	shipped := strings.NewReplacer("rule_files:", "# rule_files:", "- role: pod", "- {role: pod, kubeconfig_file: "+os.Getenv("KUBECONFIG")+"}").
-		Replace(readFile(t, repository+"/deploy/prometheus/kubernetes.yml"))
+	scraping := strings.NewReplacer("rule_files:", "# rule_files:", "- role: pod", "- {role: pod, kubeconfig_file: "+os.Getenv("KUBECONFIG")+"}").
+		Replace(readFile(t, repository+"/deploy/prometheus/kubernetes.yml") + jobs)
 	start := func(binary, name, config string, arguments ...string) {
 		writeFile(t, filepath.Join(dir, name+".yml"), global+config)
-		command := exec.CommandContext(t.Context(), binary, append(arguments, "--config.file="+name+".yml", "--storage.tsdb.path="+name, "--log.level=error")...)
-		command.Dir, command.Stderr = dir, os.Stderr
-		if err := command.Start(); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { command.Wait() })
+		startServer(t, dir, binary, append(arguments, "--config.file="+name+".yml", "--storage.tsdb.path="+name)...)
 	}
-	start("prometheus", "rules", "rule_files: [lso-exporter.rules.yml]\n", "--web.listen-address="+rulesAddress, "--web.enable-remote-write-receiver")
+	start("prometheus", "ruler", "rule_files: [rules.yml]\n"+alerting, "--web.listen-address="+rulesAddress, "--web.enable-remote-write-receiver", "--web.enable-lifecycle")
 	start(filepath.Join(os.Getenv(toolsVariable), "prometheus"), "scrape",
-		shipped+"remote_write: [{url: 'http://"+rulesAddress+"/api/v1/write', queue_config: {batch_send_deadline: 500ms, max_shards: 1}}]\n", "--web.listen-address=127.0.0.1:9091")
+		scraping+"remote_write: [{url: 'http://"+rulesAddress+"/api/v1/write', queue_config: {batch_send_deadline: 500ms, max_shards: 1}}]\n", "--web.listen-address=127.0.0.1:9091")
+	for deadline := time.Now().Add(patience); !succeeds(http.Get("http://" + rulesAddress + "/-/ready")); time.Sleep(time.Second) {
+		if time.Now().After(deadline) {
+			t.Fatal("Prometheus does not start")
+		}
+	}
+}
+
+func succeeds(response *http.Response, err error) bool {
+	return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
 }
 
 // getData returns the data of a response of Prometheus' API.
@@ -78,8 +90,14 @@ type alert struct {
 // firing returns the alert of a name and topic, or the zero alert if it does not fire.
 func firing(t *testing.T, name, topic string) alert {
 	t.Helper()
+	return firingWith(t, name, "topic", topic)
+}
+
+// firingWith is firing for any label.
+func firingWith(t *testing.T, name, label, value string) alert {
+	t.Helper()
 	for _, a := range getData[struct{ Alerts []alert }](t, "alerts").Alerts {
-		if a.State == "firing" && a.Labels["alertname"] == name && a.Labels["topic"] == topic {
+		if a.State == "firing" && a.Labels["alertname"] == name && a.Labels[label] == value {
 			return a
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -37,6 +37,8 @@ var misnamed = workload{name: "misnamed", form: byContainer, replicas: 1, broker
 // A story is the state of the test.
 type story struct {
 	t          *testing.T
+	dir        string     // has the files of the guide's commands
+	workloads  []workload // those whose transactions get stuck
 	bootstrap  []string
 	control    *control
 	feeding    atomic.Bool
@@ -44,16 +46,18 @@ type story struct {
 	stalled    map[string]alert // by workload, once KafkaLSOStalled fires
 }
 
+func newStory(t *testing.T, workloads []workload) *story {
+	dir := t.TempDir()
+	shell(t, dir, operatorKinds+"kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
+	return &story{t: t, dir: dir, workloads: workloads, bootstrap: startKafka(t, dir).Bootstrap(), control: startControl(t), stalled: make(map[string]alert)}
+}
+
 func TestSidecarsInPods(t *testing.T) {
-	switch {
-	case os.Getenv(toolsVariable) == "":
-		t.Skip("not run: use make kubernetes")
-	case os.Getenv(insideVariable) == "":
-		runOnNode(t)
+	if !onNode(t) {
 		return
 	}
-	s := &story{t: t, bootstrap: startKafka(t).Bootstrap(), control: startControl(t), stalled: make(map[string]alert)}
-	s.feed()
+	s := newStory(t, workloads)
+	s.feed(append(workloads, misnamed))
 	s.install()
 	s.checkHealthy()
 	s.stick()
@@ -83,11 +87,11 @@ func (s *story) client(options ...kgo.Opt) *kgo.Client {
 }
 
 // feed creates the topics, and writes to each input partition once a second.
-func (s *story) feed() {
+func (s *story) feed(workloads []workload) {
 	client, ctx := s.client(), s.t.Context()
 	admin := kadm.NewClient(client)
 	var inputs []string
-	for _, w := range append(workloads, misnamed) {
+	for _, w := range workloads {
 		for _, topic := range strings.Fields(w.input + " " + w.output) {
 			if _, err := admin.CreateTopic(ctx, partitions, 1, nil, topic); err != nil {
 				s.t.Fatal(err)
@@ -106,14 +110,17 @@ func (s *story) feed() {
 }
 
 func (s *story) install() {
-	t, dir := s.t, s.t.TempDir()
-	shell(t, repository, "cp -R deploy "+dir+"; kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
-	startPrometheus(t, dir)
+	t, dir := s.t, s.dir
+	shell(t, repository, "cp -R deploy "+dir)
+	shell(t, dir, fmt.Sprintf(`"$NODE_DIR/lso-exporter" rules --alerts.stalled=1m --alerts.group-blocked=30s --alerts.group-stopped=30s --alerts.pending-commit=1m \
+		--alerts.exporter-down=1m --alerts.exporter-incomplete=1m --alerts.keep-firing=%s > rules.yml`, keepFiring))
+	startPrometheus(t, dir, "", "")
 	for _, w := range append(workloads, misnamed) {
 		w.install(t, dir)
 	}
-	standalone := workload{brokers: directBrokers}.fromGuide(t, "helm install lso-exporter deploy/helm/lso-exporter --namespace monitoring --create-namespace")
-	shell(t, dir, strings.Replace(standalone, ",kafka-2.example:9092", "", 1)+`
+	plaintext := workload{brokers: directBrokers}
+	writeFile(t, filepath.Join(dir, "values.yaml"), plaintext.fromGuide(t, "# values.yaml"))
+	shell(t, dir, plaintext.fromGuide(t, installStandalone)+`
 		kubectl rollout status deployment --timeout 3m
 		kubectl rollout status deployment --timeout 3m --namespace monitoring`)
 	s.standalone = shell(t, dir, "kubectl get pod --namespace monitoring --output 'jsonpath={.items[0].status.podIP}'") + ":10308"
@@ -123,7 +130,7 @@ func (s *story) install() {
 func (s *story) await(lacks func() string) {
 	s.t.Helper()
 	for deadline := time.Now().Add(patience); ; time.Sleep(2 * time.Second) {
-		for _, w := range workloads {
+		for _, w := range s.workloads {
 			if first, fired := s.stalled[w.name]; fired && !firing(s.t, "KafkaLSOStalled", w.stuckTopic()).ActiveAt.Equal(first.ActiveAt) {
 				s.t.Errorf("%s: KafkaLSOStalled has resolved", w.name)
 				delete(s.stalled, w.name)
@@ -134,7 +141,7 @@ func (s *story) await(lacks func() string) {
 			return
 		}
 		if time.Now().After(deadline) {
-			s.t.Fatalf("%s\n%s", lacking, shell(s.t, ".", "kubectl get pod; kubectl logs --selector app --all-containers --prefix --tail 8"))
+			s.t.Fatalf("%s\nalerts: %v\n%s", lacking, query(s.t, "ALERTS"), shell(s.t, ".", "kubectl get pod --all-namespaces --output wide; kubectl logs --selector app --all-containers --prefix --tail 8"))
 		}
 	}
 }
@@ -153,13 +160,17 @@ func (s *story) wait(d time.Duration) {
 // awaitReasons waits until the sidecars of each workload together count n partitions under a reason.
 func (s *story) awaitReasons(reasons map[string]string, n float64) {
 	for name, reason := range reasons {
-		s.await(func() string {
-			if got := query(s.t, `sum(lso_exporter_scope_partitions{job=%q, reason=%q})`, workload{name: name}.job(), reason); got["{}"] != n {
-				return fmt.Sprintf("%s watches %v partitions by %s, want %v", name, got, reason, n)
-			}
-			return ""
-		})
+		s.awaitReasonsOf(workload{name: name}, reason, n)
 	}
+}
+
+func (s *story) awaitReasonsOf(w workload, reason string, n float64) {
+	s.await(func() string {
+		if got := query(s.t, `sum(lso_exporter_scope_partitions{job=%q, reason=%q})`, w.job(), reason); got["{}"] != n {
+			return fmt.Sprintf("%s watches %v partitions by %s, want %v", w.name, got, reason, n)
+		}
+		return ""
+	})
 }
 
 // checkHealthy runs the workloads for longer than every shortened threshold.
@@ -183,7 +194,7 @@ func (s *story) checkHealthy() {
 func (s *story) stick() {
 	t, begun := s.t, time.Now()
 	s.control.hang.Store(true)
-	for _, w := range workloads {
+	for _, w := range s.workloads {
 		if w.output != "" {
 			continue
 		}
@@ -204,7 +215,7 @@ func (s *story) stick() {
 // awaitAlerts waits until each workload's alerts fire with the right ID, and one of its
 // current sidecars reports that ID. A crashed group is not blocked, because it does not wait.
 func (s *story) awaitAlerts() {
-	for _, w := range workloads {
+	for _, w := range s.workloads {
 		s.await(func() string {
 			stuck, _ := s.control.stuck.Load(w.name)
 			a := firing(s.t, "KafkaLSOStalled", w.stuckTopic())

@@ -1,9 +1,11 @@
 package kubernetes
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -23,7 +25,7 @@ const (
 	byContainer
 )
 
-// A workload is a Deployment of the test's application. Its group has its name.
+// A workload is a Deployment or StatefulSet of the test's application. Its group has its name.
 type workload struct {
 	name          string
 	form          form
@@ -31,9 +33,17 @@ type workload struct {
 	brokers       string
 	input, output string
 	manual        bool
+	// static makes it a StatefulSet of static members.
+	static bool
+	// namespace is empty for the default one.
+	namespace string
 	// groups and topics are the names that its sidecars get. Empty ones are not set.
 	groups, topics string
+	// secured sidecars connect to securedBrokers.
+	secured bool
 }
+
+func (w workload) in() string { return cmp.Or(w.namespace, "default") }
 
 // stuckTopic is where a transaction gets stuck: its own, or else another producer's.
 func (w workload) stuckTopic() string {
@@ -43,17 +53,25 @@ func (w workload) stuckTopic() string {
 	return w.input
 }
 
-func (w workload) job() string { return "default/" + w.name + "-lso-exporter" }
+func (w workload) job() string { return w.in() + "/" + w.name + "-lso-exporter" }
 
 func (w workload) manifest() string {
 	group := w.name
 	if w.input == "" {
 		group = ""
 	}
+	kind, cpu := "Deployment", "5m"
+	if w.namespace == underQuota {
+		cpu = "200m" // the QoS class Guaranteed
+	}
+	if w.static {
+		kind = "StatefulSet"
+	}
 	return fmt.Sprintf(`apiVersion: apps/v1
-kind: Deployment
+kind: %[10]s
 metadata:
   name: %[1]s
+  namespace: %[11]s
   labels: {lso-exporter/inject: "true"}
 spec:
   replicas: %[2]d
@@ -66,9 +84,10 @@ spec:
       containers:
         - name: app
           image: %[3]s
-          args: [-name=%[1]s, "-brokers=%[4]s", "-control=http://%[5]s", -group=%[6]s, -input=%[7]s, -output=%[8]s, -manual=%[9]t]
+          args: [-name=%[1]s, "-brokers=%[4]s", "-control=http://%[5]s", -group=%[6]s, -input=%[7]s, -output=%[8]s, -manual=%[9]t, -static=%[12]t]
+          resources: {limits: {cpu: 200m, memory: 64Mi}, requests: {cpu: %[13]s}}
           securityContext: {allowPrivilegeEscalation: false, runAsNonRoot: true, capabilities: {drop: [ALL]}, seccompProfile: {type: RuntimeDefault}}
-`, w.name, w.replicas, appImage, w.brokers, controlAddress, group, w.input, w.output, w.manual)
+`, w.name, w.replicas, appImage, w.brokers, controlAddress, group, w.input, w.output, w.manual, kind, w.in(), w.static, cpu)
 }
 
 // fromGuide returns the code block of the Kubernetes guide that begins with a text. It has
@@ -80,39 +99,74 @@ func (w workload) fromGuide(t *testing.T, begin string) string {
 	if match == nil {
 		t.Fatalf("the guide has no block that begins with %s", begin)
 	}
+	omitted := func(line string) bool {
+		secures := strings.Contains(line, "COMMAND_CONFIG") || strings.Contains(line, "commandConfig")
+		return w.groups == "" && strings.Contains(line, "my-group") || w.topics == "" && strings.Contains(line, "my-topic") || secures && !w.secured
+	}
 	var lines []string
 	for line := range strings.SplitSeq(match[2], "\n") {
-		if (w.groups != "" || !strings.Contains(line, "my-group")) && (w.topics != "" || !strings.Contains(line, "my-topic")) {
+		if !omitted(line) {
 			lines = append(lines, strings.TrimPrefix(line, match[1]))
 		}
 	}
-	return strings.NewReplacer("my-application", w.name, "kafka-1.example:9092", w.brokers, "my-group", w.groups, "my-topic", w.topics).
+	brokers := w.brokers
+	if w.secured {
+		brokers = securedBrokers
+	}
+	return strings.NewReplacer("my-application", w.name, "my-namespace", w.in(), "kafka-1.example:9092", brokers,
+		"my-group", w.groups, "my-topic", w.topics, "newTag: TAG", "newTag: "+os.Getenv("TAG")).
 		Replace(strings.TrimSuffix(strings.Join(lines, "\n"), `\`)) + "\n"
 }
 
+// The beginnings of the guide's code blocks.
+const (
+	installStandalone = "helm upgrade --install lso-exporter"
+	installByHelm     = "helm dependency update"
+	applyByKustomize  = "kubectl apply --kustomize"
+)
+
+// operatorKinds stands in for the definitions of the Prometheus Operator, which does not run.
+const operatorKinds = `for kind in PodMonitor PrometheusRule; do
+kubectl apply --filename - <<END
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: ${kind,,}s.monitoring.coreos.com}
+spec:
+  group: monitoring.coreos.com
+  scope: Namespaced
+  names: {kind: $kind, plural: ${kind,,}s}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+END
+done
+kubectl wait crd --all --for condition=Established
+`
+
 // install follows the guide, in a directory that has the repository's deploy folder.
-func (w workload) install(t *testing.T, dir string) {
+func (w workload) install(t *testing.T, dir string) { shell(t, dir, w.prepare(t, dir)) }
+
+// prepare writes the workload's files, and returns the commands that install it.
+func (w workload) prepare(t *testing.T, dir string) string {
 	write := func(file, content string) { writeFile(t, filepath.Join(dir, w.name, file), content) }
 	switch w.form {
 	case byKustomize:
 		write("deployment.yaml", w.manifest())
 		write("kustomization.yaml", w.fromGuide(t, "# my-application/kustomization.yaml"))
-		shell(t, dir, w.fromGuide(t, "kubectl apply --kustomize"))
+		return w.fromGuide(t, applyByKustomize)
 	case byHelm:
 		write("Chart.yaml", "apiVersion: v2\nversion: 1.0.0\nname: "+w.name+"\n"+w.fromGuide(t, "# my-application/Chart.yaml"))
 		write("templates/deployment.yaml", strings.Replace(w.fromGuide(t, "# my-application/templates/"), "# ... the file's previous content ...", w.manifest(), 1))
-		shell(t, dir, w.fromGuide(t, "helm upgrade --install my-application"))
-	case byContainer:
-		container := strings.NewReplacer("\n", "\n        ", "ghcr.io/lso-exporter/", "registry.example/").Replace(readFile(t, repository+"/deploy/sidecar/container.yaml"))
-		write("deployment.yaml", w.manifest()+"        "+container)
-		shell(t, dir, fmt.Sprintf(`kubectl create configmap lso-exporter-sidecar --from-literal LSO_EXPORTER_KAFKA_BROKERS=%s --from-literal LSO_EXPORTER_GROUPS_INCLUDE=%s
-			kubectl apply --filename %s/deployment.yaml`, w.brokers, w.groups, w.name))
+		return w.fromGuide(t, installByHelm)
 	}
+	container := regexp.MustCompile(`image: .*`).ReplaceAllString(readFile(t, repository+"/deploy/sidecar/container.yaml"), "image: "+exporterImage+":"+os.Getenv("TAG"))
+	write("deployment.yaml", w.manifest()+"        "+strings.ReplaceAll(container, "\n", "\n        "))
+	return fmt.Sprintf(`kubectl create configmap lso-exporter-sidecar --from-literal LSO_EXPORTER_KAFKA_BROKERS=%s --from-literal LSO_EXPORTER_GROUPS_INCLUDE=%s
+		kubectl apply --filename %s/deployment.yaml`, w.brokers, w.groups, w.name)
 }
 
-// control tells the applications when to crash and when to leave a transaction open.
+// control tells the applications when to crash, when to stop reading and when to leave a transaction open.
 type control struct {
 	crash, hang atomic.Bool
+	frozen      sync.Map // the pods that do not read
 	stuck       sync.Map // the first transactional ID that hung, by workload
 }
 
@@ -129,6 +183,9 @@ func startControl(t *testing.T) *control {
 
 func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	confirmed := c.crash.Load()
+	if r.URL.Path == "/freeze" {
+		_, confirmed = c.frozen.Load(r.FormValue("id"))
+	}
 	if r.URL.Path == "/hang" {
 		if confirmed = c.hang.Load(); confirmed {
 			_, taken := c.stuck.LoadOrStore(r.FormValue("workload"), r.FormValue("id"))

@@ -1,7 +1,7 @@
 // Command app is the application in the pods of the Kubernetes test.
 //
 // It asks the test's control server twice a second whether to crash, and before each
-// transaction whether to leave it open.
+// transaction whether to leave it open. A static member also asks whether to stop reading.
 package main
 
 import (
@@ -26,6 +26,7 @@ var (
 	control = flag.String("control", "", "URL of the control server")
 	group   = flag.String("group", "", "group to commit to")
 	manual  = flag.Bool("manual", false, "read the whole input without joining the group, as Flink does")
+	static  = flag.Bool("static", false, "join as a static member with the pod's name")
 	input   = flag.String("input", "", "topic to read")
 	output  = flag.String("output", "", "topic to write in transactions")
 )
@@ -86,6 +87,9 @@ func options(pod string) []kgo.Opt {
 	if *group != "" && !*manual {
 		all = append(all, kgo.ConsumerGroup(*group), kgo.DisableAutoCommit(), kgo.SessionTimeout(10*time.Second))
 	}
+	if *static {
+		all = append(all, kgo.InstanceID(pod), kgo.SessionTimeout(5*time.Minute)) // outlasts the pod's replacement
+	}
 	if *output != "" {
 		// With one ID per pod, a replacement does not abort its predecessor's transaction.
 		all = append(all, kgo.TransactionalID(pod), kgo.TransactionTimeout(time.Hour), kgo.DefaultProduceTopic(*output))
@@ -96,6 +100,9 @@ func options(pod string) []kgo.Opt {
 // step reads, writes and commits once.
 func step(client *kgo.Client, end ender, pod string) error {
 	ctx := context.Background()
+	if *static && confirmed("/freeze?id="+pod) {
+		return nil
+	}
 	var fetches kgo.Fetches
 	if *input != "" {
 		fetches = client.PollFetches(ctx)

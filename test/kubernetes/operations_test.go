@@ -1,0 +1,311 @@
+package kubernetes
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+const (
+	underQuota = "team"
+	// outlast is the alerts.keep_firing of this test, and outlasted a wait that it cannot bridge.
+	outlast   = 2 * time.Minute
+	outlasted = outlast + 20*time.Second
+
+	alertmanagerAddress = "127.0.0.1:9093"
+	receiverAddress     = "127.0.0.1:9095" // as in docs/alertmanager.yml
+
+	// The allocator reaches these addresses only when the test asks for them.
+	walledAddress, cutAddress = "10.88.0.200", "10.88.0.201"
+)
+
+var (
+	standalone = workload{secured: true}
+	writer     = workload{name: "writer", form: byHelm, replicas: 1, brokers: directBrokers, secured: true, output: "carts", topics: "carts"}
+	books      = workload{name: "books", form: byKustomize, replicas: 2, brokers: directBrokers, secured: true, static: true, input: "calm", groups: "books"}
+	walled     = workload{name: "walled", form: byKustomize, replicas: 1, brokers: directBrokers, input: "walled", groups: "walled"}
+	cut        = workload{name: "cut", form: byKustomize, replicas: 1, brokers: directBrokers, input: "cut", groups: "cut"}
+	limited    = workload{name: "limited", form: byKustomize, replicas: 1, brokers: directBrokers, namespace: underQuota, input: "limited", groups: "limited"}
+)
+
+// standaloneJob scrapes as the chart's PodMonitor does.
+const standaloneJob = `  - job_name: lso-exporter
+    honor_labels: true
+    kubernetes_sd_configs:
+      - role: pod
+    relabel_configs:
+      - {source_labels: [__meta_kubernetes_pod_container_port_name, __meta_kubernetes_pod_phase], regex: metrics;Running, action: keep}
+      - {source_labels: [__meta_kubernetes_namespace], target_label: namespace}
+      - {source_labels: [__meta_kubernetes_pod_name], target_label: pod}
+`
+
+func TestOperationsInPods(t *testing.T) {
+	if !onNode(t) {
+		return
+	}
+	s := newStory(t, []workload{writer})
+	s.feed([]workload{writer, books, walled, cut, limited})
+	pages := s.startMonitoring()
+	s.storeCredentials()
+
+	s.deploy(filepath.Join(os.Getenv("NODE_DIR"), "previous"), os.Getenv("PREVIOUS_TAG"))
+	s.stick()
+	s.deploy(repository, os.Getenv("TAG"))
+	s.wait(outlasted)
+	shell(t, s.dir, "helm rollback lso-exporter --namespace monitoring; helm rollback writer")
+	s.awaitVersion(os.Getenv("PREVIOUS_TAG"))
+	s.wait(outlasted)
+	s.deploy(repository, os.Getenv("TAG"))
+
+	s.checkQuota()
+	s.startBlindSidecars()
+	s.reuseAnAddress()
+	s.checkBlindSidecars()
+	s.checkDiagnose()
+	s.checkAlertOutlastsItsSidecar()
+
+	if got := pages.on("KafkaLSOStalled"); len(got) != 1 || slices.Contains(got, "resolved") {
+		t.Errorf("notifications on the stall: %q, want one that does not resolve", got)
+	}
+	if got := query(t, `max by (alertname) (max_over_time(ALERTS{alertname=~"LSOExporter.*", alertstate="firing", severity="critical"}[1h]))`); len(got) > 0 {
+		t.Errorf("pages on the exporters: %v", got)
+	}
+}
+
+// A pager records what Alertmanager sends to it.
+type pager struct {
+	mu     sync.Mutex
+	events map[string][]string // by alert name: its notification groups, and "resolved"
+}
+
+func (p *pager) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
+	var message struct {
+		GroupKey string
+		Alerts   []struct {
+			Status string
+			Labels map[string]string
+		}
+	}
+	if r.URL.Path != "/pager" || json.NewDecoder(r.Body).Decode(&message) != nil {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, a := range message.Alerts {
+		name, event := a.Labels["alertname"], message.GroupKey
+		if a.Status == "resolved" {
+			event = a.Status
+		}
+		if !slices.Contains(p.events[name], event) {
+			p.events[name] = append(p.events[name], event)
+		}
+	}
+}
+
+func (p *pager) on(alert string) []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.events[alert])
+}
+
+func (s *story) startMonitoring() *pager {
+	t, p := s.t, &pager{events: make(map[string][]string)}
+	listener, err := net.Listen("tcp", receiverAddress)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	go http.Serve(listener, p)
+	startServer(t, repository, "prometheus-alertmanager", "--config.file=docs/alertmanager.yml", "--storage.path="+t.TempDir(),
+		"--web.listen-address="+alertmanagerAddress, "--cluster.listen-address=")
+	writeFile(t, filepath.Join(s.dir, "rules.yml"), "groups: []")
+	startPrometheus(t, s.dir, standaloneJob, "alerting: {alertmanagers: [{static_configs: [{targets: ['"+alertmanagerAddress+"']}]}]}")
+	return p
+}
+
+// storeCredentials creates the user of the guide's file, and its Secret in both namespaces.
+func (s *story) storeCredentials() {
+	t := s.t
+	user := kadm.UpsertSCRAM{User: "lso-exporter", Mechanism: kadm.ScramSha512, Iterations: 4096, Password: "PASSWORD"}
+	altered, err := kadm.NewClient(s.client()).AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{user})
+	if err != nil || altered.Error() != nil {
+		t.Fatal(err, altered.Error())
+	}
+	writeFile(t, filepath.Join(s.dir, "client.properties"), standalone.fromGuide(t, "# client.properties"))
+	store := standalone.fromGuide(t, "kubectl create namespace monitoring")
+	shell(t, s.dir, "keytool -importcert -noprompt -file ca.crt -storetype PKCS12 -keystore truststore.p12 -storepass PASSWORD\n"+
+		store+strings.ReplaceAll(store, "monitoring", "default"))
+}
+
+// deploy installs or upgrades the standalone exporter, the rules and the writer from a checkout.
+// The standalone exporter leaves the topic of books to its sidecars.
+func (s *story) deploy(checkout, tag string) {
+	t := s.t
+	shell(t, checkout, fmt.Sprintf("rm -rf %[1]s/deploy; cp -R deploy %[1]s", s.dir))
+	writeFile(t, filepath.Join(s.dir, "values.yaml"), standalone.fromGuide(t, "# values.yaml")+fmt.Sprintf(
+		"config: {topics: {exclude: %s}, alerts: {stalled: 1m, group_stopped: 30s, exporter_down: 1m, keep_firing: %s}}", books.input, outlast))
+	commands := standalone.fromGuide(t, installStandalone) + writer.prepare(t, s.dir)
+	if tag != os.Getenv("TAG") {
+		commands = "sed -i 's/>=0.4.0-0/0.1.0/' writer/Chart.yaml\n" + commands
+	}
+	shell(t, s.dir, "TAG="+tag+"\n"+commands)
+	s.awaitVersion(tag)
+}
+
+// awaitVersion loads the release's rules, as the Prometheus Operator would, and waits until both
+// exporters run a version.
+func (s *story) awaitVersion(tag string) {
+	shell(s.t, s.dir, "kubectl get prometheusrule lso-exporter --namespace monitoring --output 'jsonpath={.spec}' > rules.yml")
+	if !succeeds(http.Post("http://"+rulesAddress+"/-/reload", "", nil)) {
+		s.t.Fatal("Prometheus rejects the chart's rules")
+	}
+	s.await(func() string {
+		got := query(s.t, `count by (version) (lso_exporter_build_info and on (job, instance) lso_exporter_last_sweep_success == 1)`)
+		if len(got) != 1 || got[fmt.Sprintf(`{version="v%s"}`, tag)] != 2 {
+			return fmt.Sprintf("exporters with complete sweeps: %v, want two of %s", got, tag)
+		}
+		return ""
+	})
+	s.t.Logf("both exporters run %s", tag)
+}
+
+// awaitOutput waits until a script prints a text.
+func (s *story) awaitOutput(script, want string) {
+	s.t.Helper()
+	s.await(func() string {
+		if got := shell(s.t, s.dir, script+" || true"); !strings.Contains(got, want) {
+			return fmt.Sprintf("%s printed\n%s\nwant %s", script, got, want)
+		}
+		return ""
+	})
+}
+
+func (s *story) checkQuota() {
+	const kubectl = "kubectl --namespace " + underQuota
+	shell(s.t, s.dir, "kubectl create namespace "+underQuota+"; "+kubectl+" create quota team --hard limits.cpu=2")
+	apply := limited.prepare(s.t, s.dir)
+	shell(s.t, s.dir, apply)
+	s.awaitOutput(kubectl+" get events", "must specify limits.cpu for: lso-exporter")
+	shell(s.t, s.dir, `sed -i 's|sidecar/component]|sidecar/component, ../deploy/sidecar/guaranteed]|' limited/kustomization.yaml`+"\n"+apply)
+	s.awaitOutput(kubectl+" get pod --output 'jsonpath={.items[*].status.qosClass} {.items[*].status.phase}'", "Guaranteed Running")
+	s.awaitReasonsOf(limited, "member", partitions) // its settings arrive although its manifest has a namespace
+	s.t.Log("the quota refuses the default sidecar, and admits a Guaranteed pod with the fix")
+}
+
+// startAt runs a script that creates one pod, and waits until that has an address.
+func (s *story) startAt(address, script string) {
+	shell(s.t, ".", "./node.sh next "+address)
+	shell(s.t, s.dir, script)
+	s.awaitOutput("kubectl get pod --output wide", " "+address+" ")
+}
+
+// dropEgress drops a pod's packets to the broker, which listens on the loopback interface.
+func (s *story) dropEgress(address string) {
+	shell(s.t, ".", "iptables -A INPUT -s "+address+" -d 127.0.0.0/8 -j DROP")
+}
+
+func (s *story) startBlindSidecars() {
+	shell(s.t, ".", "iptables -A OUTPUT -p tcp -d "+walledAddress+" --dport 10308 -j DROP")
+	s.dropEgress(cutAddress)
+	s.startAt(walledAddress, walled.prepare(s.t, s.dir))
+	s.startAt(cutAddress, cut.prepare(s.t, s.dir))
+}
+
+// awaitAlertOf waits for an alert that has a workload's namespace and names one of its pods.
+func (s *story) awaitAlertOf(pod, name, label, value string) (a alert) {
+	s.t.Helper()
+	s.await(func() string {
+		a = firingWith(s.t, name, label, value)
+		if a.Labels["namespace"] != "default" || !strings.Contains(a.Annotations["summary"], "(pod default/"+pod) {
+			return fmt.Sprintf("want %s for the pod %s, have %+v", name, pod, a)
+		}
+		return ""
+	})
+	s.t.Logf("%s: %s", name, a.Annotations["summary"])
+	return a
+}
+
+func (s *story) checkBlindSidecars() {
+	s.awaitAlertOf("walled-", "LSOExporterTargetDown", "job", walled.job())
+	s.awaitAlertOf("cut-", "LSOExporterTargetBlind", "job", cut.job())
+}
+
+func (s *story) addressOf(pod string) string {
+	return shell(s.t, ".", "kubectl get pod "+pod+" --output 'jsonpath={.status.podIP}'")
+}
+
+// reuseAnAddress gives books-0 the address at which the broker still lists books-1, and then
+// stops its consumer.
+func (s *story) reuseAnAddress() {
+	t := s.t
+	apply := books.prepare(t, s.dir)
+	// A declared interval lets a group page before an exporter has seen it work for long.
+	shell(t, s.dir, "echo '      - LSO_EXPORTER_GROUPS_COMMIT_INTERVALS=books 10s' >> books/kustomization.yaml\n"+apply+
+		"kubectl rollout status statefulset books --timeout 3m")
+	s.awaitHalves()
+	reused := s.addressOf("books-1")
+	s.startAt("10.88.0.220", "kubectl delete pod books-1")
+	s.startAt(reused, "kubectl delete pod books-0")
+	s.awaitHalves()
+	described, err := kadm.NewClient(s.client()).DescribeGroups(t.Context(), books.name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stale := func(m kadm.DescribedGroupMember) bool {
+		return *m.InstanceID == "books-1" && m.ClientHost == "/"+reused
+	}
+	if members := described[books.name].Members; !slices.ContainsFunc(members, stale) {
+		t.Errorf("the broker does not list books-1 at its first address %s: %+v", reused, members)
+	}
+	s.control.frozen.Store("books-0", true)
+	s.awaitAlertOf("books-0", "KafkaGroupStopped", "group", books.name)
+}
+
+// awaitHalves waits until each present sidecar of books watches its own half of the partitions.
+func (s *story) awaitHalves() {
+	s.await(func() string {
+		got := query(s.t, `count by (instance) (kafka_group_partition_lso_lag{job=%[1]q})
+			and on () count(count by (partition) (kafka_group_partition_lso_lag{job=%[1]q})) == %d`, books.job(), partitions)
+		for _, pod := range []string{"books-0", "books-1"} {
+			if got[fmt.Sprintf(`{instance="%s:10308"}`, s.addressOf(pod))] != partitions/2 {
+				return fmt.Sprintf("%s does not watch its own half: %v", pod, got)
+			}
+		}
+		return ""
+	})
+}
+
+func (s *story) checkDiagnose() {
+	command := strings.TrimSpace(standalone.fromGuide(s.t, "kubectl --namespace monitoring exec"))
+	for _, pod := range []string{"monitoring exec deployment/lso-exporter", "default exec deployment/writer", "default exec books-1"} {
+		s.awaitOutput(strings.NewReplacer("monitoring exec deployment/lso-exporter", pod, "--topic orders", "--topic "+writer.output).Replace(command), "transaction blocks 1 partition")
+	}
+	s.awaitOutput("kubectl exec books-1 --container lso-exporter -- lso-exporter diagnose --exporter=localhost:10308 --group books", "ask the sidecar of books-0")
+	s.t.Log("diagnose works in every form")
+}
+
+func (s *story) checkAlertOutlastsItsSidecar() {
+	first := firingWith(s.t, "KafkaGroupStopped", "group", books.name)
+	s.dropEgress(s.addressOf("books-0"))
+	s.await(func() string {
+		if got := query(s.t, `kafka_condition_seconds{condition="stopped", group="books"}`); len(got) > 0 {
+			return fmt.Sprint("a sidecar still reports ", got)
+		}
+		return ""
+	})
+	s.wait(outlasted)
+	if now := firingWith(s.t, "KafkaGroupStopped", "group", books.name); first.State == "" || !now.ActiveAt.Equal(first.ActiveAt) {
+		s.t.Errorf("KafkaGroupStopped was %+v, and is %+v while its sidecar is blind", first, now)
+	}
+	s.awaitAlertOf("books-0", "LSOExporterTargetBlind", "job", books.job())
+}
