@@ -70,14 +70,12 @@ func ofTheProgram(c command) (text string, ours bool) {
 		return c.text, c.block > 0 || strings.Contains(c.text, "http://")
 	case "go":
 		return c.text, strings.HasPrefix(c.text, "go run ./cmd/")
-	case "docker", "kubectl":
-		// After the image name, or inside the pod.
-		for _, before := range []string{" -- lso-exporter ", " lso-exporter "} {
-			_, arguments, found := strings.Cut(c.text, before)
-			if found && !strings.Contains(c.text, "docker build") {
-				return "lso-exporter " + arguments, true
-			}
-		}
+	case "docker":
+		_, arguments, found := strings.Cut(c.text, " lso-exporter ") // after the image name
+		return "lso-exporter " + arguments, found && !strings.Contains(c.text, "docker build")
+	case "kubectl":
+		_, arguments, found := strings.Cut(c.text, " -- lso-exporter ")
+		return "lso-exporter " + arguments + " --config.file=lso-exporter.yml", found // a pod's environment names the file
 	case "lso-exporter":
 		text, _, _ = strings.Cut(c.text, " | ") // piped to a program that another test checks
 		switch m := bareFlag.FindStringSubmatch(text); {
