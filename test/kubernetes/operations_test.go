@@ -32,7 +32,7 @@ const (
 var (
 	standalone = workload{secured: true}
 	writer     = workload{name: "writer", form: byHelm, replicas: 1, brokers: directBrokers, secured: true, output: "carts", topics: "carts"}
-	books      = workload{name: "books", form: byKustomize, replicas: 2, brokers: directBrokers, secured: true, static: true, input: "calm", groups: "books"}
+	books      = workload{name: "books", form: byKustomize, replicas: 2, brokers: directBrokers, secured: true, static: true, declared: true, input: "calm", groups: "books"}
 	walled     = workload{name: "walled", form: byKustomize, replicas: 1, brokers: directBrokers, input: "walled", groups: "walled"}
 	cut        = workload{name: "cut", form: byKustomize, replicas: 1, brokers: directBrokers, input: "cut", groups: "cut"}
 	limited    = workload{name: "limited", form: byKustomize, replicas: 1, brokers: directBrokers, namespace: underQuota, input: "limited", groups: "limited"}
@@ -179,11 +179,11 @@ func (s *story) awaitVersion(tag string) {
 	s.t.Logf("both exporters run %s", tag)
 }
 
-// awaitOutput waits until a script prints a text.
+// awaitOutput waits until a script prints a text, however it wraps its lines.
 func (s *story) awaitOutput(script, want string) {
 	s.t.Helper()
 	s.await(func() string {
-		if got := shell(s.t, s.dir, script+" || true"); !strings.Contains(got, want) {
+		if got := shell(s.t, s.dir, script+" || true"); !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
 			return fmt.Sprintf("%s printed\n%s\nwant %s", script, got, want)
 		}
 		return ""
@@ -248,10 +248,8 @@ func (s *story) addressOf(pod string) string {
 // stops its consumer.
 func (s *story) reuseAnAddress() {
 	t := s.t
-	apply := books.prepare(t, s.dir)
-	// A declared interval lets a group page before an exporter has seen it work for long.
-	shell(t, s.dir, "echo '      - LSO_EXPORTER_GROUPS_COMMIT_INTERVALS=books 10s' >> books/kustomization.yaml\n"+apply+
-		"kubectl rollout status statefulset books --timeout 3m")
+	books.install(t, s.dir)
+	shell(t, s.dir, "kubectl rollout status statefulset books --timeout 3m")
 	s.awaitHalves()
 	reused := s.addressOf("books-1")
 	s.startAt("10.88.0.220", "kubectl delete pod books-1")

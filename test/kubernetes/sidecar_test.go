@@ -26,7 +26,7 @@ const (
 var workloads = []workload{
 	{name: "consumer", form: byHelm, replicas: 3, brokers: directBrokers, input: "orders", groups: "consumer", topics: "orders"},
 	{name: "producer", form: byKustomize, replicas: 1, brokers: directBrokers, output: "payments", topics: "payments"},
-	{name: "pipeline", form: byHelm, replicas: 2, brokers: directBrokers, input: "clicks", output: "sessions", groups: "pipeline", topics: "clicks|sessions"},
+	{name: "pipeline", form: byHelm, replicas: 2, brokers: directBrokers, input: "clicks", output: "sessions", groups: "pipeline", topics: "clicks|sessions", declared: true},
 	{name: "memberless", form: byKustomize, replicas: 1, brokers: directBrokers, input: "events", manual: true, groups: "memberless", topics: "events"},
 	{name: "nat", form: byKustomize, replicas: 2, brokers: natBrokers, input: "refunds", groups: "nat"},
 }

@@ -41,6 +41,9 @@ type workload struct {
 	groups, topics string
 	// secured sidecars connect to securedBrokers.
 	secured bool
+	// declared sets its group's commit interval, without which a stop pages only after an
+	// exporter has seen the group working for about ten minutes.
+	declared bool
 }
 
 func (w workload) in() string { return cmp.Or(w.namespace, "default") }
@@ -150,11 +153,18 @@ func (w workload) prepare(t *testing.T, dir string) string {
 	switch w.form {
 	case byKustomize:
 		write("deployment.yaml", w.manifest())
-		write("kustomization.yaml", w.fromGuide(t, "# my-application/kustomization.yaml"))
+		kustomization := w.fromGuide(t, "# my-application/kustomization.yaml")
+		if w.declared {
+			kustomization += "      - LSO_EXPORTER_GROUPS_COMMIT_INTERVALS=" + w.name + " 10s\n"
+		}
+		write("kustomization.yaml", kustomization)
 		return w.fromGuide(t, applyByKustomize)
 	case byHelm:
 		write("Chart.yaml", "apiVersion: v2\nversion: 1.0.0\nname: "+w.name+"\n"+w.fromGuide(t, "# my-application/Chart.yaml"))
 		write("templates/deployment.yaml", strings.Replace(w.fromGuide(t, "# my-application/templates/"), "# ... the file's previous content ...", w.manifest(), 1))
+		if w.declared {
+			write("values.yaml", "lso-exporter-sidecar: {config: {groups: {commit_intervals: ["+w.name+" 10s]}}}")
+		}
 		return w.fromGuide(t, installByHelm)
 	}
 	container := regexp.MustCompile(`image: .*`).ReplaceAllString(readFile(t, repository+"/deploy/sidecar/container.yaml"), "image: "+exporterImage+":"+os.Getenv("TAG"))
