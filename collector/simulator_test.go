@@ -18,6 +18,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
@@ -96,16 +97,9 @@ func send[R kmsg.Response](t testing.TB, c *simbroker.Cluster, broker int32, req
 // createTopic creates a topic whose partitions have one replica each.
 func createTopic(t testing.TB, c *simbroker.Cluster, name string, partitions int32) {
 	t.Helper()
-	req := kmsg.NewPtrCreateTopicsRequest()
-	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, partitions, 1
-	req.Topics = append(req.Topics, topic)
-	send(t, c, 1, req, 7, func(r *kmsg.CreateTopicsResponse) bool {
-		if code := r.Topics[0].ErrorCode; code != 0 {
-			t.Fatalf("create topic: error %d", code)
-		}
-		return true
-	})
+	if err := kit.Created(c.Request(t.Context(), 1, kit.CreateTopics(kit.Sized(name, int(partitions), 1)))); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // commit commits an offset of partition 0 of a topic for a group without

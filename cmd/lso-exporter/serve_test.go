@@ -15,13 +15,13 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
@@ -197,25 +197,7 @@ func offsetsOf(topic string, partition int, values ...float64) page {
 // create creates a topic of which partition i is on the brokers replicas[i].
 func (s *site) create(topic string, replicas ...[]int32) {
 	s.t.Helper()
-	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = topic, -1, -1
-	for i, brokers := range replicas {
-		a := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
-		a.Partition, a.Replicas = int32(i), brokers
-		t.ReplicaAssignment = append(t.ReplicaAssignment, a)
-	}
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.Topics = append(request.Topics, t)
-	request.TimeoutMillis = 10_000
-	response, err := request.RequestWith(s.t.Context(), s.client)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	for _, t := range response.Topics {
-		if t.ErrorCode != 0 {
-			s.t.Fatalf("create %s: error %d", topic, t.ErrorCode)
-		}
-	}
+	kit.Create(s.t, s.client, kit.Placed(topic, replicas...))
 }
 
 // produce writes n records to a partition.

@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // The tests' own client. Each method sends one request, which must succeed.
@@ -15,19 +17,9 @@ import (
 // createTopic creates a topic with the given replicas of each partition.
 func (w *world) createTopic(name string, replicas ...[]int32) {
 	w.t.Helper()
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.Version, req.TimeoutMillis = 5, 30_000
-	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = name, -1, -1
-	for i, r := range replicas {
-		a := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
-		a.Partition, a.Replicas = int32(i), r
-		t.ReplicaAssignment = append(t.ReplicaAssignment, a)
-	}
-	req.Topics = append(req.Topics, t)
-	resp := do[*kmsg.CreateTopicsResponse](w, w.Brokers()[0], req)
-	if err := kerr.ErrorForCode(resp.Topics[0].ErrorCode); err != nil {
-		w.t.Fatalf("create topic %s: %v", name, err)
+	resp := do[*kmsg.CreateTopicsResponse](w, w.Brokers()[0], kit.CreateTopics(kit.Placed(name, replicas...)))
+	if err := kit.Created(resp, nil); err != nil {
+		w.t.Fatal(err)
 	}
 	w.wait(100 * time.Millisecond)
 }

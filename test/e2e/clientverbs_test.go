@@ -11,6 +11,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
@@ -116,14 +117,7 @@ func (s *stage) controller() int32 { return s.cluster.Brokers()[0] }
 
 // createTopic creates a topic with one partition on a broker.
 func (s *stage) createTopic(ctx context.Context, p *scenario.Play, words []string) (string, error) {
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.Version, req.TimeoutMillis = 5, 10_000
-	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = p.Name(words[0]), -1, -1
-	a := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
-	a.Replicas = []int32{int32(words[1][0]-'A') + 1}
-	t.ReplicaAssignment = append(t.ReplicaAssignment, a)
-	req.Topics = append(req.Topics, t)
+	req := kit.CreateTopics(kit.Placed(p.Name(words[0]), []int32{int32(words[1][0]-'A') + 1}))
 	resp, err := send[*kmsg.CreateTopicsResponse](ctx, s, s.controller(), req)
 	if err != nil {
 		return "", err

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"regexp"
@@ -17,6 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 )
 
@@ -148,15 +148,12 @@ func (s *idScopeStory) produce(team, topic string, partition int32, records int)
 // sweeps see the same LSO.
 func (s *idScopeStory) await(team, when string, want map[string]string) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
-	defer cancel()
-	var got map[string]string
-	for ctx.Err() == nil {
-		if got = idScopeShown(parsePage(s.exporters[team].sweep())); maps.Equal(got, want) {
-			return
+	kit.Await(s.t, time.Minute, 0, func() string {
+		if got := idScopeShown(parsePage(s.exporters[team].sweep())); !maps.Equal(got, want) {
+			return fmt.Sprintf("%s: %s shows %v, want %v; missed %v", when, team, got, want, s.exporters[team].runner.View().Missed)
 		}
-	}
-	s.t.Fatalf("%s: %s shows %v, want %v; missed %v", when, team, got, want, s.exporters[team].runner.View().Missed)
+		return ""
+	})
 }
 
 // idScopeShown summarizes a scrape response: partition states and ID counts.

@@ -17,6 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 )
 
@@ -158,15 +159,12 @@ func (s *scopeStory) state() kadm.DescribedGroup {
 
 // await waits for the given state and member count.
 func (s *scopeStory) await(state string, members int) {
-	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
-	defer cancel()
-	var last kadm.DescribedGroup
-	for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
-		if last = s.state(); last.State == state && (members == 0 || len(last.Members) == members) {
-			return
+	kit.Await(s.t, 30*time.Second, 20*time.Millisecond, func() string {
+		if g := s.state(); g.State != state || members != 0 && len(g.Members) != members {
+			return fmt.Sprintf("the group is %s with %d members, want %s with %d", g.State, len(g.Members), state, members)
 		}
-	}
-	s.t.Fatalf("the group is %s with %d members, want %s with %d", last.State, len(last.Members), state, members)
+		return ""
+	})
 }
 
 // compare sweeps with all exporters and compares the sidecars' series with

@@ -18,6 +18,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // realKafka is a real cluster with a producer and an admin client.
@@ -48,11 +49,7 @@ func (k *realKafka) must(err error) {
 
 func (k *realKafka) await(what string, done func() bool) {
 	k.t.Helper()
-	for end := time.Now().Add(5 * time.Minute); !done(); time.Sleep(time.Second) {
-		if time.Now().After(end) {
-			k.t.Fatalf("timed out waiting for %s", what)
-		}
-	}
+	kit.Until(k.t, 5*time.Minute, time.Second, what, done)
 }
 
 // produce appends one record to each of the first partitions of the topic t.

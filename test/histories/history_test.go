@@ -14,12 +14,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/test/histories/check"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 	"github.com/lso-exporter/lso-exporter/test/witness"
 )
@@ -488,24 +488,19 @@ func (h *history) judge() {
 
 // createTopics creates the topics, each partition led by another broker.
 func (h *history) createTopics(c *client) {
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.TimeoutMillis = 30_000
+	var all []kit.Topic
 	n := int32(h.seed)
 	for _, t := range topics {
-		topic := kmsg.NewCreateTopicsRequestTopic()
-		topic.Topic, topic.NumPartitions, topic.ReplicationFactor = t.name, -1, -1
-		for i := range t.partitions {
-			a := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
-			a.Partition = int32(i)
-			for r := range int32(3) {
-				a.Replicas = append(a.Replicas, (n+r)%brokers+1)
-			}
+		var placement [][]int32
+		for range t.partitions {
+			replicas := []int32{n%brokers + 1, (n+1)%brokers + 1, (n+2)%brokers + 1}
 			if t.name == looseTopic {
-				a.Replicas = a.Replicas[:2]
+				replicas = replicas[:2]
 			}
-			topic.ReplicaAssignment = append(topic.ReplicaAssignment, a)
+			placement = append(placement, replicas)
 			n++
 		}
+		topic := kit.Placed(t.name, placement...)
 		settings := map[string]string{"min.insync.replicas": "2"}
 		if t.name == looseTopic {
 			settings["min.insync.replicas"] = "1"
@@ -516,24 +511,19 @@ func (h *history) createTopics(c *client) {
 			h.witness.Add(oracle.Act{Kind: oracle.Retention, Topic: t.name, Sent: h.sim.Now()})
 		}
 		for _, name := range slices.Sorted(maps.Keys(settings)) {
-			config := kmsg.NewCreateTopicsRequestTopicConfig()
-			config.Name, config.Value = name, kmsg.StringPtr(settings[name])
-			topic.Configs = append(topic.Configs, config)
+			topic = topic.With(name + "=" + settings[name])
 		}
-		req.Topics = append(req.Topics, topic)
+		all = append(all, topic)
 	}
 	if h.temper != gentle {
 		h.ledger.Loosen(partition{Topic: looseTopic})
 	}
-	resp, err := sendWithin[*kmsg.CreateTopicsResponse](c, 1, 7, req, 30*time.Second)
-	if err != nil {
+	resp, err := sendWithin[*kmsg.CreateTopicsResponse](c, 1, 7, kit.CreateTopics(all...), 30*time.Second)
+	if err := kit.Created(resp, err); err != nil {
 		h.t.Fatal(err)
 	}
 	for _, t := range resp.Topics {
 		h.ids[t.Topic] = t.TopicID
-		if t.ErrorCode != 0 {
-			h.t.Fatalf("create topic %s: %v", t.Topic, kerr.ErrorForCode(t.ErrorCode))
-		}
 	}
 	c.pause(time.Second)
 }

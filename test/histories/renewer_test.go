@@ -10,6 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/test/histories/check"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
@@ -45,18 +46,14 @@ func (c *client) renew() {
 
 // createFleeting creates the topic. It asks again until it knows that it is there.
 func (c *client) createFleeting() bool {
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.TimeoutMillis = 2000
-	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = fleetingTopic, -1, -1
-	a := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
+	var replicas []int32
 	first := int32(c.random.IntN(brokers))
 	for r := range int32(brokers) {
-		a.Replicas = append(a.Replicas, (first+r)%brokers+1)
+		replicas = append(replicas, (first+r)%brokers+1)
 	}
-	t.ReplicaAssignment = append(t.ReplicaAssignment, a)
-	req.Topics = append(req.Topics, t)
-	act := oracle.Act{Kind: oracle.CreateTopic, Topic: fleetingTopic, Replicas: [][]int32{a.Replicas}, MinInSync: 2}
+	req := kit.CreateTopics(kit.Placed(fleetingTopic, replicas))
+	req.TimeoutMillis = 2000
+	act := oracle.Act{Kind: oracle.CreateTopic, Topic: fleetingTopic, Replicas: [][]int32{replicas}, MinInSync: 2}
 	return c.change(act, kerr.TopicAlreadyExists, func() error {
 		broker := c.anyBroker()
 		if c.sim.State(kafka.BrokerID(broker)) != simbroker.Running {

@@ -14,6 +14,8 @@ import (
 
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 const rulesAddress = "127.0.0.1:9090"
@@ -42,11 +44,7 @@ func startPrometheus(t *testing.T, dir, jobs, alerting string) {
 	start("prometheus", "ruler", "rule_files: [rules.yml]\n"+alerting, "--web.listen-address="+rulesAddress, "--web.enable-remote-write-receiver", "--web.enable-lifecycle")
 	start(filepath.Join(os.Getenv(toolsVariable), "prometheus"), "scrape",
 		scraping+"remote_write: [{url: 'http://"+rulesAddress+"/api/v1/write', queue_config: {batch_send_deadline: 500ms, max_shards: 1}}]\n", "--web.listen-address=127.0.0.1:9091")
-	for deadline := time.Now().Add(patience); !succeeds(http.Get("http://" + rulesAddress + "/-/ready")); time.Sleep(time.Second) {
-		if time.Now().After(deadline) {
-			t.Fatal("Prometheus does not start")
-		}
-	}
+	kit.Until(t, patience, time.Second, "Prometheus", func() bool { return succeeds(http.Get("http://" + rulesAddress + "/-/ready")) })
 }
 
 func succeeds(response *http.Response, err error) bool {

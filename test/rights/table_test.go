@@ -12,6 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // row is one way to use an API. Its user begins without a right, and is given
@@ -248,11 +249,8 @@ func deletedTopics(resp kmsg.Response) string {
 }
 
 func createTopic(name string) kmsg.Request {
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.ValidateOnly, req.TimeoutMillis = true, 10000
-	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = name, 1, 1
-	req.Topics = append(req.Topics, t)
+	req := kit.CreateTopics(kit.Sized(name, 1, 1))
+	req.Version, req.ValidateOnly = 0, true // the world chooses the version
 	return req
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // judge is the version of Kafka that printed the golden texts.
@@ -76,20 +77,8 @@ func (a assigned) create(ctx context.Context, bootstrap []string) error {
 	}
 	defer client.Close()
 	for topic, partitions := range a {
-		req, of := kmsg.NewPtrCreateTopicsRequest(), kmsg.NewCreateTopicsRequestTopic()
-		of.Topic, of.NumPartitions, of.ReplicationFactor = topic, -1, -1
-		for p, replicas := range partitions {
-			on := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
-			on.Partition, on.Replicas = int32(p), replicas
-			of.ReplicaAssignment = append(of.ReplicaAssignment, on)
-		}
-		req.Topics = append(req.Topics, of)
-		resp, err := req.RequestWith(ctx, client)
-		if err != nil {
+		if err := kit.Created(client.Request(ctx, kit.CreateTopics(kit.Placed(topic, partitions...)))); err != nil {
 			return err
-		}
-		if code := resp.Topics[0].ErrorCode; code != 0 {
-			return fmt.Errorf("create %s: error %d", topic, code)
 		}
 		for p := range partitions {
 			for !served(ctx, client, topic, int32(p)) {

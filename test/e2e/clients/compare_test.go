@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 const topic = "orders"
@@ -90,11 +91,9 @@ func compare(t *testing.T, c *cluster) {
 // has seen it.
 func await(e *exporter, running []consumer) {
 	e.cluster.t.Helper()
-	var waiting []string
-	for end := time.Now().Add(patience); time.Now().Before(end); {
-		<-time.After(200 * time.Millisecond)
+	kit.Await(e.cluster.t, patience, 200*time.Millisecond, func() string {
 		e.sweep()
-		waiting = nil
+		var waiting []string
 		for _, one := range running {
 			for partition, want := range commits[one.isolation][one.client] {
 				of := []string{"group", one.group(), "topic", topic, "partition", strconv.Itoa(partition)}
@@ -103,11 +102,8 @@ func await(e *exporter, running []consumer) {
 				}
 			}
 		}
-		if len(waiting) == 0 {
-			return
-		}
-	}
-	e.cluster.t.Fatalf("these commits do not come:\n%s", strings.Join(waiting, "\n"))
+		return strings.Join(waiting, "\n")
+	})
 }
 
 // same compares the last sweep with the tool's output.

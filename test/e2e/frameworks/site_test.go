@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // site is the Kafka cluster and the directory that all processes share.
@@ -91,9 +92,5 @@ func (s *site) freeAddress() string {
 
 func (s *site) await(what string, done func() bool) {
 	s.t.Helper()
-	for deadline := time.Now().Add(4 * time.Minute); !done(); time.Sleep(time.Second) {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("timed out waiting for %s; the logs are in %s", what, s.dir)
-		}
-	}
+	kit.Until(s.t, 4*time.Minute, time.Second, what+"; the logs are in "+s.dir, done)
 }

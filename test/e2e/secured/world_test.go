@@ -1,7 +1,6 @@
 package secured
 
 import (
-	"context"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509/pkix"
@@ -14,14 +13,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	simsasl "github.com/lso-exporter/lso-exporter/simbroker/sasl"
 	"github.com/lso-exporter/lso-exporter/test/certificates"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/tokens"
 )
 
@@ -260,23 +258,8 @@ func (w *world) createTopics(t *testing.T, brokers map[string]int32) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	req := kmsg.NewPtrCreateTopicsRequest()
 	for name, broker := range brokers {
-		topic := kmsg.NewCreateTopicsRequestTopic()
-		topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
-		topic.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{broker}}}
-		req.Topics = append(req.Topics, topic)
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	resp, err := req.RequestWith(ctx, client)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, topic := range resp.Topics {
-		if err := kerr.ErrorForCode(topic.ErrorCode); err != nil {
-			t.Fatalf("topic %s: %v", topic.Topic, err)
-		}
+		kit.Create(t, client, kit.Placed(name, []int32{broker}))
 	}
 }
 
