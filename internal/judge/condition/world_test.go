@@ -54,8 +54,6 @@ func (c *consumer) on(number int) *partition {
 
 func (c *consumer) every(period time.Duration) bool { return c.now%period == 0 }
 
-func (c *consumer) within(from, to time.Duration) bool { return c.now >= from && c.now < to }
-
 // catchUp commits everything.
 func (p *partition) catchUp() { p.committed = p.end }
 

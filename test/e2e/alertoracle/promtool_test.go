@@ -84,6 +84,9 @@ func databaseOf(t *testing.T, content []byte, step, length time.Duration) *datab
 	for _, name := range regexp.MustCompile(`(kafka|lso_exporter)_\w+`).FindAllString(string(db.rules), -1) {
 		db.queried[name] = true
 	}
+	// Deployments of one simulated cluster are judged apart by giving them different names, which
+	// the rules would rightly report as a conflict.
+	delete(db.queried, "lso_exporter_cluster_info")
 	return db
 }
 
