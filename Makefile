@@ -9,7 +9,7 @@ STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint workflows generate kafka model protocol hangs parity suites frameworks alerts oracle stories rulers browser pictures chart image kubernetes bench bench-process vuln ci judge
+.PHONY: help build test race lint workflows generate kafka model protocol hangs parity suites frameworks live alerts oracle stories rulers browser pictures chart image kubernetes bench bench-process vuln ci judge
 
 help: ## Show this list.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 15
@@ -55,7 +55,11 @@ suites: ## Run other clients' own tests, on the simulator and on a real Kafka (h
 
 frameworks: ## Check the alerts beside real Flink, Streams, Connect and Spring (half an hour; Linux, JDK 17, Maven, Prometheus).
 	mkdir -p dist
-	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 50m -v -artifacts -outputdir $(CURDIR)/dist ./test/e2e/frameworks
+	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 50m -v -artifacts -outputdir $(CURDIR)/dist -skip LivePages ./test/e2e/frameworks
+
+live: ## Check the pages for real consumers through restarts and an outage (50 minutes; Linux, JDK 17, Maven, confluent-kafka, Alertmanager).
+	mkdir -p dist
+	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 70m -v -artifacts -outputdir $(CURDIR)/dist -run LivePages ./test/e2e/frameworks
 
 alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanager.
 	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle

@@ -71,7 +71,8 @@ func query[R model.Vector | model.Matrix](s *site, prometheus, expression string
 		Error string
 		Data  struct{ Result R }
 	}
-	if s.must(json.NewDecoder(resp.Body).Decode(&body)); body.Error != "" {
+	s.must(json.NewDecoder(resp.Body).Decode(&body))
+	if body.Error != "" {
 		s.t.Fatalf("%s: %s", expression, body.Error)
 	}
 	return body.Data.Result
@@ -86,7 +87,8 @@ func (s *site) firings(prometheus string) []firing {
 		f := firing{name: string(m["alertname"]), subject: string(cmp.Or(m["group"], m["application"], m["topic"]))}
 		f.interval = intervals[f.name]
 		for i, sample := range series.Values {
-			if f.from = sample.Timestamp.Time(); i == 0 || f.from.Sub(all[len(all)-1].to) > f.interval*3/2 {
+			f.from = sample.Timestamp.Time()
+			if i == 0 || f.from.Sub(all[len(all)-1].to) > f.interval*3/2 {
 				all = append(all, f)
 			}
 			all[len(all)-1].to = f.from

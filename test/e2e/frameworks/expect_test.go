@@ -22,8 +22,8 @@ const (
 	keepFiring = 5 * time.Minute
 )
 
-// learning gives healthy jobs with long checkpoints two cycles. Every other
-// healthy job must be silent from the start.
+// learning gives the transactions of healthy jobs with long checkpoints two cycles. Every
+// other healthy job must be silent from the start, and none may ever count as stopped.
 var learning = map[string]time.Duration{"flink-3m": 6 * time.Minute, "flink-6m": 12 * time.Minute, "flink-8m": 16 * time.Minute}
 
 // expectation is an alert that an incident raises.
@@ -100,7 +100,7 @@ func (l timeline) checkNoOthers(t *testing.T, fired []firing) {
 		fault := l.faultOf(f.subject)
 		t.Logf("%-31s %-29s from %7s to %7s after the fault", f.name, f.subject, f.from.Sub(fault).Round(time.Second), f.to.Sub(fault).Round(time.Second))
 		learned := l.start.Add(learning[strings.TrimSuffix(f.subject, "-reader")])
-		early := f.from.After(l.start) && f.from.Before(learned) && f.to.Before(learned.Add(keepFiring))
+		early := f.name != stopped && f.from.After(l.start) && f.from.Before(learned) && f.to.Before(learned.Add(keepFiring))
 		explained := f.from.After(fault) && slices.ContainsFunc(expectations, func(e expectation) bool {
 			return e.subject == f.subject && (e.name == f.name || e.name == stopped && f.name == lagging)
 		})

@@ -30,7 +30,7 @@ const (
 // Four Streams applications with repartition topics form a pipeline. A transaction blocks the
 // second one until its records expire, and retention overtakes a slow consumer.
 func TestForecasts(t *testing.T) {
-	s := newSite(t)
+	s := newSite(t, "clients")
 	t.Parallel()
 	stages := []string{"stage-0", "stage-1", "stage-2", "stage-3"}
 	s.startTraffic(stages)
@@ -129,7 +129,8 @@ func (s *site) awaitDeletion(topic string, offset int64) (seen time.Time) {
 	for end := time.Now().Add(2 * shortRetention); time.Now().Before(end); time.Sleep(250 * time.Millisecond) {
 		now := time.Now()
 		starts, err := admin.ListStartOffsets(s.t.Context(), topic)
-		if s.must(err); starts[topic][0].Offset > offset {
+		s.must(err)
+		if starts[topic][0].Offset > offset {
 			return seen
 		}
 		seen = now

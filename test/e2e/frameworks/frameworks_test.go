@@ -2,7 +2,7 @@
 
 // Package frameworks runs Flink, Kafka Streams, Connect and Spring Kafka beside
 // the exporter on a real Kafka, and checks the alerts that Prometheus raises.
-// Run it with "make frameworks".
+// Run it with "make frameworks". "make live" checks the pages for plain consumers.
 package frameworks
 
 import (
@@ -18,13 +18,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 )
 
-// The schedule, from the moment every job has written output. The run covers
-// three cycles of the slowest job.
+// The schedule, from the moment every job has written output. The exporter knows the fast
+// jobs by the time of the fault, and the run covers four cycles of the slowest.
 const (
-	faultAt        = 3 * time.Minute
-	connectFaultAt = 12 * time.Minute
-	restoreAt      = 15 * time.Minute
-	endAt          = 25 * time.Minute
+	faultAt        = 11 * time.Minute
+	connectFaultAt = faultAt + 9*time.Minute
+	restoreAt      = faultAt + 12*time.Minute
+	endAt          = faultAt + 22*time.Minute
 )
 
 // Arguments of FlinkJobs.java and ClientJobs.java.
@@ -50,7 +50,7 @@ func names(lists ...[]string) (all []string) {
 }
 
 func TestFrameworks(t *testing.T) {
-	s := newSite(t)
+	s := newSite(t, "clients", "flink")
 	t.Parallel()
 	topics := names(survivingFlink, killedFlink, survivingClients, []string{"streams-frozen", "files"})
 	s.startTraffic(topics)
@@ -59,6 +59,7 @@ func TestFrameworks(t *testing.T) {
 	s.clients("clients", survivingClients...)
 	flink, streams, connect := s.flink("flink-killed", killedFlink...), s.clients("streams-frozen", "streams-frozen"), s.connect()
 	s.awaitOutput(topics)
+	s.record("input", "flink-8m", "flink-looping", "streams-frozen", "listener-poisoned")
 	l := timeline{start: time.Now()}
 	at := func(offset time.Duration, event string) time.Time {
 		time.Sleep(time.Until(l.start.Add(offset)))

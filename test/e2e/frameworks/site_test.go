@@ -20,23 +20,29 @@ import (
 type site struct {
 	t              *testing.T
 	dir, bootstrap string
+	cluster        *kafka.Cluster
 }
 
-func newSite(t *testing.T) *site {
+// sources are the Java programs, by their Maven module.
+var sources = map[string]string{"flink": "FlinkJobs.java", "clients": "ClientJobs.java"}
+
+// newSite builds the exporter and some modules, and starts Kafka.
+func newSite(t *testing.T, modules ...string) *site {
 	if os.Getenv("LSO_FRAMEWORKS") == "" {
-		t.Skip("not run: use make frameworks")
+		t.Skip("not run: use make frameworks or make live")
 	}
 	version := kafka.Version(t)
 	s := &site{t: t, dir: t.ArtifactDir()}
 	s.run("go", "build", "-o", s.path("lso-exporter"), "../../../cmd/lso-exporter")
-	for module, source := range map[string]string{"flink": "FlinkJobs.java", "clients": "ClientJobs.java"} {
+	for _, module := range modules {
 		s.run("mvn", "-q", "-B", "-f", module+"/pom.xml", "dependency:copy-dependencies", "-DoutputDirectory="+s.path(module))
-		s.run("javac", "-proc:none", "-cp", s.path(module)+"/*", "-d", s.path(module), filepath.Join(module, source))
+		s.run("javac", "-proc:none", "-cp", s.path(module)+"/*", "-d", s.path(module), filepath.Join(module, sources[module]))
 	}
-	s.bootstrap = kafka.StartFor(t, kafka.Config{Version: version, Brokers: 1, Parent: kafka.InMemory(), Properties: map[string]string{
+	s.cluster = kafka.StartFor(t, kafka.Config{Version: version, Brokers: 1, Parent: kafka.InMemory(), Properties: map[string]string{
 		"offsets.topic.replication.factor": "1", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
 		"log.retention.check.interval.ms": "5000",
-	}}).Bootstrap()[0]
+	}})
+	s.bootstrap = s.cluster.Bootstrap()[0]
 	return s
 }
 
@@ -64,7 +70,7 @@ func (s *site) run(program string, args ...string) string {
 
 // start runs a process until the test ends. Its output goes to NAME.log.
 func (s *site) start(name, program string, args ...string) *os.Process {
-	log, err := os.Create(s.path(name + ".log"))
+	log, err := os.OpenFile(s.path(name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	s.must(err)
 	defer log.Close()
 	cmd := exec.CommandContext(s.t.Context(), program, args...)

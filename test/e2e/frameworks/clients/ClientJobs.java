@@ -1,11 +1,15 @@
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -37,6 +41,8 @@ public class ClientJobs {
             switch (name) {
                 case "streams-healthy", "streams-frozen" -> streams(name, v -> v);
                 case "streams-poisoned" -> streams(name, ClientJobs::poison);
+                case "java-bulk" -> new Thread(() -> slowConsumer(name)).start();
+                case "streams-bulk" -> slowStreams(name);
                 case "stage-0" -> stage(name, "input");
                 case "stage-1", "stage-2", "stage-3" -> stage(name, "stage-" + (Integer.parseInt(name.substring(6)) - 1));
                 case "listener-healthy" -> listener(name, v -> v);
@@ -67,18 +73,40 @@ public class ClientJobs {
     static void streams(String name, UnaryOperator<String> process) {
         var builder = new StreamsBuilder();
         builder.<String, String>stream("input").mapValues(v -> process.apply(v)).to(name);
-        start(name, builder);
+        start(name, builder, StreamsConfig.EXACTLY_ONCE_V2);
+    }
+
+    /** Takes as long as one of 50 records per second. */
+    static void work() {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+    }
+
+    /** Reads the topic "bulk" with the client's defaults. */
+    static void slowConsumer(String name) {
+        var consumer = new KafkaConsumer<>(
+            Map.<String, Object>of("bootstrap.servers", bootstrap, "group.id", name), new StringDeserializer(), new StringDeserializer());
+        consumer.subscribe(List.of("bulk"));
+        while (true) {
+            consumer.poll(Duration.ofSeconds(1)).forEach(record -> work());
+        }
+    }
+
+    /** Reads the topic "bulk" with Streams' defaults. */
+    static void slowStreams(String name) {
+        var builder = new StreamsBuilder();
+        builder.stream("bulk").foreach((key, value) -> work());
+        start(name, builder, StreamsConfig.AT_LEAST_ONCE);
     }
 
     static void stage(String name, String input) {
         var builder = new StreamsBuilder();
         builder.<String, String>stream(input).selectKey((key, value) -> value).repartition().to(name);
-        start(name, builder);
+        start(name, builder, StreamsConfig.EXACTLY_ONCE_V2);
     }
 
-    static void start(String name, StreamsBuilder builder) {
+    static void start(String name, StreamsBuilder builder, String guarantee) {
         new KafkaStreams(builder.build(), new StreamsConfig(Map.of(
-            "bootstrap.servers", bootstrap, "application.id", name, "processing.guarantee", "exactly_once_v2", "state.dir", "state",
+            "bootstrap.servers", bootstrap, "application.id", name, "processing.guarantee", guarantee, "state.dir", "state",
             "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class))).start();
     }
 
