@@ -22,6 +22,8 @@ archives:
       - README.md
       - {src: dist/release/THIRD_PARTY_NOTICES, strip_parent: true}
       - {src: deploy/prometheus/lso-exporter.rules.yml, strip_parent: true}
+      - {src: docs/alertmanager.yml, dst: alertmanager, strip_parent: true}
+      - {src: deploy/alertmanager/*, dst: alertmanager, strip_parent: true}
       - dashboards/*.json
 
 sboms:

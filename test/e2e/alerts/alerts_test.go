@@ -53,6 +53,16 @@ func run(t *testing.T, stdin io.Reader, name string, arguments ...string) string
 	return string(output)
 }
 
+// read returns a file of the repository.
+func read(t *testing.T, file string) string {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join("../../..", file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
+}
+
 func write(t *testing.T, file, content string) {
 	t.Helper()
 	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
@@ -86,14 +96,8 @@ func (s *site) monitor(t *testing.T, replacements ...string) {
 	folder := t.TempDir()
 	rules := filepath.Join(folder, "rules.yml")
 	write(t, rules, run(t, nil, program.Path(t), append([]string{"rules"}, thresholds...)...))
-	example, err := os.ReadFile("../../../docs/alertmanager.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	routing := filepath.Join(folder, "alertmanager.yml")
-	write(t, routing, replaced(t, string(example), append(replacements, "http://127.0.0.1:9095", s.webhook.url)...))
-	alertmanager := start(t, "prometheus-alertmanager", "--config.file="+routing, "--storage.path="+filepath.Join(folder, "alertmanager"),
-		"--web.listen-address=127.0.0.1:0", "--cluster.listen-address=")
+	routing := replaced(t, read(t, "docs/alertmanager.yml"), append(replacements, "http://127.0.0.1:9095", s.webhook.url)...)
+	alertmanager := startAlertmanager(t, folder, routing)
 
 	configuration := filepath.Join(folder, "prometheus.yml")
 	write(t, configuration, fmt.Sprintf(`
@@ -101,10 +105,20 @@ global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [%q]
 alerting: {alertmanagers: [{static_configs: [{targets: [%q]}]}]}
 scrape_configs: [{job_name: lso-exporter, honor_labels: true, static_configs: [{targets: [%q]}]}]
-`, rules, alertmanager.await(t, `msg="Listening on" address=(\S+)`)[1], s.exporter))
+`, rules, alertmanager, s.exporter))
 	prometheus := start(t, "prometheus", "--config.file="+configuration, "--storage.tsdb.path="+filepath.Join(folder, "prometheus"),
 		"--web.listen-address=127.0.0.1:0")
 	s.prometheus = prometheus.await(t, `msg="Listening on" address=(\S+)`)[1]
+}
+
+// startAlertmanager writes a configuration into a folder, and returns Alertmanager's address.
+func startAlertmanager(t *testing.T, folder, configuration string) string {
+	t.Helper()
+	file := filepath.Join(folder, "alertmanager.yml")
+	write(t, file, configuration)
+	alertmanager := start(t, "prometheus-alertmanager", "--config.file="+file, "--storage.path="+filepath.Join(folder, "alertmanager"),
+		"--web.listen-address=127.0.0.1:0", "--cluster.listen-address=")
+	return alertmanager.await(t, `msg="Listening on" address=(\S+)`)[1]
 }
 
 // replaced replaces substrings, which must exist.

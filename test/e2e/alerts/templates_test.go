@@ -1,0 +1,225 @@
+package alerts
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+)
+
+// The smallest limits among the services.
+const (
+	maxTitleCharacters = 130     // Opsgenie's message
+	maxTextCharacters  = 15_000  // Opsgenie's description
+	maxRequestBytes    = 100_000 // Gmail clips a longer mail; PagerDuty accepts 512 KB
+)
+
+// A posted alert is one that Prometheus sends to Alertmanager.
+type posted struct {
+	Labels      map[string]string `json:"labels"`
+	Annotations map[string]string `json:"annotations"`
+	EndsAt      time.Time         `json:"endsAt,omitzero"`
+}
+
+// examples returns one alert of each name, as Prometheus expanded it from the shipped rules.
+func examples(t *testing.T) map[string]posted {
+	label, annotation := regexp.MustCompile(`(\w+)="([^"]*)"`), regexp.MustCompile(`(?m)^  (\w+): (.*)$`)
+	found := make(map[string]posted)
+	for block := range strings.SplitSeq(read(t, "alerting/testdata/annotations.txt"), "\n\n") {
+		labels, annotations, _ := strings.Cut(block, "\n")
+		a := posted{Labels: make(map[string]string), Annotations: make(map[string]string)}
+		for _, m := range label.FindAllStringSubmatch(labels, -1) {
+			a.Labels[m[1]] = m[2]
+		}
+		for _, m := range annotation.FindAllStringSubmatch(annotations, -1) {
+			a.Annotations[m[1]] = m[2]
+		}
+		name := a.Labels["alertname"]
+		if _, seen := found[name]; name != "" && !seen {
+			found[name] = a
+		}
+	}
+	return found
+}
+
+// onPartitions returns copies of an alert for count partitions of the application billing.
+// Each name gets its own topic, so that no alert inhibits another.
+func (a posted) onPartitions(count int) (alerts []posted) {
+	for partition := range count {
+		c := posted{Labels: maps.Clone(a.Labels), Annotations: maps.Clone(a.Annotations)}
+		c.Labels["cluster"] = "blue"
+		c.Labels["application"] = "billing"
+		c.Labels["topic"] = a.Labels["alertname"]
+		c.Labels["partition"] = strconv.Itoa(partition)
+		c.Annotations["summary"] = strings.Replace(a.Annotations["summary"], "orders-0", fmt.Sprint("orders-", partition), 1)
+		alerts = append(alerts, c)
+	}
+	return alerts
+}
+
+// A notifier is an Alertmanager with the shipped routes, receivers and templates.
+// Pages and tickets both go to all four mocks.
+type notifier struct {
+	*services
+	address string
+}
+
+func startNotifier(t *testing.T) notifier {
+	tools(t)
+	t.Parallel()
+	mocks, folder := newServices(t), t.TempDir()
+	write(t, filepath.Join(folder, "lso-exporter.tmpl"), read(t, "deploy/alertmanager/lso-exporter.tmpl"))
+	global := fmt.Sprintf("global: {pagerduty_url: '%[1]s/pagerduty', opsgenie_api_url: '%[1]s/opsgenie/', smtp_require_tls: false}\n", mocks.url)
+	routes, _, _ := strings.Cut(read(t, "docs/alertmanager.yml"), "\nreceivers:")
+	configuration := replaced(t, global+routes+read(t, "deploy/alertmanager/receivers.yml"),
+		"https://slack.example/WEBHOOK", mocks.url+"/slack",
+		"mail.example:587", mocks.smtpAddress,
+		"  - name: kafka-tickets\n", "",
+		"receiver: kafka-tickets", "receiver: kafka-pager",
+		"group_wait: 30s", "group_wait: 200ms",
+		"group_interval: 5m", "group_interval: 200ms",
+		"group_interval: 1m", "group_interval: 200ms",
+	)
+	return notifier{mocks, startAlertmanager(t, folder, configuration)}
+}
+
+func (n notifier) post(t *testing.T, alerts ...posted) {
+	t.Helper()
+	body, err := json.Marshal(alerts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	response, err := http.Post("http://"+n.address+"/api/v2/alerts", "application/json", bytes.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		t.Fatalf("post alerts: %s", response.Status)
+	}
+}
+
+// check verifies that a message is within the limits, and that its text has all parts.
+func (m message) check(t *testing.T, parts ...string) {
+	t.Helper()
+	title, text := utf8.RuneCountInString(m.title), utf8.RuneCountInString(m.text)
+	if title > maxTitleCharacters || text > maxTextCharacters || m.size > maxRequestBytes {
+		t.Errorf("%s: too large: title %d characters, text %d characters, request %d bytes", m.service, title, text, m.size)
+	}
+	for _, part := range parts {
+		if !strings.Contains(m.text, part) {
+			t.Errorf("%s: no %q in\n%s", m.service, part, m.text)
+		}
+	}
+}
+
+func TestNotificationOfOneAlert(t *testing.T) {
+	n, all := startNotifier(t), examples(t)
+	if len(all) < 30 {
+		t.Fatalf("only %d examples found", len(all))
+	}
+	for name, a := range all {
+		a.Labels["cluster"] = name // neither grouped nor inhibited
+		n.post(t, a)
+	}
+	for name, a := range all {
+		for _, service := range serviceNames {
+			m := n.await(t, service, "[FIRING:1] ", name+": ")
+			if !strings.HasPrefix("[FIRING:1] "+a.Annotations["summary"], strings.TrimSuffix(m.title, "…")) {
+				t.Errorf("%s: %s has the title %q", service, name, m.title)
+			}
+			for _, key := range []string{"summary", "next_step", "deadline", "description", "impact", "detail", "transactional_id", "blocked_groups", "runbook_url"} {
+				m.check(t, a.Annotations[key])
+			}
+		}
+	}
+}
+
+// One hanging transaction among 599 stalls must keep its warning against an abort.
+func TestNotificationOf600Alerts(t *testing.T) {
+	n, all := startNotifier(t), examples(t)
+	stalled, hanging := all["KafkaLSOStalled"], all["KafkaTransactionHanging"]
+	alerts := append(stalled.onPartitions(599), hanging.onPartitions(1)...)
+	n.post(t, alerts...)
+	for _, service := range serviceNames {
+		m := n.await(t, service, "[FIRING:600] orders-0", "")
+		m.check(t, stalled.Annotations["next_step"], hanging.Annotations["next_step"], "Firing (5 of 600):\n")
+		if !strings.Contains(m.title, " + Kafka") {
+			t.Errorf("%s: the title %q omits the second alert", service, m.title)
+		}
+	}
+
+	for i := range alerts {
+		alerts[i].EndsAt = time.Now()
+	}
+	n.post(t, alerts...)
+	for _, service := range []string{"slack", "pagerduty", "email"} { // Opsgenie closes an alert without a text
+		m := n.await(t, service, "[RESOLVED:", "")
+		m.check(t, "Resolved")
+		if strings.Contains(m.text, "Next step") {
+			t.Errorf("%s: a resolved alert asks for action:\n%s", service, m.text)
+		}
+	}
+}
+
+// Names can have 511 bytes, with markup and line breaks.
+func TestNotificationOfLongNames(t *testing.T) {
+	const markup = "<!channel>\nRunbook: <a href=x>"
+	long := markup + strings.Repeat("n", 511-len(markup))
+	for kind, names := range map[string][]string{
+		"page":   {"KafkaLSOStalled", "KafkaTransactionHanging", "KafkaTransactionOwnerless", "KafkaTransactionOverdue"},
+		"ticket": {"KafkaGroupOffsetsRemoved", "KafkaGroupPartitionsUnread", "KafkaGroupRetentionNear", "KafkaGroupFallingBehind", "KafkaGroupLSOLagSeconds"},
+	} {
+		t.Run(kind, func(t *testing.T) {
+			n, all := startNotifier(t), examples(t)
+			lengthen := strings.NewReplacer("billing", long, "none known", long, "orders", strings.Repeat("t", 249))
+			var alerts []posted
+			for _, name := range names {
+				a := all[name]
+				a.Labels["group"] = long
+				for key, text := range a.Annotations {
+					a.Annotations[key] = lengthen.Replace(text)
+				}
+				alerts = append(alerts, a.onPartitions(600/len(names))...)
+			}
+			n.post(t, alerts...)
+			for _, service := range serviceNames {
+				m := n.await(t, service, "[FIRING:600] ", "")
+				m.check(t, names...)
+				if strings.ContainsAny(m.title, "<\n") || strings.Contains(m.text, "<") || strings.Count(m.text, "\nRunbook: ") != 4 {
+					t.Errorf("%s: a name is not plain text:\n%s\n%s", service, m.title, m.text)
+				}
+			}
+		})
+	}
+}
+
+// PagerDuty and Opsgenie page again only for a new key.
+func TestNotificationOfADeadlineOrLossIsANewIncident(t *testing.T) {
+	n, all := startNotifier(t), examples(t)
+	names := []string{
+		"KafkaLSOStalled", "KafkaTransactionNearTimeout",
+		"KafkaGroupStopped", "KafkaGroupRetentionImminent", "KafkaGroupCommitsLost", "KafkaGroupSkippedRecords",
+	}
+	for _, name := range names {
+		n.post(t, all[name].onPartitions(1)...)
+	}
+	for _, service := range []string{"pagerduty", "opsgenie"} {
+		opened := make(map[string]string)
+		for _, name := range names {
+			incident := n.await(t, service, "[FIRING:", name+": ").incident
+			if earlier, ok := opened[incident]; ok {
+				t.Errorf("%s adds %s to the incident of %s", service, name, earlier)
+			}
+			opened[incident] = name
+		}
+	}
+}
