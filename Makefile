@@ -1,5 +1,8 @@
-# "go test ./..." needs only Go. Tests that need more have their own targets, and
-# report "not run" if a requirement is missing.
+# Every target is a check, unless TASKS or PARTS_OF_CI lists it. "make judge" and the
+# weekly workflow run all checks, after installing what each lists after "Needs:" (see
+# .ci/needs). Run by itself, a target skips the tests whose tools are missing.
+TASKS = help build generate pictures list-checks judge
+PARTS_OF_CI = race lint alerts
 
 # KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
 KAFKA ?= 4.3.1
@@ -9,10 +12,11 @@ STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
-.PHONY: help build test race lint workflows generate kafka model protocol hangs parity suites frameworks live alerts oracle stories rulers browser pictures chart image kubernetes bench bench-process vuln ci judge
+TARGETS := $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile)
+.PHONY: $(TARGETS)
 
 help: ## Show this list.
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 15
+	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 15
 
 build: ## Build ./lso-exporter.
 	go build -trimpath -o lso-exporter ./cmd/lso-exporter
@@ -35,73 +39,84 @@ generate: ## Regenerate golden files and the generated parts of docs/.
 	go test ./config ./metrics ./alerting ./dashboards/generate ./web -update
 	go test ./test/deploy -update # the chart files derived from them
 
-kafka: ## Run the tests that need a real Kafka.
-	LSO_KAFKA=$(KAFKA) go test -p 1 -timeout 40m ./test/...
+vuln: ## Check for known vulnerabilities. Needs: vulndb.
+	go run $(GOVULNCHECK) ./...
 
-parity: ## Compare client files with Kafka's own client, and try tunnels, on a real Kafka (needs openssl).
-	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 20m -run 'ParityOnKafka|TunnelsOnKafka' ./test/e2e/secured
+ci: ## Run the checks required before a merge (half an hour).
+	.ci/run
+
+kafka: ## Run all tests on a real Kafka, with the long ones. Needs: java, clients, kerberos.
+	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -p 1 -timeout 60m -v ./test/...
+
+kafka-oldest: ## Run them on Kafka 3.9.1. Needs: java, clients, kerberos.
+	$(MAKE) kafka KAFKA=3.9.1
+
+kafka-newest: ## Run them on Kafka 4.4.0. Needs: java, clients, kerberos.
+	$(MAKE) kafka KAFKA=4.4.0
+
+histories: ## Verify every scrape of 1,000 random histories.
+	LSO_HISTORIES=1000 go test -count=1 -timeout 60m -run 'TestHistories$$' ./test/histories
 
 model: ## Check transaction outcomes in every history up to the full bounds, and in long random ones.
 	GOGC=800 go test -count=1 -timeout 60m -v -run Histor ./internal/recovery/evidence -full
 
 protocol: ## Interrupt a restore and a rewrite before each of their requests (20 minutes).
-	GOGC=400 go test -count=1 -timeout 60m -v -run TestRestoreProtocol ./cmd/lso-exporter -every-step
+	GOGC=400 LSO_LONG=1 go test -count=1 -timeout 60m -v -run 'TestRestoreProtocol|TestKilledCommands' ./cmd/lso-exporter -every-step
 
-hangs: ## Create hanging transactions on a real Kafka and repair them (10 minutes; JDK 17, Maven, confluent-kafka).
+hangs: ## Create hanging transactions on a real Kafka and repair them (10 minutes). Needs: java, librdkafka.
 	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 60m -v ./test/e2e/hangs -hangs $(HANGS)
 
-suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour).
-	cd test/conformance/suites && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
+suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour). Needs: java.
+	cd test/conformance/suites && go vet ./... && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
 
-frameworks: ## Check the alerts beside real Flink, Streams, Connect and Spring (half an hour; Linux, JDK 17, Maven, Prometheus).
+frameworks: ## Check the alerts beside real Flink, Streams, Connect and Spring (half an hour). Needs: linux, java, prometheus.
 	mkdir -p dist
 	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 50m -v -artifacts -outputdir $(CURDIR)/dist -skip LivePages ./test/e2e/frameworks
 
-live: ## Check the pages for real consumers through restarts and an outage (50 minutes; Linux, JDK 17, Maven, confluent-kafka, Alertmanager).
+live: ## Check the pages for real consumers through restarts and an outage (50 minutes). Needs: linux, java, librdkafka, prometheus.
 	mkdir -p dist
 	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 70m -v -artifacts -outputdir $(CURDIR)/dist -run LivePages ./test/e2e/frameworks
 
-alerts: ## Run the tests of alerts that need promtool, Prometheus and Alertmanager.
+alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
 
-oracle: ## Check the alert rules against 200 seeded histories; needs promtool.
+oracle: ## Check the alert rules against 200 seeded histories. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 60m ./test/e2e/alertoracle -histories 200 -retention 200
 
-stories: ## Check the notifications of every story and of 1,000 seeded consumers; needs promtool.
+stories: ## Check the notifications of every story and of 1,000 seeded consumers. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 90m -run 'TestStories|TestVariations' ./test/e2e/alertoracle -long-stories -variations 1000
 
-rulers: ## Run the rule scenarios on Prometheus 3 and vmalert; needs Debian's victoria-metrics (vmalert runs for 18 minutes).
+rulers: ## Run the rule scenarios on Prometheus 3 and vmalert (over 18 minutes). Needs: vmalert.
 	GOBIN=$(CURDIR)/dist go install -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.316.0
 	LSO_PROMETHEUS=1 LSO_PROMTOOL=$(CURDIR)/dist/promtool go test -count=1 -timeout 40m -run AlertScenarios ./alerting -vmalert 18
 
-browser: ## Drive the status page in Chromium; needs Debian's chromium and npm.
+browser: ## Drive the status page in a browser. Needs: chromium.
 	modules=$$(mktemp -d) && trap 'rm -rf "$$modules"' EXIT && npm install --silent --prefix "$$modules" playwright-core@1.66.1 && \
 		NODE_PATH=$$modules/node_modules LSO_BROWSER=1 go test -count=1 -run Chromium ./web
 
-pictures: ## Draw the pictures in docs/images (Prometheus, npm, Debian's chromium).
+pictures: ## Draw the pictures in docs/images. Needs: prometheus, chromium.
 	test/pictures/run
 
-chart: ## Validate the charts with Helm and Kubernetes (the first build takes 15 minutes).
-	cd test/deploy/chart && go test -timeout 60m ./...
+chart: ## Validate the charts with Helm, Kubernetes and an API server (the first build takes half an hour).
+	go -C test/deploy/chart/judge vet ./...
+	go -C test/deploy/chart/apiserver vet .
+	cd test/deploy/chart && go vet ./... && LSO_APISERVER=1 go test -count=1 -timeout 90m -v ./...
 
-image: ## Build the image twice, compare, and run it; needs Linux, root and buildah.
+image: ## Build the image twice, compare, and run it. Needs: linux, root, buildah.
 	LSO_IMAGE=1 go test -count=1 -timeout 15m -v ./test/deploy/image
 
-kubernetes: ## Run the Kubernetes guide and an upgrade in real pods, with Kafka and Prometheus (half an hour; Debian, root, cgroup v1, micromamba).
+kubernetes: ## Run the Kubernetes guide and an upgrade in real pods (half an hour). Needs: root, cgroup1, micromamba.
 	tools=$$(test/kubernetes/tools) && LSO_KUBERNETES=$$tools LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 80m -v ./test/kubernetes
 
 bench: ## Run the benchmarks.
-	go test -run '^$$' -bench . -benchmem ./...
+	go test -run '^$$' -bench . -benchmem -timeout 60m ./...
 
-bench-process: ## Measure whole processes with Prometheus (Linux). Add peers with ARGS="-kminion PATH".
+bench-process: ## Measure whole processes. Add peers with ARGS="-kminion PATH". Needs: linux, prometheus.
 	go build -o dist/lso-exporter ./cmd/lso-exporter
 	go run ./test/bench/process $(ARGS)
 
-vuln: ## Check for known vulnerabilities.
-	go run $(GOVULNCHECK) ./...
+list-checks: ## Print the names of the checks.
+	@echo $(filter-out $(TASKS) $(PARTS_OF_CI),$(TARGETS))
 
-ci: ## Run the checks required before a merge.
-	.ci/run
-
-judge: ## Run all checks, without a time limit.
-	.ci/run --all
+judge: ## Run all checks and print a table. Run it again to continue after an interruption.
+	@.ci/checks

@@ -1,0 +1,68 @@
+# Runs every check of the Makefile as its own job. The last job's summary has the table.
+name: weekly
+
+on:
+  schedule:
+    - cron: "23 2 * * 6"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+defaults:
+  run: {shell: bash}
+
+jobs:
+  list:
+    runs-on: ubuntu-24.04
+    outputs:
+      checks: ${{ steps.list.outputs.checks }}
+    steps:
+      - uses: actions/checkout@v6
+        with: {persist-credentials: false}
+      - id: list
+        run: |
+          checks=$(.ci/checks --list | jq --raw-input --null-input --compact-output '[inputs]')
+          echo "checks=$checks" >> "$GITHUB_OUTPUT"
+
+  check:
+    needs: list
+    name: ${{ matrix.check }}
+    strategy:
+      fail-fast: false
+      matrix:
+        check: ${{ fromJSON(needs.list.outputs.checks) }}
+    # GitHub's runners lack cgroup v1. The variable KUBERNETES_RUNNER names one that has it.
+    runs-on: ${{ matrix.check == 'kubernetes' && vars.KUBERNETES_RUNNER || 'ubuntu-24.04' }}
+    timeout-minutes: 300
+    container:
+      image: buildpack-deps:bookworm # .ci/needs installs Debian's packages
+      options: --init --privileged --shm-size=4g # buildah mounts, and a suite keeps Kafka's data in /dev/shm
+    steps:
+      - uses: actions/checkout@v6
+        with: {fetch-depth: 0, persist-credentials: false}
+      - run: git config --system safe.directory '*' # the checkout belongs to the runner's user
+      - uses: actions/setup-go@v6
+        with: {go-version: stable}
+      - if: matrix.check == 'kubernetes'
+        uses: mamba-org/setup-micromamba@v2
+      - env:
+          CHECK: ${{ matrix.check }}
+        run: .ci/checks "$CHECK"
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.check }}
+          path: dist/checks
+          overwrite: true
+
+  table:
+    needs: check
+    if: always()
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v6
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: actions/download-artifact@v4
+        with: {path: dist/checks, merge-multiple: true}
+      - run: .ci/checks --table | tee -a "$GITHUB_STEP_SUMMARY"
