@@ -74,21 +74,22 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 // recordCommits applies the sweep's committed offsets to the group's state.
 func (c *classifier) recordCommits() {
 	m, at := c.tracked, c.sample.Ended
-	moved, complete, waits := false, true, false
+	moved, complete := false, true
+	var waiting time.Duration
 	for i := range c.group.Commits {
 		commits := &c.group.Commits[i]
 		moved = c.recordTopic(commits, m.topics[i]) || moved
 		complete = complete && !slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.known })
-		waits = waits || m.topics[i].longestWait > 0
+		waiting = max(waiting, m.topics[i].longestWait)
 	}
 	if moved || c.group.Members.value > 0 {
 		m.active = at
 	}
-	if m.active.Equal(at) || !waits {
+	if m.active.Equal(at) || waiting == 0 {
 		m.settled = at
 	}
 	if members, known := c.group.Members.Get(); known {
-		m.observeMembers(members, moved, at)
+		m.observeMembers(members, moved, waiting, at)
 	}
 	m.endSweep(moved, complete, at, c.tracker.settings.Period)
 }
@@ -188,11 +189,12 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 		}
 	}
 	row.Empty = uint32(min(max(0, next-max(row.Committed.value, s.logStart)), math.MaxUint32))
-	m.setUnread(!s.nothingReadable())
+	row.HasUnread = !s.nothingReadable()
+	m.setUnread(row.HasUnread || s.recordsDeleted())
 	if topic.Left {
 		m.waited, m.cycled = 0, false // if the group returns, its wait begins then
 	}
-	row.HasUnread, row.WaitingFor = m.unread, m.waited
+	row.WaitingFor = m.waited
 	if age, known := row.LSOLagFor.Get(); known && c.result.Rhythm.Declared {
 		s.works = s.works || age < c.overall.LateAfter // no commit was seen yet, but none is due
 		if c.unseenJob && m.waited >= c.tracker.settings.StillAfter {

@@ -28,7 +28,7 @@ type groupTracker struct {
 	joined       time.Time     // since when it has members; zero while it has none
 	emptied      time.Time     // since when it has none
 	commits      int           // the sweeps in which an offset changed
-	served       time.Duration // its longest time with members
+	served       time.Duration // its longest time with members, up to a wait that has not ended
 	selfAssigned bool          // it commits without members
 	lastRecord   bool          // it was seen to commit its last record's offset instead of the next
 
@@ -69,7 +69,7 @@ type commitTracker struct {
 	// end is the LSO of the previous sweep, and endAtCommit the LSO before the last commit.
 	end, endAtCommit Offset
 	partition        int32
-	unread           bool // the previous sweep saw something to read
+	unread           bool // the previous sweep saw something to commit
 	cycled           bool // the start of the current cycle was seen
 	works            bool // it was seen to move, or with nothing to read
 	oneLeft          bool // it is stopped with exactly one record to read
@@ -117,7 +117,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 	m.committed, m.read = committed, at
 }
 
-// setUnread records whether there is something to read.
+// setUnread records whether there is something to commit.
 func (m *commitTracker) setUnread(unread bool) {
 	m.unread = unread
 	if !unread {
@@ -223,8 +223,9 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 	m.read = at
 }
 
-// observeMembers applies the number of members. moved means that some offset changed.
-func (m *groupTracker) observeMembers(members int, moved bool, at time.Time) {
+// observeMembers applies the number of members. moved means that some offset changed, and waiting
+// is the longest present wait.
+func (m *groupTracker) observeMembers(members int, moved bool, waiting time.Duration, at time.Time) {
 	// The last commit of a member that leaves is seen together with its leaving.
 	wasEmpty := !m.emptyAt.IsZero() && m.joined.IsZero()
 	m.selfAssigned = members == 0 && (m.selfAssigned || moved && wasEmpty)
@@ -237,7 +238,7 @@ func (m *groupTracker) observeMembers(members int, moved bool, at time.Time) {
 	case m.joined.IsZero():
 		m.joined = at
 	default:
-		m.served = max(m.served, at.Sub(m.joined))
+		m.served = max(m.served, at.Sub(m.joined)-waiting)
 	}
 }
 

@@ -78,6 +78,10 @@ func (s *stateInputs) nothingReadable() bool {
 	return s.position() >= s.lastStable || s.found.whole && s.found.committed == 0
 }
 
+// recordsDeleted reports whether deletion has passed more than a marker that the group has not
+// committed. The group may have read those records, so they still wait for its commit.
+func (s *stateInputs) recordsDeleted() bool { return s.logStart-s.committed > 1 && !s.lostNoRecords }
+
 // recordSeen reports whether it is certain that the group has a record to read.
 func (s *stateInputs) recordSeen() bool {
 	if s.readUncommitted {

@@ -134,6 +134,21 @@ func TestWhenEachAlertIsDue(t *testing.T) {
 				c.catchUp()
 			}
 		}))}, alerts{"stopped": {{36, 44}}, "retention_near": {{36, 44}}, "retention_imminent": {{38, 44}}, "skipped": {{45, 54}}}},
+		"reads records that are deleted before its commit": {run{behave: func(c *consumer) {
+			c.end += 20
+			c.start = c.end
+			if c.every(2 * minute) {
+				c.catchUp()
+			}
+		}}, alerts{}},
+		"a slow cycle begins with a short wait": {run{behave: func(c *consumer) {
+			if c.now > 0 {
+				c.end += 20
+			}
+			if c.now%(15*minute) == 3*sweepInterval {
+				c.catchUp()
+			}
+		}}, alerts{}},
 
 		"tombstones expire": {run{behave: with(limited(lag.Retention{Tombstones: lag.Known(hour)}), service(1, 1, freezes))},
 			alerts{"stopped": {{36, 90}}, "retention_near": {{60, 90}}, "retention_imminent": {{70, 90}}}},
