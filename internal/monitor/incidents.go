@@ -18,6 +18,10 @@ func logIncidents(logger zerolog.Logger, changed []incident.Incident) {
 		if i.Ending == incident.RecordsSkipped {
 			continue
 		}
+		if r := i.Removed; r != nil {
+			logger.Warn().Int("incident", i.ID).Str("group", r.Group).Str("topic", r.Topic).Interface("offsets", r.Offsets).Msg("committed offsets removed")
+			continue
+		}
 		partitions := make([]string, len(i.Partitions))
 		for n, p := range i.Partitions {
 			partitions[n] = fmt.Sprintf("%s-%d", p.Topic, p.Partition)

@@ -3,7 +3,12 @@ package condition
 import (
 	"slices"
 	"strconv"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 )
+
+// Removal holds the last committed offsets that a group had on a topic.
+type Removal = history.Removal
 
 // OffsetsRemoved holds after committed offsets of a running group have expired or were deleted.
 var OffsetsRemoved = &Kind{

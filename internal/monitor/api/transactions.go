@@ -68,7 +68,7 @@ func (q Query) involves(name string, verdict lag.Verdict, topics, groups []strin
 		q.finds(slices.Concat([]string{name, string(verdict)}, topics, groups)...)
 }
 
-// Incidents lists the recent abnormal stalls and skips. It needs no view.
+// Incidents lists the recent abnormal stalls, skips and removed offsets. It needs no view.
 func (s Snapshot) Incidents(q Query) (*Page[incident.Incident], error) {
 	var items []incident.Incident
 	for _, i := range s.History {
@@ -79,6 +79,9 @@ func (s Snapshot) Incidents(q Query) (*Page[incident.Incident], error) {
 		groups := i.Groups
 		if len(i.Skipped) > 0 {
 			groups = []string{i.Skipped[0].Group}
+		}
+		if i.Removed != nil {
+			groups = []string{i.Removed.Group}
 		}
 		if q.involves(i.TransactionalID, i.Verdict, topics, groups) {
 			items = append(items, i)

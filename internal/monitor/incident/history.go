@@ -1,4 +1,5 @@
-// Package incident keeps a bounded, in-memory history of abnormal stalls and skipped records.
+// Package incident keeps a bounded, in-memory history of abnormal stalls, skipped records and
+// removed committed offsets.
 package incident
 
 import (
@@ -34,6 +35,8 @@ const (
 	Unknown       Ending = "unknown"
 	// RecordsSkipped: the incident is no stall, but a group that skipped records.
 	RecordsSkipped Ending = "records_skipped"
+	// OffsetsRemoved: the incident is no stall, but committed offsets that expired or were deleted.
+	OffsetsRemoved Ending = "offsets_removed"
 )
 
 // Partition names a partition.
@@ -42,8 +45,8 @@ type Partition struct {
 	Partition int32  `json:"partition"`
 }
 
-// Incident is one transaction that held partitions for abnormally long, or the records that
-// one group skipped on a topic.
+// Incident is one transaction that held partitions for abnormally long, or what one group
+// skipped or lost on a topic.
 type Incident struct {
 	ID              int         `json:"id"`
 	Start           time.Time   `json:"start"`
@@ -52,11 +55,12 @@ type Incident struct {
 	TransactionalID string      `json:"transactional_id,omitempty"`
 	Verdict         lag.Verdict `json:"verdict,omitempty"`
 	// Outcome is that of a hang's open records. It is merged if its partitions differ.
-	Outcome    lag.Outcome     `json:"transaction_outcome,omitempty"`
-	Deadline   time.Time       `json:"deadline,omitzero"`
-	Partitions []Partition     `json:"partitions"`
-	Groups     []string        `json:"blocked_groups"`
-	Skipped    []forecast.Skip `json:"skipped,omitempty"`
+	Outcome    lag.Outcome        `json:"transaction_outcome,omitempty"`
+	Deadline   time.Time          `json:"deadline,omitzero"`
+	Partitions []Partition        `json:"partitions"`
+	Groups     []string           `json:"blocked_groups"`
+	Skipped    []forecast.Skip    `json:"skipped,omitempty"`
+	Removed    *condition.Removal `json:"removed,omitempty"`
 
 	application string
 	outcomes    map[Partition]lag.Outcome
@@ -149,6 +153,7 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 	h.open = slices.DeleteFunc(h.open, func(i *Incident) bool { return i.holding == 0 })
 	h.ended = slices.DeleteFunc(h.ended, func(i *Incident) bool { return i.wasCheckpoint(usual[i.application]) })
 	changed = append(changed, h.addSkips(judged.Forecasts.Skips)...)
+	changed = append(changed, h.addRemovals(judged.Removals, view.Ended)...)
 	h.ended = slices.Delete(h.ended, 0, max(0, len(h.ended)-maxEnded))
 	return changed
 }

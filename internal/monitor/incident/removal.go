@@ -1,0 +1,25 @@
+package incident
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+)
+
+// addRemovals records the removals of the view that ended now, and returns their incidents. Their
+// alert is a ticket, which may be read long after its condition has ended.
+func (h *History) addRemovals(removals []condition.Removal, now time.Time) (begun []Incident) {
+	for _, r := range removals {
+		if !r.At.Equal(now) {
+			continue
+		}
+		h.count++
+		i := &Incident{ID: h.count, Start: now, End: now, Ending: OffsetsRemoved, Groups: []string{}, Removed: &r}
+		for _, last := range r.Offsets {
+			i.Partitions = appendNew(i.Partitions, Partition{r.Topic, last.Partition})
+		}
+		h.ended = append(h.ended, i)
+		begun = append(begun, *i)
+	}
+	return begun
+}
