@@ -66,3 +66,14 @@ func (g *GroupView) AllTopics(yield func(*GroupTopicView) bool) {
 		}
 	}
 }
+
+// AllPartitions yields the topic's Partitions and Uncommitted.
+func (t *GroupTopicView) AllPartitions(yield func(*GroupPartitionView) bool) {
+	for _, rows := range [][]GroupPartitionView{t.Partitions, t.Uncommitted} {
+		for i := range rows {
+			if !yield(&rows[i]) {
+				return
+			}
+		}
+	}
+}

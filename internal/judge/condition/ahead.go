@@ -22,8 +22,7 @@ var Ahead = &Kind{
 		c := ofRows(h, ahead)
 		c.Episode = episodeOf(ahead[0])
 		if h.Recreated {
-			c.Hint = "The topic was deleted and created again."
-			c.Detail = c.Hint + " " + c.Detail
+			c.hint("The topic was deleted and created again.")
 		}
 		s.addTimed(c)
 	}),

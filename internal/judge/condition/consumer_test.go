@@ -91,23 +91,23 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 		want   spans // within five hours
 	}{
 		"a crash loop of 10 minutes": {behave: degrades(crashLoop(10*time.Minute, 1)), want: spans{{36, 300}}},
-		"a crash loop of 5 minutes":  {behave: degrades(crashLoop(5*time.Minute, 1)), want: spans{{37, 300}}},
+		"a crash loop of 5 minutes":  {behave: degrades(crashLoop(5*time.Minute, 1)), want: spans{{36, 300}}},
 		"a crash loop beside an offline partition": {behave: degrades(func(c *consumer) {
 			c.on(1).offline = true
 			crashLoop(5*time.Minute, 1)(c)
-		}), want: spans{{37, 300}}},
+		}), want: spans{{36, 300}}},
 		"a crash loop that reads half is only slow": {behave: degrades(crashLoop(5*time.Minute, 300))},
 		"a crash loop that is fixed": {behave: degrades(func(c *consumer) {
 			if crashLoop(5*time.Minute, 1)(c); c.now >= 90*time.Minute {
 				c.members, c.committed = 1, min(c.end, c.committed+30) // the backlog takes two hours
 			}
-		}), want: spans{{37, 90}}},
+		}), want: spans{{36, 90}}},
 		"a crash loop that is up for 90 seconds":                     {behave: degrades(backsOff(90*time.Second, 1)), want: spans{{37, 300}}},
 		"a crash loop that gains ground while it is up is only slow": {behave: degrades(backsOff(90*time.Second, 30))},
 		"a crash loop that is up for three minutes":                  {behave: degrades(backsOff(3*time.Minute, 1)), want: spans{{38, 300}}},
 		"a crash loop that catches up while it is up":                {behave: degrades(backsOff(2*time.Minute, 200))},
-		"a crash loop with input every 15 minutes":                   {behave: inBursts(15*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{75, 300}}},
-		"a crash loop with input every 30 minutes":                   {behave: inBursts(30*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{109, 300}}},
+		"a crash loop with input every 15 minutes":                   {behave: inBursts(15*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{60, 300}}},
+		"a crash loop with input every 30 minutes":                   {behave: inBursts(30*time.Minute, crashLoop(5*time.Minute, 1)), want: spans{{90, 300}}},
 		"a crash loop that was up for long and is fixed": {behave: degrades(func(c *consumer) {
 			if c.now < 90*time.Minute {
 				backsOff(90*time.Second, 1)(c)

@@ -1,7 +1,6 @@
 package condition
 
 import (
-	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,22 +21,6 @@ func ofEachSubject(find func(*sweep, *history.Subject)) func() func(*sweep) {
 	})
 }
 
-// groups yields the subjects of each group.
-func (s *sweep) groups() iter.Seq[[]*history.Subject] {
-	return func(yield func([]*history.Subject) bool) {
-		for rest := s.history.Subjects; len(rest) > 0; {
-			n := 1
-			for n < len(rest) && rest[n].Group == rest[0].Group {
-				n++
-			}
-			if !yield(rest[:n]) {
-				return
-			}
-			rest = rest[n:]
-		}
-	}
-}
-
 // Dormant reports whether a group has no members and this process has no evidence that it
 // should run. The rules may know better, because Prometheus has a longer memory.
 func Dormant(g *lag.GroupView) bool { return g.Members == lag.Known(0) && !g.Expected }
@@ -54,11 +37,9 @@ func unread(row *lag.GroupPartitionView) bool {
 
 // rows returns the partitions of a group's topic that pass a test.
 func rows(t *lag.GroupTopicView, test func(*lag.GroupPartitionView) bool) (passed []*lag.GroupPartitionView) {
-	for _, list := range [][]lag.GroupPartitionView{t.Partitions, t.Uncommitted} {
-		for i := range list {
-			if test(&list[i]) {
-				passed = append(slices.Grow(passed, len(list)-i), &list[i])
-			}
+	for row := range t.AllPartitions {
+		if test(row) {
+			passed = append(passed, row)
 		}
 	}
 	return passed
@@ -72,6 +53,12 @@ func inState(state lag.GroupState) func(*lag.GroupPartitionView) bool {
 // ofRows returns a condition of some partitions of a subject.
 func ofRows(h *history.Subject, affected []*lag.GroupPartitionView) Condition {
 	return Condition{Subject: Subject{Group: h.Group, Topic: h.Topic}, Rows: affected, Detail: owners(h.GroupView, affected)}
+}
+
+// hint names the likely cause.
+func (c *Condition) hint(cause string) {
+	c.Hint = cause
+	c.Detail = strings.TrimSpace(cause + " " + c.Detail)
 }
 
 // episodeOf returns a partition and its committed offset, or "" if it has none.

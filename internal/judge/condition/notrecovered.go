@@ -1,7 +1,6 @@
 package condition
 
 import (
-	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
@@ -21,79 +20,74 @@ var NotRecovered = &Kind{
 	finder:   ofEachSubject(findNotRecovered),
 }
 
-const (
-	// leastShare is the part of its input that a consumer must read to be working. One that
-	// reads more is slow, and gets a ticket.
-	leastShare = 0.1
-	// longestRun is the longest time between two stops that can be part of a crash loop.
-	longestRun = 5 * time.Minute
-)
+// leastShare is the part of its input that a consumer must read to be working. One that reads more
+// is slow, and gets a ticket.
+const leastShare = 0.1
 
 func findNotRecovered(s *sweep, h *history.Subject) {
+	if len(h.Readings) < 2 || !h.HasStopped() {
+		return
+	}
 	var affected []*lag.GroupPartitionView
 	var longest time.Duration
-	for _, rows := range h.ByMember(func(row *lag.GroupPartitionView) bool {
-		return len(h.Readings) > 1 && history.Behind(row) && row.HasUnread
-	}) {
-		if lasted := relapsingFor(h.Readings, rows, s.lateAfter(h)+s.policy.StoppedAlertsAfter); lasted >= s.lateAfter(h) {
-			affected, longest = append(affected, rows...), max(longest, lasted)
+	for _, rows := range h.ByMember(func(row *lag.GroupPartitionView) bool { return history.Behind(row) && row.HasUnread }) {
+		lasted, running := futileStops(h, rows)
+		// Until it is due, a member that runs again may just have recovered from one pause.
+		due := lasted >= s.lateAfter(h)+s.policy.StoppedAlertsAfter
+		if running == 0 && lasted >= s.lateAfter(h) || due && running < history.LongestRun {
+			affected = append(affected, rows...)
+			longest = max(longest, lasted)
 		}
 	}
 	if len(affected) > 0 {
 		c := s.ofWait(h, affected, longest)
-		c.Detail = "It commits now and then, as in a crash loop. " + c.Detail
+		c.hint("It commits now and then, as in a crash loop.")
 		c.Dormant = Dormant(h.GroupView)
 		s.put(c)
 	}
 }
 
-// relapsingFor returns the time from a member's first stop to its last one, as far back as it has
-// read next to nothing. It is 0 unless a commit lies between two stops, or follows one that
-// lasted until it was due.
-func relapsingFor(readings []history.Reading, rows []*lag.GroupPartitionView, due time.Duration) time.Duration {
-	stalled := func(r *history.Reading) bool {
-		return !slices.ContainsFunc(rows, func(row *lag.GroupPartitionView) bool { return !r.Of(row.Partition).Stalled })
+// futileStops returns the time from a member's first stop to its last one, as far back as it has read
+// next to nothing, and the time since. lasted is 0 if it has not committed at all in that time.
+func futileStops(h *history.Subject, rows []*lag.GroupPartitionView) (lasted, running time.Duration) {
+	now, input := &h.Readings[len(h.Readings)-1], inputRate(h.Readings, rows)
+	from, to := now.At, history.Seconds(0)
+	for _, row := range rows {
+		if stops := h.Stops(row.Partition); stops.To > 0 {
+			from = min(from, stops.From)
+			to = max(to, stops.To)
+		}
 	}
-	now, input := &readings[len(readings)-1], inputRate(readings, rows)
-	first, last, running := 0, 0, now.At // running is the start of the later stop, or the present
-	for i := len(readings) - 1; i > 0 && (running-readings[i].At).Duration() < longestRun; i-- {
-		read, _ := history.Progress(rows, &readings[i-1], now)
-		span := max((now.At - readings[i-1].At).Duration(), longestRun)
+	committed := false
+	for i := len(h.Readings) - 2; i >= 0 && h.Readings[i+1].At > from; i-- {
+		read, _ := history.Progress(rows, &h.Readings[i], now)
+		span := max((now.At - h.Readings[i].At).Duration(), history.LongestRun)
 		if float64(read) > leastShare*input*span.Seconds() {
+			from = h.Readings[i+1].At
 			break
 		}
-		if stalled(&readings[i]) {
-			first, last, running = i, max(last, i), readings[i-1].At
-		}
+		committed = committed || read != 0 && h.Readings[i].At >= from
 	}
-	committed := func(from, to *history.Reading) bool {
-		read, _ := history.Progress(rows, from, to)
-		return read != 0
+	if !committed {
+		return 0, 0
 	}
-	if last == 0 {
-		return 0
-	}
-	relapsed := last > first+1 && slices.ContainsFunc(readings[first+1:last], func(r history.Reading) bool { return committed(&readings[first], &r) })
-	wasDue := readings[last-1].Of(rows[0].Partition).Waited().Duration() >= due && committed(&readings[last-1], now)
-	if !relapsed && !wasDue {
-		return 0
-	}
-	return (readings[last].At - readings[first-1].At).Duration()
+	return (to - from).Duration(), (now.At - to).Duration()
 }
 
-// inputRate returns the offsets that arrive per second. It omits the busiest short time between
-// two readings, so that one bulk load does not count as normal input.
+// inputRate returns the offsets that arrive per second. It omits the largest batch, so that one bulk
+// load does not count as normal input. The backlog of the first reading is a batch too.
 func inputRate(readings []history.Reading, rows []*lag.GroupPartitionView) float64 {
-	type interval struct{ offsets, seconds float64 }
-	var total interval
-	busiest := interval{seconds: 1}
+	var total int64
+	for _, row := range rows {
+		total += int64(readings[0].Of(row.Partition).Backlog)
+	}
+	largest := total
 	for i := 1; i < len(readings); i++ {
 		_, arrived := history.Progress(rows, &readings[i-1], &readings[i])
-		this := interval{float64(arrived), float64(readings[i].At - readings[i-1].At)}
-		total = interval{total.offsets + this.offsets, total.seconds + this.seconds}
-		if this.seconds < longestRun.Seconds() && this.offsets*busiest.seconds > busiest.offsets*this.seconds {
-			busiest = this
+		total += arrived
+		if (readings[i].At - readings[i-1].At).Duration() < history.LongestRun {
+			largest = max(largest, arrived)
 		}
 	}
-	return (total.offsets - busiest.offsets) / max(1, total.seconds-busiest.seconds)
+	return float64(total-largest) / float64(max(1, readings[len(readings)-1].At-readings[0].At))
 }

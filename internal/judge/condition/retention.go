@@ -81,9 +81,7 @@ func endangered(worst forecast.Heading, m margin) func() func(*sweep) {
 		}
 		c := ofRows(h, slices.Compact(affected))
 		c.Allowance, c.Dormant, c.Deadline = allowance, neverSeen(h.GroupView), nearest
-		if consequence := consequences[nearest.Limit]; consequence != "" {
-			c.Hint, c.Detail = consequence, consequence+" "+c.Detail
-		}
+		c.hint(consequences[nearest.Limit])
 		c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
 		s.addTimed(c)
 	})
@@ -126,7 +124,7 @@ func (s *sweep) cannotWait(h *history.Subject, stuck bool, lasted, left time.Dur
 // nameTimestamps says so if the timestamps of a group's records are why retention deletes them.
 func (c *Condition) nameTimestamps(f *forecast.Forecast) {
 	if f != nil && f.Nearest.Backdated > 0 {
-		c.Hint = "The records have timestamps that are much older than their arrival, and retention follows the timestamps."
-		c.Detail, c.Deadline = c.Hint+" "+c.Detail, f.Nearest
+		c.hint("The records have timestamps that are much older than their arrival, and retention follows the timestamps.")
+		c.Deadline = f.Nearest
 	}
 }

@@ -27,53 +27,39 @@ var Stopped = &Kind{
 func findStopped(s *sweep) {
 	s.allowGroups()
 	suspects := s.hangingChangelogs()
-	for subjects := range s.groups() {
-		var work memberWork // of the group, once it is needed
-		for _, h := range subjects {
-			waiting := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.overdue(h, row) })
-			if len(waiting) == 0 {
-				continue
-			}
-			if work == nil {
-				work = s.workOf(subjects)
-			}
-			s.addStopped(h, waiting, work, suspects[h.Group])
+	for _, h := range s.history.Subjects {
+		if stopped := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.overdue(h, row) }); len(stopped) > 0 {
+			s.addStopped(h, stopped, suspects[h.Group])
 		}
 	}
 }
 
-// overdue reports whether a partition has waited for longer than the group may take.
+// overdue reports whether a partition has been idle for longer than the group may take.
 func (s *sweep) overdue(h *history.Subject, row *lag.GroupPartitionView) bool {
 	// A process that started after the group's last run cannot give it the state stopped.
 	unproven := h.GroupView.Members == lag.Known(0) && (row.State == lag.StateInactive || row.State == lag.StateUndetermined) && row.Committed.IsKnown()
 	stopped := row.State == lag.StateStopped || (unproven || row.State == lag.StateLost) && unread(row)
-	return stopped && row.WaitingFor >= s.lateAfter(h) && !h.TopicView.Left
+	return stopped && h.IdleFor(row) >= s.lateAfter(h) && !h.TopicView.Left
 }
 
-// addStopped adds the condition of the waiting partitions whose member is not busy elsewhere.
-func (s *sweep) addStopped(h *history.Subject, waiting []*lag.GroupPartitionView, work memberWork, suspect *Condition) {
+// addStopped adds the condition of a subject's overdue partitions.
+func (s *sweep) addStopped(h *history.Subject, stopped []*lag.GroupPartitionView, suspect *Condition) {
 	var longest time.Duration
-	stopped := slices.DeleteFunc(waiting, func(row *lag.GroupPartitionView) bool {
-		wait := min(row.WaitingFor, work.idleFor(row))
-		longest = max(longest, wait)
-		return wait < s.lateAfter(h)
-	})
-	if len(stopped) == 0 {
-		return
+	for _, row := range stopped {
+		longest = max(longest, h.IdleFor(row))
 	}
 	c := s.ofWait(h, stopped, longest)
-	c.Episode = waitOf(stopped)
+	c.Episode = waitOf(h, stopped)
 	c.Dormant = Dormant(h.GroupView) && !slices.ContainsFunc(stopped, inState(lag.StateStopped))
 	switch {
 	case suspect != nil:
-		c.Hint = "The probable cause is the hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ": restoring that changelog waits for it."
+		c.hint("The probable cause is the hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ": restoring that changelog waits for it.")
 	case value(h.GroupView.Members) > 0 && !slices.ContainsFunc(stopped, func(row *lag.GroupPartitionView) bool { return !row.Unassigned }):
-		c.Hint = "No member is assigned these partitions. Its subscription may match nothing, or its metadata may be outdated."
+		c.hint("No member is assigned these partitions. Its subscription may match nothing, or its metadata may be outdated.")
 	case OneRecordBehind(h.GroupView, h.TopicView):
-		c.Hint = "It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record."
+		c.hint("It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record.")
 		c.Allowance = s.allowanceOf(h, ofOneRecord)
 	}
-	c.Detail = strings.TrimSpace(c.Hint + " " + c.Detail)
 	s.put(c)
 }
 
@@ -94,64 +80,19 @@ func (s *sweep) hangingChangelogs() map[string]*Condition {
 	return suspects
 }
 
-// memberWork holds the commits with which each member of a group worked off a backlog.
-type memberWork map[*lag.Member][]backlogCommit
-
-// backlogCommit is a commit that left an old record unread.
-type backlogCommit struct{ ago, age time.Duration }
-
-// workOf returns the work of a group's members, with the oldest record left in each reading.
-func (s *sweep) workOf(subjects []*history.Subject) memberWork {
-	work := make(memberWork)
-	for _, h := range subjects {
-		transaction := h.UsualTransaction() // a record is that old when it becomes readable
-		for _, rows := range h.ByMember(func(*lag.GroupPartitionView) bool { return len(h.Readings) > 1 }) {
-			for i := 1; i < len(h.Readings); i++ {
-				commit := lastBacklogCommit(h, i, rows)
-				if commit.age >= transaction+s.policy.StillAfter {
-					work[rows[0].Owner] = append(work[rows[0].Owner], commit)
-				}
-			}
-		}
-	}
-	return work
-}
-
-// lastBacklogCommit returns the commit before a reading that left the oldest record unread.
-func lastBacklogCommit(h *history.Subject, reading int, rows []*lag.GroupPartitionView) (oldest backlogCommit) {
-	before, then, now := &h.Readings[reading-1], &h.Readings[reading], &h.Readings[len(h.Readings)-1]
-	for _, row := range rows {
-		cell := then.Of(row.Partition)
-		if read, _ := cell.Since(before.Of(row.Partition)); read > 0 && cell.Age().Duration() > oldest.age {
-			oldest = backlogCommit{ago: (now.At - then.At + cell.Waited()).Duration(), age: cell.Age().Duration()}
-		}
-	}
-	return oldest
-}
-
-// idleFor returns the time since a partition's member last worked off a backlog. A client may
-// finish what it has fetched of one partition before it turns to the next. But a member that is
-// far less behind elsewhere has had its turn here, and is stuck on a record.
-func (w memberWork) idleFor(row *lag.GroupPartitionView) time.Duration {
-	idle := row.WaitingFor
-	for _, commit := range w[row.Owner] {
-		if commit.age >= row.WaitingFor/2 && !row.Unassigned {
-			idle = min(idle, commit.ago)
-		}
-	}
-	return idle
-}
-
 // waitOf returns the episode of a stopped group. To a process that does not know the
 // cadence, healthy partitions look stopped too. The age of the unread records tells every
 // process the same partition: the first of those that have waited longest.
-func waitOf(stopped []*lag.GroupPartitionView) string {
+func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
 	const ageError = 5 // two processes' ages of one record differ by up to a fifth
 	var oldest time.Duration
 	for _, row := range stopped {
 		oldest = max(oldest, value(row.LSOLagFor))
 	}
 	row := stopped[slices.IndexFunc(stopped, func(row *lag.GroupPartitionView) bool { return value(row.LSOLagFor) >= oldest-oldest/ageError })]
+	if h.IdleFor(row) < row.WaitingFor {
+		return "" // its member has worked since, so its offset does not identify this stop
+	}
 	episode := episodeOf(row)
 	if episode != "" && row.State != lag.StateStopped && !row.RecordSeen {
 		return episode + "?" // the lag may be aborted records, and a real record would start a new wait

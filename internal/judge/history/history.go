@@ -41,11 +41,12 @@ type Subject struct {
 	Recreated bool
 
 	id      lag.TopicID
-	seen    time.Time
-	running bool // GroupView.Seen, which outlasts the view
+	now     Seconds // of the last view that had it
+	running bool    // GroupView.Seen, which outlasts the view
 	// expected is that of the previous view, because the wait that a commit ends must not excuse it.
 	expected  lag.Expectation
 	positions []position // by partition number
+	stops     map[int32]Stops
 }
 
 // Topic returns a topic of a view, or nil.

@@ -48,9 +48,8 @@ type Cell struct {
 	Backlog uint32
 	age     Seconds
 	waited  uint16
-	// Known is false if the partition was not read. Stalled means that it had a long wait, or
-	// that its committed offset decreased, since the previous reading.
-	Known, Stalled bool
+	// Known is false if the partition was not read.
+	Known bool
 }
 
 // Of returns the cell of a partition.
@@ -83,7 +82,7 @@ func (s *Subject) Cycle() time.Duration { return s.TopicView.Expectation.Usual +
 
 // recordReading updates the present reading, or starts a new one if that is old enough. A
 // subject that keeps up has none, and a jump makes the earlier ones meaningless.
-func (s *Subject) recordReading(now Seconds, stillAfter time.Duration, jumped bool) {
+func (s *Subject) recordReading(jumped bool) {
 	rows := s.TopicView.Partitions
 	if jumped {
 		s.Readings = nil
@@ -99,15 +98,11 @@ func (s *Subject) recordReading(now Seconds, stillAfter time.Duration, jumped bo
 		}
 		s.Readings = append(s.Readings, Reading{})
 	}
-	present, previous := &s.Readings[len(s.Readings)-1], &s.Readings[max(0, len(s.Readings)-2)]
-	present.At, present.cells = now, grown(present.cells, len(s.positions))
+	present := &s.Readings[len(s.Readings)-1]
+	present.At = s.now
+	present.cells = grown(present.cells, len(s.positions))
 	for i := range rows {
-		row := &rows[i]
-		cell := cellOf(row)
-		read, _ := cell.Since(previous.Of(row.Partition))
-		stopped := row.WaitingFor >= stillAfter && (row.RecordSeen || row.State == lag.StateStopped)
-		cell.Stalled = present.cells[row.Partition].Stalled || stopped || read < 0
-		present.cells[row.Partition] = cell
+		present.cells[rows[i].Partition] = cellOf(&rows[i])
 	}
 }
 

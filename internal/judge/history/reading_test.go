@@ -113,26 +113,60 @@ func TestProgressBetweenReadings(t *testing.T) {
 	}
 }
 
-func TestAStallMarksItsReading(t *testing.T) {
+func TestStops(t *testing.T) {
 	type row = lag.GroupPartitionView
+	waits := func(r *row) { r.WaitingFor, r.RecordSeen = time.Minute, true }
 	for reason, c := range map[string]struct {
-		amend func(*row)
-		want  bool
+		amend    map[int]func(*row) // by sweep
+		from, to Seconds
 	}{
-		"a long wait for a record":  {func(r *row) { r.WaitingFor, r.RecordSeen = time.Minute, true }, true},
-		"the state stopped":         {func(r *row) { r.WaitingFor, r.State = time.Minute, lag.StateStopped }, true},
-		"a short wait":              {func(r *row) { r.WaitingFor, r.RecordSeen = time.Minute-1, true }, false},
-		"perhaps nothing to read":   {func(r *row) { r.WaitingFor = time.Minute }, false},
-		"no progress for some time": {func(r *row) { r.Committed = lag.Known[lag.Offset](50) }, false},
-		"a rewind":                  {func(r *row) { r.Committed = lag.Known[lag.Offset](49) }, true},
+		"a long wait for a record": {map[int]func(*row){15: waits}, 91, 151},
+		"the state stopped":        {map[int]func(*row){15: func(r *row) { r.WaitingFor, r.State = time.Minute, lag.StateStopped }}, 91, 151},
+		"a short wait":             {amend: map[int]func(*row){15: func(r *row) { r.WaitingFor, r.RecordSeen = time.Minute-1, true }}},
+		"perhaps nothing to read":  {amend: map[int]func(*row){15: func(r *row) { r.WaitingFor = time.Minute }}},
+		"a rewind":                 {map[int]func(*row){15: func(r *row) { r.Committed = lag.Known[lag.Offset](69) }}, 141, 151},
+		"a short run between two":  {map[int]func(*row){15: waits, 50: waits}, 91, 501},
+		"a long run between two":   {map[int]func(*row){15: waits, 51: waits}, 451, 511},
+		"catching up ends them":    {amend: map[int]func(*row){15: waits, 20: func(r *row) { r.State = lag.StateCaughtUp }}},
+		"an offline partition not": {map[int]func(*row){15: waits, 20: func(r *row) { *r = row{} }}, 91, 151},
 	} {
-		s := observe(25, amended(func(sweep int, v *lag.View) {
-			if sweep == 15 {
-				c.amend(&firstTopic(v).Partitions[0])
+		s := observe(60, amended(func(sweep int, v *lag.View) {
+			first := &firstTopic(v).Partitions[0]
+			first.Unassigned = true // so no commit explains a wait
+			if amend := c.amend[sweep]; amend != nil {
+				amend(first)
 			}
 		}))
-		if r := s.Readings; r[1].Of(0).Stalled || r[2].Of(0).Stalled != c.want || r[2].Of(1).Stalled || r[3].Of(0).Stalled {
-			t.Errorf("%s: %+v", reason, r)
+		if got := s.Stops(0); got.From != c.from || got.To != c.to || s.Stops(1).To != 0 {
+			t.Errorf("%s: %+v", reason, got)
+		}
+	}
+}
+
+// Partition 0 waits for ten minutes. Its member commits on another topic until 100 s before the end.
+func TestWorkOnABacklogRestartsAWait(t *testing.T) {
+	for reason, c := range map[string]struct {
+		behind      lag.Offset // in seconds too
+		transaction time.Duration
+		owner       *lag.Member
+		want        time.Duration
+	}{
+		"a backlog half as old":     {behind: 250, want: 100 * time.Second},
+		"a younger one":             {behind: 100, want: 400 * time.Second},
+		"another member's":          {behind: 300, owner: &lag.Member{}, want: 10 * time.Minute},
+		"a transaction explains it": {behind: 300, transaction: 241 * time.Second, want: 10 * time.Minute},
+	} {
+		s := observe(61, func(sweep int) *lag.View {
+			view := viewOf(sweep, "a", log{end: 1000, record: true, waited: time.Duration(sweep) * period})
+			other := viewOf(sweep, "b", log{committed: lag.Offset(10 * min(sweep, 50)), end: lag.Offset(10*sweep) + c.behind, waited: time.Duration(max(0, sweep-50)) * period})
+			other.Topics[0].Partitions[0].UsualTransaction = lag.Known(c.transaction)
+			firstTopic(other).Partitions[0].Owner = c.owner
+			view.Topics = append(view.Topics, other.Topics...)
+			view.Groups[0].Topics = append(view.Groups[0].Topics, *firstTopic(other))
+			return view
+		})
+		if got := s.IdleFor(&s.TopicView.Partitions[0]); got != c.want {
+			t.Errorf("%s: idle for %v, want %v", reason, got, c.want)
 		}
 	}
 }

@@ -46,6 +46,7 @@ func (s *Store) recordRemovals(view *lag.View, now Seconds) {
 			}
 			gone = append(gone, Offset{int32(partition), p.committed})
 			*p = position{}
+			delete(subject.stops, int32(partition))
 		}
 		if len(gone) == 0 || view.Coverage.Scoped || !subject.running {
 			continue

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 	"time"
@@ -66,7 +67,13 @@ type position struct {
 	rate      float32 // the recent peak of its progress, in offsets per second
 	record    bool    // a record was seen after committed
 	pace      pace
+	step      step
 }
+
+// step is how a committed offset last changed. It is 0 before the first change.
+type step int8
+
+const rewound, advanced step = -1, +1
 
 // pace is how a group was doing before deletion reached its committed offset.
 type pace uint8
@@ -89,8 +96,8 @@ func (s *Subject) RecordDeleted(row *lag.GroupPartitionView) bool {
 }
 
 // recordPositions applies the committed offsets of a view, and returns the skips that they reveal.
-func (s *Subject) recordPositions(view *lag.View, now Seconds) (skips []Skip) {
-	rows := s.TopicView.Partitions
+func (s *Subject) recordPositions(view *lag.View) (skips []Skip) {
+	rows, now := s.TopicView.Partitions, s.now
 	if len(rows) > 0 {
 		s.positions = grown(s.positions, int(rows[len(rows)-1].Partition)+1)
 	}
@@ -128,8 +135,11 @@ func (s *Subject) recordPositions(view *lag.View, now Seconds) (skips []Skip) {
 
 // observe applies a row whose offsets are known. ordinary is the age that its rhythm explains.
 func (p *position) observe(row *lag.GroupPartitionView, now Seconds, ordinary time.Duration) {
-	if p.read == 0 || value(row.Committed) != p.committed {
-		*p = position{committed: value(row.Committed), moved: now, waiting: now, rate: p.rate}
+	switch committed := value(row.Committed); {
+	case p.read == 0:
+		*p = position{committed: committed, moved: now, waiting: now}
+	case committed != p.committed:
+		*p = position{committed: committed, moved: now, waiting: now, rate: p.rate, step: step(cmp.Compare(committed, p.committed))}
 	}
 	p.read, p.lost = now, saturated(value(row.Lost))
 	if !row.HasUnread && row.State != lag.StateBlocked && p.lost == 0 {

@@ -37,17 +37,27 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 	}
 	s.Subjects, s.Skips = s.Subjects[:0], nil
 	now := max(1, Seconds(view.Ended.Sub(s.first)/time.Second)+1)
+	busy := make(work)
 	for i := range view.Groups {
-		g := &view.Groups[i]
+		g, first := &view.Groups[i], len(s.Subjects)
+		clear(busy)
 		for t := range g.AllTopics {
 			subject := s.subject(view, g, t)
-			skips := subject.recordPositions(view, now)
-			subject.recordReading(now, stillAfter, len(skips) > 0)
-			s.Subjects, s.Skips = append(s.Subjects, subject), append(s.Skips, skips...)
+			subject.now = now
+			skips := subject.recordPositions(view)
+			subject.recordReading(len(skips) > 0)
+			busy.add(subject, stillAfter)
+			s.Subjects = append(s.Subjects, subject)
+			s.Skips = append(s.Skips, skips...)
+		}
+		for _, subject := range s.Subjects[first:] {
+			for row := range subject.TopicView.AllPartitions {
+				subject.recordStop(row, busy, stillAfter)
+			}
 		}
 	}
 	s.recordRemovals(view, now)
-	maps.DeleteFunc(s.all, func(_ Key, subject *Subject) bool { return view.Ended.Sub(subject.seen) > memory })
+	maps.DeleteFunc(s.all, func(_ Key, subject *Subject) bool { return (now - subject.now).Duration() > memory })
 }
 
 // subject returns the history of a group on a topic. A re-created topic keeps only the counters.
@@ -61,7 +71,10 @@ func (s *Store) subject(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView)
 	if log.ID != (lag.TopicID{}) && log.ID != subject.id {
 		*subject = Subject{Key: key, Deleted: subject.Deleted, Reset: subject.Reset, Recreated: subject.id != lag.TopicID{}, id: log.ID}
 	}
+	if subject.stops == nil {
+		subject.stops = make(map[int32]Stops)
+	}
 	subject.GroupView, subject.TopicView, subject.Log = g, t, log
-	subject.seen, subject.running = view.Ended, g.Seen && !t.Left && g.Type != lag.ShareGroup
+	subject.running = g.Seen && !t.Left && g.Type != lag.ShareGroup
 	return subject
 }

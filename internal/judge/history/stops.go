@@ -1,0 +1,90 @@
+package history
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+const (
+	// LongestRun is the longest time between two stops of one series. It is Kubernetes' longest
+	// restart backoff, and the time for which an alert outlasts its condition.
+	LongestRun = 5 * time.Minute
+	// turnShare is how old a member's other backlog must be, as a part of a partition's wait, to
+	// explain that wait. A member that is far less behind has had its turn there.
+	turnShare = 0.5
+)
+
+// Stops is the latest series of stops on a partition since the group last caught up there. A stop
+// is a long time without work for the partition, or a rewind.
+type Stops struct {
+	// From is when the first one began, and To when the last one was last seen. To is 0 for none.
+	From, To Seconds
+	turn     Seconds // when a backlogCommit last explained a wait; 0 for never
+}
+
+// backlogCommit is a commit that left a record of some age unread.
+type backlogCommit struct{ at, age Seconds }
+
+// explains reports whether a partition of the same member only waits for its turn. A client may
+// finish what it has fetched of one partition before it reads the next.
+func (c backlogCommit) explains(row *lag.GroupPartitionView) bool {
+	return !row.Unassigned && float64(c.age) >= turnShare*row.WaitingFor.Seconds()
+}
+
+// work holds each member's recent commit on its oldest backlog, on any topic.
+type work map[*lag.Member]backlogCommit
+
+// add includes the commits on one topic.
+func (w work) add(s *Subject, stillAfter time.Duration) {
+	if len(s.Readings) == 0 {
+		return
+	}
+	old := s.UsualTransaction() + stillAfter // a record has aged by the time it is readable
+	for i := range s.TopicView.Partitions {
+		row := &s.TopicView.Partitions[i]
+		p := &s.positions[row.Partition]
+		age := value(Age(row)) - row.WaitingFor
+		if p.step == advanced && (s.now-p.moved).Duration() < stillAfter && age >= max(old, w[row.Owner].age.Duration()) {
+			w[row.Owner] = backlogCommit{p.moved, secondsOf(age)}
+		}
+	}
+}
+
+// Stops returns those of a partition.
+func (s *Subject) Stops(partition int32) Stops { return s.stops[partition] }
+
+// HasStopped reports whether any partition has had a long wait since the group last caught up there.
+func (s *Subject) HasStopped() bool { return len(s.stops) > 0 }
+
+// IdleFor returns how long a partition has waited while its member did not work off a backlog.
+func (s *Subject) IdleFor(row *lag.GroupPartitionView) time.Duration {
+	if turn := s.stops[row.Partition].turn; turn > 0 {
+		return min(row.WaitingFor, (s.now - turn).Duration())
+	}
+	return row.WaitingFor
+}
+
+// recordStop applies a row. stillAfter is the idle time that counts as a stop.
+func (s *Subject) recordStop(row *lag.GroupPartitionView, w work, stillAfter time.Duration) {
+	rewinds := row.Committed.IsKnown() && s.positions[row.Partition].step == rewound && s.UnchangedFor(row.Partition) == 0
+	if row.WaitingFor < stillAfter && !rewinds {
+		if len(s.stops) > 0 && row.State != "" && !Behind(row) {
+			delete(s.stops, row.Partition)
+		}
+		return
+	}
+	stops := s.stops[row.Partition]
+	if commit := w[row.Owner]; commit.explains(row) {
+		stops.turn = max(stops.turn, commit.at)
+	}
+	s.stops[row.Partition] = stops
+	idle := s.IdleFor(row)
+	if rewinds || idle >= stillAfter && (row.RecordSeen || row.State == lag.StateStopped) {
+		if began := s.now - secondsOf(idle); stops.To == 0 || (began-stops.To).Duration() >= LongestRun {
+			stops.From = began
+		}
+		stops.To = s.now
+		s.stops[row.Partition] = stops
+	}
+}
