@@ -143,7 +143,8 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 	for i := range rows {
 		row := &rows[i]
 		kind := r.kindOf(g, t, row, causes[row])
-		if kind == "" {
+		healthy := kind == KindConsuming || kind == KindCaughtUp
+		if kind == "" || healthy && len(r.Groups) == 0 { // most rows, and never reported
 			continue
 		}
 		f := byKind[kind]

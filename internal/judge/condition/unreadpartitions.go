@@ -17,9 +17,12 @@ var PartitionsUnread = &Kind{
 	Runbook:  "partitions-unread",
 	finder: ofEachSubject(func(s *sweep, h *history.Subject) {
 		g := h.GroupView
+		if g.Members != lag.Known(0) || len(h.TopicView.Uncommitted) == 0 {
+			return
+		}
 		omitted := rows(h.TopicView, func(row *lag.GroupPartitionView) bool {
 			committedSince := g.QuietFor < row.WaitingFor
-			return g.Members == lag.Known(0) && !row.Committed.IsKnown() && row.RecordSeen && row.WaitingFor >= s.lateAfter(h) && committedSince
+			return !row.Committed.IsKnown() && row.RecordSeen && row.WaitingFor >= s.lateAfter(h) && committedSince
 		})
 		if len(omitted) > 0 {
 			s.addTimed(ofRows(h, omitted))
