@@ -12,73 +12,6 @@ const often = 30 * time.Second
 // pagedAtFault is what a service that fails at the time fault gets.
 var pagedAtFault = onePage(fault+5*minute, fault+9*minute)
 
-// runs is a job with a member for two minutes of each period, until a time.
-func (w *world) runs(period, last time.Duration) func() bool {
-	return func() bool { return w.now%period < 2*minute && w.now < last }
-}
-
-// burst gives ten records per tick, and more for ten minutes.
-func (w *world) burst(from time.Duration, records int) func() int {
-	return func() int {
-		if w.within(from, from+10*minute) {
-			return records
-		}
-		return 10
-	}
-}
-
-// trickle gives ten records per tick, but for some time only one in each interval.
-func (w *world) trickle(from, to, interval time.Duration) func() int {
-	return func() int {
-		switch {
-		case !w.within(from, to):
-			return 10
-		case w.now%interval == interval-2*minute:
-			return 1
-		}
-		return 0
-	}
-}
-
-// backfill returns a busy topic whose timestamps have used six of seven days of retention.
-func (w *world) backfill(name string) *topic {
-	t := w.busy(name, 1)
-	t.age = 6 * day
-	return t
-}
-
-// moves makes a service change its topic at the time fault.
-func (w *world) moves(from *topic, up func() bool) {
-	next := w.busy(from.name+"-next", 1)
-	g := from.group().serves(plenty, func() bool { return w.now != fault && up() })
-	w.each(func() {
-		if w.now == fault {
-			g.input, g.at = next, []int64{0}
-		}
-	})
-}
-
-// inTurn reads some records per tick, and finishes what it has fetched of one partition before
-// the next, as librdkafka does.
-func inTurn(perTick int64) func(*group) {
-	var fetched []int64
-	return func(g *group) {
-		budget := perTick
-		if fetched == nil {
-			fetched = append(fetched, g.input.end...)
-		}
-		for p := range g.at {
-			if n := min(budget, fetched[p]-g.at[p]); n > 0 {
-				g.seek(p, g.at[p]+n)
-				budget -= n
-			}
-		}
-		if budget > 0 {
-			fetched = nil
-		}
-	}
-}
-
 var stories = []story{{
 	name: "failures", length: 80 * minute, scrape: often,
 	setup: func(w *world) {
@@ -117,18 +50,11 @@ var stories = []story{{
 		w.busy("deploy-4m", 1).group().serves(15, w.except(fault, fault+4*minute))
 		w.busy("deploy-5m30s", 1).group().serves(20, w.except(fault, fault+330*time.Second))
 		w.topic("burst", 1).fed(w.burst(fault, 500)).group().serves(100, always)
-		w.topic("long-polls", 1).fed(w.burst(fault, 100)).group().until(fault, func(g *group) {
-			if g.every(150 * time.Second) {
-				g.read(500)
-			}
-		})
-		bulk := w.busy("bulk", 6)
-		w.each(func() {
-			if w.now == fault {
-				bulk.write(5000)
-			}
-		})
-		bulk.group().until(fault, inTurn(500))
+		w.topic("long-polls", 1).fed(w.burst(fault, 100)).group().until(fault, polls(150*time.Second, func(g *group) { g.read(500) }))
+		w.bulk("bulk").group().until(fault, inTurn(500))
+		w.bulk("bulk-long-polls").group().until(fault, polls(3*minute, inTurn(1500)))
+		w.recreated("recreated", hour)
+		w.pausesBeforeAMarker("marker")
 		w.busy("quarter-speed", 6).group().until(fault, inTurn(15))
 		w.moves(w.busy("moved", 1, "retention.ms", "3600000", "segment.ms", "300000"), w.except(hour, hour+40*time.Second))
 		rewound := w.busy("rewound-twice", 1).group().serves(2000, func() bool { return w.now%hour < 30*minute || w.now%hour >= 33*minute })
@@ -141,7 +67,7 @@ var stories = []story{{
 		w.backfill("backfill-deploy").group().serves(plenty, w.except(fault, fault+2*minute))
 		w.backfill("backfill-flink").group().checkpoints(3 * minute)
 	},
-	wanted: map[string]wanted{"deploy-4m|moved|backfill": nothing, "deploy-5m30s|burst|long-polls|bulk|quarter-speed|rewound-twice|backfill-.*": noPage},
+	wanted: map[string]wanted{"deploy-4m|moved|backfill|recreated|marker": nothing, "deploy-5m30s|burst|long-polls|bulk.*|quarter-speed|rewound-twice|backfill-.*": noPage},
 }, {
 	name: "old timestamps", length: 30 * minute, scrape: often,
 	setup: func(w *world) {
@@ -169,6 +95,23 @@ var stories = []story{{
 	wanted: map[string]wanted{
 		"short-retention": notifiedBy("RetentionImminent", 30*minute), "deleted": notifiedBy("OffsetsRemoved", fault+3*minute), "partial": ticketBy(9 * minute),
 	},
+}, {
+	name: "no Fetch tells a marker from a record", length: 40 * minute, scrape: minute, settings: []string{"GROUPS_READABLE_LAG=false"},
+	setup:  func(w *world) { w.pausesBeforeAMarker("marker") },
+	wanted: map[string]wanted{"marker": nothing},
+}, {
+	name: "offsets that MirrorMaker copies", length: 40 * minute, scrape: minute, settings: []string{"ALERTS_EPHEMERAL_GROUPS=mirrored"},
+	setup: func(w *world) {
+		for _, name := range []string{"mirrored", "dead-job"} {
+			g := w.topic(name, 1).fed(w.trickle(fault+minute, never, never)).group()
+			w.each(func() {
+				if w.now < fault {
+					g.read(plenty)
+				}
+			})
+		}
+	},
+	wanted: map[string]wanted{"mirrored": nothing, "dead-job": pagedAtFault},
 }, {
 	name: "no broker is reachable", length: 70 * minute, scrape: often,
 	setup: func(w *world) {
@@ -208,6 +151,9 @@ var stories = []story{{
 		w.busy("hourly", 1).group().serves(plenty, w.runs(hour, never))
 		w.busy("one-long-run", 1).group().serves(plenty, func() bool { return w.runs(15*minute, never)() || w.within(90*minute, 115*minute) })
 		w.busy("slows-down", 1).group().until(fault, commitsEvery(15*minute))
+		w.busy("creeps", 1).group().until(fault, creeps(never))
+		w.busy("creeps-and-dies", 1).group().until(fault, creeps(4*hour))
+		w.restartsWithoutCommitting("aborts")
 		w.topic("rare", 1).fed(w.trickle(0, never, 47*minute)).group().serves(plenty, always)
 		w.topic("wakes-at-1", 1).fed(w.trickle(fault, never, 25*minute)).group().until(fault, scalesToZero(1))
 		w.topic("wakes-at-10", 1).fed(w.trickle(fault, never, 4*minute)).group().until(fault, scalesToZero(10))
@@ -217,7 +163,10 @@ var stories = []story{{
 			}
 		})
 	},
-	wanted: map[string]wanted{"hourly|one-long-run|retry": noPage, "slows-down": pages(1, 2), "rare|wakes-at-1": nothing, "wakes-at-10": quietFrom(135 * minute)},
+	wanted: map[string]wanted{
+		"hourly|one-long-run|retry": noPage, "slows-down": pages(1, 2), "rare|wakes-at-1": nothing, "wakes-at-10": quietFrom(135 * minute),
+		"creeps": notifiedBy("Lag", 3*hour), "creeps-and-dies": onePage(4*hour, 280*minute), "aborts": notifiedBy("Stalled", 35*minute),
+	},
 }, {
 	name: "declared jobs", length: 4 * hour, scrape: often, settings: []string{"GROUPS_COMMIT_INTERVALS=hourly.* 1h"},
 	setup: func(w *world) {
@@ -225,6 +174,29 @@ var stories = []story{{
 		w.busy("hourly-dies", 1).group().serves(plenty, w.runs(hour, 150*minute))
 	},
 	wanted: map[string]wanted{"hourly": nothing, "hourly-dies": onePage(210*minute, 225*minute)},
+}, {
+	name: "a written objective", length: 3 * hour, scrape: minute, settings: []string{"ALERTS_GROUP_LAG=.* 1000 1m"},
+	setup: func(w *world) {
+		w.busy("slows-down", 1).group().until(fault, commitsEvery(15*minute))
+		w.busy("creeps", 1).group().until(fault, creeps(never))
+	},
+	wanted: map[string]wanted{"slows-down": stillAlerting, "creeps": stillAlerting},
+}, {
+	name: "a nightly job", length: 62 * hour, scrape: 2 * minute,
+	settings: []string{"SWEEP_INTERVAL=1m", "GROUPS_COMMIT_INTERVALS=nightly.* 24h", "ALERTS_GROUP_LAG=nightly.* - 26h"},
+	setup: func(w *world) {
+		w.busy("nightly", 1).group().serves(plenty, w.runs(day, never))
+		w.busy("nightly-dies", 1).group().serves(plenty, w.runs(day, 25*hour))
+		w.busy("retired", 1).group().serves(plenty, w.except(fault, never))
+	},
+	wanted: map[string]wanted{"nightly": nothing, "nightly-dies": onePage(60*hour, 60*hour+30*minute), "retired": pages(1, 1)},
+}, {
+	name: "a weekly job", length: 422 * hour, scrape: 4 * minute, settings: []string{"SWEEP_INTERVAL=2m", "GROUPS_COMMIT_INTERVALS=weekly 168h"},
+	setup: func(w *world) {
+		w.restarts = func() bool { return w.now%(3*day) == 2*day }
+		w.busy("weekly", 1, "retention.ms", "-1").group().serves(plenty, w.runs(7*day, 8*day))
+	},
+	wanted: map[string]wanted{"weekly": onePage(420*hour, 421*hour)},
 }, {
 	name: "hourly restarts", length: 7 * hour, scrape: often,
 	setup: func(w *world) {

@@ -65,6 +65,10 @@ type wanted struct {
 var (
 	nothing = wanted{"nothing", func(s seen) bool { return len(s.pages)+len(s.tickets) == 0 }}
 	noPage  = pages(0, 0)
+
+	stillAlerting = wanted{"an alert at the end", func(s seen) bool {
+		return slices.ContainsFunc(s.alerts, func(a *alert) bool { return a.to == never })
+	}}
 )
 
 func pages(least, most int) wanted {

@@ -10,8 +10,8 @@ import (
 
 var variations = flag.Int("variations", 0, "number of seeded consumers")
 
-// A world has fewer failing consumers than make a mass stop.
-const consumersPerWorld, failuresPerWorld = 25, 8
+// The failures of a world are too few and too far apart for a mass stop.
+const consumersPerWorld, failuresPerWorld = 50, 14
 
 // consumer is a seeded rhythm with steady input.
 type consumer struct {
@@ -53,8 +53,18 @@ func (c *consumer) step(g *group) {
 	}
 }
 
+// failures are the ways in which a consumer stops working.
+var failures = []func(*consumer, *group){
+	func(*consumer, *group) {}, // it freezes
+	func(_ *consumer, g *group) { g.attend(false) },
+	func(c *consumer, g *group) { // it is stuck on its first partition
+		g.stuck = 1
+		c.step(g)
+	},
+}
+
 // add starts the consumer, and returns what on-call wants for it. It may die, or change its rhythm.
-func (c *consumer) add(w *world, random *rand.Rand, dies bool) wanted {
+func (c *consumer) add(w *world, random *rand.Rand, restart time.Duration, dies bool) wanted {
 	records := 1 + random.IntN(20)
 	g := w.topic(c.name, 1+random.IntN(3)).fed(func() int { return records }).group()
 	at := between(random, 200*minute, 220*minute)
@@ -62,20 +72,25 @@ func (c *consumer) add(w *world, random *rand.Rand, dies bool) wanted {
 	switch {
 	case dies:
 		// It pages 1.5 usual waits and five minutes after its last commit, which a period precedes.
+		// A restart begins the wait again if the commit was not yet late.
 		patience := max(minute, c.period*3/2) + pending
-		want = onePage(at-c.period+pending, at+patience+latency)
+		latest := at + patience
+		if restart > at && restart < latest {
+			latest = restart + patience
+		}
+		want = onePage(at-c.period+pending, latest+latency)
 	case random.IntN(4) == 0:
 		later.period, want = between(random, 10*minute, 40*minute).Truncate(minute), pages(0, 2)
 	}
-	leaves := random.IntN(2) == 0
+	fail := failures[random.IntN(len(failures))]
 	w.each(func() {
 		switch {
 		case w.now < at:
 			c.step(g)
 		case !dies:
 			later.step(g)
-		case leaves:
-			g.attend(false)
+		default:
+			fail(c, g)
 		}
 	})
 	return want
@@ -90,11 +105,12 @@ func TestVariations(t *testing.T) {
 		s := &story{length: 330 * minute, scrape: minute, wanted: make(map[string]wanted)}
 		s.setup = func(w *world) {
 			random := rand.New(rand.NewPCG(uint64(from), 2))
-			restart := between(random, 190*minute, 400*minute).Truncate(minute)
+			restart := between(random, 190*minute, 230*minute).Truncate(minute)
+			w.t.Logf("the exporter is replaced at %v", restart)
 			w.restarts = func() bool { return w.now == restart }
 			for i := range consumersPerWorld {
 				c := newConsumer(random, from+i)
-				s.wanted[c.name] = c.add(w, random, i < failuresPerWorld)
+				s.wanted[c.name] = c.add(w, random, restart, i < failuresPerWorld)
 			}
 		}
 		t.Run(fmt.Sprint("from seed ", from), s.check)

@@ -39,6 +39,15 @@ func (w *world) except(from, to time.Duration) func() bool {
 	return func() bool { return !w.within(from, to) }
 }
 
+// once runs a step at one time.
+func (w *world) once(at time.Duration, step func()) {
+	w.each(func() {
+		if w.now == at {
+			step()
+		}
+	})
+}
+
 func always() bool { return true }
 
 // Seeds implements collector.Client.
@@ -142,6 +151,7 @@ type group struct {
 	input  *topic
 	member member
 	at     []int64
+	stuck  int // the number of partitions that it cannot read
 }
 
 // group returns a group that has the name of its topic.
@@ -176,7 +186,7 @@ func (g *group) seek(partition int, offset int64) {
 // read commits up to n more records of each partition.
 func (g *group) read(n int64) {
 	for p, at := range g.at {
-		if at < g.input.end[p] || g.now == 0 {
+		if at < g.input.end[p] && p >= g.stuck || g.now == 0 {
 			g.seek(p, at+n)
 		}
 	}
@@ -202,61 +212,5 @@ func (g *group) until(at time.Duration, then func(*group)) {
 		}
 		g.attend(true)
 		g.read(plenty)
-	})
-}
-
-// checkpoints commits everything at an interval, as a Flink source does.
-func (g *group) checkpoints(interval time.Duration) { g.each(func() { commitsEvery(interval)(g) }) }
-
-func commitsEvery(interval time.Duration) func(*group) {
-	return func(g *group) {
-		if g.every(interval) {
-			g.read(plenty)
-		}
-	}
-}
-
-// crashLoop is a pod that starts at an interval, commits one record of one partition, and ends.
-func crashLoop(interval time.Duration) func(*group) {
-	return func(g *group) {
-		g.attend(g.now%interval < 20*time.Second)
-		if g.now%interval == 10*time.Second {
-			p := int(g.now/interval) % len(g.at)
-			g.seek(p, g.at[p]+1)
-		}
-	}
-}
-
-// scalesToZero starts a pod a minute after the lag reaches a threshold, and ends it after five
-// idle minutes.
-func scalesToZero(threshold int64) func(*group) {
-	wakes, busy := never, time.Duration(0)
-	return func(g *group) {
-		if g.input.end[0]-g.at[0] >= threshold {
-			wakes, busy = min(wakes, g.now+minute), g.now
-		}
-		running := g.now >= wakes || g.member != noMember && g.now-busy <= 5*minute
-		g.attend(running)
-		if running {
-			wakes = never
-			g.read(plenty)
-		}
-	}
-}
-
-// sink is a Flink sink with a reader. A transaction begins with the first record after a checkpoint.
-func (w *world) sink(name string, cycle, timeout time.Duration, records func() int) {
-	output, p := w.topic(name, partitions), w.initProducerFor(name+"-0-0", timeout)
-	output.groupNamed(name+"-reader").serves(plenty, always)
-	var written int64
-	w.each(func() {
-		switch {
-		case w.every(cycle) && written > 0:
-			p.end(true)
-			output.end, written = slices.Repeat([]int64{written}, partitions), 0
-		case records() > 0:
-			p.begin(name)
-			written = p.write(name)
-		}
 	})
 }
