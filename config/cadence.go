@@ -64,7 +64,8 @@ func cadences(key, flag, help string, field func(*Config) **Cadences) setting {
 				}
 				parsed = append(parsed, entry)
 			}
-			if *field(c) = nil; parsed != nil {
+			*field(c) = nil
+			if parsed != nil {
 				*field(c) = &parsed
 			}
 			return nil

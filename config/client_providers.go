@@ -53,7 +53,8 @@ func (f *clientFile) resolve(v clientValue) clientValue {
 			failure = fmt.Errorf("uses the config provider %s, which config.providers does not list; declare it and its class", parts[1])
 		default:
 			value, failure = f.provide(p, parts[2], parts[3])
-			if references, size = references+1, size+len(value); references > maxReferences || size > input.MaxSize {
+			references, size = references+1, size+len(value)
+			if references > maxReferences || size > input.MaxSize {
 				failure = fmt.Errorf("exceeds the limit of %d references or 1 MiB; shorten it", maxReferences)
 			}
 		}

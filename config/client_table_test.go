@@ -16,7 +16,8 @@ func treatmentOf(key string) string {
 	for _, mechanism := range []string{saslPlain, oauthMechanism, kerberosMechanism} {
 		f := &clientFile{unused: map[string]properties.Property{key: {Value: "x"}}}
 		f.unused["security.protocol"], f.unused["sasl.mechanism"] = properties.Property{Value: "SASL_SSL"}, properties.Property{Value: mechanism}
-		if f.translate(); slices.Contains(f.supported, key) {
+		f.translate()
+		if slices.Contains(f.supported, key) {
 			return "used"
 		}
 		if len(f.problems) == 1 && f.problems[0].Key == key && alternativeTo(key) != "" {
@@ -44,7 +45,8 @@ func TestReferenceCoversEveryClientProperty(t *testing.T) {
 	}
 	matched := make(map[string]bool)
 	for key := range strings.Lines(read("testdata/client-properties.txt")) {
-		if key = strings.TrimSpace(key); strings.HasPrefix(key, "#") {
+		key = strings.TrimSpace(key)
+		if strings.HasPrefix(key, "#") {
 			continue
 		}
 		name := key

@@ -66,7 +66,8 @@ func (l *Loaded) loadClusters(ctx context.Context, shared []assignment, entries 
 	var names []string
 	for _, entry := range entries {
 		name := entry[slices.IndexFunc(entry, func(a assignment) bool { return a.setting.key == "cluster" })].texts[0]
-		if names = append(names, name); l.config.Cluster != "" && l.config.Cluster != name {
+		names = append(names, name)
+		if l.config.Cluster != "" && l.config.Cluster != name {
 			continue
 		}
 		member := newLoaded(l.file, l.environment)

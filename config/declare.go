@@ -66,7 +66,8 @@ func optionalChoice(key, flag, help string, field func(*Config) *string, options
 	s := choice(key, flag, help, field, options...)
 	s.options = append(slices.Clone(options), "")
 	s.set = func(c *Config, texts []string) (err error) {
-		if *field(c) = ""; texts[0] != "" {
+		*field(c) = ""
+		if texts[0] != "" {
 			*field(c), err = ParseChoice(texts[0], options...)
 		}
 		return err

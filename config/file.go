@@ -60,8 +60,11 @@ func (f *file) read(content []byte) {
 		f.complainAt(deep.Line, fmt.Sprintf("is nested more than %d levels deep; check that this is the exporter's configuration", maxDepth))
 	} else if root.Kind != yaml.MappingNode {
 		f.complainAt(root.Line, notKeysFault)
-	} else if checkPlain(root, false, f.complainAt); len(f.problems) == 0 {
-		f.section("", root)
+	} else {
+		checkPlain(root, false, f.complainAt)
+		if len(f.problems) == 0 {
+			f.section("", root)
+		}
 	}
 	if len(documents) > 1 {
 		f.complainAt(documents[1].Content[0].Line, "starts a second YAML document; remove the --- line")

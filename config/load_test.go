@@ -1252,7 +1252,8 @@ func TestFilter(t *testing.T) {
 	if !c.Groups.Match("a\nb\xff") {
 		t.Error("a name with a line break and invalid UTF-8 is not picked by default")
 	}
-	if f = (Filter{Include: f.Include}); !f.Match("ab") {
+	f = (Filter{Include: f.Include})
+	if !f.Match("ab") {
 		t.Error("a filter that excludes nothing does not pick ab")
 	}
 }

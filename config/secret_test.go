@@ -132,7 +132,8 @@ func TestSecretSources(t *testing.T) {
 			}
 			// A short secret could be guessed from a digest of it.
 			before := c.Fingerprint()
-			if *value = NewSecret("another"); test.printed == `"<secret>"` && c.Fingerprint() != before {
+			*value = NewSecret("another")
+			if test.printed == `"<secret>"` && c.Fingerprint() != before {
 				t.Error("the fingerprint depends on the secret")
 			}
 		})

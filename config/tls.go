@@ -80,7 +80,8 @@ func cipherSuitesSetting() setting {
 		key: "kafka.tls.cipher_suites", flag: "kafka.tls.cipher-suites", kind: textList,
 		help: "Allowed cipher suites, by IANA name. Unsupported names are skipped. Default: TLS 1.3, and TLS 1.2 with ECDHE.",
 		set: func(c *Config, names []string) (err error) {
-			if c.Kafka.TLS.CipherSuites = inline(names); len(names) > 0 {
+			c.Kafka.TLS.CipherSuites = inline(names)
+			if len(names) > 0 {
 				_, err = ciphers.Select(names)
 			}
 			return err

@@ -137,7 +137,8 @@ const maxEntries = 1000
 // brackets of a regular expression, as in \d{1,3}. A trailing comma is ignored.
 func splitList(text string) []string {
 	parts := []string{}
-	if text = strings.TrimSpace(text); text == "" {
+	text = strings.TrimSpace(text)
+	if text == "" {
 		return parts
 	}
 	text = strings.TrimSuffix(text, ",")

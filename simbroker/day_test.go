@@ -382,7 +382,8 @@ func (d *day) mailer() {
 	of := d.Mailer
 	p, open, ended := d.initialize(of.TransactionalID, time.Minute), false, 0
 	d.add(func() time.Duration {
-		if open = !open; open {
+		open = !open
+		if open {
 			d.produce(of.Topic, 0, -1, of.Records, p, 12)
 			return d.slow(of.Work)
 		}

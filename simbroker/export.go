@@ -21,7 +21,8 @@ func (c *Cluster) Export(tp kafka.TopicPartition) ([]File, error) {
 	var exists bool
 	c.loop.Do(func() {
 		p, ok := c.shared.Controller.Image().Partition(tp)
-		if exists = ok; !exists {
+		exists = ok
+		if !exists {
 			return
 		}
 		if b := c.broker(p.Leader); b != nil && b.Replicas != nil {

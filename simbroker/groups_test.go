@@ -181,7 +181,8 @@ func TestMigrationOverTCP(t *testing.T) {
 	modern := nextGen(t, c, "g", kgo.ConsumeTopics("orders"))
 	g := awaitSpread(t, ctx, admin, "g", 2, 2)
 	types := []int8{g.Members[0].MemberType, g.Members[1].MemberType}
-	if slices.Sort(types); !slices.Equal(types, []int8{0, 1}) {
+	slices.Sort(types)
+	if !slices.Equal(types, []int8{0, 1}) {
 		t.Errorf("members of types %v", types)
 	}
 	modern.Close()
@@ -267,7 +268,8 @@ func TestStreamsStandbys(t *testing.T) {
 		find := kmsg.NewPtrFindCoordinatorRequest()
 		find.CoordinatorKeys = []string{"G1"}
 		found := query[*kmsg.FindCoordinatorResponse](s, 1, find, 6).Coordinators[0]
-		if at = kafka.BrokerID(found.NodeID); found.ErrorCode != 0 {
+		at = kafka.BrokerID(found.NodeID)
+		if found.ErrorCode != 0 {
 			return "not found"
 		}
 		return "found"

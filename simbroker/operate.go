@@ -102,7 +102,8 @@ func (c *Cluster) boot(brokers ...*broker) error {
 		left := len(brokers)
 		for _, b := range brokers {
 			b.Boot(func() {
-				if left--; left == 0 {
+				left--
+				if left == 0 {
 					done()
 				}
 			})

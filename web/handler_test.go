@@ -71,7 +71,8 @@ func TestReady(t *testing.T) {
 			if w.Code != test.status || w.Body.String() != test.body {
 				t.Errorf("%d %q, want %d %q", w.Code, w.Body, test.status, test.body)
 			}
-			if w = get(handler(test.view), http.MethodGet, "/healthz"); w.Code != 200 || w.Body.String() != "ok\n" {
+			w = get(handler(test.view), http.MethodGet, "/healthz")
+			if w.Code != 200 || w.Body.String() != "ok\n" {
 				t.Errorf("/healthz: %d %q, want 200 whatever the view", w.Code, w.Body)
 			}
 		})

@@ -154,7 +154,8 @@ type links struct{ values url.Values }
 
 func (l links) with(key, value string) links {
 	values := maps.Clone(l.values)
-	if values.Set(key, value); value == "" {
+	values.Set(key, value)
+	if value == "" {
 		values.Del(key)
 	}
 	return links{values}

@@ -365,7 +365,8 @@ func TestDiagnoseUnreachable(t *testing.T) {
 		} {
 			d := diagnoseAt(brokers)
 			d.mustSay(t, 2, `^UNKNOWN: no broker responded: .*(`+reason+`)`)
-			if d = diagnoseAt(brokers, "--output=json"); d.status != 2 || !strings.Contains(d.stdout, `"status": "unknown"`) {
+			d = diagnoseAt(brokers, "--output=json")
+			if d.status != 2 || !strings.Contains(d.stdout, `"status": "unknown"`) {
 				t.Errorf("status %d, JSON %s", d.status, d.stdout)
 			}
 		}

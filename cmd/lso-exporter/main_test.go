@@ -183,7 +183,8 @@ func TestServeWithoutKafka(t *testing.T) {
 		if code != http.StatusServiceUnavailable || !strings.Contains(body, "no broker reachable") || !strings.Contains(body, "refused") {
 			t.Errorf("/readyz: %d %q, want 503 and the reason", code, body)
 		}
-		if code, body = get(t, base+"/healthz"); code != http.StatusOK {
+		code, body = get(t, base+"/healthz")
+		if code != http.StatusOK {
 			t.Errorf("/healthz: %d %q", code, body)
 		}
 		// Once a second sweep has failed, the reason was not logged a second time.

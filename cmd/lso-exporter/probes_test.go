@@ -45,7 +45,8 @@ func TestProbesNeedNoPassword(t *testing.T) {
 			ready, reason := get(t, base+"/readyz")
 			switch code {
 			case http.StatusUnauthorized:
-				if locked++; health != http.StatusUnauthorized || ready != http.StatusUnauthorized {
+				locked++
+				if health != http.StatusUnauthorized || ready != http.StatusUnauthorized {
 					t.Errorf("with a password: /healthz %d, /readyz %d", health, ready)
 				}
 			case http.StatusNotFound:

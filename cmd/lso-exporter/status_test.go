@@ -60,7 +60,8 @@ func TestStatusPage(t *testing.T) {
 		if report.Status != diagnose.HeldBack || len(report.Transactions) != 1 || report.Transactions[0].TransactionalID != id {
 			t.Errorf("the report is %s", body)
 		}
-		if status, body = get(t, s.base+"/config"); status != http.StatusOK || !strings.Contains(body, "\ncluster: \"blue\"\n") {
+		status, body = get(t, s.base+"/config")
+		if status != http.StatusOK || !strings.Contains(body, "\ncluster: \"blue\"\n") {
 			t.Errorf("the configuration has status %d and is\n%s", status, body)
 		}
 	})

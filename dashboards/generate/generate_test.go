@@ -126,7 +126,8 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 			metric, declared := catalogue[name]
 			if !declared {
 				name = strings.TrimSuffix(name, "_bucket")
-				if metric, declared = catalogue[name]; !declared || metric.Type != metrics.Histogram {
+				metric, declared = catalogue[name]
+				if !declared || metric.Type != metrics.Histogram {
 					t.Errorf("%s asks for %s, which is not in the catalogue", q.panel, m[1])
 					continue
 				}
@@ -270,7 +271,8 @@ func checkPanels(t *testing.T, l layout) {
 		if p.GridPos.X != width {
 			t.Errorf("%s begins at column %d, and the one before ends at %d", *p.Title, p.GridPos.X, width)
 		}
-		if width = p.GridPos.X + p.GridPos.W; width == fullWidth {
+		width = p.GridPos.X + p.GridPos.W
+		if width == fullWidth {
 			width = 0
 		}
 	}
@@ -333,7 +335,8 @@ func TestRowLinksKeepTheClusterOfTheRow(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, link := range regexp.MustCompile(`"/d/[^"]*`).FindAllString(string(text), -1) {
-			if links++; !strings.Contains(link, "var-cluster=${__data.fields.cluster:") || !strings.Contains(string(text), `"cluster":"cluster"`) {
+			links++
+			if !strings.Contains(link, "var-cluster=${__data.fields.cluster:") || !strings.Contains(string(text), `"cluster":"cluster"`) {
 				t.Errorf("%s: the link %s needs the cluster, and the table that column", *p.Title, link)
 			}
 		}

@@ -85,7 +85,8 @@ func (r *reloader) changes(clusters []Cluster) (keys []string) {
 	for i, m := range r.exporter.monitors {
 		prefix := ""
 		if len(clusters) > 1 {
-			if prefix = clusters[i].Cluster + ": "; clusters[i].Cluster != m.Config().Cluster {
+			prefix = clusters[i].Cluster + ": "
+			if clusters[i].Cluster != m.Config().Cluster {
 				return []string{"clusters"}
 			}
 		}

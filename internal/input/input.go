@@ -85,7 +85,8 @@ func WithoutPath(err error) error {
 
 // Text is Decode for a file of lines. If they all end in a lone CR, it becomes LF.
 func Text(content []byte) []byte {
-	if content = Decode(content); bytes.ContainsRune(content, '\n') {
+	content = Decode(content)
+	if bytes.ContainsRune(content, '\n') {
 		return content
 	}
 	return bytes.ReplaceAll(content, []byte("\r"), []byte("\n"))

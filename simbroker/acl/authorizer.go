@@ -188,7 +188,8 @@ func (a *Authorizer) Operations(c Client, kind ResourceType, name string) []Oper
 func ParseSuperUsers(value string) ([]string, error) {
 	var users []string
 	for _, user := range strings.Split(value, ";") {
-		if user = strings.TrimSpace(user); user == "" {
+		user = strings.TrimSpace(user)
+		if user == "" {
 			continue
 		}
 		if kind, name, ok := strings.Cut(user, ":"); !ok || kind == "" || name == "" {

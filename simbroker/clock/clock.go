@@ -300,7 +300,8 @@ func (l *Loop) spin(wait time.Duration) bool {
 			return true
 		default:
 		}
-		if runtime.Gosched(); time.Since(begun) == 0 {
+		runtime.Gosched()
+		if time.Since(begun) == 0 {
 			return false
 		}
 	}

@@ -130,7 +130,8 @@ func firstFrame(b []byte) []byte {
 	at := least + optional(3, 8) + optional(0, 4)
 	for at+4 <= len(b) {
 		size := int(binary.LittleEndian.Uint32(b[at:]) &^ (1 << 31))
-		if at += 4; size == 0 {
+		at += 4
+		if size == 0 {
 			return b[:min(len(b), at+optional(2, 4))]
 		}
 		at += size + optional(4, 4)
@@ -189,7 +190,8 @@ func (s *snappyBlocks) next() error {
 			return errSnappy
 		}
 		n := int64(binary.BigEndian.Uint32(block))
-		if block = block[4:]; n > int64(len(block)) {
+		block = block[4:]
+		if n > int64(len(block)) {
 			return errSnappy
 		}
 		block, s.blocks = block[:n], block[n:]

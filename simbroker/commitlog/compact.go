@@ -113,7 +113,8 @@ func (l *Log) clean(c *cleaning, to kafka.Offset) {
 func (l *Log) groupOf(segments []*segment) int {
 	n, size := 1, segments[0].size
 	for ; n < len(segments); n++ {
-		if size += segments[n].size; size > l.config.SegmentBytes {
+		size += segments[n].size
+		if size > l.config.SegmentBytes {
 			break
 		}
 	}

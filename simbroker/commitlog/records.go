@@ -42,7 +42,8 @@ func (r Records) Bytes() []byte {
 func (r Records) row() []byte {
 	row := r.batches[0].Raw
 	for _, b := range r.batches[1:] {
-		if row = joined(row, b.Raw); row == nil {
+		row = joined(row, b.Raw)
+		if row == nil {
 			return nil
 		}
 	}

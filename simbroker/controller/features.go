@@ -79,7 +79,8 @@ func (c *featureControl) UpdateFeatures(updates []FeatureUpdate, validateOnly bo
 		if err := c.checkFeature(u); err != nil {
 			return err
 		}
-		if levels[u.Name] = u.Level; u.Level == 0 {
+		levels[u.Name] = u.Level
+		if u.Level == 0 {
 			delete(levels, u.Name)
 		}
 	}

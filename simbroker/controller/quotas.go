@@ -54,7 +54,8 @@ type quotaControl struct{ quotas map[string]Quota } // by entity
 func (c *quotaControl) AlterQuotas(alterations []QuotaAlteration, validateOnly bool) []error {
 	errs := make([]error, len(alterations))
 	for i, a := range alterations {
-		if errs[i] = checkQuotas(a); errs[i] == nil && !validateOnly {
+		errs[i] = checkQuotas(a)
+		if errs[i] == nil && !validateOnly {
 			c.setQuotas(a)
 		}
 	}
@@ -85,7 +86,8 @@ func (c *quotaControl) setQuotas(a QuotaAlteration) {
 			q.Values[change.Key] = change.Value
 		}
 	}
-	if c.quotas[key] = q; len(q.Values) == 0 {
+	c.quotas[key] = q
+	if len(q.Values) == 0 {
 		delete(c.quotas, key)
 	}
 }

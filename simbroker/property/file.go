@@ -84,7 +84,8 @@ func Parse(file string, r io.Reader) ([]Setting, error) {
 // ParseAssignment reads NAME=VALUE as given on a command line.
 func ParseAssignment(s string) (Setting, error) {
 	name, value, ok := strings.Cut(s, "=")
-	if name = strings.TrimSpace(name); !ok || name == "" {
+	name = strings.TrimSpace(name)
+	if !ok || name == "" {
 		return Setting{}, &SettingError{Setting: Setting{Name: name, Value: value}, Reason: fmt.Sprintf("%q is not an assignment", s), Remedy: "NAME=VALUE"}
 	}
 	return Setting{Name: name, Value: strings.TrimSpace(value)}, nil
@@ -165,7 +166,8 @@ func unescape(s string) (string, error) {
 			b.WriteByte(s[i])
 			continue
 		}
-		if i++; i == len(s) {
+		i++
+		if i == len(s) {
 			break
 		}
 		switch s[i] {

@@ -73,7 +73,8 @@ func (b *Broker) WriteMarkers(req MarkersRequest, done func([]MarkerResult)) {
 	m := commitlog.Marker{Producer: req.Producer, Commit: req.Commit, CoordinatorEpoch: req.CoordinatorEpoch}
 	waiting := 1 // this loop
 	finish := func() {
-		if waiting--; waiting == 0 {
+		waiting--
+		if waiting == 0 {
 			done(results)
 		}
 	}

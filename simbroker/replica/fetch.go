@@ -124,12 +124,14 @@ func (f *fetch) readPartition(i, left int, atLeastOne bool, got *FetchedPartitio
 	}
 	log := p.log
 	start, end := log.LogStartOffset(), log.LogEndOffset()
-	if got.Preferred = f.preferred(p, at.Offset); got.Preferred != kafka.NoBroker {
+	got.Preferred = f.preferred(p, at.Offset)
+	if got.Preferred != kafka.NoBroker {
 		got.HighWatermark, got.LastStableOffset, got.LogStartOffset = log.HighWatermark(), log.LastStableOffset(), start
 		return
 	}
 	if at.LastFetchedEpoch >= 0 {
-		if got.Diverging, got.Err = diverging(log, at); got.Err != nil || got.Diverging != nil {
+		got.Diverging, got.Err = diverging(log, at)
+		if got.Err != nil || got.Diverging != nil {
 			f.tellRange(got, start, end)
 			if got.Err == nil {
 				got.HighWatermark, got.LastStableOffset, got.LogStartOffset = log.HighWatermark(), log.LastStableOffset(), start
@@ -183,7 +185,8 @@ func (f *fetch) tellRange(got *FetchedPartition, start, end kafka.Offset) {
 // error p is the partition if it is hosted.
 func (f *fetch) find(i int) (p *partition, err error) {
 	at := &f.req.Partitions[i]
-	if p = f.parts[i]; p == nil || p.role == NotHosted {
+	p = f.parts[i]
+	if p == nil || p.role == NotHosted {
 		if p, err = f.among.lookup(at.Partition); err != nil {
 			return nil, err
 		}

@@ -123,7 +123,8 @@ func (b *Broker) DeleteRecords(partitions []DeleteRecordsPartition, timeout time
 	results := make([]DeletedRecords, len(partitions))
 	waiting := 1 // this loop
 	finish := func() {
-		if waiting--; waiting == 0 {
+		waiting--
+		if waiting == 0 {
 			done(results)
 		}
 	}

@@ -250,7 +250,8 @@ func (r *produce) failAt(i int, p *partition, err error) {
 
 // finish responds once nothing is pending.
 func (r *produce) finish() {
-	if r.waiting--; r.waiting == 0 {
+	r.waiting--
+	if r.waiting == 0 {
 		r.done(r.result)
 	}
 }

@@ -298,7 +298,8 @@ func TestCoordinatorsAppend(t *testing.T) {
 		p := kafka.Producer{ID: 1}
 		c.expect("without a guard", "INVALID_TXN_STATE", write(AppendRequest{Producer: p, Transactional: true}))
 		c.nodes[0].Verify(tp, "X1", p, AddPartition, func(g producer.Guard, err error) {
-			if guard = g; err != nil {
+			guard = g
+			if err != nil {
 				t.Fatal(err)
 			}
 		})

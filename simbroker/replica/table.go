@@ -32,7 +32,8 @@ func (t table[T]) remove(tp kafka.TopicPartition) {
 	for of[tp.Partition] = nil; len(of) > 0 && of[len(of)-1] == nil; {
 		of = of[:len(of)-1]
 	}
-	if t[tp.Topic] = of; len(of) == 0 {
+	t[tp.Topic] = of
+	if len(of) == 0 {
 		delete(t, tp.Topic)
 	}
 }

@@ -60,7 +60,8 @@ func parseACL(words []string, do func(*Play, context.Context, aclRef) (string, e
 	default:
 		return nil, fmt.Errorf("invalid permission %s; expected allow or deny", words[0])
 	}
-	if ref.user = words[1]; ref.user != star && !userSymbol.MatchString(ref.user) {
+	ref.user = words[1]
+	if ref.user != star && !userSymbol.MatchString(ref.user) {
 		return nil, fmt.Errorf("invalid user %s", ref.user)
 	}
 	var err error
@@ -73,7 +74,8 @@ func parseACL(words []string, do func(*Play, context.Context, aclRef) (string, e
 	}
 	ref.kind = kind.kind
 	if len(words) == 5 {
-		if ref.resource = words[4]; ref.resource != star && !kind.symbol(strings.TrimSuffix(ref.resource, star)) {
+		ref.resource = words[4]
+		if ref.resource != star && !kind.symbol(strings.TrimSuffix(ref.resource, star)) {
 			return nil, fmt.Errorf("invalid %s %s", words[3], ref.resource)
 		}
 	}

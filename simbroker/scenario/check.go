@@ -81,7 +81,8 @@ func checkMade(symbol, what string, before []Step, makes func(Step) bool) error 
 	made := 0
 	for _, step := range before {
 		if makes(step) {
-			if made++; step.Mode == Await || step.Mode == Hold {
+			made++
+			if step.Mode == Await || step.Mode == Hold {
 				return nil
 			}
 		}

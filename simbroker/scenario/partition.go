@@ -133,7 +133,8 @@ func parseListOffsets(words []string) (Action, error) {
 	q := offsetQuery{replica: consumerReplica, committed: isolation == "rc", at: args.named["at"]}
 	name := args.position[last]
 	var named bool
-	if q.timestamp, named = timestampNames[name]; !named {
+	q.timestamp, named = timestampNames[name]
+	if !named {
 		if q.timestamp, err = strconv.ParseInt(name, 10, 64); err != nil {
 			return nil, fmt.Errorf("invalid timestamp %s", name)
 		}

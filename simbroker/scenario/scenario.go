@@ -255,7 +255,8 @@ func (s *Step) parseMode(words []string) ([]string, error) {
 	default:
 		return words, nil
 	}
-	if words = words[1:]; len(words) == 0 {
+	words = words[1:]
+	if len(words) == 0 {
 		return nil, errNoCommand
 	}
 	if first := words[0][0]; s.Mode != Send && (first >= '0' && first <= '9' || first == '-') {

@@ -251,7 +251,8 @@ func (p *Play) renderAddPartitions(ctx context.Context, resp *kmsg.AddPartitions
 			return "", err
 		}
 		code, responded := codes[log.topicPartition]
-		if outputs[i] = renderError(code); !responded {
+		outputs[i] = renderError(code)
+		if !responded {
 			outputs[i] = noResponse
 		}
 	}

@@ -57,7 +57,8 @@ func (p *partition) acquire(a acquisition) (runs []Run, count int) {
 		}
 		got := p.acquireAgain(a.member, l, b, o, last, atMost)
 		runs = append(runs, got...)
-		if count += total(got); throttled && len(got) > 0 {
+		count += total(got)
+		if throttled && len(got) > 0 {
 			break
 		}
 		o = last + 1
@@ -66,7 +67,8 @@ func (p *partition) acquire(a acquisition) (runs []Run, count int) {
 		return nil, 0
 	}
 	l.timer = p.clk.After(p.settings().LockDuration, func() { p.expire(l) })
-	if runs = p.archiveAborted(runs, a); len(runs) == 0 {
+	runs = p.archiveAborted(runs, a)
+	if len(runs) == 0 {
 		l.timer.Stop()
 	}
 	return runs, total(runs)
@@ -80,7 +82,8 @@ func (p *partition) reach(a acquisition) (end kafka.Offset, limit int) {
 		return kafka.NoOffset, 0
 	}
 	end = batches[len(batches)-1].LastOffset()
-	if limit = min(a.max, p.settings().MaxLocks-len(p.inFlight)); limit > 0 {
+	limit = min(a.max, p.settings().MaxLocks-len(p.inFlight))
+	if limit > 0 {
 		return end, limit
 	}
 	return min(end, p.next()-1), a.max
@@ -170,7 +173,8 @@ func (p *partition) acquireAgain(member string, l *lock, b *batch, first, last k
 		}
 		*d = delivery{Record{Acquired, d.Deliveries + 1}, b, member, l}
 		runs = appendRun(runs, o, d.Deliveries)
-		if taken++; alone {
+		taken++
+		if alone {
 			break
 		}
 	}

@@ -90,7 +90,8 @@ func (b *Broker) Fetch(req FetchRequest, done func(FetchResult, error)) {
 			return
 		}
 		f.wanted = rotated(s.partitions, req.Epoch)
-		if f.deadline = b.clk.Now(); req.MinBytes > 0 {
+		f.deadline = b.clk.Now()
+		if req.MinBytes > 0 {
 			f.deadline = f.deadline.Add(req.MaxWait)
 		}
 	}
@@ -136,7 +137,8 @@ func (f *fetch) again() {
 	if f.done != nil && !f.due {
 		f.due = true
 		f.broker.clk.After(0, func() {
-			if f.due = false; f.done != nil {
+			f.due = false
+			if f.done != nil {
 				f.try()
 			}
 		})
@@ -230,7 +232,8 @@ func (f *fetch) take(got []FetchedPartition, read []reading, send replica.FetchR
 				member: f.req.MemberID, from: send.Partitions[i].Offset, max: left, exact: f.req.Exact, batchSize: f.req.BatchSize,
 				records: from.Records, aborted: from.Aborted,
 			})
-			if left -= count; count > 0 {
+			left -= count
+			if count > 0 {
 				to.Acquired, to.Records, enough = acquired, from.Records, true
 			}
 		}

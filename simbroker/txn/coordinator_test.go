@@ -106,7 +106,8 @@ func (cl *cluster) Write(leader kafka.BrokerID, m Marker, done func([]error, err
 		}
 		results := make([]error, len(m.Partitions))
 		for i, tp := range m.Partitions {
-			if results[i] = cl.markerErr[tp]; results[i] == nil {
+			results[i] = cl.markerErr[tp]
+			if results[i] == nil {
 				kind := "A"
 				if m.Commit {
 					kind = "C"

@@ -78,7 +78,8 @@ func (b *table) enter(t *transaction) {
 func (b *table) leave(t *transaction) {
 	delete(b.ongoing, t)
 	set := b.producers[t.producer.ID]
-	if delete(set, t); len(set) == 0 {
+	delete(set, t)
+	if len(set) == 0 {
 		delete(b.producers, t.producer.ID)
 	}
 }

@@ -41,7 +41,8 @@ func (c *call) addPartitionsToTxn(req *kmsg.AddPartitionsToTxnRequest) {
 		c.addToTransaction(t, req.Version, func(errs []error) {
 			resp.Transactions[i].TransactionalID = t.TransactionalID
 			resp.Transactions[i].Topics = addedTopics(t, errs)
-			if outstanding--; outstanding == 0 {
+			outstanding--
+			if outstanding == 0 {
 				c.send(resp)
 			}
 		})

@@ -27,7 +27,8 @@ func (c *call) describeShareGroupOffsets(req *kmsg.DescribeShareGroupOffsetsRequ
 	for i := range req.Groups {
 		c.describeShareOffsets(&req.Groups[i], func(g kmsg.DescribeShareGroupOffsetsResponseGroup) {
 			resp.Groups[i] = g
-			if left--; left == 0 {
+			left--
+			if left == 0 {
 				c.send(resp)
 			}
 		})
@@ -90,7 +91,8 @@ func (c *call) namedShared(topics []kmsg.DescribeShareGroupOffsetsRequestGroupTo
 func (c *call) fillShareOffsets(g kmsg.DescribeShareGroupOffsetsResponseGroup, done func(kmsg.DescribeShareGroupOffsetsResponseGroup)) {
 	left := 1
 	finish := func() {
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			done(g)
 		}
 	}

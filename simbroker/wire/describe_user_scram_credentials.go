@@ -32,7 +32,8 @@ func (c *call) describeUserSCRAMCredentials(req *kmsg.DescribeUserSCRAMCredentia
 	if len(req.Users) > 0 {
 		users = nil
 		for _, u := range req.Users {
-			if times[u.Name]++; times[u.Name] == 1 {
+			times[u.Name]++
+			if times[u.Name] == 1 {
 				users = append(users, u.Name)
 			}
 		}

@@ -195,7 +195,8 @@ func (f fetchContext) finish(resp *kmsg.FetchResponse) {
 				known.served = len(p.RecordBatches) > 0
 			}
 		}
-		if t.Partitions = sent; len(sent) > 0 {
+		t.Partitions = sent
+		if len(sent) > 0 {
 			topics = append(topics, t)
 		}
 	}

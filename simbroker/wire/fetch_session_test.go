@@ -42,7 +42,8 @@ func (c *sessionClient) fetch(words ...string) string {
 	if resp.ErrorCode != 0 {
 		return fmt.Sprintf("error %d", resp.ErrorCode)
 	}
-	if c.id = resp.SessionID; c.id != 0 {
+	c.id = resp.SessionID
+	if c.id != 0 {
 		c.epoch = max(1, c.epoch+1)
 	}
 	var got []string

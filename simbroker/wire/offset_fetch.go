@@ -31,7 +31,8 @@ func (c *call) offsetFetch(req *kmsg.OffsetFetchRequest) {
 	for i := range groups {
 		c.fetchGroup(&groups[i], req, func(received kmsg.OffsetFetchResponseGroup) {
 			responses[i] = received
-			if outstanding--; outstanding == 0 {
+			outstanding--
+			if outstanding == 0 {
 				c.send(offsetFetchResponse(responses, req.Version))
 			}
 		})

@@ -39,7 +39,8 @@ func (s substitution) replaceAll(text string) (string, error) {
 		if at[0] == at[1] {
 			next := nextRune(text, from)
 			b.WriteString(text[from:next])
-			if from = next; at[1] == len(text) {
+			from = next
+			if at[1] == len(text) {
 				break
 			}
 		}
@@ -82,7 +83,8 @@ func (s substitution) expand(b *strings.Builder, text, replacement string, at []
 			b.WriteByte(c)
 			continue
 		case '\\':
-			if i++; i == len(replacement) {
+			i++
+			if i == len(replacement) {
 				return errors.New("replacement ends with a backslash")
 			}
 			b.WriteByte(replacement[i])
@@ -104,7 +106,8 @@ func (s substitution) expand(b *strings.Builder, text, replacement string, at []
 // digits only while they name an existing group.
 func (s substitution) group(replacement string, i int) (group, last int, err error) {
 	if name, _, ok := strings.Cut(replacement[i:], "}"); ok && strings.HasPrefix(name, "{") {
-		if group = s.pattern.SubexpIndex(name[1:]); group < 0 {
+		group = s.pattern.SubexpIndex(name[1:])
+		if group < 0 {
 			return 0, 0, fmt.Errorf("replacement %q: no group with name %s}", replacement, name)
 		}
 		return group, i + len(name), nil

@@ -107,7 +107,8 @@ func (c *call) shareFetched(r share.FetchResult) *kmsg.ShareFetchResponse {
 		p.Partition = got.Partition
 		p.ErrorCode, p.ErrorMessage = codeOf(got.Err), messageOf(got.Err)
 		p.AcknowledgeErrorCode, p.AcknowledgeErrorMessage = codeOf(got.AckErr), messageOf(got.AckErr)
-		if p.Records = got.Records.Bytes(); p.Records == nil {
+		p.Records = got.Records.Bytes()
+		if p.Records == nil {
 			p.Records = []byte{}
 		}
 		for _, run := range got.Acquired {

@@ -32,7 +32,8 @@ func (c *call) writeTxnMarkers(req *kmsg.WriteTxnMarkersRequest) {
 	for i := range req.Markers {
 		c.writeMarker(&req.Markers[i], func(r markerResults) {
 			results[i] = r
-			if outstanding--; outstanding == 0 {
+			outstanding--
+			if outstanding == 0 {
 				c.send(writeTxnMarkersResponse(req, results))
 			}
 		})
@@ -61,7 +62,8 @@ func (c *call) writeMarker(m *kmsg.WriteTxnMarkersRequestMarker, done func(marke
 	}
 	outstanding := 1 + len(offsets)
 	finish := func() {
-		if outstanding--; outstanding == 0 {
+		outstanding--
+		if outstanding == 0 {
 			done(results)
 		}
 	}

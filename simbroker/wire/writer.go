@@ -75,7 +75,8 @@ func (w *writer) write() {
 			}
 			var last bool
 			var size int64
-			if buffer, size, last = w.collect(buffer[:0], a); !w.send(buffer) || last {
+			buffer, size, last = w.collect(buffer[:0], a)
+			if !w.send(buffer) || last {
 				return
 			}
 			w.sent(size)
@@ -134,7 +135,8 @@ func (w *writer) sendShaped(a received) bool {
 		if !w.send(rest[:n]) {
 			return false
 		}
-		if rest = rest[n:]; len(rest) == 0 {
+		rest = rest[n:]
+		if len(rest) == 0 {
 			return true
 		}
 		if !w.wait(a.shape.Every) {

@@ -105,7 +105,8 @@ func probeRules(key string, value time.Duration) []string {
 		GroupLag: []config.LagObjective{{Groups: regexp.MustCompile("__groups__"), Offsets: math.MaxInt64}},
 	}
 	for name, d := range durationsOf(&alerts) {
-		if *d = probe; name == key {
+		*d = probe
+		if name == key {
 			*d = value
 		}
 	}

@@ -139,7 +139,8 @@ func (e *exporter) judge(acts []oracle.Act) {
 			continue
 		}
 		for _, v := range judge.Judge(sc) {
-			if shown++; shown <= 10 {
+			shown++
+			if shown <= 10 {
 				e.t.Errorf("oracle: %v", v)
 			}
 		}

@@ -28,7 +28,8 @@ type outage struct {
 
 // Request implements collector.Client.
 func (o *outage) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	if o.requested++; o.requested-1 == o.after {
+	o.requested++
+	if o.requested-1 == o.after {
 		o.over = o.now().Add(o.lasts)
 		return nil, io.ErrUnexpectedEOF
 	}

@@ -57,7 +57,8 @@ func liveHeap() int {
 // simulator's.
 func retire(t *testing.T, pipelines map[int]*monitor.Pipeline, key int) footprint {
 	families, done, err := pipelines[key].Exposition().Gather()
-	if done(); err != nil {
+	done()
+	if err != nil {
 		t.Fatal(err)
 	}
 	var f footprint

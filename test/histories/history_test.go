@@ -473,7 +473,8 @@ func (h *history) judge() {
 	wrong := 0
 	for _, sc := range h.scrapes {
 		for _, v := range judge.Judge(sc) {
-			if wrong++; wrong <= 10 {
+			wrong++
+			if wrong <= 10 {
 				h.t.Errorf("oracle: %s, scraped at %v: %v", sc.Exporter, sc.At.Sub(epoch), v)
 			}
 		}

@@ -197,7 +197,8 @@ func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, confirmed = c.frozen.Load(r.FormValue("id"))
 	}
 	if r.URL.Path == "/hang" {
-		if confirmed = c.hang.Load(); confirmed {
+		confirmed = c.hang.Load()
+		if confirmed {
 			_, taken := c.stuck.LoadOrStore(r.FormValue("workload"), r.FormValue("id"))
 			confirmed = !taken
 		}

@@ -45,7 +45,8 @@ func Scenarios() ([]*scenario.Scenario, error) {
 func Properties() map[string]string {
 	properties := map[string]string{}
 	for _, line := range strings.Split(serverProperties, "\n") {
-		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
+		line = strings.TrimSpace(line)
+		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		name, value, found := strings.Cut(line, "=")

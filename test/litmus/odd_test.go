@@ -124,7 +124,8 @@ func sendOddly(t *testing.T, c scenario.Cluster) {
 
 // errorCodes are those of a response, at whatever depth.
 func errorCodes(v reflect.Value) (codes []int16) {
-	switch v = reflect.Indirect(v); v.Kind() {
+	v = reflect.Indirect(v)
+	switch v.Kind() {
 	case reflect.Slice:
 		for i := range v.Len() {
 			codes = append(codes, errorCodes(v.Index(i))...)

@@ -57,7 +57,8 @@ func respelled(typed string, names []string) string {
 // acceptedNames returns the names of flags, including the negations of switches.
 func acceptedNames(flags []*kingpin.FlagModel) (names []string) {
 	for _, f := range flags {
-		if names = append(names, f.Name); f.IsBoolFlag() {
+		names = append(names, f.Name)
+		if f.IsBoolFlag() {
 			names = append(names, "no-"+f.Name)
 		}
 	}
@@ -109,7 +110,8 @@ var foreignFlags = map[string]string{
 // replacement returns the fix for another tool's flag, if the command, whose
 // flags are given by name, has the exporter's settings.
 func replacement(name string, flags []string) string {
-	switch name = strings.TrimPrefix(name, "no-"); {
+	name = strings.TrimPrefix(name, "no-")
+	switch {
 	case !slices.Contains(flags, "config.file"):
 		return ""
 	case slices.Contains(flags, "kafka."+name):

@@ -22,7 +22,8 @@ var (
 // Replacement returns the fix for an unknown key, variable or flag that has a name
 // from Kafka's clients, or else "". brokers is kafka.brokers as that source spells it.
 func Replacement(name, brokers string) string {
-	switch name = strings.ToLower(withoutSeparators.Replace(name)); {
+	name = strings.ToLower(withoutSeparators.Replace(name))
+	switch {
 	case bootstrapName.MatchString(name):
 		return "use " + brokers
 	case propertyName.MatchString(name):
@@ -57,7 +58,8 @@ func MaskAddress(text string) string {
 				continue
 			}
 		}
-		if rest = rest[colon+1:]; !afterColon.MatchString(rest) {
+		rest = rest[colon+1:]
+		if !afterColon.MatchString(rest) {
 			return text[:len(text)-len(rest)] + Masked
 		}
 	}

@@ -74,7 +74,8 @@ func parse(text string, java bool) (map[string]Property, error) {
 			if i+1 < len(lines) && spacedBackslash.MatchString(lines[i]) && !standsAlone.MatchString(lines[i+1]) {
 				return nil, &SyntaxError{i + 1, "has a space after the backslash that continues the line; remove the space"}
 			}
-			if key, value, ok = splitJava(line); !ok {
+			key, value, ok = splitJava(line)
+			if !ok {
 				return nil, &SyntaxError{number, `has a malformed \uXXXX escape; escape a literal backslash as \\`}
 			}
 		} else if !ok && line[0] != '[' { // Confluent's Python examples have INI sections
@@ -138,7 +139,8 @@ func unescape(text string) (string, bool) {
 			r = runes[i]
 			if r == 'u' {
 				unit, err := strconv.ParseUint(string(runes[i+1:min(i+5, len(runes))]), 16, 16)
-				if i += 4; err != nil || i >= len(runes) {
+				i += 4
+				if err != nil || i >= len(runes) {
 					return "", false
 				}
 				units = append(units, uint16(unit))

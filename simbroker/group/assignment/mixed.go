@@ -195,7 +195,8 @@ func (s *scale) lightest() int {
 // heaviest returns the next donor, or -1 if none is left.
 func (s *scale) heaviest() int {
 	if s.nextHigh < s.highStart {
-		if s.high--; s.highEnd <= s.highStart && s.highStart > 0 {
+		s.high--
+		if s.highEnd <= s.highStart && s.highStart > 0 {
 			s.high = s.load[s.sorted[s.highStart-1]]
 		}
 		for s.highStart > 0 && s.load[s.sorted[s.highStart-1]] == s.high {

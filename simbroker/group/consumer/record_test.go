@@ -107,7 +107,8 @@ func TestConsumerReplayWithoutAssignmentEpochs(t *testing.T) {
 		t.Errorf("away: %+v", m)
 	}
 	value[10] = 9 // a state that this version does not know
-	if decodeCurrent(value, m); m.State != assignment.Unknown {
+	decodeCurrent(value, m)
+	if m.State != assignment.Unknown {
 		t.Errorf("unknown state: %+v", m)
 	}
 }

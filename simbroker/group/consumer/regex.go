@@ -56,7 +56,8 @@ func (p Protocol) updateRegex(d *draft, before, after *member, mayDescribe func(
 		if before.regex != "" && subscribers[before.regex] == 1 {
 			d.emit(group.Record{Key: record.MemberKey(record.ConsumerRegex, d.id, before.regex)})
 		}
-		if subscribers[before.regex]--; subscribers[before.regex] <= 0 {
+		subscribers[before.regex]--
+		if subscribers[before.regex] <= 0 {
 			delete(subscribers, before.regex)
 		}
 		if after.regex != "" {

@@ -247,7 +247,8 @@ func TestH3HeartbeatRefusals(t *testing.T) {
 		if !errors.Is(err, test.want) {
 			t.Errorf("%s: %v, want %v", test.name, err, test.want)
 		}
-		if cl.loop.Do(func() { after = cl.Coordinator.String() }); before != after {
+		cl.loop.Do(func() { after = cl.Coordinator.String() })
+		if before != after {
 			t.Errorf("%s: changed %s to %s", test.name, before, after)
 		}
 	}

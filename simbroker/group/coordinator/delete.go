@@ -72,7 +72,8 @@ func (c *Coordinator) DeleteGroups(groupIDs []string, done func([]error)) {
 	outstanding := len(groupIDs)
 	finish := func(i int, err error) {
 		errs[i] = err
-		if outstanding--; outstanding == 0 {
+		outstanding--
+		if outstanding == 0 {
 			done(errs)
 		}
 	}

@@ -122,7 +122,8 @@ func TestShareGroup(t *testing.T) {
 	}
 	if old := a.request(); old.MemberEpoch != 4 {
 		t.Errorf("a is at %d", old.MemberEpoch)
-	} else if old.MemberEpoch = 3; true {
+	} else {
+		old.MemberEpoch = 3
 		_, err := cl.shareBeat(old)
 		expectErr(t, "the epoch before", err, nil)
 	}

@@ -259,7 +259,8 @@ func TestStreamsEndpoints(t *testing.T) {
 	a.endpoint, b.endpoint = &group.Endpoint{Host: "a", Port: 1}, &group.Endpoint{Host: "b", Port: 2}
 	expect := func(what string, s *streamer, known int32, received string) {
 		t.Helper()
-		if s.mustBeat(); s.known != known || s.received != received {
+		s.mustBeat()
+		if s.known != known || s.received != received {
 			t.Errorf("%s: %s received %q at %d, want %q at %d", what, s.id, s.received, s.known, received, known)
 		}
 	}

@@ -197,7 +197,8 @@ func readRole(r *message.Reader, memberEpoch int32, standby bool, tasks map[task
 		})
 		for i, n := range partitions {
 			t := task{subtopology, n, standby}
-			if tasks[t] = max(memberEpoch, 0); len(epochs) == len(partitions) {
+			tasks[t] = max(memberEpoch, 0)
+			if len(epochs) == len(partitions) {
 				tasks[t] = epochs[i]
 			}
 		}

@@ -53,7 +53,8 @@ func newShare(tasks, members int) share {
 }
 
 func (s *share) compute() {
-	if s.each = 0; s.members > 0 {
+	s.each = 0
+	if s.members > 0 {
 		s.each = (s.tasks + s.members - 1) / s.members
 	}
 }
@@ -275,7 +276,8 @@ func (q *javaQueue[T]) poll() (least T, ok bool) {
 	}
 	n := len(q.items) - 1
 	least, item := q.items[0], q.items[n]
-	if q.items = q.items[:n]; n == 0 {
+	q.items = q.items[:n]
+	if n == 0 {
 		return least, true
 	}
 	i := 0

@@ -199,7 +199,8 @@ func ofPartitions(topic string, partitions []int32) string {
 func requestsOf(broker kafka.BrokerID, apis []kmsg.Key) string {
 	s := "requests"
 	for i, api := range apis {
-		if s += ", "; i == 0 {
+		s += ", "
+		if i == 0 {
 			s = "requests "
 		}
 		s += api.Name()

@@ -29,7 +29,8 @@ func Parse(static property.Values) (List, error) {
 		if slices.ContainsFunc(listeners, func(other Listener) bool { return other.Name == l.Name }) {
 			return nil, fmt.Errorf("listeners: Each listener must have a different name, %s appears twice", l.Name)
 		}
-		if l.protocol = protocols[l.Name]; l.protocol == "" {
+		l.protocol = protocols[l.Name]
+		if l.protocol == "" {
 			return nil, fmt.Errorf("listeners: no security protocol is defined for listener %s; expected one in listener.security.protocol.map", l.Name)
 		}
 		if err := l.parseSecurity(config); err != nil {

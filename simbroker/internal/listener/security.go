@@ -133,7 +133,8 @@ func tokenValidator(scope scope, prefix string, options map[string]string) (sasl
 		Issuer: text("sasl.oauthbearer.expected.issuer"), Skew: time.Duration(skew) * time.Second,
 	}
 	for _, audience := range strings.Split(text("sasl.oauthbearer.expected.audience"), ",") {
-		if audience = strings.TrimSpace(audience); audience != "" {
+		audience = strings.TrimSpace(audience)
+		if audience != "" {
 			validator.Audience = append(validator.Audience, audience)
 		}
 	}

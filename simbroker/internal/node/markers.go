@@ -42,7 +42,8 @@ func (n *Node) writeMarker(m txn.Marker, done func([]error)) {
 	response := func(i int) func(error) {
 		return func(err error) {
 			results[i] = err
-			if left--; left == 0 {
+			left--
+			if left == 0 {
 				done(results)
 			}
 		}

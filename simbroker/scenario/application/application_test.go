@@ -101,7 +101,8 @@ func crashing(t *testing.T, cluster application.Cluster, app application.App, at
 	for range 3 {
 		l := application.Start(cluster, app)
 		reached, err := l.Until(ctx, at, n)
-		if l.Crash(); err != nil {
+		l.Crash()
+		if err != nil {
 			t.Fatal(err)
 		}
 		if !reached {
@@ -129,7 +130,8 @@ func waking(t *testing.T, cluster application.Cluster, app application.App, at a
 	}
 	successor := application.Start(cluster, app)
 	_, err := successor.Until(t.Context(), next, 1)
-	if successor.Crash(); err != nil {
+	successor.Crash()
+	if err != nil {
 		t.Fatal(err)
 	}
 	if err := zombie.Finish(t.Context()); err != nil && !application.Fenced(err) {

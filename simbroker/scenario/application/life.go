@@ -75,7 +75,8 @@ func (l *Life) Until(ctx context.Context, m Moment, n int) (reached bool, err er
 			return false, l.err
 		}
 		if at == m {
-			if n--; n <= 0 {
+			n--
+			if n <= 0 {
 				return true, nil
 			}
 		}

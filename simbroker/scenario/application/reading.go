@@ -39,7 +39,8 @@ func (r *reader) poll(most int) (keys []string, next int64, err error) {
 		keys = append(keys, string(record.Key))
 		next = record.Offset + 1
 	}
-	if r.buffer = r.buffer[n:]; len(r.buffer) == 0 {
+	r.buffer = r.buffer[n:]
+	if len(r.buffer) == 0 {
 		next = r.position // past markers and aborted records
 	}
 	return keys, next, nil

@@ -181,7 +181,8 @@ func compare(t *testing.T, p program, printed []string) {
 		if w == got {
 			continue
 		}
-		if different++; different > most {
+		different++
+		if different > most {
 			t.Fatalf("and more lines that differ")
 		}
 		t.Errorf("%s:%d\n  a real Kafka printed %q\n  instead of which      %q", p.golden(), n+1, w, got)

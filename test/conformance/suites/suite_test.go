@@ -177,7 +177,8 @@ func readExceptions(t *testing.T, name string) exceptions {
 	}
 	all := exceptions{}
 	for i, line := range strings.Split(string(text), "\n") {
-		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
+		line = strings.TrimSpace(line)
+		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		words := strings.SplitN(line, " ", 3)

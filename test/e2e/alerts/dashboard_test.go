@@ -247,7 +247,8 @@ func (b board) checkValues(t *testing.T, query func(string, bool) []series) {
 				rows = append(rows, strings.Join(strings.Fields(fmt.Sprintln(m["group"], m["topic"], m["partition"], m["transactional_id"], m["verdict"], m["state"])), " "))
 			}
 		}
-		if slices.Sort(rows); strings.Join(rows, ", ") != want {
+		slices.Sort(rows)
+		if strings.Join(rows, ", ") != want {
 			t.Errorf("%s has the rows %q, want %s", title, rows, want)
 		}
 	}

@@ -28,7 +28,8 @@ func TestOneTransactionIsOnePage(t *testing.T) {
 	}
 	defer client.Close()
 	must := func(err error) {
-		if t.Helper(); err != nil {
+		t.Helper()
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -135,7 +135,8 @@ func TestWebWithTLSAndPasswords(t *testing.T) {
 		}
 	}
 	if response, err := http.Get(s.url + "/metrics"); err == nil {
-		if response.Body.Close(); response.StatusCode == http.StatusOK {
+		response.Body.Close()
+		if response.StatusCode == http.StatusOK {
 			t.Error("served in clear")
 		}
 	}

@@ -50,7 +50,8 @@ func (g gateway) serve(client net.Conn) {
 		case key == kmsg.SASLAuthenticate:
 			request, response := kmsg.SASLAuthenticateRequest{Version: 2}, kmsg.SASLAuthenticateResponse{Version: 2}
 			body := frame[10+binary.BigEndian.Uint16(frame[8:])+1:] // after the client ID and the tags
-			if authenticated = request.ReadFrom(body) == nil && g.verify(request.SASLAuthBytes) == nil; !authenticated {
+			authenticated = request.ReadFrom(body) == nil && g.verify(request.SASLAuthBytes) == nil
+			if !authenticated {
 				// Echoing the credentials tests that the exporter does not log them.
 				response.ErrorCode, response.ErrorMessage = kerr.SaslAuthenticationFailed.Code, new(string(request.SASLAuthBytes))
 			} else if json.Valid(request.SASLAuthBytes) {

@@ -51,7 +51,8 @@ func TestCommandConfig(t *testing.T) {
 
 	for _, command := range []string{"diagnose --wait=0s", "inspect --topic=orders --partition=0", "config print", "scenario run " + w.write(t, "s.txt", trivialScenario)} {
 		status, printed := run(t, nil, append(strings.Fields(command), flags...)...)
-		if output += printed; status != 0 {
+		output += printed
+		if status != 0 {
 			t.Errorf("%s: status %d\n%s", command, status, printed)
 		}
 	}

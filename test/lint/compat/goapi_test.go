@@ -72,7 +72,8 @@ func describe(o types.Object) []string {
 	}
 	lines := []string{name + " " + typeText(typ.Underlying())}
 	if s, ok := typ.Underlying().(*types.Struct); ok {
-		if lines[0] = name + " struct"; types.Comparable(s) {
+		lines[0] = name + " struct"
+		if types.Comparable(s) {
 			lines = append(lines, name+" comparable")
 		}
 		for f := range s.Fields() {

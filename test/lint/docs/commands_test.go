@@ -229,7 +229,8 @@ func readLedger(t *testing.T, file string) (lines []string) {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "#") {
 			lines = append(lines, line)
 		}
 	}
@@ -287,7 +288,8 @@ func wrongWithGo(t *testing.T, text string) (problems []string) {
 		takes, known := goFlags[word]
 		switch {
 		case strings.HasPrefix(word, "./"):
-			if source = sourceOf(t, word); source == "" {
+			source = sourceOf(t, word)
+			if source == "" {
 				problems = append(problems, "there is no package "+word)
 			}
 		case strings.HasPrefix(word, "-") && !known && !strings.Contains(source, `("`+word[1:]+`"`):
