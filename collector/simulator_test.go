@@ -75,31 +75,10 @@ func (c inProcess) Request(ctx context.Context, broker int32, req kmsg.Request) 
 	return resp, err
 }
 
-// send sends a request to a broker and retries on retriable errors until it
-// succeeds.
-func send[R kmsg.Response](t testing.TB, c *simbroker.Cluster, broker int32, req kmsg.Request, version int16, done func(R) bool) R {
-	t.Helper()
-	for range 1000 {
-		req.SetVersion(version)
-		resp, err := c.Request(context.Background(), kafka.BrokerID(broker), req)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if r := resp.(R); done(r) {
-			return r
-		}
-		c.Advance(10 * time.Millisecond)
-	}
-	t.Fatalf("%s is never done", kmsg.NameForKey(req.Key()))
-	panic("unreachable")
-}
-
 // createTopic creates a topic whose partitions have one replica each.
 func createTopic(t testing.TB, c *simbroker.Cluster, name string, partitions int32) {
 	t.Helper()
-	if err := kit.Created(c.Request(t.Context(), 1, kit.CreateTopics(kit.Sized(name, int(partitions), 1)))); err != nil {
-		t.Fatal(err)
-	}
+	kit.Client{T: t, Cluster: c}.Create(kit.Sized(name, int(partitions), 1))
 }
 
 // commit commits an offset of partition 0 of a topic for a group without
@@ -108,7 +87,7 @@ func commit(t testing.TB, c *simbroker.Cluster, group, topic string, offset int6
 	t.Helper()
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.CoordinatorKeys = []string{group}
-	found := send(t, c, 1, find, 4, func(r *kmsg.FindCoordinatorResponse) bool { return r.Coordinators[0].ErrorCode == 0 })
+	found := kit.Send(kit.Client{T: t, Cluster: c}, 1, find, 4, func(r *kmsg.FindCoordinatorResponse) int16 { return r.Coordinators[0].ErrorCode })
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Group, req.Generation = group, -1
 	rt := kmsg.NewOffsetCommitRequestTopic()
@@ -117,7 +96,7 @@ func commit(t testing.TB, c *simbroker.Cluster, group, topic string, offset int6
 	rp.Offset = offset
 	rt.Partitions = append(rt.Partitions, rp)
 	req.Topics = append(req.Topics, rt)
-	send(t, c, found.Coordinators[0].NodeID, req, 8, func(r *kmsg.OffsetCommitResponse) bool { return r.Topics[0].Partitions[0].ErrorCode == 0 })
+	kit.Send(kit.Client{T: t, Cluster: c}, found.Coordinators[0].NodeID, req, 8, func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
 }
 
 // wire counts the requests that franz-go writes by API, including its internal

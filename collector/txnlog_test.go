@@ -12,6 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // initialize initializes a transactional ID the given number of times.
@@ -19,11 +20,11 @@ func initialize(t *testing.T, c *simbroker.Cluster, id string, times int) {
 	t.Helper()
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.CoordinatorType, find.CoordinatorKeys = 1, []string{id}
-	node := send(t, c, 1, find, 4, func(r *kmsg.FindCoordinatorResponse) bool { return r.Coordinators[0].ErrorCode == 0 }).Coordinators[0].NodeID
+	node := kit.Send(kit.Client{T: t, Cluster: c}, 1, find, 4, func(r *kmsg.FindCoordinatorResponse) int16 { return r.Coordinators[0].ErrorCode }).Coordinators[0].NodeID
 	for range times {
 		req := kmsg.NewPtrInitProducerIDRequest()
 		req.TransactionalID, req.TransactionTimeoutMillis = &id, 60_000
-		send(t, c, node, req, 4, func(r *kmsg.InitProducerIDResponse) bool { return r.ErrorCode == 0 })
+		kit.Send(kit.Client{T: t, Cluster: c}, node, req, 4, func(r *kmsg.InitProducerIDResponse) int16 { return r.ErrorCode })
 	}
 }
 

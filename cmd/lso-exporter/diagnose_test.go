@@ -21,6 +21,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
@@ -90,17 +91,15 @@ func diagnoseAt(brokers string, arguments ...string) diagnosis {
 // awaitDiagnosis runs the command until its report holds a text.
 func (s *site) awaitDiagnosis(text string, arguments ...string) diagnosis {
 	s.t.Helper()
-	deadline := time.Now().Add(patience)
-	for {
-		d := s.diagnose(arguments...)
+	var d diagnosis
+	kit.Await(s.t, patience, time.Second, func() string {
+		d = s.diagnose(arguments...)
 		if strings.Contains(d.stdout, text) {
-			return d
+			return ""
 		}
-		time.Sleep(time.Second)
-		if time.Now().After(deadline) {
-			s.t.Fatalf("no report came with %q; the last:\n%s%s", text, d.stdout, d.stderr)
-		}
-	}
+		return fmt.Sprintf("no report came with %q; the last:\n%s%s", text, d.stdout, d.stderr)
+	})
+	return d
 }
 
 // mustSay checks the exit status and matches report lines against regular
@@ -450,16 +449,7 @@ func (s *site) idNotOn(broker int32) string {
 // poll retries until the condition holds, and names the condition on timeout.
 func (s *site) poll(what string, done func() bool) {
 	s.t.Helper()
-	deadline := time.After(patience)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !done() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			s.t.Fatalf("waited in vain until %s", what)
-		}
-	}
+	kit.Until(s.t, patience, 20*time.Millisecond, what, done)
 }
 
 // coordinator finds a transactional id's coordinator.

@@ -154,21 +154,12 @@ const patience = 5 * time.Minute
 // description of the mismatch, or "".
 func (s *site) await(want func(page) string) page {
 	s.t.Helper()
-	deadline := time.After(patience)
-	poll := time.NewTicker(2 * time.Second)
-	defer poll.Stop()
-	for {
-		p := s.scrape()
-		lacks := want(p)
-		if lacks == "" {
-			return p
-		}
-		select {
-		case <-poll.C:
-		case <-deadline:
-			s.t.Fatalf("no page came with %s", lacks)
-		}
-	}
+	var p page
+	kit.Await(s.t, patience, 2*time.Second, func() string {
+		p = s.scrape()
+		return want(p)
+	})
+	return p
 }
 
 // has requires the given values.
@@ -243,22 +234,15 @@ func TestRecoversWhenBrokersCome(t *testing.T) {
 		}
 		s := newSite(t, cluster)
 		s.await(has(page{"lso_exporter_last_sweep_success{}": 0, `lso_exporter_sweeps_total{result="complete"}`: 0}))
-		deadline := time.After(patience)
 		ready := func(status int, reason string) {
 			t.Helper()
-			poll := time.NewTicker(2 * time.Second)
-			defer poll.Stop()
-			for {
+			kit.Await(t, patience, 2*time.Second, func() string {
 				got, body := get(t, s.base+"/readyz")
 				if got == status && strings.Contains(body, reason) {
-					return
+					return ""
 				}
-				select {
-				case <-poll.C:
-				case <-deadline:
-					t.Fatalf("/readyz: %d %q, want %d and %q", got, body, status, reason)
-				}
-			}
+				return fmt.Sprintf("/readyz: %d %q, want %d and %q", got, body, status, reason)
+			})
 		}
 		ready(http.StatusServiceUnavailable, "no broker reachable")
 		for id := range 3 {

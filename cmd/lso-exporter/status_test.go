@@ -10,26 +10,17 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
 // awaitText reads a page until it holds a text, and returns it.
 func (s *site) awaitText(path, text string) string {
 	s.t.Helper()
-	deadline := time.After(patience)
-	poll := time.NewTicker(2 * time.Second)
-	defer poll.Stop()
-	for {
+	return kit.AwaitText(s.t, patience, 2*time.Second, text, func() string {
 		_, body := get(s.t, s.base+path)
-		if strings.Contains(body, text) {
-			return body
-		}
-		select {
-		case <-poll.C:
-		case <-deadline:
-			s.t.Fatalf("%s does not say %q:\n%s", path, text, body)
-		}
-	}
+		return body
+	})
 }
 
 // The status page and the report of a running exporter both show blocked

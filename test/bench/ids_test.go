@@ -17,6 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 const (
@@ -73,34 +74,19 @@ func newKnown(b *testing.B) *known {
 	for i := range knownIDs {
 		k.initialize(idOf(i))
 	}
-	topic := kmsg.NewPtrCreateTopicsRequest()
-	topic.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: "t", NumPartitions: 1, ReplicationFactor: 1}}
-	send(k, 1, topic, 5, func(r *kmsg.CreateTopicsResponse) int16 { return r.Topics[0].ErrorCode })
+	k.sender().Create(kit.Sized("t", 1, 1))
 	return k
 }
+
+func (k *known) sender() kit.Client { return kit.Client{T: k.b, Cluster: k.sim} }
 
 // groupOf is one of two groups, kept by different partitions.
 func groupOf(n int) string { return "g" + string(rune('0'+n%2)) }
 
-// send sends a request until it is answered without one of the errors that pass.
-func send[R kmsg.Response](k *known, node int32, req kmsg.Request, version int16, code func(R) int16) R {
-	for range 1000 {
-		req.SetVersion(version)
-		resp, err := k.sim.Request(context.Background(), kafka.BrokerID(node), req)
-		must(k.b, err)
-		if r := resp.(R); code(r) == 0 {
-			return r
-		}
-		k.sim.Advance(10 * time.Millisecond)
-	}
-	k.b.Fatalf("%s is never done", kmsg.NameForKey(req.Key()))
-	panic("unreachable")
-}
-
 func (k *known) coordinator(kind int8, key string) int32 {
 	req := kmsg.NewPtrFindCoordinatorRequest()
 	req.CoordinatorType, req.CoordinatorKeys = kind, []string{key}
-	return send(k, 1, req, 4, func(r *kmsg.FindCoordinatorResponse) int16 { return r.Coordinators[0].ErrorCode }).Coordinators[0].NodeID
+	return kit.Send(k.sender(), 1, req, 4, func(r *kmsg.FindCoordinatorResponse) int16 { return r.Coordinators[0].ErrorCode }).Coordinators[0].NodeID
 }
 
 func (k *known) of(id string) int32 { return k.nodes[int(lag.Keeper(id, statePartitions))] }
@@ -108,7 +94,7 @@ func (k *known) of(id string) int32 { return k.nodes[int(lag.Keeper(id, statePar
 func (k *known) initialize(id string) (producer int64, epoch int16) {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.TransactionTimeoutMillis = &id, 600_000
-	r := send(k, k.of(id), req, 4, func(r *kmsg.InitProducerIDResponse) int16 { return r.ErrorCode })
+	r := kit.Send(k.sender(), k.of(id), req, 4, func(r *kmsg.InitProducerIDResponse) int16 { return r.ErrorCode })
 	return r.ProducerID, r.ProducerEpoch
 }
 
@@ -122,11 +108,11 @@ func (k *known) hold(n int) (end func()) {
 	p := kmsg.NewTxnOffsetCommitRequestTopicPartition()
 	p.Offset = 1
 	req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: "t", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}}}
-	send(k, k.groups[n%2], req, 5, func(r *kmsg.TxnOffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+	kit.Send(k.sender(), k.groups[n%2], req, 5, func(r *kmsg.TxnOffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
 	return func() {
 		req := kmsg.NewPtrEndTxnRequest()
 		req.TransactionalID, req.ProducerID, req.ProducerEpoch = id, producer, epoch
-		send(k, k.of(id), req, 5, func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
+		kit.Send(k.sender(), k.of(id), req, 5, func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
 		k.sim.Advance(50 * time.Millisecond) // its marker is written
 	}
 }

@@ -95,3 +95,16 @@ func Until(t testing.TB, patience, interval time.Duration, what string, done fun
 		return "still waiting for " + what
 	})
 }
+
+// AwaitText is Await for a text that contains a part. It returns that text.
+func AwaitText(t testing.TB, patience, interval time.Duration, part string, read func() string) (text string) {
+	t.Helper()
+	Await(t, patience, interval, func() string {
+		text = read()
+		if strings.Contains(text, part) {
+			return ""
+		}
+		return fmt.Sprintf("no %q in\n%s", part, text)
+	})
+	return text
+}

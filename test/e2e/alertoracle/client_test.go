@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 const (
@@ -47,25 +47,11 @@ func startCluster(t *testing.T) client {
 
 // send repeats a request until its response has no error code.
 func send[R kmsg.Response](c client, req kmsg.Request, code func(R) int16) R {
-	for attempt := 0; ; attempt++ {
-		resp, err := c.sim.RequestAs(c.t.Context(), c.id, 1, req)
-		if err == nil {
-			err = kerr.ErrorForCode(code(resp.(R)))
-		}
-		if err == nil {
-			return resp.(R)
-		}
-		if attempt == 100 {
-			c.t.Fatalf("%s: %v", kmsg.NameForKey(req.Key()), err)
-		}
-		c.sim.Advance(20 * time.Millisecond)
-	}
+	return kit.Send(kit.Client{T: c.t, Cluster: c.sim, ID: c.id}, 1, req, req.GetVersion(), code)
 }
 
 func (c client) createTopic(name string) {
-	send(c, &kmsg.CreateTopicsRequest{Version: 5, TimeoutMillis: 5000,
-		Topics: []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: partitions, ReplicationFactor: 1}}},
-		func(r *kmsg.CreateTopicsResponse) int16 { return r.Topics[0].ErrorCode })
+	kit.Client{T: c.t, Cluster: c.sim}.Create(kit.Sized(name, partitions, 1))
 }
 
 // produce appends one record and returns the offset after it.

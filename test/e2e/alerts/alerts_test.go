@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/program"
 )
 
@@ -257,26 +258,15 @@ func TestAlertsArrive(t *testing.T) {
 	// Alerts for consequences fire, but the alert for their cause inhibits
 	// them.
 	inhibited := []string{"KafkaLSOStalled ledger", "KafkaGroupBlockedByTransaction shipments", "KafkaGroupBlockedByTransaction ledger"}
-	deadline := time.After(patience)
-	poll := time.NewTicker(200 * time.Millisecond)
-	defer poll.Stop()
-	for {
+	kit.Await(t, patience, 200*time.Millisecond, func() string {
 		firing := strings.Join(s.rulesAreHealthy(t), "\n")
-		lacks := ""
 		for _, name := range inhibited {
 			if !strings.Contains(firing, name) {
-				lacks = name
+				return fmt.Sprintf("%s does not fire; these do:\n%s", name, firing)
 			}
 		}
-		if lacks == "" {
-			break
-		}
-		select {
-		case <-poll.C:
-		case <-deadline:
-			t.Fatalf("%s does not fire; what does:\n%s", lacks, firing)
-		}
-	}
+		return ""
+	})
 
 	s.abort(t, "ledger", 0)
 	s.webhook.await(t, "KafkaTransactionHanging", "resolved", "ledger")
