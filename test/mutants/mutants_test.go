@@ -1,0 +1,164 @@
+package mutants
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+var least = flag.Int("least", 0, "the percentage of mutants that must be killed; 0 skips the test")
+
+// replacements negate a comparison or move its boundary, and invert the other operators.
+var replacements = map[token.Token][]string{
+	token.EQL: {"!="}, token.NEQ: {"=="}, token.LAND: {"||"}, token.LOR: {"&&"},
+	token.LSS: {"<=", ">="}, token.LEQ: {"<", ">"}, token.GTR: {">=", "<="}, token.GEQ: {">", "<"},
+	token.ADD: {"-"}, token.SUB: {"+"}, token.MUL: {"/"}, token.QUO: {"*"},
+}
+
+// mutant is a copy of a function's body, to be inserted at its start.
+type mutant struct {
+	name, file, code string
+	offset           int
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// mutantsOf returns the mutants of a file, in the order of its functions.
+func mutantsOf(file string) (mutants []mutant) {
+	source, files := string(must(os.ReadFile(file))), token.NewFileSet()
+	text := func(from, to token.Pos) string {
+		return source[files.Position(from).Offset:files.Position(to).Offset]
+	}
+	mutate := func(signature *ast.FuncType, body *ast.BlockStmt) {
+		call := "func() %s(); return"
+		if results := signature.Results; results != nil {
+			call = "return func() " + text(results.Pos(), results.End()) + " %s()"
+		}
+		for node := range ast.Preorder(body) {
+			e, binary := node.(*ast.BinaryExpr)
+			if !binary {
+				continue
+			}
+			for _, operator := range replacements[e.Op] {
+				at := files.Position(e.OpPos)
+				name := fmt.Sprintf("%s line %d column %d to %s", filepath.Base(file), at.Line, at.Column, operator)
+				changed := text(body.Pos(), e.OpPos) + " " + operator + " " + text(e.Y.Pos(), body.End())
+				// The line directive puts the name into the compiler's errors.
+				code := fmt.Sprintf("\n//line [%x]:1\nif selectedMutant == %q { %s }\n", name, name, fmt.Sprintf(call, changed))
+				mutants = append(mutants, mutant{name, file, code, files.Position(body.Lbrace).Offset + 1})
+			}
+		}
+	}
+	ast.Inspect(must(parser.ParseFile(files, file, source, 0)), func(node ast.Node) bool {
+		switch function := node.(type) {
+		case *ast.FuncDecl:
+			mutate(function.Type, function.Body)
+		case *ast.FuncLit:
+			mutate(function.Type, function.Body)
+		default:
+			return true
+		}
+		return false
+	})
+	return mutants
+}
+
+// build compiles a package's tests with the mutants, and returns those that compile.
+func build(t *testing.T, dir, binary string, mutants []mutant) []mutant {
+	write := func(content []byte) string {
+		file := filepath.Join(t.TempDir(), "file")
+		if err := os.WriteFile(file, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return file
+	}
+	sources := map[string][]byte{
+		filepath.Join(dir, "selected.go"): fmt.Appendf(nil, `package %s; import "os"; var selectedMutant = os.Getenv("MUTANT")`, filepath.Base(dir)),
+	}
+	for _, m := range slices.Backward(mutants) {
+		if sources[m.file] == nil {
+			sources[m.file] = must(os.ReadFile(m.file))
+		}
+		sources[m.file] = slices.Insert(sources[m.file], m.offset, []byte(m.code)...)
+	}
+	overlay := struct{ Replace map[string]string }{make(map[string]string)}
+	for file, source := range sources {
+		overlay.Replace[file] = write(source)
+	}
+	output, err := exec.Command("go", "test", "-c", "-vet=off", "-gcflags=-e", "-overlay", write(must(json.Marshal(overlay))), "-o", binary, dir).CombinedOutput()
+	if err == nil {
+		return mutants
+	}
+	valid := slices.DeleteFunc(mutants, func(m mutant) bool { return strings.Contains(string(output), fmt.Sprintf("[%x]", m.name)) })
+	if len(valid) == len(mutants) {
+		t.Fatalf("%v\n%s", err, output)
+	}
+	return build(t, dir, binary, valid)
+}
+
+// passes runs a test with a mutant. usual is how long it takes without one.
+func passes(binary, test, mutant string, usual time.Duration) bool {
+	endless := 5*time.Second + 20*usual // generous, because a busy machine must not kill a mutant
+	command := exec.Command(binary, "-test.failfast", "-test.timeout="+endless.String(), "-test.run=^"+test+"$")
+	command.Env = append(os.Environ(), "MUTANT="+mutant, "GOMAXPROCS=1", "GOGC=400")
+	return command.Run() == nil
+}
+
+// kill returns how many mutants of a package its tests kill, and logs the others.
+func kill(t *testing.T, dir string) (killed, total int) {
+	var mutants []mutant
+	for _, file := range must(filepath.Glob(dir + "/*.go")) {
+		if !strings.HasSuffix(file, "_test.go") {
+			mutants = append(mutants, mutantsOf(file)...)
+		}
+	}
+	binary := filepath.Join(t.TempDir(), "tests")
+	mutants = build(t, dir, binary, mutants)
+	tests, took := strings.Fields(string(must(exec.Command(binary, "-test.list=^Test").Output()))), make(map[string]time.Duration)
+	for _, test := range tests {
+		began := time.Now()
+		if !passes(binary, test, "", time.Minute) {
+			t.Fatalf("%s fails without a mutant", test)
+		}
+		took[test] = time.Since(began)
+	}
+	slices.SortFunc(tests, func(a, b string) int { return int(took[a] - took[b]) })
+	for _, m := range mutants {
+		if slices.ContainsFunc(tests, func(test string) bool { return !passes(binary, test, m.name, took[test]) }) {
+			killed++
+		} else {
+			t.Log("survived:", m.name)
+		}
+	}
+	return killed, len(mutants)
+}
+
+func TestMutants(t *testing.T) {
+	if *least == 0 {
+		t.Skip("not run: use make mutants")
+	}
+	for _, dir := range must(filepath.Glob(must(filepath.Abs("../../internal/judge/*")))) {
+		t.Run(filepath.Base(dir), func(t *testing.T) {
+			killed, total := kill(t, dir)
+			t.Logf("%d of %d mutants killed", killed, total)
+			if 100*killed < *least*total {
+				t.Errorf("want at least %d%%", *least)
+			}
+		})
+	}
+}
