@@ -87,6 +87,7 @@ var unscheduled = map[string]string{
 	"LSO_SUITES_CONTROL":    "set by the test",
 	"LSO_SUITES_TOOLS":      "set by the test",
 	"LSO_STRIMZI_CRD":       "names a file of another project",
+	"-first":                "selects the first seed",
 	"-update":               "rewrites golden files",
 }
 
