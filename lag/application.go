@@ -11,6 +11,10 @@ import (
 // held a partition. Names that are used only once must not pile up.
 const unlearnedRetention = time.Hour
 
+// commonCheckpoint is the least duration assumed while the learned one is tentative. Flink takes
+// its first checkpoint after a random part of the interval, and the second must not look late.
+const commonCheckpoint = time.Minute
+
 // applicationTracker learns how long an application keeps its transactions open.
 //
 // Only transactions that stall a partition are looked up. The one long transaction
@@ -59,7 +63,9 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 		return
 	}
 	p.Application = m.holder.application
-	p.UsualTransaction = positive(cmp.Or(t.settings.Policy.TransactionDuration(p.Application), a.duration.Usual()))
+	declared := t.settings.Policy.TransactionDuration(p.Application)
+	p.UsualTransaction = positive(cmp.Or(declared, a.duration.Usual()))
+	p.Tentative = declared == 0 && a.duration.Count() == 1
 }
 
 // hold records the transaction that holds a partition in this sweep.
@@ -166,7 +172,11 @@ func (p *PartitionView) HeldAt(age, threshold time.Duration) bool {
 		}
 		timeout = b.Timeout.value
 	}
-	return age >= max(threshold, cadence.Allowance(p.UsualTransaction.value, timeout))
+	usual := p.UsualTransaction.value
+	if p.Tentative {
+		usual = max(usual, commonCheckpoint)
+	}
+	return age >= max(threshold, cadence.Allowance(usual, timeout))
 }
 
 // A transaction is near its timeout once it has used NearTimeoutShare of it and has

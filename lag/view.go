@@ -154,6 +154,9 @@ type PartitionView struct {
 	// UsualTransaction its configured or learned transaction duration.
 	Application      string
 	UsualTransaction Optional[time.Duration]
+	// Tentative means that UsualTransaction was learned from one transaction, which may have been
+	// a short one.
+	Tentative bool
 
 	// Regressions counts how often each offset decreased. It is reset when the topic is
 	// re-created.
@@ -266,7 +269,8 @@ type GroupTopicView struct {
 	LSOLag, HWMLag Optional[Count]
 
 	// LSOLagFor and HWMLagFor are the maxima over the Partitions that have something to
-	// read or are caught up. Each is unknown if any of its parts is.
+	// read or are caught up. Each is unknown if any of its parts is. The parts of LSOLagFor
+	// are those of GroupPartitionView.LSOTimeLag.
 	LSOLagFor, HWMLagFor Optional[time.Duration]
 
 	// State is the partition state with the highest precedence. It is empty if an unknown

@@ -149,7 +149,7 @@ func (st *stall) concern(s *sweep, p *lag.PartitionView, held bool) Concern {
 	case verdict == lag.Unknown:
 		// Its age may be far more than this process has seen. The rules know, by its episode.
 		return Trouble
-	case age < Brief, first:
+	case age < Brief, first, p.Tentative:
 		return Unfamiliar
 	}
 	return Trouble
