@@ -116,9 +116,18 @@ func maxAge(rows []GroupPartitionView, age rowAge) Optional[time.Duration] {
 	return o.age()
 }
 
+// LSOTimeLag is LSOLagFor, or 0 for a group that is caught up. Such a group may wait for an
+// ordinary transaction. A blocked one has no time lag, because 0 would make it look healthy.
+func (r *GroupPartitionView) LSOTimeLag() Optional[time.Duration] {
+	if r.State == StateCaughtUp {
+		return Known(time.Duration(0))
+	}
+	return r.LSOLagFor
+}
+
 // lsoAge is the rowAge up to the LSO.
 func lsoAge(r *GroupPartitionView) (age Optional[time.Duration], nothing bool) {
-	return r.LSOLagFor, r.LSOLag == Known(Count(0)) || r.Readable == Known(Count(0))
+	return r.LSOTimeLag(), r.LSOLag == Known(Count(0)) || r.Readable == Known(Count(0))
 }
 
 // hwmAge is the rowAge up to the HWM.

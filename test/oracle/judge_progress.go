@@ -263,12 +263,16 @@ func (q *steps) passed(value int64) (w window, ok bool) {
 }
 
 // lsoAge judges the age up to the last stable offset: it is the other one, where
-// something is readable.
+// something is readable. Otherwise it is 0, unless the group is blocked.
 func (v *verdict) lsoAge(s sample) {
 	r := refOf(s)
 	lag, ok := v.page.get(lsoLag, r)
 	n, looked := v.page.get(readable, r)
-	if !ok || lag == 0 && !v.readAll(r) || looked && n == 0 {
+	nothing := lag == 0 && !v.readAll(r) || looked && n == 0
+	if ok && nothing && s.value == 0 && !v.has(blockedFor, r) {
+		return
+	}
+	if !ok || nothing {
 		v.wrong(s, "nothing: nothing is readable, or not known", "an age is shown where nothing is readable")
 		return
 	}
