@@ -107,29 +107,49 @@ func (o *objects) limitCompact() {
 	o.noteCut("kafka_partition_leader", len(o.partitions)-maxCompactPartitions)
 	o.partitions = keepFirst(o.partitions, maxCompactPartitions, func(a, b labelled[*lag.PartitionView]) int { return cmp.Compare(urgency(b), urgency(a)) })
 
+	o.detailedRows = o.limitRows("kafka_group_partition_lso_lag", o.detailedRows)
+	o.statedRows = o.limitRows("kafka_group_partition_state", o.statedRows)
+	o.noteCut("kafka_group_partition_pending_offset_commit_seconds", len(o.pending)-maxCompactRows)
+	o.pending = keepFirst(o.pending, maxCompactRows, func(a, b labelled[*lag.PendingCommit]) int { return cmp.Compare(b.object.For, a.object.For) })
+}
+
+// limitRows keeps the first runs that fit, and counts the others for a metric.
+func (o *objects) limitRows(metric string, runs []rowRun) []rowRun {
 	left := maxCompactRows
-	o.detailedRows = slices.DeleteFunc(o.detailedRows, func(run rowRun) bool {
+	return slices.DeleteFunc(runs, func(run rowRun) bool {
 		if len(run.object) > left {
-			o.noteCut("kafka_group_partition_lso_lag", len(run.object))
+			o.noteCut(metric, len(run.object))
 			return true
 		}
 		left -= len(run.object)
 		return false
 	})
-	o.noteCut("kafka_group_partition_pending_offset_commit_seconds", len(o.pending)-maxCompactRows)
-	o.pending = keepFirst(o.pending, maxCompactRows, func(a, b labelled[*lag.PendingCommit]) int { return cmp.Compare(b.object.For, a.object.For) })
+}
+
+// earliestStopPage is the wait from which a stopped group can page with default settings.
+const earliestStopPage = 6 * time.Minute
+
+// mayAwaitCheckpoint reports whether a stopped group may be a job such as Flink's, whose checkpoint
+// interval is not known yet. All such jobs look stopped after a start of the exporter.
+func mayAwaitCheckpoint(g *lag.GroupView, t *lag.GroupTopicView) bool {
+	return g.Members == lag.Known(0) && g.ProtocolType == "" && t.Expectation.Provisional &&
+		!slices.ContainsFunc(t.Partitions, func(p lag.GroupPartitionView) bool { return p.WaitingFor >= earliestStopPage })
 }
 
 // groupInTrouble reports whether the compact profile shows a group's partitions of a
 // topic. It shows all or none, so that sums are right. Rule files of release 0.2 also need
 // them to recognize a lag that is harmless.
-func (o *objects) groupInTrouble(group string, t *lag.GroupTopicView) bool {
+func (o *objects) groupInTrouble(g *lag.GroupView, t *lag.GroupTopicView) bool {
 	switch t.State {
-	case lag.StateAhead, lag.StateLost, lag.StateStopped:
+	case lag.StateAhead, lag.StateLost:
 		return true
+	case lag.StateStopped:
+		if !mayAwaitCheckpoint(g, t) {
+			return true
+		}
 	case lag.StateBlocked:
 		stopped := slices.ContainsFunc(t.Partitions, func(p lag.GroupPartitionView) bool { return p.State == lag.StateStopped })
-		if stopped || o.inTrouble(condition.Subject{Group: group, Topic: t.Topic}, condition.Blocked) {
+		if stopped && !mayAwaitCheckpoint(g, t) || o.inTrouble(condition.Subject{Group: g.Name, Topic: t.Topic}, condition.Blocked) {
 			return true
 		}
 	case lag.StateInactive:

@@ -85,6 +85,9 @@ func (o *objects) setGroupStates(sidecar bool) {
 }
 
 func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView, sidecar bool) {
+	if o.compact && mayAwaitCheckpoint(g, t) {
+		return
+	}
 	var group, topic *label
 	end := -1 // of the last run
 	for i := range rows {

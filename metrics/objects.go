@@ -82,13 +82,13 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 		ascending("groups", view.Groups, i, func(g *lag.GroupView) string { return g.Name })
 		o.addGroup(&view.Groups[i], compact)
 	}
+	o.setGroupStates(options.Scoped)
 	if compact {
 		o.limitCompact()
 	}
 	o.setChecks(view.Audit)
 	o.setTransactions(view, applications)
 	o.setBlocked()
-	o.setGroupStates(options.Scoped)
 	o.setConditions()
 	return o
 }
@@ -133,7 +133,7 @@ func (o *objects) addGroup(g *lag.GroupView, compact bool) {
 		ascending("topics of a group", g.Topics, i, func(t *lag.GroupTopicView) string { return t.Topic })
 		t, topic := &g.Topics[i], o.topic(g.Topics[i].Topic)
 		o.groupTopics = append(o.groupTopics, labelled[*lag.GroupTopicView]{t, o.labels(group, topic)})
-		if compact && !o.groupInTrouble(g.Name, t) {
+		if compact && !o.groupInTrouble(g, t) {
 			continue
 		}
 		o.detailedRows = append(o.detailedRows, rowRun{t.Partitions, o.groupTopics[len(o.groupTopics)-1].labels})
