@@ -102,13 +102,25 @@ func (d *dateSearch) preview(m *partitionTracker, p *Partition) *history {
 	return h
 }
 
-// settledBefore reports whether earlier sweeps settle the position's age, and the sample
+// settledBefore reports whether the sweeps alone settle the position's age, and the sample
 // cannot undo that by a truncation. It saves a copy of the history in the usual case.
 func (u *unread) settledBefore(period time.Duration) bool {
 	if u.tracked == nil || u.tracked.history == nil {
 		return false
 	}
 	h := u.tracked.history
-	return h.hasLEO && h.epoch == u.partition.LeaderEpoch && len(h.points) < maxPoints && h.settled(u.position, u.at(), period) &&
-		h.points[len(h.points)-1].offset <= u.view.HighWatermark.value
+	n := len(h.points)
+	if !h.hasLEO || h.epoch != u.partition.LeaderEpoch || n == 0 || n >= maxPoints {
+		return false
+	}
+	last := h.points[n-1]
+	switch {
+	case last.offset > u.view.HighWatermark.value:
+		return false
+	case u.position < last.offset:
+		return h.settled(u.position, u.at(), period)
+	}
+	// The record was appended between the last sweep and this one.
+	_, within, _ := u.partition.end()
+	return !last.exact() && span{from: last.after(), to: within.Answered.UnixMilli()}.accurate(0, period)
 }

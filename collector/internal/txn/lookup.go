@@ -36,7 +36,8 @@ type Reader struct {
 
 // NewReader returns a reader.
 func NewReader(options Options) *Reader {
-	return &Reader{options: options, stalls: stalls{leadersSeen: make(map[lag.BrokerID]bool)}, scanPeriods: make(scanPeriods)}
+	none := stalls{byPartition: make(map[topology.Key]*stall), leadersSeen: make(map[lag.BrokerID]bool)}
+	return &Reader{options: options, stalls: none, scanPeriods: make(scanPeriods)}
 }
 
 // Lookup sets the Lookup of each stalled partition in topo and returns what the

@@ -18,6 +18,7 @@ const MaxLookups = 1000
 type stall struct {
 	lag.Stall
 	topic     lag.TopicID
+	kept      int               // the last update in which it was stalled or unread
 	lookedUp  bool              // since its LSO last moved
 	rows      lag.Optional[int] // producers in the last DescribeProducers response
 	described int               // the round of that response
@@ -52,32 +53,33 @@ func byIndex(a, b target) int { return a.index - b.index }
 type stalls struct {
 	byPartition map[topology.Key]*stall
 	leadersSeen map[lag.BrokerID]bool
+	updates     int
 }
 
 // update returns the partitions to look up, by leader and in index order: those whose LSO has
 // not moved for the given time, and on a leader's first response all with LSO < HWM. A
 // partition stays selected until its LSO moves, so that its verdict does not come and go.
 func (s *stalls) update(topo *topology.Topology, after time.Duration) map[int32][]target {
-	previous, seen := s.byPartition, maps.Clone(s.leadersSeen)
-	s.byPartition = make(map[topology.Key]*stall, len(previous))
-	targets := make(map[int32][]target)
+	s.updates++
+	seen, targets := maps.Clone(s.leadersSeen), make(map[int32][]target)
 	for i, topic := range topo.All() {
 		p := &topo.Partitions[i]
 		key := topology.Key{Topic: topic.Name, Partition: p.Number}
 		lso, logStart, below, read := p.Pinned()
 		if read {
 			s.leadersSeen[p.Leader] = true
-		} else if previous[key] != nil {
-			s.byPartition[key] = previous[key]
+		} else if state := s.byPartition[key]; state != nil {
+			state.kept = s.updates
 		}
 		if !below {
 			continue
 		}
-		state := previous[key]
+		state := s.byPartition[key]
 		if state == nil || state.topic != topic.ID {
 			state = &stall{topic: topic.ID}
+			s.byPartition[key] = state
 		}
-		s.byPartition[key] = state
+		state.kept = s.updates
 		at := p.LastStable.Within.Answered
 		if state.Observe(lso, logStart, true, at) {
 			state.lookedUp = false
@@ -90,6 +92,7 @@ func (s *stalls) update(topo *topology.Topology, after time.Duration) map[int32]
 			targets[int32(p.Leader)] = append(targets[int32(p.Leader)], target{i, state})
 		}
 	}
+	maps.DeleteFunc(s.byPartition, func(_ topology.Key, state *stall) bool { return state.kept != s.updates })
 	return targets
 }
 

@@ -121,12 +121,12 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 			if !read || !p.Below && unseen[at] == nil {
 				continue
 			}
-			now := &hold{cluster: cluster.ID, topic: topic.ID, lso: lso}
-			if now.Incident = unseen[at].continues(now, p); now.Incident == nil {
+			now := hold{cluster: cluster.ID, topic: topic.ID, lso: lso}
+			if now.Incident = unseen[at].continues(&now, p); now.Incident == nil {
 				now.Incident = h.start(at, p, judged, view.Ended, threshold)
 			}
 			if delete(unseen, at); now.Incident != nil {
-				h.held[at], now.seen = now, view.Ended
+				h.held[at], now.seen = new(now), view.Ended
 				now.update(p, topic.Name)
 			}
 		}
