@@ -157,7 +157,10 @@ func (r *reporter) explainOutcome(t *Transaction) {
 		t.meaning("Repair soon: the ID's next transaction in the partition would commit or abort these records along with its own.")
 	}
 	t.remedy("%s %s", step, dryRun)
-	t.Commands = append(t.Commands, r.repairCommand(slices.DeleteFunc(slices.Clone(r.report.Transactions), func(x Transaction) bool { return !x.Verdict.NeedsRepair() })...))
+	if r.repairAll == "" {
+		r.repairAll = r.repairCommand(slices.DeleteFunc(slices.Clone(r.report.Transactions), func(x Transaction) bool { return !x.Verdict.NeedsRepair() })...)
+	}
+	t.Commands = append(t.Commands, r.repairAll)
 }
 
 // repairCommand returns the one command that repairs some transactions. It stays within

@@ -177,6 +177,10 @@ type reporter struct {
 	named map[groupOn]bool
 	// blocked holds the blocked groups of each partition, once they were needed.
 	blocked map[condition.Subject][]string
+	// consumed holds the partitions of the selected groups, once they were needed.
+	consumed map[condition.Subject]bool
+	// repairAll is the command that repairs every transaction, once it was needed.
+	repairAll string
 }
 
 // groupOn is a group on a topic.

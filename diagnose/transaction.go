@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -161,19 +162,23 @@ func (r *reporter) about(topic string, p *lag.PartitionView) bool {
 
 // reads reports whether a selected group has a committed offset on a partition.
 func (r *reporter) reads(topic string, partition int32) bool {
-	for i := range r.view.Groups {
-		g := &r.view.Groups[i]
-		if !slices.Contains(r.Groups, g.Name) {
-			continue
-		}
-		for j := range g.Topics {
-			if t := &g.Topics[j]; t.Topic == topic && slices.ContainsFunc(t.Partitions,
-				func(row lag.GroupPartitionView) bool { return row.Partition == partition }) {
-				return true
+	if r.consumed == nil {
+		r.consumed = make(map[condition.Subject]bool)
+		for i := range r.view.Groups {
+			if g := &r.view.Groups[i]; slices.Contains(r.Groups, g.Name) {
+				r.indexConsumed(g)
 			}
 		}
 	}
-	return false
+	return r.consumed[condition.OfPartition(topic, partition)]
+}
+
+func (r *reporter) indexConsumed(g *lag.GroupView) {
+	for _, t := range g.Topics {
+		for i := range t.Partitions {
+			r.consumed[condition.OfPartition(t.Topic, t.Partitions[i].Partition)] = true
+		}
+	}
 }
 
 // keyOf returns the key that groups partitions by transaction.

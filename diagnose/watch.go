@@ -188,10 +188,10 @@ func (w *Watch) Pending() []string {
 	if verdicts > 0 {
 		pending = append(pending, "the blocker of "+count(verdicts, "partition"))
 	}
-	var groups []string
+	groups := make(map[string]bool)
 	for _, g := range r.report.Groups {
-		if g.waiting && !slices.Contains(groups, g.Group) {
-			groups = append(groups, g.Group)
+		if g.waiting {
+			groups[g.Group] = true
 		}
 	}
 	if len(groups) > 0 {
