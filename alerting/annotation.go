@@ -15,10 +15,11 @@ func (s scope) members() string {
 		"{{if not .Labels.verdict}}{{$s = .Labels}}{{end}}{{end}}{{with $s}}{{.detail}} Exporter: {{.instance}}.{{end}}"
 }
 
-// cause prints a label of the transaction behind the alert.
-func (s scope) cause(label string) string {
+// cause prints a label of the transaction behind a kind's alert. It matches only the labels that
+// the alert has, because a matcher for an absent label reads all its values in the index.
+func (s scope) cause(k *condition.Kind, label string) string {
 	// Without staleness markers, the series of earlier transactions stay visible. They are younger.
-	return s.query("topk by(verdict) (1, "+conditions+`{%s,verdict!=""})`, ofSubject, best(label), "unknown")
+	return s.query("topk by(verdict) (1, "+conditions+`{%s,verdict!=""})`, subjects[k.Level], best(label), "unknown")
 }
 
 // subjectText names the subject of a kind's alert at the start of a sentence.
@@ -48,7 +49,7 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 	switch {
 	case k.OfTransaction:
 		a.NextStep += run + "--bootstrap-server=HOST:PORT --topic={{$labels.topic}}" // topic names have no shell metacharacters
-		a.Extra = map[string]string{"transactional_id": s.cause("transactional_id"), "verdict": cmp.Or(string(verdicts[k]), s.cause("verdict"))}
+		a.Extra = map[string]string{"transactional_id": s.cause(k, "transactional_id"), "verdict": cmp.Or(string(verdicts[k]), s.cause(k, "verdict"))}
 	case k.Level == condition.Application:
 		queryExporter("application")
 		a.Extra = map[string]string{"detail": s.query(conditions+`{%s,topic=""}`, "application", "Exporter: "+first("instance")+".", "")}
@@ -60,7 +61,7 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 	}
 	if k.Level == condition.Partition {
 		const group = "{{printf (or (and (match `\\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}" // quoted if it has control characters
-		a.Extra["last_stable_offset"] = s.cause("episode")
+		a.Extra["last_stable_offset"] = s.cause(k, "episode")
 		a.Extra["blocked_groups"] = s.query("topk(10, max by(group) ("+conditions+"{%s,"+named(condition.Blocked)+"}))", "topic", list("group", group), "none known")
 	}
 	if k.Level == condition.Partition && k.Critical {
@@ -73,31 +74,31 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 		}
 	}
 	if k == condition.Blocked {
-		a.Extra["detail"] = s.cause("detail")
+		a.Extra["detail"] = `It waits for {{with $labels.application}}the application {{printf "%q" .}}{{else}}an unknown application{{end}}.`
 	}
 	if k == condition.Stalled {
 		a.Summary += "{{with $value}} ({{humanizeDuration .}}){{end}}"
 	}
 	if k == condition.NearTimeout {
-		a.Extra["deadline"] = s.cause("deadline")
+		a.Extra["deadline"] = s.cause(k, "deadline")
 	}
 }
 
-// annotateGroup adds the command and the figures to an alert on a group and topic. Each takes one
-// query. The template selects the condition, because a matcher on it would drop the other metrics.
+// annotateGroup adds the figures and the command to an alert on a group and topic. They share an
+// annotation, so that one query serves both. The template selects the condition, because a matcher
+// on it would drop the other metrics.
 func (s scope) annotateGroup(a *Alert, k *condition.Kind) {
 	const backlog, headroom, catchUp = "kafka_group_topic_backlog", "kafka_group_topic_retention_headroom_seconds", "kafka_group_topic_catch_up_seconds"
-	metrics := func(names ...string) string { return `{__name__=~"` + strings.Join(names, "|") + `",%s}` }
-	a.NextStep += " Run lso-exporter diagnose --exporter=" + s.query(metrics(conditions, backlogOffsets.total), ofGroupTopic, first("instance"), "HOST:PORT") +
-		" --group='{{reReplaceAll `'` `'\\''` $labels.group}}'"
+	metrics := `{__name__=~"` + strings.Join([]string{conditions, backlog, headroom, catchUp, backlogOffsets.total}, "|") + `",%s}`
+	a.NextStep += " Run the diagnose command in the alert's detail."
 	own := "`" + k.Name + "`"
 	if k == condition.Stopped {
 		own += " `" + condition.NotRecovered.Name + "`"
 		a.Summary += "{{with $value}}, for over {{humanizeDuration .}}{{end}}"
 	}
 	a.Extra = map[string]string{"detail": strings.Join([]string{
-		"{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}",
-		"{{range " + s.samples(metrics(conditions, backlog, headroom, catchUp), ofGroupTopic) + "}}{{$name := or .Labels.condition .Labels.__name__}}",
+		"{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}",
+		"{{range " + s.samples(metrics, ofGroupTopic) + "}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}",
 		"{{if eq $name " + own + "}}{{$own = .}}",
 		"{{else if eq $name `" + backlog + "`}}{{$backlog = .}}",
 		"{{else if eq $name `" + headroom + "`}}{{$headroom = .}}",
@@ -106,6 +107,7 @@ func (s scope) annotateGroup(a *Alert, k *condition.Kind) {
 		"{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}",
 		"{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}",
 		"{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}",
-		"{{with $own}} Exporter: {{.Labels.instance}}.{{end}}",
+		" Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}}",
+		" --group='{{reReplaceAll `'` `'\\''` $labels.group}}'",
 	}, "")}
 }

@@ -10,11 +10,15 @@ import (
 
 const explained = "lso_exporter:explained"
 
-// backlog selects each exporter's value of a measure, or its last one within a gap. The present
-// comes first, so that an earlier sample of unread cannot hide the total.
+// backlog selects each exporter's value of a measure, or its last one within a gap. It reads the
+// total only once, because that has a series for every group and topic.
+//
+// An earlier sample of unread cannot hide the total. During a gap the total may overstate the
+// backlog, but a gap is too short for an alert to fire. For the same reason it bounds a sample of
+// unread that lacks a staleness marker.
 func (s scope) backlog(b backlog, gap time.Duration, matchers ...string) string {
-	return fmt.Sprintf("%s or %s\nor %s or %s", s.series(b.unread, matchers...), s.series(b.total, matchers...),
-		s.last(b.unread, gap, matchers...), s.last(b.total, gap, matchers...))
+	lastUnread := s.last(b.unread, gap, matchers...)
+	return fmt.Sprintf("(%s and %s)\nor %s or %s", lastUnread, s.series(b.unread, matchers...), s.last(b.total, gap, matchers...), lastUnread)
 }
 
 // explainedRecord selects the lag that cadence explains. Only the default objective uses it.

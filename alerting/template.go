@@ -26,7 +26,7 @@ func (s scope) samples(format, labels string) string {
 	arguments := ""
 	for _, label := range s.subject(labels) {
 		argument := "$labels." + label
-		if label == s.ClusterLabel || labels == ofSubject && label != "topic" {
+		if label == s.ClusterLabel {
 			argument = "(or " + argument + ` "")` // an absent label is nil in older versions of vmalert
 		}
 		matchers, arguments = append(matchers, label+"=%q"), arguments+" "+argument

@@ -24,6 +24,9 @@ const (
 	weekAllowances = "lso_exporter:week_allowance"
 )
 
+// ofApplications matches the allowances of transactions. Groups have many more.
+const ofApplications = `allowance=~"application/.*"`
+
 // lookback is how long Prometheus shows a sample by default.
 const lookback = 5 * time.Minute
 
@@ -79,7 +82,11 @@ func (s scope) unlessExcused(k *condition.Kind, labels string, window time.Durat
 	if _, lowered := s.Absolute()[k.Setting]; lowered {
 		excusable = `allowance="none"` // the query keeps its structure, which the chart relies on
 	}
-	known := s.series(allowances) + s.on("or", "allowance", s.series(pastAllowed)) + s.on("or", "allowance", s.series(weekAllowances))
+	keys := ofApplications
+	if k == condition.PendingCommit {
+		keys = `allowance=~"(application|pending)/.*"`
+	}
+	known := s.series(allowances, keys) + s.on("or", "allowance", s.series(pastAllowed, keys)) + s.on("or", "allowance", s.series(weekAllowances))
 	age := s.most(labels+", allowance", s.over("max_over_time", conditions, window, named(k), excusable))
 	return s.on("unless", labels, block(comment("Learned cadence excuses it, unless the threshold is below its default.", age+s.on("<=", "allowance", "group_left() "+s.most("allowance", known)))))
 }
@@ -144,7 +151,7 @@ func (s scope) transactionHistory() []Record {
 	const day = 24 * time.Hour
 	earlier := ""
 	for ago := day; ago < condition.Remembered; ago += day {
-		then := fmt.Sprintf("last_over_time(%s[1h] offset %s)", s.series(pastAllowed, `allowance=~"application/.*"`), duration(ago))
+		then := fmt.Sprintf("last_over_time(%s[1h] offset %s)", s.series(pastAllowed, ofApplications), duration(ago))
 		if earlier == "" {
 			earlier = then
 		} else {
