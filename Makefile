@@ -39,6 +39,9 @@ generate: ## Regenerate golden files and the generated parts of docs/.
 	go test ./config ./metrics ./alerting ./dashboards/generate ./web -update
 	go test ./test/deploy -update # the chart files derived from them
 
+soak: ## Watch a tenth of cluster D for a simulated day, and check that heap and series do not grow.
+	go test -count=1 -timeout 60m -v -run TestSoak ./test/bench/process -soak 24h
+
 vuln: ## Check for known vulnerabilities. Needs: vulndb.
 	go run $(GOVULNCHECK) ./...
 

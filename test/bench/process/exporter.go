@@ -39,6 +39,7 @@ type exporter struct {
 
 	cpu, kafka   float64 // seconds and bytes per minute
 	rss          float64 // peak, in MiB
+	rssAtRestart float64 // peak until then, together with its Prometheus
 	series       int
 	slowest      time.Duration // of the scrapes after the first
 	timeLagsFrom time.Duration // since when 99% of time lags are present; 0 if they are not
@@ -69,7 +70,11 @@ func (e *exporter) restart(ctx context.Context, brokers string) error {
 	if err != nil {
 		return err
 	}
-	e.rss = last.rss
+	storage, err := e.prometheus.usage()
+	if err != nil {
+		return err
+	}
+	e.rss, e.rssAtRestart = last.rss, last.rss+storage.rss
 	if err := e.cmd.Process.Kill(); err != nil {
 		return err
 	}

@@ -47,7 +47,7 @@ func ours(name string, every time.Duration, flags ...string) *exporter {
 
 func build(path, name string, every time.Duration, flags ...string) *exporter {
 	return &exporter{name: name, every: every, command: func(ctx context.Context, brokers, port string) *exec.Cmd {
-		return exec.CommandContext(ctx, path, append(flags, "--log.level=warn", "--kafka.brokers="+brokers, "--web.listen-address=127.0.0.1:"+port)...)
+		return exec.CommandContext(ctx, path, append(flags, "--log.level=error", "--kafka.brokers="+brokers, "--web.listen-address=127.0.0.1:"+port)...)
 	}}
 }
 
@@ -71,7 +71,7 @@ func lineUp() (a, b, c []*exporter) {
 	}
 	plain := ours("uncompressed", time.Minute)
 	plain.plain = true
-	a, c = common(), common()
+	a, c = common(), append(common(), ours("compact", scrapeInterval, "--granularity=compact"))
 	b = append(common(), ours("sidecar", 0, scope, client), ours("default-60s", time.Minute), plain, ours("compact", scrapeInterval, "--granularity=compact"))
 	for i := range 4 {
 		c = append(c, ours(fmt.Sprint("shard-", i), scrapeInterval, "--shard.count=4", fmt.Sprint("--shard.index=", i)))
@@ -95,16 +95,21 @@ func lineUp() (a, b, c []*exporter) {
 // and are compared. The rounds run in turn, because a rule group's duration is elapsed time,
 // which includes waiting for the processor behind every other system.
 func rounds() [][]*exporter {
-	const compact = "--granularity=compact"
+	// The stopped groups never work during a run. Without a declared interval they would not page in it.
+	const declared = `--groups.commit-intervals=group-\d+9 10s`
+	compact := []string{"--granularity=compact", declared}
 	small := []*exporter{
-		ours("compact+rules", 0, compact).scrapedBy(prometheus{rules: true}), ours("compact+no-rules", 0, compact).scrapedBy(prometheus{}),
-		ours("compact+day", 0, compact).scrapedBy(prometheus{rules: true, day: true}),
+		ours("compact+rules", 0, compact...).scrapedBy(prometheus{rules: *binary}), ours("compact+no-rules", 0, compact...).scrapedBy(prometheus{}),
+		ours("compact+day", 0, compact...).scrapedBy(prometheus{rules: *binary, day: true}),
 	}
 	if *kminion != "" {
 		small = append(small, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
 	}
+	if *baseline != "" {
+		small = append(small, build(*baseline, "baseline+rules", 0, compact...).scrapedBy(prometheus{rules: *baseline}))
+	}
 	return [][]*exporter{
-		{ours("default+rules", 0).scrapedBy(prometheus{rules: true}), ours("default+no-rules", 0).scrapedBy(prometheus{})},
+		{ours("default+rules", 0, declared).scrapedBy(prometheus{rules: *binary}), ours("default+no-rules", 0, declared).scrapedBy(prometheus{})},
 		small,
 	}
 }

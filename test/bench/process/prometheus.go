@@ -18,9 +18,9 @@ import (
 
 // A prometheus scrapes one exporter and evaluates its rules, as a user's would.
 type prometheus struct {
-	exporter // the process
-	rules    bool
-	day      bool // it starts with a day of history
+	exporter        // the process
+	rules    string // the build of lso-exporter that prints them; empty for none
+	day      bool   // it starts with a day of history
 	dir      string
 	polled   time.Time
 
@@ -45,8 +45,8 @@ func (p *prometheus) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	rules := []byte("groups: []")
-	if p.rules {
-		if rules, err = exec.CommandContext(ctx, *binary, "rules").Output(); err != nil {
+	if p.rules != "" {
+		if rules, err = exec.CommandContext(ctx, p.rules, "rules").Output(); err != nil {
 			return fmt.Errorf("print the rules: %w", err)
 		}
 	}
@@ -151,7 +151,7 @@ func (p *prometheus) poll() error {
 
 // conclude ends the measured period. started is when the exporter started.
 func (p *prometheus) conclude(started time.Time) error {
-	if err := p.finish(); err != nil || !p.rules {
+	if err := p.finish(); err != nil || p.rules == "" {
 		return err
 	}
 	query := url.Values{
@@ -216,7 +216,7 @@ func printSystems(cluster string, exporters []*exporter) {
 	fmt.Println("\n| ratio | Prometheus CPU | total CPU | total memory | exporter CPU |\n|---|--:|--:|--:|--:|")
 	for _, pair := range [][2]string{
 		{"default+rules", "default+no-rules"}, {"compact+rules", "compact+no-rules"}, {"compact+day", "compact+rules"},
-		{"compact+rules", "kminion+no-rules"},
+		{"compact+rules", "kminion+no-rules"}, {"baseline+rules", "kminion+no-rules"}, {"compact+rules", "baseline+rules"},
 	} {
 		if x, y := byName[pair[0]], byName[pair[1]]; x != nil && y != nil {
 			p, q := x.prometheus, y.prometheus

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"log"
 	"slices"
 	"time"
 )
@@ -25,11 +26,14 @@ func compareOnTransactions(ctx context.Context) error {
 		if run.length == 0 {
 			continue
 		}
-		compact := ours("compact+rules", 0, "--granularity=compact").scrapedBy(prometheus{rules: true})
-		compact.restarts, compact.health = true, &health{}
+		compact := ours("compact+rules", 0, "--granularity=compact").scrapedBy(prometheus{rules: *binary})
+		compact.health = &health{expected: run.stuck == 0}
 		round := []*exporter{compact}
 		if *kminion != "" {
 			round = append(round, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
+		}
+		for _, e := range round {
+			e.restarts = true // all, because a restart doubles the series that Prometheus holds
 		}
 		err := measure(ctx, func(c client) workload {
 			return &transactional{client: c, count: *applications, checkpoints: run.checkpoints, stuck: run.stuck}
@@ -55,19 +59,23 @@ func compareOnTransactions(ctx context.Context) error {
 
 // health counts the results of an exporter's sweeps, from a minute after each start.
 type health struct {
+	expected                  bool // any other status than healthy is logged
 	checked                   time.Time
 	checks, complete, healthy int
 }
 
+// firstReport is when the first sweep after an exporter's first minute has ended.
+const firstReport = time.Minute + tick*3/2
+
 // checkHealth reads the report about once per sweep. That counts towards the exporter's cost.
 func (e *exporter) checkHealth() error {
 	h := e.health
-	if time.Since(e.started) < time.Minute || time.Since(h.checked) < tick {
+	if time.Since(e.started) < firstReport || time.Since(h.checked) < tick {
 		return nil
 	}
 	var report struct {
-		Status string
-		Errors []struct{} `json:"not_read"`
+		Status, Summary string
+		Errors          []struct{} `json:"not_read"`
 	}
 	err := getJSON(e.url, "/api/report", &report)
 	h.checked = time.Now()
@@ -77,6 +85,8 @@ func (e *exporter) checkHealth() error {
 	}
 	if report.Status == "healthy" {
 		h.healthy++
+	} else if h.expected {
+		log.Printf("%v after the start: %s", time.Since(e.started).Round(time.Second), report.Summary)
 	}
 	return err
 }
@@ -100,6 +110,9 @@ func (t *table) addCost(cluster string, round []*exporter, target string) {
 	x, y := round[i], round[j]
 	t.add(cluster+": CPU, memory, relative to kminion", target, "%.2f, %.2f",
 		(x.cpu+x.prometheus.cpu)/(y.cpu+y.prometheus.cpu), (x.rss+x.prometheus.rss)/(y.rss+y.prometheus.rss))
+	if x.restarts {
+		t.add(cluster+": memory before the restart, relative to kminion", "", "%.2f (%.0f and %.0f MiB)", x.rssAtRestart/y.rssAtRestart, x.rssAtRestart, y.rssAtRestart)
+	}
 }
 
 func (t table) print() {

@@ -38,10 +38,11 @@ type transactional struct {
 // An application's partitions all have the same offsets.
 type application struct {
 	member
-	topic  int
-	flink  bool
-	cycle  time.Duration
-	inputs []*application
+	topic      int
+	partitions []int32 // that it writes
+	flink      bool
+	cycle      time.Duration
+	inputs     []*application
 
 	id             string // transactional
 	idCoordinator  int32
@@ -60,7 +61,7 @@ func (w *transactional) fill() error {
 		}
 	}
 	for n := range w.count {
-		a := &application{topic: n, cycle: streamsCommits, timeout: 15 * time.Minute, sticks: n < w.stuck}
+		a := &application{topic: n, partitions: allPartitions, cycle: streamsCommits, timeout: 15 * time.Minute, sticks: n < w.stuck}
 		a.group, a.generation = fmt.Sprintf("app%04dx", n), -1
 		if n%10 >= 7 {
 			a.flink, a.cycle = true, w.checkpoints
@@ -78,7 +79,7 @@ func (w *transactional) fill() error {
 			a.assignment = append(a.assignment, kmsg.ConsumerMemberAssignmentTopic{Topic: topicName(input.topic), Partitions: allPartitions})
 		}
 	}
-	if err := cmp.Or(w.each(w.all, w.attend), w.each(w.all, w.commitOffsets), w.each(w.all, w.begin)); err != nil {
+	if err := cmp.Or(w.each(w.all, w.attend), w.each(w.all, w.commitOffsetsAlone), w.each(w.all, w.begin)); err != nil {
 		return err
 	}
 	w.origin = w.cluster.Now()
@@ -134,9 +135,9 @@ func (w *transactional) attend(a *application) (err error) {
 }
 
 func (w *transactional) initProducer(a *application) (err error) {
-	a.id = fmt.Sprintf("%s-00000000-0000-4000-8000-%012d-1", a.group, a.topic)
+	a.id = fmt.Sprintf("%s-00000000-0000-4000-8000-%012d-%d", a.group, a.topic, a.partitions[0]+1)
 	if a.flink {
-		a.id = fmt.Sprintf("%s-0-%d", a.group, a.transactions)
+		a.id = fmt.Sprintf("%s-%d-%d", a.group, a.partitions[0], a.transactions)
 	}
 	if a.idCoordinator, err = w.coordinator(ofTransactions, a.id); err != nil {
 		return err
@@ -159,7 +160,10 @@ func (w *transactional) begin(a *application) error {
 		}
 	}
 	a.transactions++
-	req := &kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: a.id, Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topicName(a.topic), Partitions: allPartitions}}}
+	if err := w.keepSession(a); err != nil {
+		return err
+	}
+	req := &kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: a.id, Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topicName(a.topic), Partitions: a.partitions}}}
 	req.ProducerID, req.ProducerEpoch = a.producer()
 	err := send(w.client, a.group, a.idCoordinator, req, func(r *kmsg.AddPartitionsToTxnResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
 	if err != nil {
@@ -168,18 +172,28 @@ func (w *transactional) begin(a *application) error {
 	return w.write(a)
 }
 
+// keepSession sends an occasional heartbeat. A transactional offset commit does not count as one.
+func (w *transactional) keepSession(a *application) error {
+	const every = 100 // transactions, which take less than half the session timeout
+	if a.flink || a.transactions%every != 0 {
+		return nil
+	}
+	req := &kmsg.HeartbeatRequest{Version: 3, Group: a.group, Generation: a.generation, MemberID: a.member.id}
+	return send(w.client, a.group, a.coordinator, req, func(r *kmsg.HeartbeatResponse) int16 { return r.ErrorCode })
+}
+
 // write appends two records to each partition.
 func (w *transactional) write(a *application) error {
 	record := commitlog.Record{TimestampMs: w.cluster.Now().UnixMilli(), Value: make([]byte, 8)}
 	records := []commitlog.Record{record, record}
 	batch := commitlog.Build(a.as, records)
-	for first := range int32(brokers) {
+	for first := range min(brokers, len(a.partitions)) {
 		topic := kmsg.ProduceRequestTopic{Topic: topicName(a.topic)}
-		for p := first; p < topicPartitions; p += brokers {
-			topic.Partitions = append(topic.Partitions, kmsg.ProduceRequestTopicPartition{Partition: p, Records: batch.Raw})
+		for i := first; i < len(a.partitions); i += brokers {
+			topic.Partitions = append(topic.Partitions, kmsg.ProduceRequestTopicPartition{Partition: a.partitions[i], Records: batch.Raw})
 		}
 		req := &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 60_000, TransactionID: &a.id, Topics: []kmsg.ProduceRequestTopic{topic}}
-		if err := send(w.client, a.group, leader(a.topic, first), req, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
+		if err := send(w.client, a.group, leader(a.topic, a.partitions[first]), req, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
 			return err
 		}
 	}
@@ -188,20 +202,34 @@ func (w *transactional) write(a *application) error {
 	return nil
 }
 
+// commitOffsetsAlone commits all that is stable in the inputs, outside a transaction.
+func (w *transactional) commitOffsetsAlone(a *application) error {
+	req := &kmsg.OffsetCommitRequest{Version: 8, Group: a.group, Generation: a.generation, MemberID: a.member.id}
+	for _, input := range a.inputs {
+		topic := kmsg.OffsetCommitRequestTopic{Topic: topicName(input.topic)}
+		for _, p := range allPartitions {
+			topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitRequestTopicPartition{Partition: p, Offset: input.stable, LeaderEpoch: -1})
+		}
+		req.Topics = append(req.Topics, topic)
+	}
+	return send(w.client, a.group, a.coordinator, req, func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+}
+
 // commitOffsets commits all that is stable in the inputs. Kafka Streams does so in its transaction.
 func (w *transactional) commitOffsets(a *application) error {
-	plain := &kmsg.OffsetCommitRequest{Version: 8, Group: a.group, Generation: a.generation, MemberID: a.member.id}
+	switch {
+	case len(a.inputs) == 0:
+		return nil
+	case a.flink:
+		return w.commitOffsetsAlone(a)
+	}
 	within := &kmsg.TxnOffsetCommitRequest{Version: 3, TransactionalID: a.id, Group: a.group, Generation: a.generation, MemberID: a.member.id}
 	for _, input := range a.inputs {
-		x, y := kmsg.OffsetCommitRequestTopic{Topic: topicName(input.topic)}, kmsg.TxnOffsetCommitRequestTopic{Topic: topicName(input.topic)}
+		topic := kmsg.TxnOffsetCommitRequestTopic{Topic: topicName(input.topic)}
 		for _, p := range allPartitions {
-			x.Partitions = append(x.Partitions, kmsg.OffsetCommitRequestTopicPartition{Partition: p, Offset: input.stable, LeaderEpoch: -1})
-			y.Partitions = append(y.Partitions, kmsg.TxnOffsetCommitRequestTopicPartition{Partition: p, Offset: input.stable, LeaderEpoch: -1})
+			topic.Partitions = append(topic.Partitions, kmsg.TxnOffsetCommitRequestTopicPartition{Partition: p, Offset: input.stable, LeaderEpoch: -1})
 		}
-		plain.Topics, within.Topics = append(plain.Topics, x), append(within.Topics, y)
-	}
-	if a.flink || a.transactions == 0 {
-		return send(w.client, a.group, a.coordinator, plain, func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+		within.Topics = append(within.Topics, topic)
 	}
 	add := &kmsg.AddOffsetsToTxnRequest{Version: 3, TransactionalID: a.id, Group: a.group}
 	add.ProducerID, add.ProducerEpoch = a.producer()
