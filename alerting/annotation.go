@@ -103,11 +103,12 @@ func (s scope) annotateGroup(a *Alert, k *condition.Kind) {
 		"{{else if eq $name `" + backlog + "`}}{{$backlog = .}}",
 		"{{else if eq $name `" + headroom + "`}}{{$headroom = .}}",
 		"{{else if eq $name `" + catchUp + "`}}{{$catchUp = .}}{{end}}{{end}}",
-		"{{with $own}}{{.Labels.detail}}{{end}}",
+		// The command comes first, because notifications shorten a long detail.
+		"Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}}",
+		" --group='{{reReplaceAll `'` `'\\''` $labels.group}}' for a report.",
+		"{{with $own}} {{.Labels.detail}}{{end}}",
 		"{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}",
 		"{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}",
 		"{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}",
-		" Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}}",
-		" --group='{{reReplaceAll `'` `'\\''` $labels.group}}'",
 	}, "")}
 }

@@ -105,8 +105,8 @@ groups:
               # Learned cadence excuses it, unless the threshold is below its default.
               max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="stalled", __allowance/alerts.stalled__}[5m]))
               <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                kafka_condition_allowance_seconds
-                or on(__cluster__,allowance) lso_exporter:past_allowance
+                kafka_condition_allowance_seconds{allowance=~"application/.*"}
+                or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
                 or on(__cluster__,allowance) lso_exporter:week_allowance
               )
             )
@@ -118,8 +118,8 @@ groups:
               # Learned cadence excuses it, unless the threshold is below its default.
               max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="near_timeout", allowance!=""}[5m]))
               <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                kafka_condition_allowance_seconds
-                or on(__cluster__,allowance) lso_exporter:past_allowance
+                kafka_condition_allowance_seconds{allowance=~"application/.*"}
+                or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
                 or on(__cluster__,allowance) lso_exporter:week_allowance
               )
             )
@@ -165,8 +165,8 @@ groups:
               # Learned cadence excuses it, unless the threshold is below its default.
               max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="blocked", __allowance/alerts.group_blocked__}[5m]))
               <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                kafka_condition_allowance_seconds
-                or on(__cluster__,allowance) lso_exporter:past_allowance
+                kafka_condition_allowance_seconds{allowance=~"application/.*"}
+                or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
                 or on(__cluster__,allowance) lso_exporter:week_allowance
               )
             )
@@ -199,8 +199,8 @@ groups:
                 # Learned cadence excuses it, unless the threshold is below its default.
                 max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="stalled", __allowance/alerts.stalled__}[5m]))
                 <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                  kafka_condition_allowance_seconds
-                  or on(__cluster__,allowance) lso_exporter:past_allowance
+                  kafka_condition_allowance_seconds{allowance=~"application/.*"}
+                  or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
                   or on(__cluster__,allowance) lso_exporter:week_allowance
                 )
               )
@@ -227,12 +227,12 @@ groups:
         annotations:
           blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{__cluster__=%q,topic=%q,condition="blocked"}))` (or $labels.__cluster__ "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
           description: 'read_committed consumers and log compaction cannot get past the last stable offset.{{with $labels.application}} Application: {{printf "%q" .}}.{{end}}'
-          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
           runbook_url: __runbooks__lso-stalled.md
           summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is stalled by an open transaction{{with $value}} ({{humanizeDuration .}}){{end}}{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"stalled"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
-          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
-          verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
       - alert: KafkaTransactionNearTimeout
         expr: |
           (
@@ -245,8 +245,8 @@ groups:
                 # Learned cadence excuses it, unless the threshold is below its default.
                 max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="near_timeout", allowance!=""}[5m]))
                 <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                  kafka_condition_allowance_seconds
-                  or on(__cluster__,allowance) lso_exporter:past_allowance
+                  kafka_condition_allowance_seconds{allowance=~"application/.*"}
+                  or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
                   or on(__cluster__,allowance) lso_exporter:week_allowance
                 )
               )
@@ -272,15 +272,15 @@ groups:
           severity: critical
         annotations:
           blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{__cluster__=%q,topic=%q,condition="blocked"}))` (or $labels.__cluster__ "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
-          deadline: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.deadline}}{{else}}unknown{{end}}'
+          deadline: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.deadline}}{{else}}unknown{{end}}'
           description: 'read_committed consumers and log compaction cannot get past the last stable offset.{{with $labels.application}} Application: {{printf "%q" .}}.{{end}}'
           impact: The coordinator aborts the transaction at its deadline. If that has passed, check for missing records.
-          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
           runbook_url: __runbooks__transaction-near-timeout.md
           summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a transaction that is close to its timeout{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"near_timeout"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
-          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
-          verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
       - alert: KafkaTransactionHanging
         expr: |
           (
@@ -313,11 +313,11 @@ groups:
           blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{__cluster__=%q,topic=%q,condition="blocked"}))` (or $labels.__cluster__ "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
           description: read_committed consumers and log compaction cannot get past the last stable offset. {{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,condition="hanging"}` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first .).Labels.detail}}{{end}}
           impact: Its coordinator no longer tracks it here, so it will never time out. The producer's next transaction on this partition would end it with its own outcome.
-          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: 'Do not abort it yet: its records may have been acknowledged as committed. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}'
           runbook_url: __runbooks__hanging-transaction.md
           summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a hanging transaction{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"hanging"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
-          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: hanging
       - alert: KafkaTransactionOwnerless
         expr: |
@@ -351,11 +351,11 @@ groups:
           blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{__cluster__=%q,topic=%q,condition="blocked"}))` (or $labels.__cluster__ "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
           description: read_committed consumers and log compaction cannot get past the last stable offset. {{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,condition="ownerless"}` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first .).Labels.detail}}{{end}}
           impact: It will never time out.
-          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: 'Do not abort it yet: its records may have been acknowledged as committed. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}'
           runbook_url: __runbooks__ownerless-transaction.md
           summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a transaction that no coordinator knows{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"ownerless"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
-          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: ownerless
       - alert: KafkaTransactionOverdue
         expr: |
@@ -395,11 +395,11 @@ groups:
           blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{__cluster__=%q,topic=%q,condition="blocked"}))` (or $labels.__cluster__ "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
           description: read_committed consumers and log compaction cannot get past the last stable offset. {{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,condition="overdue"}` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first .).Labels.detail}}{{end}}
           impact: Its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state.
-          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: A two-phase sink such as Flink loses these records in the abort, which follows as soon as the coordinator recovers. Save them first, as the runbook describes. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
           runbook_url: __runbooks__overdue-transaction.md
           summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} is held by a transaction that is past its deadline{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"overdue"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
-          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: overdue
       - alert: KafkaTransactionCompleting
         expr: |
@@ -438,11 +438,11 @@ groups:
         annotations:
           blocked_groups: '{{with printf `topk(10, max by(group) (kafka_condition_seconds{__cluster__=%q,topic=%q,condition="blocked"}))` (or $labels.__cluster__ "") $labels.topic | query}}{{range $i, $s := sortByLabel `group` .}}{{if $i}}, {{end}}{{printf (or (and (match `\pC` $s.Labels.group) `%q`) `%s`) $s.Labels.group}}{{end}}{{else}}none known{{end}}'
           description: The transaction was committed or aborted, but its marker is not yet written or replicated.
-          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
+          last_stable_offset: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.episode}}{{else}}unknown{{end}}'
           next_step: Compare the partition's in-sync replicas with min.insync.replicas. Look for followers that have stopped fetching. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
           runbook_url: __runbooks__completing-too-long.md
           summary: '{{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}} waits for a transaction marker{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,namespace=%q,condition=~"completing"}` (or $labels.__cluster__ "") $labels.topic $labels.partition $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
-          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.topic $labels.partition | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
           verdict: completing
       - alert: KafkaGroupBlockedByTransaction
         expr: |
@@ -462,8 +462,8 @@ groups:
                 # Learned cadence excuses it, unless the threshold is below its default.
                 max by(__cluster__,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="blocked", __allowance/alerts.group_blocked__}[5m]))
                 <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                  kafka_condition_allowance_seconds
-                  or on(__cluster__,allowance) lso_exporter:past_allowance
+                  kafka_condition_allowance_seconds{allowance=~"application/.*"}
+                  or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
                   or on(__cluster__,allowance) lso_exporter:week_allowance
                 )
               )
@@ -489,12 +489,12 @@ groups:
           severity: warning
         annotations:
           description: The group has read everything up to the last stable offset.
-          detail: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.detail}}{{else}}unknown{{end}}'
+          detail: It waits for {{with $labels.application}}the application {{printf "%q" .}}{{else}}an unknown application{{end}}.
           next_step: Do not restart its consumers, which would not help. Run lso-exporter diagnose --bootstrap-server=HOST:PORT --topic={{$labels.topic}}
           runbook_url: __runbooks__group-blocked.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is blocked by an open transaction{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"blocked"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
-          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
-          verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,partition=%q,verdict!=""})` (or $labels.__cluster__ "") (or $labels.group "") $labels.topic (or $labels.partition "") | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
+          transactional_id: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first (sortByLabel `verdict` .)).Labels.transactional_id}}{{else}}unknown{{end}}'
+          verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,verdict!=""})` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
   - name: lso-exporter-applications
     rules:
       - record: lso_exporter:start
@@ -664,8 +664,8 @@ groups:
         expr: |
           lso_exporter:past_usual_unread
           >= on(__cluster__,group,topic) max by(__cluster__,group,topic) (
-            kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds
-            or last_over_time(kafka_group_unread_seconds[3m]) or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
+            (last_over_time(kafka_group_unread_seconds[3m]) and kafka_group_unread_seconds)
+            or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m]) or last_over_time(kafka_group_unread_seconds[3m])
           )
       - alert: KafkaGroupStopped
         expr: |
@@ -697,8 +697,8 @@ groups:
           severity: critical
         annotations:
           description: It does not commit in time, although records are readable.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `stopped` `not_recovered`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: Check the application and its log. On a partition without a committed offset, a restart can skip records. If it is idle by design, add it to groups.commit_intervals; if it is retired or a mirrored copy, to alerts.ephemeral_groups. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `stopped` `not_recovered`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}'
+          next_step: Check the application and its log. On a partition without a committed offset, a restart can skip records. If it is idle by design, add it to groups.commit_intervals; if it is retired or a mirrored copy, to alerts.ephemeral_groups. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__group-stopped.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has stopped with records to read{{with $value}}, for over {{humanizeDuration .}}{{end}}{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"stopped|not_recovered"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupCommitsAhead
@@ -719,8 +719,8 @@ groups:
           severity: warning
         annotations:
           description: The topic was re-created or truncated, or the offsets come from another cluster. The group will skip records or start over, depending on auto.offset.reset.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `ahead`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: Before you restart the consumers, find the cause. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `ahead`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}'
+          next_step: Before you restart the consumers, find the cause. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__commits-ahead.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has committed offsets above the high watermark{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"ahead"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupCommitsLost
@@ -753,8 +753,8 @@ groups:
           severity: critical
         annotations:
           description: Retention or DeleteRecords was faster than the group.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lost`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lost`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}'
+          next_step: Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__commits-lost.md
           summary: 'Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has lost records: they were deleted before it read them{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"lost"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}'
       - alert: KafkaGroupSkippedRecords
@@ -787,8 +787,8 @@ groups:
           severity: critical
         annotations:
           description: Deletion overtook the group, and it continued after the gap.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `skipped`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: Increase the retention. Rewind to the records that still exist. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `skipped`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}'
+          next_step: Increase the retention. Rewind to the records that still exist. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__skipped-records.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} probably skipped records{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"skipped"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupRetentionImminent
@@ -823,8 +823,8 @@ groups:
           severity: critical
         annotations:
           description: Kafka deletes them whether or not they were read.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `retention_imminent`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `retention_imminent`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}'
+          next_step: Increase the retention, then find out why the group is behind. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__retention-deadline.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is about to lose unread records to retention{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"retention_imminent"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupMassStop
@@ -856,8 +856,8 @@ groups:
               # Learned cadence excuses it, unless the threshold is below its default.
               max by(__cluster__,group,topic,partition,allowance) (max_over_time(kafka_condition_seconds{condition="pending_commit", __allowance/alerts.pending_commit__}[__duration/alerts.pending_commit/200/180000/0__]))
               <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                kafka_condition_allowance_seconds
-                or on(__cluster__,allowance) lso_exporter:past_allowance
+                kafka_condition_allowance_seconds{allowance=~"(application|pending)/.*"}
+                or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"(application|pending)/.*"}
                 or on(__cluster__,allowance) lso_exporter:week_allowance
               )
             )
@@ -875,8 +875,8 @@ groups:
                 # Learned cadence excuses it, unless the threshold is below its default.
                 max by(__cluster__,group,topic,partition,allowance) (max_over_time(kafka_condition_seconds{condition="pending_commit", __allowance/alerts.pending_commit__}[__duration/alerts.pending_commit/200/180000/0__]))
                 <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                  kafka_condition_allowance_seconds
-                  or on(__cluster__,allowance) lso_exporter:past_allowance
+                  kafka_condition_allowance_seconds{allowance=~"(application|pending)/.*"}
+                  or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"(application|pending)/.*"}
                   or on(__cluster__,allowance) lso_exporter:week_allowance
                 )
               )
@@ -927,8 +927,8 @@ groups:
           severity: warning
         annotations:
           description: They get new records, and the group commits only on the others. It may not have discovered added partitions.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `partitions_unread`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: With auto.offset.reset=latest, a restart skips these records. If it omits the partitions on purpose, add it to groups.reads_partially. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `partitions_unread`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}'
+          next_step: With auto.offset.reset=latest, a restart skips these records. If it omits the partitions on purpose, add it to groups.reads_partially. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__partitions-unread.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} does not read some partitions{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"partitions_unread"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupOffsetsRemoved
@@ -961,8 +961,8 @@ groups:
           severity: warning
         annotations:
           description: They expired or were deleted. Its consumers will skip records or start over, depending on auto.offset.reset.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `offsets_removed`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: If the group is retired, do nothing. Otherwise restore the offsets before its consumers start. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `offsets_removed`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}'
+          next_step: If the group is retired, do nothing. Otherwise restore the offsets before its consumers start. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__offsets-removed.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has lost its committed offsets{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"offsets_removed"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupRetentionNear
@@ -997,8 +997,8 @@ groups:
           severity: warning
         annotations:
           description: Kafka deletes them whether or not they were read.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `retention_near`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: Increase the retention, then find out why the group is behind. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `retention_near`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}'
+          next_step: Increase the retention, then find out why the group is behind. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__retention-deadline.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has unread records near the end of their retention{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"retention_near"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupFallingBehind
@@ -1029,8 +1029,8 @@ groups:
           severity: warning
         annotations:
           description: It reads more slowly than records arrive.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `falling_behind`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: Add consumers, or look for a hot key. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `falling_behind`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}'
+          next_step: Add consumers, or look for a hot key. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__falling-behind.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is falling behind{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"falling_behind"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
   - name: lso-exporter-lag-1
@@ -1040,8 +1040,8 @@ groups:
         expr: |
           (
             max by(__cluster__,group,topic) (
-              (kafka_group_unread_offsets{group=~"__groups__"} or kafka_group_topic_lso_lag{group=~"__groups__"}
-              or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
+              ((last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_offsets{group=~"__groups__"})
+              or last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
               unless on(__cluster__,job,instance) lso_exporter:stale
               or sum by(__cluster__,group,topic) (max by(__cluster__,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))) > __offsets__
             )
@@ -1052,8 +1052,8 @@ groups:
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
             or on(__cluster__,group,topic,partition) (
               max by(__cluster__,group,topic) (
-                (kafka_group_unread_offsets{group=~"__groups__"} or kafka_group_topic_lso_lag{group=~"__groups__"}
-                or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
+                ((last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_offsets{group=~"__groups__"})
+                or last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
                 unless on(__cluster__,job,instance) lso_exporter:stale
                 or sum by(__cluster__,group,topic) (max by(__cluster__,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))) > __offsets__
               )
@@ -1072,16 +1072,16 @@ groups:
           severity: warning
         annotations:
           description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lag_offsets`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: Compare the group's consume rate with the topic's produce rate. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lag_offsets`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}'
+          next_step: Compare the group's consume rate with the topic's produce rate. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__group-lag.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is {{with $value}}{{.}}{{else}}too many{{end}} offsets behind the last stable offset; its objective is __offsets__{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"lag_offsets"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupLSOLagSeconds
         expr: |
           (
             max by(__cluster__,group,topic) (
-              (kafka_group_unread_seconds{group=~"__groups__"} or kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}
-              or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
+              ((last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_seconds{group=~"__groups__"})
+              or last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
               unless on(__cluster__,job,instance) lso_exporter:stale
             )
             unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
@@ -1091,8 +1091,8 @@ groups:
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
             or on(__cluster__,group,topic,partition) (
               max by(__cluster__,group,topic) (
-                (kafka_group_unread_seconds{group=~"__groups__"} or kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}
-                or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
+                ((last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_seconds{group=~"__groups__"})
+                or last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
                 unless on(__cluster__,job,instance) lso_exporter:stale
               )
               unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
@@ -1110,8 +1110,8 @@ groups:
           severity: warning
         annotations:
           description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
-          detail: '{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lag_seconds`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}{{with $own}}{{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}{{with $own}} Exporter: {{.Labels.instance}}.{{end}}'
-          next_step: Compare the group's consume rate with the topic's produce rate. Run lso-exporter diagnose --exporter={{with printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{(first .).Labels.instance}}{{else}}HOST:PORT{{end}} --group='{{reReplaceAll `'` `'\''` $labels.group}}'
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds|kafka_group_topic_catch_up_seconds|kafka_group_topic_lso_lag",__cluster__=%q,group=%q,topic=%q}` (or $labels.__cluster__ "") $labels.group $labels.topic | query}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `lag_seconds`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{else if eq $name `kafka_group_topic_catch_up_seconds`}}{{$catchUp = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}'
+          next_step: Compare the group's consume rate with the topic's produce rate. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__group-lag.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} has a readable record that is {{with $value}}{{humanizeDuration .}}{{else}}too{{end}} old; its objective is __duration/age/100/0/0__{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"lag_seconds"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
   - name: lso-exporter-exporter
