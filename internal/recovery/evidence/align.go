@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -15,9 +14,16 @@ import (
 const (
 	// maxSkewMs limits the difference between two brokers' clocks.
 	maxSkewMs = 30_000
-	// maxDriftMs limits how much that difference changes within recentMs, with rounding.
-	maxDriftMs = 2
+	// msPerDriftMs is the time in which that difference changes by at most 1 ms. NTP slews
+	// each clock by up to 0.05%.
+	msPerDriftMs = 1000
+	// roundingMs covers the rounding of the timestamps and of the drift.
+	roundingMs = 2
 )
+
+// retriedMs is the time for a transaction's markers from which the coordinator may have sent
+// one twice. It does so after request.timeout.ms, whose default is three times as long.
+const retriedMs = 10_000
 
 // The recent markers must reach beyond the allowance for skew, where a pause of the producer
 // tells its transactions apart. Their number bounds the cost.
@@ -31,81 +37,115 @@ type skew struct{ least, most int64 }
 
 var anySkew = skew{-maxSkewMs, maxSkewMs}
 
+// after returns the range once the clocks have drifted for some time.
+func (s skew) after(ms int64) skew {
+	drift := (max(0, ms) + msPerDriftMs - 1) / msPerDriftMs
+	return skew{max(s.least-drift, -maxSkewMs), min(s.most+drift, maxSkewMs)}
+}
+
 // alignment is what a partition's recent markers prove about an epoch's transactions.
 type alignment struct {
-	// ended counts the leading transactions that were decided before the last marker.
+	// ended counts the leading transactions that were decided before the previous marker.
 	ended int
-	// skew applies to the state records of coordinatorEpoch.
-	skew             skew
+	// leastSkew applies at that marker, to the state records of coordinatorEpoch.
+	leastSkew        int64
 	coordinatorEpoch int32
 }
+
+var unaligned = alignment{leastSkew: -maxSkewMs}
 
 // older is the index that stands for any transaction before those in the history.
 const older = -1
 
-// align matches the recent markers with the transactions of their epoch. A marker does not
-// name its transaction, and the allowance for skew can span hundreds of them. But the markers
-// are in the order of their transactions, and each was written between its Prepare and its
-// Complete record. align tries every assignment that one skew explains, and returns what
-// holds in all of them.
-//
-// A marker can arrive later only if its leader is replaced meanwhile. It is then the first
-// or last of its leader epoch, so only the markers between those two measure the skew.
-func (o *observations) align(txns []transaction, h horizon) alignment {
-	unaligned := alignment{skew: anySkew}
-	// The keys are the transactions that the latest marker so far can belong to.
-	candidates := map[int]skew{older: anySkew}
-	for i, m := range o.Recent {
-		next := make(map[int]skew)
-		add := func(txn int, s skew) {
-			if known, found := next[txn]; found && s.least <= s.most {
-				s = skew{min(s.least, known.least), max(s.most, known.most)}
-			}
-			if s.least <= s.most {
-				next[txn] = s
-			}
-		}
-		first, timely := i == 0, i > 0 && i < len(o.Recent)-1
-		for txn, s := range candidates {
-			switch {
-			case txn == older && o.hasOlderMarkers() && timely:
-				add(older, skew{max(s.least, m.WrittenMs-h.markedMs-maxDriftMs), s.most})
-			case txn == older && o.hasOlderMarkers():
-				add(older, s)
-			case txn != older && m.Type == logread.Abort && txns[txn].decision() == lag.OutcomeAborted:
-				add(txn, s) // a repeated marker, after a late write
-			}
-			for j := txn + 1; j < len(txns); j++ {
-				t := &txns[j]
-				if !t.Added || t.decision() != markerOutcome(m) || t.ProducerEpoch != m.ProducerEpoch {
-					continue
-				}
-				if t.UpdatedMs-maxSkewMs > m.WrittenMs {
-					break
-				}
-				if first { // an earlier coordinator, with another clock, may have prepared it
-					add(j, s)
-					break
-				}
-				narrowed := skew{s.least, min(s.most, m.WrittenMs-t.UpdatedMs+maxDriftMs)}
-				if timely && t.complete() {
-					narrowed.least = max(s.least, m.WrittenMs-t.end.AppendedMs-maxDriftMs)
-				}
-				if t.CoordinatorEpoch == m.CoordinatorEpoch {
-					add(j, narrowed)
-				}
-			}
-		}
-		candidates = next
+// matches has the transactions that a marker can belong to, with the skews that explain it.
+type matches map[int]skew
+
+func (c matches) add(txn int, s skew) {
+	if s.least > s.most {
+		return
 	}
-	if len(o.Recent) == 0 || len(candidates) == 0 {
+	if known, found := c[txn]; found {
+		s = skew{min(s.least, known.least), max(s.most, known.most)}
+	}
+	c[txn] = s
+}
+
+// retried reports whether the transaction's marker may have been sent twice. Under version 1
+// the leader accepts both, and the second can follow records of the next transaction.
+func (t *transaction) retried() bool {
+	return t.complete() && t.end.AppendedMs-t.end.UpdatedMs >= retriedMs
+}
+
+// align matches the recent COMMIT markers with the transactions of their epoch. A marker does
+// not name its transaction, and the allowance for skew can span hundreds of them. But the
+// markers are in the order of their transactions, and each was written between its Prepare and
+// its Complete record. align tries every assignment that a slowly drifting skew explains, and
+// returns what holds in all of them.
+//
+// A marker arrives later if it was retried, or if its leader is replaced meanwhile. In that case
+// it is the first or last of its leader epoch, so only the markers between them count as timely.
+// An ABORT marker is not matched, because an operator can have written it at any time.
+func (o *observations) align(txns []transaction, h horizon) alignment {
+	commits := slices.DeleteFunc(slices.Clone(o.Recent), func(m proof.Marker) bool { return m.Type != logread.Commit })
+	if len(commits) == 0 {
 		return unaligned
 	}
-	a := alignment{ended: slices.Min(slices.Collect(maps.Keys(candidates))) + 1, skew: skew{maxSkewMs, -maxSkewMs}, coordinatorEpoch: o.Recent[0].CoordinatorEpoch}
-	for _, s := range candidates {
-		a.skew = skew{min(a.skew.least, s.least), max(a.skew.most, s.most)}
+	candidates, before := matches{older: anySkew}, commits[0]
+	for i, m := range commits {
+		next := make(matches)
+		timely := i > 0 && i < len(commits)-1
+		for txn, s := range candidates {
+			if txn == older && o.hasOlderMarkers() {
+				ofOlder := s
+				if timely { // this one may be a retry, but then the one before it is not
+					ofOlder.least = max(s.least, before.WrittenMs-h.markedMs-roundingMs)
+				}
+				if ofOlder.least <= ofOlder.most {
+					next.add(older, ofOlder.after(m.WrittenMs-before.WrittenMs))
+				}
+			}
+			s = s.after(m.WrittenMs - before.WrittenMs)
+			if txn != older && txns[txn].retried() {
+				next.add(txn, s)
+			}
+			next.addAfter(txns, txn, m, s, timely)
+		}
+		candidates, before = next, m
+	}
+	if len(candidates) == 0 {
+		return unaligned
+	}
+	// A step can have corrected a clock since it was measured, so no skew is always possible.
+	a := alignment{ended: len(txns), leastSkew: 0, coordinatorEpoch: before.CoordinatorEpoch}
+	for txn, s := range candidates {
+		a.ended = min(a.ended, txn+1)
+		a.leastSkew = min(a.leastSkew, s.after(o.Previous.WrittenMs-before.WrittenMs).least)
 	}
 	return a
+}
+
+// addAfter adds the transactions after a given one that can have written a COMMIT marker.
+func (c matches) addAfter(txns []transaction, txn int, m proof.Marker, s skew, timely bool) {
+	for j := txn + 1; j < len(txns); j++ {
+		t := &txns[j]
+		if !t.Added || t.decision() != lag.OutcomeCommitted || t.ProducerEpoch != m.ProducerEpoch || t.CoordinatorEpoch > m.CoordinatorEpoch {
+			continue
+		}
+		if t.CoordinatorEpoch < m.CoordinatorEpoch { // it was prepared by another clock
+			if txn == older { // only a coordinator's first transaction can be
+				c.add(j, s)
+			}
+			continue
+		}
+		narrowed := skew{s.least, min(s.most, m.WrittenMs-t.UpdatedMs+roundingMs)}
+		if narrowed.most < s.least {
+			return // it and all later ones were prepared after the marker
+		}
+		if timely && t.complete() && !t.retried() && t.end.CoordinatorEpoch == m.CoordinatorEpoch {
+			narrowed.least = max(s.least, m.WrittenMs-t.end.AppendedMs-roundingMs)
+		}
+		c.add(j, narrowed)
+	}
 }
 
 // hasOlderMarkers reports whether a marker of the epoch can belong to a transaction that
@@ -119,9 +159,8 @@ func (o *observations) hasOlderMarkers() bool {
 // follows reports whether a state record is certainly newer than a marker of the partition's
 // last leader epoch.
 func (a alignment) follows(r *proof.State, m *proof.Marker) bool {
-	s := anySkew
-	if r.CoordinatorEpoch == a.coordinatorEpoch {
-		s = a.skew
+	if r.CoordinatorEpoch != a.coordinatorEpoch {
+		a = unaligned
 	}
-	return r.UpdatedMs+s.least > m.WrittenMs
+	return r.UpdatedMs+a.leastSkew > m.WrittenMs
 }

@@ -60,8 +60,8 @@ func (o *observations) decide() decision {
 		d.reason = lag.OutcomeAmbiguous
 		o.note("Several transactions share epoch %d (transaction version 1), and not all have the same outcome. Any of them can have written open records.", o.ProducerEpoch)
 	}
-	if c.onlyLateWriteDiffers() {
-		o.note("Not proof: the records are committed, unless one is a late write of an aborted transaction before the previous marker. Kafka would have written a COMMIT marker.")
+	if o.Previous != nil && o.Previous.Type == logread.Abort && o.Previous.ProducerEpoch == o.ProducerEpoch && c.commitsAfterAborts() {
+		o.note("Not proof: the records are committed, unless an earlier aborted transaction lost its marker too, or had a late write.")
 	}
 	return d
 }
@@ -87,8 +87,6 @@ type ownership struct {
 	owners []transaction // oldest first
 	// hidden is the outcome of those that the history lacks, or empty if none of them can have.
 	hidden lag.Outcome
-	// late counts the leading owners that can only have written after their own ABORT marker.
-	late int
 	// ofFirst counts the leading owners that can have written the first batch, or is 0 if all can.
 	ofFirst int
 	suspect bool
@@ -103,9 +101,10 @@ func (c ownership) agreed(n int) lag.Outcome {
 	return outcome
 }
 
-func (c ownership) onlyLateWriteDiffers() bool {
-	rest := c.owners[c.late:]
-	return len(rest) > 0 && !slices.ContainsFunc(rest, func(t transaction) bool { return t.outcome != lag.OutcomeCommitted })
+// commitsAfterAborts reports whether the owners end with commits, and have only aborts before.
+func (c ownership) commitsAfterAborts() bool {
+	first := slices.IndexFunc(c.owners, func(t transaction) bool { return t.outcome != lag.OutcomeAborted })
+	return first >= 0 && !slices.ContainsFunc(c.owners[first:], func(t transaction) bool { return t.outcome != lag.OutcomeCommitted })
 }
 
 // possibleOwners returns the transactions of the epoch that can have written after the previous
@@ -116,7 +115,7 @@ func (o *observations) possibleOwners(txns []transaction, h horizon) ownership {
 	}
 	m := o.Previous
 	unmarked := o.None || m != nil && m.ProducerEpoch < o.ProducerEpoch // no transaction of the epoch has a marker
-	a := alignment{skew: anySkew}
+	a := unaligned
 	if unmarked {
 		m = nil
 	} else if m != nil {
@@ -134,7 +133,7 @@ func (o *observations) possibleOwners(txns []transaction, h horizon) ownership {
 		c.hidden = lag.OutcomeAborted
 	}
 	follows := func(r *proof.State) bool { return unmarked || m != nil && r != nil && a.follows(r, m) }
-	lost := func(t transaction) bool { return t.Added && (follows(t.addition) || follows(&t.State)) }
+	lost := func(t transaction) bool { return t.Added && (follows(t.addition) || follows(t.State)) }
 	// A broker without partition verification accepts a write from a transaction that has not
 	// added the partition. It is ruled out once a marker is certainly lost. If none is, such
 	// a write may itself be the hang, whatever the brokers' settings are today.
@@ -145,9 +144,6 @@ func (o *observations) possibleOwners(txns []transaction, h horizon) ownership {
 			continue
 		}
 		c.owners = append(c.owners, t)
-		if ended {
-			c.late = len(c.owners)
-		}
 		unadded = unadded && !lost(t)
 		if !t.Added || t.outcome != lag.OutcomeCommitted {
 			continue

@@ -1,8 +1,10 @@
 package evidence
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -16,24 +18,63 @@ import (
 
 var full = flag.Bool("full", false, "check the full bounds of the model")
 
+// The events that only the coordinator's log and the producer's epochs show, and those that
+// matter for leader epochs and for the matching of markers. The remaining ones belong to both.
+var (
+	coordinatorEvents = []string{
+		"last epoch", "other protocol", "failed add", "restart", "empty abort", "failed commit", "failed Complete", "timeout or fencing restart",
+		"marker lost elsewhere", "still open", "no Complete yet",
+	}
+	leaderEvents = []string{"election", "deposed leader keeps appending", "second write", "marker sent twice", "abort by hand"}
+)
+
+// focus selects histories and their checks. Fewer kinds of events allow higher bounds.
+type focus string
+
+const (
+	everything    focus = "all events and kept proof"
+	onCoordinator focus = "no leader events"
+	onLeader      focus = "version 1 without coordinator events"
+)
+
+func (f focus) model(events int) *model {
+	omitted := map[focus][]string{onCoordinator: leaderEvents, onLeader: coordinatorEvents}[f]
+	return &model{chooser: &chooser{budget: events, omitted: omitted, onlyVersion1: f == onLeader}}
+}
+
 // bound is a number of healthy and of further transactions, and the most events that a
 // history of them has.
-type bound struct{ healthy, transactions, events int }
+type bound struct {
+	focus                         focus
+	healthy, transactions, events int
+}
 
 // clock gives the time between two steps of a history, and the skew of the first leader
 // against the first coordinator.
-type clock struct{ stepMs, skewMs int64 }
+type clock struct {
+	stepMs, skewMs int64
+	correctedAt    int64 // the tick from which there is no skew, or 0
+}
 
 // The first clock makes timestamps useless. The others put the steps on both sides of
 // the allowances for skew and drift.
-var clocks = []clock{{1, 0}, {7, -maxSkewMs}, {7, maxSkewMs}, {12_000, -maxSkewMs}, {12_000, maxSkewMs}, {100_000, 0}}
+var clocks = []clock{{1, 0, 0}, {7, -maxSkewMs, 0}, {7, maxSkewMs, 0}, {12_000, -maxSkewMs, 0}, {12_000, maxSkewMs, 0}, {100_000, 0, 0}}
 
-// Leaders and coordinators alternate between two brokers, whose clocks differ by the skew.
-func (c clock) ofLeader(b batch) int64 { return b.tick*c.stepMs + c.skewMs*int64(1-b.leader%2) }
-
-func (c clock) ofCoordinator(e entry, tick int64) int64 {
-	return tick*c.stepMs + c.skewMs*int64(e.coordinator%2)
+// read returns the time on broker 0 or 1. The clock of broker 1 is off by the skew, and is
+// corrected by 0.1% of each pause.
+func (c clock) read(broker int32, tick int64) int64 {
+	paused := tick / pause * pauseMs
+	skew := c.skewMs - int64(cmp.Compare(c.skewMs, 0))*paused/1000
+	if c.correctedAt > 0 && tick%pause >= c.correctedAt {
+		skew = 0
+	}
+	return tick%pause*c.stepMs + paused + skew*int64(broker)
 }
+
+// Leaders and coordinators alternate between the two brokers.
+func (c clock) ofLeader(b batch) int64 { return c.read(1-b.leader%2, b.tick) }
+
+func (c clock) ofCoordinator(e entry, tick int64) int64 { return c.read(e.coordinator%2, tick) }
 
 var modelPartitions = [2]logread.TopicPartition{{Topic: "target"}, {Topic: "other"}}
 
@@ -67,12 +108,20 @@ const (
 type tally struct {
 	histories, decisions int
 	shares               map[string]share
+	focus                focus
+	judged               fingerprints
+}
+
+func newTally(f focus) *tally {
+	return &tally{focus: f, shares: make(map[string]share), judged: make(fingerprints)}
 }
 
 func (c *tally) report(t *testing.T) {
 	t.Logf("%d histories with open records, %d decisions", c.histories, c.decisions)
 	for _, class := range []string{intact2, intact1, intactMixed, compacted, withProof} {
-		t.Logf("%s: %v", class, c.shares[class])
+		if s, found := c.shares[class]; found {
+			t.Logf("%s: %v", class, s)
+		}
 	}
 	if s := c.shares[intact2]; 100*s.decided < 95*s.all {
 		t.Errorf("version 2 with intact logs: only %v", s)
@@ -80,15 +129,18 @@ func (c *tally) report(t *testing.T) {
 }
 
 func TestEveryHistory(t *testing.T) {
-	bounds := []bound{{0, 1, 2}, {0, 2, 1}, {0, 3, 0}, {3, 1, 0}}
+	bounds := []bound{{everything, 0, 1, 2}, {everything, 0, 2, 1}, {everything, 0, 3, 0}, {everything, 3, 1, 0}, {onCoordinator, 0, 1, 3}}
 	if *full {
-		bounds = []bound{{0, 1, 4}, {0, 2, 2}, {0, 3, 1}, {3, 2, 1}}
+		bounds = []bound{
+			{everything, 0, 1, 4}, {everything, 0, 2, 2}, {everything, 0, 3, 1}, {everything, 3, 2, 1},
+			{onCoordinator, 0, 1, 6}, {onCoordinator, 0, 2, 3}, {onCoordinator, 0, 3, 2},
+			{onLeader, 0, 2, 4}, {onLeader, 0, 3, 2}, {onLeader, 3, 2, 2},
+		}
 	}
 	for _, b := range bounds {
-		t.Run(fmt.Sprintf("%d healthy and %d transactions, %d events", b.healthy, b.transactions, b.events), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%s/%d healthy and %d transactions, %d events", b.focus, b.healthy, b.transactions, b.events), func(t *testing.T) {
 			t.Parallel()
-			counts := tally{shares: make(map[string]share)}
-			m := &model{chooser: &chooser{budget: b.events}}
+			counts, m := newTally(b.focus), b.focus.model(b.events)
 			for more := true; more; more = m.next() {
 				m.run(b.healthy, b.transactions)
 				if problem := counts.check(m, clocks); problem != "" {
@@ -104,66 +156,86 @@ func TestEveryHistory(t *testing.T) {
 
 // Random histories are longer than enumerated ones can be, and have any number of events.
 func TestRandomHistories(t *testing.T) {
-	seeds := uint64(1500)
+	seeds := uint64(1000)
 	if *full {
-		seeds = 200_000
+		seeds = 50_000
 	}
-	t.Parallel()
-	counts := tally{shares: make(map[string]share)}
-	for seed := range seeds {
-		random := rand.New(rand.NewPCG(seed, 0))
-		m := &model{chooser: &chooser{budget: 100, random: random, trace: []string{}}}
-		m.run(random.IntN(8), 1+random.IntN(6))
-		c := clock{stepMs: []int64{1, 7, 50, 1000, 12_000}[random.IntN(5)], skewMs: random.Int64N(2*maxSkewMs+1) - maxSkewMs}
-		if problem := counts.check(m, []clock{c}); problem != "" {
-			t.Fatalf("seed %d: %s\n%s", seed, problem, m)
-		}
+	// With fewer kinds of events, each can be more frequent.
+	for f, rarity := range map[focus]int{everything: 12, onLeader: 3} {
+		t.Run(string(f), func(t *testing.T) {
+			t.Parallel()
+			counts := newTally(f)
+			for seed := range seeds {
+				random, m := rand.New(rand.NewPCG(seed, 0)), f.model(math.MaxInt)
+				m.random, m.rarity, m.trace = random, rarity, []string{}
+				m.run(random.IntN(8), 1+random.IntN(6))
+				if problem := counts.check(m, []clock{m.randomClock()}); problem != "" {
+					t.Fatalf("seed %d: %s\n%s", seed, problem, m)
+				}
+			}
+			counts.report(t)
+		})
 	}
-	counts.report(t)
+}
+
+// randomClock returns a clock for a finished history. One in three is corrected in one step.
+func (m *model) randomClock() clock {
+	most := []int64{1000, maxSkewMs}[m.choose(2)]
+	c := clock{stepMs: []int64{1, 7, 50, 1000, 12_000}[m.choose(5)], skewMs: m.random.Int64N(2*most+1) - most}
+	if m.choose(3) == 0 {
+		c.correctedAt = 1 + m.random.Int64N(m.tick%pause)
+	}
+	return c
 }
 
 // check judges a history at every point of compaction and retention, and with proof of every age.
 func (c *tally) check(m *model, clocks []clock) (problem string) {
 	for id := 1; id <= m.memory.id && m.assumed(); id++ {
-		open, previous := m.now().open(id)
+		open, _ := m.now().open(id)
 		if len(open) == 0 {
 			continue
 		}
 		c.histories++
-		for i, clock := range clocks {
-			v := view{moment: m.now(), id: id, clock: clock}
-			seen := m.observe(v)
-			for v.compacted = range len(m.log) + 1 {
-				result, problem := c.judge(m, v, seen, nil)
-				if problem != "" {
-					return problem
-				}
-				if i == 0 {
-					c.count(m, v, result, "")
-				}
+		v := view{moment: m.now(), id: id}
+		for _, v.clock = range clocks {
+			if problem = c.checkCompaction(m, v); problem != "" {
+				return problem
 			}
-			if previous < 0 {
-				break // only a previous marker has a time to compare
+			if !v.timed() {
+				break
 			}
 		}
-		v := view{moment: m.now(), id: id, clock: clocks[len(clocks)/2]}
-		if problem = c.checkRetention(m, v, open); problem != "" {
-			return problem
+		v.clock = clocks[len(clocks)/2]
+		if c.focus == everything {
+			problem = c.checkProof(m, v)
 		}
-		if problem = c.checkProof(m, v); problem != "" {
+		for v.deleted = 1; v.deleted <= open[len(open)-1] && problem == ""; v.deleted++ {
+			problem = c.checkCompaction(m, v)
+		}
+		if problem != "" {
 			return problem
 		}
 	}
 	return ""
 }
 
-func (c *tally) checkRetention(m *model, v view, open []int) string {
-	for v.deleted = 1; v.deleted <= open[len(open)-1]; v.deleted++ {
-		seen := m.observe(v)
-		for v.compacted = range len(m.log) + 1 {
-			if _, problem := c.judge(m, v, seen, nil); problem != "" {
-				return problem
-			}
+// checkCompaction removes one state record after another, until an equal view has been judged.
+func (c *tally) checkCompaction(m *model, v view) string {
+	var seen []observations
+	for compacted, f := range m.fingerprints(v) {
+		if !c.judged.add(f) {
+			break
+		}
+		if seen == nil {
+			seen = m.observe(v)
+		}
+		v.compacted = compacted
+		result, problem := c.judge(m, v, seen, nil)
+		if problem != "" {
+			return problem
+		}
+		if v.deleted == 0 {
+			c.count(m, v, result, "")
 		}
 	}
 	return ""
@@ -173,8 +245,11 @@ func (c *tally) checkRetention(m *model, v view, open []int) string {
 // coordinator's log is then intact, or compacted to its last record. The proof goes through no
 // check of the start offset, so it can also be that of an earlier hang.
 func (c *tally) checkProof(m *model, v view) string {
-	seen := m.observe(v)
+	seen, final := m.observe(v), m.exactly(v)
 	for _, at := range append(m.moments, m.now()) {
+		if !c.judged.add(final.withMoment(at)) {
+			continue
+		}
 		earlier := view{moment: at, id: v.id, clock: v.clock}
 		then := m.observe(earlier)
 		if len(then) == 0 {
@@ -208,13 +283,14 @@ func (c *tally) judge(m *model, v view, seen []observations, kept []proof.Epoch)
 	c.decisions++
 	result, witness := decideView(v, seen, kept)
 	open, _ := v.open(v.id)
-	has := make(map[lag.Outcome]bool, 3)
+	var committed, aborted bool
 	for _, offset := range open {
 		r := v.partitions[target][offset]
 		if offset < v.deleted {
 			continue
 		}
-		has[m.outcomes[r.txn]] = true
+		committed = committed || m.outcomes[r.txn] == lag.OutcomeCommitted
+		aborted = aborted || m.outcomes[r.txn] == lag.OutcomeAborted
 		if got := result.OutcomeAt(r.epoch, int64(offset)); got != lag.OutcomeUnknown && got != m.outcomes[r.txn] {
 			return result, fmt.Sprintf("a record of transaction %d is called %s in %v", r.txn, got, v)
 		}
@@ -225,7 +301,7 @@ func (c *tally) judge(m *model, v view, seen []observations, kept []proof.Epoch)
 			return result, fmt.Sprintf("transaction %d is called complete in %v", r.txn, v)
 		}
 	}
-	if result.Committed && !has[lag.OutcomeCommitted] || result.Aborted && !has[lag.OutcomeAborted] {
+	if result.Committed && !committed || result.Aborted && !aborted {
 		return result, fmt.Sprintf("no record has the outcome of %+v in %v", result.Evidence, v)
 	}
 	if result.Reason == lag.OutcomeContradictory && kept != nil {

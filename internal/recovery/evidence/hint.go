@@ -33,7 +33,7 @@ func addHints(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 			continue
 		}
 		s.note("The producer also wrote to %s. List its batches there with inspect --producer-id %d.", partitionList(others), id)
-		if s.Shared || s.Epochs[epoch] == lag.OutcomeCommitted || s.Epochs[epoch] == lag.OutcomeAborted {
+		if s.Shared || s.OutcomeOf(epoch) != lag.OutcomeUnknown {
 			continue
 		}
 		for _, tp := range others[:min(len(others), maxHintSearches)] {

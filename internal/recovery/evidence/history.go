@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"math"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -16,11 +15,11 @@ type history []proof.State
 
 // transaction is one transaction reconstructed from a history.
 type transaction struct {
-	proof.State              // its last Ongoing or Prepare record, whose epoch its markers carry
-	addition    *proof.State // its first Ongoing record with the partition, if the history has it
-	end         *proof.State // its Complete record, if the log has it
-	dataEpoch   int16        // the epoch of its records, or -1 if its start is compacted
-	outcome     lag.Outcome  // unknown unless it is complete
+	*proof.State              // its last Ongoing or Prepare record, whose epoch its markers carry
+	addition     *proof.State // its first Ongoing record with the partition, if the history has it
+	end          *proof.State // its Complete record, if the log has it
+	dataEpoch    int16        // the epoch of its records, or -1 if its start is compacted
+	outcome      lag.Outcome  // unknown unless it is complete
 }
 
 func (t transaction) complete() bool { return t.end != nil }
@@ -71,10 +70,17 @@ func (h history) horizon(all []transaction) horizon {
 
 // bumpedPast reports whether the coordinator has completed an epoch bump after an epoch.
 func (h history) bumpedPast(epoch int16) bool {
-	return slices.ContainsFunc(h, func(r proof.State) bool {
+	for i, r := range h {
 		// A client has the epoch of an Ongoing record, so the bump before it was applied.
-		return r.ProducerEpoch > epoch && (isComplete(r) || r.State == kmsg.TransactionStateOngoing)
-	}) || slices.ContainsFunc(h.transactions(), func(t transaction) bool { return t.complete() && t.ProducerEpoch > epoch })
+		if r.ProducerEpoch > epoch && (isComplete(r) || r.State == kmsg.TransactionStateOngoing) {
+			return true
+		}
+		// A Complete record that replaces the producer ID has the new ID's epoch.
+		if isComplete(r) && i > 0 && h[i-1].ProducerEpoch > epoch {
+			return true
+		}
+	}
+	return false
 }
 
 // transactions replays the history as the coordinator's state machine applied it.
@@ -85,40 +91,41 @@ func (h history) bumpedPast(epoch int16) bool {
 // took effect.
 func (h history) transactions() []transaction {
 	all := make([]transaction, 0, len(h)/3+1)
-	var open *transaction
+	var open transaction // its State is nil between transactions
 	for i := range h {
 		switch r := &h[i]; r.State {
 		case kmsg.TransactionStateOngoing:
-			next := transaction{State: *r, dataEpoch: r.ProducerEpoch, outcome: lag.OutcomeUnknown}
+			next := transaction{State: r, dataEpoch: r.ProducerEpoch, outcome: lag.OutcomeUnknown}
 			switch {
-			case open != nil && (open.Added || open.addition != nil):
+			case open.State != nil && (open.Added || open.addition != nil):
 				next.addition = open.addition
 			case r.Added && i > 0: // otherwise an earlier addition may be compacted
 				next.addition = r
 			}
-			open = &next
+			open = next
 		case kmsg.TransactionStatePrepareCommit, kmsg.TransactionStatePrepareAbort:
 			if i == 0 {
-				open = &transaction{dataEpoch: -1, outcome: lag.OutcomeUnknown}
+				open = transaction{State: r, dataEpoch: -1, outcome: lag.OutcomeUnknown}
 			}
-			if open != nil { // otherwise it aborts an empty transaction
-				open.State = *r
+			if open.State != nil { // otherwise it aborts an empty transaction
+				open.State = r
 			}
 		case kmsg.TransactionStateCompleteCommit, kmsg.TransactionStateCompleteAbort:
-			if open == nil {
+			if open.State == nil {
 				continue
 			}
 			open.end = r
 			if open.decision() == outcomeOf(r.State) {
 				open.outcome = open.decision()
 			}
-			all, open = append(all, *open), nil
+			all = append(all, open)
+			open = transaction{}
 		default:
-			open = nil
+			open = transaction{}
 		}
 	}
-	if open != nil {
-		all = append(all, *open)
+	if open.State != nil {
+		all = append(all, open)
 	}
 	return all
 }

@@ -20,6 +20,9 @@ const (
 	lastEpoch     = math.MaxInt16 - 1 // the last that a client can have
 )
 
+// pause is a number of ticks that stands for Kafka's default request timeout, at any pace.
+const pause, pauseMs = 1 << 20, 30_000
+
 // protocol is what the cluster and the client speak.
 type protocol int
 
@@ -62,6 +65,11 @@ type chooser struct {
 	trace  []string // the events, if not nil
 	// random, if set, draws the choices instead.
 	random *rand.Rand
+	rarity int // of an event in a random history
+	// omitted are events that do not occur, each with its alternatives.
+	omitted []string
+	// onlyVersion1 starts every history with that protocol.
+	onlyVersion1 bool
 }
 
 func (c *chooser) choose(n int) int {
@@ -77,8 +85,7 @@ func (c *chooser) choose(n int) int {
 
 // event returns one of the events, or "". Each costs one from the budget.
 func (c *chooser) event(names ...string) string {
-	const rarity = 12 // of an event in a random history
-	if c.left == 0 || c.random != nil && c.random.IntN(rarity) != 0 {
+	if c.left == 0 || c.random != nil && c.random.IntN(c.rarity) != 0 || slices.Contains(c.omitted, names[0]) {
 		return ""
 	}
 	i := c.choose(len(names) + 1)
@@ -117,11 +124,11 @@ type model struct {
 	coordinator int32
 
 	partitions [2][]batch
-	sent       map[[2]int]int32 // the next sequence number in the target, by producer ID and epoch
-	markerLost bool             // the target's last one
-	inFlight   []batch          // late writes and markers for the target
-	outcomes   []lag.Outcome    // of each transaction; unknown until the coordinator has applied one
-	completed  int              // the number of transactions with a Complete record
+	sent       []batch       // the records for the target
+	markerLost bool          // the target's last one
+	inFlight   []batch       // late writes and markers for the target
+	outcomes   []lag.Outcome // of each transaction; unknown until the coordinator has applied one
+	completed  int           // the number of transactions with a Complete record
 
 	leader  int32 // the epoch in which the target's leader appends
 	deposed bool  // the controller has ended that epoch, and the leader does not know
@@ -147,8 +154,13 @@ func (m *model) now() moment { return moment{len(m.log), m.partitions, m.leader}
 // transactions, as a long-running one has.
 func (m *model) run(healthy, transactions int) {
 	m.at, m.left = 0, m.budget
-	*m = model{chooser: m.chooser, log: m.log[:0], outcomes: m.outcomes[:0], moments: m.moments[:0], sent: make(map[[2]int]int32)}
-	m.protocol = protocol(m.choose(3))
+	*m = model{
+		chooser: m.chooser, log: m.log[:0], outcomes: m.outcomes[:0], moments: m.moments[:0], sent: m.sent[:0],
+		partitions: [2][]batch{m.partitions[target][:0], m.partitions[other][:0]},
+	}
+	if !m.onlyVersion1 {
+		m.protocol = protocol(m.choose(3))
+	}
 	first := entry{id: 1}
 	switch m.event("last epoch", "second last epoch") {
 	case "last epoch":
@@ -217,9 +229,12 @@ func (m *model) elections() {
 
 // write returns the client's next batch for the target.
 func (m *model) write(record batch) batch {
-	key := [2]int{record.id, int(record.epoch)}
-	record.sequence = m.sent[key]
-	m.sent[key]++
+	for _, earlier := range m.sent {
+		if earlier.id == record.id && earlier.epoch == record.epoch {
+			record.sequence++
+		}
+	}
+	m.sent = append(m.sent, record)
 	return record
 }
 
@@ -284,7 +299,23 @@ func (at moment) open(id int) (records []int, previous int) {
 	return records, previous
 }
 
+// abortByHand ends the open records as kafka-transactions.sh does, whatever their outcome.
+func (m *model) abortByHand() {
+	if m.left == 0 {
+		return
+	}
+	if open, _ := m.now().open(m.memory.id); len(open) > 0 && m.event("abort by hand") != "" {
+		last := m.partitions[target][open[len(open)-1]]
+		m.deliver(target, batch{id: last.id, epoch: last.epoch, marker: lag.OutcomeAborted, coordinator: m.coordinator})
+	}
+}
+
 func (m *model) between() {
+	const idleOneIn = 6
+	if m.random != nil && m.random.IntN(idleOneIn) == 0 {
+		m.tick += pause
+	}
+	m.abortByHand()
 	if m.fenced {
 		m.initialize(true)
 	}
@@ -343,6 +374,7 @@ func (m *model) transaction(txn int, last bool) {
 		}
 		m.elections()
 		if written && m.event("second write") != "" {
+			m.arrivals()
 			m.deliver(target, m.write(record))
 		}
 	}
@@ -456,6 +488,10 @@ func (m *model) writeMarkers() {
 	case m.healthy || m.choose(2) == 0:
 		m.reachLeader()
 		m.markerLost = false
+		if m.event("marker sent twice") != "" { // the request times out, but the leader still has it queued
+			m.tick += pause
+			m.inFlight = append(m.inFlight, marker)
+		}
 		m.deliver(target, marker)
 	default:
 		m.loseMarker(marker)

@@ -12,8 +12,6 @@ import (
 // Result is what is known about a producer's open records in one partition.
 type Result struct {
 	lag.Evidence
-	// Epochs has the outcome that all records of an epoch share.
-	Epochs map[int16]lag.Outcome
 	// Live reports that a transaction that may have written some of the records has
 	// not completed. Ended reports proof that all have.
 	Live, Ended bool
@@ -46,6 +44,9 @@ func (r *Result) OutcomeAt(epoch int16, offset int64) lag.Outcome {
 	}
 	return lag.OutcomeUnknown
 }
+
+// OutcomeOf returns the outcome that all open records of an epoch share.
+func (r *Result) OutcomeOf(epoch int16) lag.Outcome { return r.OutcomeAt(epoch, everyRecord) }
 
 func (r *Result) note(format string, a ...any) { r.facts = append(r.facts, fact{format, a}) }
 
@@ -84,7 +85,7 @@ func find(o observations, through int64) finding {
 // conclude decides on each epoch of the open records, from the logs and from kept evidence.
 // The proof that reaches furthest counts, unless another contradicts it.
 func conclude(current []observations, kept []proof.Epoch) Result {
-	r := Result{Epochs: make(map[int16]lag.Outcome), claims: make(map[int16]claim), Ended: true}
+	r := Result{claims: make(map[int16]claim), Ended: true}
 	latest := current[len(current)-1].ProducerEpoch
 	for _, o := range current {
 		fresh := find(o, everyRecord)
@@ -115,7 +116,7 @@ func weigh(o observations, best finding, kept proof.Epoch) finding {
 	case f.reason == lag.OutcomeContradictory, diverges(kept.History, o.History), diverges(kept.History, best.from.History),
 		f.claim.through != noRecord && best.claim.through != noRecord && f.claim.outcome != best.claim.outcome:
 		best.outcome, best.reason, best.claim = lag.OutcomeUnknown, lag.OutcomeContradictory, claim{lag.OutcomeUnknown, noRecord}
-		best.against = &kept
+		best.against = new(kept)
 		best.note("Kept proof: it contradicts the other evidence on epoch %d. Either is damaged, or an unclean election has changed the coordinator's log.", o.ProducerEpoch)
 		return best
 	case f.claim.through < best.claim.through, f.claim.through == best.claim.through && best.reason != lag.OutcomeCompacted && len(best.from.History) > 0:
@@ -162,7 +163,7 @@ func (r *Result) add(records proof.Records, fresh, best finding) {
 	if len(records.Runs) > 0 && c.through < records.Runs[0].FirstOffset { // retention has deleted them
 		c = claim{lag.OutcomeUnknown, noRecord}
 	}
-	r.claims[epoch], r.Epochs[epoch] = c, c.outcome
+	r.claims[epoch] = c
 	r.Committed = r.Committed || c.outcome == lag.OutcomeCommitted
 	r.Aborted = r.Aborted || c.outcome == lag.OutcomeAborted
 	r.Live = r.Live || fresh.live
@@ -179,7 +180,6 @@ func (r *Result) add(records proof.Records, fresh, best finding) {
 	if c.through == everyRecord {
 		return
 	}
-	r.Epochs[epoch] = lag.OutcomeUnknown
 	r.leaveUnknown(best.reason)
 	if c.through != noRecord {
 		r.note("The records of epoch %d up to offset %d are %s. The outcome of the later ones is unknown.", epoch, c.through, c.outcome)

@@ -172,7 +172,9 @@ func (c *Cluster) VerifiesPartitions(ctx context.Context) bool {
 			{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(broker), ConfigNames: []string{setting}},
 		}})
 		if err != nil || len(resp.Resources) != 1 || !slices.ContainsFunc(resp.Resources[0].Configs, func(entry kmsg.DescribeConfigsResponseResourceConfig) bool {
-			return entry.Name == setting && entry.Value != nil && *entry.Value == "true"
+			// A value that was set at run time may be the operator's response to this very hang.
+			dynamic := entry.Source == kmsg.ConfigSourceDynamicBrokerConfig || entry.Source == kmsg.ConfigSourceDynamicDefaultBrokerConfig
+			return entry.Name == setting && !dynamic && entry.Value != nil && *entry.Value == "true"
 		}) {
 			return false
 		}

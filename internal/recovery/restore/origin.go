@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -122,7 +121,7 @@ func (s *saved) checkOutcome(ctx context.Context, cluster *logread.Cluster, last
 		return subject.Err
 	}
 	for _, r := range s.records {
-		r.outcome = outcomeOf(cmp.Or(subject.Epochs[r.epoch], lag.OutcomeUnknown))
+		r.outcome = outcomeOf(subject.OutcomeOf(r.epoch))
 	}
 	s.note("The backup has version 1, whose outcome can be wrong. It says %s; checked again, the outcome is %s.", t.Outcome, subject.Outcome())
 	s.Notes = append(s.Notes, subject.Facts...)
