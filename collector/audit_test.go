@@ -188,6 +188,7 @@ func TestAudit(t *testing.T) {
 		"unclean_leader_election weak 1 [quick]",
 		"transaction_max_timeout weak 3600000 []",
 		"transaction_partition_verification weak 3 [broker 1 broker 2 broker 3]",
+		"transaction_proof_retention weak 0 []",
 	}
 	alice := []kgo.Opt{kgo.SeedBrokers(c.BootstrapOf("SASL")...), kgo.SASL(plain.Auth{User: "alice", Pass: "alicepw"}.AsMechanism())}
 	for _, step := range []struct {
@@ -206,6 +207,8 @@ func TestAudit(t *testing.T) {
 			"coordinators_without_leader not_checked  [] not_listed",
 			"transaction_max_timeout not_checked  [] no_describe_configs_on_cluster",
 			"transaction_partition_verification not_checked  [] no_describe_configs_on_cluster",
+			"transaction_proof_retention not_checked  [] not_listed",
+			"undeclared_read_uncommitted_groups not_checked  [] groups_not_read",
 			"sees all topics: false, known true",
 			"sees all groups: false, known true",
 			"sees all ids: false, known true",
@@ -217,6 +220,7 @@ func TestAudit(t *testing.T) {
 			"unclean_leader_election not_checked  [] no_describe_configs_on_topic",
 			"transaction_max_timeout not_checked  [] no_describe_configs_on_cluster",
 			"transaction_partition_verification not_checked  [] no_describe_configs_on_cluster",
+			"transaction_proof_retention not_checked  [] no_describe_configs_on_topic",
 		}, false},
 		{"and DESCRIBE_CONFIGS", alice, []string{"topic * DESCRIBE_CONFIGS", "cluster - DESCRIBE_CONFIGS"},
 			slices.Concat(weak[:1], []string{"fragile_transactional_partitions not_checked  [] no_read_on_topic"}, weak[2:]), false},
@@ -236,7 +240,7 @@ func TestAudit(t *testing.T) {
 			for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); {
 				count.audits, count.requests = 0, 0
 				sample := a.Audit(t.Context())
-				if got = auditLines(sample.Judge()); slices.Equal(got, step.want) {
+				if got = auditLines(sample.Judge().WithGroups(&lag.View{})); slices.Equal(got, step.want) {
 					break
 				}
 			}

@@ -115,6 +115,27 @@ var checkTexts = map[lag.CheckName]auditTexts{
 		"Groups can only use the classic protocol, in which a rebalance stops all members at once, in the middle of their transactions.",
 		"kafka-features.sh upgrade --feature group.version=1, once all brokers run Kafka 4.0 (KIP-848).",
 	},
+	lag.ProofRetention: {
+		"how long " + stateTopic + " keeps proof", valued(stateTopic + " has min.compaction.lag.ms=%s"),
+		"After that, only a running exporter or its transactions.proof_directory can show whether a hanging transaction was committed.",
+		"Set min.compaction.lag.ms=259200000 (3 days) on the topic. Each transaction per second then takes about 160 MiB per replica, and a new coordinator must load its share before it responds.",
+	},
+	lag.UndeclaredReadUncommitted: {
+		"the isolation level of groups", listed("groups read transactional topics with read_uncommitted: %s"),
+		"They have committed offsets inside open transactions, so they also process records that are later aborted.",
+		"Set isolation.level=read_committed in their consumers. If read_uncommitted is intended, add them to groups.read_uncommitted.",
+	},
+}
+
+// proofLifetime says how long __transaction_state keeps the records of a transaction.
+func proofLifetime(c lag.Compaction) string {
+	const transactionBytes = 640 // measured with the Java client
+	least := "can be compacted as soon as its segment rolls"
+	if c.MinLag > 0 {
+		least = fmt.Sprintf("lasts for %s, and at least until its segment rolls", span(c.MinLag))
+	}
+	return fmt.Sprintf("The proof of an outcome %s: after %s, or at %s MiB (about %s at ten transactions per second in that partition).",
+		least, span(c.SegmentTime), number(int(c.SegmentBytes>>20)), span(time.Duration(c.SegmentBytes/transactionBytes/10)*time.Second))
 }
 
 // gapSentences has a sentence for every gap.
@@ -128,6 +149,7 @@ var gapSentences = map[lag.Gap]string{
 	lag.GapUnreachable:                "a broker did not respond",
 	lag.GapBudget:                     "the audit reached its size or time limit",
 	lag.GapError:                      "a broker returned an error",
+	lag.GapGroupsNotRead:              "a shard, a disabled collector or a missing Describe ACL hides groups",
 }
 
 // findings fills in the audit.
@@ -147,7 +169,10 @@ func (r *reporter) findings() {
 		f := Finding{Check: c.Name, Result: c.Result, Value: c.Value, Subjects: c.Subjects, Unchecked: c.Unchecked, Gap: c.Gap}
 		switch c.Result {
 		case lag.Weak:
-			f.Headline, f.Consequence, f.Remedy = texts.weak(&f), texts.consequence, texts.remedy
+			f.Headline, f.Consequence, f.Remedy = printable(texts.weak(&f)), texts.consequence, texts.remedy
+			if compaction, known := a.StateCompaction.Get(); known && c.Name == lag.ProofRetention {
+				f.Consequence = proofLifetime(compaction) + " " + f.Consequence
+			}
 			if c.Unchecked > 0 {
 				f.Headline += fmt.Sprintf(" (and %s not checked: %s)", number(c.Unchecked), gapSentences[c.Gap])
 			}

@@ -347,6 +347,7 @@ func TestMissingACLs(t *testing.T) { play(t, "right", rightScenes) }
 // wholeAudit is an audit in which every check has a result.
 func wholeAudit(result func(lag.CheckName) lag.Check) *lag.Audit {
 	a := probes(true, true, true)
+	a.StateCompaction = lag.Known(lag.Compaction{SegmentBytes: 100 << 20, SegmentTime: 7 * 24 * time.Hour})
 	for _, name := range lag.CheckNames() {
 		c := result(name)
 		c.Name = name
@@ -363,7 +364,7 @@ func TestAuditFindings(t *testing.T) {
 		lag.FragilePartitions:     {Value: "14", Subjects: []string{"orders: 12 partitions with a single replica", "payments: 2 partitions with min.insync.replicas=1"}, Unchecked: 3, Gap: lag.GapNoLeader},
 		lag.UncleanElection:       {Value: "1", Subjects: []string{"orders"}},
 		lag.MaxTransactionTimeout: {Value: "3600000"}, lag.Verification: {Value: "2", Subjects: []string{"broker 1", "broker 2"}},
-		lag.TransactionVersion: {Value: "1"}, lag.GroupVersion: {Value: "0"},
+		lag.TransactionVersion: {Value: "1"}, lag.GroupVersion: {Value: "0"}, lag.ProofRetention: {Value: "0"},
 	}
 	gaps := lag.Gaps()
 	n := 0

@@ -58,6 +58,9 @@ type AuditedTopic struct {
 	MinInSync Optional[int]
 	Unclean   Optional[bool]
 	ConfigGap Gap
+
+	// Compaction is read only for __transaction_state.
+	Compaction Optional[Compaction]
 }
 
 // AuditedPartition is one partition of an AuditedTopic.
@@ -106,13 +109,15 @@ const (
 	GapBudget Gap = "budget"
 	// GapError: the broker returned another error.
 	GapError Gap = "error"
+	// GapGroupsNotRead: a shard, a disabled collector or a missing ACL hides groups.
+	GapGroupsNotRead Gap = "groups_not_read"
 )
 
 // Gaps lists every gap.
 func Gaps() []Gap {
 	return []Gap{
 		GapNoDescribeConfigsOnCluster, GapNoDescribeConfigsOnTopic, GapNoReadOnTopic, GapNotListed,
-		GapNoLeader, GapAPIMissing, GapUnreachable, GapBudget, GapError,
+		GapNoLeader, GapAPIMissing, GapUnreachable, GapBudget, GapError, GapGroupsNotRead,
 	}
 }
 
@@ -137,6 +142,8 @@ type Audit struct {
 	// Checks holds every check, in the order of CheckNames.
 	Checks []Check
 	Sight  Sight
+	// StateCompaction is that of __transaction_state.
+	StateCompaction Optional[Compaction]
 }
 
 // Coordinating returns how many of __transaction_state and __consumer_offsets the audit
@@ -163,7 +170,7 @@ type Check struct {
 	// is empty if Result is NotChecked.
 	Value string
 
-	// Subjects are the weak topics, partitions or brokers, sorted. Checks of a single
+	// Subjects are the weak topics, partitions, brokers or groups, sorted. Checks of a single
 	// value have none.
 	Subjects []string
 
@@ -202,6 +209,8 @@ const (
 	Verification                CheckName = "transaction_partition_verification"
 	TransactionVersion          CheckName = "transaction_version"
 	GroupVersion                CheckName = "group_version"
+	ProofRetention              CheckName = "transaction_proof_retention"
+	UndeclaredReadUncommitted   CheckName = "undeclared_read_uncommitted_groups"
 )
 
 // The thresholds of the checks.
@@ -223,7 +232,7 @@ const (
 	consumerOffsetsTopic  = "__consumer_offsets"
 )
 
-// Judge runs every check on the sample.
+// Judge runs every check on the sample. [Audit.WithGroups] completes the one on groups.
 func (s *AuditSample) Judge() *Audit {
 	a := &Audit{At: s.At, Failure: s.Failure, Sight: s.Sight}
 	if s.Failure != "" {
@@ -242,6 +251,11 @@ func (s *AuditSample) Judge() *Audit {
 		s.verification(),
 		s.feature(TransactionVersion, "transaction.version", completeTransactions),
 		s.feature(GroupVersion, "group.version", consumerProtocol),
+		proofRetention(state),
+		{Name: UndeclaredReadUncommitted, Result: NotChecked, Unchecked: 1, Gap: GapGroupsNotRead},
+	}
+	if state != nil {
+		a.StateCompaction = state.Compaction
 	}
 	return a
 }
@@ -444,5 +458,6 @@ func CheckNames() []CheckName {
 	return []CheckName{
 		TransactionStateReplication, TransactionStateMinInSync, ConsumerOffsetsReplication, ConsumerOffsetsMinInSync,
 		Coordinators, FragilePartitions, UncleanElection, MaxTransactionTimeout, Verification, TransactionVersion, GroupVersion,
+		ProofRetention, UndeclaredReadUncommitted,
 	}
 }

@@ -15,7 +15,7 @@ func soundSample() *AuditSample {
 		Features: Known(map[string]int16{"transaction.version": 2, "group.version": 1}),
 		Topics: []AuditedTopic{
 			{Name: "__consumer_offsets", Internal: true, MinInSync: Known(2), Unclean: Known(false)},
-			{Name: "__transaction_state", Internal: true, MinInSync: Known(2), Unclean: Known(false)},
+			{Name: "__transaction_state", Internal: true, Compaction: Known(Compaction{MinLag: 72 * time.Hour}), MinInSync: Known(2), Unclean: Known(false)},
 			{Name: "orders", MinInSync: Known(2), Unclean: Known(false)},
 		},
 	}
@@ -99,6 +99,10 @@ func TestAudit(t *testing.T) {
 		}, []string{`fragile_transactional_partitions: weak "1" ["orders: 1 partition with min.insync.replicas=1"] (1 unchecked: no_leader)`}},
 		{"a topic may elect an unclean leader", func(s *AuditSample) { s.Topics[orders].Unclean = Known(true) },
 			[]string{`unclean_leader_election: weak "1" ["orders"]`}},
+		{"proof lasts for a day", func(s *AuditSample) { s.Topics[state].Compaction = Known(Compaction{MinLag: 24 * time.Hour}) },
+			[]string{`transaction_proof_retention: weak "86400000"`}},
+		{"no compaction settings", func(s *AuditSample) { s.Topics[state].Compaction = Optional[Compaction]{} },
+			[]string{`transaction_proof_retention: not_checked "" (1 unchecked: api_missing)`}},
 		{"one broker allows long timeouts", func(s *AuditSample) { s.Brokers[1].MaxTransactionTimeout = Known(time.Hour) },
 			[]string{`transaction_max_timeout: weak "3600000"`}},
 		{"one broker does not verify", func(s *AuditSample) { s.Brokers[2].Verification = Known(false) },
@@ -139,13 +143,14 @@ func TestAudit(t *testing.T) {
 			`consumer_offsets_replication_factor: not_checked "" (1 unchecked: not_listed)`,
 			`consumer_offsets_min_insync_replicas: not_checked "" (1 unchecked: not_listed)`,
 			`coordinators_without_leader: not_checked "" (2 unchecked: not_listed)`,
+			`transaction_proof_retention: not_checked "" (1 unchecked: not_listed)`,
 		}},
 	}
 	for _, test := range tests {
 		t.Run(test.reason, func(t *testing.T) {
 			s := soundSample()
 			test.change(s)
-			audit := s.Judge()
+			audit := s.Judge().WithGroups(&View{})
 			var got []string
 			var names []CheckName
 			for _, c := range audit.Checks {
@@ -169,5 +174,20 @@ func TestAuditThatFailed(t *testing.T) {
 	a := (&AuditSample{Failure: "connection refused"}).Judge()
 	if len(a.Checks) > 0 || a.Failure != "connection refused" {
 		t.Errorf("got %+v", a)
+	}
+}
+
+func TestAuditOfGroups(t *testing.T) {
+	topics := []GroupTopicView{{Topic: "logs"}, {Topic: "orders", ReadUncommitted: true}}
+	harmless := []GroupView{{Name: "declared", ReadUncommitted: true, Topics: topics}, {Name: "isolated", Topics: topics[:1]}}
+	for want, view := range map[string]*View{
+		`good "0"`:                      {Groups: harmless},
+		`weak "1" ["billing (orders)"]`: {Groups: []GroupView{{Name: "billing", Topics: topics}}},
+		`not_checked "" (1 unchecked: groups_not_read)`: {Groups: harmless, Coverage: Coverage{Shard: "shard 0 of 2"}},
+	} {
+		checks := soundSample().Judge().WithGroups(view).Checks
+		if got := checks[len(checks)-1].line(); got != "undeclared_read_uncommitted_groups: "+want {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 }

@@ -4,7 +4,9 @@ package audit
 
 import (
 	"context"
+	"errors"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,6 +28,10 @@ const (
 	uncleanProperty      = "unclean.leader.election.enable"
 	maxTimeoutProperty   = "transaction.max.timeout.ms"
 	verificationProperty = "transaction.partition.verification.enable"
+	minLagProperty       = "min.compaction.lag.ms"
+	maxLagProperty       = "max.compaction.lag.ms"
+	segmentBytesProperty = "segment.bytes"
+	segmentTimeProperty  = "segment.ms"
 )
 
 // Read audits the topics that filter accepts and the internal ones. It gets the metadata
@@ -132,6 +138,11 @@ func readTopicConfigs(ctx context.Context, c broker.Caller, topics []lag.Audited
 		unread[topics[i].Name] = &topics[i]
 	}
 	req := kafka.DescribeConfigs(kmsg.ConfigResourceTypeTopic, slices.Sorted(maps.Keys(unread)), minInSyncProperty, uncleanProperty)
+	for i := range req.Resources {
+		if r := &req.Resources[i]; r.ResourceName == kafka.TransactionStateTopic {
+			r.ConfigNames = slices.Concat(r.ConfigNames, []string{minLagProperty, maxLagProperty, segmentBytesProperty, segmentTimeProperty})
+		}
+	}
 	failure := broker.Send(ctx, c, c.Any(), req, func(resp *kmsg.DescribeConfigsResponse, _ broker.Origin) {
 		for _, resource := range resp.Resources {
 			t := unread[resource.ResourceName]
@@ -141,6 +152,9 @@ func readTopicConfigs(ctx context.Context, c broker.Caller, topics []lag.Audited
 			delete(unread, t.Name)
 			t.MinInSync = parsed(strconv.Atoi(kafka.Config(resource, minInSyncProperty)))
 			t.Unclean = parsed(strconv.ParseBool(kafka.Config(resource, uncleanProperty)))
+			if t.Name == kafka.TransactionStateTopic {
+				t.Compaction = compactionOf(resource)
+			}
 			if resource.ErrorCode != 0 {
 				t.ConfigGap = gapOf(c.ReportCode(lag.TopicResource(t.Name), lag.APIDescribeConfigs, resource.ErrorCode), lag.GapNoDescribeConfigsOnTopic)
 			} else if !t.MinInSync.IsKnown() || !t.Unclean.IsKnown() {
@@ -151,4 +165,23 @@ func readTopicConfigs(ctx context.Context, c broker.Caller, topics []lag.Audited
 	for _, t := range unread {
 		t.ConfigGap = gapOf(failure, lag.GapNoDescribeConfigsOnTopic)
 	}
+}
+
+func compactionOf(resource kmsg.DescribeConfigsResponseResource) lag.Optional[lag.Compaction] {
+	var failure error
+	number := func(property string) int64 {
+		n, err := strconv.ParseInt(kafka.Config(resource, property), 10, 64)
+		failure = errors.Join(failure, err)
+		return n
+	}
+	duration := func(property string) time.Duration {
+		const longestMs = math.MaxInt64 / int64(time.Millisecond) // Kafka's "never" overflows a Duration
+		return time.Duration(min(number(property), longestMs)) * time.Millisecond
+	}
+	compaction := lag.Compaction{
+		MinLag:       duration(minLagProperty),
+		SegmentBytes: number(segmentBytesProperty),
+		SegmentTime:  min(duration(segmentTimeProperty), duration(maxLagProperty)),
+	}
+	return parsed(compaction, failure)
 }

@@ -1,0 +1,47 @@
+package lag
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// WithGroups returns the audit with its check of a view's groups. Kafka does not report a
+// group's isolation level, so only sweeps can show it. A nil audit stays nil.
+func (a *Audit) WithGroups(view *View) *Audit {
+	if a == nil {
+		return nil
+	}
+	at := slices.IndexFunc(a.Checks, func(c Check) bool { return c.Name == UndeclaredReadUncommitted })
+	if at < 0 {
+		return a
+	}
+	completed := *a
+	completed.Checks = slices.Clone(a.Checks)
+	completed.Checks[at] = undeclaredReadUncommitted(view, a.Sight)
+	return &completed
+}
+
+// undeclaredReadUncommitted finds the groups that have committed an offset inside an open
+// transaction, and are not configured as read_uncommitted.
+func undeclaredReadUncommitted(view *View, sight Sight) Check {
+	c := Check{Name: UndeclaredReadUncommitted}
+	covered := view.Coverage
+	if sight.AllGroups == Known(false) || covered.Shard != "" || slices.Contains(covered.Disabled, "groups") || slices.Contains(covered.Disabled, "offsets") {
+		c.addUnchecked(1, GapGroupsNotRead)
+	}
+	for i := range view.Groups {
+		g := &view.Groups[i]
+		var topics []string
+		for j := range g.Topics {
+			if g.Topics[j].ReadUncommitted && !g.ReadUncommitted {
+				topics = append(topics, g.Topics[j].Topic)
+			}
+		}
+		if len(topics) > 0 {
+			c.Subjects = append(c.Subjects, g.Name+" ("+strings.Join(topics, ", ")+")")
+		}
+	}
+	c.Value = strconv.Itoa(len(c.Subjects))
+	return c.decide(len(c.Subjects) > 0)
+}
