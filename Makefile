@@ -61,7 +61,7 @@ histories: ## Verify every scrape of 1,000 random histories.
 	LSO_HISTORIES=1000 go test -count=1 -timeout 60m -run 'TestHistories$$' ./test/histories
 
 model: ## Check transaction outcomes in every history up to the full bounds, and in long random ones.
-	GOGC=800 go test -count=1 -timeout 60m -v -run Histor ./internal/recovery/evidence -full
+	GOGC=200 go test -count=1 -timeout 60m -v -run Histor ./internal/recovery/evidence -full
 
 protocol: ## Interrupt a restore and a rewrite before each of their requests (20 minutes).
 	GOGC=400 LSO_LONG=1 go test -count=1 -timeout 60m -v -run 'TestRestoreProtocol|TestKilledCommands' ./cmd/lso-exporter -every-step

@@ -70,6 +70,11 @@ func (c matches) add(txn int, s skew) {
 	c[txn] = s
 }
 
+// fits reports whether a COMMIT marker can be the transaction's, whatever its time.
+func (t *transaction) fits(m proof.Marker) bool {
+	return t.Added && t.decision() == lag.OutcomeCommitted && t.ProducerEpoch == m.ProducerEpoch && t.CoordinatorEpoch <= m.CoordinatorEpoch
+}
+
 // retried reports whether the transaction's marker may have been sent twice. Under version 1
 // the leader accepts both, and the second can follow records of the next transaction.
 func (t *transaction) retried() bool {
@@ -90,32 +95,33 @@ func (o *observations) align(txns []transaction, h horizon) alignment {
 	if len(commits) == 0 {
 		return unaligned
 	}
-	candidates, before := matches{older: anySkew}, commits[0]
-	for i, m := range commits {
-		next := make(matches)
-		timely := i > 0 && i < len(commits)-1
+	before := commits[0]
+	candidates := make(matches)
+	if o.hasOlderMarkers() {
+		candidates[older] = anySkew
+	}
+	// The next marker can skip transactions, so the earliest match stands for all of the first.
+	if first := slices.IndexFunc(txns, func(t transaction) bool { return t.fits(before) }); first >= 0 {
+		candidates[first] = anySkew
+	}
+	for i := 1; i < len(commits); i++ {
+		m, next := commits[i], make(matches)
+		elapsed, timely := m.WrittenMs-before.WrittenMs, i < len(commits)-1
 		for txn, s := range candidates {
-			if txn == older && o.hasOlderMarkers() {
-				ofOlder := s
-				if timely { // this one may be a retry, but then the one before it is not
-					ofOlder.least = max(s.least, before.WrittenMs-h.markedMs-roundingMs)
-				}
-				if ofOlder.least <= ofOlder.most {
-					next.add(older, ofOlder.after(m.WrittenMs-before.WrittenMs))
-				}
+			next.addAfter(txns, txn, m, s.after(elapsed), timely)
+			if txn == older && timely { // this marker may be a retry, but then the one before it is not
+				s.least = max(s.least, before.WrittenMs-h.markedMs-roundingMs)
 			}
-			s = s.after(m.WrittenMs - before.WrittenMs)
-			if txn != older && txns[txn].retried() {
-				next.add(txn, s)
+			if s.least <= s.most && (txn == older || txns[txn].retried()) {
+				next.add(txn, s.after(elapsed))
 			}
-			next.addAfter(txns, txn, m, s, timely)
 		}
 		candidates, before = next, m
 	}
 	if len(candidates) == 0 {
 		return unaligned
 	}
-	// A step can have corrected a clock since it was measured, so no skew is always possible.
+	// A step can have corrected a clock since it was measured, so a skew of zero stays possible.
 	a := alignment{ended: len(txns), leastSkew: 0, coordinatorEpoch: before.CoordinatorEpoch}
 	for txn, s := range candidates {
 		a.ended = min(a.ended, txn+1)
@@ -128,11 +134,11 @@ func (o *observations) align(txns []transaction, h horizon) alignment {
 func (c matches) addAfter(txns []transaction, txn int, m proof.Marker, s skew, timely bool) {
 	for j := txn + 1; j < len(txns); j++ {
 		t := &txns[j]
-		if !t.Added || t.decision() != lag.OutcomeCommitted || t.ProducerEpoch != m.ProducerEpoch || t.CoordinatorEpoch > m.CoordinatorEpoch {
+		if !t.fits(m) {
 			continue
 		}
 		if t.CoordinatorEpoch < m.CoordinatorEpoch { // it was prepared by another clock
-			if txn == older { // only a coordinator's first transaction can be
+			if txn == older || t.retried() { // otherwise it has the coordinator's first marker
 				c.add(j, s)
 			}
 			continue

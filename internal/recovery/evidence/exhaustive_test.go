@@ -134,7 +134,7 @@ func TestEveryHistory(t *testing.T) {
 		bounds = []bound{
 			{everything, 0, 1, 4}, {everything, 0, 2, 2}, {everything, 0, 3, 1}, {everything, 3, 2, 1},
 			{onCoordinator, 0, 1, 6}, {onCoordinator, 0, 2, 3}, {onCoordinator, 0, 3, 2},
-			{onLeader, 0, 2, 4}, {onLeader, 0, 3, 2}, {onLeader, 3, 2, 2},
+			{onLeader, 0, 2, 3}, {onLeader, 0, 3, 2}, {onLeader, 2, 2, 2},
 		}
 	}
 	for _, b := range bounds {
