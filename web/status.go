@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"io"
+	"iter"
 	"net/http"
 	"net/url"
 	"strings"
@@ -38,7 +39,7 @@ type Status struct {
 	Incidents func() []Incident
 	// Proofs returns the encoded proofs on the hangs of a topic and a partition. An empty topic
 	// and a negative partition select all. It may be nil.
-	Proofs func(topic string, partition int32) [][]byte
+	Proofs func(topic string, partition int32) iter.Seq[[]byte]
 	// Recent returns the recent lag of a group on a topic. It may be nil.
 	Recent func(group, topic string) []recent.Point
 	// Activity counts sweeps and errors.

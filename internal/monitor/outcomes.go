@@ -1,6 +1,8 @@
 package monitor
 
 import (
+	"iter"
+
 	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -37,7 +39,7 @@ func (m *Monitor) logOutcome(key proof.Key, e lag.Evidence) {
 
 // proofs returns the encoded proofs on the hangs of a topic and partition. An empty topic and
 // a negative partition select all.
-func (m *Monitor) proofs(topic string, partition int32) [][]byte {
+func (m *Monitor) proofs(topic string, partition int32) iter.Seq[[]byte] {
 	return m.pipeline.Outcomes.Proofs(func(key proof.Key) bool {
 		return (topic == "" || key.Topic == topic) && (partition < 0 || key.Partition == partition)
 	})

@@ -2,13 +2,14 @@ package api
 
 import (
 	"fmt"
+	"iter"
 	"net/http"
 	"strconv"
 )
 
 // Proofs returns the encoded proofs on a topic and a partition. An empty topic and a negative
 // partition select all.
-type Proofs func(topic string, partition int32) [][]byte
+type Proofs func(topic string, partition int32) iter.Seq[[]byte]
 
 // ServeHTTP serves /api/v1/proofs: one proof per line, as the option --proof reads them. It
 // needs no view, because an unreachable cluster makes no proof invalid.
@@ -30,7 +31,7 @@ func (p Proofs) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if p == nil {
 		return
 	}
-	for _, line := range p(q.Get("topic"), partition) {
+	for line := range p(q.Get("topic"), partition) {
 		_, _ = w.Write(append(line, '\n')) // fails only if the client has gone
 	}
 }

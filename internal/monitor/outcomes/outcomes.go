@@ -7,6 +7,7 @@ package outcomes
 
 import (
 	"context"
+	"iter"
 	"maps"
 	"sync"
 	"time"
@@ -212,14 +213,17 @@ func (h *hang) evidenceOn(b *lag.Blocker, now time.Time) *lag.Evidence {
 	return &e
 }
 
-// Proofs returns the encoded proofs of the current hangs whose key is selected.
-func (f *Finder) Proofs(selected func(proof.Key) bool) [][]byte {
+// Proofs returns the encoded proofs of the current hangs whose key is selected. It
+// decompresses one at a time.
+func (f *Finder) Proofs(selected func(proof.Key) bool) iter.Seq[[]byte] {
 	f.mu.Lock()
 	kept := f.proofs.list(selected)
 	f.mu.Unlock()
-	var encoded [][]byte
-	for _, k := range kept {
-		encoded = append(encoded, k.encoded())
+	return func(yield func([]byte) bool) {
+		for _, k := range kept {
+			if !yield(k.encoded()) {
+				return
+			}
+		}
 	}
-	return encoded
 }

@@ -46,8 +46,8 @@ type Limits struct {
 }
 
 // Bounded are the limits of serve and diagnose. A scan covers more than two segments of
-// __transaction_state, and the records take about 10 MiB.
-var Bounded = Limits{Scan: 256 << 20, States: 50_000}
+// __transaction_state, and the records take about 4 MiB.
+var Bounded = Limits{Scan: 256 << 20, States: 30_000}
 
 func (l Limits) budget() *logread.Budget { return new(cmp.Or(l.Scan, math.MaxInt64)) }
 

@@ -16,7 +16,8 @@ const (
 	readUncommitted, readCommitted = 0, 1
 )
 
-const fetchBytes = 1 << 20
+// fetchBytes is small for a sidecar's sake: parsed, small batches take three times their size.
+const fetchBytes = 512 << 10
 
 // Retries of a failed read. The pauses add up to more than a broker's default
 // session timeout, after which its partitions have new leaders.

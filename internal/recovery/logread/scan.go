@@ -85,10 +85,10 @@ func (p *Partition) HeadersBefore(ctx context.Context, offset int64, budget *Bud
 	})
 }
 
-// backward reads windows, because Fetch only reads forward. Their width adapts until one holds
-// a few responses. keep returns what a window retains of a batch.
+// backward reads windows, because Fetch only reads forward. Their width adapts until one nearly
+// fills a response, which bounds the memory. keep returns what a window retains of a batch.
 func (p *Partition) backward(ctx context.Context, offset int64, budget *Budget, keep func(*Batch) *Batch) iter.Seq2[*Batch, error] {
-	const firstWidth, growth = 16, 4
+	const firstWidth, mostGrowth, windowBytes = 16, 4, fetchBytes * 7 / 8
 	return func(yield func(*Batch, error) bool) {
 		for to, width := offset, int64(firstWidth); to > p.LogStart; {
 			from, before := max(p.LogStart, to-width), *budget
@@ -107,12 +107,8 @@ func (p *Partition) backward(ctx context.Context, offset int64, budget *Budget, 
 				}
 			}
 			to = from
-			switch read := before - *budget; {
-			case read < fetchBytes:
-				width *= growth
-			case read > growth*fetchBytes:
-				width = max(firstWidth, width/growth)
-			}
+			read := max(int64(before-*budget), windowBytes/mostGrowth)
+			width = max(firstWidth, int64(float64(width)*windowBytes/float64(read)))
 		}
 	}
 }
