@@ -32,12 +32,10 @@ var (
 	seed   = flag.Uint64("seed", 1, "selects the brokers, partitions and outcomes")
 )
 
-const (
-	producersPerLibrary    = 8
-	kill, pause, killTwice = "kill", "pause", "kill twice"
-)
+const kill, pause, killTwice = "kill", "pause", "kill twice"
 
-var libraryNames = []string{"java", "librdkafka", "franz-go"}
+// producersByLibrary favours librdkafka, because only it uses version 1 on Kafka 4.
+var producersByLibrary = map[string]int{"java": 6, "librdkafka": 15, "franz-go": 6}
 
 type run struct {
 	t         *testing.T
@@ -49,6 +47,7 @@ type run struct {
 	random    *rand.Rand
 	dir       string         // has the program and the backups
 	counts    map[string]int // of hangs, by library and result
+	version1  unknownShare
 	hangs     int
 	checked   int // records
 }
@@ -65,7 +64,7 @@ func TestHangs(t *testing.T) {
 	r.must(os.Symlink(program.Path(t), filepath.Join(r.dir, "lso-exporter")))
 	r.cluster = kafka.StartFor(t, kafka.Config{Version: kafka.Version(t), Brokers: 3, Parent: kafka.InMemory(), Properties: map[string]string{
 		"transaction.state.log.num.partitions": "6", "transaction.state.log.min.isr": minISR, "broker.heartbeat.interval.ms": "1000",
-		"auto.leader.rebalance.enable": "false", "unclean.leader.election.interval.ms": "1000",
+		"auto.leader.rebalance.enable": "false", "unclean.leader.election.interval.ms": "1000", "log.cleaner.backoff.ms": "1000",
 	}})
 	r.client = r.newClient()
 	r.admin, r.libraries = kadm.NewClient(r.client), libraries(t, r.cluster.Bootstrap())
@@ -79,6 +78,7 @@ func TestHangs(t *testing.T) {
 		t.Logf("%4d %s", r.counts[label], label)
 	}
 	t.Logf("%d hangs, %d records checked", r.hangs, r.checked)
+	r.version1.check(t)
 }
 
 func (r *run) must(err error) {
@@ -165,7 +165,7 @@ func (i *incident) followAdvice() (unresolved map[string]bool) {
 			}
 			h := hang{p.Partition, int64(*p.StartOffset)}
 			listed[h], unknown[h] = true, result == "unknown"
-			i.counts[regexp.MustCompile(`-\d+-\d+$`).ReplaceAllString(t.TransactionalID, "")+": "+result]++
+			i.count(t.TransactionalID, result)
 		}
 	}
 	if commands = slices.Compact(commands); len(commands) != 1 || !maps.Equal(listed, open) {
@@ -216,7 +216,9 @@ func (i *incident) resolve(connection string) (unresolved map[string]bool) {
 			for _, r := range records {
 				unresolved[string(r.Value)] = r.Outcome == lag.OutcomeUnknown
 			}
-			i.counts["(of the unknown ones, no single marker is right)"]++
+			i.count(t.TransactionalID, unknownMerge)
+		} else {
+			i.countUnknown(t.TransactionalID, t.Partition, string(records[0].Value))
 		}
 		line := fmt.Sprintf("%s --partition %d --start-offset %d %s --producer-stopped --execute --backup %s-%d.jsonl", repair, t.Partition, t.StartOffset, choice, i.topic, n)
 		if out, status := i.shell(line); status != 0 {

@@ -2,6 +2,7 @@ package hangs
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -17,11 +18,14 @@ import (
 type transaction struct {
 	values  map[int32][]string // by partition
 	outcome lag.Outcome
+	// fenced reports that a restart ended it, and its epoch with it.
+	fenced bool
 }
 
 // producer is one transactional ID. It stops at its first error.
 type producer struct {
 	id, library string
+	past        past
 	random      *rand.Rand
 	do          library
 	err         error
@@ -50,10 +54,11 @@ func (r *run) newIncident(number int) *incident {
 	resp, err := (&kmsg.CreateTopicsRequest{TimeoutMillis: 60_000, Topics: []kmsg.CreateTopicsRequestTopic{topic}}).RequestWith(r.t.Context(), r.client)
 	r.must(err)
 	r.must(kerr.ErrorForCode(resp.Topics[0].ErrorCode))
-	for _, name := range libraryNames {
-		for n := range producersPerLibrary {
+	for _, name := range slices.Sorted(maps.Keys(producersByLibrary)) {
+		for n := range producersByLibrary[name] {
 			i.producers = append(i.producers, &producer{
-				id: fmt.Sprintf("%s-%d-%d", name, number, n), library: name, do: r.libraries[name], random: rand.New(rand.NewPCG(r.random.Uint64(), 0)),
+				id: fmt.Sprintf("%s-%d-%d", name, number, n), library: name, past: pasts[n%len(pasts)],
+				do: r.libraries[name], random: rand.New(rand.NewPCG(r.random.Uint64(), 0)),
 			})
 		}
 	}
@@ -102,6 +107,7 @@ func (p *producer) conclude(outcome lag.Outcome, commands ...string) {
 	}
 	if p.err == nil {
 		p.history[len(p.history)-1].outcome = outcome
+		p.history[len(p.history)-1].fenced = slices.Contains(commands, "init")
 	}
 }
 
@@ -139,14 +145,7 @@ func (i *incident) partitions(down ...int32) (online, offline []int32) {
 
 // play runs healthy transactions, then one or two outages, and stops the producers.
 func (i *incident) play(fault string) {
-	all, _ := i.partitions()
-	i.each(func(p *producer) {
-		p.call("init")
-		for range p.random.IntN(3) {
-			p.write(i.topic, all)
-			p.end()
-		}
-	})
+	i.playPast()
 	broker := 1 + i.random.Int32N(3)
 	i.outage(fault, broker)
 	if fault == killTwice { // the next transactions merge with the hanging ones

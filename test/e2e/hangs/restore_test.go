@@ -43,8 +43,8 @@ type damaged struct {
 	table map[string]string
 }
 
-// TestRestores restores and rewrites records while applications write, and after SIGKILL.
-func TestRestores(t *testing.T) {
+// newFragileRun starts a cluster in which loseMarkers works.
+func newFragileRun(t *testing.T) *run {
 	if *wanted == 0 || strings.HasPrefix(kafka.Version(t), "3.") {
 		t.Skip("not run: use make hangs, with Kafka 4")
 	}
@@ -57,7 +57,12 @@ func TestRestores(t *testing.T) {
 	r.admin = kadm.NewClient(r.client)
 	r.createOn(steadyBroker, "__transaction_state", "compact")
 	r.createOn(fragileBroker, "__consumer_offsets", "compact")
+	return r
+}
 
+// TestRestores restores and rewrites records while applications write, and after SIGKILL.
+func TestRestores(t *testing.T) {
+	r := newFragileRun(t)
 	var all []*damaged
 	for _, restore := range []bool{false, true} {
 		all = append(all,
