@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 
@@ -244,6 +245,11 @@ func (q *inquiry) kept() (epochs []proof.Epoch, rejected []string) {
 			rejected = append(rejected, "Kept proof: it is from another cluster.")
 		default:
 			rejected = append(rejected, "Kept proof: it is from an earlier topic of this name.")
+		}
+	}
+	for _, r := range q.records {
+		if len(epochs) > 0 && !slices.ContainsFunc(epochs, func(e proof.Epoch) bool { return e.ProducerEpoch == r.ProducerEpoch }) {
+			rejected = append(rejected, fmt.Sprintf("Kept proof: it has no records of epoch %d.", r.ProducerEpoch))
 		}
 	}
 	if len(proofs) > 0 {
