@@ -1,7 +1,6 @@
 package proof
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
@@ -10,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -50,7 +50,9 @@ func checksum(compact []byte) string {
 
 // Encode returns a proof as one line of JSON, without the newline.
 func (p *Proof) Encode() ([]byte, error) {
-	body, err := json.Marshal(p)
+	valid := *p
+	valid.TransactionalID = strings.ToValidUTF8(p.TransactionalID, "\uFFFD") // as Decode will see it
+	body, err := json.Marshal(&valid)
 	if err != nil {
 		return nil, err
 	}
@@ -61,23 +63,23 @@ func (p *Proof) Encode() ([]byte, error) {
 	return line, err
 }
 
-// Decode is the inverse of Encode. Whitespace does not matter.
+// Decode is the inverse of Encode. Whitespace, escapes and the order of keys do not matter.
 func Decode(encoded []byte) (*Proof, error) {
 	var e envelope
-	var body bytes.Buffer
 	switch {
 	case len(encoded) > MaxBytes:
 		return nil, ErrTooLarge
-	case json.Unmarshal(encoded, &e) != nil || e.Version == 0 || json.Compact(&body, e.Proof) != nil:
+	case json.Unmarshal(encoded, &e) != nil || e.Version == 0:
 		return nil, errors.New("it is no proof of lso-exporter")
 	case e.Version != Version:
 		return nil, fmt.Errorf("it has version %d, and this release reads version %d: upgrade lso-exporter", e.Version, Version)
-	case checksum(body.Bytes()) != e.Checksum:
-		return nil, errors.New("its checksum does not match: use an unchanged copy")
 	}
 	var p Proof
-	if err := json.Unmarshal(body.Bytes(), &p); err != nil {
+	if err := json.Unmarshal(e.Proof, &p); err != nil {
 		return nil, fmt.Errorf("it is invalid: %w", err)
+	}
+	if body, err := json.Marshal(&p); err != nil || checksum(body) != e.Checksum {
+		return nil, errors.New("its checksum does not match: use an unchanged copy")
 	}
 	if slices.ContainsFunc(p.Epochs, func(e Epoch) bool { return !e.valid() }) {
 		return nil, errors.New("it is invalid: its records or markers are out of order, or of an unknown type")
