@@ -21,6 +21,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // wiretap counts the requests that the program sends to Kafka, by API.
@@ -75,6 +76,9 @@ func TestOutcomesCostAHealthyClusterNoRequest(t *testing.T) {
 			tap := s.tap()
 			newSite(t, s.cluster, fmt.Sprint("--transactions.outcomes=", on))
 			sent[on] = tap.after(3*time.Minute + 5*time.Second) // between two sweeps
+			// These depend on the number of connections, and so on the scheduler.
+			delete(sent[on], "ApiVersions")
+			delete(sent[on], "Metadata")
 		})
 	}
 	if !maps.Equal(sent[true], sent[false]) || sent[true]["DescribeProducers"] == 0 {
@@ -95,7 +99,8 @@ func TestAThousandHangsAreReadOnce(t *testing.T) {
 		s.leaveOpen(s.writerOf("aborter", 2), kgo.TryAbort, records[1]...)
 		tap := s.tap()
 		e := newSite(t, s.cluster)
-		for api := range tap.after(3 * time.Minute) {
+		kit.Until(t, time.Minute, time.Second, "every outcome", func() bool { return e.logged("outcome of a hanging transaction") == hangs })
+		for api := range tap.after(15 * time.Second) {
 			if !regexp.MustCompile(`^(ApiVersions|Metadata|Fetch|FindCoordinator|OffsetFetch|List.*|.*Describe.*)$`).MatchString(api) {
 				t.Errorf("monitoring sent %s", api)
 			}
