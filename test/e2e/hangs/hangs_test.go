@@ -153,6 +153,7 @@ func (i *incident) followAdvice() (unresolved map[string]bool) {
 	i.must(json.Unmarshal([]byte(out), &report))
 	var commands []string
 	listed, unknown := make(map[hang]bool), make(map[hang]bool)
+	stoppedEarly := make(map[hang]bool) // diagnose has a time limit, so repair may know more
 	for _, t := range report.Transactions {
 		commands = append(commands, t.Commands...)
 		result := string(t.Outcome)
@@ -165,6 +166,7 @@ func (i *incident) followAdvice() (unresolved map[string]bool) {
 			}
 			h := hang{p.Partition, int64(*p.StartOffset)}
 			listed[h], unknown[h] = true, result == "unknown"
+			stoppedEarly[h] = strings.Contains(strings.Join(t.Evidence, " "), "The reads stopped early")
 			i.count(t.TransactionalID, result)
 		}
 	}
@@ -179,7 +181,7 @@ func (i *incident) followAdvice() (unresolved map[string]bool) {
 	for h := range open {
 		if left[h] && !unknown[h] {
 			i.t.Errorf("%+v is still open, although its outcome is known:\n%s", h, plan)
-		} else if unknown[h] && !left[h] {
+		} else if unknown[h] && !left[h] && !stoppedEarly[h] {
 			i.t.Errorf("%+v was ended, although its outcome is unknown:\n%s", h, plan)
 		}
 	}
