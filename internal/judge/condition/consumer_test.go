@@ -24,7 +24,8 @@ func watch(length time.Duration, settings lag.Policy, objective Objective, behav
 // degrades is a consumer that commits in every sweep for half an hour, and then as given.
 func degrades(then func(*consumer)) func(*consumer) {
 	return func(c *consumer) {
-		if c.end += 20; c.now <= 30*time.Minute {
+		c.end += 20
+		if c.now <= 30*time.Minute {
 			c.catchUp()
 		} else {
 			then(c)
@@ -34,7 +35,8 @@ func degrades(then func(*consumer)) func(*consumer) {
 
 func crashLoop(backoff time.Duration, perRestart lag.Offset) func(*consumer) {
 	return func(c *consumer) {
-		if c.members = 0; c.every(backoff) {
+		c.members = 0
+		if c.every(backoff) {
 			c.members, c.committed = 1, c.committed+perRestart
 		}
 	}
@@ -43,7 +45,8 @@ func crashLoop(backoff time.Duration, perRestart lag.Offset) func(*consumer) {
 // backsOff is a consumer that is down for five minutes, and then reads for some time.
 func backsOff(up time.Duration, perSweep lag.Offset) func(*consumer) {
 	return func(c *consumer) {
-		if c.members = 0; (c.now-30*time.Minute)%(5*time.Minute+up) >= 5*time.Minute {
+		c.members = 0
+		if (c.now-30*time.Minute)%(5*time.Minute+up) >= 5*time.Minute {
 			c.members, c.committed = 1, min(c.end, c.committed+perSweep)
 		}
 	}
@@ -66,7 +69,8 @@ func inBursts(period time.Duration, then func(*consumer)) func(*consumer) {
 // batch is a job that runs until it dies, on a busy topic.
 func batch(period, dies time.Duration) func(*consumer) {
 	return func(c *consumer) {
-		if c.end, c.members = c.end+20, 0; dies == never || c.now < dies {
+		c.end, c.members = c.end+20, 0
+		if dies == never || c.now < dies {
 			c.runs(period)
 		}
 	}
@@ -98,7 +102,8 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 		}), want: spans{{36, 300}}},
 		"a crash loop that reads half is only slow": {behave: degrades(crashLoop(5*time.Minute, 300))},
 		"a crash loop that is fixed": {behave: degrades(func(c *consumer) {
-			if crashLoop(5*time.Minute, 1)(c); c.now >= 90*time.Minute {
+			crashLoop(5*time.Minute, 1)(c)
+			if c.now >= 90*time.Minute {
 				c.members, c.committed = 1, min(c.end, c.committed+30) // the backlog takes two hours
 			}
 		}), want: spans{{36, 90}}},
@@ -138,7 +143,8 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 			}
 		})},
 		"a service after an outage is no batch job": {behave: degrades(func(c *consumer) {
-			if c.members = 0; c.now >= 45*time.Minute && c.now <= 100*time.Minute {
+			c.members = 0
+			if c.now >= 45*time.Minute && c.now <= 100*time.Minute {
 				c.members = 1
 				c.catchUp()
 			}
@@ -152,7 +158,8 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 			if c.every(4 * time.Minute) {
 				c.end++
 			}
-			if c.members = 0; c.end-c.committed >= 10 || c.now == 0 {
+			c.members = 0
+			if c.end-c.committed >= 10 || c.now == 0 {
 				c.members = 1
 				c.catchUp()
 			}

@@ -42,6 +42,10 @@ func (m margin) of(limit time.Duration) time.Duration {
 	return max(limit/m.share, min(limit/m.mostShare, m.least))
 }
 
+// safetyFactor is how many times a recovery or a pause must fit into the time left. Either may take
+// as long again.
+const safetyFactor = 2
+
 // TooEarly is the allowance of a deadline whose cause may be an ordinary pause. It continues an
 // alert that is firing, but starts none.
 const TooEarly = "too-early"
@@ -63,7 +67,7 @@ func endangered(worst forecast.Heading, m margin) func() func(*sweep) {
 			lasted, stuck := s.trouble(h, p.Row)
 			for _, d := range p.Deadlines {
 				// A group that works off a burst loses ground, but may finish in half the time left.
-				inTime := !stuck && p.CatchUp.IsKnown() && value(p.CatchUp) <= d.Left/2
+				inTime := !stuck && p.CatchUp.IsKnown() && value(p.CatchUp) <= d.Left/safetyFactor
 				if d.Left > m.of(d.Of) || inTime || !stuck && p.Heading < worst {
 					continue
 				}
@@ -118,7 +122,7 @@ func (s *sweep) cannotWait(h *history.Subject, stuck bool, lasted, left time.Dur
 	if stuck && !Dormant(h.GroupView) {
 		patience = s.pagesAfter(h)
 	}
-	return lasted >= patience || left > 0 && left <= min(patience-lasted, 2*lasted)+cadence.TimeToAct
+	return lasted >= patience || left > 0 && left <= min(patience-lasted, safetyFactor*lasted)+cadence.TimeToAct
 }
 
 // nameTimestamps says so if the timestamps of a group's records are why retention deletes them.

@@ -71,7 +71,8 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 		}
 	}
 	for i, kind := range Kinds() {
-		if s.kind = kind; view.Failure == "" { // a failed sweep knows nothing, and the state waits for the next
+		s.kind = kind
+		if view.Failure == "" { // a failed sweep knows nothing, and the state waits for the next
 			t.finders[i](s)
 		}
 	}

@@ -126,7 +126,8 @@ func (l *limits) bySize(row *lag.GroupPartitionView) []Deadline {
 	if l.bytesPerOffset <= 0 || len(readings) == 0 {
 		return nil
 	}
-	from, now := &readings[max(0, len(readings)-2*history.ReadingsPerWindow)], &readings[len(readings)-1]
+	const windows = 2 // enough to even out batches, and recent enough to follow the traffic
+	from, now := &readings[max(0, len(readings)-windows*history.ReadingsPerWindow)], &readings[len(readings)-1]
 	_, arrived := now.Of(row.Partition).Since(from.Of(row.Partition))
 	rate, kept := float64(arrived)/float64(now.At-from.At), float64(value(l.retention.Bytes))/l.bytesPerOffset
 	of, known := seconds(kept / rate).Get()

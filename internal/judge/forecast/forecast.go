@@ -128,6 +128,9 @@ func (f *Forecast) estimate(view *lag.View, s *history.Subject) {
 	}
 }
 
+// notableShare divides a limit into the time left from which any alert can begin.
+const notableShare = 2
+
 // addDeadlines includes a partition's deadlines in the headrooms.
 func (f *Forecast) addDeadlines(p *Partition, l *limits) {
 	deadlines, why := l.deadlines(p.Row)
@@ -141,7 +144,7 @@ func (f *Forecast) addDeadlines(p *Partition, l *limits) {
 		case d.Limit != RetentionBytes && (!f.Headroom.IsKnown() || d.Left < value(f.Headroom)):
 			f.Headroom, f.Nearest = lag.Known(d.Left), d
 		}
-		if d.Left <= d.Of/2 {
+		if d.Left <= d.Of/notableShare {
 			p.Deadlines = append(p.Deadlines, d)
 		}
 	}

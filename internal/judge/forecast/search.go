@@ -54,8 +54,22 @@ type Search struct {
 	Stamps []lag.Stamp
 }
 
-// precision is the least error that a search tolerates, in milliseconds.
-const precision = 10_000
+const (
+	// precision is the least error that a search tolerates, in milliseconds. It is about one sweep.
+	precision = 10_000
+	// usable is an error that is too small for a false alert, so the search need not have ended.
+	usable = 60_000
+	// lagError divides an age into its error: the time lag is accurate to an eighth.
+	lagError = 8
+	// leftError divides the time left into the error that ends a search, so that a distant deadline
+	// costs few lookups. Between lookups, a bound may become staleFactor times as wrong.
+	leftError, staleFactor = 100, 2
+	// backfillFactor multiplies the age of each lookup that finds no older record. Eight lookups then
+	// span five years.
+	backfillFactor = 8
+	// leastStep divides a bracket into the part that a lookup removes even if interpolation fails.
+	leastStep = 8
+)
 
 // bracket holds the stamps closest to a record.
 type bracket struct {
@@ -88,13 +102,12 @@ func (w Wait) timestamp(stamps []lag.Stamp, retention time.Duration, now int64) 
 	if b.high != nil {
 		likely = min(likely, b.high.Asked)
 	}
-	return low, b.exact || likely-low <= max(6*precision, (now-low)/8, 2*tolerance(low, retention, now))
+	return low, b.exact || likely-low <= max(usable, (now-low)/lagError, staleFactor*tolerance(low, retention, now))
 }
 
-// tolerance returns by how much a bound may be early: a hundredth of the time left, so that a
-// distant deadline costs few lookups.
+// tolerance returns by how much a bound may be early.
 func tolerance(timestamp int64, retention time.Duration, now int64) int64 {
-	return max(precision, (min(timestamp, now)+retention.Milliseconds()-now)/100)
+	return max(precision, (min(timestamp, now)+retention.Milliseconds()-now)/leftError)
 }
 
 // Trim drops the stamps that no wait needs, and those outside the log.
@@ -145,16 +158,16 @@ func (s *Search) probe(w Wait, now int64) (timestamp int64, wanted bool) {
 		return 0, false
 	case b.low == nil && b.high == nil:
 		return w.appended - precision/2, true
-	case b.low == nil && w.appended-b.high.Asked < 2*precision:
-		return b.high.Asked - max(precision, (now-b.high.Asked)/8), b.high.Asked > 0
+	case b.low == nil && w.appended-b.high.Asked < 2*precision: // only the first lookup was too late
+		return b.high.Asked - max(precision, (now-b.high.Asked)/lagError), b.high.Asked > 0
 	case b.low == nil: // a backfill
-		return now - 8*max(precision, now-b.high.Asked), b.high.Asked > 0
+		return now - backfillFactor*max(precision, now-b.high.Asked), b.high.Asked > 0
 	}
 	low := value(b.low.Timestamp)
 	tolerance := tolerance(low, s.Retention, now)
 	if b.high == nil {
-		// The time lag is accurate to an eighth.
-		return max(w.appended-precision/2, low+max(precision, (now-low)/16)), w.appended+(now-w.appended)/8-low > tolerance
+		// Steps of half the error pass the record in two lookups.
+		return max(w.appended-precision/2, low+max(precision, (now-low)/lagError/2)), w.appended+(now-w.appended)/lagError-low > tolerance
 	}
 	width := b.high.Asked - low
 	share := float64(w.offset-b.low.Offset) / float64(b.high.Offset-b.low.Offset)
@@ -162,5 +175,5 @@ func (s *Search) probe(w Wait, now int64) (timestamp int64, wanted bool) {
 		share = 0.5 // the log ended at some time before that lookup
 	}
 	guess := low + int64(share*float64(width))
-	return min(max(guess, low+width/8), b.high.Asked-width/8), width > tolerance
+	return min(max(guess, low+width/leastStep), b.high.Asked-width/leastStep), width > tolerance
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -35,13 +36,14 @@ func (s *Store) Rescope() {
 // scope if there is one, and were removed otherwise.
 func (s *Store) recordRemovals(view *lag.View, now Seconds) {
 	s.Removals = slices.DeleteFunc(s.Removals, func(r Removal) bool { return view.Ended.Sub(r.At) > memory })
+	// It takes two sweeps. Deleting a topic deletes its offsets, and one sweep may see only that.
+	oneSweep := cadence.LateAfter(0, view.Period)
 	known := len(s.Removals)
 	for _, subject := range s.all {
 		var gone []Offset
 		for partition := range subject.positions {
 			p := &subject.positions[partition]
-			// It takes two sweeps. Deleting a topic deletes its offsets, and one sweep may see only that.
-			if p.read == 0 || (now-p.read).Duration() <= view.Period*3/2 || !subject.absent(view) {
+			if p.read == 0 || (now-p.read).Duration() <= oneSweep || !subject.absent(view) {
 				continue
 			}
 			gone = append(gone, Offset{int32(partition), p.committed})
