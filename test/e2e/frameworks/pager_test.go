@@ -82,7 +82,7 @@ func (l *live) monitor() *pager {
 	l.process("alertmanager", "prometheus-alertmanager", "--config.file=alertmanager.yml", "--storage.path=notifications",
 		"--cluster.listen-address=", "--web.listen-address="+alertmanager).from(0)
 	l.process("prometheus", "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
-		"--web.listen-address="+l.freeAddress()).from(0).away(38, 38.5)
+		"--web.listen-address="+l.freeAddress()).from(0).away(prometheusDown, prometheusDown+0.5)
 	for i, address := range exporters {
 		alone := 19 + minutes(i)
 		l.process(fmt.Sprint("exporter-", i), l.path("lso-exporter"), "--kafka.brokers="+l.bootstrap,

@@ -13,10 +13,11 @@ import (
 
 // The schedule of the live run. The exporters know every service by the time of the fault.
 const (
-	liveFault  minutes = 11
-	brokerDown minutes = 30
-	brokerUp   minutes = 33
-	liveEnd    minutes = 46
+	liveFault      minutes = 11
+	brokerDown     minutes = 30
+	brokerUp       minutes = 33
+	prometheusDown minutes = 38
+	liveEnd        minutes = 46
 )
 
 const (
