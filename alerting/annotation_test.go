@@ -4,13 +4,16 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
 var update = flag.Bool("update", false, "rewrite golden files and docs/reference/alerts.md")
@@ -156,27 +159,29 @@ var (
 
 // The annotations of every alert match the rendered text in testdata.
 func TestAnnotations(t *testing.T) {
-	tool := promtool(t)
+	if !*update {
+		promtool.Require(t)
+	}
 	var page strings.Builder
 	said := make(map[string]bool)
 	for i := range annotated {
 		s := &annotated[i]
 		c := s.config(t)
 		groups := All(c.Cluster, c.Alerts)
-		var alerts []alertTest
+		var alerts []promtool.Firing
 		for _, g := range groups {
 			for _, a := range g.Alerts {
-				if !slices.ContainsFunc(alerts, func(before alertTest) bool { return before.Name == a.Name }) {
-					alerts = append(alerts, alertTest{At: fmt.Sprintf("%dm", s.minutes), Name: a.Name})
+				if !slices.ContainsFunc(alerts, func(before promtool.Firing) bool { return before.Name == a.Name }) {
+					alerts = append(alerts, promtool.Firing{At: model.Duration(minutes(float64(s.minutes))), Name: a.Name})
 				}
 			}
 		}
-		output, err := exec.Command(tool, "test", "rules", s.writeFiles(t, t.TempDir(), groups, alerts)).CombinedOutput()
-		if err == nil {
+		output := s.input(t, PrometheusRules(groups)).Compare(t, alerts)
+		if output == "" {
 			t.Fatalf("%s: no alert fires", s.name)
 		}
 		fmt.Fprintf(&page, "== %s\n", s.name)
-		got := gotAlert.FindAllStringSubmatch(string(output), -1)
+		got := gotAlert.FindAllStringSubmatch(output, -1)
 		if got == nil {
 			t.Fatalf("%s: promtool says\n%s", s.name, output)
 		}

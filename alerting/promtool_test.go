@@ -1,9 +1,6 @@
 package alerting
 
 import (
-	"bytes"
-	"cmp"
-	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -12,10 +9,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/prometheus/common/model"
 	"gopkg.in/yaml.v3"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
 // A story is a scenario: a cluster, its exporters and the expected alerts.
@@ -52,36 +52,9 @@ func (s *story) config(t *testing.T) config.Config {
 	return c
 }
 
-// The promtool test file format.
-type (
-	testFile struct {
-		RuleFiles          []string   `yaml:"rule_files"`
-		EvaluationInterval string     `yaml:"evaluation_interval"`
-		GroupOrder         []string   `yaml:"group_eval_order"`
-		Tests              []testCase `yaml:"tests"`
-	}
-	testCase struct {
-		Interval string        `yaml:"interval"`
-		Series   []inputSeries `yaml:"input_series"`
-		Alerts   []alertTest   `yaml:"alert_rule_test"`
-	}
-	inputSeries struct {
-		Series string `yaml:"series"`
-		Values string `yaml:"values"`
-	}
-	alertTest struct {
-		At       string          `yaml:"eval_time"`
-		Name     string          `yaml:"alertname"`
-		Expected []expectedAlert `yaml:"exp_alerts,omitempty"`
-	}
-	expectedAlert struct {
-		Labels map[string]string `yaml:"exp_labels"`
-	}
-)
-
-// write creates a directory with a promtool test for the scenario and returns
-// the test file. Every rule gets the foreign labels. Annotations are omitted, because another test checks them.
-func (s *story) write(t *testing.T, folder string, foreign map[string]string) string {
+// check compares the alerts of every minute with the expected ones. Every rule gets the foreign
+// labels. Annotations are omitted, because another test checks them.
+func (s *story) check(t *testing.T, foreign map[string]string) {
 	t.Helper()
 	c := s.config(t)
 	groups := All(c.Cluster, c.Alerts)
@@ -103,16 +76,16 @@ func (s *story) write(t *testing.T, folder string, foreign map[string]string) st
 			a.Summary, a.Description, a.NextStep, a.RunbookURL, a.Extra = "", "", "", "", nil
 		}
 	}
-	var alerts []alertTest
+	var alerts []promtool.Firing
 	for m := range s.minutes + 1 {
 		for _, name := range slices.Sorted(maps.Keys(severity)) {
-			test := alertTest{At: fmt.Sprintf("%dm", m), Name: name}
+			test := promtool.Firing{At: model.Duration(minutes(float64(m))), Name: name}
 			for _, f := range s.firing {
 				if f.alert == name && f.from <= m && m <= f.to {
 					l := maps.Clone(f.labels)
 					maps.Copy(l, foreign)
 					l["severity"] = string(severity[name])
-					test.Expected = append(test.Expected, expectedAlert{l})
+					test.Alerts = append(test.Alerts, promtool.Alert{Labels: l})
 				}
 			}
 			alerts = append(alerts, test)
@@ -123,46 +96,17 @@ func (s *story) write(t *testing.T, folder string, foreign map[string]string) st
 			t.Fatalf("%s: no alert is named %s", s.name, f.alert)
 		}
 	}
-	return s.writeFiles(t, folder, groups, alerts)
+	if differences := s.input(t, PrometheusRules(groups)).Compare(t, alerts); differences != "" {
+		t.Error(differences)
+	}
 }
 
-// writeFiles writes the rules and the test file, and returns the test file.
-func (s *story) writeFiles(t *testing.T, folder string, groups []Group, alerts []alertTest) string {
+// input returns the scenario's scrapes with some rules.
+func (s *story) input(t *testing.T, rules []byte) promtool.Input {
 	t.Helper()
 	world := watch(s.exporters, s.minutes)
 	world.check(t)
-	test := testCase{Interval: fmt.Sprintf("%ds", 60/ticksPerMinute), Alerts: alerts}
-	for _, series := range slices.Sorted(maps.Keys(world.series)) {
-		test.Series = append(test.Series, inputSeries{series, values(world.series[series])})
-	}
-	var order []string
-	for _, g := range groups {
-		order = append(order, g.Name)
-	}
-	content, err := yaml.Marshal(testFile{[]string{"rules.yml"}, "1m", order, []testCase{test}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(folder, "test.yml")
-	for name, content := range map[string][]byte{file: content, filepath.Join(folder, "rules.yml"): PrometheusRules(groups)} {
-		if err := os.WriteFile(name, content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return file
-}
-
-// promtool returns the path of the promtool binary.
-func promtool(t *testing.T) string {
-	t.Helper()
-	if os.Getenv("LSO_PROMETHEUS") == "" && !*update {
-		t.Skip("not run: use make alerts")
-	}
-	path, err := exec.LookPath(cmp.Or(os.Getenv("LSO_PROMTOOL"), "promtool"))
-	if err != nil {
-		t.Skip("promtool is not here; on Debian it is in the package prometheus")
-	}
-	return path
+	return promtool.Input{Rules: [][]byte{rules}, Scrape: time.Minute / ticksPerMinute, Evaluation: time.Minute, Series: promtool.Notation(world.series)}
 }
 
 // promtool evaluates every scenario and compares the firing alerts.
@@ -174,33 +118,9 @@ func TestAlertScenariosWithForeignLabel(t *testing.T) {
 }
 
 func runScenarios(t *testing.T, foreign map[string]string) {
-	tool := promtool(t)
-	folder := t.TempDir()
-	var files []string
+	promtool.Require(t)
 	for i := range stories {
-		own := filepath.Join(folder, fmt.Sprintf("%02d", i))
-		if err := os.Mkdir(own, 0o700); err != nil {
-			t.Fatal(err)
-		}
-		files = append(files, stories[i].write(t, own, foreign))
-	}
-	var output bytes.Buffer
-	command := exec.Command(tool, append([]string{"test", "rules"}, files...)...)
-	command.Stdout, command.Stderr = &output, &output
-	err := command.Run()
-	results := regexp.MustCompile(`(?m)^ *(SUCCESS|FAILED:)`).FindAllStringIndex(output.String()+"\nSUCCESS", -1)
-	if len(results) != len(stories)+1 {
-		t.Fatalf("promtool: %v\n%s", err, &output)
-	}
-	for i := range stories {
-		t.Run(stories[i].name, func(t *testing.T) {
-			if result := output.String()[results[i][0]:min(results[i+1][0], output.Len())]; strings.Contains(result, "FAILED") {
-				t.Error(result)
-			}
-		})
-	}
-	if err != nil && !t.Failed() {
-		t.Errorf("promtool: %v\n%s", err, &output)
+		t.Run(stories[i].name, func(t *testing.T) { stories[i].check(t, foreign) })
 	}
 }
 
@@ -224,7 +144,8 @@ func TestEveryAlertFires(t *testing.T) {
 // promtool accepts both formats without warnings. The PrometheusRule spec is a
 // valid rule file.
 func TestRulesParse(t *testing.T) {
-	tool := promtool(t)
+	promtool.Require(t)
+	tool := promtool.Path(t)
 	folder := t.TempDir()
 	check := func(name string, content []byte) {
 		file := filepath.Join(folder, name)

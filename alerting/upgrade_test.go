@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
 // releasedRules is the rule file of the previous release.
@@ -151,7 +151,7 @@ func replacedInUpgrade(minute float64, workload string) (all []*exporter) {
 }
 
 func TestNoCriticalAlertResolvesInAnUpgrade(t *testing.T) {
-	tool := promtool(t)
+	promtool.Require(t)
 	released, current := bothRuleFiles(t)
 	for name, c := range map[string]struct {
 		rules, exporters int // the minutes of their upgrade
@@ -163,55 +163,29 @@ func TestNoCriticalAlertResolvesInAnUpgrade(t *testing.T) {
 		"both at once, in sidecars": {14, 14, "shop/billing"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			type sample struct {
-				Labels string  `yaml:"labels"`
-				Value  float64 `yaml:"value"`
+			rules, err := yaml.Marshal(reloadedAt(c.rules, released, current))
+			if err != nil {
+				t.Fatal(err)
 			}
-			type check struct {
-				Expr    string   `yaml:"expr"`
-				At      string   `yaml:"eval_time"`
-				Samples []sample `yaml:"exp_samples"`
-			}
+			s := story{minutes: afterUpgrade, exporters: replacedInUpgrade(float64(c.exporters), c.workload)}
+			// The first minute after the start of the upgrade in which each alert is resolved, or else 0.
+			// A change of labels resolves an alert too.
 			const firing = `ALERTS{alertstate="firing"}`
-			var checks []check
-			for incident := range incidents() {
-				alert, _, _ := strings.Cut(incident, "/")
-				expr := fmt.Sprintf(`count(ALERTS{alertstate="firing", alertname=%q, cluster=%q})`, alert, incident)
-				checks = append(checks, check{expr, fmt.Sprint(beforeUpgrade, "m"), []sample{{"{}", 1}}})
-			}
-			for m := beforeUpgrade + 1; m <= afterUpgrade; m++ {
-				// A change of labels resolves an alert too. A deadline passes.
-				resolved := fmt.Sprintf("%[1]s offset 1m unless %[1]s", firing)
-				if m > 17 {
-					resolved += ` unless on(alertname) ALERTS{alertname="KafkaTransactionNearTimeout"} offset 1m`
+			query := fmt.Sprintf("min_over_time((time() / 60 * (%[1]s offset 1m unless %[1]s) > %d)[1h:1m]) or 0 * %[1]s offset %[3]dm",
+				firing, beforeUpgrade, afterUpgrade-beforeUpgrade)
+			missing := incidents()
+			for _, sample := range s.input(t, rules).Query(t, query, minutes(afterUpgrade)) {
+				name, incident := sample.Labels["alertname"], sample.Labels["cluster"]
+				if strings.HasPrefix(incident+"/", name+"/") {
+					delete(missing, incident)
 				}
-				checks = append(checks, check{Expr: resolved, At: fmt.Sprint(m, "m")})
-			}
-			world := watch(replacedInUpgrade(float64(c.exporters), c.workload), afterUpgrade)
-			var input []inputSeries
-			for _, series := range slices.Sorted(maps.Keys(world.series)) {
-				input = append(input, inputSeries{series, values(world.series[series])})
-			}
-			rules := reloadedAt(c.rules, released, current)
-			var order []string
-			for _, g := range rules.Groups {
-				order = append(order, g.Name)
-			}
-			folder := t.TempDir()
-			for file, document := range map[string]any{"rules.yml": rules, "test.yml": map[string]any{
-				"rule_files": []string{"rules.yml"}, "evaluation_interval": "1m", "group_eval_order": order,
-				"tests": []map[string]any{{"interval": fmt.Sprint(60/ticksPerMinute, "s"), "input_series": input, "promql_expr_test": checks}},
-			}} {
-				content, err := yaml.Marshal(document)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if err := os.WriteFile(filepath.Join(folder, file), content, 0o600); err != nil {
-					t.Fatal(err)
+				deadlinePassed := name == "KafkaTransactionNearTimeout" && sample.Value > 17
+				if sample.Value > 0 && !deadlinePassed {
+					t.Errorf("%v is resolved in minute %v", sample.Labels, sample.Value)
 				}
 			}
-			if output, err := exec.Command(tool, "test", "rules", filepath.Join(folder, "test.yml")).CombinedOutput(); err != nil {
-				t.Errorf("%v\n%s", err, output)
+			for incident := range missing {
+				t.Errorf("%s does not fire before the upgrade", incident)
 			}
 		})
 	}

@@ -472,35 +472,6 @@ func sample[T ~int64](c course, m, unit float64) lag.Optional[T] {
 	return lag.Known(T(c(m) * unit))
 }
 
-// values formats a series for promtool. A sample that disappears is marked
-// stale, as in Prometheus.
-func values(series []float64) string {
-	var words []string
-	for i := 0; i < len(series); {
-		n := 1
-		missing := math.IsNaN(series[i])
-		for i+n < len(series) && (series[i+n] == series[i] || missing && math.IsNaN(series[i+n])) {
-			n++
-		}
-		switch {
-		case !missing && n == 1:
-			words = append(words, number(series[i]))
-		case !missing:
-			words = append(words, fmt.Sprintf("%s+0x%d", number(series[i]), n-1))
-		case i == 0:
-			words = append(words, fmt.Sprintf("_x%d", n))
-		case n == 1:
-			words = append(words, "stale")
-		default:
-			words = append(words, "stale", fmt.Sprintf("_x%d", n-1))
-		}
-		i += n
-	}
-	return strings.Join(words, " ")
-}
-
-func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
-
 // check validates the series against the catalogue. Series that no exporter
 // emits prove nothing about the rules.
 func (w *world) check(t *testing.T) {

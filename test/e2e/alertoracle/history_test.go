@@ -107,7 +107,8 @@ func run(t *testing.T, seed int, db *database) *history {
 			up, down = now+between(h.random, time.Second, time.Minute), now+between(h.random, 25*time.Minute, time.Hour)
 		}
 		for _, p := range h.pipelines {
-			if p.step(now); exporters == nil {
+			p.step(now)
+			if exporters == nil {
 				p.commits.watched, p.checkpoints.watched = false, false
 			}
 		}
@@ -179,11 +180,13 @@ func (e *exporter) Request(ctx context.Context, _ int32, req kmsg.Request) (kmsg
 
 func (e *exporter) sweep() {
 	apis := []kmsg.Key{kmsg.Metadata, kmsg.ListGroups, kmsg.ConsumerGroupDescribe, kmsg.OffsetFetch, kmsg.ListOffsets, kmsg.DescribeProducers, kmsg.Fetch}
-	if e.failing = kmsg.Produce; e.random.Float64() < e.gaps {
+	e.failing = kmsg.Produce
+	if e.random.Float64() < e.gaps {
 		e.failing = apis[e.random.IntN(len(apis))]
 	}
 	e.Runner.Sweep(e.t.Context())
-	if e.sweeps++; !e.Runner.View().Complete() {
+	e.sweeps++
+	if !e.Runner.View().Complete() {
 		e.incomplete++
 	}
 }

@@ -66,7 +66,8 @@ func newJob(c client, what habit, random *rand.Rand) *job {
 	}
 	c.createTopic(j.name)
 	j.write(c.sim.Now().Add(-age))
-	if j.commit(0); !j.byRuns() {
+	j.commit(0)
+	if !j.byRuns() {
 		j.learned = 0
 		j.attend(true)
 	}
@@ -137,7 +138,8 @@ func (j *job) step(now time.Duration, watched bool) {
 func (j *job) run(now time.Duration, watched bool) {
 	into := (now + j.phase) % jobPeriod
 	running := into < jobRuns && (j.habit != retiring || now-into < j.from)
-	if j.attend(running); running {
+	j.attend(running)
+	if running {
 		j.commit(min(j.written, j.committed+30))
 		j.lastRun = now
 	}

@@ -43,10 +43,7 @@ groups:
 func (db *database) alerts(t *testing.T) (alerts []*alert) {
 	edges, labelsOf := make(map[string][]time.Duration), make(map[string]map[string]string)
 	for _, sample := range db.evaluate(t, fmt.Sprintf(edgeRules, int(db.step.Seconds())), "last_over_time(edge[30d])") {
-		labels := make(map[string]string)
-		for _, pair := range regexp.MustCompile(`(\w+)="([^"]*)"`).FindAllStringSubmatch(sample, -1) {
-			labels[pair[1]] = pair[2]
-		}
+		labels := sample.Labels
 		at, err := strconv.ParseFloat(labels["at"], 64)
 		if err != nil {
 			t.Fatal(err)

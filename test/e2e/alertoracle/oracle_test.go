@@ -3,10 +3,11 @@ package alertoracle
 import (
 	"flag"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
 var (
@@ -38,9 +39,7 @@ func withRetention(t *testing.T, seed int, db *database) (h *history, required i
 
 // check runs histories against a rule file and describes those with violations.
 func check(t *testing.T, generate generator, rules string, from, to int) (failures []string) {
-	if os.Getenv("LSO_PROMETHEUS") == "" {
-		t.Skip("needs promtool; set LSO_PROMETHEUS=1")
-	}
+	promtool.Require(t)
 	db := newDatabase(t, rules)
 	var histories []*history
 	for seed := from; seed < to; seed++ {

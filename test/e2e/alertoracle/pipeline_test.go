@@ -156,7 +156,8 @@ func (p *pipeline) transact(now time.Duration, fault incident) {
 	}
 	if !p.open {
 		p.producer.begin(p.name)
-		if p.open = true; now < p.to {
+		p.open = true
+		if now < p.to {
 			p.opened = now
 		}
 	}
@@ -199,7 +200,8 @@ func (p *pipeline) consume(fault incident) {
 			p.commits.next += delay
 		}
 		p.commit(p.name, p.member, p.name, int32(n), offset)
-		if p.committed[n] = offset; n == 0 {
+		p.committed[n] = offset
+		if n == 0 {
 			p.commits.complete()
 		}
 	}

@@ -4,16 +4,15 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
 // verdictRules compare the firing alerts with the expectations. Their values are the
@@ -44,8 +43,7 @@ type database struct {
 	step, length time.Duration
 
 	rules   []byte
-	jobs    bool // the rules are new enough for the habits of jobs
-	groups  []string
+	jobs    bool                 // the rules are new enough for the habits of jobs
 	queried map[string]bool      // the metrics that the rules use
 	series  map[string][]float64 // one value per scrape interval; NaN for none
 }
@@ -71,7 +69,6 @@ func databaseOf(t *testing.T, content []byte, step, length time.Duration) *datab
 	}
 	db := &database{step: step, length: length, queried: map[string]bool{}, series: map[string][]float64{}}
 	for _, g := range file.Groups {
-		db.groups = append(db.groups, g.Name)
 		for _, rule := range g.Rules {
 			delete(rule, "annotations")
 		}
@@ -104,55 +101,16 @@ func (db *database) fill(series string, from, to time.Duration) {
 	}
 }
 
-// notation writes values for promtool, with a staleness marker where a series ends.
-func notation(values []float64) string {
-	words := make([]string, len(values))
-	for i, v := range values {
-		switch {
-		case !math.IsNaN(v):
-			words[i] = strconv.FormatFloat(v, 'f', -1, 64)
-		case i > 0 && !math.IsNaN(values[i-1]):
-			words[i] = "stale"
-		default:
-			words[i] = "_"
-		}
-	}
-	return strings.Join(words, " ")
+// evaluate runs the rules and a further rule file, and returns the result of a query at the end.
+func (db *database) evaluate(t *testing.T, oracle, query string) []promtool.Sample {
+	input := promtool.Input{Rules: [][]byte{db.rules, []byte(oracle)}, Scrape: db.step, Evaluation: db.step, Series: promtool.Notation(db.series)}
+	return input.Query(t, query, db.length)
 }
 
-// evaluate runs the rules and a further group named oracle, and returns the samples of a query at
-// the end, as promtool prints them. promtool prints them because it expects none.
-func (db *database) evaluate(t *testing.T, oracle, query string) []string {
-	var test strings.Builder
-	fmt.Fprintf(&test, `
-rule_files: [rules.yml, oracle.yml]
-evaluation_interval: %[1]ds
-group_eval_order: [%s, oracle]
-tests:
-  - interval: %[1]ds
-    promql_expr_test: [{expr: "%[3]s", eval_time: %ds}]
-    input_series:
-`, int(db.step.Seconds()), strings.Join(db.groups, ", "), query, int(db.length.Seconds()))
-	for series, values := range db.series {
-		fmt.Fprintf(&test, "      - {series: '%s', values: '%s'}\n", strings.ReplaceAll(series, "'", "''"), notation(values))
-	}
-	dir := t.ArtifactDir()
-	for name, content := range map[string]string{"rules.yml": string(db.rules), "oracle.yml": oracle, "test.yml": test.String()} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	command := exec.Command("promtool", "test", "rules", filepath.Join(dir, "test.yml"))
-	command.Env = append(os.Environ(), "GOGC=800")
-	output, err := command.CombinedOutput()
-	found := regexp.MustCompile(`\{[^}]*alertname=[^}]*kind=[^}]*\} [0-9.E+]+`).FindAllString(string(output), -1)
-	if err != nil && found == nil {
-		t.Fatalf("promtool: %v\n%s", err, output)
+// violations evaluates the rules and describes each violation with its first time.
+func (db *database) violations(t *testing.T) (found []string) {
+	for _, v := range db.evaluate(t, verdictRules, "min_over_time(violation[1d])") {
+		found = append(found, fmt.Sprintf("kind=%q: %s for %q in %q at %.0f s", v.Labels["kind"], v.Labels["alertname"], v.Labels["subject"], v.Labels["cluster"], v.Value))
 	}
 	return found
-}
-
-// violations evaluates the rules and returns each violation with its first time.
-func (db *database) violations(t *testing.T) []string {
-	return db.evaluate(t, verdictRules, "min_over_time(violation[1d])")
 }

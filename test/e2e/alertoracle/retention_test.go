@@ -165,8 +165,10 @@ func (r *reader) read(now time.Duration) {
 	case begun && r.conduct != keepsUp:
 		target = r.position + r.speed
 	}
-	if r.position = min(r.end, target); r.position != r.committed && r.commits.due(now) {
-		if r.commit(r.name, r.member, r.topic, 0, r.position); r.committed < start {
+	r.position = min(r.end, target)
+	if r.position != r.committed && r.commits.due(now) {
+		r.commit(r.name, r.member, r.topic, 0, r.position)
+		if r.committed < start {
 			r.skips = append(r.skips, now)
 		}
 		r.committed, r.lost, r.jumped, r.unsaved = r.position, r.lost+r.unsaved[0], r.jumped+r.unsaved[1], [2]int64{}
@@ -261,7 +263,8 @@ func runRetention(t *testing.T, seed int, db *database) *history {
 			r.read(now)
 			r.ages = append(r.ages, r.age())
 		}
-		if h.gaps = gaps; now == length {
+		h.gaps = gaps
+		if now == length {
 			h.gaps = 0
 		}
 		if now == restart {
@@ -271,7 +274,8 @@ func runRetention(t *testing.T, seed int, db *database) *history {
 		switch e.sweep(); {
 		case db == nil:
 			for _, r := range h.readers {
-				if r.judge(now, e.Judge(e.View())); now == length {
+				r.judge(now, e.Judge(e.View()))
+				if now == length {
 					r.conclude(e.Judge(e.View()))
 				}
 			}

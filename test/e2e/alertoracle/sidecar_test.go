@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"slices"
 	"testing"
@@ -17,6 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
+	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
 // The times of a history of pods. They are further apart than keepFiring, which thus cannot
@@ -75,9 +75,7 @@ type podHistory struct {
 }
 
 func TestSidecarsThroughPodChanges(t *testing.T) {
-	if os.Getenv("LSO_PROMETHEUS") == "" {
-		t.Skip("needs promtool; set LSO_PROMETHEUS=1")
-	}
+	promtool.Require(t)
 	db := newDatabase(t, "../../../deploy/prometheus/lso-exporter.rules.yml")
 	for name, stuck := range map[string]bool{"healthy": false, "stuck": true} {
 		h := podHistory{&history{client: startCluster(t), config: settings(t), random: rand.New(rand.NewPCG(1, 0)), gaps: 0.03}, name, stuck}
@@ -142,7 +140,8 @@ func (h podHistory) run(db *database, workloads []*workload) {
 		}
 		for _, w := range workloads {
 			for _, p := range w.pods {
-				if p.sweep(); now%scrapeInterval == 0 {
+				p.sweep()
+				if now%scrapeInterval == 0 {
 					p.scrape(db, now)
 				}
 			}
@@ -251,7 +250,8 @@ func (h podHistory) heartbeat(w *workload, p *appPod) {
 	c := h.client
 	c.id = w.name
 	resp := send(c, p.member, func(r *kmsg.ConsumerGroupHeartbeatResponse) int16 { return r.ErrorCode })
-	if p.member.MemberEpoch = resp.MemberEpoch; resp.Assignment != nil {
+	p.member.MemberEpoch = resp.MemberEpoch
+	if resp.Assignment != nil {
 		p.member.Topics = p.member.Topics[:0]
 		for _, t := range resp.Assignment.Topics {
 			p.member.Topics = append(p.member.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: t.TopicID, Partitions: t.Partitions})

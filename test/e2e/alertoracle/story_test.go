@@ -3,12 +3,13 @@ package alertoracle
 import (
 	"flag"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
 var longStories = flag.Bool("long-stories", false, "also run the stories of more than two hours")
@@ -103,9 +104,7 @@ func notifiedBy(name string, at time.Duration) wanted {
 }
 
 func (s *story) check(t *testing.T) {
-	if os.Getenv("LSO_PROMETHEUS") == "" {
-		t.Skip("needs promtool; set LSO_PROMETHEUS=1")
-	}
+	promtool.Require(t)
 	t.Parallel()
 	alerts := play(t, s).alerts(t)
 	sent := notify(t, alerts, s.length)
