@@ -12,6 +12,9 @@ const often = 30 * time.Second
 // pagedAtFault is what a service that fails at the time fault gets.
 var pagedAtFault = onePage(fault+5*minute, fault+9*minute)
 
+// pagedInTrace is the same for a recorded client.
+var pagedInTrace = onePage(16*minute, 20*minute)
+
 var stories = []story{{
 	name: "failures", length: 80 * minute, scrape: often,
 	setup: func(w *world) {
@@ -68,6 +71,20 @@ var stories = []story{{
 		w.backfill("backfill-flink").group().checkpoints(3 * minute)
 	},
 	wanted: map[string]wanted{"deploy-4m|moved|backfill|recreated|marker": nothing, "deploy-5m30s|burst|long-polls|bulk.*|quarter-speed|rewound-twice|backfill-.*": noPage},
+}, {
+	name: "real clients", length: 29 * minute, scrape: often, // their faults and bulk loads begin in minute 11
+	setup: func(w *world) {
+		for _, name := range []string{
+			"java-bulk", "streams-bulk", "librdkafka-bulk", "librdkafka-quarter-speed", "flink-8m",
+			"librdkafka-crash-loop", "librdkafka-one-partition", "streams-frozen", "listener-poisoned", "flink-looping",
+		} {
+			w.replay(name)
+		}
+	},
+	wanted: map[string]wanted{
+		".*-bulk|.*-quarter-speed": noPage, "flink-8m": nothing, "librdkafka-crash-loop": pagedInTrace, "librdkafka-one-partition": pagedInTrace,
+		"streams-frozen": pagedInTrace, "listener-poisoned": pagedInTrace, "flink-looping": pagedInTrace,
+	},
 }, {
 	name: "old timestamps", length: 30 * minute, scrape: often,
 	setup: func(w *world) {

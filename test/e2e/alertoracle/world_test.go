@@ -111,8 +111,15 @@ func (w *world) topic(name string, partitions int, config ...string) *topic {
 
 // write appends n records to each partition.
 func (t *topic) write(n int) {
+	for p := range t.end {
+		t.writeTo(p, n)
+	}
+}
+
+// writeTo appends n records to a partition.
+func (t *topic) writeTo(p, n int) {
 	records := slices.Repeat([]commitlog.Record{{TimestampMs: t.sim.Now().Add(-t.age).UnixMilli()}}, n)
-	for p := 0; p < len(t.end) && n > 0; p++ {
+	if n > 0 {
 		t.end[p] = int64(n) + send(t.client, &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 5000, Topics: []kmsg.ProduceRequestTopic{{
 			Topic: t.name, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: int32(p), Records: commitlog.Build(commitlog.Plainly(), records).Raw}},
 		}}}, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }).Topics[0].Partitions[0].BaseOffset
