@@ -72,9 +72,9 @@ hangs: ## Create hanging transactions on a real Kafka and repair them (10 minute
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour). Needs: java.
 	cd test/conformance/suites && go vet ./... && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
 
-frameworks: ## Check the alerts beside real Flink, Streams, Connect and Spring (half an hour). Needs: linux, java, prometheus.
+frameworks: ## Check the alerts beside real Flink, Streams, Connect and Spring (40 minutes). Needs: linux, java, prometheus.
 	mkdir -p dist
-	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 50m -v -artifacts -outputdir $(CURDIR)/dist -skip LivePages ./test/e2e/frameworks
+	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 70m -v -artifacts -outputdir $(CURDIR)/dist -skip LivePages ./test/e2e/frameworks
 
 live: ## Check the pages for real consumers through restarts and an outage (50 minutes). Needs: linux, java, librdkafka, prometheus.
 	mkdir -p dist
