@@ -340,3 +340,19 @@ func TestCoordinatorCompleting(t *testing.T) {
 		t.Errorf("%+v", set.All)
 	}
 }
+
+func TestOnlyLongAllowancesAreExportedWithoutAPendingCommit(t *testing.T) {
+	for _, c := range []struct {
+		usual   time.Duration
+		pending int
+		want    bool
+	}{{0, 1, false}, {time.Second, 1, true}, {Brief * 2 / 3, 0, false}, {Brief, 0, true}} {
+		set := NewTracker(Policy{}).Judge(&lag.View{
+			Topics: []lag.TopicView{{Name: "__consumer_offsets", Partitions: []lag.PartitionView{{Application: "app", UsualTransaction: lag.Known(c.usual)}}}},
+			Groups: []lag.GroupView{{Name: "g", Pending: make([]lag.PendingCommit, c.pending)}},
+		})
+		if _, got := set.Allowances["pending/g"]; got != c.want {
+			t.Errorf("%+v: allowances %v", c, set.Allowances)
+		}
+	}
+}

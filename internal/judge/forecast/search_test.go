@@ -103,3 +103,31 @@ func TestASearchEndsAtTheFirstRecordThatCompactionLeft(t *testing.T) {
 		t.Errorf("bound %d, found %t, after the lookups %+v", bound, found, s.Stamps)
 	}
 }
+
+// The time lag dates the record at 800 s before now. The retention leaves no tolerance.
+func TestNextLookup(t *testing.T) {
+	const now, appended = 10_000_000, 9_200_000
+	found := func(offset lag.Offset, timestamp int64) lag.Stamp {
+		return lag.Stamp{Asked: timestamp, Offset: offset, Timestamp: lag.Known(timestamp)}
+	}
+	for reason, c := range map[string]struct {
+		stamps []lag.Stamp
+		want   int64 // 0 for none
+	}{
+		"just before the time lag":        {nil, appended - 5000},
+		"back by the time lag's error":    {[]lag.Stamp{found(600, appended)}, appended - 100_000},
+		"far back in a backfill":          {[]lag.Stamp{found(600, appended-20_000)}, now - 8*820_000},
+		"forward to the time lag":         {[]lag.Stamp{found(400, 5_000_000)}, appended - 5000},
+		"forward by half the error":       {[]lag.Stamp{found(400, appended)}, appended + 50_000},
+		"as late as the time lag allows":  {[]lag.Stamp{found(400, appended+90_000)}, 0},
+		"interpolated":                    {[]lag.Stamp{found(400, 100_000), found(800, 180_000)}, 120_000},
+		"not too close to the low stamp":  {[]lag.Stamp{found(499, 100_000), found(800, 180_000)}, 110_000},
+		"not too close to the high stamp": {[]lag.Stamp{found(400, 100_000), found(501, 180_000)}, 170_000},
+		"precise enough":                  {[]lag.Stamp{found(400, 100_000), found(800, 110_000)}, 0},
+	} {
+		search := Search{Waits: []Wait{{offset: 500, appended: appended}}, Stamps: c.stamps}
+		if got, wanted := search.Next(time.UnixMilli(now)); wanted != (c.want > 0) || wanted && got.UnixMilli() != c.want {
+			t.Errorf("%s: %d, %t; want %d", reason, got.UnixMilli(), wanted, c.want)
+		}
+	}
+}
