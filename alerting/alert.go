@@ -66,6 +66,9 @@ type Alert struct {
 	Meaning string
 	// Thresholds are the settings that Expr depends on.
 	Thresholds []Threshold
+
+	// candidates, unless empty, selects at least the subjects of Expr and is cheaper to evaluate.
+	candidates string
 }
 
 // Record is a recording rule.

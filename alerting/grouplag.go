@@ -10,20 +10,24 @@ import (
 
 const explained = "lso_exporter:explained"
 
-// backlog selects each exporter's value of a measure, or its last one within a gap. It reads the
-// total only once, because that has a series for every group and topic.
+// backlog selects each exporter's value of a measure, or its last one within a gap, if that passes
+// a filter. The total has a series for every group and topic, so it is read once and filtered early.
 //
 // An earlier sample of unread cannot hide the total. During a gap the total may overstate the
 // backlog, but a gap is too short for an alert to fire. For the same reason it bounds a sample of
 // unread that lacks a staleness marker.
-func (s scope) backlog(b backlog, gap time.Duration, matchers ...string) string {
-	lastUnread := s.last(b.unread, gap, matchers...)
-	return fmt.Sprintf("(%s and %s)\nor %s or %s", lastUnread, s.series(b.unread, matchers...), s.last(b.total, gap, matchers...), lastUnread)
+func (s scope) backlog(b backlog, filter string, gap time.Duration, matchers ...string) string {
+	lastUnread, lastTotal := s.last(b.unread, gap, matchers...), s.last(b.total, gap, matchers...)
+	present := fmt.Sprintf("(%s and %s)", lastUnread, s.series(b.unread, matchers...))
+	return block(fmt.Sprintf("%s\nor (%s or %s)%s", present, lastTotal, lastUnread, filter)) + filter
 }
 
 // explainedRecord selects the lag that cadence explains. Only the default objective uses it.
 func (s scope) explainedRecord() Record {
-	return Record{Name: explained, Expr: s.series(pastUsualLag) + s.on(">=", ofGroupTopic, s.most(ofGroupTopic, s.backlog(backlogSeconds, 3*time.Minute)))}
+	const gap = 3 * time.Minute // the most that longestGap returns
+	usual, b := s.series(pastUsualLag), backlogSeconds
+	age := s.series(b.unread) + "\nor " + s.last(b.total, gap) + s.on("  and", ofGroupTopic, usual) + "\nor " + s.last(b.unread, gap)
+	return Record{Name: explained, Expr: usual + s.on(">=", ofGroupTopic, s.most(ofGroupTopic, age))}
 }
 
 // lagGroups returns one rule group for each objective, because rulers limit the size of a
@@ -47,9 +51,11 @@ func (s scope) lagGroups() (groups []Group) {
 // lagAlerts returns an objective's alerts. The label "objective" holds it as configured.
 func (s scope) lagAlerts(o config.LagObjective, matchers []string) (alerts []Alert) {
 	gap := longestGap(s.GroupLagFor)
-	add := func(k *condition.Kind, exceeded, summary string) {
+	// above compares with the limit. sums continues the query with further values that exceed it.
+	add := func(k *condition.Kind, b backlog, above, sums, summary string) {
 		a := s.alertOf(k)
-		a.Expr = exceeded + s.unlessDormant(expected)
+		a.candidates = s.last(b.total, gap, matchers...) + above + " or " + s.last(b.unread, gap, matchers...)
+		a.Expr = s.most(ofGroupTopic, s.fresh(s.backlog(b, above, gap, matchers...))+sums) + s.unlessDormant(expected)
 		if !o.Absolute() {
 			a.Expr += s.on("unless", ofGroupTopic, s.series(explained))
 		}
@@ -60,12 +66,12 @@ func (s scope) lagAlerts(o config.LagObjective, matchers []string) (alerts []Ale
 	if o.Offsets > 0 {
 		// Sidecars report single partitions. Their sum is at least as large as each of them.
 		partitions := s.most(ofSubject, s.last(backlogOffsets.unread, gap, append([]string{`partition!=""`}, matchers...)...))
-		add(condition.LagOffsets, s.most(ofGroupTopic, s.fresh(fmt.Sprintf("(%s) > %d", s.backlog(backlogOffsets, gap, matchers...), o.Offsets))+
-			fmt.Sprintf("\nor sum by(%s) (%s) > %d", s.by(ofGroupTopic), partitions, o.Offsets)),
+		add(condition.LagOffsets, backlogOffsets, fmt.Sprint(" > ", o.Offsets),
+			fmt.Sprintf("\nor sum by(%s) (%s) > %d", s.by(ofGroupTopic), partitions, o.Offsets),
 			fmt.Sprintf(" is {{with $value}}{{.}}{{else}}too many{{end}} offsets behind the last stable offset; its objective is %d", o.Offsets))
 	}
 	if o.Age > 0 {
-		add(condition.LagSeconds, s.most(ofGroupTopic, s.fresh(fmt.Sprintf("(%s) > %s", s.backlog(backlogSeconds, gap, matchers...), seconds(o.Age)))),
+		add(condition.LagSeconds, backlogSeconds, " > "+seconds(o.Age), "",
 			" has a readable record that is {{with $value}}{{humanizeDuration .}}{{else}}too{{end}} old; its objective is "+duration(o.Age))
 	}
 	return alerts

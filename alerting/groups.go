@@ -73,7 +73,7 @@ func (s scope) unlessDormant(record string) string {
 func (s scope) groupRecords() []Record {
 	const ofKind, ofEpisode = "condition, " + ofGroupTopic, "condition, " + ofGroupTopic + ", episode"
 	waits, episodes := s.series(conditions, among(ofWait...)), s.series(conditions, among(ofWait...), `episode!=""`)
-	oldest := s.most("group", s.series(backlogSeconds.unread)+" or "+s.series(backlogSeconds.total))
+	oldest := s.most("group", s.series(backlogSeconds.unread)+" or "+s.series(backlogSeconds.total)+" and on("+s.by("group")+") "+s.series(hasRun))
 	stops := s.most(ofGroupTopic, s.series(groupLate, among(ofStop...)))
 	unknown := s.most(ofGroupTopic, s.series(provisional)) + s.on("unless", "group", s.recalled(pastKnown, "group", remembered))
 	return []Record{{
@@ -135,14 +135,17 @@ func (s scope) groupExpr(a *Alert, k *condition.Kind) string {
 	switch k {
 	case condition.Stopped:
 		a.Thresholds = append(a.Thresholds, Threshold{"alerts.group_seen", duration(s.GroupSeen)})
+		a.candidates = s.series(stopOverdue)
 		continues := s.series(stopOverdue) + " and on(" + s.by(ofGroupTopic) + ") " + s.firing(a)
 		return s.most(ofGroupTopic, s.series(groupAge, among(ofStop...))) + s.on("and", ofGroupTopic, block(s.series(stopOverdue)+" > 0\nor "+continues))
 	case condition.Lost:
 		late := s.most(ofGroupTopic, s.series(groupLate, named(k)))
+		a.candidates = s.series(groupLate, named(k))
 		return block(late+s.exceeds(k)+"\nor "+late+" and on("+s.by(ofGroupTopic)+") "+s.firing(a)) + s.unlessDormant(hasRun)
 	case condition.Ahead:
 		return s.most(ofGroupTopic, s.series(groupLate, named(k))) + s.exceeds(k)
 	case condition.RetentionNear, condition.RetentionImminent:
+		a.candidates = s.series(conditions, named(k))
 		due := s.series(conditions, named(k), "allowance!="+quote(condition.TooEarly))
 		return present + s.on("and", ofGroupTopic, "("+due+" or "+s.firing(a)+")") + s.unlessDormant(hasRun)
 	}

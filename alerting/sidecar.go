@@ -77,9 +77,9 @@ func (s scope) locateSubject(a *Alert) {
 	if len(raisedBy) == 0 || s.ClusterLabel == namespaceLabel {
 		return
 	}
-	reported, possible := s.series(conditions, among(raisedBy...)), block(a.Expr)
-	if raisedBy[0].OfTransaction { // these exist only beside their conditions, which are cheaper to read
-		possible = s.most(ofSubject, reported)
+	possible := block(a.Expr)
+	if a.candidates != "" {
+		possible = s.most(subjects[raisedBy[0].Level], a.candidates)
 	}
 	s.keepNamespace(a, ofSubject, s.series(namespaceOf)+s.on("or", ofSubject, possible))
 	a.Routing = append(a.Routing, namespaceLabel)

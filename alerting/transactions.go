@@ -45,6 +45,7 @@ func (s scope) setTransactionExpr(a *Alert, k *condition.Kind) {
 	case k.OfTransaction:
 		a.Expr = s.most(labels, s.dueNow(k)) + s.on("*", ofSubject, "group_left(application) "+s.application(k))
 		a.Routing = []string{"application"}
+		a.candidates = s.series(conditions, named(k))
 	case k.Event:
 		a.Records = []Record{{Name: start, Labels: recordedFor("timeouts"), Expr: s.startOf("condition, "+labels, s.series(conditions, named(k)), named(k))}}
 		a.Expr = fmt.Sprintf("time() - %s < %s", s.most(labels, s.over("max_over_time", start, condition.EventLasts, named(k))), seconds(condition.EventLasts))
@@ -56,6 +57,7 @@ func (s scope) setTransactionExpr(a *Alert, k *condition.Kind) {
 		window := max(2*threshold, 3*time.Minute)
 		a.Expr = s.most(labels, s.over("max_over_time", conditions, window, named(k))) + " > " + seconds(threshold) +
 			s.on("and", labels, block(s.fresh(s.series(conditions, named(k))))) + s.unlessExcused(k, labels, window)
+		a.candidates = s.series(conditions, named(k))
 	}
 }
 

@@ -214,7 +214,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaLSOStalled"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,group,topic,partition) (kafka_condition_seconds{condition=~"stalled"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="stalled"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -260,7 +260,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionNearTimeout"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,group,topic,partition) (kafka_condition_seconds{condition=~"near_timeout"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="near_timeout"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -299,7 +299,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionHanging"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,group,topic,partition) (kafka_condition_seconds{condition=~"hanging"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="hanging"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -337,7 +337,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionOwnerless"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,group,topic,partition) (kafka_condition_seconds{condition=~"ownerless"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="ownerless"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -381,7 +381,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionOverdue"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,group,topic,partition) (kafka_condition_seconds{condition=~"overdue"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="overdue"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -425,7 +425,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionCompleting"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,group,topic,partition) (kafka_condition_seconds{condition=~"completing"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="completing"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -477,7 +477,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupBlockedByTransaction"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,group,topic,partition) (kafka_condition_seconds{condition=~"blocked"})
+            or on(cluster,group,topic,partition) max by(cluster,group,topic) (kafka_condition_seconds{condition="blocked"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,group,topic,application,namespace) (
@@ -596,7 +596,7 @@ groups:
         expr: |
           # Those of them that ran recently, or whose records have not waited for long.
           max by(cluster,group) (lso_exporter:group_has_run)
-          and on(cluster,group) (lso_exporter:past_running or max by(cluster,group) (kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds) <= 86400)
+          and on(cluster,group) (lso_exporter:past_running or max by(cluster,group) (kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds and on(cluster,group) lso_exporter:group_has_run) <= 86400)
       - record: lso_exporter:group_allowance
         expr: |
           # The wait that cadence excuses, by this exporter or an earlier one.
@@ -664,8 +664,10 @@ groups:
         expr: |
           lso_exporter:past_usual_unread
           >= on(cluster,group,topic) max by(cluster,group,topic) (
-            (last_over_time(kafka_group_unread_seconds[3m]) and kafka_group_unread_seconds)
-            or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m]) or last_over_time(kafka_group_unread_seconds[3m])
+            kafka_group_unread_seconds
+            or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
+              and on(cluster,group,topic) lso_exporter:past_usual_unread
+            or last_over_time(kafka_group_unread_seconds[3m])
           )
       - alert: KafkaGroupStopped
         expr: |
@@ -679,13 +681,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupStopped"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) (
-              max by(cluster,group,topic) (lso_exporter:group_age{condition=~"stopped|not_recovered"})
-              and on(cluster,group,topic) (
-                lso_exporter:group_stop_overdue > 0
-                or lso_exporter:group_stop_overdue and on(cluster,group,topic) ALERTS{alertname="KafkaGroupStopped", alertstate="firing"}
-              )
-            )
+            or on(cluster,group,topic,partition) max by(cluster,group,topic) (lso_exporter:group_stop_overdue)
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,group,topic,namespace) (
@@ -735,13 +731,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupCommitsLost"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) (
-              (
-                max by(cluster,group,topic) (lso_exporter:group_late{condition="lost"}) > 300
-                or max by(cluster,group,topic) (lso_exporter:group_late{condition="lost"}) and on(cluster,group,topic) ALERTS{alertname="KafkaGroupCommitsLost", alertstate="firing"}
-              )
-              unless on(cluster,group) (kafka_group_dormant unless on(cluster,group) lso_exporter:group_has_run)
-            )
+            or on(cluster,group,topic,partition) max by(cluster,group,topic) (lso_exporter:group_late{condition="lost"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,group,topic,namespace) (
@@ -804,14 +794,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupRetentionImminent"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) (
-              max by(cluster,group,topic) (
-                kafka_condition_seconds{condition="retention_imminent"}
-                unless on(cluster,job,instance) lso_exporter:stale
-              )
-              and on(cluster,group,topic) (kafka_condition_seconds{condition="retention_imminent", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionImminent", alertstate="firing"})
-              unless on(cluster,group) (kafka_group_dormant unless on(cluster,group) lso_exporter:group_has_run)
-            )
+            or on(cluster,group,topic,partition) max by(cluster,group,topic) (kafka_condition_seconds{condition="retention_imminent"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,group,topic,namespace) (
@@ -865,22 +848,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupOffsetCommitPending"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) (
-              max by(cluster,group,topic,partition) (max_over_time(kafka_condition_seconds{condition="pending_commit"}[10m])) > 300
-              and on(cluster,group,topic,partition) (
-                kafka_condition_seconds{condition="pending_commit"}
-                unless on(cluster,job,instance) lso_exporter:stale
-              )
-              unless on(cluster,group,topic,partition) (
-                # Learned cadence excuses it, unless the threshold is below its default.
-                max by(cluster,group,topic,partition,allowance) (max_over_time(kafka_condition_seconds{condition="pending_commit", allowance!=""}[10m]))
-                <= on(cluster,allowance) group_left() max by(cluster,allowance) (
-                  kafka_condition_allowance_seconds{allowance=~"(application|pending)/.*"}
-                  or on(cluster,allowance) lso_exporter:past_allowance{allowance=~"(application|pending)/.*"}
-                  or on(cluster,allowance) lso_exporter:week_allowance
-                )
-              )
-            )
+            or on(cluster,group,topic,partition) max by(cluster,group,topic,partition) (kafka_condition_seconds{condition="pending_commit"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,group,topic,partition,namespace) (
@@ -978,14 +946,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupRetentionNear"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) (
-              max by(cluster,group,topic) (
-                kafka_condition_seconds{condition="retention_near"}
-                unless on(cluster,job,instance) lso_exporter:stale
-              )
-              and on(cluster,group,topic) (kafka_condition_seconds{condition="retention_near", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionNear", alertstate="firing"})
-              unless on(cluster,group) (kafka_group_dormant unless on(cluster,group) lso_exporter:group_has_run)
-            )
+            or on(cluster,group,topic,partition) max by(cluster,group,topic) (kafka_condition_seconds{condition="retention_near"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,group,topic,namespace) (
@@ -1040,8 +1001,10 @@ groups:
         expr: |
           (
             max by(cluster,group,topic) (
-              ((last_over_time(kafka_group_unread_offsets[3m]) and kafka_group_unread_offsets)
-              or last_over_time(kafka_group_topic_lso_lag[3m]) or last_over_time(kafka_group_unread_offsets[3m])) > 100000
+              (
+                (last_over_time(kafka_group_unread_offsets[3m]) and kafka_group_unread_offsets)
+                or (last_over_time(kafka_group_topic_lso_lag[3m]) or last_over_time(kafka_group_unread_offsets[3m])) > 100000
+              ) > 100000
               unless on(cluster,job,instance) lso_exporter:stale
               or sum by(cluster,group,topic) (max by(cluster,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!=""}[3m]))) > 100000
             )
@@ -1051,16 +1014,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupLSOLagOffsets", objective=".* 100000 10m"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) (
-              max by(cluster,group,topic) (
-                ((last_over_time(kafka_group_unread_offsets[3m]) and kafka_group_unread_offsets)
-                or last_over_time(kafka_group_topic_lso_lag[3m]) or last_over_time(kafka_group_unread_offsets[3m])) > 100000
-                unless on(cluster,job,instance) lso_exporter:stale
-                or sum by(cluster,group,topic) (max by(cluster,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!=""}[3m]))) > 100000
-              )
-              unless on(cluster,group) (kafka_group_dormant unless on(cluster,group) lso_exporter:group_expected)
-              unless on(cluster,group,topic) lso_exporter:explained
-            )
+            or on(cluster,group,topic,partition) max by(cluster,group,topic) (last_over_time(kafka_group_topic_lso_lag[3m]) > 100000 or last_over_time(kafka_group_unread_offsets[3m]))
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,group,topic,namespace) (
@@ -1082,8 +1036,10 @@ groups:
         expr: |
           (
             max by(cluster,group,topic) (
-              ((last_over_time(kafka_group_unread_seconds[3m]) and kafka_group_unread_seconds)
-              or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m]) or last_over_time(kafka_group_unread_seconds[3m])) > 600
+              (
+                (last_over_time(kafka_group_unread_seconds[3m]) and kafka_group_unread_seconds)
+                or (last_over_time(kafka_group_topic_max_lso_lag_seconds[3m]) or last_over_time(kafka_group_unread_seconds[3m])) > 600
+              ) > 600
               unless on(cluster,job,instance) lso_exporter:stale
             )
             unless on(cluster,group) (kafka_group_dormant unless on(cluster,group) lso_exporter:group_expected)
@@ -1092,15 +1048,7 @@ groups:
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupLSOLagSeconds", objective=".* 100000 10m"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) (
-              max by(cluster,group,topic) (
-                ((last_over_time(kafka_group_unread_seconds[3m]) and kafka_group_unread_seconds)
-                or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m]) or last_over_time(kafka_group_unread_seconds[3m])) > 600
-                unless on(cluster,job,instance) lso_exporter:stale
-              )
-              unless on(cluster,group) (kafka_group_dormant unless on(cluster,group) lso_exporter:group_expected)
-              unless on(cluster,group,topic) lso_exporter:explained
-            )
+            or on(cluster,group,topic,partition) max by(cluster,group,topic) (last_over_time(kafka_group_topic_max_lso_lag_seconds[3m]) > 600 or last_over_time(kafka_group_unread_seconds[3m]))
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,group,topic,namespace) (

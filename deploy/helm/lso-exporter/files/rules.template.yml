@@ -214,7 +214,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaLSOStalled"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"stalled"})
+            or on(__cluster__,group,topic,partition) max by(__cluster__,topic,partition) (kafka_condition_seconds{condition="stalled"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,topic,partition,application,namespace) (
@@ -260,7 +260,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionNearTimeout"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"near_timeout"})
+            or on(__cluster__,group,topic,partition) max by(__cluster__,topic,partition) (kafka_condition_seconds{condition="near_timeout"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,topic,partition,application,namespace) (
@@ -299,7 +299,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionHanging"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"hanging"})
+            or on(__cluster__,group,topic,partition) max by(__cluster__,topic,partition) (kafka_condition_seconds{condition="hanging"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,topic,partition,application,namespace) (
@@ -337,7 +337,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionOwnerless"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"ownerless"})
+            or on(__cluster__,group,topic,partition) max by(__cluster__,topic,partition) (kafka_condition_seconds{condition="ownerless"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,topic,partition,application,namespace) (
@@ -381,7 +381,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionOverdue"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"overdue"})
+            or on(__cluster__,group,topic,partition) max by(__cluster__,topic,partition) (kafka_condition_seconds{condition="overdue"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,topic,partition,application,namespace) (
@@ -425,7 +425,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionCompleting"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"completing"})
+            or on(__cluster__,group,topic,partition) max by(__cluster__,topic,partition) (kafka_condition_seconds{condition="completing"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,topic,partition,application,namespace) (
@@ -477,7 +477,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupBlockedByTransaction"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition=~"blocked"})
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic) (kafka_condition_seconds{condition="blocked"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,group,topic,application,namespace) (
@@ -596,7 +596,7 @@ groups:
         expr: |
           # Those of them that ran recently, or whose records have not waited for long.
           max by(__cluster__,group) (lso_exporter:group_has_run)
-          and on(__cluster__,group) (lso_exporter:past_running or max by(__cluster__,group) (kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds) <= __seconds/alerts.group_seen/100/0/0__)
+          and on(__cluster__,group) (lso_exporter:past_running or max by(__cluster__,group) (kafka_group_unread_seconds or kafka_group_topic_max_lso_lag_seconds and on(__cluster__,group) lso_exporter:group_has_run) <= __seconds/alerts.group_seen/100/0/0__)
       - record: lso_exporter:group_allowance
         expr: |
           # The wait that cadence excuses, by this exporter or an earlier one.
@@ -664,8 +664,10 @@ groups:
         expr: |
           lso_exporter:past_usual_unread
           >= on(__cluster__,group,topic) max by(__cluster__,group,topic) (
-            (last_over_time(kafka_group_unread_seconds[3m]) and kafka_group_unread_seconds)
-            or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m]) or last_over_time(kafka_group_unread_seconds[3m])
+            kafka_group_unread_seconds
+            or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
+              and on(__cluster__,group,topic) lso_exporter:past_usual_unread
+            or last_over_time(kafka_group_unread_seconds[3m])
           )
       - alert: KafkaGroupStopped
         expr: |
@@ -679,13 +681,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupStopped"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) (
-              max by(__cluster__,group,topic) (lso_exporter:group_age{condition=~"stopped|not_recovered"})
-              and on(__cluster__,group,topic) (
-                lso_exporter:group_stop_overdue > 0
-                or lso_exporter:group_stop_overdue and on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupStopped", alertstate="firing"}
-              )
-            )
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic) (lso_exporter:group_stop_overdue)
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,group,topic,namespace) (
@@ -735,13 +731,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupCommitsLost"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) (
-              (
-                max by(__cluster__,group,topic) (lso_exporter:group_late{condition="lost"}) > __seconds/alerts.commits/100/0/0__
-                or max by(__cluster__,group,topic) (lso_exporter:group_late{condition="lost"}) and on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupCommitsLost", alertstate="firing"}
-              )
-              unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
-            )
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic) (lso_exporter:group_late{condition="lost"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,group,topic,namespace) (
@@ -804,14 +794,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupRetentionImminent"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) (
-              max by(__cluster__,group,topic) (
-                kafka_condition_seconds{condition="retention_imminent"}
-                unless on(__cluster__,job,instance) lso_exporter:stale
-              )
-              and on(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_imminent", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionImminent", alertstate="firing"})
-              unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
-            )
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_imminent"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,group,topic,namespace) (
@@ -865,22 +848,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupOffsetCommitPending"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) (
-              max by(__cluster__,group,topic,partition) (max_over_time(kafka_condition_seconds{condition="pending_commit"}[__duration/alerts.pending_commit/200/180000/0__])) > __seconds/alerts.pending_commit/100/0/0__
-              and on(__cluster__,group,topic,partition) (
-                kafka_condition_seconds{condition="pending_commit"}
-                unless on(__cluster__,job,instance) lso_exporter:stale
-              )
-              unless on(__cluster__,group,topic,partition) (
-                # Learned cadence excuses it, unless the threshold is below its default.
-                max by(__cluster__,group,topic,partition,allowance) (max_over_time(kafka_condition_seconds{condition="pending_commit", __allowance/alerts.pending_commit__}[__duration/alerts.pending_commit/200/180000/0__]))
-                <= on(__cluster__,allowance) group_left() max by(__cluster__,allowance) (
-                  kafka_condition_allowance_seconds{allowance=~"(application|pending)/.*"}
-                  or on(__cluster__,allowance) lso_exporter:past_allowance{allowance=~"(application|pending)/.*"}
-                  or on(__cluster__,allowance) lso_exporter:week_allowance
-                )
-              )
-            )
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic,partition) (kafka_condition_seconds{condition="pending_commit"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,group,topic,partition,namespace) (
@@ -978,14 +946,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupRetentionNear"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) (
-              max by(__cluster__,group,topic) (
-                kafka_condition_seconds{condition="retention_near"}
-                unless on(__cluster__,job,instance) lso_exporter:stale
-              )
-              and on(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_near", allowance!="too-early"} or ALERTS{alertname="KafkaGroupRetentionNear", alertstate="firing"})
-              unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_has_run)
-            )
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic) (kafka_condition_seconds{condition="retention_near"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,group,topic,namespace) (
@@ -1040,8 +1001,10 @@ groups:
         expr: |
           (
             max by(__cluster__,group,topic) (
-              ((last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_offsets{group=~"__groups__"})
-              or last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
+              (
+                (last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_offsets{group=~"__groups__"})
+                or (last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
+              ) > __offsets__
               unless on(__cluster__,job,instance) lso_exporter:stale
               or sum by(__cluster__,group,topic) (max by(__cluster__,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))) > __offsets__
             )
@@ -1050,15 +1013,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupLSOLagOffsets", objective="__objective__"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) (
-              max by(__cluster__,group,topic) (
-                ((last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_offsets{group=~"__groups__"})
-                or last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
-                unless on(__cluster__,job,instance) lso_exporter:stale
-                or sum by(__cluster__,group,topic) (max by(__cluster__,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))) > __offsets__
-              )
-              unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
-            )
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic) (last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) > __offsets__ or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,group,topic,namespace) (
@@ -1080,8 +1035,10 @@ groups:
         expr: |
           (
             max by(__cluster__,group,topic) (
-              ((last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_seconds{group=~"__groups__"})
-              or last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
+              (
+                (last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_seconds{group=~"__groups__"})
+                or (last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
+              ) > __seconds/age/100/0/0__
               unless on(__cluster__,job,instance) lso_exporter:stale
             )
             unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
@@ -1089,14 +1046,7 @@ groups:
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupLSOLagSeconds", objective="__objective__"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) (
-              max by(__cluster__,group,topic) (
-                ((last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_seconds{group=~"__groups__"})
-                or last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
-                unless on(__cluster__,job,instance) lso_exporter:stale
-              )
-              unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
-            )
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic) (last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) > __seconds/age/100/0/0__ or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,group,topic,namespace) (
