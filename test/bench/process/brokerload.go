@@ -33,6 +33,7 @@ func compareBrokerLoad(ctx context.Context) error {
 	versions := kversion.V3_0_0() // the workload uses transaction protocol 1
 	versions.SetMaxKeyVersion(kmsg.FindCoordinator.Int16(), 3)
 	versions.SetMaxKeyVersion(kmsg.JoinGroup.Int16(), 3)
+	versions.SetMaxKeyVersion(kmsg.SyncGroup.Int16(), 3)
 	kafkaClient, err := kgo.NewClient(kgo.SeedBrokers(*realKafka), kgo.MaxVersions(versions), kgo.RequestTimeoutOverhead(time.Minute))
 	if err != nil {
 		return err

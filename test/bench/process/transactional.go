@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -89,7 +88,7 @@ func (w *transactional) fill() error {
 	return nil
 }
 
-// each runs a step of some applications.
+// each runs a step of some applications, and returns the first error.
 func (w *transactional) each(list []*application, step func(*application) error) error {
 	const parallel = 32
 	failures, slots := make([]error, len(list)), make(chan struct{}, parallel)
@@ -106,7 +105,7 @@ func (w *transactional) each(list []*application, step func(*application) error)
 		})
 	}
 	steps.Wait()
-	return errors.Join(failures...)
+	return cmp.Or(failures...)
 }
 
 func (w *transactional) advance() error {
