@@ -127,6 +127,9 @@ func (o *observations) align(txns []transaction, h horizon) alignment {
 		a.ended = min(a.ended, txn+1)
 		a.leastSkew = min(a.leastSkew, s.after(o.Previous.WrittenMs-before.WrittenMs).least)
 	}
+	for a.ended > 0 && txns[a.ended-1].UpdatedMs > o.Previous.WrittenMs+roundingMs {
+		a.ended-- // without skew, it was decided after the marker
+	}
 	return a
 }
 

@@ -167,6 +167,8 @@ func (o *observations) unbroken() bool {
 	switch {
 	case o.First == nil:
 		return false
+	case o.Previous != nil && o.Previous.ProducerEpoch < o.ProducerEpoch && o.First.FirstSequence != 0:
+		return false // an election has removed the epoch's first records
 	case o.Previous != nil:
 		return o.Previous.LeaderEpoch == o.Runs[0].LeaderEpoch
 	}
