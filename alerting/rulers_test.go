@@ -4,18 +4,16 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
-	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"gopkg.in/yaml.v3"
 
 	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
 type (
@@ -101,44 +99,21 @@ func conditionSeries(name, labels string) string {
 // the minute in which each alert on Kafka first fires.
 func firstMinutes(t *testing.T, rules ruleFile, input scrapes) map[string]int {
 	t.Helper()
-	if os.Getenv("LSO_PROMETHEUS") == "" {
-		t.Skip("not run: use make alerts")
-	}
-	var test strings.Builder
-	test.WriteString("rule_files: [rules.yml]\nevaluation_interval: 1m\ngroup_eval_order:\n")
-	for _, g := range rules.Groups {
-		fmt.Fprintf(&test, "- %s\n", g.Name)
-	}
-	test.WriteString("tests:\n- interval: 15s\n  input_series:\n")
-	add := func(series, values string) { fmt.Fprintf(&test, "  - {series: %q, values: %q}\n", series, values) }
+	promtool.Require(t)
+	series := maps.Clone(input)
 	for _, name := range []string{"up", "lso_exporter_last_sweep_success", "lso_exporter_partitions_read"} {
-		add(name+"{"+target+"}", "1+0x80")
+		series[name+"{"+target+"}"] = "1+0x80"
 	}
-	add("lso_exporter_last_sweep_timestamp_seconds{"+target+"}", "0+15x80")
-	for series, values := range input {
-		add(series, values)
-	}
-	// No sample is expected, so promtool prints those that it gets.
-	const first = `min by(alertname) (min_over_time((ALERTS{alertname=~"Kafka.*",alertstate="firing"} * time() / 60)[21m:1m]))`
-	fmt.Fprintf(&test, "  promql_expr_test: [{expr: %q, eval_time: 20m}]\n", first)
+	series["lso_exporter_last_sweep_timestamp_seconds{"+target+"}"] = "0+15x80"
 	content, err := yaml.Marshal(rules)
 	if err != nil {
 		t.Fatal(err)
 	}
-	folder := t.TempDir()
-	for name, content := range map[string][]byte{"rules.yml": content, "test.yml": []byte(test.String())} {
-		if err := os.WriteFile(filepath.Join(folder, name), content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	output, err := exec.Command("promtool", "test", "rules", filepath.Join(folder, "test.yml")).CombinedOutput()
+	const first = `min by(alertname) (min_over_time((ALERTS{alertname=~"Kafka.*",alertstate="firing"} * time() / 60)[21m:1m]))`
+	ruler := promtool.Input{Rules: [][]byte{content}, Scrape: 15 * time.Second, Evaluation: time.Minute, Series: series}
 	minutes := make(map[string]int)
-	for _, sample := range regexp.MustCompile(`\{alertname="(\w+)"\} ([0-9.E+]+)`).FindAllStringSubmatch(string(output), -1) {
-		minute, _ := strconv.ParseFloat(sample[2], 64)
-		minutes[sample[1]] = int(minute)
-	}
-	if err != nil && len(minutes) == 0 {
-		t.Fatalf("promtool: %v\n%s", err, output)
+	for _, sample := range ruler.Query(t, first, 20*time.Minute) {
+		minutes[sample.Labels["alertname"]] = int(sample.Value)
 	}
 	return minutes
 }
