@@ -15,10 +15,10 @@ var Ahead = &Kind{
 	Meaning:  "A committed offset is above the high watermark.",
 	Runbook:  "commits-ahead",
 	finder: ofEachSubject(func(s *sweep, h *history.Subject) {
-		if h.TopicView.State != lag.StateAhead { // which precedes every other state
+		ahead := rows(h.TopicView, inState(lag.StateAhead))
+		if len(ahead) == 0 {
 			return
 		}
-		ahead := rows(h.TopicView, inState(lag.StateAhead))
 		c := ofRows(h, ahead)
 		c.Episode = episodeOf(ahead[0])
 		if h.Recreated {
