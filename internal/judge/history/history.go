@@ -49,6 +49,14 @@ type Subject struct {
 	stops     map[int32]Stops
 }
 
+// Stops is the latest series of stops on a partition since the group last caught up there. A stop
+// is a long time without work for the partition, or a rewind.
+type Stops struct {
+	// From is when the first one began, and To when the last one was last seen. To is 0 for none.
+	From, To Seconds
+	turn     Seconds // when a backlogCommit last explained a wait; 0 for never
+}
+
 // Topic returns a topic of a view, or nil.
 func Topic(view *lag.View, name string) *lag.TopicView {
 	i, found := slices.BinarySearchFunc(view.Topics, name, func(t lag.TopicView, name string) int { return strings.Compare(t.Name, name) })

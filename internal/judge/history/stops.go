@@ -15,14 +15,6 @@ const (
 	turnShare = 0.5
 )
 
-// Stops is the latest series of stops on a partition since the group last caught up there. A stop
-// is a long time without work for the partition, or a rewind.
-type Stops struct {
-	// From is when the first one began, and To when the last one was last seen. To is 0 for none.
-	From, To Seconds
-	turn     Seconds // when a backlogCommit last explained a wait; 0 for never
-}
-
 // backlogCommit is a commit that left a record of some age unread.
 type backlogCommit struct{ at, age Seconds }
 
