@@ -201,6 +201,7 @@ func (r *Runner) Sweep(ctx context.Context) {
 	sample.Coverage = r.coverage
 	r.tracker.Reconfigure(r.trackerSettings())
 	view := r.tracker.Observe(sample)
+	view.Audit = view.Audit.WithGroups(view)
 	r.sweeper.waiting = forecast.Waits(view, r.sweeper.waiting)
 	r.view.Store(view)
 	r.report(view)

@@ -154,7 +154,6 @@ func (t *Tracker) Observe(s Sample) *View {
 	t.forgetGroups(s.Ended)
 	t.forgetApplications(view)
 	view.setBlockedGroups()
-	view.Audit = view.Audit.WithGroups(view)
 	if view.Complete() {
 		t.complete = view.Ended
 	}
