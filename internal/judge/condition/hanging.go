@@ -7,7 +7,7 @@ import (
 )
 
 // keepRecords precedes any advice on a transaction that no timeout ends.
-const keepRecords = "Do not abort it yet: its records may have been acknowledged as committed."
+const keepRecords = "Do not abort it unless its outcome is aborted: its records may have been acknowledged as committed."
 
 // Hanging holds while the blocking transaction has the verdict hanging.
 var Hanging = &Kind{
