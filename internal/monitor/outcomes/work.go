@@ -152,7 +152,8 @@ func (h *hang) apply(found evidence.Finding, read lag.Blocker, now time.Time, sh
 		open, _ := read.OpenTransactions.Get()
 		wasOpen, _ := h.read.OpenTransactions.Get()
 		read.OpenTransactions = lag.Known(max(open, wasOpen)) // live transactions come and go
-		h.evidence, h.read = &found.Evidence, read
+		h.evidence = new(found.Evidence)                      // a pointer into found would keep its uncompressed proofs
+		h.read = read
 	}
 	h.queued, h.at = false, now
 	h.pause = min(max(2*h.pause, firstPause), longestPause)
