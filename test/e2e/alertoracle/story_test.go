@@ -27,6 +27,7 @@ type story struct {
 type seen struct {
 	alerts                            []*alert
 	pages, resolutions, tickets, done []notification
+	massStop                          bool // that page was sent, for any groups
 }
 
 func seenOf(pattern string, alerts []*alert, sent []notification) (s seen) {
@@ -34,6 +35,7 @@ func seenOf(pattern string, alerts []*alert, sent []notification) (s seen) {
 	own := func(a *alert) bool { return subject.MatchString(a.subject()) }
 	s.alerts = slices.DeleteFunc(slices.Clone(alerts), func(a *alert) bool { return !own(a) })
 	for _, n := range sent {
+		s.massStop = s.massStop || n.alerts[0].labels["alertname"] == "KafkaGroupMassStop"
 		switch paged := n.receiver == "kafka-pager"; {
 		case !slices.ContainsFunc(n.alerts, own):
 		case paged && n.resolved:

@@ -4,13 +4,14 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 )
 
 var variations = flag.Int("variations", 0, "number of seeded consumers")
 
-// The failures of a world are too few and too far apart for a mass stop.
+// The failures of a world are so few and far apart that they rarely make a mass stop.
 const consumersPerWorld, failuresPerWorld = 50, 14
 
 // consumer is a seeded rhythm with steady input.
@@ -53,6 +54,16 @@ func (c *consumer) step(g *group) {
 	}
 }
 
+// pageOrMassStop is onePage, but the page on a mass stop may stand for the group's alert.
+func pageOrMassStop(from, to time.Duration) wanted {
+	own := onePage(from, to)
+	return wanted{own.text, func(s seen) bool {
+		return own.holds(s) || s.massStop && len(s.pages) == 0 && slices.ContainsFunc(s.alerts, func(a *alert) bool {
+			return a.labels["alertname"] == "KafkaGroupStopped" && a.from >= from && a.from <= to && a.to == never
+		})
+	}}
+}
+
 // failures are the ways in which a consumer stops working.
 var failures = []func(*consumer, *group){
 	func(*consumer, *group) {}, // it freezes
@@ -78,7 +89,7 @@ func (c *consumer) add(w *world, random *rand.Rand, restart time.Duration, dies 
 		if restart > at && restart < latest {
 			latest = restart + patience
 		}
-		want = onePage(at-c.period+pending, latest+latency)
+		want = pageOrMassStop(at-c.period+pending, latest+latency)
 	case random.IntN(4) == 0:
 		later.period, want = between(random, 10*minute, 40*minute).Truncate(minute), pages(0, 2)
 	}
