@@ -10,12 +10,12 @@ import (
 
 // A backlog is the lag that counts against an objective, with the totals that other metrics
 // show for the same partitions. Those are unknown in a scoped exporter.
-type backlog struct{ unread, total condition.Backlog }
+type backlog struct{ unread, total condition.Unread }
 
 // ofBacklog declares one measure of each group's backlog on a topic. It has no sample where
 // the total says the same, because two more series per group and topic would be a tenth of
 // all in the compact profile. The rules then read the total.
-func ofBacklog[T comparable](m Metric, measure func(condition.Backlog) lag.Optional[T], sample func(lag.Optional[T], emit)) source {
+func ofBacklog[T comparable](m Metric, measure func(condition.Unread) lag.Optional[T], sample func(lag.Optional[T], emit)) source {
 	m.Type, m.Section, m.Collector = Gauge, 5, "groups"
 	s := declareSeq(m, groupPartitionLabels, nil, func(o *objects) iter.Seq[labelled[backlog]] { return o.backlogs },
 		func(b backlog, add emit) {
@@ -35,10 +35,10 @@ var wholeTopic = newLabel("partition", "")
 func (o *objects) backlogs(yield func(labelled[backlog]) bool) {
 	var labels []*label
 	// of yields the backlog on some partitions.
-	of := func(l labelled[*lag.GroupTopicView], rows []lag.GroupPartitionView, partition *label, retired bool, total condition.Backlog) bool {
-		b := backlog{condition.Backlog{Offsets: lag.Known[lag.Count](0), Age: lag.Known[time.Duration](0)}, total}
+	of := func(l labelled[*lag.GroupTopicView], rows []lag.GroupPartitionView, partition *label, retired bool, total condition.Unread) bool {
+		b := backlog{condition.Unread{Offsets: lag.Known[lag.Count](0), Age: lag.Known[time.Duration](0)}, total}
 		if !retired {
-			b.unread = condition.BacklogOf(l.object, rows)
+			b.unread = condition.UnreadOf(l.object, rows)
 		}
 		labels = append(append(labels[:0], l.labels...), partition)
 		sortPairs(labels)
@@ -53,15 +53,15 @@ func (o *objects) backlogs(yield func(labelled[backlog]) bool) {
 		committed, shared = committed[len(g.object.Topics):], shared[len(g.object.ShareTopics):]
 		retired := o.conditions.Retired[g.object.Name]
 		for _, l := range topics {
-			t, total := l.object, condition.Backlog{}
+			t, total := l.object, condition.Unread{}
 			if len(g.object.Topics) > 0 { // a share group has no totals
-				total = condition.Backlog{Offsets: t.LSOLag, Age: t.LSOLagFor}
+				total = condition.Unread{Offsets: t.LSOLag, Age: t.LSOLagFor}
 			}
 			if !o.scoped && !of(l, t.Partitions, wholeTopic, retired, total) {
 				return
 			}
 			for i := 0; o.scoped && i < len(t.Partitions); i++ {
-				if !of(l, t.Partitions[i:i+1], o.partition(t.Partitions[i].Partition), retired, condition.Backlog{}) {
+				if !of(l, t.Partitions[i:i+1], o.partition(t.Partitions[i].Partition), retired, condition.Unread{}) {
 					return
 				}
 			}

@@ -16,7 +16,7 @@ var Aborting = &Kind{
 	NextStep: "Look for a repeating exception in the application's log.",
 	Meaning:  "An application keeps aborting transactions and has committed none for 150 seconds.",
 	Runbook:  "transactions-aborting",
-	finder:   func() func(*sweep) { return aborts{make(failures), make(map[string]time.Time)}.find },
+	finder:   func() func(*evaluation) { return aborts{make(failures), make(map[string]time.Time)}.find },
 }
 
 // withoutCommit is how long an application must have committed nothing.
@@ -28,7 +28,7 @@ type aborts struct {
 	committed map[string]time.Time // by application, within withoutCommit
 }
 
-func (m aborts) find(s *sweep) {
+func (m aborts) find(s *evaluation) {
 	maps.DeleteFunc(m.committed, func(_ string, at time.Time) bool { return s.Ended.Sub(at) > withoutCommit })
 	for _, e := range s.log().Ended {
 		if e.Result == lag.Committed {

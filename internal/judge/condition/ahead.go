@@ -14,7 +14,7 @@ var Ahead = &Kind{
 	NextStep: "Before you restart the consumers, find the cause.",
 	Meaning:  "A committed offset is above the high watermark.",
 	Runbook:  "commits-ahead",
-	finder: ofEachSubject(func(s *sweep, h *history.Subject) {
+	finder: ofEachSubject(func(s *evaluation, h *history.Subject) {
 		ahead := rows(h.TopicView, inState(lag.StateAhead))
 		if len(ahead) == 0 {
 			return

@@ -26,12 +26,12 @@ const (
 )
 
 // lateAfter returns how long a subject may have records to read without committing.
-func (s *sweep) lateAfter(h *history.Subject) time.Duration {
+func (s *evaluation) lateAfter(h *history.Subject) time.Duration {
 	return max(s.policy.StillAfter, h.TopicView.Expectation.LateAfter)
 }
 
 // pagesAfter returns the wait after which a subject pages, unless the rules know it better.
-func (s *sweep) pagesAfter(h *history.Subject) time.Duration {
+func (s *evaluation) pagesAfter(h *history.Subject) time.Duration {
 	late := s.lateAfter(h)
 	if h.TopicView.Expectation.Provisional {
 		late = cadence.LateAfter(late, cadence.ProvisionalWait)
@@ -40,7 +40,7 @@ func (s *sweep) pagesAfter(h *history.Subject) time.Duration {
 }
 
 // ofWait returns the condition of partitions that have waited for too long.
-func (s *sweep) ofWait(h *history.Subject, affected []*lag.GroupPartitionView, wait time.Duration) Condition {
+func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionView, wait time.Duration) Condition {
 	c, e := ofRows(h, affected), h.TopicView.Expectation
 	c.For, c.DueIn = wait-s.policy.StillAfter, s.pagesAfter(h)-wait
 	c.Allowance = s.allowanceOf(h, withoutMembers)
@@ -61,7 +61,7 @@ func (s *sweep) ofWait(h *history.Subject, affected []*lag.GroupPartitionView, w
 
 // allowanceOf returns the key for a subject's wait. A configured allowance is set together
 // with the condition, so the rules never need a remembered value of it.
-func (s *sweep) allowanceOf(h *history.Subject, learned string) (key string) {
+func (s *evaluation) allowanceOf(h *history.Subject, learned string) (key string) {
 	switch basis := h.TopicView.Expectation.Basis; {
 	case basis == lag.BasisConfigured && s.lateAfter(h) > s.policy.StillAfter:
 		s.set.Allowances[configured+h.Group] = s.lateAfter(h) - s.policy.StillAfter
@@ -74,7 +74,7 @@ func (s *sweep) allowanceOf(h *history.Subject, learned string) (key string) {
 
 // allowGroups sets the learned allowances. A group that has only had short waits gets none,
 // because it may be within one run of a batch job whose period only the rules remember.
-func (s *sweep) allowGroups() {
+func (s *evaluation) allowGroups() {
 	for i := range s.Groups {
 		g := &s.Groups[i]
 		allow := func(prefix string, usual lag.Optional[time.Duration]) {

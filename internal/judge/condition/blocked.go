@@ -15,7 +15,7 @@ var Blocked = &Kind{
 	finder:   stateless(findBlocked),
 }
 
-func findBlocked(s *sweep) {
+func findBlocked(s *evaluation) {
 	stalled := make(map[string]bool) // by topic
 	for i := range s.set.All {
 		stalled[s.set.All[i].Topic] = true

@@ -60,7 +60,7 @@ type Kind struct {
 	Runbook string
 
 	// finder returns the evaluation for one tracker. Its state lives in the closure.
-	finder func() func(*sweep)
+	finder func() func(*evaluation)
 }
 
 // EventLasts is how long the condition of an event holds.
@@ -70,7 +70,9 @@ const EventLasts = 10 * time.Minute
 const endedFor = 5 * time.Minute
 
 // stateless returns the finder of an evaluation without state of its own.
-func stateless(find func(*sweep)) func() func(*sweep) { return func() func(*sweep) { return find } }
+func stateless(find func(*evaluation)) func() func(*evaluation) {
+	return func() func(*evaluation) { return find }
+}
 
 // Subject is what a condition is about. Only the fields of the kind's level are set.
 type Subject struct {

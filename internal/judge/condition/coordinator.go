@@ -12,7 +12,7 @@ var CoordinatorCompleting = &Kind{
 	NextStep: "Find the transaction with kafka-transactions.sh list, and describe it. The listed partitions lack their marker. If there are none, restart the broker.",
 	Meaning:  "A transaction stays in PrepareCommit or PrepareAbort, whether or not it holds a partition.",
 	Runbook:  "coordinator-completing",
-	finder: stateless(func(s *sweep) {
+	finder: stateless(func(s *evaluation) {
 		for _, c := range s.Completing {
 			if c.Longest > 0 {
 				s.add(Condition{Subject: Subject{Broker: strconv.Itoa(int(c.Broker))}, For: c.Longest})

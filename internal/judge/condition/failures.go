@@ -16,7 +16,7 @@ const (
 )
 
 // log returns the view's transaction log, which may be empty.
-func (s *sweep) log() *lag.TransactionLog {
+func (s *evaluation) log() *lag.TransactionLog {
 	if s.TransactionLog == nil {
 		return &lag.TransactionLog{}
 	}
@@ -54,7 +54,7 @@ func (m failures) record(application string, at time.Time) {
 
 // report adds a condition for each application whose failures outlast a burst and pass a
 // test.
-func (m failures) report(s *sweep, test func(application string, count int) bool) {
+func (m failures) report(s *evaluation, test func(application string, count int) bool) {
 	maps.DeleteFunc(m, func(_ string, f *failing) bool { return s.Ended.Sub(f.last) > EventLasts })
 	for _, name := range slices.Sorted(maps.Keys(m)) {
 		f, count := m[name], 0

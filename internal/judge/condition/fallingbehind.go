@@ -16,7 +16,7 @@ var FallingBehind = &Kind{
 	NextStep: "Add consumers, or look for a hot key.",
 	Meaning:  "A group commits, but its lag has grown in three successive windows of at least 5 minutes.",
 	Runbook:  "falling-behind",
-	finder: ofEachSubject(func(s *sweep, h *history.Subject) {
+	finder: ofEachSubject(func(s *evaluation, h *history.Subject) {
 		var affected []*lag.GroupPartitionView
 		var longest time.Duration
 		for _, p := range s.notable(h) {

@@ -10,13 +10,13 @@ var Fencing = &Kind{
 	NextStep: "Search the application's logs for ProducerFencedException. Give each instance its own transactional ID prefix.",
 	Meaning:  "Transactional IDs that are in use are initialized more than 5 times in 4 minutes, the last within 2 minutes.",
 	Runbook:  "producers-fencing",
-	finder:   func() func(*sweep) { return make(failures).findTakeovers },
+	finder:   func() func(*evaluation) { return make(failures).findTakeovers },
 }
 
 // usualTakeovers is how many takeovers restarts can explain.
 const usualTakeovers = 5
 
-func (m failures) findTakeovers(s *sweep) {
+func (m failures) findTakeovers(s *evaluation) {
 	for _, application := range s.log().TakenOver {
 		m.record(application, s.Ended)
 	}

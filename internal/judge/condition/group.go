@@ -11,8 +11,8 @@ import (
 )
 
 // ofEachSubject returns the finder that judges each group on each topic that it has not left.
-func ofEachSubject(find func(*sweep, *history.Subject)) func() func(*sweep) {
-	return stateless(func(s *sweep) {
+func ofEachSubject(find func(*evaluation, *history.Subject)) func() func(*evaluation) {
+	return stateless(func(s *evaluation) {
 		for _, h := range s.history.Subjects {
 			if !h.TopicView.Left {
 				find(s, h)

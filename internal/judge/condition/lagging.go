@@ -9,19 +9,19 @@ import (
 )
 
 // LagOffsets and LagSeconds hold while a group's backlog exceeds its objective. An
-// objective may be known only to the rules, so these compare the exported Backlog and
+// objective may be known only to the rules, so these compare the exported Unread and
 // Set.UsualLags. The conditions serve the reports and name the members.
 var (
 	LagOffsets = lagKind("lag_offsets", "KafkaGroupLSOLagOffsets", "is more offsets behind than its objective allows",
 		"A group's LSO lag exceeds its objective.",
-		func(b Backlog, o Objective) bool { return o.Offsets > 0 && int64(value(b.Offsets)) > o.Offsets })
+		func(b Unread, o Objective) bool { return o.Offsets > 0 && int64(value(b.Offsets)) > o.Offsets })
 	LagSeconds = lagKind("lag_seconds", "KafkaGroupLSOLagSeconds", "has an older unread record than its objective allows",
 		"A group's oldest unread record is older than its objective.",
-		func(b Backlog, o Objective) bool { return o.Age > 0 && value(b.Age) > o.Age })
+		func(b Unread, o Objective) bool { return o.Age > 0 && value(b.Age) > o.Age })
 )
 
 // lagKind declares one limit of an objective.
-func lagKind(name, alert, summary, meaning string, exceeds func(Backlog, Objective) bool) *Kind {
+func lagKind(name, alert, summary, meaning string, exceeds func(Unread, Objective) bool) *Kind {
 	return &Kind{
 		Name: name, Alert: alert, Level: GroupTopic, Setting: "alerts.group_lag_for",
 		Summary:  summary,
@@ -29,7 +29,7 @@ func lagKind(name, alert, summary, meaning string, exceeds func(Backlog, Objecti
 		NextStep: "Compare the group's consume rate with the topic's produce rate.",
 		Meaning:  meaning,
 		Runbook:  "group-lag",
-		finder:   ofEachSubject(func(s *sweep, h *history.Subject) { findLagging(s, h, exceeds) }),
+		finder:   ofEachSubject(func(s *evaluation, h *history.Subject) { findLagging(s, h, exceeds) }),
 	}
 }
 
@@ -37,9 +37,9 @@ func lagKind(name, alert, summary, meaning string, exceeds func(Backlog, Objecti
 // others would change the detail in every sweep.
 const farBehindShare = 4
 
-func findLagging(s *sweep, h *history.Subject, exceeds func(Backlog, Objective) bool) {
+func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objective) bool) {
 	t, objective := h.TopicView, s.objectiveOf(h.Group)
-	backlog, usual := BacklogOf(t, t.Partitions), usualLag(h)
+	backlog, usual := UnreadOf(t, t.Partitions), usualLag(h)
 	if usual > 0 {
 		s.set.UsualLags[Subject{Group: h.Group, Topic: h.Topic}] = usual
 	}
@@ -55,25 +55,25 @@ func findLagging(s *sweep, h *history.Subject, exceeds func(Backlog, Objective) 
 }
 
 // objectiveOf returns a group's objective. Matching its name is slow, and its subjects are adjacent.
-func (s *sweep) objectiveOf(group string) Objective {
+func (s *evaluation) objectiveOf(group string) Objective {
 	if s.objective.group != group {
 		s.objective.group, s.objective.Objective = group, s.policy.Objective(group)
 	}
 	return s.objective.Objective
 }
 
-// Backlog is the lag that counts against an objective. It excludes transaction markers,
+// Unread is the lag that counts against an objective. It excludes transaction markers,
 // records behind an open transaction, and topics that the group has left.
-type Backlog struct {
+type Unread struct {
 	Offsets lag.Optional[lag.Count]
 	// Age is that of the oldest unread record.
 	Age lag.Optional[time.Duration]
 }
 
-// BacklogOf returns a group's backlog on some partitions of a topic. If one of them is
+// UnreadOf returns a group's backlog on some partitions of a topic. If one of them is
 // unknown, the others give a lower bound, so that one offline partition hides no alert. A
 // lower bound of 0 says nothing and is unknown.
-func BacklogOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Backlog) {
+func UnreadOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Unread) {
 	var offsets lag.Count
 	var age time.Duration
 	counted, dated := true, true

@@ -32,20 +32,20 @@ func readerView(rows ...row) *lag.View {
 func TestLagThatCountsAgainstAnObjective(t *testing.T) {
 	seen, stopped, aborted := behind(1, minute), behind(1, minute), behind(50, hour)
 	seen.RecordSeen, stopped.State, aborted.HasUnread = true, lag.StateStopped, false
-	known := func(offsets lag.Count, age time.Duration) Backlog { return Backlog{lag.Known(offsets), lag.Known(age)} }
+	known := func(offsets lag.Count, age time.Duration) Unread { return Unread{lag.Known(offsets), lag.Known(age)} }
 	for reason, c := range map[string]struct {
 		rows []row
-		want Backlog
+		want Unread
 	}{
 		"the sum and the oldest":     {[]row{behind(2, minute), behind(3, hour)}, known(5, hour)},
 		"perhaps a marker":           {[]row{behind(1, hour)}, known(0, 0)},
 		"single records":             {[]row{seen, stopped}, known(2, minute)},
 		"aborted records":            {[]row{aborted}, known(0, 0)},
-		"an unknown age":             {[]row{behind(2, 0)}, Backlog{Offsets: lag.Known[lag.Count](2)}},
+		"an unknown age":             {[]row{behind(2, 0)}, Unread{Offsets: lag.Known[lag.Count](2)}},
 		"a lower bound":              {[]row{{}, behind(2, minute)}, known(2, minute)},
-		"a lower bound of 0 is none": {[]row{{}, behind(0, 0)}, Backlog{}},
+		"a lower bound of 0 is none": {[]row{{}, behind(0, 0)}, Unread{}},
 	} {
-		if got := BacklogOf(&lag.GroupTopicView{}, c.rows); got != c.want {
+		if got := UnreadOf(&lag.GroupTopicView{}, c.rows); got != c.want {
 			t.Errorf("%s: %+v, want %+v", reason, got, c.want)
 		}
 	}

@@ -20,7 +20,7 @@ var Lost = &Kind{
 	finder:   ofEachSubject(findLost),
 }
 
-func findLost(s *sweep, h *history.Subject) {
+func findLost(s *evaluation, h *history.Subject) {
 	lost := rows(h.TopicView, inState(lag.StateLost))
 	if slices.ContainsFunc(lost, h.RecordDeleted) {
 		c := ofRows(h, lost)

@@ -24,7 +24,7 @@ var NotRecovered = &Kind{
 // is slow, and gets a ticket.
 const leastShare = 0.1
 
-func findNotRecovered(s *sweep, h *history.Subject) {
+func findNotRecovered(s *evaluation, h *history.Subject) {
 	if len(h.Readings) < 2 || !h.HasStopped() {
 		return
 	}

@@ -20,7 +20,7 @@ var PendingCommit = &Kind{
 	finder:   stateless(findPendingCommits),
 }
 
-func findPendingCommits(s *sweep) {
+func findPendingCommits(s *evaluation) {
 	offsets := s.topic("__consumer_offsets")
 	for i := range s.Groups {
 		g := &s.Groups[i]
@@ -44,7 +44,7 @@ func findPendingCommits(s *sweep) {
 // __consumer_offsets. The rules remember only what was learned, so that a setting ends at once.
 type pendingLimit struct{ declared, learned time.Duration }
 
-func pendingLimitOf(s *sweep, g *lag.GroupView, log *lag.PartitionView) (limit pendingLimit) {
+func pendingLimitOf(s *evaluation, g *lag.GroupView, log *lag.PartitionView) (limit pendingLimit) {
 	add := func(usual lag.Optional[time.Duration], declared bool) {
 		if allowed := cadence.LateAfter(0, value(usual)); declared {
 			limit.declared = max(limit.declared, allowed)
@@ -61,7 +61,7 @@ func pendingKey(group string) string { return "pending/" + group }
 
 // addPendingCommits adds a group's conditions. stall is that of its partition of
 // __consumer_offsets, or nil. If it holds, the transaction is known to be abnormal.
-func addPendingCommits(s *sweep, g *lag.GroupView, limit pendingLimit, stall *Condition) {
+func addPendingCommits(s *evaluation, g *lag.GroupView, limit pendingLimit, stall *Condition) {
 	abnormal := stall != nil && stall.Holds()
 	for _, commit := range g.Pending {
 		c := Condition{Subject: Subject{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition))}, For: commit.For}

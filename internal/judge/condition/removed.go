@@ -18,7 +18,7 @@ var OffsetsRemoved = &Kind{
 	NextStep: "If the group is retired, do nothing. Otherwise restore the offsets before its consumers start.",
 	Meaning:  "Committed offsets of a group that was seen running expired or were deleted in the last 10 minutes.",
 	Runbook:  "offsets-removed",
-	finder: stateless(func(s *sweep) {
+	finder: stateless(func(s *evaluation) {
 		for _, r := range slices.Backward(s.set.Removals) {
 			subject, ago := Subject{Group: r.Group, Topic: r.Topic}, s.Ended.Sub(r.At)
 			if ago >= EventLasts || s.set.Find(s.kind, subject) != nil {

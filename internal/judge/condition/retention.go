@@ -58,8 +58,8 @@ var consequences = map[forecast.Limit]string{
 
 // endangered returns the finder of groups that have a deadline within a margin, and that are stuck
 // or have at least the heading worst.
-func endangered(worst forecast.Heading, m margin) func() func(*sweep) {
-	return ofEachSubject(func(s *sweep, h *history.Subject) {
+func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
+	return ofEachSubject(func(s *evaluation, h *history.Subject) {
 		var affected []*lag.GroupPartitionView
 		var nearest forecast.Deadline
 		allowance := TooEarly
@@ -92,7 +92,7 @@ func endangered(worst forecast.Heading, m margin) func() func(*sweep) {
 }
 
 // notable returns the partitions of a subject that fall behind or near a deadline.
-func (s *sweep) notable(h *history.Subject) []forecast.Partition {
+func (s *evaluation) notable(h *history.Subject) []forecast.Partition {
 	if f := s.set.Forecasts.Of(h.Group, h.Topic); f != nil {
 		return f.Notable
 	}
@@ -100,7 +100,7 @@ func (s *sweep) notable(h *history.Subject) []forecast.Partition {
 }
 
 // trouble returns for how long a group has been stuck on a partition, or else behind.
-func (s *sweep) trouble(h *history.Subject, row *lag.GroupPartitionView) (lasted time.Duration, stuck bool) {
+func (s *evaluation) trouble(h *history.Subject, row *lag.GroupPartitionView) (lasted time.Duration, stuck bool) {
 	subject := Subject{Group: h.Group, Topic: h.Topic}
 	if c := s.set.Find(Blocked, subject); c != nil && row.State == lag.StateBlocked {
 		return c.For, true
@@ -117,7 +117,7 @@ func (s *sweep) trouble(h *history.Subject, row *lag.GroupPartitionView) (lasted
 // cannotWait reports whether a deadline must alert. It waits as long as a stop does, unless that
 // leaves no time to act and a third of the time is used. A record that was past its deadline from
 // the start, as in a replay, shows nothing by that.
-func (s *sweep) cannotWait(h *history.Subject, stuck bool, lasted, left time.Duration) bool {
+func (s *evaluation) cannotWait(h *history.Subject, stuck bool, lasted, left time.Duration) bool {
 	patience := s.lateAfter(h) + s.policy.StoppedAlertsAfter
 	if stuck && !Dormant(h.GroupView) {
 		patience = s.pagesAfter(h)

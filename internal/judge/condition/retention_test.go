@@ -24,7 +24,7 @@ func TestWhenADeadlineCannotWait(t *testing.T) {
 		"less is used":                {lasted: minute, left: 5*minute + 1},
 		"a replay of expired records": {lasted: minute},
 	} {
-		s := sweep{policy: &Policy{StillAfter: minute, StoppedAlertsAfter: alertAfter}}
+		s := evaluation{policy: &Policy{StillAfter: minute, StoppedAlertsAfter: alertAfter}}
 		h := &history.Subject{GroupView: &lag.GroupView{}, TopicView: &lag.GroupTopicView{Expectation: lag.Expectation{Provisional: c.provisional}}}
 		if got := s.cannotWait(h, c.stuck, c.lasted, c.left); got != c.want {
 			t.Errorf("%s: %t", reason, got)

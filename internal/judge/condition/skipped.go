@@ -19,7 +19,7 @@ var Skipped = &Kind{
 	finder:   ofEachSubject(findSkipped),
 }
 
-func findSkipped(s *sweep, h *history.Subject) {
+func findSkipped(s *evaluation, h *history.Subject) {
 	offsets := make(map[history.Cause]lag.Count)
 	var partitions []int32
 	for _, k := range h.Skips {

@@ -22,13 +22,13 @@ var Stalled = &Kind{
 	NextStep: restoreFirst,
 	Meaning:  "The last stable offset stays below the high watermark and does not move. The transaction need not be known.",
 	Runbook:  "lso-stalled",
-	finder: func() func(*sweep) {
-		return (&stalls{partitions: make(map[Subject]*stall), timeouts: make(map[string]time.Duration)}).find
+	finder: func() func(*evaluation) {
+		return (&stallTracker{partitions: make(map[Subject]*stall), timeouts: make(map[string]time.Duration)}).find
 	},
 }
 
-// stalls remembers what lookups found, because the next one may fail.
-type stalls struct {
+// stallTracker remembers what lookups found, because the next one may fail.
+type stallTracker struct {
 	partitions map[Subject]*stall
 	timeouts   map[string]time.Duration // of the applications with a usual duration
 }
@@ -43,7 +43,7 @@ type stall struct {
 	earlier     precedents
 }
 
-func (m *stalls) find(s *sweep) {
+func (m *stallTracker) find(s *evaluation) {
 	maps.DeleteFunc(m.partitions, func(at Subject, st *stall) bool {
 		idle := s.Ended.Sub(st.seen)
 		return idle > cadence.Remembered || idle > memory && s.topic(at.Topic) == nil
@@ -60,7 +60,7 @@ func (m *stalls) find(s *sweep) {
 }
 
 // judge adds the condition of a partition whose LSO is below its HWM, if it has one.
-func (m *stalls) judge(s *sweep, t *lag.TopicView, p *lag.PartitionView) {
+func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionView) {
 	if p.StalledFor == 0 && p.Blocker == nil {
 		return // the LSO has just moved
 	}
@@ -95,12 +95,12 @@ func (m *stalls) judge(s *sweep, t *lag.TopicView, p *lag.PartitionView) {
 }
 
 // continues reports whether a partition still has this stall, which may be nil.
-func (st *stall) continues(s *sweep, t *lag.TopicView, p *lag.PartitionView) bool {
+func (st *stall) continues(s *evaluation, t *lag.TopicView, p *lag.PartitionView) bool {
 	return st != nil && st.topic == t.ID && st.lso == value(p.LastStable) && s.Ended.Sub(st.seen) <= memory
 }
 
 // next returns the stall that follows this one, which may be nil.
-func (st *stall) next(s *sweep, t *lag.TopicView, p *lag.PartitionView) *stall {
+func (st *stall) next(s *evaluation, t *lag.TopicView, p *lag.PartitionView) *stall {
 	next := &stall{topic: t.ID, lso: value(p.LastStable), since: s.Ended}
 	if st == nil || st.topic != t.ID {
 		return next
@@ -113,7 +113,7 @@ func (st *stall) next(s *sweep, t *lag.TopicView, p *lag.PartitionView) *stall {
 }
 
 // update applies a sweep to the stall.
-func (st *stall) update(s *sweep, p *lag.PartitionView) {
+func (st *stall) update(s *evaluation, p *lag.PartitionView) {
 	age, b := p.OpenFor(), p.Blocker
 	if b != nil && b.AgeSource == lag.AgeByCoordinator && p.Held(s.policy.HeldAfter) {
 		age = max(age, b.Age) // a marker that is late adds to the transaction's time
@@ -133,7 +133,7 @@ func (st *stall) age() time.Duration { return st.seen.Sub(st.since) }
 func (st *stall) verdict() lag.Verdict { return causeOf(st.blocker, "").Verdict }
 
 // concern rates the stall. held is the decision of package lag.
-func (st *stall) concern(s *sweep, p *lag.PartitionView, held bool) Concern {
+func (st *stall) concern(s *evaluation, p *lag.PartitionView, held bool) Concern {
 	age, verdict := st.age(), st.verdict()
 	// No earlier transaction can have been seen if this one is older than the process.
 	first := age >= s.set.Observed
@@ -190,7 +190,7 @@ func applicationKey(name string) string { return "application/" + name }
 
 // allow sets the allowance of each application with a learned duration: the age up to which
 // its transactions are neither late nor at risk of timing out.
-func (m *stalls) allow(s *sweep) {
+func (m *stallTracker) allow(s *evaluation) {
 	usual := make(map[string]time.Duration)
 	for i := range s.Topics {
 		for j := range s.Topics[i].Partitions {
@@ -212,8 +212,8 @@ func (m *stalls) allow(s *sweep) {
 
 // ofVerdict returns a finder for the stalls whose transaction has a verdict. Their
 // duration is the time with that verdict.
-func ofVerdict(verdict lag.Verdict) func() func(*sweep) {
-	return stateless(func(s *sweep) {
+func ofVerdict(verdict lag.Verdict) func() func(*evaluation) {
+	return stateless(func(s *evaluation) {
 		for subject, p := range s.partitions() {
 			if p.Blocker == nil || p.Blocker.Verdict != verdict {
 				continue

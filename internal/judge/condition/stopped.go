@@ -24,7 +24,7 @@ var Stopped = &Kind{
 	finder:  stateless(findStopped),
 }
 
-func findStopped(s *sweep) {
+func findStopped(s *evaluation) {
 	s.allowGroups()
 	suspects := s.hangingChangelogs()
 	for _, h := range s.history.Subjects {
@@ -35,7 +35,7 @@ func findStopped(s *sweep) {
 }
 
 // overdue reports whether a partition has been idle for longer than the group may take.
-func (s *sweep) overdue(h *history.Subject, row *lag.GroupPartitionView) bool {
+func (s *evaluation) overdue(h *history.Subject, row *lag.GroupPartitionView) bool {
 	// A process that started after the group's last run cannot give it the state stopped.
 	unproven := h.GroupView.Members == lag.Known(0) && (row.State == lag.StateInactive || row.State == lag.StateUndetermined) && row.Committed.IsKnown()
 	stopped := row.State == lag.StateStopped || (unproven || row.State == lag.StateLost) && unread(row)
@@ -43,7 +43,7 @@ func (s *sweep) overdue(h *history.Subject, row *lag.GroupPartitionView) bool {
 }
 
 // addStopped adds the condition of a subject's overdue partitions.
-func (s *sweep) addStopped(h *history.Subject, stopped []*lag.GroupPartitionView, suspect *Condition) {
+func (s *evaluation) addStopped(h *history.Subject, stopped []*lag.GroupPartitionView, suspect *Condition) {
 	var longest time.Duration
 	for _, row := range stopped {
 		longest = max(longest, h.IdleFor(row))
@@ -65,7 +65,7 @@ func (s *sweep) addStopped(h *history.Subject, stopped []*lag.GroupPartitionView
 
 // hangingChangelogs returns the hanging transactions on changelogs of Kafka Streams, by each name
 // that their application could have. It reads a changelog without committing offsets there.
-func (s *sweep) hangingChangelogs() map[string]*Condition {
+func (s *evaluation) hangingChangelogs() map[string]*Condition {
 	suspects := make(map[string]*Condition)
 	for _, c := range s.set.All {
 		if c.Kind != Hanging && c.Kind != Ownerless || !strings.HasSuffix(c.Topic, "-changelog") {

@@ -16,9 +16,9 @@ var TimedOut = &Kind{
 	NextStep: "Check that the application is running. For a two-phase sink, check its output for missing records.",
 	Meaning:  "A coordinator aborted a transaction by timeout in the last 10 minutes.",
 	Runbook:  "transaction-timed-out",
-	finder: func() func(*sweep) {
+	finder: func() func(*evaluation) {
 		last := make(map[string]time.Time) // by application
-		return func(s *sweep) {
+		return func(s *evaluation) {
 			for _, e := range s.log().Ended {
 				if e.Result == lag.TimedOut {
 					last[e.Application] = s.Ended

@@ -23,7 +23,7 @@ func Kinds() []*Kind {
 // Tracker judges the consecutive views of one cluster. It is not safe for concurrent use.
 type Tracker struct {
 	policy   Policy
-	finders  []func(*sweep) // by Kinds
+	finders  []func(*evaluation) // by Kinds
 	episodes map[key]*episode
 	first    time.Time
 	history  history.Store
@@ -57,7 +57,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 		t.first = view.Ended
 	}
 	t.history.Observe(view, t.policy.StillAfter)
-	s := &sweep{View: view, policy: &t.policy, history: &t.history, episodes: t.episodes, set: &Set{
+	s := &evaluation{View: view, policy: &t.policy, history: &t.history, episodes: t.episodes, set: &Set{
 		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration), Retired: make(map[string]bool),
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
 		Provisional: make(map[Subject]time.Duration), Removals: slices.Clone(t.history.Removals),

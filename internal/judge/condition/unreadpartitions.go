@@ -15,7 +15,7 @@ var PartitionsUnread = &Kind{
 	NextStep: "With auto.offset.reset=latest, a restart skips these records. If it omits the partitions on purpose, add it to groups.reads_partially.",
 	Meaning:  "A group without members commits on a topic, but has no offset on partitions that get records.",
 	Runbook:  "partitions-unread",
-	finder: ofEachSubject(func(s *sweep, h *history.Subject) {
+	finder: ofEachSubject(func(s *evaluation, h *history.Subject) {
 		g := h.GroupView
 		if g.Members != lag.Known(0) || len(h.TopicView.Uncommitted) == 0 {
 			return

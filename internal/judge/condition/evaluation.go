@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// A sweep is the evaluation of one view.
-type sweep struct {
+// An evaluation finds the conditions of one view.
+type evaluation struct {
 	*lag.View
 	policy   *Policy
 	history  *history.Store
@@ -38,7 +38,7 @@ type episode struct {
 
 // add records a condition of the current kind. A condition that continues an episode keeps
 // its start. The result is valid until the next call.
-func (s *sweep) add(c Condition) *Condition {
+func (s *evaluation) add(c Condition) *Condition {
 	c.Kind = s.kind
 	k := key{c.Kind, c.Subject}
 	if c.Episode != "" {
@@ -57,7 +57,7 @@ func (s *sweep) add(c Condition) *Condition {
 
 // addTimed records a condition whose duration is the time since it was first found. One that a
 // few views lack continues.
-func (s *sweep) addTimed(c Condition) {
+func (s *evaluation) addTimed(c Condition) {
 	k := key{s.kind, c.Subject}
 	e := s.episodes[k]
 	if e == nil || e.id != c.Episode || s.Ended.Sub(e.seen) > longestGap {
@@ -74,7 +74,7 @@ const longestGap = 2 * time.Minute
 
 // put records a condition with the duration that it has. A dormant one of a retired group is
 // dropped. The result is valid until the next call.
-func (s *sweep) put(c Condition) *Condition {
+func (s *evaluation) put(c Condition) *Condition {
 	c.Kind = s.kind
 	if c.Dormant && s.set.Retired[c.Group] {
 		return &c
@@ -85,7 +85,7 @@ func (s *sweep) put(c Condition) *Condition {
 }
 
 // partitions yields the partitions whose LSO is below the HWM.
-func (s *sweep) partitions() iter.Seq2[Subject, *lag.PartitionView] {
+func (s *evaluation) partitions() iter.Seq2[Subject, *lag.PartitionView] {
 	return func(yield func(Subject, *lag.PartitionView) bool) {
 		for i := range s.Topics {
 			t := &s.Topics[i]
@@ -99,10 +99,10 @@ func (s *sweep) partitions() iter.Seq2[Subject, *lag.PartitionView] {
 }
 
 // topic returns a topic of the view, or nil.
-func (s *sweep) topic(name string) *lag.TopicView { return history.Topic(s.View, name) }
+func (s *evaluation) topic(name string) *lag.TopicView { return history.Topic(s.View, name) }
 
 // groupTopics yields the topics of every group.
-func (s *sweep) groupTopics() iter.Seq2[*lag.GroupView, *lag.GroupTopicView] {
+func (s *evaluation) groupTopics() iter.Seq2[*lag.GroupView, *lag.GroupTopicView] {
 	return func(yield func(*lag.GroupView, *lag.GroupTopicView) bool) {
 		for _, h := range s.history.Subjects {
 			if !yield(h.GroupView, h.TopicView) {
