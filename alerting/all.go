@@ -42,7 +42,8 @@ func All(cluster string, thresholds config.Alerts) []Group {
 	)
 	for i := range groups {
 		g := &groups[i]
-		if g.Name = "lso-exporter-" + g.Name; cluster != "" {
+		g.Name = "lso-exporter-" + g.Name
+		if cluster != "" {
 			g.Name += "-" + cluster
 		}
 		for j := range g.Alerts {

@@ -240,7 +240,8 @@ func TestAudit(t *testing.T) {
 			for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); {
 				count.audits, count.requests = 0, 0
 				sample := a.Audit(t.Context())
-				if got = auditLines(sample.Judge().WithGroups(&lag.View{})); slices.Equal(got, step.want) {
+				got = auditLines(sample.Judge().WithGroups(&lag.View{}))
+				if slices.Equal(got, step.want) {
 					break
 				}
 			}
@@ -304,7 +305,8 @@ func TestRunnerAuditsNewInternalTopics(t *testing.T) {
 			commit(t, c, "g", "orders", 0)
 			committed = true
 		case v.Audit.Coordinating() == 1:
-			if after++; after == 5 {
+			after++
+			if after == 5 {
 				cancel()
 			}
 		}

@@ -57,7 +57,8 @@ func TestBootstrapAddressDefinesTheCluster(t *testing.T) {
 			for id := range int32(4) {
 				w.route(id, other, oldClusterEnds)
 			}
-			if time.Sleep(10 * time.Second); !oldClusterEnds {
+			time.Sleep(10 * time.Second)
+			if !oldClusterEnds {
 				time.Sleep(70 * time.Second)
 			}
 			holds(t, r, time.Minute, allOffsets+", lag 6, -", true)

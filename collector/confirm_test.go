@@ -140,7 +140,8 @@ func TestConfirmation(t *testing.T) {
 				}
 				return resp, err
 			}
-			if w.sweep(); requested != 0 {
+			w.sweep()
+			if requested != 0 {
 				t.Errorf("the first sweep asked %d brokers", requested)
 			}
 			if got := blocker(w.sweep(), "orders", 0); got != c.want {
@@ -150,7 +151,8 @@ func TestConfirmation(t *testing.T) {
 				t.Errorf("the second sweep asked %d brokers", requested)
 			}
 			if before := requested; c.want == "hanging none x" {
-				if w.sweep(); requested != before {
+				w.sweep()
+				if requested != before {
 					t.Errorf("the third sweep asked %d brokers", requested-before)
 				}
 			}

@@ -300,7 +300,8 @@ func (f *fake) respond(broker int32, req kmsg.Request) kmsg.Response {
 		resp := kmsg.NewPtrFindCoordinatorResponse()
 		groups := f.byName()
 		if g := groups[r.CoordinatorKey]; r.Version < 4 {
-			if resp.NodeID = f.brokers[0]; g != nil {
+			resp.NodeID = f.brokers[0]
+			if g != nil {
 				resp.NodeID = g.coordinator
 			}
 			return resp

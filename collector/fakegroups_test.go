@@ -126,7 +126,8 @@ func (f *fake) describeShare(broker int32, r *kmsg.ShareGroupDescribeRequest) km
 		d := kmsg.NewShareGroupDescribeResponseGroup()
 		d.GroupID, d.GroupState = name, "Dead"
 		g := groups[name]
-		if d.ErrorCode = f.refusal(broker, g, "share"); d.ErrorCode == 0 {
+		d.ErrorCode = f.refusal(broker, g, "share")
+		if d.ErrorCode == 0 {
 			d.GroupState = g.state
 			for i := range g.members {
 				m := kmsg.NewShareGroupDescribeResponseGroupMember()
@@ -150,7 +151,8 @@ func (f *fake) describeStreams(broker int32, r *kmsg.StreamsGroupDescribeRequest
 		d := kmsg.NewStreamsGroupDescribeResponseGroup()
 		d.Group, d.State = name, "Dead"
 		g := groups[name]
-		if d.ErrorCode = f.refusal(broker, g, "streams"); d.ErrorCode == 0 {
+		d.ErrorCode = f.refusal(broker, g, "streams")
+		if d.ErrorCode == 0 {
 			d.State = g.state
 			sub := kmsg.NewStreamsGroupDescribeResponseGroupTopologySubtopology()
 			sub.SubtopologyID, sub.SourceTopics = "0", g.sources
@@ -181,7 +183,8 @@ func (f *fake) shareOffsets(broker int32, r *kmsg.DescribeShareGroupOffsetsReque
 		response := kmsg.NewDescribeShareGroupOffsetsResponseGroup()
 		response.GroupID = requested.GroupID
 		if g := groups[requested.GroupID]; g != nil {
-			if response.ErrorCode = f.refusal(broker, g, "share"); response.ErrorCode == 0 {
+			response.ErrorCode = f.refusal(broker, g, "share")
+			if response.ErrorCode == 0 {
 				for name, shares := range g.shares {
 					topic := kmsg.NewDescribeShareGroupOffsetsResponseGroupTopic()
 					topic.Topic = name

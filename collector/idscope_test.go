@@ -145,7 +145,8 @@ func scopeOfIDsAfterAHang(t *testing.T) {
 	s.brokers.Wait()
 	got := ""
 	for range 100 { // the grace of a broker that is back is short
-		if got = shownBy(s.Sweep(t.Context())); got != "" && !s.brokers.Suspended(1) {
+		got = shownBy(s.Sweep(t.Context()))
+		if got != "" && !s.brokers.Suspended(1) {
 			break
 		}
 		s.brokers.Wait()

@@ -180,7 +180,8 @@ func (r *Runner) currentAudit(previous, topo *topology.Topology) *lag.Audit {
 	if n > r.internalTopics {
 		r.earlyAudits = 0
 	}
-	if r.internalTopics = n; n > a.Coordinating() && r.earlyAudits < maxEarlyAudits && r.requestAudit() {
+	r.internalTopics = n
+	if n > a.Coordinating() && r.earlyAudits < maxEarlyAudits && r.requestAudit() {
 		r.earlyAudits++
 	}
 	return a

@@ -184,7 +184,8 @@ func TestConnectingHasItsOwnLimit(t *testing.T) {
 			f := troubled()
 			f.latency = 300 * time.Millisecond
 			r := NewRunner((&wired{dialTime: dialTime}).client(t, f), Options{BrokerTimeout: time.Second})
-			if r.Sweep(t.Context()); !r.View().Complete() || r.View().PartitionsRead() != 6 {
+			r.Sweep(t.Context())
+			if !r.View().Complete() || r.View().PartitionsRead() != 6 {
 				t.Errorf("first sweep: %s, missed %s", summary(r.View()), showMisses(r.View().Missed))
 			}
 		})

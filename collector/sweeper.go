@@ -78,7 +78,8 @@ func (s *Sweeper) Sweep(ctx context.Context) lag.Sample {
 func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatch, sample *lag.Sample) error {
 	o := &s.options
 	topo, err := s.readTopology(ctx, round)
-	if watch.lap(Replicas); err != nil {
+	watch.lap(Replicas)
+	if err != nil {
 		return err
 	}
 	var pass *offsets.Pass

@@ -548,7 +548,8 @@ func TestNoBrokerResponds(t *testing.T) {
 		t.Errorf("missed %s, want %s", got, want)
 	}
 	f.dead[2] = false
-	if sample = s.Sweep(t.Context()); !sample.Cluster.IsKnown() {
+	sample = s.Sweep(t.Context())
+	if !sample.Cluster.IsKnown() {
 		t.Errorf("failed with %q though a broker answers again", sample.Failure)
 	}
 }

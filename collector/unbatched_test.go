@@ -139,7 +139,8 @@ func TestMovedGroupsBeyondTheUnbatchedLimit(t *testing.T) {
 	for _, g := range f.groups[:groups.MaxUnbatched] {
 		g.hidden = false
 	}
-	if sample = s.Sweep(t.Context()); len(sample.Groups) != groups.MaxUnbatched+100 || len(sample.Missed) > 0 {
+	sample = s.Sweep(t.Context())
+	if len(sample.Groups) != groups.MaxUnbatched+100 || len(sample.Missed) > 0 {
 		t.Errorf("then: %d groups, missed %s", len(sample.Groups), missed(sample))
 	}
 }
@@ -158,7 +159,8 @@ func TestBrokerBefore30Hangs(t *testing.T) {
 		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 			f.set(func() {
 				if broker == 1 && req.Key() == kmsg.OffsetFetch.Int16() {
-					if fetched++; fetched > 20 {
+					fetched++
+					if fetched > 20 {
 						f.hung[1] = true
 					}
 				}

@@ -94,7 +94,8 @@ func (w *wired) serve(ctx context.Context, conn net.Conn, f *fake, id int32) {
 		req := kmsg.RequestForKey(frame.Int16())
 		req.SetVersion(frame.Int16())
 		out := kbin.AppendInt32(make([]byte, 4), frame.Int32())
-		if frame.NullableString(); req.IsFlexible() {
+		frame.NullableString()
+		if req.IsFlexible() {
 			kmsg.SkipTags(&frame)
 		}
 		if req.ReadFrom(frame.Src) != nil {

@@ -53,7 +53,8 @@ func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 		t.boundaries = append(t.boundaries, offset)
 	}
 	for _, fact := range e.Facts {
-		if fact = printable(fact); !slices.Contains(t.Evidence, fact) {
+		fact = printable(fact)
+		if !slices.Contains(t.Evidence, fact) {
 			t.Evidence = append(t.Evidence, fact)
 		}
 	}
@@ -238,7 +239,8 @@ func (r *reporter) connection() string {
 	}
 	flags := make([]string, len(r.Connection))
 	for i, flag := range r.Connection {
-		if flags[i] = option(flag[0], flag[1]); flag[1] == "true" || flag[1] == "false" {
+		flags[i] = option(flag[0], flag[1])
+		if flag[1] == "true" || flag[1] == "false" {
 			flags[i] = flag[0] + "=" + flag[1] // a boolean takes no separate value
 		}
 	}

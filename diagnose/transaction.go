@@ -237,7 +237,8 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 	if t.Outcome == lag.OutcomeUnknown && !t.Merged {
 		t.OutcomeReason = cmp.Or(r.evidence[b].Reason, lag.OutcomeNotRead)
 	}
-	if held.abort = r.abortOf(b, &held); b.Verdict.NeedsRepair() {
+	held.abort = r.abortOf(b, &held)
+	if b.Verdict.NeedsRepair() {
 		held.Abort = held.abort
 	}
 	held.Headline = r.headline(t, &held, b)

@@ -53,7 +53,8 @@ func (m *takeoverTracker) observe(records []TransactionRecord, now time.Time) []
 			if _, used := m.inUse[r.ID]; used {
 				takeovers = append(takeovers, r.Application)
 			}
-			if m.inUse[r.ID] = now; pooledID.MatchString(r.ID) {
+			m.inUse[r.ID] = now
+			if pooledID.MatchString(r.ID) {
 				delete(m.inUse, r.ID)
 			}
 		case r.State == CompleteCommit && m.handedOver(r, initializations[r.Application]):

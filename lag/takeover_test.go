@@ -25,7 +25,8 @@ func TestTakeovers(t *testing.T) {
 			events := strings.Split(c.log, ", ")
 			for i, event := range events {
 				verb, id, _ := strings.Cut(event, " ")
-				if s.Ended = start.Add(time.Duration(i) * time.Second); verb == "begin" {
+				s.Ended = start.Add(time.Duration(i) * time.Second)
+				if verb == "begin" {
 					began[id] = s.Ended
 				}
 				s.TransactionRecords = append(s.TransactionRecords, TransactionRecord{ID: id, Application: "app", State: states[verb], Appended: s.Ended, Start: began[id]})

@@ -71,7 +71,8 @@ func (s *story) play(t *testing.T) {
 		now = now.Add(tick)
 		committed = s.consumed(i, committed, l.end())
 		l.first = s.start(i, l.end())
-		if sinceStart++; s.restarts(i) {
+		sinceStart++
+		if s.restarts(i) {
 			tracker, sinceStart = NewTracker(tick), 1
 		}
 		lso := s.held(i, l.end())

@@ -30,7 +30,8 @@ func (t *Tracker) SearchDates(s *Sample) func(*Sample) []WantedDate {
 			search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.tracked})
 		}
 		if m := u.commit; m != nil && m.committed == u.committed && m.fetched().committed > 0 && m.fetches.readableFrom > u.position {
-			if u.position = m.fetches.readableFrom; !u.settledBefore(search.period) {
+			u.position = m.fetches.readableFrom
+			if !u.settledBefore(search.period) {
 				search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.tracked})
 			}
 		}

@@ -81,7 +81,8 @@ func TestTimeLagsAreCompleteSoonAndStay(t *testing.T) {
 						if known && (age-truth).Abs() > max(2*tick, truth/7) {
 							t.Errorf("seed %d, second %d, %s: time lag %v, want %v", seed, now, g.Name, age, truth)
 						}
-						if rows++; !known && now >= pastSeconds+180 {
+						rows++
+						if !known && now >= pastSeconds+180 {
 							unknown++
 						}
 					}

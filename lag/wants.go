@@ -47,7 +47,8 @@ func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
 			}
 			e := evidence{topic: topic.Name, partition: p, transactions: transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps + 1}
 			var below bool
-			if e.lso, e.logStart, below, _ = p.Pinned(); !below {
+			e.lso, e.logStart, below, _ = p.Pinned()
+			if !below {
 				continue
 			}
 			f := e.find()

@@ -517,7 +517,8 @@ func TestExpiredViewIsNotASuccess(t *testing.T) {
 	for age, want := range map[time.Duration]string{0: "1", time.Hour: "0"} {
 		e, view := at(age, Options{}), aView()
 		view.Missed = nil
-		if e.Publish(view); !strings.Contains(text(t, e), "\nlso_exporter_last_sweep_success "+want) {
+		e.Publish(view)
+		if !strings.Contains(text(t, e), "\nlso_exporter_last_sweep_success "+want) {
 			t.Errorf("after %v: want last_sweep_success %s", age, want)
 		}
 	}

@@ -69,7 +69,8 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 		}
 	}
 	compact := options.Granularity == Compact
-	if o.compact = compact; !compact {
+	o.compact = compact
+	if !compact {
 		o.reserve(view)
 	}
 	for i := range view.Topics {
@@ -167,7 +168,8 @@ func (o *objects) partitionsOf(runs []rowRun) iter.Seq[labelled[*lag.GroupPartit
 			labels = slices.Insert(append(labels[:0], run.labels...), at, nil)
 			for i := range run.object {
 				p := &run.object[i]
-				if labels[at] = o.partition(p.Partition); !yield(labelled[*lag.GroupPartitionView]{p, labels}) {
+				labels[at] = o.partition(p.Partition)
+				if !yield(labelled[*lag.GroupPartitionView]{p, labels}) {
 					return
 				}
 			}

@@ -45,7 +45,8 @@ func (p *page) each(s *source, yield func([]*label, float64)) {
 func (p *page) encode(s *source, e encoding, buffer []byte, yield func([]byte)) {
 	buffer = buffer[:0]
 	p.each(s, func(labels []*label, value float64) {
-		if buffer = e.appendSample(buffer, s, labels, value); len(buffer) >= chunkSize {
+		buffer = e.appendSample(buffer, s, labels, value)
+		if len(buffer) >= chunkSize {
 			yield(buffer)
 			buffer = buffer[:0]
 		}

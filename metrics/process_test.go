@@ -30,12 +30,14 @@ func TestOpenMetricsPage(t *testing.T) {
 		fields := strings.Fields(line)
 		switch {
 		case fields[1] == "HELP":
-			if name, kind = fields[2], ""; seen[name] {
+			name, kind = fields[2], ""
+			if seen[name] {
 				t.Errorf("%s stands twice", name)
 			}
 			seen[name] = true
 		case fields[1] == "TYPE":
-			if kind = fields[3]; fields[2] != name || endings[kind] == nil {
+			kind = fields[3]
+			if fields[2] != name || endings[kind] == nil {
 				t.Errorf("after the help of %s: %s", name, line)
 			}
 		default:

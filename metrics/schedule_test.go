@@ -19,12 +19,14 @@ func TestScheduleExpectsRegularScrapes(t *testing.T) {
 		for second := -period * sweeps; second < period*sweeps; second++ {
 			now := time.Unix(1e9+int64(second), 0)
 			if second%period == 0 {
-				if expected = s.expects(now, period*time.Second); expected && second >= 0 {
+				expected = s.expects(now, period*time.Second)
+				if expected && second >= 0 {
 					compressed++
 				}
 			}
 			if slices.Contains(tt.phases, (second+period*sweeps)%tt.interval) {
-				if s.record(now); !expected && second >= 0 {
+				s.record(now)
+				if !expected && second >= 0 {
 					t.Errorf("%+v: the scrape at %d s was not expected", tt, second)
 				}
 			}

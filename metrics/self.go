@@ -146,11 +146,13 @@ func newSelf(o Options) *Self {
 		fromStartup := len(m.Labels) == 0 && m.Sparse == ""
 		switch m.Type {
 		case Counter:
-			if s.vectors[m.Name] = counterVec(o, m); fromStartup {
+			s.vectors[m.Name] = counterVec(o, m)
+			if fromStartup {
 				s.counter(m)
 			}
 		case Histogram:
-			if s.vectors[m.Name] = histogramVec(o, m); fromStartup {
+			s.vectors[m.Name] = histogramVec(o, m)
+			if fromStartup {
 				s.histogram(m)
 			}
 		default:

@@ -72,7 +72,8 @@ func (s *site) advice() (diagnose.Report, string) {
 	for _, t := range r.Transactions {
 		commands = append(commands, t.Commands...)
 	}
-	if commands = slices.Compact(commands); len(commands) != 1 {
+	commands = slices.Compact(commands)
+	if len(commands) != 1 {
 		s.t.Fatalf("want one command, got %q in %+v", commands, r.Transactions)
 	}
 	return r, commands[0]
@@ -198,7 +199,8 @@ func TestFollowingTheAdvice(t *testing.T) {
 					t.Fatalf("want hanging and %s, got %+v", c.outcome, found)
 				}
 				command += " --execute --backup saved.jsonl "
-				if s.command(1, command+c.refused, "refused"); len(s.visible(name+"-t1", 0)) > 0 {
+				s.command(1, command+c.refused, "refused")
+				if len(s.visible(name+"-t1", 0)) > 0 {
 					t.Fatal("a refused repair exposed records")
 				}
 				s.command(0, command+c.flags)

@@ -179,7 +179,8 @@ type awsEndpoint struct {
 
 // Do implements aws.HTTPClient.
 func (e *awsEndpoint) Do(request *http.Request) (response *http.Response, err error) {
-	if response, e.err = e.send(request); e.err == nil {
+	response, e.err = e.send(request)
+	if e.err == nil {
 		e.status = response.StatusCode
 	}
 	return response, e.err

@@ -19,7 +19,8 @@ func (c *Connector) Explain(err error, address string) error {
 		return nil
 	}
 	known, _ := errors.AsType[*Error](err)
-	if known = cmp.Or(known, c.gate.explanation(address, err), c.requestError(err, address)); known != nil {
+	known = cmp.Or(known, c.gate.explanation(address, err), c.requestError(err, address))
+	if known != nil {
 		return known
 	}
 	return err
@@ -29,7 +30,8 @@ func (c *Connector) Explain(err error, address string) error {
 // returns nil if the cause is unrelated to security.
 func (c *Connector) connectError(err error, address string) *Error {
 	known, _ := errors.AsType[*Error](err)
-	switch known = cmp.Or(known, c.responseError(err, address)); {
+	known = cmp.Or(known, c.responseError(err, address))
+	switch {
 	case known != nil:
 		return known
 	case errors.Is(err, kerr.IllegalSaslState):

@@ -96,7 +96,8 @@ const (
 // wait returns the backoff after consecutive failures.
 func wait(failures int, first, most time.Duration) time.Duration {
 	for range failures - 1 {
-		if first *= 2; first >= most {
+		first *= 2
+		if first >= most {
 			return most
 		}
 	}

@@ -45,10 +45,12 @@ func TestGate(t *testing.T) {
 		if open("a:1") || !open("b:1") {
 			t.Errorf("a:1 open %t, b:1 open %t", open("a:1"), open("b:1"))
 		}
-		if h.advance(wait - time.Millisecond); open("a:1") {
+		h.advance(wait - time.Millisecond)
+		if open("a:1") {
 			t.Errorf("open before %s", wait)
 		}
-		if h.advance(time.Millisecond); !open("a:1") {
+		h.advance(time.Millisecond)
+		if !open("a:1") {
 			t.Errorf("closed after %s", wait)
 		}
 	}
@@ -60,15 +62,18 @@ func TestGate(t *testing.T) {
 		explained.Text != "a:1 refused the login (tried 4 times; again in 50s, or when the files or secrets change)" {
 		t.Errorf("held back with %v", err)
 	}
-	if credentials = sha256.Sum256([]byte("new")); !open("a:1") {
+	credentials = sha256.Sum256([]byte("new"))
+	if !open("a:1") {
 		t.Error("closed for credentials that were not tried")
 	}
 	fail()
-	if h.advance(10 * time.Second); !open("a:1") {
+	h.advance(10 * time.Second)
+	if !open("a:1") {
 		t.Error("new credentials wait for the failures of the old ones")
 	}
 	fail()
-	if g.succeeded("a:1"); !open("a:1") {
+	g.succeeded("a:1")
+	if !open("a:1") {
 		t.Error("closed after a login")
 	}
 }

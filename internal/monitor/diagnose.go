@@ -105,7 +105,8 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 		if ctx.Err() != nil || view == nil {
 			return n > 1
 		}
-		if watch.See(view); n == 1 {
+		watch.See(view)
+		if n == 1 {
 			begun = time.Now() // groups are observed from here, however slow the sweep was
 		}
 		if n == 1 && view.Failure == "" && !slices.Contains(options.Disabled, collector.Audits) {

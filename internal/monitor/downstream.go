@@ -69,7 +69,8 @@ func (d Diagnosis) survey(ctx context.Context, source logread.Source, kafka *col
 	options.NoTimeIndex = true
 	runner, seen := collector.NewRunner(kafka, options), &observed{tracker: condition.NewTracker(Policy(c))}
 	for n := 0; n < surveySweeps && (n == 0 || source.Wait(ctx, min(time.Second, c.Sweep.Interval)) == nil); n++ {
-		if runner.Sweep(ctx); ctx.Err() != nil {
+		runner.Sweep(ctx)
+		if ctx.Err() != nil {
 			break
 		}
 		seen.judge(runner.View())

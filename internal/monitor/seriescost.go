@@ -39,7 +39,8 @@ func (c *seriesCost) observe(logger zerolog.Logger, view *lag.View, e *metrics.E
 		return
 	}
 	text := fmt.Sprintf("this exporter has %d series so far; with --granularity=compact it would have %d, and raise the same alerts", now, compact)
-	if c.text.Store(&text); !c.logged {
+	c.text.Store(&text)
+	if !c.logged {
 		c.logged = true
 		logger.Info().Msg(text)
 	}

@@ -55,7 +55,8 @@ type field struct {
 func newField(b *testing.B, config kafka.Config) field {
 	b.Helper()
 	f := field{brokers: config.Brokers}
-	if config.Version = os.Getenv(kafka.VersionVariable); config.Version == "" {
+	config.Version = os.Getenv(kafka.VersionVariable)
+	if config.Version == "" {
 		b.Logf("not run against a real Kafka: set %s=4.3.1", kafka.VersionVariable)
 		return f
 	}

@@ -43,7 +43,8 @@ func (c Caller) Race(ctx context.Context, order []int32, req kmsg.MetadataReques
 		case <-hedge:
 		case e := <-finished:
 			running--
-			if failures[e.broker] = c.settle(ctx, e); failures[e.broker] != nil || !accept(e.broker, e.resp.(*kmsg.MetadataResponse)) {
+			failures[e.broker] = c.settle(ctx, e)
+			if failures[e.broker] != nil || !accept(e.broker, e.resp.(*kmsg.MetadataResponse)) {
 				continue
 			}
 			stop()

@@ -51,7 +51,8 @@ func (v *survey) findCoordinators(ctx context.Context, id int32) (found []kmsg.F
 	batched := true
 	apply := func(resp *kmsg.FindCoordinatorResponse, from broker.Origin) {
 		found = append(found, resp.Coordinators...)
-		if batched = resp.Version >= batchedFindVersion; !batched {
+		batched = resp.Version >= batchedFindVersion
+		if !batched {
 			key := from.Request.(*kmsg.FindCoordinatorRequest).CoordinatorKey
 			found = append(found, kmsg.FindCoordinatorResponseCoordinator{Key: key, NodeID: resp.NodeID, ErrorCode: resp.ErrorCode})
 		}

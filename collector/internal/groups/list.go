@@ -20,7 +20,8 @@ const maxDeniedRetries = 5
 // list adds the groups that the broker coordinates.
 func (s *session) list(ctx context.Context, options Options) {
 	resp, failure := broker.Get[*kmsg.ListGroupsResponse](ctx, s.caller, s.broker, kmsg.NewPtrListGroupsRequest())
-	if s.failed = failure != "" || resp.ErrorCode != 0; failure != "" {
+	s.failed = failure != "" || resp.ErrorCode != 0
+	if failure != "" {
 		return
 	}
 	if resp.ErrorCode != 0 {

@@ -112,7 +112,8 @@ func (s *Scope) claim(g *lag.Group, previous claim) claim {
 				partitions = append(partitions, p.Partition)
 			}
 		}
-		if c.topics = append(c.topics, t.Topic); len(partitions) > 0 {
+		c.topics = append(c.topics, t.Topic)
+		if len(partitions) > 0 {
 			c.owned = append(c.owned, lag.TopicPartitions{Topic: t.Topic, Partitions: partitions})
 		}
 	}

@@ -32,7 +32,8 @@ func (r *Reader) dropNewPartitions(topo *topology.Topology, result *Result, refr
 			orphans[key], changed = true, changed || !r.orphans[key]
 		}
 	}
-	if r.orphans = orphans; !changed {
+	r.orphans = orphans
+	if !changed {
 		return
 	}
 	newer := refresh()

@@ -71,7 +71,8 @@ func (c *conn) request(ctx context.Context, trace *Trace, req kmsg.Request) (res
 			first = Metadata()
 		}
 		var described *kmsg.MetadataResponse
-		if described, c.identifyErr = first.RequestWith(ctx, peer); c.identifyErr != nil {
+		described, c.identifyErr = first.RequestWith(ctx, peer)
+		if c.identifyErr != nil {
 			return
 		}
 		c.clusterID = String(described.ClusterID)

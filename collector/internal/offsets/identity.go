@@ -40,7 +40,8 @@ func (p *Pass) rejectImpostors(ctx context.Context) {
 			p.reader.identified[id] = p.caller.Number + identityRounds
 			continue
 		}
-		if delete(p.reader.identified, id); reached[n] < 0 {
+		delete(p.reader.identified, id)
+		if reached[n] < 0 {
 			continue
 		}
 		p.caller.Reject(id, reached[n])

@@ -54,7 +54,8 @@ func (r *Reader) ReadStarts(ctx context.Context, round *broker.Round, topo *topo
 	if selected != nil || r.planned == nil || !topo.SameLeaders(r.planned) {
 		r.plan = newPlan(topo, selected)
 	}
-	if r.planned = nil; selected == nil {
+	r.planned = nil
+	if selected == nil {
 		r.planned = topo
 	}
 	p := &Pass{

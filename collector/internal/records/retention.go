@@ -55,10 +55,12 @@ func (r *Reader) searchesOf(topo *topology.Topology, waits []forecast.Wait, now 
 	var t *retention
 	for _, w := range waits {
 		if topic == nil || topic.Name != w.Topic { // a group's waits on a topic are adjacent
-			if topic = topo.Topic(w.Topic); topic == nil {
+			topic = topo.Topic(w.Topic)
+			if topic == nil {
 				continue
 			}
-			if t = r.retention[w.Topic]; t == nil || t.id != topic.ID {
+			t = r.retention[w.Topic]
+			if t == nil || t.id != topic.ID {
 				t = &retention{id: topic.ID}
 				r.retention[w.Topic] = t
 			}

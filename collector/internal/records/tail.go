@@ -141,7 +141,8 @@ func (t *Tail) apply(c broker.Caller, result *kmsg.FetchResponseTopicPartition) 
 			records = append(records, record)
 		}
 	}
-	if t.next[result.Partition] = max(from, next); read.Err != nil {
+	t.next[result.Partition] = max(from, next)
+	if read.Err != nil {
 		report(read.Err)
 		delete(t.next, result.Partition)
 	}

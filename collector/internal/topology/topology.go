@@ -96,7 +96,8 @@ func NewPartial(resp *kmsg.MetadataResponse, filter, needed func(topic string) b
 		switch {
 		case name == "":
 		case !filter(name):
-			if t.Rejected++; !isInternal(name) {
+			t.Rejected++
+			if !isInternal(name) {
 				t.rejected.Add(name)
 			}
 		case needed != nil && !needed(name):

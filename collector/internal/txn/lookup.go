@@ -73,7 +73,8 @@ func (r *Reader) Lookup(ctx context.Context, round *broker.Round, topo *topology
 		describeTransactions(ctx, coverage, ids, found)
 		stalled.readAgain(ctx, coverage)
 		coverage.conclude(result)
-		if r.denied = coverage.denied; r.denied {
+		r.denied = coverage.denied
+		if r.denied {
 			reportIDsDenied(c)
 		}
 	} else {
@@ -95,7 +96,8 @@ func (r *Reader) addProbes(ctx context.Context, coverage *coverage, ids map[int3
 	default:
 		patterns, coverage.aclsUnknown = aclProbes(ctx, coverage.caller)
 	}
-	if coverage.denied = r.denied && idsDenied(ctx, coverage.caller); !coverage.denied {
+	coverage.denied = r.denied && idsDenied(ctx, coverage.caller)
+	if !coverage.denied {
 		coverage.addProbes(ids, kafka.UnusedID, patterns)
 	}
 }

@@ -153,7 +153,8 @@ func (l *Logs) search(tp logread.TopicPartition) error {
 	}
 	var failure error
 	for _, id := range candidates {
-		if l.searches++; l.searches > maxSearches {
+		l.searches++
+		if l.searches > maxSearches {
 			return fmt.Errorf("only the commits of %d producers are read", maxSearches)
 		}
 		if err := l.readCommits(log, producers.ByID[id]); errors.Is(err, logread.ErrBudget) {

@@ -122,10 +122,12 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 				continue
 			}
 			now := hold{cluster: cluster.ID, topic: topic.ID, lso: lso}
-			if now.Incident = unseen[at].continues(&now, p); now.Incident == nil {
+			now.Incident = unseen[at].continues(&now, p)
+			if now.Incident == nil {
 				now.Incident = h.start(at, p, judged, view.Ended, threshold)
 			}
-			if delete(unseen, at); now.Incident != nil {
+			delete(unseen, at)
+			if now.Incident != nil {
 				h.held[at], now.seen = new(now), view.Ended
 				now.update(p, topic.Name)
 			}

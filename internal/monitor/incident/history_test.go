@@ -64,7 +64,8 @@ func TestCheckpointsAreNoIncidents(t *testing.T) {
 	for n := range learned.Topics[0].Partitions {
 		learned.Topics[0].Partitions[n].UsualTransaction = lag.Known(3 * time.Minute)
 	}
-	if h.observe(learned); len(h.List()) > 0 {
+	h.observe(learned)
+	if len(h.List()) > 0 {
 		t.Errorf("%+v", h.List())
 	}
 }
@@ -101,7 +102,8 @@ func TestRepairNeedsEvidence(t *testing.T) {
 		for i := range c.next.Topics[0].Partitions {
 			c.change(c.next, &c.next.Topics[0].Partitions[i])
 		}
-		if h.observe(c.next); len(h.List()) != 1 || h.List()[0].Ending != c.want {
+		h.observe(c.next)
+		if len(h.List()) != 1 || h.List()[0].Ending != c.want {
 			t.Errorf("%s: %+v, want the ending %q", name, h.List(), c.want)
 		}
 	}

@@ -198,7 +198,8 @@ func (c *tally) check(m *model, clocks []clock) (problem string) {
 		c.histories++
 		v := view{moment: m.now(), id: id}
 		for _, v.clock = range clocks {
-			if problem = c.checkCompaction(m, v); problem != "" {
+			problem = c.checkCompaction(m, v)
+			if problem != "" {
 				return problem
 			}
 			if !v.timed() {

@@ -92,7 +92,8 @@ func (c *chooser) event(names ...string) string {
 	if i == 0 {
 		return ""
 	}
-	if c.left--; c.trace != nil {
+	c.left--
+	if c.trace != nil {
 		c.trace = append(c.trace, names[i-1])
 	}
 	return names[i-1]
@@ -336,7 +337,8 @@ func (m *model) between() {
 	case "restart":
 		m.initialize(true)
 	case "failed restart": // the old client carries on
-		if m.initialize(false); m.event("failover") != "" {
+		m.initialize(false)
+		if m.event("failover") != "" {
 			m.failOver()
 			m.initialize(true)
 		}
@@ -462,7 +464,8 @@ func (m *model) fence(applied bool) {
 
 func (m *model) prepare(outcome lag.Outcome, bump, applied bool) {
 	e := m.memory
-	if e.state, e.version2 = kmsg.TransactionStatePrepareAbort, bump; outcome == lag.OutcomeCommitted {
+	e.state, e.version2 = kmsg.TransactionStatePrepareAbort, bump
+	if outcome == lag.OutcomeCommitted {
 		e.state = kmsg.TransactionStatePrepareCommit
 	}
 	if bump {
@@ -534,7 +537,8 @@ func (m *model) assumed() bool { return !m.unwritten || !m.stale }
 
 func (m *model) finish() {
 	e := m.memory
-	if e.state, e.partitions = kmsg.TransactionStateCompleteAbort, [2]bool{}; m.memory.state == kmsg.TransactionStatePrepareCommit {
+	e.state, e.partitions = kmsg.TransactionStateCompleteAbort, [2]bool{}
+	if m.memory.state == kmsg.TransactionStatePrepareCommit {
 		e.state = kmsg.TransactionStateCompleteCommit
 	}
 	if e.nextID != 0 {

@@ -59,7 +59,8 @@ func readHistories(ctx context.Context, cluster *logread.Cluster, searches map[i
 	scanEach := func(belongs func(*search, logread.TopicPartition) bool) {
 		for _, tp := range partitions {
 			wanted := maps.Clone(searches)
-			if maps.DeleteFunc(wanted, func(_ int64, s *search) bool { return !belongs(s, tp) }); len(wanted) == 0 {
+			maps.DeleteFunc(wanted, func(_ int64, s *search) bool { return !belongs(s, tp) })
+			if len(wanted) == 0 {
 				continue
 			}
 			unfinished, err := scanStateLog(ctx, cluster, tp, wanted, limits)

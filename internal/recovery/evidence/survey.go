@@ -102,7 +102,8 @@ func examine(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 	var subjects []*Subject
 	var partitions []logread.TopicPartition
 	for _, o := range open {
-		if subjects = append(subjects, &o.Subject); !slices.Contains(partitions, o.Partition) {
+		subjects = append(subjects, &o.Subject)
+		if !slices.Contains(partitions, o.Partition) {
 			partitions = append(partitions, o.Partition)
 		}
 	}

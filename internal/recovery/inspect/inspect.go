@@ -49,7 +49,8 @@ func Read(ctx context.Context, p *logread.Partition, q Query) (*Listing, error) 
 	if err := pending.resolveFrom(ctx, p, l.Next); err != nil {
 		return nil, err
 	}
-	if l.LogStart = p.LogStart; len(l.Batches) > 0 { // retention may have overtaken the scan
+	l.LogStart = p.LogStart
+	if len(l.Batches) > 0 { // retention may have overtaken the scan
 		l.From = max(l.From, min(l.LogStart, l.Batches[0].BaseOffset))
 	}
 	l.summarize()

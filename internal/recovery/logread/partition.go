@@ -116,7 +116,8 @@ func (p *Partition) fetch(ctx context.Context, offset int64) (data []byte, err e
 				return errMalformed
 			}
 			result := resp.Topics[0].Partitions[0]
-			if data = result.RecordBatches; result.ErrorCode == 0 && len(data) == 0 {
+			data = result.RecordBatches
+			if result.ErrorCode == 0 && len(data) == 0 {
 				// A slow remote read, or a new leader whose high watermark lags.
 				return fmt.Errorf("the leader returned no batch at offset %d", offset)
 			}

@@ -46,7 +46,8 @@ func (c *Cluster) describeProducers(ctx context.Context, partitions []TopicParti
 	byLeader := make(map[int32][]TopicPartition)
 	for _, tp := range partitions {
 		l, err := c.leadership(tp)
-		if found[tp] = (Producers{Err: err}); err == nil {
+		found[tp] = (Producers{Err: err})
+		if err == nil {
 			byLeader[l.leader] = append(byLeader[l.leader], tp)
 		}
 	}

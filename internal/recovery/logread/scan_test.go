@@ -49,7 +49,8 @@ func TestScansSkipAndRepeatNothing(t *testing.T) {
 			var got fakeLog
 			var last error
 			for b, err := range scan {
-				if last = err; err == nil {
+				last = err
+				if err == nil {
 					got = append(got, b.FirstOffset)
 				}
 			}

@@ -151,7 +151,8 @@ func (r *Repairer) proveOwnerless(ctx context.Context, items []*Item) error {
 	options.Disabled = []collector.Collector{collector.Groups, collector.Audits}
 	runner := collector.NewRunner(r.Source.Client, options)
 	for n := 0; n < maxPolls && len(left) > 0; n++ {
-		if runner.Sweep(ctx); ctx.Err() != nil {
+		runner.Sweep(ctx)
+		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		left = slices.DeleteFunc(left, func(i *Item) bool { return i.adopt(runner.View()) })

@@ -34,7 +34,8 @@ func (r *Repairer) fail(i *Item, err error) {
 }
 
 func (r *Repairer) finish(i *Item, err error) {
-	if i.Done = err == nil; err != nil {
+	i.Done = err == nil
+	if err != nil {
 		r.fail(i, err)
 	}
 }

@@ -174,7 +174,8 @@ func compareExporters(ctx context.Context) error {
 // compareSystems measures exporters together with their Prometheus, on cluster B.
 func compareSystems(ctx context.Context) error {
 	for _, round := range rounds() {
-		if round = chosen(round); *withPrometheus == 0 || len(round) == 0 {
+		round = chosen(round)
+		if *withPrometheus == 0 || len(round) == 0 {
 			continue
 		}
 		if err := measure(ctx, laggingOf(size{1000, 1000}), *withPrometheus, round); err != nil {

@@ -271,7 +271,8 @@ func runRetention(t *testing.T, seed int, db *database) *history {
 			h.restarts = append(h.restarts, now)
 			e = h.newExporter("")
 		}
-		switch e.sweep(); {
+		e.sweep()
+		switch {
 		case db == nil:
 			for _, r := range h.readers {
 				r.judge(now, e.Judge(e.View()))

@@ -145,7 +145,8 @@ var applyFlags = regexp.MustCompile(`To apply the plan, add (.*)`)
 // returns the values that stay open because their outcome is unknown.
 func (i *incident) followAdvice() (unresolved map[string]bool) {
 	open, connection := i.open(), "--bootstrap-server "+strings.Join(i.cluster.Bootstrap(), ",")
-	if i.hangs += len(open); len(open) == 0 {
+	i.hangs += len(open)
+	if len(open) == 0 {
 		return nil
 	}
 	out, _ := i.shell("lso-exporter diagnose --output json " + connection)
@@ -170,7 +171,8 @@ func (i *incident) followAdvice() (unresolved map[string]bool) {
 			i.count(t.TransactionalID, result)
 		}
 	}
-	if commands = slices.Compact(commands); len(commands) != 1 || !maps.Equal(listed, open) {
+	commands = slices.Compact(commands)
+	if len(commands) != 1 || !maps.Equal(listed, open) {
 		i.t.Fatalf("diagnose lists %d of %d hangs, with the commands %q", len(listed), len(open), commands)
 	}
 	plan, _ := i.shell(commands[0])
@@ -212,7 +214,8 @@ func (i *incident) resolve(connection string) (unresolved map[string]bool) {
 		first := truth[string(records[0].Value)]
 		choice := map[lag.Outcome]string{lag.OutcomeCommitted: "--commit", lag.OutcomeAborted: "--abort"}[first]
 		if choice == "" || slices.ContainsFunc(records, func(r backup.Record) bool { return truth[string(r.Value)] != first }) {
-			if choice = "--abort"; slices.ContainsFunc(records, func(r backup.Record) bool { return r.Outcome == lag.OutcomeCommitted }) {
+			choice = "--abort"
+			if slices.ContainsFunc(records, func(r backup.Record) bool { return r.Outcome == lag.OutcomeCommitted }) {
 				choice = "--rewrite"
 			}
 			for _, r := range records {
@@ -258,7 +261,8 @@ func (i *incident) verify(unresolved map[string]bool) {
 			}
 			want = atomic[t]
 		}
-		if i.checked++; seen[value] != want {
+		i.checked++
+		if seen[value] != want {
 			i.t.Errorf("%s is %s, but was received %d times", value, outcome, seen[value])
 		}
 	})

@@ -260,7 +260,8 @@ func (d *damaged) runBeside(writer *kgo.Client, transactional bool) {
 // kill sends SIGKILL, and requires that the command had not finished.
 func (d *damaged) kill(cmd *exec.Cmd) {
 	_ = cmd.Process.Kill() // Wait shows the result
-	if _ = cmd.Wait(); cmd.ProcessState.Exited() {
+	_ = cmd.Wait()
+	if cmd.ProcessState.Exited() {
 		d.t.Errorf("%s: the command ended with status %d before the kill", d.topic, cmd.ProcessState.ExitCode())
 	}
 }

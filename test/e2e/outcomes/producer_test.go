@@ -106,7 +106,8 @@ func (w *world) restart() {
 	for range 10 {
 		resp := w.send(coordinator, &kmsg.InitProducerIDRequest{Version: 4, TransactionalID: new(transactionalID),
 			TransactionTimeoutMillis: 900_000, ProducerID: -1, ProducerEpoch: -1}).(*kmsg.InitProducerIDResponse)
-		if w.finish(lag.OutcomeAborted); resp.ErrorCode == 0 {
+		w.finish(lag.OutcomeAborted)
+		if resp.ErrorCode == 0 {
 			w.id, w.epoch, w.sequences = resp.ProducerID, resp.ProducerEpoch, map[string]int32{}
 			return
 		}

@@ -49,7 +49,8 @@ func TestReadsOnAProductionCluster(t *testing.T) {
 			w.hang(w.commit)
 			fetches, began := 0, w.sim.Now()
 			w.onFetch = func(*kmsg.FetchRequest) *kmsg.FetchResponse {
-				if fetches++; fetches%3 == 0 {
+				fetches++
+				if fetches%3 == 0 {
 					return nil
 				}
 				return disturb(w)

@@ -77,7 +77,8 @@ func (w *world) interfere(stopped bool) {
 	case n == 1:
 		w.bounce(coordinator)
 	case stopped:
-		if w.restart(); n > 3 {
+		w.restart()
+		if n > 3 {
 			w.write(target)
 		}
 	case n == 2:
@@ -107,7 +108,8 @@ func TestRepairIsSafeUnderInterference(t *testing.T) {
 		}
 		w.beforeRequest = sometimes(150)
 		_, err := w.repair(ctx, req, sometimes(2))
-		if kill(); err == nil {
+		kill()
+		if err == nil {
 			return "finished in the first run"
 		}
 		if _, err = w.repair(t.Context(), req, func() {}); err == nil && len(w.open) == 0 {
@@ -133,7 +135,8 @@ func TestRepairCanBeKilledBeforeAnyRequest(t *testing.T) {
 		ctx, kill := context.WithCancel(t.Context())
 		left := step
 		w.beforeRequest = func() {
-			if left--; left < 0 {
+			left--
+			if left < 0 {
 				kill()
 			}
 		}

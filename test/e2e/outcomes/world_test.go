@@ -158,7 +158,8 @@ func (w *world) Seeds() []int32 { return []int32{1, 2, 3} }
 
 // Request implements collector.Client.
 func (w *world) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	if w.beforeRequest(); ctx.Err() != nil {
+	w.beforeRequest()
+	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	if fetch, ok := req.(*kmsg.FetchRequest); ok && w.onFetch != nil {
