@@ -137,7 +137,7 @@ func TestWhenEachAlertIsDue(t *testing.T) {
 		"reads records that are deleted before its commit": {run{behave: func(c *consumer) {
 			c.end += 20
 			c.start = c.end
-			if c.every(2 * minute) {
+			if c.now%(2*minute) == minute { // the exporter starts within a cycle
 				c.catchUp()
 			}
 		}}, alerts{}},

@@ -149,10 +149,12 @@ func TestWorkOnABacklogRestartsAWait(t *testing.T) {
 		behind      lag.Offset // in seconds too
 		transaction time.Duration
 		owner       *lag.Member
+		undated     bool
 		want        time.Duration
 	}{
 		"a backlog half as old":     {behind: 250, want: 100 * time.Second},
 		"a younger one":             {behind: 100, want: 400 * time.Second},
+		"a backlog of unknown age":  {behind: 100, undated: true, want: 100 * time.Second},
 		"another member's":          {behind: 300, owner: &lag.Member{}, want: 10 * time.Minute},
 		"a transaction explains it": {behind: 300, transaction: 241 * time.Second, want: 10 * time.Minute},
 	} {
@@ -161,6 +163,9 @@ func TestWorkOnABacklogRestartsAWait(t *testing.T) {
 			other := viewOf(sweep, "b", log{committed: lag.Offset(10 * min(sweep, 50)), end: lag.Offset(10*sweep) + c.behind, waited: time.Duration(max(0, sweep-50)) * period})
 			other.Topics[0].Partitions[0].UsualTransaction = lag.Known(c.transaction)
 			firstTopic(other).Partitions[0].Owner = c.owner
+			if c.undated {
+				firstTopic(other).Partitions[0].LSOLagFor = lag.Optional[time.Duration]{}
+			}
 			view.Topics = append(view.Topics, other.Topics...)
 			view.Groups[0].Topics = append(view.Groups[0].Topics, *firstTopic(other))
 			return view

@@ -178,7 +178,7 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, logStart 
 	}
 	switch gap := logStart - from; {
 	case p.pace == keepingUp:
-	case p.rate == 0 && expected.Provisional && took < firstCycle: // it may be an ordinary commit
+	case expected.Provisional && took < firstCycle && p.mayHaveRead(gap, took): // it may be an ordinary commit
 	case p.rate == 0 && p.pace != stuck && !overtaken:
 	case value(row.Lost) > 0 && (gap <= 0 || committed < logStart):
 		// A consumer that resets to the log start can be overtaken before every commit. Only its
@@ -199,6 +199,11 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, logStart 
 	return nil
 }
 
-// firstCycle is how long the first observed commit of a group may take and still be ordinary.
+// mayHaveRead reports whether the group's speed, if it is known, suffices for some offsets.
+func (p *position) mayHaveRead(offsets lag.Offset, within time.Duration) bool {
+	return p.rate == 0 || float64(offsets) <= cadence.Tolerance*float64(p.rate)*within.Seconds()
+}
+
+// firstCycle is how long a commit of a group that is not known may take and still be ordinary.
 // It is the wait after which a group that is known to be fast pages.
 const firstCycle = 6 * time.Minute

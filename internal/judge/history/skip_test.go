@@ -90,6 +90,7 @@ func TestSkips(t *testing.T) {
 		"an unknown speed, but stopped":  {logs: []log{stopped, {start: 400, committed: 410, end: 1000}}, want: "deleted 10-400"},
 		"it may be a first cycle":        {logs: append(slices.Repeat([]log{stopped}, 35), log{start: 400, committed: 410, end: 1000}), amend: provisional},
 		"too long for a first cycle":     {logs: append(slices.Repeat([]log{stopped}, 36), log{start: 400, committed: 410, end: 1000}), amend: provisional, want: "deleted 10-400"},
+		"it may be a second cycle":       {logs: slow(append(slices.Repeat([]log{stopped}, 11), log{start: 130, committed: 135, end: 1000})...), amend: provisional},
 		"a new group with a known speed": {logs: jump, amend: provisional, want: "deleted 10-400 reset 400-1000"},
 
 		"a repartition topic":         {topic: "app-x-repartition", logs: jump},

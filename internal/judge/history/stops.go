@@ -29,16 +29,19 @@ type work map[*lag.Member]backlogCommit
 
 // add includes the commits on one topic.
 func (w work) add(s *Subject, stillAfter time.Duration) {
-	if len(s.Readings) == 0 {
-		return
-	}
 	old := s.UsualTransaction() + stillAfter // a record has aged by the time it is readable
 	for i := range s.TopicView.Partitions {
 		row := &s.TopicView.Partitions[i]
 		p := &s.positions[row.Partition]
-		age := value(Age(row)) - row.WaitingFor
-		if p.step == advanced && (s.now-p.moved).Duration() < stillAfter && age >= max(old, w[row.Owner].age.Duration()) {
-			w[row.Owner] = backlogCommit{p.moved, secondsOf(age)}
+		if !row.HasUnread || p.step != advanced || (s.now-p.moved).Duration() >= stillAfter {
+			continue
+		}
+		age, dated := Age(row).Get()
+		if !dated {
+			age = s.now.Duration() // sweeps date the records that they see arrive, so it may precede them all
+		}
+		if ageAtCommit := age - row.WaitingFor; ageAtCommit >= max(old, w[row.Owner].age.Duration()) {
+			w[row.Owner] = backlogCommit{p.moved, secondsOf(ageAtCommit)}
 		}
 	}
 }
