@@ -86,7 +86,7 @@ func (c *consumer) add(w *world, random *rand.Rand, restart time.Duration, dies 
 		// A restart begins the wait again if the commit was not yet late.
 		patience := max(minute, c.period*3/2) + pending
 		latest := at + patience
-		if restart > at && restart < latest {
+		if restart > at && restart < latest+latency {
 			latest = restart + patience
 		}
 		want = pageOrMassStop(at-c.period+pending, latest+latency)

@@ -95,6 +95,8 @@ func (l *live) unusualTimestamps() {
 	for _, seconds := range []string{"5", "30", "120"} {
 		l.consumer("backfill-"+seconds, "backfill", "--commit="+seconds).from(0)
 		l.consumer("expired-"+seconds, "expired", "--commit="+seconds).from(0)
+		// The broker can delete what the producer had buffered before the consumer has joined again.
+		l.want(page{subject: "expired-" + seconds, alert: skipped, from: brokerUp, to: brokerUp + 6, optional: true})
 	}
 	l.topic(kit.Sized("compacted", 1, 1).With("cleanup.policy=compact"), time.Second, 3*365*day)
 	l.consumer("compacted", "compacted").from(0)
