@@ -157,6 +157,9 @@ func (r *reporter) explainOutcome(t *Transaction) {
 	case t.Verdict == lag.Hanging:
 		t.meaning("Repair soon: the ID's next transaction in the partition would commit or abort these records along with its own.")
 	}
+	if r.Unending && (t.Merged || t.Outcome != lag.OutcomeUnknown) { // an exporter does not know the address at which it is reached
+		step += " Add --proof with this exporter's HOST:PORT, because Kafka may have compacted the evidence since."
+	}
 	t.remedy("%s %s", step, dryRun)
 	if r.repairAll == "" {
 		r.repairAll = r.repairCommand(slices.DeleteFunc(slices.Clone(r.report.Transactions), func(x Transaction) bool { return !x.Verdict.NeedsRepair() })...)

@@ -74,7 +74,7 @@ var (
 	ErrUnread         = &Refusal{"evidence_unread", "the evidence could not be read: run repair again"}
 	ErrMerged         = &Refusal{"merged", "committed and aborted transactions have merged, so either marker alone would be wrong: remove --commit or --abort"}
 	ErrContradiction  = &Refusal{"contradiction", "the requested marker contradicts the proven outcome of open records"}
-	ErrUnknownOutcome = &Refusal{"unknown_outcome", "the outcome is unknown: check the application's log, then pass --commit (exposes the records) or --abort (loses them, even if they were acknowledged)"}
+	ErrUnknownOutcome = &Refusal{"unknown_outcome", "the outcome is unknown: pass --proof if an exporter saw the hang; or check the application's log, then pass --commit (exposes the records) or --abort (loses them, even if they were acknowledged)"}
 	ErrPartlyKnown    = &Refusal{"partly_known", "some records are committed, and the outcome of the others is unknown: pass --rewrite to abort all and produce the committed ones again; the others then exist only in the backup"}
 	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set; select by --transactional-id, so that the decision includes the output"}
 	ErrNotFenced      = &Refusal{"not_fenced", "the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped"}
