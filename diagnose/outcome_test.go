@@ -80,3 +80,13 @@ func TestEveryAbortFollowsASaveCommand(t *testing.T) {
 		t.Error("no report mentions an abort")
 	}
 }
+
+func TestAnExporterPointsToItsProof(t *testing.T) {
+	for _, exporter := range []bool{false, true} {
+		s := once(func(v *lag.View) { held(v, "orders", 3, blocker(lag.Hanging, lag.CompleteCommit, time.Hour)) })
+		s.evidence, s.options.Unending = &lag.Evidence{Committed: true}, exporter
+		if text := s.flat(); strings.Contains(text, "Add --proof") != exporter {
+			t.Errorf("exporter %t: %s", exporter, text)
+		}
+	}
+}
