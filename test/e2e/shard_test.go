@@ -44,7 +44,9 @@ func compareShards(t *testing.T, whole string, shards []*exporter) {
 			}
 		}
 	}
-	count(whole, -1)
+	// No shard sees all groups, so none may call them good.
+	const ofGroups = `check="undeclared_read_uncommitted_groups",`
+	count(strings.ReplaceAll(whole, ofGroups+`result="good",value="0"`, ofGroups+`result="not_checked",value=""`), -1)
 	for i, e := range shards {
 		text := e.sweep()
 		if want := fmt.Sprintf(`lso_exporter_shard_info{shard="%d",shards="3"} 1`, i); !strings.Contains(text, want) {
