@@ -19,6 +19,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 	"github.com/lso-exporter/lso-exporter/test/witness"
 )
@@ -136,6 +137,19 @@ func records(p place, n int) []*kgo.Record {
 	return out
 }
 
+// awaitLeadersOf waits until every partition can be read. A busy broker takes seconds to lead a new one.
+func awaitLeadersOf(t *testing.T, bootstrap []string, topics ...string) {
+	admin, err := kadm.NewOptClient(kgo.SeedBrokers(bootstrap...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer admin.Close()
+	kit.Until(t, time.Minute, 100*time.Millisecond, "the leaders of the new topics", func() bool {
+		ends, err := admin.ListEndOffsets(t.Context(), topics...)
+		return err == nil && ends.Error() == nil && len(ends) == len(topics)
+	})
+}
+
 // underCrowd sweeps continuously while applications commit transactions at full
 // speed. Every sample must have been true at some moment of its sweep, and no
 // transaction may be classified as hanging.
@@ -150,6 +164,7 @@ func underCrowd(t *testing.T, bootstrap []string, faults scenario.Faults, while 
 	w.createTopic("transactions", []int32{1, 2}, []int32{2, 3})
 	w.createTopic("mixed", []int32{3, 1})
 	w.createTopic("plain", []int32{1, 2}, []int32{2, 3})
+	awaitLeadersOf(t, bootstrap, "transactions", "mixed", "plain")
 	client, err := collector.NewKafka(kgo.SeedBrokers(bootstrap...))
 	if err != nil {
 		t.Fatal(err)
