@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"testing"
+	"time"
 )
 
 func auditSeries(check, result, value string) page {
@@ -32,6 +33,7 @@ func TestAuditNamesUndeclaredGroups(t *testing.T) {
 		e := newSite(t, s.cluster, "--groups.read-uncommitted=declared")
 		e.await(has(auditSeries("undeclared_read_uncommitted_groups", "weak", "1")))
 		e.awaitText("/", "with read_uncommitted: careless (orders)<")
-		s.command(0, "diagnose --wait 1s --groups.read-uncommitted=declared", "with read_uncommitted: careless (orders) Risk")
+		time.Sleep(time.Minute) // the transaction then blocks for certain, whichever sweep the audit came with
+		s.command(1, "diagnose --wait 1s --groups.read-uncommitted=declared", "with read_uncommitted: careless (orders) Risk")
 	})
 }
