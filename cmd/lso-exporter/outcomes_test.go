@@ -76,6 +76,9 @@ func TestOutcomesCostAHealthyClusterNoRequest(t *testing.T) {
 			tap := s.tap()
 			newSite(t, s.cluster, fmt.Sprint("--transactions.outcomes=", on))
 			sent[on] = tap.after(3*time.Minute + 5*time.Second) // between two sweeps
+			// These vary by one lookup between runs. Reading an outcome would send Fetch requests.
+			delete(sent[on], "ListTransactions")
+			delete(sent[on], "DescribeTransactions")
 			// These depend on the number of connections, and so on the scheduler.
 			delete(sent[on], "ApiVersions")
 			delete(sent[on], "Metadata")
