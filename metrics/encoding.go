@@ -105,8 +105,11 @@ func (e encoding) appendSample(b []byte, s *source, labels []*label, value float
 	// From a million on, the format has an exponent.
 	if whole := int64(value); float64(whole) != value || math.Abs(value) >= 1e6 {
 		b = strconv.AppendFloat(b, value, 'g', -1, 64)
-	} else if b = strconv.AppendInt(b, whole, 10); e == openMetrics {
-		b = append(b, ".0"...)
+	} else {
+		b = strconv.AppendInt(b, whole, 10)
+		if e == openMetrics {
+			b = append(b, ".0"...)
+		}
 	}
 	return append(b, '\n')
 }
