@@ -1,9 +1,8 @@
-package alerting_test
+package alerting
 
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -11,59 +10,8 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"github.com/lso-exporter/lso-exporter/alerting"
-	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
-
-type (
-	ruleFile struct {
-		Groups []ruleGroup `yaml:"groups"`
-	}
-	ruleGroup struct {
-		Name  string `yaml:"name"`
-		Rules []rule `yaml:"rules"`
-	}
-	rule struct {
-		Record      string            `yaml:"record,omitempty"`
-		Alert       string            `yaml:"alert,omitempty"`
-		Expr        string            `yaml:"expr"`
-		For         string            `yaml:"for,omitempty"`
-		Labels      map[string]string `yaml:"labels,omitempty"`
-		Annotations map[string]string `yaml:"annotations,omitempty"`
-	}
-)
-
-func parseRules(t *testing.T, content []byte) (f ruleFile) {
-	t.Helper()
-	if err := yaml.Unmarshal(content, &f); err != nil {
-		t.Fatal(err)
-	}
-	return f
-}
-
-func defaultRules(t *testing.T) ruleFile {
-	t.Helper()
-	loaded, err := config.Load(config.Sources{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := loaded.ValidatedOffline()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return parseRules(t, alerting.PrometheusRules(alerting.All("", c.Alerts)))
-}
-
-// previousRules are those of release 0.3.0. They have the faults that these tests look for.
-func previousRules(t *testing.T) ruleFile {
-	t.Helper()
-	content, err := os.ReadFile("../test/e2e/alertoracle/testdata/rules-0.3.0.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return parseRules(t, content)
-}
 
 // delayed changes the rules so that each sees only the previous evaluation, as on Thanos' stateless
 // ruler. They write under other names, and a last group copies those.

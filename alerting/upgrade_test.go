@@ -2,9 +2,6 @@ package alerting
 
 import (
 	"fmt"
-	"maps"
-	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -13,62 +10,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
-// releasedRules is the rule file of the previous release.
-const releasedRules = "../test/e2e/alertoracle/testdata/rules-0.3.0.yml"
-
-// The parts of a rule file that decide when alerts fire.
-type (
-	ruleFile struct {
-		Groups []ruleGroup `yaml:"groups"`
-	}
-	ruleGroup struct {
-		Name  string `yaml:"name"`
-		Rules []rule `yaml:"rules"`
-	}
-	rule struct {
-		Record     string            `yaml:"record,omitempty"`
-		Alert      string            `yaml:"alert,omitempty"`
-		Expr       string            `yaml:"expr"`
-		For        string            `yaml:"for,omitempty"`
-		KeepFiring string            `yaml:"keep_firing_for,omitempty"`
-		Labels     map[string]string `yaml:"labels,omitempty"`
-	}
-)
-
-func (r rule) pages() bool { return r.Labels["severity"] == string(Critical) }
-
-// find returns the index of the alert whose state a reload hands to r, or -1.
-func (g ruleGroup) find(r rule) int {
-	return slices.IndexFunc(g.Rules, func(own rule) bool { return own.Alert == r.Alert && maps.Equal(own.Labels, r.Labels) })
-}
-
-func (f ruleFile) group(name string) ruleGroup {
-	for _, g := range f.Groups {
-		if g.Name == name {
-			return g
-		}
-	}
-	return ruleGroup{}
-}
-
-func bothRuleFiles(t *testing.T) (released, current ruleFile) {
-	t.Helper()
-	content, err := os.ReadFile(releasedRules)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := yaml.Unmarshal(content, &released); err != nil {
-		t.Fatal(err)
-	}
-	if err := yaml.Unmarshal(PrometheusRules(All("", defaults(t))), &current); err != nil {
-		t.Fatal(err)
-	}
-	return released, current
-}
-
 // A reload keeps an alert's state only if its group, name and static labels stay the same.
 func TestCriticalAlertsKeepTheirStateInAnUpgrade(t *testing.T) {
-	released, current := bothRuleFiles(t)
+	released, current := previousRules(t), defaultRules(t)
 	for _, g := range released.Groups {
 		for _, r := range g.Rules {
 			if r.pages() && current.group(g.Name).find(r) < 0 {
@@ -95,6 +39,7 @@ func reloadedAt(minute int, released, current ruleFile) (merged ruleFile) {
 				records = append(records, r)
 			case r.pages() && i >= 0:
 				r.Expr += "\nor " + only("<", old.Rules[i].Expr)
+				r.Annotations = nil // they only cost time
 				alerts = append(alerts, r)
 			}
 		}
@@ -152,7 +97,7 @@ func replacedInUpgrade(minute float64, workload string) (all []*exporter) {
 
 func TestNoCriticalAlertResolvesInAnUpgrade(t *testing.T) {
 	promtool.Require(t)
-	released, current := bothRuleFiles(t)
+	released, current := previousRules(t), defaultRules(t)
 	for name, c := range map[string]struct {
 		rules, exporters int // the minutes of their upgrade
 		workload         string
