@@ -7,8 +7,8 @@ import (
 )
 
 // Concern is how likely a transaction is to need an operator. Transactions are open all the time
-// where applications use them, so metrics spend series only on those of concern. It changes
-// neither reports nor the time of an alert.
+// where applications use them, so metrics spend series only on those of concern. Reports do
+// not depend on it.
 type Concern int
 
 // The concerns, most serious first. Conditions that no transaction causes are always Trouble.
@@ -21,8 +21,8 @@ const (
 	Ordinary
 )
 
-// Brief is the age below which a transaction that is ongoing and within its timeout is no
-// Trouble. It covers checkpoints of one minute, which are common.
+// Brief is the age below which a transaction is no Trouble, unless it is known to outlive its
+// timeout. It covers checkpoints of one minute, which are common.
 const Brief = 90 * time.Second
 
 // Remembered is how long the exporter keeps a transaction duration, and so must the rules.

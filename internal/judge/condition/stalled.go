@@ -146,10 +146,13 @@ func (st *stall) concern(s *evaluation, p *lag.PartitionView, held bool) Concern
 		return Trouble
 	case st.earlier.cover(age):
 		return Ordinary
+	case age < Brief:
+		// That needs no verdict, because a transaction that ends during its lookup has none.
+		return Unfamiliar
 	case verdict == lag.Unknown:
 		// Its age may be far more than this process has seen. The rules know, by its episode.
 		return Trouble
-	case age < Brief, first, p.Tentative:
+	case first, p.Tentative:
 		return Unfamiliar
 	}
 	return Trouble
