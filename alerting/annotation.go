@@ -86,7 +86,8 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 
 // annotateGroup adds the figures and the command to an alert on a group and topic. They share an
 // annotation, so that one query serves both. The template selects the condition, because a matcher
-// on it would drop the other metrics.
+// on it would drop the other metrics. It sorts, because a query's order is undefined, and the text
+// must not alternate between exporters.
 func (s scope) annotateGroup(a *Alert, k *condition.Kind) {
 	const backlog, headroom, catchUp = "kafka_group_topic_backlog", "kafka_group_topic_retention_headroom_seconds", "kafka_group_topic_catch_up_seconds"
 	metrics := `{__name__=~"` + strings.Join([]string{conditions, backlog, headroom, catchUp, backlogOffsets.total}, "|") + `",%s}`
@@ -98,7 +99,7 @@ func (s scope) annotateGroup(a *Alert, k *condition.Kind) {
 	}
 	a.Extra = map[string]string{"detail": strings.Join([]string{
 		"{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}",
-		"{{range " + s.samples(metrics, ofGroupTopic) + "}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}",
+		"{{range " + s.samples(metrics, ofGroupTopic) + " | sortByLabel `instance`}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}",
 		"{{if eq $name " + own + "}}{{$own = .}}",
 		"{{else if eq $name `" + backlog + "`}}{{$backlog = .}}",
 		"{{else if eq $name `" + headroom + "`}}{{$headroom = .}}",

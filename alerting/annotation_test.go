@@ -34,8 +34,14 @@ func golden(t *testing.T, file, got string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got != string(want) {
-		t.Errorf("%s differs; run go test ./alerting -update and read the difference\ngot:\n%s", file, got)
+	if got == string(want) {
+		return
+	}
+	t.Errorf("%s differs; run go test ./alerting -update and read the difference", file)
+	for line := range strings.Lines(got) {
+		if !strings.Contains(string(want), line) {
+			t.Log("new line: ", line)
+		}
 	}
 }
 

@@ -39,8 +39,10 @@ func list(label, value string) string {
 	return "{{range $i, $s := sortByLabel `" + label + "` .}}{{if $i}}, {{end}}" + value + "{{end}}"
 }
 
-// first prints a label of the first sample.
-func first(label string) string { return "{{(first .).Labels." + label + "}}" }
+// first prints the least value of a label. The order of a query's result is undefined.
+func first(label string) string {
+	return "{{(first (sortByLabel `" + label + "` .)).Labels." + label + "}}"
+}
 
 // best prints a label of the sample of an exporter that knows the verdict, because
 // "unknown" is sorted last.
