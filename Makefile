@@ -95,7 +95,7 @@ mutants: ## Require the tests of each package in internal/judge to kill 85% of i
 
 rulers: ## Run the rule scenarios on Prometheus 3 and vmalert (over 18 minutes). Needs: vmalert.
 	GOBIN=$(CURDIR)/dist go install -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.316.0
-	LSO_PROMETHEUS=1 LSO_PROMTOOL=$(CURDIR)/dist/promtool go test -count=1 -timeout 40m -run AlertScenarios ./alerting -vmalert 18
+	LSO_LONG=1 LSO_PROMETHEUS=1 LSO_PROMTOOL=$(CURDIR)/dist/promtool go test -count=1 -timeout 40m -run AlertScenarios ./alerting -vmalert 18
 
 browser: ## Drive the status page in a browser. Needs: chromium.
 	modules=$$(mktemp -d) && trap 'rm -rf "$$modules"' EXIT && npm install --silent --prefix "$$modules" playwright-core@1.66.1 && \

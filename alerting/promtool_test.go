@@ -96,7 +96,9 @@ func (s *story) check(t *testing.T, foreign map[string]string) {
 			t.Fatalf("%s: no alert is named %s", s.name, f.alert)
 		}
 	}
-	if differences := s.input(t, PrometheusRules(groups)).Compare(t, alerts); differences != "" {
+	input := s.input(t, PrometheusRules(groups))
+	t.Parallel() // only now, because scenarios share exporters
+	if differences := input.Compare(t, alerts); differences != "" {
 		t.Error(differences)
 	}
 }
@@ -114,6 +116,9 @@ func TestAlertScenarios(t *testing.T) { runScenarios(t, nil) }
 
 // OpenShift and Thanos add a label to every recorded series.
 func TestAlertScenariosWithForeignLabel(t *testing.T) {
+	if os.Getenv("LSO_LONG") == "" {
+		t.Skip("not run: use make rulers")
+	}
 	runScenarios(t, map[string]string{"namespace": "monitoring"})
 }
 
