@@ -37,7 +37,7 @@ func (s scope) blindRecords() []Record {
 	blindTargets := block(fmt.Sprintf("(up{%s} or %s or up == 0 and on(job,instance) %s)\nunless on(job,instance) %s",
 		ownJobs, s.series(alive), s.series(pastTarget), s.series(sighted)))
 	// The record blind covers a cluster's only exporter.
-	reported := s.fresh(s.series(conditions, kinds("=~", onTopic))) + s.on("and", "", fmt.Sprintf("count by(%s) (%s) > 1", s.by(""), s.series(pastTarget)))
+	reported := s.fresh(s.ofConcern(kinds("=~", onTopic))) + s.on("and", "", fmt.Sprintf("count by(%s) (%s) > 1", s.by(""), s.series(pastTarget)))
 	// The lookback bridges the time between a pod's end and its successor's first scrape.
 	kept := block(fmt.Sprintf("%[1]s > time() - %s\nor %[1]s and on(job) %[3]s", s.series(witness), seconds(lookback), blindTargets)) +
 		s.on("unless", ofTarget, s.series(sighted))

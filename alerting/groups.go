@@ -72,7 +72,7 @@ func (s scope) unlessDormant(record string) string {
 // groupRecords merge what all exporters, past and present, know about the waits of groups.
 func (s scope) groupRecords() []Record {
 	const ofKind, ofEpisode = "condition, " + ofGroupTopic, "condition, " + ofGroupTopic + ", episode"
-	waits, episodes := s.series(conditions, among(ofWait...)), s.series(conditions, among(ofWait...), `episode!=""`)
+	waits, episodes := s.series(conditions, among(ofWait...)), s.series(conditions, among(ofWait...), withEpisode)
 	oldest := s.most("group", s.series(backlogSeconds.unread)+" or "+s.series(backlogSeconds.total)+" and on("+s.by("group")+") "+s.series(hasRun))
 	stops := s.most(ofGroupTopic, s.series(groupLate, among(ofStop...)))
 	unknown := s.most(ofGroupTopic, s.series(provisional)) + s.on("unless", "group", s.recalled(pastKnown, "group", remembered))

@@ -133,6 +133,24 @@ func TestRulesDoNotContinueAStallInARecreatedTopic(t *testing.T) {
 	}
 }
 
+// A second exporter, such as the one before a restart, enables further records.
+func TestOrdinaryTransactionsAreNotRecorded(t *testing.T) {
+	promtool.Require(t)
+	const ordinary = `topic="orders",application="sink",verdict="ongoing",allowance="application/sink"`
+	input := promtool.Input{
+		Rules: [][]byte{PrometheusRules(All("", defaults(t)))}, Scrape: time.Minute, Evaluation: time.Minute,
+		Series: scrapes{
+			conditionSeries("stalled", ordinary+`,partition="0"`):   "90+60x3",
+			conditionSeries("blocked", ordinary+`,group="billing"`): "90+60x3",
+			alive + "{" + target + "}":                              "1+0x3",
+			alive + `{job="lso-exporter",instance="b"}`:             "1+0x3",
+		},
+	}
+	if got := input.Query(t, `count by(__name__) ({__name__=~"lso_exporter:.*",topic="orders"})`, 3*time.Minute); got != nil {
+		t.Errorf("recorded: %v", got)
+	}
+}
+
 // queriesOf counts the queries in the annotations of each alert. Only the alerts of sidecars run
 // that of the summary, which names the pod, so it does not count.
 func queriesOf(t *testing.T, f ruleFile) map[string]int {

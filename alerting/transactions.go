@@ -27,6 +27,10 @@ const (
 // ofApplications matches the allowances of transactions. Groups have many more.
 const ofApplications = `allowance=~"application/.*"`
 
+// withEpisode omits the conditions of ordinary transactions, which have no episode. A cluster can
+// have thousands, and only a lowered threshold makes one alert.
+const withEpisode = `episode!=""`
+
 // lookback is how long Prometheus shows a sample by default.
 const lookback = 5 * time.Minute
 
@@ -39,13 +43,28 @@ func timed(k *condition.Kind) bool    { return k.OfTransaction && k.Setting != "
 // those of earlier rule files, whose memory then outlasts an upgrade.
 func recordedFor(what string) map[string]string { return map[string]string{"of": what} }
 
+// lowered reports whether the threshold of a kind is below its default.
+func (s scope) lowered(k *condition.Kind) bool {
+	_, lowered := s.Absolute()[k.Setting]
+	return lowered
+}
+
+// eligible selects the conditions of a blocking kind that can alert.
+func (s scope) eligible(k *condition.Kind, more ...string) string {
+	episodes := withEpisode
+	if k.Relaxed && s.lowered(k) {
+		episodes = `episode!="none"` // matches all; the chart relies on the query's structure
+	}
+	return s.series(conditions, append([]string{named(k), episodes}, more...)...)
+}
+
 func (s scope) setTransactionExpr(a *Alert, k *condition.Kind) {
 	labels, threshold := subjects[k.Level], s.Thresholds()[k.Setting]
 	switch {
 	case k.OfTransaction:
 		a.Expr = s.most(labels, s.dueNow(k)) + s.on("*", ofSubject, "group_left(application) "+s.application(k))
 		a.Routing = []string{"application"}
-		a.candidates = s.series(conditions, named(k))
+		a.candidates = s.eligible(k)
 	case k.Event:
 		a.Records = []Record{{Name: start, Labels: recordedFor("timeouts"), Expr: s.startOf("condition, "+labels, s.series(conditions, named(k)), named(k))}}
 		a.Expr = fmt.Sprintf("time() - %s < %s", s.most(labels, s.over("max_over_time", start, condition.EventLasts, named(k))), seconds(condition.EventLasts))
@@ -61,9 +80,14 @@ func (s scope) setTransactionExpr(a *Alert, k *condition.Kind) {
 	}
 }
 
+// ofConcern selects the conditions that pass a matcher, except those of ordinary transactions.
+func (s scope) ofConcern(matcher string) string {
+	return fmt.Sprintf("(%s or %s)", s.series(conditions, matcher, `verdict=""`), s.series(conditions, matcher, `verdict!=""`, withEpisode))
+}
+
 // dueNow selects the age of each blocking transaction whose alert of a kind is due.
 func (s scope) dueNow(k *condition.Kind) string {
-	reported := s.series(conditions, named(k))
+	reported := s.eligible(k)
 	if !timed(k) {
 		return s.most(ofCondition, s.fresh(reported)) + s.unlessExcused(k, ofCondition, lookback)
 	}
@@ -81,15 +105,15 @@ func (s scope) unlessExcused(k *condition.Kind, labels string, window time.Durat
 		return ""
 	}
 	excusable := `allowance!=""`
-	if _, lowered := s.Absolute()[k.Setting]; lowered {
+	if s.lowered(k) {
 		excusable = `allowance="none"` // the query keeps its structure, which the chart relies on
 	}
-	keys := ofApplications
-	if k == condition.PendingCommit {
-		keys = `allowance=~"(application|pending)/.*"`
+	keys, matchers := ofApplications, []string{named(k), excusable, withEpisode}
+	if k == condition.PendingCommit { // it has no episode
+		keys, matchers = `allowance=~"(application|pending)/.*"`, []string{named(k), excusable}
 	}
 	known := s.series(allowances, keys) + s.on("or", "allowance", s.series(pastAllowed, keys)) + s.on("or", "allowance", s.series(weekAllowances))
-	age := s.most(labels+", allowance", s.over("max_over_time", conditions, window, named(k), excusable))
+	age := s.most(labels+", allowance", s.over("max_over_time", conditions, window, matchers...))
 	return s.on("unless", labels, block(comment("Learned cadence excuses it, unless the threshold is below its default.", age+s.on("<=", "allowance", "group_left() "+s.most("allowance", known)))))
 }
 
@@ -98,8 +122,8 @@ func (s scope) unlessExcused(k *condition.Kind, labels string, window time.Durat
 func (s scope) application(k *condition.Kind) string {
 	one := func(query string) string { return fmt.Sprintf("topk by(%s) (1, %s)", s.by(ofSubject), query) }
 	return fmt.Sprintf("group by(%s) %s", s.by(ofSubject+", application"), block(one("timestamp("+s.series(applicationOf)+")")+
-		s.on("or", ofSubject, one(s.series(conditions, named(k), `application!=""`)))+
-		s.on("or", ofSubject, s.series(conditions, named(k)))))
+		s.on("or", ofSubject, one(s.eligible(k, `application!=""`)))+
+		s.on("or", ofSubject, s.eligible(k))))
 }
 
 // startOf returns when some conditions began. matchers select at least their series.
@@ -110,8 +134,8 @@ func (s scope) startOf(labels, selected string, matchers ...string) string {
 // ofSameTopic continues a query of remembered series by keeping those of some present conditions.
 // Offsets recur in a re-created topic, so the topic ID must be the same. An exporter that has none
 // matches any.
-func (s scope) ofSameTopic(labels string, matchers ...string) string {
-	present := s.series(conditions, matchers...)
+func (s scope) ofSameTopic(labels, ofKinds string) string {
+	present := s.series(conditions, ofKinds, withEpisode)
 	return s.on("and", labels+", topic_id", block(present+"\nor "+s.most(labels, present)))
 }
 
@@ -122,21 +146,20 @@ func (s scope) transactionRecords() []Record {
 		due = append(due, s.dueNow(k))
 	}
 	all, thresholded := kinds("=~", blocking), kinds("=~", timed)
-	const identified = `episode!=""`
 	remembered := s.series(firstStart, thresholded)
 	return []Record{{
 		// A coordinator gives the next exporter the age of a brief transaction.
 		Name: start, Labels: recordedFor("transactions"),
-		Expr: s.startOf(ofCondition+", topic_id", block(s.series(conditions, thresholded, identified)+" > "+seconds(condition.Brief)+
-			"\nor "+s.series(conditions, thresholded, identified, `verdict!="ongoing"`)), thresholded, identified),
+		Expr: s.startOf(ofCondition+", topic_id", block(s.series(conditions, thresholded, withEpisode)+" > "+seconds(condition.Brief)+
+			"\nor "+s.series(conditions, thresholded, withEpisode, `verdict!="ongoing"`)), thresholded, withEpisode),
 	}, {
 		Name: episodeStart,
 		Expr: fmt.Sprintf("min by(%s) %s", s.by(ofCondition), block(remembered+s.ofSameTopic(ofCondition, thresholded)+
-			"\nor "+remembered+s.on("and", ofCondition, s.series(conditions, thresholded, `topic_id=""`)))),
+			"\nor "+remembered+s.on("and", ofCondition, s.series(conditions, thresholded, withEpisode, `topic_id=""`)))),
 	}, {
 		Name: dueSince,
 		Expr: fmt.Sprintf("time() * group by(%s) %s", s.by(ofCondition+", topic_id, application"),
-			block(s.last(conditions, lookback, all, `application!=""`)+s.on("or", ofCondition, s.series(conditions, all)))) +
+			block(s.last(conditions, lookback, all, withEpisode, `application!=""`)+s.on("or", ofCondition, s.series(conditions, all, withEpisode)))) +
 			s.on("and", ofCondition, block(strings.Join(due, "\nor "))),
 	}, {
 		Name: applicationOf,
@@ -164,7 +187,7 @@ func (s scope) transactionHistory() []Record {
 	thresholded := kinds("=~", timed)
 	return []Record{{
 		Name: firstStart, Labels: recordedFor("transactions"),
-		Expr: fmt.Sprintf("min by(%s) (%s)", s.by(identity), s.over("min_over_time", start, episodeMemory, thresholded, `episode!=""`)) +
+		Expr: fmt.Sprintf("min by(%s) (%s)", s.by(identity), s.over("min_over_time", start, episodeMemory, thresholded, withEpisode)) +
 			s.on("and", ofCondition, s.last(start, replacement, thresholded)),
 	}, {
 		Name: weekAllowances, Expr: s.most("allowance", earlier),

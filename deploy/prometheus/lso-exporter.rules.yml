@@ -37,7 +37,7 @@ groups:
           # The last report of a condition. Its own value continues while its exporter is blind and no other reports it.
           max by(cluster,condition,group,topic,partition,job,instance) (
             time() * group by(cluster,condition,group,topic,partition,job,instance) (
-              kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|stopped|not_recovered|pending_commit|ahead|lost|lag_offsets|lag_seconds|partitions_unread|offsets_removed|skipped|retention_near|retention_imminent|falling_behind"}
+              (kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|stopped|not_recovered|pending_commit|ahead|lost|lag_offsets|lag_seconds|partitions_unread|offsets_removed|skipped|retention_near|retention_imminent|falling_behind", verdict=""} or kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|stopped|not_recovered|pending_commit|ahead|lost|lag_offsets|lag_seconds|partitions_unread|offsets_removed|skipped|retention_near|retention_imminent|falling_behind", verdict!="", episode!=""})
               unless on(cluster,job,instance) lso_exporter:stale
               and on(cluster) count by(cluster) (lso_exporter:past_target) > 1
             )
@@ -78,32 +78,32 @@ groups:
           min by(cluster,condition,group,topic,partition,broker,episode) (
             lso_exporter:first_start{condition=~"stalled|overdue|completing|blocked"}
             and on(cluster,condition,group,topic,partition,broker,episode,topic_id) (
-              kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked"}
-              or max by(cluster,condition,group,topic,partition,broker,episode) (kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked"})
+              kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked", episode!=""}
+              or max by(cluster,condition,group,topic,partition,broker,episode) (kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked", episode!=""})
             )
             or lso_exporter:first_start{condition=~"stalled|overdue|completing|blocked"}
-            and on(cluster,condition,group,topic,partition,broker,episode) kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked", topic_id=""}
+            and on(cluster,condition,group,topic,partition,broker,episode) kafka_condition_seconds{condition=~"stalled|overdue|completing|blocked", episode!="", topic_id=""}
           )
       - record: lso_exporter:due_since
         expr: |
           time() * group by(cluster,condition,group,topic,partition,broker,episode,topic_id,application) (
-            last_over_time(kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked", application!=""}[5m])
-            or on(cluster,condition,group,topic,partition,broker,episode) kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked"}
+            last_over_time(kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked", episode!="", application!=""}[5m])
+            or on(cluster,condition,group,topic,partition,broker,episode) kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked", episode!=""}
           )
           and on(cluster,condition,group,topic,partition,broker,episode) (
             max by(cluster,condition,group,topic,partition,broker,episode) (
               (
                 # The age since an earlier exporter saw it begin, if that is more.
-                timestamp(kafka_condition_seconds{condition="stalled"})
+                timestamp(kafka_condition_seconds{condition="stalled", episode!=""})
                   - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                  > kafka_condition_seconds{condition="stalled"}
-                or kafka_condition_seconds{condition="stalled"}
+                  > kafka_condition_seconds{condition="stalled", episode!=""}
+                or kafka_condition_seconds{condition="stalled", episode!=""}
               )
               unless on(cluster,job,instance) lso_exporter:stale
             ) > 600
             unless on(cluster,condition,group,topic,partition,broker,episode) (
               # Learned cadence excuses it, unless the threshold is below its default.
-              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="stalled", allowance!=""}[5m]))
+              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="stalled", allowance!="", episode!=""}[5m]))
               <= on(cluster,allowance) group_left() max by(cluster,allowance) (
                 kafka_condition_allowance_seconds{allowance=~"application/.*"}
                 or on(cluster,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
@@ -111,12 +111,12 @@ groups:
               )
             )
             or max by(cluster,condition,group,topic,partition,broker,episode) (
-              kafka_condition_seconds{condition="near_timeout"}
+              kafka_condition_seconds{condition="near_timeout", episode!=""}
               unless on(cluster,job,instance) lso_exporter:stale
             )
             unless on(cluster,condition,group,topic,partition,broker,episode) (
               # Learned cadence excuses it, unless the threshold is below its default.
-              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="near_timeout", allowance!=""}[5m]))
+              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="near_timeout", allowance!="", episode!=""}[5m]))
               <= on(cluster,allowance) group_left() max by(cluster,allowance) (
                 kafka_condition_allowance_seconds{allowance=~"application/.*"}
                 or on(cluster,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
@@ -124,46 +124,46 @@ groups:
               )
             )
             or max by(cluster,condition,group,topic,partition,broker,episode) (
-              kafka_condition_seconds{condition="hanging"}
+              kafka_condition_seconds{condition="hanging", episode!=""}
               unless on(cluster,job,instance) lso_exporter:stale
             )
             or max by(cluster,condition,group,topic,partition,broker,episode) (
-              kafka_condition_seconds{condition="ownerless"}
+              kafka_condition_seconds{condition="ownerless", episode!=""}
               unless on(cluster,job,instance) lso_exporter:stale
             )
             or max by(cluster,condition,group,topic,partition,broker,episode) (
               (
                 # The age since an earlier exporter saw it begin, if that is more.
-                timestamp(kafka_condition_seconds{condition="overdue"})
+                timestamp(kafka_condition_seconds{condition="overdue", episode!=""})
                   - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                  > kafka_condition_seconds{condition="overdue"}
-                or kafka_condition_seconds{condition="overdue"}
+                  > kafka_condition_seconds{condition="overdue", episode!=""}
+                or kafka_condition_seconds{condition="overdue", episode!=""}
               )
               unless on(cluster,job,instance) lso_exporter:stale
             ) > 60
             or max by(cluster,condition,group,topic,partition,broker,episode) (
               (
                 # The age since an earlier exporter saw it begin, if that is more.
-                timestamp(kafka_condition_seconds{condition="completing"})
+                timestamp(kafka_condition_seconds{condition="completing", episode!=""})
                   - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                  > kafka_condition_seconds{condition="completing"}
-                or kafka_condition_seconds{condition="completing"}
+                  > kafka_condition_seconds{condition="completing", episode!=""}
+                or kafka_condition_seconds{condition="completing", episode!=""}
               )
               unless on(cluster,job,instance) lso_exporter:stale
             ) > 60
             or max by(cluster,condition,group,topic,partition,broker,episode) (
               (
                 # The age since an earlier exporter saw it begin, if that is more.
-                timestamp(kafka_condition_seconds{condition="blocked"})
+                timestamp(kafka_condition_seconds{condition="blocked", episode!=""})
                   - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                  > kafka_condition_seconds{condition="blocked"}
-                or kafka_condition_seconds{condition="blocked"}
+                  > kafka_condition_seconds{condition="blocked", episode!=""}
+                or kafka_condition_seconds{condition="blocked", episode!=""}
               )
               unless on(cluster,job,instance) lso_exporter:stale
             ) > 300
             unless on(cluster,condition,group,topic,partition,broker,episode) (
               # Learned cadence excuses it, unless the threshold is below its default.
-              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="blocked", allowance!=""}[5m]))
+              max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="blocked", allowance!="", episode!=""}[5m]))
               <= on(cluster,allowance) group_left() max by(cluster,allowance) (
                 kafka_condition_allowance_seconds{allowance=~"application/.*"}
                 or on(cluster,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
@@ -177,8 +177,8 @@ groups:
           group by(cluster,group,topic,partition,application) (bottomk by(cluster,group,topic,partition) (
             1, min_over_time(lso_exporter:due_since[6h])
             and on(cluster,group,topic,partition,episode,topic_id) (
-              kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked"}
-              or max by(cluster,group,topic,partition,episode) (kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked"})
+              kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked", episode!=""}
+              or max by(cluster,group,topic,partition,episode) (kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked", episode!=""})
             )
           ))
       - alert: KafkaLSOStalled
@@ -188,16 +188,16 @@ groups:
               max by(cluster,condition,group,topic,partition,broker,episode) (
                 (
                   # The age since an earlier exporter saw it begin, if that is more.
-                  timestamp(kafka_condition_seconds{condition="stalled"})
+                  timestamp(kafka_condition_seconds{condition="stalled", episode!=""})
                     - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                    > kafka_condition_seconds{condition="stalled"}
-                  or kafka_condition_seconds{condition="stalled"}
+                    > kafka_condition_seconds{condition="stalled", episode!=""}
+                  or kafka_condition_seconds{condition="stalled", episode!=""}
                 )
                 unless on(cluster,job,instance) lso_exporter:stale
               ) > 600
               unless on(cluster,condition,group,topic,partition,broker,episode) (
                 # Learned cadence excuses it, unless the threshold is below its default.
-                max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="stalled", allowance!=""}[5m]))
+                max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="stalled", allowance!="", episode!=""}[5m]))
                 <= on(cluster,allowance) group_left() max by(cluster,allowance) (
                   kafka_condition_allowance_seconds{allowance=~"application/.*"}
                   or on(cluster,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
@@ -207,14 +207,14 @@ groups:
             )
             * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
               topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
-              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="stalled", application!=""})
-              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="stalled"}
+              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="stalled", episode!="", application!=""})
+              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="stalled", episode!=""}
             )
           )
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaLSOStalled"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="stalled"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="stalled", episode!=""})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -238,12 +238,12 @@ groups:
           (
             max by(cluster,topic,partition) (
               max by(cluster,condition,group,topic,partition,broker,episode) (
-                kafka_condition_seconds{condition="near_timeout"}
+                kafka_condition_seconds{condition="near_timeout", episode!=""}
                 unless on(cluster,job,instance) lso_exporter:stale
               )
               unless on(cluster,condition,group,topic,partition,broker,episode) (
                 # Learned cadence excuses it, unless the threshold is below its default.
-                max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="near_timeout", allowance!=""}[5m]))
+                max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="near_timeout", allowance!="", episode!=""}[5m]))
                 <= on(cluster,allowance) group_left() max by(cluster,allowance) (
                   kafka_condition_allowance_seconds{allowance=~"application/.*"}
                   or on(cluster,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
@@ -253,14 +253,14 @@ groups:
             )
             * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
               topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
-              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="near_timeout", application!=""})
-              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="near_timeout"}
+              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="near_timeout", episode!="", application!=""})
+              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="near_timeout", episode!=""}
             )
           )
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionNearTimeout"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="near_timeout"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="near_timeout", episode!=""})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -286,20 +286,20 @@ groups:
           (
             max by(cluster,topic,partition) (
               max by(cluster,condition,group,topic,partition,broker,episode) (
-                kafka_condition_seconds{condition="hanging"}
+                kafka_condition_seconds{condition="hanging", episode!=""}
                 unless on(cluster,job,instance) lso_exporter:stale
               )
             )
             * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
               topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
-              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="hanging", application!=""})
-              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="hanging"}
+              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="hanging", episode!="", application!=""})
+              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="hanging", episode!=""}
             )
           )
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionHanging"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="hanging"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="hanging", episode!=""})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -324,20 +324,20 @@ groups:
           (
             max by(cluster,topic,partition) (
               max by(cluster,condition,group,topic,partition,broker,episode) (
-                kafka_condition_seconds{condition="ownerless"}
+                kafka_condition_seconds{condition="ownerless", episode!=""}
                 unless on(cluster,job,instance) lso_exporter:stale
               )
             )
             * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
               topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
-              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="ownerless", application!=""})
-              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="ownerless"}
+              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="ownerless", episode!="", application!=""})
+              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="ownerless", episode!=""}
             )
           )
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionOwnerless"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="ownerless"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="ownerless", episode!=""})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -364,24 +364,24 @@ groups:
               max by(cluster,condition,group,topic,partition,broker,episode) (
                 (
                   # The age since an earlier exporter saw it begin, if that is more.
-                  timestamp(kafka_condition_seconds{condition="overdue"})
+                  timestamp(kafka_condition_seconds{condition="overdue", episode!=""})
                     - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                    > kafka_condition_seconds{condition="overdue"}
-                  or kafka_condition_seconds{condition="overdue"}
+                    > kafka_condition_seconds{condition="overdue", episode!=""}
+                  or kafka_condition_seconds{condition="overdue", episode!=""}
                 )
                 unless on(cluster,job,instance) lso_exporter:stale
               ) > 60
             )
             * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
               topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
-              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="overdue", application!=""})
-              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="overdue"}
+              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="overdue", episode!="", application!=""})
+              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="overdue", episode!=""}
             )
           )
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionOverdue"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="overdue"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="overdue", episode!=""})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -408,24 +408,24 @@ groups:
               max by(cluster,condition,group,topic,partition,broker,episode) (
                 (
                   # The age since an earlier exporter saw it begin, if that is more.
-                  timestamp(kafka_condition_seconds{condition="completing"})
+                  timestamp(kafka_condition_seconds{condition="completing", episode!=""})
                     - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                    > kafka_condition_seconds{condition="completing"}
-                  or kafka_condition_seconds{condition="completing"}
+                    > kafka_condition_seconds{condition="completing", episode!=""}
+                  or kafka_condition_seconds{condition="completing", episode!=""}
                 )
                 unless on(cluster,job,instance) lso_exporter:stale
               ) > 60
             )
             * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
               topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
-              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="completing", application!=""})
-              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="completing"}
+              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="completing", episode!="", application!=""})
+              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="completing", episode!=""}
             )
           )
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaTransactionCompleting"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="completing"})
+            or on(cluster,group,topic,partition) max by(cluster,topic,partition) (kafka_condition_seconds{condition="completing", episode!=""})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,topic,partition,application,namespace) (
@@ -451,16 +451,16 @@ groups:
               max by(cluster,condition,group,topic,partition,broker,episode) (
                 (
                   # The age since an earlier exporter saw it begin, if that is more.
-                  timestamp(kafka_condition_seconds{condition="blocked"})
+                  timestamp(kafka_condition_seconds{condition="blocked", episode!=""})
                     - on(cluster,condition,group,topic,partition,broker,episode) group_left() max by(cluster,condition,group,topic,partition,broker,episode) (lso_exporter:episode_start)
-                    > kafka_condition_seconds{condition="blocked"}
-                  or kafka_condition_seconds{condition="blocked"}
+                    > kafka_condition_seconds{condition="blocked", episode!=""}
+                  or kafka_condition_seconds{condition="blocked", episode!=""}
                 )
                 unless on(cluster,job,instance) lso_exporter:stale
               ) > 300
               unless on(cluster,condition,group,topic,partition,broker,episode) (
                 # Learned cadence excuses it, unless the threshold is below its default.
-                max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="blocked", allowance!=""}[5m]))
+                max by(cluster,condition,group,topic,partition,broker,episode,allowance) (max_over_time(kafka_condition_seconds{condition="blocked", allowance!="", episode!=""}[5m]))
                 <= on(cluster,allowance) group_left() max by(cluster,allowance) (
                   kafka_condition_allowance_seconds{allowance=~"application/.*"}
                   or on(cluster,allowance) lso_exporter:past_allowance{allowance=~"application/.*"}
@@ -470,14 +470,14 @@ groups:
             )
             * on(cluster,group,topic,partition) group_left(application) group by(cluster,group,topic,partition,application) (
               topk by(cluster,group,topic,partition) (1, timestamp(lso_exporter:application))
-              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="blocked", application!=""})
-              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="blocked"}
+              or on(cluster,group,topic,partition) topk by(cluster,group,topic,partition) (1, kafka_condition_seconds{condition="blocked", episode!="", application!=""})
+              or on(cluster,group,topic,partition) kafka_condition_seconds{condition="blocked", episode!=""}
             )
           )
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupBlockedByTransaction"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,group,topic) (kafka_condition_seconds{condition="blocked"})
+            or on(cluster,group,topic,partition) max by(cluster,group,topic) (kafka_condition_seconds{condition="blocked", episode!=""})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,group,topic,application,namespace) (

@@ -20,8 +20,8 @@ import (
 )
 
 // The chart's rule template is the output of package alerting with placeholders:
-// __runbooks__, __ephemeral__, __cluster__, __allowance/SETTING__ for the matcher that
-// depends on whether a threshold is below its default, a lag objective's __objective__, __groups__ and
+// __runbooks__, __ephemeral__, __cluster__, __allowance/SETTING__ and __episode/SETTING__ for the
+// matchers that depend on whether a threshold is below its default, a lag objective's __objective__, __groups__ and
 // __offsets__, and for each number that depends on a threshold
 //
 //	__FORMAT/SETTING/PERCENT/MIN/MAX__
@@ -114,8 +114,8 @@ func probeRules(key string, value time.Duration) []string {
 	rules := names.Replace(string(alerting.PrometheusRules(alerting.All("", alerts))))
 	for _, k := range condition.Kinds() {
 		if selector := "{condition=" + strconv.Quote(k.Name) + ", "; k.Relaxed && k.Setting != "" {
-			placeholder := selector + "__allowance/" + k.Setting + "__"
-			rules = strings.NewReplacer(selector+`allowance!=""`, placeholder, selector+`allowance="none"`, placeholder).Replace(rules)
+			matcher := regexp.MustCompile(regexp.QuoteMeta(selector) + `(allowance|episode)!?="(none)?"`)
+			rules = matcher.ReplaceAllString(rules, selector+"__${1}/"+k.Setting+"__")
 		}
 	}
 	return numberOrText.FindAllString(rules, -1)

@@ -20,6 +20,7 @@ are described in test/deploy/rules_test.go.
   {{- $key := trimAll "_" . | trimPrefix "allowance/" -}}
   {{- $lowered := lt (include "lso-exporter.millis" (get $c $key) | int64) (include "lso-exporter.millis" (get $settings $key).default | int64) -}}
   {{- $text = replace . (ternary `allowance=\"none\"` `allowance!=\"\"` $lowered) $text -}}
+  {{- $text = replace (printf "__episode/%s__" $key) (ternary `episode!=\"none\"` `episode!=\"\"` $lowered) $text -}}
 {{- end -}}
 {{- $text = regexReplaceAll `,"(for|keep_firing_for)":"0s"` $text "" -}}
 {{- $text = include "lso-exporter.fill" (list $text `"__ephemeral__"` (get $c "alerts.ephemeral_groups" | quote)) -}}
