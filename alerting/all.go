@@ -25,10 +25,10 @@ func All(cluster string, thresholds config.Alerts) []Group {
 		{Name: "applications", Title: "Transactional applications (with the txnlog collector)", Alerts: at(condition.Application)},
 		{Name: "coordinators", Title: "Transaction coordinators", Alerts: at(condition.Broker)},
 		{
-			Name: "groups", Title: "Consumer groups", Interval: intervalFor(s.GroupStopped, 10),
+			Name: "groups", Title: "Consumer groups", Interval: intervalFor(s.GroupStopped),
 			Records: append(s.groupRecords(), s.explainedRecord()), Alerts: append(waits, at(condition.GroupPartition)...),
 		},
-		{Name: "deadlines", Title: "Warnings on deadlines and trends of consumer groups", Interval: intervalFor(s.GroupStopped, 10), Alerts: deadlines},
+		{Name: "deadlines", Title: "Warnings on deadlines and trends of consumer groups", Interval: intervalFor(s.GroupStopped), Alerts: deadlines},
 	}, s.lagGroups())
 	for _, g := range groups {
 		for i := range g.Alerts {

@@ -84,32 +84,50 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 	}
 }
 
+// A figure is a metric of a group and topic that an alert prints. sentence is a template of its sample.
+type figure struct{ variable, metric, sentence string }
+
+var (
+	backlogFigure  = figure{"$backlog", "kafka_group_topic_backlog", "Backlog: {{printf `%.0f` .Value}} offsets."}
+	headroomFigure = figure{"$headroom", "kafka_group_topic_retention_headroom_seconds", "Time until records can be lost: {{humanizeDuration .Value}}."}
+	catchUpFigure  = figure{"$catchUp", "kafka_group_topic_catch_up_seconds", "It catches up in about {{humanizeDuration .Value}}."}
+)
+
 // annotateGroup adds the figures and the command to an alert on a group and topic. They share an
 // annotation, so that one query serves both. The template selects the condition, because a matcher
 // on it would drop the other metrics. It sorts, because a query's order is undefined, and the text
 // must not alternate between exporters.
+//
+// A ruler parses the template for every alert in every evaluation, so the alerts that can fire by
+// the thousand have only the figures that they need.
 func (s scope) annotateGroup(a *Alert, k *condition.Kind) {
-	const backlog, headroom, catchUp = "kafka_group_topic_backlog", "kafka_group_topic_retention_headroom_seconds", "kafka_group_topic_catch_up_seconds"
-	metrics := `{__name__=~"` + strings.Join([]string{conditions, backlog, headroom, catchUp, backlogOffsets.total}, "|") + `",%s}`
 	a.NextStep += " Run the diagnose command in the alert's detail."
-	own := "`" + k.Name + "`"
-	if k == condition.Stopped {
+	own, metrics := "`"+k.Name+"`", []string{conditions}
+	figures := []figure{backlogFigure, headroomFigure, catchUpFigure}
+	switch k {
+	case condition.Stopped:
 		own += " `" + condition.NotRecovered.Name + "`"
+		figures = []figure{backlogFigure, headroomFigure}
 		a.Summary += "{{with $value}}, for over {{humanizeDuration .}}{{end}}"
+	case condition.LagOffsets, condition.LagSeconds:
+		figures = []figure{catchUpFigure}
+		metrics = append(metrics, backlogOffsets.total) // names an exporter that does not know the objective
 	}
+	var declarations, assignments, sentences string
+	for _, f := range figures {
+		metrics = append(metrics, f.metric)
+		declarations += "{{" + f.variable + " := 0}}"
+		assignments += "{{else if eq $name `" + f.metric + "`}}{{" + f.variable + " = .}}"
+		sentences += "{{with " + f.variable + "}} " + f.sentence + "{{end}}"
+	}
+	samples := s.samples(`{__name__=~"`+strings.Join(metrics, "|")+`",%s}`, ofGroupTopic)
 	a.Extra = map[string]string{"detail": strings.Join([]string{
-		"{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{$catchUp := 0}}",
-		"{{range " + s.samples(metrics, ofGroupTopic) + " | sortByLabel `instance`}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}",
-		"{{if eq $name " + own + "}}{{$own = .}}",
-		"{{else if eq $name `" + backlog + "`}}{{$backlog = .}}",
-		"{{else if eq $name `" + headroom + "`}}{{$headroom = .}}",
-		"{{else if eq $name `" + catchUp + "`}}{{$catchUp = .}}{{end}}{{end}}",
+		"{{$any := 0}}{{$own := 0}}" + declarations,
+		"{{range " + samples + " | sortByLabel `instance`}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}",
+		"{{if eq $name " + own + "}}{{$own = .}}" + assignments + "{{end}}{{end}}",
 		// The command comes first, because notifications shorten a long detail.
 		"Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}}",
 		" --group='{{reReplaceAll `'` `'\\''` $labels.group}}' for a report.",
-		"{{with $own}} {{.Labels.detail}}{{end}}",
-		"{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}",
-		"{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}",
-		"{{with $catchUp}} It catches up in about {{humanizeDuration .Value}}.{{end}}",
+		"{{with $own}} {{.Labels.detail}}{{end}}" + sentences,
 	}, "")}
 }

@@ -40,7 +40,7 @@ func (s scope) lagGroups() (groups []Group) {
 			matchers = append(matchers, "group=~"+quote(o.Pattern()))
 		}
 		groups = append(groups, Group{
-			Name: fmt.Sprint("lag-", i+1), Title: "Lag objectives", Interval: intervalFor(s.GroupLagFor, 5),
+			Name: fmt.Sprint("lag-", i+1), Title: "Lag objectives", Interval: intervalFor(s.GroupLagFor),
 			Alerts: s.lagAlerts(o, append(matchers, taken...)),
 		})
 		taken = append(taken, "group!~"+quote(o.Pattern()))

@@ -66,11 +66,12 @@ func (s scope) staleRecord() Record {
 	}
 }
 
-// intervalFor returns the interval that evaluates a threshold some number of times. Alerts on
-// consumer groups can fire by the thousand, and a ruler expands the annotations of each one in
-// every evaluation. That is most of what the rules cost.
-func intervalFor(threshold time.Duration, evaluations int) time.Duration {
-	return max(min(threshold, 5*time.Minute)/time.Duration(evaluations), 5*time.Second)
+// intervalFor returns the evaluation interval for a threshold: a fifth of it, and at most
+// Prometheus' default. Alerts on consumer groups can fire by the thousand, and a ruler expands the
+// annotations of each one in every evaluation. That is most of what the rules cost.
+func intervalFor(threshold time.Duration) time.Duration {
+	const evaluations, shortest, longest = 5, 5 * time.Second, time.Minute
+	return min(max(threshold/evaluations, shortest), longest)
 }
 
 // A backlog is a measure of the lag that counts against an objective. The exporter has a

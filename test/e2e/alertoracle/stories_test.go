@@ -7,8 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-const often = 30 * time.Second
-
 // pagedAtFault is what a service that fails at the time fault gets.
 var pagedAtFault = onePage(fault+5*minute, fault+9*minute)
 
@@ -16,7 +14,7 @@ var pagedAtFault = onePage(fault+5*minute, fault+9*minute)
 var pagedInTrace = onePage(16*minute, 20*minute)
 
 var stories = []story{{
-	name: "failures", length: 80 * minute, scrape: often,
+	name: "failures", length: 80 * minute, scrape: minute,
 	setup: func(w *world) {
 		w.restarts = func() bool { return w.now == 55*minute }
 		w.busy("dead", 1).group().serves(plenty, w.except(fault, never))
@@ -36,7 +34,7 @@ var stories = []story{{
 	},
 	wanted: map[string]wanted{"dead": pagedAtFault, "same-offset": pagedAtFault, "poison": pagedAtFault, "assigned-nothing": pagedAtFault, "half-speed": ticketBy(50 * minute)},
 }, {
-	name: "crash loops", length: 2 * hour, scrape: often,
+	name: "crash loops", length: 2 * hour, scrape: minute,
 	setup: func(w *world) {
 		w.restarts = func() bool { return w.now == 90*minute }
 		for _, loop := range [][2]int{{1, 2}, {1, 10}, {2, 2}, {2, 3}, {6, 5}} {
@@ -48,7 +46,7 @@ var stories = []story{{
 		"2-partitions-3m": onePage(25*minute, 35*minute), "6-partitions-5m": onePage(25*minute, 35*minute),
 	},
 }, {
-	name: "deployments and bursts", length: 2 * hour, scrape: often,
+	name: "deployments and bursts", length: 2 * hour, scrape: minute,
 	setup: func(w *world) {
 		w.busy("deploy-4m", 1).group().serves(15, w.except(fault, fault+4*minute))
 		w.busy("deploy-5m30s", 1).group().serves(20, w.except(fault, fault+330*time.Second))
@@ -72,7 +70,7 @@ var stories = []story{{
 	},
 	wanted: map[string]wanted{"deploy-4m|moved|backfill|recreated|marker": nothing, "deploy-5m30s|burst|long-polls|bulk.*|quarter-speed|rewound-twice|backfill-.*": noPage},
 }, {
-	name: "real clients", length: 29 * minute, scrape: often, // their faults and bulk loads begin in minute 11
+	name: "real clients", length: 29 * minute, scrape: minute, // their faults and bulk loads begin in minute 11
 	setup: func(w *world) {
 		for _, name := range []string{
 			"java-bulk", "streams-bulk", "librdkafka-bulk", "librdkafka-quarter-speed", "flink-8m",
@@ -86,7 +84,7 @@ var stories = []story{{
 		"streams-frozen": pagedInTrace, "listener-poisoned": pagedInTrace, "flink-looping": pagedInTrace,
 	},
 }, {
-	name: "old timestamps", length: 30 * minute, scrape: often,
+	name: "old timestamps", length: 30 * minute, scrape: minute,
 	setup: func(w *world) {
 		w.tick = time.Second
 		t := w.busy("expired", 1)
@@ -97,7 +95,7 @@ var stories = []story{{
 	},
 	wanted: map[string]wanted{"commits-.*": nothing},
 }, {
-	name: "deadlines", length: 50 * minute, scrape: often,
+	name: "deadlines", length: 50 * minute, scrape: minute,
 	setup: func(w *world) {
 		w.busy("short-retention", 1, "retention.ms", "720000", "segment.ms", "30000").group().serves(plenty, w.except(fault, never))
 		w.busy("deleted", 1).group().serves(plenty, w.except(fault, never))
@@ -130,7 +128,7 @@ var stories = []story{{
 	},
 	wanted: map[string]wanted{"mirrored": nothing, "dead-job": pagedAtFault},
 }, {
-	name: "no broker is reachable", length: 70 * minute, scrape: often,
+	name: "no broker is reachable", length: 70 * minute, scrape: minute,
 	setup: func(w *world) {
 		w.blind = func() bool { return w.within(35*minute, 55*minute) }
 		w.busy("dead", 1).group().serves(plenty, w.except(10*minute, never))
@@ -149,7 +147,7 @@ var stories = []story{{
 		"stuck": {"a page that stays", func(s seen) bool { return len(s.pages) > 0 && len(s.resolutions) == 0 }},
 	},
 }, {
-	name: "many groups stop together", length: 50 * minute, scrape: often,
+	name: "many groups stop together", length: 50 * minute, scrape: minute,
 	setup: func(w *world) {
 		t := w.busy("events", 1)
 		for i := range 30 {
@@ -163,7 +161,7 @@ var stories = []story{{
 	},
 	wanted: map[string]wanted{".*": pages(1, 1)},
 }, {
-	name: "rhythms", length: 5 * hour, scrape: often,
+	name: "rhythms", length: 5 * hour, scrape: minute,
 	setup: func(w *world) {
 		w.busy("hourly", 1).group().serves(plenty, w.runs(hour, never))
 		w.busy("one-long-run", 1).group().serves(plenty, func() bool { return w.runs(15*minute, never)() || w.within(90*minute, 115*minute) })
@@ -185,7 +183,7 @@ var stories = []story{{
 		"creeps": notifiedBy("Lag", 3*hour), "creeps-and-dies": onePage(4*hour, 280*minute), "aborts": notifiedBy("Stalled", 35*minute),
 	},
 }, {
-	name: "declared jobs", length: 4 * hour, scrape: often, settings: []string{"GROUPS_COMMIT_INTERVALS=hourly.* 1h"},
+	name: "declared jobs", length: 4 * hour, scrape: minute, settings: []string{"GROUPS_COMMIT_INTERVALS=hourly.* 1h"},
 	setup: func(w *world) {
 		w.busy("hourly", 1).group().serves(plenty, w.runs(hour, never))
 		w.busy("hourly-dies", 1).group().serves(plenty, w.runs(hour, 150*minute))
@@ -215,7 +213,7 @@ var stories = []story{{
 	},
 	wanted: map[string]wanted{"weekly": onePage(420*hour, 421*hour)},
 }, {
-	name: "hourly restarts", length: 7 * hour, scrape: often,
+	name: "hourly restarts", length: 7 * hour, scrape: minute,
 	setup: func(w *world) {
 		w.restarts = func() bool { return w.now > 2*hour && w.now%hour == 37*minute }
 		w.busy("flink", 1).group().checkpoints(10 * minute)
