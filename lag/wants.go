@@ -92,13 +92,32 @@ func (u *unread) at() time.Time { return u.partition.LastStable.Within.Answered 
 
 // eachUnread calls f for each committed offset below the high watermark, those of
 // live groups first. f must not keep its argument.
+//
+// It visits one topic after the other. The groups of a topic share the state of its partitions,
+// and loading that from memory is most of the cost.
 func (t *Tracker) eachUnread(s *Sample, f func(*unread)) {
+	type reader struct {
+		group   *Group
+		commits *TopicCommits
+		live    bool
+	}
+	readers := make(map[string][]reader)
+	for i := range s.Groups {
+		g := s.Groups[i].positions(s)
+		if !g.CommitsRead {
+			continue
+		}
+		live := t.live(g, s.Ended)
+		for j, c := range g.Commits {
+			readers[c.Topic] = append(readers[c.Topic], reader{g, &g.Commits[j], live})
+		}
+	}
 	for _, live := range []bool{true, false} {
 		u := &unread{live: live}
-		for i := range s.Groups {
-			if g := s.Groups[i].positions(s); g.CommitsRead && t.live(g, s.Ended) == live {
-				for j := range g.Commits {
-					t.eachUnreadOn(s, g, &g.Commits[j], u, f)
+		for i := range s.Topics {
+			for _, r := range readers[s.Topics[i].Name] {
+				if r.live == live {
+					t.eachUnreadOn(s, &s.Topics[i], r.group, r.commits, u, f)
 				}
 			}
 		}
@@ -112,11 +131,7 @@ func (t *Tracker) live(g *Group, now time.Time) bool {
 }
 
 // eachUnreadOn is eachUnread for one group on one topic.
-func (t *Tracker) eachUnreadOn(s *Sample, g *Group, commits *TopicCommits, u *unread, f func(*unread)) {
-	topic := s.topic(commits.Topic)
-	if topic == nil {
-		return
-	}
+func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, g *Group, commits *TopicCommits, u *unread, f func(*unread)) {
 	topicTracker := t.topics[topic.Name]
 	if topicTracker != nil && recreated(topicTracker.id, topic.ID) {
 		topicTracker = nil

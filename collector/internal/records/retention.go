@@ -48,9 +48,16 @@ type search struct {
 // topics as used.
 func (r *Reader) searchesOf(topo *topology.Topology, waits []forecast.Wait, now time.Time) []search {
 	if len(waits) == 0 {
+		r.searches = nil
 		return nil
 	}
-	searches := make([]search, len(topo.Partitions))
+	if len(r.searches) != len(topo.Partitions) {
+		r.searches = make([]search, len(topo.Partitions))
+	}
+	searches := r.searches
+	for i := range searches {
+		searches[i] = search{Search: forecast.Search{Waits: searches[i].Waits[:0]}}
+	}
 	var topic *topology.Topic
 	var t *retention
 	for _, w := range waits {

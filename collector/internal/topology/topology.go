@@ -215,11 +215,13 @@ func (t *Topology) Index(name string, number int32) (int, bool) {
 
 // IndexIn is Index for a topic of this topology.
 func (t *Topology) IndexIn(topic *Topic, number int32) (int, bool) {
-	if i := topic.First + int(number); number >= 0 && i < topic.End && t.Partitions[i].Number == number {
-		return i, true
+	// The outer partitions show whether any is missing. Unlike the wanted one, they stay in the cache.
+	count := topic.End - topic.First
+	if number >= 0 && int(number) < count && t.Partitions[topic.First].Number == 0 && int(t.Partitions[topic.End-1].Number) == count-1 {
+		return topic.First + int(number), true
 	}
 	// The search must not copy partitions: other goroutines write to theirs.
-	i, ok := sort.Find(topic.End-topic.First, func(i int) int { return cmp.Compare(number, t.Partitions[topic.First+i].Number) })
+	i, ok := sort.Find(count, func(i int) int { return cmp.Compare(number, t.Partitions[topic.First+i].Number) })
 	return topic.First + i, ok
 }
 

@@ -106,7 +106,7 @@ func usualLag(h *history.Subject) time.Duration {
 	if e := h.TopicView.Expectation; e.Usual > longCycle && e.Basis != lag.BasisWithMembers {
 		usual = e.Usual
 	}
-	if transaction := h.UsualTransaction(); transaction > longCycle {
+	if transaction := h.UsualTransaction; transaction > longCycle {
 		usual += transaction
 	}
 	return cadence.LateAfter(0, usual)

@@ -30,6 +30,8 @@ type Subject struct {
 	GroupView *lag.GroupView
 	TopicView *lag.GroupTopicView
 	Log       *lag.TopicView
+	// UsualTransaction is the longest usual transaction duration on that topic, or 0.
+	UsualTransaction time.Duration
 
 	// Readings are its progress since it fell behind, oldest first. The last one is the present.
 	Readings []Reading
@@ -79,10 +81,10 @@ func (s *Subject) Partition(number int32) *lag.PartitionView {
 	return &all[i]
 }
 
-// UsualTransaction returns the longest usual transaction duration on the topic, or 0.
-func (s *Subject) UsualTransaction() (longest time.Duration) {
-	for i := range s.Log.Partitions {
-		longest = max(longest, value(s.Log.Partitions[i].UsualTransaction))
+// usualTransaction returns the longest usual transaction duration on a topic, or 0.
+func usualTransaction(log *lag.TopicView) (longest time.Duration) {
+	for i := range log.Partitions {
+		longest = max(longest, value(log.Partitions[i].UsualTransaction))
 	}
 	return longest
 }

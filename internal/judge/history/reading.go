@@ -78,7 +78,7 @@ func (c Cell) Since(earlier Cell) (read, arrived int64) {
 }
 
 // Cycle returns how long a record usually waits: for its producer's commit, then for the group's.
-func (s *Subject) Cycle() time.Duration { return s.TopicView.Expectation.Usual + s.UsualTransaction() }
+func (s *Subject) Cycle() time.Duration { return s.TopicView.Expectation.Usual + s.UsualTransaction }
 
 // recordReading updates the present reading, or starts a new one if that is old enough. A
 // subject that keeps up has none, and a jump makes the earlier ones meaningless.

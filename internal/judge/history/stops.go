@@ -29,7 +29,7 @@ type work map[*lag.Member]backlogCommit
 
 // add includes the commits on one topic.
 func (w work) add(s *Subject, stillAfter time.Duration) {
-	old := s.UsualTransaction() + stillAfter // a record has aged by the time it is readable
+	old := s.UsualTransaction + stillAfter // a record has aged by the time it is readable
 	for i := range s.TopicView.Partitions {
 		row := &s.TopicView.Partitions[i]
 		p := &s.positions[row.Partition]

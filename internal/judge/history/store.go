@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"maps"
 	"time"
 
@@ -62,7 +61,10 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 
 // subject returns the history of a group on a topic. A re-created topic keeps only the counters.
 func (s *Store) subject(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) *Subject {
-	key, log := Key{g.Name, t.Topic}, cmp.Or(Topic(view, t.Topic), &lag.TopicView{Name: t.Topic, Unreadable: true})
+	key, log := Key{g.Name, t.Topic}, Topic(view, t.Topic)
+	if log == nil {
+		log = &lag.TopicView{Name: t.Topic, Unreadable: true}
+	}
 	subject := s.all[key]
 	if subject == nil {
 		subject = &Subject{Key: key}
@@ -75,6 +77,7 @@ func (s *Store) subject(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView)
 		subject.stops = make(map[int32]Stops)
 	}
 	subject.GroupView, subject.TopicView, subject.Log = g, t, log
+	subject.UsualTransaction = usualTransaction(log)
 	subject.running = g.Seen && !t.Left && g.Type != lag.ShareGroup
 	return subject
 }
