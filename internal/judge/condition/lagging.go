@@ -39,10 +39,15 @@ const farBehindShare = 4
 
 func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objective) bool) {
 	t, objective := h.TopicView, s.objectiveOf(h.Group)
-	backlog, usual := UnreadOf(t, t.Partitions), usualLag(h)
+	usual := usualLag(h)
 	if usual > 0 {
 		s.set.UsualLags[Subject{Group: h.Group, Topic: h.Topic}] = usual
 	}
+	// The totals are upper bounds, and spare most subjects a visit to their partitions.
+	if t.LSOLag.IsKnown() && t.LSOLagFor.IsKnown() && !exceeds(Unread{t.LSOLag, t.LSOLagFor}, objective) {
+		return
+	}
+	backlog := UnreadOf(t, t.Partitions)
 	explained := !objective.Absolute && backlog.Age.IsKnown() && value(backlog.Age) <= usual
 	if !exceeds(backlog, objective) || explained {
 		return

@@ -28,6 +28,9 @@ func findStopped(s *evaluation) {
 	s.allowGroups()
 	suspects := s.hangingChangelogs()
 	for _, h := range s.history.Subjects {
+		if !h.HasStopped() {
+			continue
+		}
 		if stopped := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.overdue(h, row) }); len(stopped) > 0 {
 			s.addStopped(h, stopped, suspects[h.Group])
 		}

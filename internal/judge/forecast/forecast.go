@@ -80,7 +80,8 @@ func From(view *lag.View, store *history.Store) *Set {
 	set := &Set{Skips: store.Skips, index: make(map[Subject]*Forecast)}
 	for _, s := range store.Subjects {
 		f := Forecast{Subject: s.Key, Deleted: s.Deleted, Reset: s.Reset, Skips: s.Skips}
-		if !s.TopicView.Left {
+		mayBeBehind := len(s.Readings) > 0 || s.GroupView.Abandoned // an abandoned group gets no readings
+		if mayBeBehind && !s.TopicView.Left {
 			f.estimate(view, s)
 		}
 		if f.Behind || len(f.Skips) > 0 {
