@@ -76,6 +76,7 @@ are described in test/deploy/rules_test.go.
       {{- $text := include "lso-exporter.fillDurations" (list (toJson $rule) (merge (dict "age" (last $fields)) (last $))) | replace "__offsets__" $offsets -}}
       {{- $text = include "lso-exporter.fill" (list $text `{group=~"__groups__"}` (and $matchers (printf "{%s}" $matchers))) -}}
       {{- $text = include "lso-exporter.fill" (list $text `, group=~"__groups__"` (and $matchers (printf ", %s" $matchers))) -}}
+      {{- $text = include "lso-exporter.fill" (list $text `objective="__objective__"` (printf "objective=%q" $objective)) -}}
       {{- $rules = append $rules (include "lso-exporter.fill" (list $text "__objective__" $objective) | fromJson) -}}
     {{- end -}}
   {{- end -}}
