@@ -84,50 +84,51 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 	}
 }
 
-// A figure is a metric of a group and topic that an alert prints. sentence is a template of its sample.
-type figure struct{ variable, metric, sentence string }
-
-var (
-	backlogFigure  = figure{"$backlog", "kafka_group_topic_backlog", "Backlog: {{printf `%.0f` .Value}} offsets."}
-	headroomFigure = figure{"$headroom", "kafka_group_topic_retention_headroom_seconds", "Time until records can be lost: {{humanizeDuration .Value}}."}
-	catchUpFigure  = figure{"$catchUp", "kafka_group_topic_catch_up_seconds", "It catches up in about {{humanizeDuration .Value}}."}
-)
-
-// annotateGroup adds the figures and the command to an alert on a group and topic. They share an
-// annotation, so that one query serves both. The template selects the condition, because a matcher
-// on it would drop the other metrics. It sorts, because a query's order is undefined, and the text
-// must not alternate between exporters.
-//
-// A ruler parses the template for every alert in every evaluation, so the alerts that can fire by
-// the thousand have only the figures that they need.
+// annotateGroup adds the condition's detail and the command to an alert on a group and topic.
+// They share an annotation, so that one query serves both.
 func (s scope) annotateGroup(a *Alert, k *condition.Kind) {
 	a.NextStep += " Run the diagnose command in the alert's detail."
-	own, metrics := "`"+k.Name+"`", []string{conditions}
-	figures := []figure{backlogFigure, headroomFigure, catchUpFigure}
+	detail := s.detailWithFigures(kindsOf(a))
 	switch k {
 	case condition.Stopped:
-		own += " `" + condition.NotRecovered.Name + "`"
-		figures = []figure{backlogFigure, headroomFigure}
 		a.Summary += "{{with $value}}, for over {{humanizeDuration .}}{{end}}"
 	case condition.LagOffsets, condition.LagSeconds:
-		figures = []figure{catchUpFigure}
-		metrics = append(metrics, backlogOffsets.total) // names an exporter that does not know the objective
+		// These are the most numerous alerts, and their summary has the backlog already.
+		detail = "{{$own := 0}}" + s.eachOfGroup(conditions+"{%s,"+named(k)+"}", "{{$own = .}}") + commandAndDetail("$own")
 	}
-	var declarations, assignments, sentences string
-	for _, f := range figures {
-		metrics = append(metrics, f.metric)
-		declarations += "{{" + f.variable + " := 0}}"
-		assignments += "{{else if eq $name `" + f.metric + "`}}{{" + f.variable + " = .}}"
-		sentences += "{{with " + f.variable + "}} " + f.sentence + "{{end}}"
+	a.Extra = map[string]string{"detail": detail}
+}
+
+// eachOfGroup runs a template for each sample of a query on the alert's group and topic. It sorts
+// them, because their order is undefined, and the text must not alternate between exporters.
+func (s scope) eachOfGroup(format, body string) string {
+	return "{{range " + s.samples(format, ofGroupTopic) + " | sortByLabel `instance`}}" + body + "{{end}}"
+}
+
+// commandAndDetail prints the command for the exporter of a sample, and the detail of the sample
+// $own. The command comes first, because notifications shorten a long text.
+func commandAndDetail(sample string) string {
+	return "Run lso-exporter diagnose --exporter={{with " + sample + "}}{{.Labels.instance}}{{else}}HOST:PORT{{end}}" +
+		" --group='{{reReplaceAll `'` `'\\''` $labels.group}}' for a report.{{with $own}} {{.Labels.detail}}{{end}}"
+}
+
+// detailWithFigures also prints the backlog and the time left. The template selects the
+// condition, because a matcher on it would drop the other metrics.
+func (s scope) detailWithFigures(own []*condition.Kind) string {
+	const backlog, headroom = "kafka_group_topic_backlog", "kafka_group_topic_retention_headroom_seconds"
+	isOwn := "eq $name"
+	for _, k := range own {
+		isOwn += " `" + k.Name + "`"
 	}
-	samples := s.samples(`{__name__=~"`+strings.Join(metrics, "|")+`",%s}`, ofGroupTopic)
-	a.Extra = map[string]string{"detail": strings.Join([]string{
-		"{{$any := 0}}{{$own := 0}}" + declarations,
-		"{{range " + samples + " | sortByLabel `instance`}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}",
-		"{{if eq $name " + own + "}}{{$own = .}}" + assignments + "{{end}}{{end}}",
-		// The command comes first, because notifications shorten a long detail.
-		"Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}}",
-		" --group='{{reReplaceAll `'` `'\\''` $labels.group}}' for a report.",
-		"{{with $own}} {{.Labels.detail}}{{end}}" + sentences,
-	}, "")}
+	assign := "{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}" +
+		"{{if " + isOwn + "}}{{$own = .}}" +
+		"{{else if eq $name `" + backlog + "`}}{{$backlog = .}}" +
+		"{{else if eq $name `" + headroom + "`}}{{$headroom = .}}{{end}}"
+	return strings.Join([]string{
+		"{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}",
+		s.eachOfGroup(`{__name__=~"`+conditions+"|"+backlog+"|"+headroom+`",%s}`, assign),
+		commandAndDetail("or $own $any"),
+		"{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}",
+		"{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}",
+	}, "")
 }

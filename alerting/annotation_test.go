@@ -13,6 +13,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
@@ -124,7 +125,10 @@ var annotated = []story{
 				rows: []row{{committed: growing(0, 100), lag: growing(0, 100), seconds: growing(0, 30)}}},
 			group{name: "billing", topic: "orders", members: steady(3), state: inState("stopped")},
 			group{name: "gone", topic: "orders", members: steady(1).until(2, steady(0)), state: inState("inactive"),
-				rows: []row{{committed: steady(10), lag: steady(99)}}}))},
+				rows: []row{{committed: steady(10), lag: steady(99)}}})).with(func(e *exporter) {
+			// Only the rules know the limit on the age.
+			e.policy.Objective = func(string) condition.Objective { return condition.Objective{Offsets: 1000} }
+		})},
 	},
 	{
 		name: "commits", minutes: 9,

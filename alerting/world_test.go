@@ -303,7 +303,7 @@ func (e *exporter) page(m float64) map[string]float64 {
 var readByRules = regexp.MustCompile(`^kafka_(condition_.*|group_(running|dormant|cadence_known|provisional_allowance_seconds|topic_lso_lag|topic_max_lso_lag_seconds|(usual_)?unread_.*)|partition_blocking_transaction_info)$`)
 
 // readByAnnotations matches the further metrics whose values annotations print.
-var readByAnnotations = regexp.MustCompile(`^kafka_group_topic_(backlog|retention_headroom_seconds|catch_up_seconds)$`)
+var readByAnnotations = regexp.MustCompile(`^kafka_group_topic_(backlog|retention_headroom_seconds)$`)
 
 func minutes(n float64) time.Duration { return time.Duration(n * float64(time.Minute)) }
 

@@ -56,7 +56,19 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 		return unread(row) && value(row.LSOLag) >= value(backlog.Offsets)/lag.Count(farBehindShare*len(t.Partitions))
 	}))
 	c.Dormant = Dormant(h.GroupView)
+	if f := s.set.Forecasts.Of(h.Group, h.Topic); f != nil && f.CatchUp.IsKnown() {
+		c.Detail = "At this rate, it catches up within " + roughly(roundUp(value(f.CatchUp))) + ". " + c.Detail
+	}
 	s.addTimed(c)
+}
+
+// roundUp returns the next of 15m, 30m, 1h, 2h and so on, because each detail is a series.
+func roundUp(d time.Duration) time.Duration {
+	bound := 15 * time.Minute
+	for bound < d {
+		bound *= 2
+	}
+	return bound
 }
 
 // objectiveOf returns a group's objective. Matching its name is slow, and its subjects are adjacent.

@@ -1,6 +1,8 @@
 package condition
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -93,5 +95,24 @@ func TestAConditionOutlastsOnlyShortGaps(t *testing.T) {
 		if got := tracker.Judge(later).Find(LagOffsets, reader).For; got != want {
 			t.Errorf("after %v: has held for %v, want %v", gap, got, want)
 		}
+	}
+}
+
+// A backlog of 36,000 records shrinks by 600 a minute.
+func TestLagNamesItsForecastInFewSteps(t *testing.T) {
+	var said []string
+	run{length: 55 * minute, objective: Objective{Offsets: 1000}, behave: func(c *consumer) {
+		if c.now == minute {
+			c.end += 36_000
+		}
+		c.read(100)
+	}}.each(func(_ time.Duration, set *Set) {
+		if c := set.Find(LagOffsets, reader); c != nil {
+			forecast, _, _ := strings.Cut(c.Detail, "It concerns")
+			said = append(said, strings.TrimPrefix(forecast, "At this rate, it catches up "))
+		}
+	})
+	if got, want := slices.Compact(said), []string{"", "within 1h0m. ", "within 30m. ", "within 15m. "}; !slices.Equal(got, want) {
+		t.Errorf("it says %q, want %q", got, want)
 	}
 }
