@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -76,4 +77,10 @@ func offsetRetention(resource kmsg.DescribeConfigsResponseResource) (unknown lag
 		return unknown
 	}
 	return limit(minutes * time.Minute.Milliseconds())
+}
+
+// A search is that of one partition, with its topic's properties.
+type search struct {
+	forecast.Search
+	topic *retention // nil if no group waits on the partition
 }

@@ -38,12 +38,6 @@ func (r *Reader) ReadRetention(ctx context.Context, round *broker.Round, topo *t
 	return result
 }
 
-// A search is that of one partition, with its topic's properties.
-type search struct {
-	forecast.Search
-	topic *retention // nil if no group waits on the partition
-}
-
 // searchesOf sorts waits into searches, by the partitions of the topology. It marks their
 // topics as used.
 func (r *Reader) searchesOf(topo *topology.Topology, waits []forecast.Wait, now time.Time) []search {
