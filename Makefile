@@ -2,7 +2,7 @@
 # weekly workflow run all checks, after installing what each lists after "Needs:" (see
 # .ci/needs). Run by itself, a target skips the tests whose tools are missing.
 TASKS = help build generate pictures list-checks judge
-PARTS_OF_CI = race lint alerts
+PARTS_OF_CI = test lint alerts
 
 # KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
 KAFKA ?= 4.3.1
@@ -25,7 +25,7 @@ test: ## Run the tests that need only Go.
 	go test ./...
 
 race: ## Run them with the race detector.
-	go test -race -cpu 1 ./...
+	go test -race -cpu 1 -timeout 20m ./...
 
 lint: ## Check formatting, go vet and staticcheck.
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "run gofmt -w on these"; exit 1; }

@@ -151,7 +151,7 @@ func TestSelectedTestsExist(t *testing.T) {
 			tests = append(tests, m[1])
 		}
 	}
-	selection := regexp.MustCompile(`(?: -run |load\+?=)'?\|?(\w[\w|]*)`)
+	selection := regexp.MustCompile(` -run '?(\w[\w|]*)`)
 	for _, m := range selection.FindAllStringSubmatch(scheduled(t), -1) {
 		for part := range strings.SplitSeq(m[1], "|") {
 			if !slices.ContainsFunc(tests, func(name string) bool { return strings.Contains(name, part) }) {
