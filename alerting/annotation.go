@@ -88,7 +88,7 @@ func (s scope) annotate(a *Alert, k *condition.Kind) {
 // They share an annotation, so that one query serves both.
 func (s scope) annotateGroup(a *Alert, k *condition.Kind) {
 	a.NextStep += " Run the diagnose command in the alert's detail."
-	detail := s.detailWithFigures(k.Alert)
+	detail := s.detailWithFigures(a)
 	switch k {
 	case condition.Stopped:
 		a.Summary += "{{with $value}}, for over {{humanizeDuration .}}{{end}}"
@@ -114,13 +114,11 @@ func commandAndDetail(sample string) string {
 
 // detailWithFigures also prints the backlog and the time left. The template selects the
 // condition, because a matcher on it would drop the other metrics.
-func (s scope) detailWithFigures(alert string) string {
+func (s scope) detailWithFigures(a *Alert) string {
 	const backlog, headroom = "kafka_group_topic_backlog", "kafka_group_topic_retention_headroom_seconds"
 	isOwn := "eq $name"
-	for _, k := range condition.Kinds() {
-		if k.Alert == alert {
-			isOwn += " `" + k.Name + "`"
-		}
+	for _, k := range kindsOf(a) {
+		isOwn += " `" + k.Name + "`"
 	}
 	assign := "{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}" +
 		"{{if " + isOwn + "}}{{$own = .}}" +

@@ -6,8 +6,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
-// earlier is by how many tenths of alerts.keep_firing an alert resolves early. Each ends one
-// evaluation before the alerts that inhibit it (docs/alertmanager.yml).
+// earlier is by how many tenths of alerts.keep_firing an alert resolves early. It then ends no
+// later than the alerts that inhibit it (docs/alertmanager.yml).
 var earlier = map[*condition.Kind]int{
 	condition.Stalled: 1, condition.Blocked: 2, condition.LagSeconds: 2, condition.LagOffsets: 4,
 	condition.RetentionImminent: 1, condition.RetentionNear: 2, condition.FallingBehind: 5,

@@ -2,6 +2,7 @@ package alerting
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -104,6 +105,15 @@ func seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), '
 // aboutTransactions reports whether transactions.go has the rules of a kind.
 func aboutTransactions(k *condition.Kind) bool {
 	return k.OfTransaction || k == condition.PendingCommit || k.Level == condition.Application || k.Level == condition.Broker
+}
+
+func onTopic(k *condition.Kind) bool {
+	return k.Level != condition.Application && k.Level != condition.Broker
+}
+
+// kindsOf returns the kinds behind an alert on a partition or a group, which sidecars can raise.
+func kindsOf(a *Alert) []*condition.Kind {
+	return slices.DeleteFunc(condition.Kinds(), func(k *condition.Kind) bool { return k.Alert != a.Name || !onTopic(k) })
 }
 
 // kinds matches the conditions of the kinds that pass a test. operator is =~ or !~.

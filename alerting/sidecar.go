@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 // A target that was never scraped has nothing but its labels, so the rules rely on the names
@@ -23,18 +21,6 @@ const (
 	// namespaceOf is the recorded namespace of a sidecar that watches a subject.
 	namespaceOf = "lso_exporter:namespace"
 )
-
-// kindsOf returns the kinds behind an alert on a partition or a group, which sidecars can raise.
-func kindsOf(a *Alert) []*condition.Kind {
-	if a.Name == condition.Stopped.Alert {
-		return ofStop
-	}
-	return slices.DeleteFunc(condition.Kinds(), func(k *condition.Kind) bool { return k.Alert != a.Name || !onTopic(k) })
-}
-
-func onTopic(k *condition.Kind) bool {
-	return k.Level != condition.Application && k.Level != condition.Broker
-}
 
 // withNamespace adds the namespace to the series of sidecars.
 func withNamespace(query string) string {
