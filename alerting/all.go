@@ -26,7 +26,7 @@ func All(cluster string, thresholds config.Alerts) []Group {
 		{Name: "coordinators", Title: "Transaction coordinators", Alerts: at(condition.Broker)},
 		{
 			Name: "groups", Title: "Consumer groups", Interval: intervalFor(s.GroupStopped),
-			Records: append(s.groupRecords(), s.explainedRecord()), Alerts: append(waits, at(condition.GroupPartition)...),
+			Records: s.groupRecords(), Alerts: append(waits, at(condition.GroupPartition)...),
 		},
 		{Name: "deadlines", Title: "Warnings on deadlines and trends of consumer groups", Interval: intervalFor(s.GroupStopped), Alerts: deadlines},
 	}, s.lagGroups())

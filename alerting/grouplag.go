@@ -54,12 +54,15 @@ func (s scope) lagAlerts(o config.LagObjective, matchers []string) (alerts []Ale
 	// above compares with the limit. sums continues the query with further values that exceed it.
 	add := func(k *condition.Kind, b backlog, above, sums, summary string) {
 		a := s.alertOf(k)
-		a.candidates = s.last(b.total, gap, matchers...) + above + " or " + s.last(b.unread, gap, matchers...)
-		a.Expr = s.most(ofGroupTopic, s.fresh(s.backlog(b, above, gap, matchers...))+sums) + s.unlessDormant(expected)
+		a.Labels = map[string]string{"objective": o.String()}
+		// The alert needs these series twice, and finding them reads every group and topic.
+		a.Records = []Record{{Name: b.excess, Labels: a.Labels, Expr: s.most(ofGroupTopic, s.fresh(s.backlog(b, above, gap, matchers...))+sums)}}
+		a.candidates = s.series(b.excess, matchers...)
+		a.Expr = s.most(ofGroupTopic, a.candidates) + s.unlessDormant(expected)
 		if !o.Absolute() {
 			a.Expr += s.on("unless", ofGroupTopic, s.series(explained))
 		}
-		a.For, a.Labels, a.Summary = s.GroupLagFor, map[string]string{"objective": o.String()}, s.subjectText(k)+summary
+		a.For, a.Summary = s.GroupLagFor, s.subjectText(k)+summary
 		a.Thresholds = append([]Threshold{{"alerts.group_lag", o.String()}}, a.Thresholds...)
 		alerts = append(alerts, a)
 	}

@@ -50,6 +50,7 @@ func (s scope) historyRecords() []Record {
 		{Name: pastKnown, Expr: s.most("group", s.last(cadenceKnown, remembered))},
 		{Name: pastAllowed, Expr: s.most("allowance", s.last(allowances, remembered))},
 		{Name: pastUsualLag, Expr: s.most(ofGroupTopic, s.over("max_over_time", "kafka_group_usual_unread_seconds", remembered))},
+		s.explainedRecord(),
 		{Name: pastRunning, Expr: s.most("group", s.last("kafka_group_running", s.GroupSeen, "group!~"+quote(s.EphemeralPattern())))},
 		{Name: pastTarget, Expr: s.most(ofTarget, s.last(alive, remembered))},
 		{Name: pastShard, Expr: s.most(ofShard, s.last(shardInfo, remembered))},
@@ -75,10 +76,11 @@ func intervalFor(threshold time.Duration) time.Duration {
 }
 
 // A backlog is a measure of the lag that counts against an objective. The exporter has a
-// sample of unread only where that differs from the topic's total.
-type backlog struct{ unread, total string }
+// sample of unread only where that differs from the topic's total. The rules record it as
+// excess where it is above the objective.
+type backlog struct{ unread, total, excess string }
 
 var (
-	backlogOffsets = backlog{"kafka_group_unread_offsets", "kafka_group_topic_lso_lag"}
-	backlogSeconds = backlog{"kafka_group_unread_seconds", "kafka_group_topic_max_lso_lag_seconds"}
+	backlogOffsets = backlog{"kafka_group_unread_offsets", "kafka_group_topic_lso_lag", "lso_exporter:excess_offsets"}
+	backlogSeconds = backlog{"kafka_group_unread_seconds", "kafka_group_topic_max_lso_lag_seconds", "lso_exporter:excess_seconds"}
 )

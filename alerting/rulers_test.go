@@ -117,7 +117,8 @@ func TestDelayedRulerKeepsTheMarginOfTheDeadlinePage(t *testing.T) {
 func TestDelayedRulerRaisesEveryAlert(t *testing.T) {
 	input := incident("_x8 20+15x72", "_x8 200000+0x72")
 	want := firstMinutes(t, defaultRules(t), input)
-	want["KafkaGroupStopped"] += 3 // it reads a chain of three recorded series
+	want["KafkaGroupStopped"] += 3    // it reads a chain of three recorded series
+	want["KafkaGroupLSOLagOffsets"]++ // it reads one
 	if got := firstMinutes(t, delayed(defaultRules(t)), input); !maps.Equal(got, want) {
 		t.Errorf("alerts fire in the minutes %v, want %v", got, want)
 	}

@@ -660,15 +660,6 @@ groups:
             or max by(cluster,group,topic) (lso_exporter:group_late{condition=~"stopped|not_recovered"})
           ) - 300
           unless on(cluster,group) (kafka_group_dormant unless on(cluster,group) lso_exporter:group_expected)
-      - record: lso_exporter:explained
-        expr: |
-          lso_exporter:past_usual_unread
-          >= on(cluster,group,topic) max by(cluster,group,topic) (
-            kafka_group_unread_seconds
-            or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
-              and on(cluster,group,topic) lso_exporter:past_usual_unread
-            or last_over_time(kafka_group_unread_seconds[3m])
-          )
       - alert: KafkaGroupStopped
         expr: |
           (
@@ -997,24 +988,29 @@ groups:
   - name: lso-exporter-lag-1
     interval: 1m
     rules:
+      - record: lso_exporter:excess_offsets
+        expr: |
+          max by(cluster,group,topic) (
+            (
+              (last_over_time(kafka_group_unread_offsets[3m]) and kafka_group_unread_offsets)
+              or (last_over_time(kafka_group_topic_lso_lag[3m]) or last_over_time(kafka_group_unread_offsets[3m])) > 100000
+            ) > 100000
+            unless on(cluster,job,instance) lso_exporter:stale
+            or sum by(cluster,group,topic) (max by(cluster,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!=""}[3m]))) > 100000
+          )
+        labels:
+          objective: .* 100000 10m
       - alert: KafkaGroupLSOLagOffsets
         expr: |
           (
-            max by(cluster,group,topic) (
-              (
-                (last_over_time(kafka_group_unread_offsets[3m]) and kafka_group_unread_offsets)
-                or (last_over_time(kafka_group_topic_lso_lag[3m]) or last_over_time(kafka_group_unread_offsets[3m])) > 100000
-              ) > 100000
-              unless on(cluster,job,instance) lso_exporter:stale
-              or sum by(cluster,group,topic) (max by(cluster,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!=""}[3m]))) > 100000
-            )
+            max by(cluster,group,topic) (lso_exporter:excess_offsets)
             unless on(cluster,group) (kafka_group_dormant unless on(cluster,group) lso_exporter:group_expected)
             unless on(cluster,group,topic) lso_exporter:explained
           )
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupLSOLagOffsets", objective=".* 100000 10m"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,group,topic) (last_over_time(kafka_group_topic_lso_lag[3m]) > 100000 or last_over_time(kafka_group_unread_offsets[3m]))
+            or on(cluster,group,topic,partition) max by(cluster,group,topic) (lso_exporter:excess_offsets)
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,group,topic,namespace) (
@@ -1032,23 +1028,28 @@ groups:
           next_step: Compare the group's consume rate with the topic's produce rate. Run the diagnose command in the alert's detail.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} is {{with $value}}{{.}}{{else}}too many{{end}} offsets behind the last stable offset; its objective is 100000{{if $labels.namespace}}{{with printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q,namespace=%q,condition=~"lag_offsets"}` (or $labels.cluster "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
+      - record: lso_exporter:excess_seconds
+        expr: |
+          max by(cluster,group,topic) (
+            (
+              (last_over_time(kafka_group_unread_seconds[3m]) and kafka_group_unread_seconds)
+              or (last_over_time(kafka_group_topic_max_lso_lag_seconds[3m]) or last_over_time(kafka_group_unread_seconds[3m])) > 600
+            ) > 600
+            unless on(cluster,job,instance) lso_exporter:stale
+          )
+        labels:
+          objective: .* 100000 10m
       - alert: KafkaGroupLSOLagSeconds
         expr: |
           (
-            max by(cluster,group,topic) (
-              (
-                (last_over_time(kafka_group_unread_seconds[3m]) and kafka_group_unread_seconds)
-                or (last_over_time(kafka_group_topic_max_lso_lag_seconds[3m]) or last_over_time(kafka_group_unread_seconds[3m])) > 600
-              ) > 600
-              unless on(cluster,job,instance) lso_exporter:stale
-            )
+            max by(cluster,group,topic) (lso_exporter:excess_seconds)
             unless on(cluster,group) (kafka_group_dormant unless on(cluster,group) lso_exporter:group_expected)
             unless on(cluster,group,topic) lso_exporter:explained
           )
           * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupLSOLagSeconds", objective=".* 100000 10m"}
             or on(cluster,group,topic,partition) lso_exporter:namespace
-            or on(cluster,group,topic,partition) max by(cluster,group,topic) (last_over_time(kafka_group_topic_max_lso_lag_seconds[3m]) > 600 or last_over_time(kafka_group_unread_seconds[3m]))
+            or on(cluster,group,topic,partition) max by(cluster,group,topic) (lso_exporter:excess_seconds)
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(cluster,group,topic,namespace) (
@@ -1335,6 +1336,15 @@ groups:
         expr: max by(cluster,allowance) (last_over_time(kafka_condition_allowance_seconds[1d]))
       - record: lso_exporter:past_usual_unread
         expr: max by(cluster,group,topic) (max_over_time(kafka_group_usual_unread_seconds[1d]))
+      - record: lso_exporter:explained
+        expr: |
+          lso_exporter:past_usual_unread
+          >= on(cluster,group,topic) max by(cluster,group,topic) (
+            kafka_group_unread_seconds
+            or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
+              and on(cluster,group,topic) lso_exporter:past_usual_unread
+            or last_over_time(kafka_group_unread_seconds[3m])
+          )
       - record: lso_exporter:past_running
         expr: max by(cluster,group) (last_over_time(kafka_group_running{group!~"(console|perf)-consumer-.*"}[1d]))
       - record: lso_exporter:past_target

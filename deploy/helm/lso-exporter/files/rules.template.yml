@@ -660,15 +660,6 @@ groups:
             or max by(__cluster__,group,topic) (lso_exporter:group_late{condition=~"stopped|not_recovered"})
           ) - __seconds/alerts.group_stopped/100/0/0__
           unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
-      - record: lso_exporter:explained
-        expr: |
-          lso_exporter:past_usual_unread
-          >= on(__cluster__,group,topic) max by(__cluster__,group,topic) (
-            kafka_group_unread_seconds
-            or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
-              and on(__cluster__,group,topic) lso_exporter:past_usual_unread
-            or last_over_time(kafka_group_unread_seconds[3m])
-          )
       - alert: KafkaGroupStopped
         expr: |
           (
@@ -997,23 +988,28 @@ groups:
   - name: lso-exporter-lag-1
     interval: __duration/alerts.group_lag_for/20/5000/60000__
     rules:
+      - record: lso_exporter:excess_offsets
+        expr: |
+          max by(__cluster__,group,topic) (
+            (
+              (last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_offsets{group=~"__groups__"})
+              or (last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
+            ) > __offsets__
+            unless on(__cluster__,job,instance) lso_exporter:stale
+            or sum by(__cluster__,group,topic) (max by(__cluster__,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))) > __offsets__
+          )
+        labels:
+          objective: __objective__
       - alert: KafkaGroupLSOLagOffsets
         expr: |
           (
-            max by(__cluster__,group,topic) (
-              (
-                (last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_offsets{group=~"__groups__"})
-                or (last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __offsets__
-              ) > __offsets__
-              unless on(__cluster__,job,instance) lso_exporter:stale
-              or sum by(__cluster__,group,topic) (max by(__cluster__,group,topic,partition) (last_over_time(kafka_group_unread_offsets{partition!="", group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))) > __offsets__
-            )
+            max by(__cluster__,group,topic) (lso_exporter:excess_offsets{group=~"__groups__"})
             unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
           )
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupLSOLagOffsets", objective="__objective__"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic) (last_over_time(kafka_group_topic_lso_lag{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) > __offsets__ or last_over_time(kafka_group_unread_offsets{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic) (lso_exporter:excess_offsets{group=~"__groups__"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,group,topic,namespace) (
@@ -1031,22 +1027,27 @@ groups:
           next_step: Compare the group's consume rate with the topic's produce rate. Run the diagnose command in the alert's detail.
           runbook_url: __runbooks__group-lag.md
           summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.__cluster__}} in {{.}}{{end}} is {{with $value}}{{.}}{{else}}too many{{end}} offsets behind the last stable offset; its objective is __offsets__{{if $labels.namespace}}{{with printf `kafka_condition_seconds{__cluster__=%q,group=%q,topic=%q,namespace=%q,condition=~"lag_offsets"}` (or $labels.__cluster__ "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
+      - record: lso_exporter:excess_seconds
+        expr: |
+          max by(__cluster__,group,topic) (
+            (
+              (last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_seconds{group=~"__groups__"})
+              or (last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
+            ) > __seconds/age/100/0/0__
+            unless on(__cluster__,job,instance) lso_exporter:stale
+          )
+        labels:
+          objective: __objective__
       - alert: KafkaGroupLSOLagSeconds
         expr: |
           (
-            max by(__cluster__,group,topic) (
-              (
-                (last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) and kafka_group_unread_seconds{group=~"__groups__"})
-                or (last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__])) > __seconds/age/100/0/0__
-              ) > __seconds/age/100/0/0__
-              unless on(__cluster__,job,instance) lso_exporter:stale
-            )
+            max by(__cluster__,group,topic) (lso_exporter:excess_seconds{group=~"__groups__"})
             unless on(__cluster__,group) (kafka_group_dormant unless on(__cluster__,group) lso_exporter:group_expected)
           )
           * on(__cluster__,group,topic,partition) group_left(namespace) topk by(__cluster__,group,topic,partition) (1, group by(__cluster__,group,topic,partition,namespace) (
             ALERTS{alertname="KafkaGroupLSOLagSeconds", objective="__objective__"}
             or on(__cluster__,group,topic,partition) lso_exporter:namespace
-            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic) (last_over_time(kafka_group_topic_max_lso_lag_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]) > __seconds/age/100/0/0__ or last_over_time(kafka_group_unread_seconds{group=~"__groups__"}[__duration/alerts.group_lag_for/65/65000/180000__]))
+            or on(__cluster__,group,topic,partition) max by(__cluster__,group,topic) (lso_exporter:excess_seconds{group=~"__groups__"})
           ))
           # Nothing resolves while its exporters are blind.
           or 0 * max by(__cluster__,group,topic,namespace) (
@@ -1333,6 +1334,15 @@ groups:
         expr: max by(__cluster__,allowance) (last_over_time(kafka_condition_allowance_seconds[1d]))
       - record: lso_exporter:past_usual_unread
         expr: max by(__cluster__,group,topic) (max_over_time(kafka_group_usual_unread_seconds[1d]))
+      - record: lso_exporter:explained
+        expr: |
+          lso_exporter:past_usual_unread
+          >= on(__cluster__,group,topic) max by(__cluster__,group,topic) (
+            kafka_group_unread_seconds
+            or last_over_time(kafka_group_topic_max_lso_lag_seconds[3m])
+              and on(__cluster__,group,topic) lso_exporter:past_usual_unread
+            or last_over_time(kafka_group_unread_seconds[3m])
+          )
       - record: lso_exporter:past_running
         expr: max by(__cluster__,group) (last_over_time(kafka_group_running{group!~"__ephemeral__"}[__duration/alerts.group_seen/100/0/0__]))
       - record: lso_exporter:past_target

@@ -68,7 +68,7 @@ are described in test/deploy/rules_test.go.
   {{- $matchers := eq $groups ".*" | ternary $earlier (prepend $earlier (printf "group=~%q" $groups)) | join ", " -}}
   {{- $earlier = append $earlier (printf "group!~%q" $groups) -}}
   {{- range (first $).rules -}}
-    {{- if ne "-" (regexMatch "(?i)offsets" .alert | ternary $offsets $age) -}}
+    {{- if ne "-" (regexMatch "(?i)offsets" (or .alert .record) | ternary $offsets $age) -}}
       {{- $rule := deepCopy . -}}
       {{- if eq $objective ".* 100000 10m" -}}
         {{- $_ := set $rule "expr" (regexReplaceAll `(?m)^( *)unless .*kafka_group_dormant.*$` .expr "${0}\n${1}unless on(__cluster__,group,topic) lso_exporter:explained") -}}
