@@ -43,16 +43,20 @@ func compareOnTransactions(ctx context.Context) error {
 		}
 		printSystems(run.name, round)
 		p, h := compact.prometheus, compact.health
-		targets.addCost(run.name, round, "≤ 0.6, ≤ 0.75")
-		targets.add(run.name+": slowest rule group", "≤ 1 s", "%.2f s", p.slowestGroup)
 		targets.add(run.name+": complete sweeps after the first minute", "all", "%d of %d", h.complete, h.checks)
-		if run.stuck > 0 {
+		switch {
+		case run.stuck > 0:
 			targets.add(run.name+": pages with their transactional ID", fmt.Sprint(run.stuck), "%.0f", p.pages)
-			continue
+		case run.checkpoints > time.Minute:
+			targets.add(run.name+": last report that was not HEALTHY, after the restart", "", "%v", h.unhealthyAt.Round(time.Second))
+			targets.add(run.name+": firing alerts", "0", "%.0f", p.firing)
+		default:
+			targets.addCost(run.name, round, "≤ 0.6, ≤ 0.75")
+			targets.add(run.name+": slowest rule group", "≤ 1 s", "%.2f s", p.slowestGroup)
+			targets.add(run.name+": HEALTHY after the first minute", "all", "%d of %d", h.healthy, h.checks)
+			targets.add(run.name+": series in Prometheus per exporter process, relative to one scrape", "≤ 1.3", "%.2f", p.held/float64(compact.processes*compact.series))
+			targets.add(run.name+": firing alerts", "0", "%.0f", p.firing)
 		}
-		targets.add(run.name+": HEALTHY after the first minute", "all", "%d of %d", h.healthy, h.checks)
-		targets.add(run.name+": series in Prometheus per exporter process, relative to one scrape", "≤ 1.3", "%.2f", p.held/float64(compact.processes*compact.series))
-		targets.add(run.name+": firing alerts", "0", "%.0f", p.firing)
 	}
 	return nil
 }
@@ -62,6 +66,7 @@ type health struct {
 	expected                  bool // any other status than healthy is logged
 	checked                   time.Time
 	checks, complete, healthy int
+	unhealthyAt               time.Duration // the exporter's age at its last such status
 }
 
 // firstReport is when the first sweep after an exporter's first minute has ended.
@@ -86,7 +91,8 @@ func (e *exporter) checkHealth() error {
 	if report.Status == "healthy" {
 		h.healthy++
 	} else if h.expected {
-		log.Printf("%v after the start: %s", time.Since(e.started).Round(time.Second), report.Summary)
+		h.unhealthyAt = time.Since(e.started)
+		log.Printf("%v after the start: %s", h.unhealthyAt.Round(time.Second), report.Summary)
 	}
 	return err
 }
