@@ -106,10 +106,20 @@ func (st *stall) next(s *evaluation, t *lag.TopicView, p *lag.PartitionView) *st
 		return next
 	}
 	next.earlier = st.earlier
-	if st.age() < earliestAlert && !outlivesTimeout(st.verdict()) {
-		next.earlier.add(st.age() + s.Period) // it ended at some time before the next sweep
+	lasted := st.age() + s.Period // it ended at some time before the next sweep
+	if st.age() < earliestAlert && !st.mayHaveTimedOut(lasted) {
+		next.earlier.add(lasted)
 	}
 	return next
+}
+
+// mayHaveTimedOut reports whether the transaction is known to reach its timeout by some age.
+func (st *stall) mayHaveTimedOut(age time.Duration) bool {
+	if st.blocker == nil {
+		return false
+	}
+	timeout, known := st.blocker.Timeout.Get()
+	return known && age >= timeout || outlivesTimeout(st.blocker.Verdict)
 }
 
 // update applies a sweep to the stall.

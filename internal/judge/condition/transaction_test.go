@@ -47,6 +47,21 @@ func TestRecurringStallIsOrdinaryUntilOneTakesLonger(t *testing.T) {
 	}
 }
 
+func TestRecurringTimeoutIsNeverOrdinary(t *testing.T) {
+	const age = 55 * time.Second
+	for timeout, want := range map[time.Duration]Concern{minute: Unfamiliar, 2 * minute: Ordinary} {
+		tracker := NewTracker(Policy{})
+		var got Concern
+		for i := range 3 {
+			b := &lag.Blocker{Verdict: lag.OngoingTransaction, Age: age, Timeout: lag.Known(timeout)}
+			got = tracker.Judge(stalledView(time.Duration(i)*hour, 1, lag.Offset(i), age, b)).Find(Stalled, out).Concern
+		}
+		if got != want {
+			t.Errorf("with a timeout of %v, the third stall has concern %d, want %d", timeout, got, want)
+		}
+	}
+}
+
 func TestDeclaredDurationCoversAPendingCommit(t *testing.T) {
 	const declared = 10 * time.Minute
 	for pending, want := range map[time.Duration]bool{8 * time.Minute: false, 16 * time.Minute: true} {
