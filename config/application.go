@@ -12,8 +12,14 @@ import (
 // exporter also uses it beyond its limit on distinct names.
 const OtherApplication = "other"
 
+const uuidPattern = `(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})`
+
 // withUUID matches a name, a random UUID and any counters after it.
-const withUUID = `(.+?)[-._:]?(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})[-._:\d]*`
+const withUUID = `(.+?)[-._:]?` + uuidPattern + `[-._:\d]*`
+
+// nameless matches an ID that is only a UUID. The built-in patterns would take its last digits
+// for a counter, and the rest for a new application.
+var nameless = regexp.MustCompile(`^` + uuidPattern + `$`)
 
 // generated is a character of the suffixes that Kubernetes generates, which have no vowels.
 const generated = `[bcdf-hj-np-tv-z2456789]`
@@ -95,7 +101,11 @@ func parseApplications(entries []string) (*Applications, error) {
 // Of returns the application of a transactional ID: the capture group of the first
 // matching pattern.
 func (a *Applications) Of(id string) string {
+	hasName := !nameless.MatchString(id)
 	for _, p := range a.patterns {
+		if !hasName && builtinPatterns[p.text] != nil {
+			continue
+		}
 		for _, re := range p.all {
 			if at := re.FindStringSubmatchIndex(id); at != nil && at[2] >= 0 && at[3] > at[2] {
 				return id[at[2]:at[3]]

@@ -414,7 +414,8 @@ transactions:
   # Patterns that derive the `application` label from a transactional ID. The first match
   # applies. An entry is a regular expression with one capture group, or one of `streams`,
   # `flink`, `connect`, `spring`, `kubernetes` (pod names) and `plain` (IDs without
-  # digits). Unmatched IDs, and names beyond 200 within two days, become `other`.
+  # digits). Unmatched IDs become `other`. So do names beyond 200 within two days, in ID
+  # counts and transaction log metrics.
   # --transactions.applications, LSO_EXPORTER_TRANSACTIONS_APPLICATIONS; source: default
   applications: ["streams", "flink", "kubernetes", "connect", "spring", "plain"]
 
