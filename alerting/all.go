@@ -38,7 +38,7 @@ func All(cluster string, thresholds config.Alerts) []Group {
 	}
 	groups = append(groups,
 		Group{Name: "exporter", Title: "The exporter itself", Alerts: s.exporterAlerts()},
-		Group{Name: "history", Interval: historyInterval, Records: append(s.historyRecords(), s.transactionHistory()...)},
+		Group{Name: "history", Interval: historyInterval, Records: slices.Concat(s.historyRecords(), []Record{s.explainedRecord()}, s.transactionHistory())},
 	)
 	for i := range groups {
 		g := &groups[i]

@@ -50,7 +50,6 @@ func (s scope) historyRecords() []Record {
 		{Name: pastKnown, Expr: s.most("group", s.last(cadenceKnown, remembered))},
 		{Name: pastAllowed, Expr: s.most("allowance", s.last(allowances, remembered))},
 		{Name: pastUsualLag, Expr: s.most(ofGroupTopic, s.over("max_over_time", "kafka_group_usual_unread_seconds", remembered))},
-		s.explainedRecord(),
 		{Name: pastRunning, Expr: s.most("group", s.last("kafka_group_running", s.GroupSeen, "group!~"+quote(s.EphemeralPattern())))},
 		{Name: pastTarget, Expr: s.most(ofTarget, s.last(alive, remembered))},
 		{Name: pastShard, Expr: s.most(ofShard, s.last(shardInfo, remembered))},

@@ -1336,6 +1336,12 @@ groups:
         expr: max by(cluster,allowance) (last_over_time(kafka_condition_allowance_seconds[1d]))
       - record: lso_exporter:past_usual_unread
         expr: max by(cluster,group,topic) (max_over_time(kafka_group_usual_unread_seconds[1d]))
+      - record: lso_exporter:past_running
+        expr: max by(cluster,group) (last_over_time(kafka_group_running{group!~"(console|perf)-consumer-.*"}[1d]))
+      - record: lso_exporter:past_target
+        expr: max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[1d]))
+      - record: lso_exporter:past_shard
+        expr: max by(cluster,shards,shard) (last_over_time(lso_exporter_shard_info[1d]))
       - record: lso_exporter:explained
         expr: |
           lso_exporter:past_usual_unread
@@ -1345,12 +1351,6 @@ groups:
               and on(cluster,group,topic) lso_exporter:past_usual_unread
             or last_over_time(kafka_group_unread_seconds[3m])
           )
-      - record: lso_exporter:past_running
-        expr: max by(cluster,group) (last_over_time(kafka_group_running{group!~"(console|perf)-consumer-.*"}[1d]))
-      - record: lso_exporter:past_target
-        expr: max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[1d]))
-      - record: lso_exporter:past_shard
-        expr: max by(cluster,shards,shard) (last_over_time(lso_exporter_shard_info[1d]))
       - record: lso_exporter:first_start
         expr: |
           min by(cluster,condition,group,topic,partition,broker,episode,topic_id) (min_over_time(lso_exporter:start{condition=~"stalled|overdue|completing|blocked", episode!=""}[6h]))

@@ -1334,6 +1334,12 @@ groups:
         expr: max by(__cluster__,allowance) (last_over_time(kafka_condition_allowance_seconds[1d]))
       - record: lso_exporter:past_usual_unread
         expr: max by(__cluster__,group,topic) (max_over_time(kafka_group_usual_unread_seconds[1d]))
+      - record: lso_exporter:past_running
+        expr: max by(__cluster__,group) (last_over_time(kafka_group_running{group!~"__ephemeral__"}[__duration/alerts.group_seen/100/0/0__]))
+      - record: lso_exporter:past_target
+        expr: max by(__cluster__,job,instance) (last_over_time(lso_exporter_last_sweep_success[1d]))
+      - record: lso_exporter:past_shard
+        expr: max by(__cluster__,shards,shard) (last_over_time(lso_exporter_shard_info[1d]))
       - record: lso_exporter:explained
         expr: |
           lso_exporter:past_usual_unread
@@ -1343,12 +1349,6 @@ groups:
               and on(__cluster__,group,topic) lso_exporter:past_usual_unread
             or last_over_time(kafka_group_unread_seconds[3m])
           )
-      - record: lso_exporter:past_running
-        expr: max by(__cluster__,group) (last_over_time(kafka_group_running{group!~"__ephemeral__"}[__duration/alerts.group_seen/100/0/0__]))
-      - record: lso_exporter:past_target
-        expr: max by(__cluster__,job,instance) (last_over_time(lso_exporter_last_sweep_success[1d]))
-      - record: lso_exporter:past_shard
-        expr: max by(__cluster__,shards,shard) (last_over_time(lso_exporter_shard_info[1d]))
       - record: lso_exporter:first_start
         expr: |
           min by(__cluster__,condition,group,topic,partition,broker,episode,topic_id) (min_over_time(lso_exporter:start{condition=~"stalled|overdue|completing|blocked", episode!=""}[6h]))
