@@ -113,7 +113,7 @@ func (st *stall) next(s *evaluation, t *lag.TopicView, p *lag.PartitionView) *st
 	return next
 }
 
-// mayHaveTimedOut reports whether the transaction is known to reach its timeout by some age.
+// mayHaveTimedOut reports whether an age reaches the timeout, or the verdict says that none applies.
 func (st *stall) mayHaveTimedOut(age time.Duration) bool {
 	if st.blocker == nil {
 		return false

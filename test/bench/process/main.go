@@ -30,7 +30,7 @@ var (
 	onC            = flag.Duration("c", 2*time.Minute, "time on cluster C (200,000 partitions)")
 	withPrometheus = flag.Duration("prometheus", 9*time.Minute, "time of each round on cluster B with a real Prometheus per exporter, which needs 8 GiB; 0 skips them")
 	onD            = flag.Duration("d", 7*time.Minute, "time on cluster D (20,000 partitions in transactions); 0 skips it")
-	onSlowD        = flag.Duration("d-slow", 22*time.Minute, "time on cluster D with checkpoints of five minutes, which take an exporter 11m to learn; 0 skips it")
+	onSlowD        = flag.Duration("d-slow", 22*time.Minute, "time on cluster D with checkpoints of five minutes, long enough for two of them after the restart; 0 skips it")
 	onStuckD       = flag.Duration("d-stuck", 7*time.Minute, "time on cluster D with 50 stuck applications, at least 6m; 0 skips it")
 	applications   = flag.Int("applications", 1000, "applications on cluster D, each with 20 partitions")
 	realKafka      = flag.String("kafka", "", "address of an empty real cluster with the brokers 1 to 3; measures only the load on it")
