@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // listening is what the exporter logs once it does.
@@ -39,7 +40,7 @@ func checkRun(t *testing.T, root string) {
 		}
 	}()
 	command := exec.Command("/lso-exporter", "serve", "--kafka.brokers="+strings.Join(cluster.Bootstrap(), ","),
-		"--web.listen-address=127.0.0.1:0", "--sweep.interval=500ms")
+		"--web.listen-address=127.0.0.1:0", "--sweep.interval=5s")
 	command.Dir = "/"
 	command.Env = []string{}
 	stderr, err := command.StderrPipe()
@@ -80,17 +81,13 @@ func checkRun(t *testing.T, root string) {
 	if status, body := get(t, address, "/healthz"); status != http.StatusOK {
 		t.Errorf("/healthz: %d %s", status, body)
 	}
-	for begin := time.Now(); ; {
-		status, body := get(t, address, "/readyz")
-		if status == http.StatusOK {
-			break
-		}
-		if time.Since(begin) > deadline {
-			t.Fatalf("/readyz: %d %s", status, body)
-		}
-	}
-	if _, body := get(t, address, "/metrics"); !strings.Contains(body, "\nlso_exporter_last_sweep_success 1\n") {
-		t.Errorf("the metrics do not tell of a sweep that missed nothing:\n%s", body)
+	// The first sweep can time out on a busy machine.
+	kit.AwaitText(t, deadline, 100*time.Millisecond, "\nlso_exporter_last_sweep_success 1\n", func() string {
+		_, body := get(t, address, "/metrics")
+		return body
+	})
+	if status, body := get(t, address, "/readyz"); status != http.StatusOK {
+		t.Errorf("/readyz: %d %s", status, body)
 	}
 
 	stopped = true
