@@ -127,10 +127,11 @@ func TestUnknownOutcomeNamesTheOtherPartitions(t *testing.T) {
 	}
 }
 
-// The ID's producer ID is replaced by a later transaction, or by the hanging one itself.
+// The ID's producer ID is replaced by a later transaction, or by the hanging one itself. More state
+// records follow a hang in epoch 0 than diagnose reads, so only repair proves its outcome.
 func TestOutcomeAfterProducerIDRotation(t *testing.T) {
 	testkafka.Long(t)
-	for _, hangsAt := range []int16{0, 32766} {
+	for hangsAt, diagnosed := range map[int16]lag.Outcome{0: lag.OutcomeUnknown, 32000: lag.OutcomeCommitted, 32766: lag.OutcomeCommitted} {
 		w := newWorld(t, 0, settings{version2: true})
 		advance := func(done func() bool) {
 			for !done() {
@@ -143,7 +144,7 @@ func TestOutcomeAfterProducerIDRotation(t *testing.T) {
 		advance(func() bool { return w.epoch == hangsAt })
 		w.hang(w.commit)
 		advance(func() bool { return w.epoch == 0 })
-		if got := w.transactions()[0]; got.Verdict != lag.Ownerless || got.Outcome != lag.OutcomeCommitted {
+		if got := w.transactions()[0]; got.Verdict != lag.Ownerless || got.Outcome != diagnosed {
 			t.Errorf("epoch %d: %+v", hangsAt, got)
 		}
 		if _, err := w.repair(t.Context(), repair.Request{Marker: "ABORT", ProducerStopped: true}, func() {}); err == nil {
