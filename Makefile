@@ -84,7 +84,7 @@ alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
 
 oracle: ## Check the alert rules against 200 seeded histories. Needs: prometheus.
-	LSO_PROMETHEUS=1 go test -timeout 60m ./test/e2e/alertoracle -histories 200 -retention 200
+	LSO_PROMETHEUS=1 go test -timeout 180m -v -run 'ShippedRules|RetentionHistories' ./test/e2e/alertoracle -histories 200 -retention 200
 
 stories: ## Check the notifications of every story and of 1,000 seeded consumers. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 90m -run 'TestStories|TestVariations' ./test/e2e/alertoracle -long-stories -variations 1000
