@@ -56,6 +56,9 @@ var annotated = []story{
 	{name: "ten groups stop together", minutes: 8, exporters: []*exporter{watched(massStopAtTwo())}},
 	{name: "an old exporter", minutes: 6, exporters: []*exporter{{of: clusterOf(blue, nil), instance: "a:10308", without: []string{"lso_exporter_conditions_info"}}}},
 	{name: "no exporter", minutes: 61},
+	{name: "only sidecars remain", minutes: 64, exporters: []*exporter{
+		healthySidecar(), {of: clusterOf(blue, nil), instance: "a:10308", up: between(0, 3), removed: true},
+	}},
 	{name: "one cluster under two names, and two under one", minutes: 6, exporters: conflicting()},
 	{name: "sidecars", minutes: 14, exporters: slices.Concat(besideStandalone(), unreachableSidecars())},
 	{name: "a missing shard", minutes: 8, exporters: []*exporter{shardOf("0", "2", always), shardOf("1", "2", between(0, 2))}},

@@ -79,15 +79,20 @@ func (s scope) exporterDown() Alert {
 	}
 }
 
+// exporterAbsent covers what has no target and may be intended, so it does not page.
 func (s scope) exporterAbsent() Alert {
+	none := fmt.Sprintf("absent(%s) unless on() (%s)", s.series(pastTarget), unknownTargets("up{"+ownJobs+"} == 0"))
+	standalone := s.series(pastTarget, "job!~"+sidecarJob)
+	removed := s.most("", standalone) + s.on("and", "", s.series(alive, sidecarJobs)) +
+		s.on("unless", "", block(standalone+" and on(job,instance) up"))
 	return Alert{
 		Name: "LSOExporterAbsent", Severity: Warning, Subject: s.subject(""), For: absentAfter,
-		Expr:        fmt.Sprintf("absent(%s) unless on() (%s)", s.series(pastTarget), unknownTargets("up{"+ownJobs+"} == 0")),
-		Summary:     "Prometheus has found no exporter of " + s.toCluster(),
-		Description: "The rules are loaded, but no other alert can fire.",
+		Expr:        none + "\n" + comment("Sidecars do not replace a standalone exporter.", "or 0 * "+removed),
+		Summary:     "Prometheus has found no {{if not $value}}standalone {{end}}exporter of " + s.toCluster(),
+		Description: "{{if $value}}The rules are loaded, but no other alert can fire.{{else}}One ran within a day. Now only what sidecars watch can alert.{{end}}",
 		NextStep:    "Install an exporter, or check the scrape configuration.",
 		Runbook:     "exporter-down",
-		Meaning:     "The rules have been loaded for " + duration(absentAfter) + ", and no exporter was scraped within a day.",
+		Meaning:     "For " + duration(absentAfter) + ": no exporter was scraped within a day, or a standalone one was and only sidecars remain.",
 	}
 }
 

@@ -163,6 +163,19 @@ var sidecarStories = []story{
 		firing:    []firing{{"LSOExporterDown", of(), 8, 10}},
 	},
 	{
+		name: "a sidecar does not hide the removal of the standalone exporter", minutes: 68,
+		exporters: []*exporter{
+			healthySidecar(),
+			{of: clusterOf(blue, nil), instance: "a:10308", up: between(0, 3), removed: true},
+			{of: clusterOf(blue, nil), instance: "b:10308", up: from(65), removed: true},
+		},
+		firing: []firing{{"LSOExporterAbsent", of(), 63, 65}},
+	},
+	{
+		name: "sidecars need no standalone exporter", minutes: 64,
+		exporters: []*exporter{healthySidecar()},
+	},
+	{
 		name: "alerts continue while their sidecar cannot be scraped", minutes: 44,
 		exporters: []*exporter{healthySidecar(), sidecarOf("billing", "billing-a", stalledFor(30)).with(func(e *exporter) { e.up = between(15, 36).not() })},
 		firing: []firing{

@@ -1084,15 +1084,20 @@ groups:
           runbook_url: __runbooks__exporter-down.md
           summary: No exporter monitors {{with $labels.__cluster__}}cluster {{.}}{{else}}the cluster{{end}}
       - alert: LSOExporterAbsent
-        expr: absent(lso_exporter:past_target) unless on() (up{job=~".*lso-exporter"} == 0 unless on(job,instance) lso_exporter:past_target)
+        expr: |
+          absent(lso_exporter:past_target) unless on() (up{job=~".*lso-exporter"} == 0 unless on(job,instance) lso_exporter:past_target)
+          # Sidecars do not replace a standalone exporter.
+          or 0 * max by(__cluster__) (lso_exporter:past_target{job!~"(.+)/.+-lso-exporter"})
+          and on(__cluster__) lso_exporter_last_sweep_success{job=~"(.+)/.+-lso-exporter"}
+          unless on(__cluster__) (lso_exporter:past_target{job!~"(.+)/.+-lso-exporter"} and on(job,instance) up)
         for: 1h
         labels:
           severity: warning
         annotations:
-          description: The rules are loaded, but no other alert can fire.
+          description: '{{if $value}}The rules are loaded, but no other alert can fire.{{else}}One ran within a day. Now only what sidecars watch can alert.{{end}}'
           next_step: Install an exporter, or check the scrape configuration.
           runbook_url: __runbooks__exporter-down.md
-          summary: Prometheus has found no exporter of {{with $labels.__cluster__}}cluster {{.}}{{else}}the cluster{{end}}
+          summary: Prometheus has found no {{if not $value}}standalone {{end}}exporter of {{with $labels.__cluster__}}cluster {{.}}{{else}}the cluster{{end}}
       - alert: LSOExporterTargetDown
         expr: |
           label_replace(
