@@ -1,5 +1,5 @@
 # Example routes and inhibitions for the alerts in docs/reference/alerts.md.
-# Merge them into your Alertmanager configuration, and replace the receivers.
+# Merge them into your Alertmanager configuration, and define the two receivers.
 # deploy/alertmanager/receivers.yml has receivers for Slack, PagerDuty, Opsgenie and email.
 # If you changed cluster_label, replace "cluster" with that name.
 route:

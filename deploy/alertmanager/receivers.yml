@@ -1,4 +1,4 @@
-# Receivers for the routes of docs/alertmanager.yml. They replace its section "receivers".
+# Receivers for the routes of docs/alertmanager.yml. They replace its two example receivers.
 # Delete the services that you do not use, and put in your keys and addresses.
 # Any of the four works in either receiver.
 templates:
