@@ -164,7 +164,8 @@ func (p *position) observe(row *lag.GroupPartitionView, now Seconds, ordinary ti
 //
 // Deletion close to the end of the log, or an application that deletes what it has read, can
 // pass a committed offset although every record was read. A commit therefore skipped records
-// only if the group was stuck, or trailed and was passed by more than one ordinary commit.
+// only if the group was stuck, or trailed and then jumped or was passed by more than one ordinary
+// commit.
 func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, logStart lag.Offset, now Seconds) (skips []Skip) {
 	p, committed, expected := &s.positions[row.Partition], value(row.Committed), s.expected
 	took := max(1, now-p.waiting).Duration()
@@ -176,6 +177,8 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, logStart 
 	skip := func(cause Cause, from, to lag.Offset) []Skip {
 		return append(skips, Skip{view.Ended, s.Group, s.Topic, row.Partition, cause, from, to})
 	}
+	jump := committed - logStart
+	jumpedToEnd := jump > max(1, jumpFactor*ordinary) && float64(value(row.LSOLag)) <= atEndShare*float64(jump)
 	switch gap := logStart - from; {
 	case p.pace == keepingUp:
 	case expected.Provisional && took < firstCycle && p.mayHaveRead(gap, took): // it may be an ordinary commit
@@ -188,9 +191,9 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, logStart 
 		}
 	case gap <= 0, gap == 1 && !p.record: // at most a transaction marker
 	case !overtaken && committed == logStart: // a purge ends exactly at the commit
-	case p.pace == stuck || float64(gap) > cadence.Tolerance*float64(ordinary):
+	case p.pace == stuck || jumpedToEnd || float64(gap) > cadence.Tolerance*float64(ordinary):
 		skips = skip(Deleted, from, logStart)
-		if jump := committed - logStart; jump > max(1, jumpFactor*ordinary) && float64(value(row.LSOLag)) <= atEndShare*float64(jump) {
+		if jumpedToEnd {
 			skips = skip(Reset, logStart, committed)
 		}
 		return skips

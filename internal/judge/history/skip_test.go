@@ -61,6 +61,7 @@ func TestSkips(t *testing.T) {
 		"passed by an ordinary commit":   {logs: slow(log{start: 25, committed: 30, end: 1000})},
 		"passed by more":                 {logs: slow(log{start: 26, committed: 30, end: 1000}), want: "deleted 10-26"},
 		"passed by little while stopped": {logs: slow(stopped, log{start: 12, committed: 20, end: 1000}), want: "deleted 10-12"},
+		"passed by little, then a jump":  {logs: slow(log{start: 14, committed: 1000, end: 1000}), want: "deleted 10-14 reset 14-1000"},
 		"fast recovery":                  {logs: slow(stopped, log{start: 10, committed: 1000, end: 1000})},
 		"a rewind":                       {logs: slow(log{start: 5, committed: 5, end: 1000})},
 		"it deletes what it has read":    {logs: slow(log{start: 500, committed: 500, end: 1000})},
