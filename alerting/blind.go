@@ -34,12 +34,14 @@ func (s scope) readWithin(window time.Duration) string {
 func (s scope) blindRecords() []Record {
 	const ofKind = "condition, " + ofSubject
 	// A blind sidecar's successor has another address, so the whole job counts.
-	blindTargets := block(fmt.Sprintf("(up{%s} or %s or up == 0 and on(job,instance) %s)\nunless on(job,instance) %s",
-		ownJobs, s.series(alive), s.series(pastTarget), s.series(sighted)))
+	blindTargets := func(others string) string {
+		return block(fmt.Sprintf("(up{%s} or %s or up == 0 and on(job,instance) %s)\nunless on(job,instance) %s",
+			ownJobs, s.series(alive), s.series(pastTarget), others))
+	}
 	// The record blind covers a cluster's only exporter.
 	reported := s.fresh(s.ofConcern(kinds("=~", onTopic))) + s.on("and", "", fmt.Sprintf("count by(%s) (%s) > 1", s.by(""), s.series(pastTarget)))
 	// The lookback bridges the time between a pod's end and its successor's first scrape.
-	kept := block(fmt.Sprintf("%[1]s > time() - %s\nor %[1]s and on(job) %[3]s", s.series(witness), seconds(lookback), blindTargets)) +
+	kept := block(fmt.Sprintf("%[1]s > time() - %s\nor %[1]s and on(job) %[3]s", s.series(witness), seconds(lookback), blindTargets(s.series(sighted)))) +
 		s.on("unless", ofTarget, s.series(sighted))
 	return []Record{{
 		Name: blind,
@@ -54,7 +56,7 @@ func (s scope) blindRecords() []Record {
 			s.most(ofKind+", "+ofTarget, fmt.Sprintf("time() * group by(%s) %s", s.by(ofKind+", "+ofTarget), block(reported))+s.on("or", ofKind, block(kept)))),
 	}, {
 		Name: unobserved,
-		Expr: s.most(ofKind, fmt.Sprintf("%s < time() - %s\nand on(job) %s", s.series(witness), seconds(blindAfter), blindTargets)),
+		Expr: s.most(ofKind, fmt.Sprintf("%s < time() - %s\nand on(job) %s", s.series(witness), seconds(blindAfter), blindTargets(s.last(sighted, blindAfter)))),
 	}}
 }
 

@@ -79,6 +79,13 @@ func TestCrashLoopAcrossARestart(t *testing.T) {
 	}
 }
 
+// In this history, a group recovers during a restart, and the new exporter then misses one sweep.
+func TestOneFailedSweepProlongsNoAlert(t *testing.T) {
+	for _, failure := range check(t, withIncidents, shipped, 28, 29) {
+		t.Error(failure)
+	}
+}
+
 // In this history, incomplete sweeps hide the first commits of a replay.
 func TestReplayWithGaps(t *testing.T) {
 	for _, failure := range check(t, withRetention, shipped, 163, 164) {

@@ -58,7 +58,7 @@ groups:
             lso_exporter:witness < time() - 90
             and on(job) (
               (up{job=~".*lso-exporter"} or lso_exporter_last_sweep_success or up == 0 and on(job,instance) lso_exporter:past_target)
-              unless on(job,instance) lso_exporter:sighted
+              unless on(job,instance) last_over_time(lso_exporter:sighted[1m30s])
             )
           )
       - record: lso_exporter:start
