@@ -12,8 +12,8 @@ import (
 )
 
 // report stores what diagnose --exporter would report now: the series
-// reported exists if the report has the alert's condition. Just after a restart or in an
-// incomplete sweep, any result but healthy will do.
+// reported exists if the report has the alert's condition. In an incomplete sweep, or
+// until a new exporter can have seen a late commit, any result but healthy will do.
 func (e *exporter) report(db *database, now time.Duration) {
 	if e.reports == nil {
 		return
@@ -29,7 +29,7 @@ func (e *exporter) report(db *database, now time.Duration) {
 		names = append(names, r.name)
 	}
 	view, reports := e.Runner.View(), make(map[string]*diagnose.Report)
-	unsure := !view.Complete() || e.Judge(view).Observed < condition.EventLasts
+	unsure := !view.Complete() || e.Judge(view).Observed < allowed(condition.EventLasts, slices.Max(cycles))+latency
 	db.add(fmt.Sprintf("reporting{cluster=%q}", e.cluster(false)), now, 1)
 	for _, name := range names {
 		for _, k := range condition.Kinds() {

@@ -72,6 +72,13 @@ func (h *history) expectations(p *pipeline) []expectation {
 	return nil
 }
 
+// lateButWorking reports whether a healthy pipeline exceeds the default objective for long enough
+// to warn. Only the producer's cycle excuses the lag of a group with members.
+func (p *pipeline) lateButWorking() bool {
+	oldest := p.checkpoints.cycle + p.commits.cycle
+	return p.member != noMember && oldest >= allowed(10*time.Minute, p.checkpoints.cycle)+pending
+}
+
 // abortedLag tolerates a lag alert if the exporter restarts while a slow group
 // has aborted records before readable ones. The new process computes the time
 // lag from the aborted records.
@@ -184,6 +191,9 @@ func (h *history) expect(db *database, sidecars bool) (required int) {
 	}
 	for _, p := range watched {
 		mark("learning", "", p.name, 0, p.learned)
+		if p.lateButWorking() {
+			mark("may", "KafkaGroupLSOLagSeconds", p.name, 0, length)
+		}
 		for _, e := range h.expectations(p) {
 			if sidecars && e.needsLog {
 				continue

@@ -227,7 +227,8 @@ func (r *reader) conclude(set *condition.Set) {
 		r.t.Errorf("%v: overtaken at %v, warned at %v, paged at %v", r, r.overtaken, r.warned, r.paged)
 	}
 	for estimate, actual := range r.estimates {
-		if (estimate - actual).Abs() > max(actual/5, 2*sweepInterval) {
+		// The sampling errors of the rate and of the backlog add up.
+		if (estimate - actual).Abs() > actual/5+2*sweepInterval {
 			r.t.Errorf("%v: catches up in %v, estimated %v", r, actual, estimate)
 		}
 	}
