@@ -245,7 +245,7 @@ func (r *reporter) conditions() {
 		}
 		// Whoever asks an exporter about a group by name follows an alert, which knows that the
 		// group should run.
-		requested := c.Dormant && r.Unending && len(r.Groups) > 0
+		requested := c.Dormant && !c.Excused && r.Unending && len(r.Groups) > 0
 		if !c.Holds() && !requested || !r.concerns(c, entries[subject]) {
 			continue
 		}

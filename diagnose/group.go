@@ -171,7 +171,7 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 func (r *reporter) causesOf(g *lag.GroupView, t *lag.GroupTopicView) map[*lag.GroupPartitionView]*condition.Condition {
 	causes, subject := make(map[*lag.GroupPartitionView]*condition.Condition), condition.Subject{Group: g.Name, Topic: t.Topic}
 	for _, kind := range []*condition.Kind{condition.Stopped, condition.Lost, condition.Ahead} {
-		if c := r.judged.Find(kind, subject); c != nil {
+		if c := r.judged.Find(kind, subject); c != nil && !c.Excused {
 			for _, row := range c.Rows {
 				causes[row] = c
 			}

@@ -103,7 +103,7 @@ type Condition struct {
 	// The rules remember allowances for a process that has not learned them yet.
 	Allowance string
 
-	// Excused means that learned cadence explains it. Dormant means that this process has no
+	// Excused means that cadence explains it. Dormant means that this process has no
 	// evidence that the group should run. Reports count neither, but both are exported: the
 	// rules may have a stricter threshold or a longer memory.
 	Excused, Dormant bool

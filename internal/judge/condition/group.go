@@ -55,6 +55,15 @@ func ofRows(h *history.Subject, affected []*lag.GroupPartitionView) Condition {
 	return Condition{Subject: Subject{Group: h.Group, Topic: h.Topic}, Rows: affected, Detail: owners(h.GroupView, affected)}
 }
 
+// continueAlert records a condition of some partitions that keeps an alert firing, but begins none.
+func (s *evaluation) continueAlert(h *history.Subject, undecided []*lag.GroupPartitionView) {
+	if len(undecided) > 0 {
+		c := ofRows(h, undecided)
+		c.Allowance, c.Excused = TooEarly, true
+		s.put(c)
+	}
+}
+
 // hint names the likely cause.
 func (c *Condition) hint(cause string) {
 	c.Hint = cause

@@ -29,6 +29,12 @@ func findLost(s *evaluation, h *history.Subject) {
 		s.addTimed(c)
 		return
 	}
+	overtaken := func(row *lag.GroupPartitionView) bool {
+		return value(row.Lost) > 0 && !row.LostNoRecords && s.mayBeLate(h, row)
+	}
+	if h.HasStopped() {
+		s.continueAlert(h, rows(h.TopicView, overtaken))
+	}
 	// Only a process that saw the offsets knows that they held no record.
 	if harmless := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return row.LostNoRecords }); len(harmless) > 0 {
 		s.set.Allowances[lossKey(h, harmless)] = Always

@@ -46,7 +46,7 @@ func (m margin) of(limit time.Duration) time.Duration {
 // as long again.
 const safetyFactor = 2
 
-// TooEarly is the allowance of a deadline whose cause may be an ordinary pause. It continues an
+// TooEarly is the allowance of a condition whose cause may be an ordinary pause. It continues an
 // alert that is firing, but starts none.
 const TooEarly = "too-early"
 
@@ -60,15 +60,21 @@ var consequences = map[forecast.Limit]string{
 // or have at least the heading worst.
 func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 	return ofEachSubject(func(s *evaluation, h *history.Subject) {
-		var affected []*lag.GroupPartitionView
+		var affected, undecided []*lag.GroupPartitionView
 		var nearest forecast.Deadline
 		allowance := TooEarly
 		for _, p := range s.notable(h) {
 			lasted, stuck := s.trouble(h, p.Row)
 			for _, d := range p.Deadlines {
+				if d.Left > m.of(d.Of) {
+					continue
+				}
+				if s.mayBeLate(h, p.Row) {
+					undecided = append(undecided, p.Row)
+				}
 				// A group that works off a burst loses ground, but may finish in half the time left.
 				inTime := !stuck && p.CatchUp.IsKnown() && value(p.CatchUp) <= d.Left/safetyFactor
-				if d.Left > m.of(d.Of) || inTime || !stuck && p.Heading < worst {
+				if inTime || !stuck && p.Heading < worst {
 					continue
 				}
 				if len(affected) == 0 || d.Left < nearest.Left {
@@ -81,6 +87,7 @@ func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 			}
 		}
 		if len(affected) == 0 {
+			s.continueAlert(h, slices.Compact(undecided))
 			return
 		}
 		c := ofRows(h, slices.Compact(affected))

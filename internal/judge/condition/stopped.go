@@ -32,7 +32,13 @@ func findStopped(s *evaluation) {
 			continue
 		}
 		if stopped := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.overdue(h, row) }); len(stopped) > 0 {
-			s.addStopped(h, stopped, suspects[h.Group])
+			s.put(s.ofStop(h, stopped, suspects[h.Group]))
+			continue
+		}
+		if waiting := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.mayBeLate(h, row) }); len(waiting) > 0 {
+			c := s.ofStop(h, waiting, suspects[h.Group])
+			c.Excused = true
+			s.put(c)
 		}
 	}
 }
@@ -45,8 +51,15 @@ func (s *evaluation) overdue(h *history.Subject, row *lag.GroupPartitionView) bo
 	return stopped && h.IdleFor(row) >= s.lateAfter(h) && !h.TopicView.Left
 }
 
-// addStopped adds the condition of a subject's overdue partitions.
-func (s *evaluation) addStopped(h *history.Subject, stopped []*lag.GroupPartitionView, suspect *Condition) {
+// mayBeLate reports whether a record waits on a partition where the group has not been seen working.
+// Cadence may excuse all that this process has observed. But the wait can have begun earlier, so the
+// rules need an excused condition to continue an earlier exporter's pages.
+func (s *evaluation) mayBeLate(h *history.Subject, row *lag.GroupPartitionView) bool {
+	return row.State == lag.StateUndetermined && row.RecordSeen && row.Committed.IsKnown() && h.IdleFor(row) >= s.policy.StillAfter
+}
+
+// ofStop returns the condition of a subject's waiting partitions.
+func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionView, suspect *Condition) Condition {
 	var longest time.Duration
 	for _, row := range stopped {
 		longest = max(longest, h.IdleFor(row))
@@ -63,7 +76,7 @@ func (s *evaluation) addStopped(h *history.Subject, stopped []*lag.GroupPartitio
 		c.hint("It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record.")
 		c.Allowance = s.allowanceOf(h, ofOneRecord)
 	}
-	s.put(c)
+	return c
 }
 
 // hangingChangelogs returns the hanging transactions on changelogs of Kafka Streams, by each name

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -109,6 +110,36 @@ func TestWhenACrashLoopIsShown(t *testing.T) {
 		})}.last()
 		if got := set.Holds(NotRecovered, reader); got != c.want {
 			t.Errorf("%s: %t", c.minutes, got)
+		}
+	}
+}
+
+// A new exporter cannot know when the wait began. The rules can, if they get a condition.
+func TestAWaitThatMayHaveBegunEarlierIsExcused(t *testing.T) {
+	for reason, c := range map[string]struct {
+		state  lag.GroupState
+		waited time.Duration
+		lost   lag.Count
+		want   []*Kind
+	}{
+		"not seen working":      {state: lag.StateUndetermined, waited: minute, want: []*Kind{Stopped}},
+		"overtaken by deletion": {state: lag.StateUndetermined, waited: minute, lost: 1, want: []*Kind{Stopped, Lost}},
+		"just started":          {state: lag.StateUndetermined, waited: minute - time.Second},
+		"seen working":          {state: lag.StateConsuming, waited: 10 * minute, lost: 1},
+	} {
+		r := late(c.state, 5, 0)
+		r.WaitingFor, r.Lost, r.RecordSeen = c.waited, lag.Known(c.lost), true
+		view := readerView(r)
+		view.Groups[0].Topics[0].Expectation = lag.Expectation{Usual: 20 * minute, LateAfter: 30 * minute, Basis: lag.BasisConfigured}
+		var got []*Kind
+		for _, found := range NewTracker(Policy{}).Judge(view).All {
+			got = append(got, found.Kind)
+			if !found.Excused {
+				t.Errorf("%s: %s is not excused", reason, found.Kind.Name)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: %d conditions, want %d", reason, len(got), len(c.want))
 		}
 	}
 }

@@ -190,6 +190,33 @@ var stories = []story{{
 	},
 	wanted: map[string]wanted{"hourly": nothing, "hourly-dies": onePage(210*minute, 225*minute)},
 }, {
+	name: "slow groups fail around a restart", length: 4 * hour, scrape: minute, settings: []string{"GROUPS_COMMIT_INTERVALS=declared.* 20m"},
+	setup: func(w *world) {
+		w.restarts = func() bool { return w.now == 178*minute }
+		// works commits at an interval until a time.
+		works := func(name string, interval, until time.Duration) *group {
+			g := w.busy(name, 2).group()
+			w.once(until, func() { g.stuck = 2 })
+			g.checkpoints(interval)
+			return g
+		}
+		works("declared-dies", 20*minute, 130*minute)
+		works("declared-freezes", 20*minute, 130*minute).attend(true)
+		works("declared-freezes-later", 20*minute, 170*minute).attend(true)
+		works("declared-healthy", 20*minute, never)
+		works("healthy", 30*minute, never)
+		poisoned := works("poisoned", 30*minute, never)
+		w.once(100*minute, func() { poisoned.stuck = 1 })
+		w.busy("declared-overtaken", 1, "retention.ms", "2400000", "segment.ms", "60000").group().until(hour, func(*group) {})
+		w.busy("declared-replay", 1).group().until(0, polls(20*minute, func(g *group) { g.read(600) }))
+	},
+	wanted: map[string]wanted{
+		"declared-dies": onePage(155*minute, 158*minute), "declared-freezes": onePage(155*minute, 158*minute),
+		"declared-freezes-later": onePage(195*minute, 216*minute), "poisoned": onePage(140*minute, 143*minute),
+		"declared-healthy": nothing, "healthy|declared-replay": noPage,
+		"declared-overtaken": firesFrom("KafkaGroupCommitsLost", 2*hour), ".*-overtaken": firesFrom("KafkaGroupRetentionImminent", 2*hour),
+	},
+}, {
 	name: "a written objective", length: 3 * hour, scrape: minute, settings: []string{"ALERTS_GROUP_LAG=.* 1000 1m"},
 	setup: func(w *world) {
 		w.busy("slows-down", 1).group().until(fault, commitsEvery(15*minute))

@@ -84,6 +84,12 @@ func onePage(from, to time.Duration) wanted {
 	}}
 }
 
+func firesFrom(name string, at time.Duration) wanted {
+	return wanted{fmt.Sprintf("%s from %v on, without a break", name, at), func(s seen) bool {
+		return slices.ContainsFunc(s.alerts, func(a *alert) bool { return a.labels["alertname"] == name && a.from <= at && a.to == never })
+	}}
+}
+
 func quietFrom(at time.Duration) wanted {
 	return wanted{fmt.Sprintf("no critical alert from %v on", at), func(s seen) bool {
 		return !slices.ContainsFunc(s.alerts, func(a *alert) bool { return a.labels["severity"] == "critical" && a.to > at })
