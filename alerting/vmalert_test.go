@@ -38,6 +38,7 @@ func TestAlertScenariosOnVictoriaMetrics(t *testing.T) {
 		if s := &stories[i]; s.shareable() {
 			played[i] = s
 			for series, values := range watch(s.exporters, s.minutes).series {
+				series = strings.Replace(series, `lso-exporter"`, fmt.Sprintf(`%d-lso-exporter"`, i), 1) // its job
 				all[own.ReplaceAllString(series, fmt.Sprint("$1/", i))] = values
 			}
 		}
@@ -132,7 +133,9 @@ func startVictoriaMetrics(t *testing.T, target string) (address string) {
 func runVmalert(t *testing.T, server string, length time.Duration) {
 	alertmanager := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer alertmanager.Close()
-	rules := writeTemporary(t, PrometheusRules(All("", (&story{settings: []string{"ALERTS_KEEP_FIRING=0s"}}).config(t).Alerts)))
+	groups := All("", (&story{settings: []string{"ALERTS_KEEP_FIRING=0s"}}).config(t).Alerts)
+	groups[slices.IndexFunc(groups, func(g Group) bool { return strings.HasSuffix(g.Name, "groups") })].Interval = 0
+	rules := writeTemporary(t, PrometheusRules(groups))
 	ctx, stop := context.WithTimeout(t.Context(), length)
 	defer stop()
 	log, err := exec.CommandContext(ctx, "vmalert", "-rule="+rules, "-datasource.url="+server, "-remoteWrite.url="+server,
@@ -160,15 +163,7 @@ func firedAlerts(t *testing.T, server string, origin time.Time) map[int]map[stri
 			t.Fatal(err)
 		}
 		l := series.Metric
-		cluster, suffix, _ := strings.Cut(l["cluster"], "/")
-		number, err := strconv.Atoi(suffix)
-		if err != nil {
-			t.Errorf("an alert belongs to no scenario: %v", l)
-		}
-		l["cluster"] = cluster
-		if instance, found := l["instance"]; found {
-			l["instance"], _, _ = strings.Cut(instance, "/")
-		}
+		number := unshare(t, l)
 		for _, name := range []string{"__name__", "alertstate", "alertgroup", "severity"} {
 			delete(l, name)
 		}
@@ -182,6 +177,25 @@ func firedAlerts(t *testing.T, server string, origin time.Time) map[int]map[stri
 		fired[number][labels(l)] = [2]int{first, last}
 	}
 	return fired
+}
+
+// unshare removes a scenario's number from the labels of an alert, and returns it. The alert of a
+// target that was never scraped has no cluster.
+func unshare(t *testing.T, l map[string]string) int {
+	var suffix string
+	for _, name := range []string{"cluster", "instance"} {
+		if value, found := l[name]; found {
+			l[name], suffix, _ = strings.Cut(value, "/")
+		}
+	}
+	if job, found := l["job"]; found {
+		l["job"] = strings.Replace(job, suffix+"-lso-exporter", "lso-exporter", 1)
+	}
+	number, err := strconv.Atoi(suffix)
+	if err != nil {
+		t.Errorf("an alert belongs to no scenario: %v", l)
+	}
+	return number
 }
 
 func writeTemporary(t *testing.T, content []byte) (path string) {
