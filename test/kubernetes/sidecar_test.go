@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -58,6 +59,7 @@ func TestSidecarsInPods(t *testing.T) {
 	}
 	s := newStory(t, workloads)
 	s.feed(append(workloads, misnamed))
+	s.awaitCoordinators()
 	s.install()
 	s.checkHealthy()
 	s.stick()
@@ -107,6 +109,22 @@ func (s *story) feed(workloads []workload) {
 			}
 		}
 	}()
+}
+
+// awaitCoordinators makes the broker create its internal topics, and waits until it has loaded them.
+// A sidecar that sweeps during the load rightly logs a warning.
+func (s *story) awaitCoordinators() {
+	admin, ctx := kadm.NewClient(s.client()), s.t.Context()
+	s.await(func() string {
+		groups := admin.FindGroupCoordinators(ctx, "unused").Error()
+		transactions := admin.FindTxnCoordinators(ctx, "unused").Error()
+		_, groupList := admin.ListGroups(ctx)
+		_, transactionList := admin.ListTransactions(ctx, nil, nil)
+		if err := errors.Join(groups, transactions, groupList, transactionList); err != nil {
+			return "the coordinators are not ready: " + err.Error()
+		}
+		return ""
+	})
 }
 
 func (s *story) install() {
