@@ -12,6 +12,8 @@ import (
 const (
 	pending    = 5 * time.Minute
 	keepFiring = 5 * time.Minute
+	// firstCycle is the time in which a first commit may be that of a replay, and counts as no skip.
+	firstCycle = 6 * time.Minute
 	// latency covers sweeps, scrapes, rule evaluations and gaps.
 	latency = 2 * time.Minute
 )
@@ -150,19 +152,44 @@ func (h *history) expectOfReader(db *database, r *reader) (required int) {
 			}
 		}
 		due := time.Duration(slices.IndexFunc(r.ages, func(age time.Duration) bool { return age >= r.retention-left })) * sweepInterval
-		if observe := allowed(time.Minute, r.commits.cycle) + time.Minute; r.conduct != isCut {
-			must(alert, h.after(max(due-observe, r.from), observe), r.overtaken)
+		deadline := due + left
+		observe := allowed(time.Minute, r.commits.cycle) + time.Minute
+		due = h.after(max(due-observe, r.from), observe)
+		if restart, found := h.restartDuringStop(r, due); found && alert == "KafkaGroupRetentionNear" {
+			// With so short a retention, a new exporter waits for a third of the time left.
+			due = max(due, restart+(deadline-restart)/3)
+		}
+		if r.conduct != isCut {
+			must(alert, due, r.overtaken)
 		}
 	}
 	// Commits cannot show that a consumer had fetched the deleted records.
 	for _, at := range r.skips {
 		mark("may", skipped, r.topic, at, at+condition.EventLasts+keepFiring+latency)
 	}
+	at := r.skips[0]
+	if restart, found := h.restartDuringStop(r, at); found && at-restart < firstCycle {
+		return required
+	}
 	// A new exporter cannot know a skip that began before it.
-	if at := r.skips[0]; h.after(r.overtaken, at-r.overtaken) == at {
+	if h.after(r.overtaken, at-r.overtaken) == at {
 		must(skipped, at, at+condition.EventLasts-scrapeInterval)
 	}
 	return required
+}
+
+// restartDuringStop returns the last restart between a reader's stop and a later time. The exporter
+// that it started has not seen the reader commit.
+func (h *history) restartDuringStop(r *reader, until time.Duration) (at time.Duration, found bool) {
+	if r.conduct != halts && r.conduct != backfills {
+		return 0, false
+	}
+	for _, restart := range slices.Backward(h.restarts) {
+		if restart >= r.from && restart < until {
+			return restart, true
+		}
+	}
+	return 0, false
 }
 
 // expect stores the expectations of the pipelines and the job. It returns how many alerts
