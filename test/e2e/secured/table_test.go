@@ -111,7 +111,9 @@ func (w *world) fill(text, listener string) string {
 func (w *world) try(t *testing.T, r row) {
 	path := w.configuration(t, r.name, r.listener, w.fill(r.section, r.listener))
 	environment := []string{"PASSWORD=" + w.secrets["plain"]}
-	s := serve(t, environment, "--config.file="+path)
+	// An idle broker closes a refused connection only at its next poll, up to 300 ms later.
+	// A request must outlast that, or the exporter reports a timeout.
+	s := serve(t, environment, "--config.file="+path, "--sweep.interval=1s", "--kafka.request-timeout=700ms")
 	wanted := "ready"
 	if r.want != "" {
 		wanted = "not ready: no broker reachable: " + w.fill(r.want, r.listener)
