@@ -24,7 +24,9 @@ const (
 	retentionImminent = "KafkaGroupRetentionImminent"
 	skipped           = "KafkaGroupSkippedRecords"
 
-	shortRetention = 8 * time.Minute
+	// The page's margin is a third of the retention. It must cover two minutes of notice, and 90 s
+	// for a sweep, a scrape and an evaluation.
+	shortRetention = 11 * time.Minute
 )
 
 // Four Streams applications with repartition topics form a pipeline. A transaction blocks the
