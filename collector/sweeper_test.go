@@ -109,53 +109,57 @@ func TestRequestsDoNotGrowWithPartitionsAndGroups(t *testing.T) {
 	}
 	for _, c := range []struct{ topics, partitions, groups int }{{2, 10, 6}, {200, 10, 6}, {2, 10, 120}, {1000, 20, 6000}} {
 		t.Run(fmt.Sprintf("%d partitions, %d groups", c.topics*c.partitions, c.groups), func(t *testing.T) {
-			f := newFake(3)
-			for i := range c.topics {
-				f.topic(fmt.Sprint("t", i), c.partitions)
-			}
-			for i := range c.groups {
-				g := f.group(fmt.Sprint("g", i), int32(i%3+1)).commit("t0", 0, 3)
-				if i%6 < 3 {
-					g.groupType = "consumer"
+			synctest.Test(t, func(t *testing.T) {
+				f := newFake(3)
+				for i := range c.topics {
+					f.topic(fmt.Sprint("t", i), c.partitions)
 				}
-			}
-			s := NewSweeper(f, Options{NoPendingCommits: true, Disabled: noLookUps})
-			for range 3 {
-				s.Sweep(t.Context())
-				calls := f.take()
-				if got := count(calls); !maps.Equal(got, want) {
-					t.Errorf("requests %v, want %v", got, want)
+				for i := range c.groups {
+					g := f.group(fmt.Sprint("g", i), int32(i%3+1)).commit("t0", 0, 3)
+					if i%6 < 3 {
+						g.groupType = "consumer"
+					}
 				}
-				if limit := 2 + 8*3; len(calls) > limit {
-					t.Errorf("%d requests, above %d", len(calls), limit)
+				s := NewSweeper(f, Options{NoPendingCommits: true, Disabled: noLookUps})
+				for range 3 {
+					s.Sweep(t.Context())
+					calls := f.take()
+					if got := count(calls); !maps.Equal(got, want) {
+						t.Errorf("requests %v, want %v", got, want)
+					}
+					if limit := 2 + 8*3; len(calls) > limit {
+						t.Errorf("%d requests, above %d", len(calls), limit)
+					}
 				}
-			}
+			})
 		})
 	}
 }
 
 func TestRequestsAreSplitBySize(t *testing.T) {
-	f := newFake(1)
-	topic := f.topic("big", kafka.MaxPartitions+1)
-	sample := NewSweeper(f, Options{Serial: true, Disabled: noLookUps}).Sweep(t.Context())
-	calls := f.take()
-	if got := count(calls)["high watermark"]; got != 2 {
-		t.Errorf("%d requests for the high watermark, want 2", got)
-	}
-	if len(sample.Missed) > 0 {
-		t.Errorf("missed %s", missed(sample))
-	}
-	for i := range topic.partitions {
-		if got := showOffsets(partition(t, sample, "big", i)); got != "0 5 7 9" {
-			t.Fatalf("partition %d: offsets %s", i, got)
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		topic := f.topic("big", kafka.MaxPartitions+1)
+		sample := NewSweeper(f, Options{Serial: true, Disabled: noLookUps}).Sweep(t.Context())
+		calls := f.take()
+		if got := count(calls)["high watermark"]; got != 2 {
+			t.Errorf("%d requests for the high watermark, want 2", got)
 		}
-	}
-	steps := slices.DeleteFunc(calls, func(c call) bool { return c.name != "high watermark" && c.name != "last stable offset" })
-	for i, c := range steps {
-		if want := []string{"high watermark", "last stable offset"}[i%2]; c.name != want {
-			t.Errorf("request %d is for the %s, want the %s back to back", i, c.name, want)
+		if len(sample.Missed) > 0 {
+			t.Errorf("missed %s", missed(sample))
 		}
-	}
+		for i := range topic.partitions {
+			if got := showOffsets(partition(t, sample, "big", i)); got != "0 5 7 9" {
+				t.Fatalf("partition %d: offsets %s", i, got)
+			}
+		}
+		steps := slices.DeleteFunc(calls, func(c call) bool { return c.name != "high watermark" && c.name != "last stable offset" })
+		for i, c := range steps {
+			if want := []string{"high watermark", "last stable offset"}[i%2]; c.name != want {
+				t.Errorf("request %d is for the %s, want the %s back to back", i, c.name, want)
+			}
+		}
+	})
 }
 
 func TestPreparedRequestsFollowMetadata(t *testing.T) {

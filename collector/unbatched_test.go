@@ -57,27 +57,29 @@ func TestGroupsOfBrokersBefore30(t *testing.T) {
 // Unbatched requests are capped and rotate through the groups. The remaining
 // groups are reported as collection errors.
 func TestGroupsBeyondTheUnbatchedLimit(t *testing.T) {
-	f := newFake(1)
-	f.highest = before30
-	f.topic("orders", 1)
-	for i := range groups.MaxUnbatched + 100 {
-		f.group(fmt.Sprintf("g%04d", i), 1).commit("orders", 0, 3)
-	}
-	s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
-	for n := range 2 {
-		sample := s.Sweep(t.Context())
-		if got := count(f.take())["OffsetFetch"]; got != groups.MaxUnbatched {
-			t.Errorf("sweep %d: %d requests, want %d", n, got, groups.MaxUnbatched)
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(1)
+		f.highest = before30
+		f.topic("orders", 1)
+		for i := range groups.MaxUnbatched + 100 {
+			f.group(fmt.Sprintf("g%04d", i), 1).commit("orders", 0, 3)
 		}
-		if got, want := missed(sample), "[broker 1: deadline 100]"; got != want {
-			t.Errorf("sweep %d: missed %s, want %s", n, got, want)
-		}
-		for i := range sample.Groups {
-			if g := &sample.Groups[i]; g.CommitsRead != (i < groups.MaxUnbatched-100*n || i >= groups.MaxUnbatched+100-100*n) {
-				t.Errorf("sweep %d: the commits of %s were read: %v", n, g.Name, g.CommitsRead)
+		s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
+		for n := range 2 {
+			sample := s.Sweep(t.Context())
+			if got := count(f.take())["OffsetFetch"]; got != groups.MaxUnbatched {
+				t.Errorf("sweep %d: %d requests, want %d", n, got, groups.MaxUnbatched)
+			}
+			if got, want := missed(sample), "[broker 1: deadline 100]"; got != want {
+				t.Errorf("sweep %d: missed %s, want %s", n, got, want)
+			}
+			for i := range sample.Groups {
+				if g := &sample.Groups[i]; g.CommitsRead != (i < groups.MaxUnbatched-100*n || i >= groups.MaxUnbatched+100-100*n) {
+					t.Errorf("sweep %d: the commits of %s were read: %v", n, g.Name, g.CommitsRead)
+				}
 			}
 		}
-	}
+	})
 }
 
 // Coordinator failovers and deleted groups are detected as with batched
@@ -114,35 +116,37 @@ func TestGroupsOfBrokersBefore30Move(t *testing.T) {
 // If more groups move at once than the unbatched limit allows, the rest are
 // reported with that reason. They are found after the first ones.
 func TestMovedGroupsBeyondTheUnbatchedLimit(t *testing.T) {
-	f := newFake(2)
-	f.highest = map[kmsg.Key]int16{kmsg.FindCoordinator: 3}
-	f.topic("orders", 1)
-	for i := range groups.MaxUnbatched + 100 {
-		f.group(fmt.Sprintf("g%04d", i), 1).commit("orders", 0, 3)
-	}
-	s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
-	s.Sweep(t.Context())
-	for _, g := range f.groups {
-		g.hidden, g.coordinator = true, 2
-	}
-	f.take()
-	sample := s.Sweep(t.Context())
-	if got := count(f.take())["FindCoordinator"]; got != groups.MaxUnbatched {
-		t.Errorf("%d requests, want %d", got, groups.MaxUnbatched)
-	}
-	if got, want := missed(sample), "[broker 2: deadline 100]"; got != want || sample.Missed[0].API != lag.APIFindCoordinator || !strings.Contains(sample.Missed[0].Detail, "groups.include") {
-		t.Errorf("missed %v, want %v", sample.Missed, want)
-	}
-	if len(sample.Groups) != groups.MaxUnbatched {
-		t.Errorf("%d groups, want %d", len(sample.Groups), groups.MaxUnbatched)
-	}
-	for _, g := range f.groups[:groups.MaxUnbatched] {
-		g.hidden = false
-	}
-	sample = s.Sweep(t.Context())
-	if len(sample.Groups) != groups.MaxUnbatched+100 || len(sample.Missed) > 0 {
-		t.Errorf("then: %d groups, missed %s", len(sample.Groups), missed(sample))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(2)
+		f.highest = map[kmsg.Key]int16{kmsg.FindCoordinator: 3}
+		f.topic("orders", 1)
+		for i := range groups.MaxUnbatched + 100 {
+			f.group(fmt.Sprintf("g%04d", i), 1).commit("orders", 0, 3)
+		}
+		s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
+		s.Sweep(t.Context())
+		for _, g := range f.groups {
+			g.hidden, g.coordinator = true, 2
+		}
+		f.take()
+		sample := s.Sweep(t.Context())
+		if got := count(f.take())["FindCoordinator"]; got != groups.MaxUnbatched {
+			t.Errorf("%d requests, want %d", got, groups.MaxUnbatched)
+		}
+		if got, want := missed(sample), "[broker 2: deadline 100]"; got != want || sample.Missed[0].API != lag.APIFindCoordinator || !strings.Contains(sample.Missed[0].Detail, "groups.include") {
+			t.Errorf("missed %v, want %v", sample.Missed, want)
+		}
+		if len(sample.Groups) != groups.MaxUnbatched {
+			t.Errorf("%d groups, want %d", len(sample.Groups), groups.MaxUnbatched)
+		}
+		for _, g := range f.groups[:groups.MaxUnbatched] {
+			g.hidden = false
+		}
+		sample = s.Sweep(t.Context())
+		if len(sample.Groups) != groups.MaxUnbatched+100 || len(sample.Missed) > 0 {
+			t.Errorf("then: %d groups, missed %s", len(sample.Groups), missed(sample))
+		}
+	})
 }
 
 // A broker that hangs midway costs its timeout once, and its groups' committed
