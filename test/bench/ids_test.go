@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -168,27 +169,34 @@ func (e *heldExporter) sweep() {
 	e.k.sim.Advance(10 * time.Second)
 }
 
-// next begins the transaction of the n-th id in one of the partitions, in which
-// none is open, and sweeps. That of the id before, in the other partition, has
-// stood still since the sweep before: it has the only series, and ends.
+// next begins the transaction of the n-th ID in the free partition, sweeps and scrapes. The
+// previous ID has held the other partition for one sweep, so it must be the only blocker.
 func (e *heldExporter) next(n int) {
 	end := e.k.hold(n)
 	e.sweep()
+	if got, want := blockingIDs(e.runner.View()), []string{idOf(n - 1)}; !slices.Equal(got, want) {
+		e.k.b.Fatalf("blockers %q, want %q", got, want)
+	}
 	w := httptest.NewRecorder()
 	e.exposition.ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
-	page := w.Body.String()
-	const series = "\nkafka_partition_blocking_transaction_info{"
-	// Its conditions have the ID too.
-	want := idOf(n - 1)
-	if infos, own, all := strings.Count(page, series), strings.Count(page, idLabel(want)), strings.Count(page, `transactional_id="`+application(want)); infos != 1 || own == 0 || own != all {
-		e.k.b.Fatalf("%d info series, and %d of %d series with an ID have %s", infos, own, all, want)
+	// After the first transaction in each partition, they are ordinary.
+	if n > len(e.k.groups) && strings.Contains(w.Body.String(), idOf(n-1)) {
+		e.k.b.Fatalf("the ordinary transaction of %s has a series", idOf(n-1))
 	}
 	e.end()
 	e.end = end
 }
 
-// idLabel is the label of an id.
-func idLabel(id string) string { return `transactional_id="` + id + `"` }
+func blockingIDs(view *lag.View) (ids []string) {
+	for _, topic := range view.Topics {
+		for _, p := range topic.Partitions {
+			if p.Blocker != nil {
+				ids = append(ids, p.Blocker.TransactionalID)
+			}
+		}
+	}
+	return ids
+}
 
 // size is what an exporter has on the heap, which it takes from its owner.
 func size(e **heldExporter) float64 {
@@ -212,8 +220,8 @@ func heap() float64 {
 // BenchmarkTransactionalIDs is a sweep of a cluster whose coordinators know
 // 200,000 transactional ids, and a scrape. In each sweep another one of them
 // begins to hold a partition, and the one that began in the sweep before is
-// looked up; every 180th takes a census of all ids. There is one series with
-// an id at a time. What the exporter has on the heap after all of it is what one
+// looked up; every 180th takes a census of all ids. Ordinary ones get no
+// series. What the exporter has on the heap after all of it is what one
 // has that has seen warmUp ids. -benchtime 200000x goes through all ids.
 func BenchmarkTransactionalIDs(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // most of what lives is the simulator's
