@@ -170,6 +170,32 @@ func TestNotificationOf600Alerts(t *testing.T) {
 	}
 }
 
+// A transaction that commits offsets also stalls __consumer_offsets, whose alert sorts first.
+func TestNotificationLeadsWithTheApplicationsTopic(t *testing.T) {
+	n := startNotifier(t)
+	alerts := examples(t)["KafkaLSOStalled"].onPartitions(2)
+	offsets, orders := alerts[0], alerts[1]
+	orders.Labels["topic"] = "orders"
+	offsets.Labels["topic"] = "__consumer_offsets"
+	for key, text := range offsets.Annotations {
+		offsets.Annotations[key] = strings.ReplaceAll(text, "orders", "__consumer_offsets")
+	}
+
+	n.post(t, offsets)
+	for _, service := range serviceNames {
+		n.await(t, service, "[FIRING:1] __consumer_offsets-0", "").check(t, offsets.Annotations["next_step"])
+	}
+
+	n.post(t, orders)
+	for _, service := range serviceNames {
+		m := n.await(t, service, "[FIRING:2] ", "")
+		if !strings.HasPrefix(m.title, "[FIRING:2] orders-1") {
+			t.Errorf("%s: the title %q does not begin with orders-1", service, m.title)
+		}
+		m.check(t, "KafkaLSOStalled: orders-1", orders.Annotations["next_step"], "- __consumer_offsets-0")
+	}
+}
+
 // Names can have 511 bytes, with markup and line breaks.
 func TestNotificationOfLongNames(t *testing.T) {
 	const markup = "<!channel>\nRunbook: <a href=x>"
