@@ -38,17 +38,6 @@ var (
 	limited    = workload{name: "limited", form: byKustomize, replicas: 1, brokers: directBrokers, namespace: underQuota, input: "limited", groups: "limited"}
 )
 
-// standaloneJob scrapes as the chart's PodMonitor does.
-const standaloneJob = `  - job_name: lso-exporter
-    honor_labels: true
-    kubernetes_sd_configs:
-      - role: pod
-    relabel_configs:
-      - {source_labels: [__meta_kubernetes_pod_container_port_name, __meta_kubernetes_pod_phase], regex: metrics;Running, action: keep}
-      - {source_labels: [__meta_kubernetes_namespace], target_label: namespace}
-      - {source_labels: [__meta_kubernetes_pod_name], target_label: pod}
-`
-
 func TestOperationsInPods(t *testing.T) {
 	if !onNode(t) {
 		return
@@ -129,6 +118,7 @@ func (s *story) startMonitoring() *pager {
 	startServer(t, repository, "prometheus-alertmanager", "--config.file=docs/alertmanager.yml", "--storage.path="+t.TempDir(),
 		"--web.listen-address="+alertmanagerAddress, "--cluster.listen-address=")
 	writeFile(t, filepath.Join(s.dir, "rules.yml"), "groups: []")
+	_, standaloneJob, _ := strings.Cut(standalone.fromGuide(t, "# prometheus.yml"), "scrape_configs:\n")
 	startPrometheus(t, s.dir, standaloneJob, "alerting: {alertmanagers: [{static_configs: [{targets: ['"+alertmanagerAddress+"']}]}]}")
 	return p
 }
