@@ -271,7 +271,7 @@ func TestAlertsArrive(t *testing.T) {
 	s.abort(t, "ledger", 0)
 	s.webhook.await(t, "KafkaTransactionHanging", "resolved", "ledger")
 	s.webhook.await(t, "KafkaLSOStalled", "resolved", "shipments") // its timeout is over
-	alerts, _ := s.webhook.received()
+	alerts := s.webhook.received()
 	for _, a := range alerts {
 		for _, name := range inhibited {
 			if name == a.Labels["alertname"]+" "+a.Labels["topic"] && a.Status == "firing" {

@@ -9,24 +9,28 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // patience is the timeout of every wait. It is well above 40 seconds, the
 // longest period in the demo workload.
 const patience = 90 * time.Second
 
+// pollInterval is short, because the waits that use it only read memory.
+const pollInterval = 20 * time.Millisecond
+
 // A process is a program that runs until the test is over.
 type process struct {
-	name  string
-	mu    sync.Mutex
-	text  strings.Builder // all that it has printed
-	grown chan struct{}   // closed and replaced when it prints
+	name string
+	mu   sync.Mutex
+	text strings.Builder // all that it has printed
 }
 
 // start runs a program and ends it with the test.
 func start(t *testing.T, name string, arguments ...string) *process {
 	t.Helper()
-	p := &process{name: name, grown: make(chan struct{})}
+	p := &process{name: name}
 	command := exec.Command(name, arguments...)
 	reader, writer := io.Pipe()
 	command.Stdout, command.Stderr = writer, writer
@@ -37,8 +41,6 @@ func start(t *testing.T, name string, arguments ...string) *process {
 		for lines := bufio.NewScanner(reader); lines.Scan(); {
 			p.mu.Lock()
 			p.text.WriteString(lines.Text() + "\n")
-			close(p.grown)
-			p.grown = make(chan struct{})
 			p.mu.Unlock()
 		}
 	}()
@@ -57,21 +59,14 @@ func start(t *testing.T, name string, arguments ...string) *process {
 }
 
 // await waits for the process output to match, and returns the submatches.
-func (p *process) await(t *testing.T, pattern string) []string {
+func (p *process) await(t *testing.T, pattern string) (found []string) {
 	t.Helper()
 	expression := regexp.MustCompile(pattern)
-	deadline := time.After(patience)
-	for {
+	kit.Until(t, patience, pollInterval, p.name+" to print "+pattern, func() bool {
 		p.mu.Lock()
-		found, grown := expression.FindStringSubmatch(p.text.String()), p.grown
-		p.mu.Unlock()
-		if found != nil {
-			return found
-		}
-		select {
-		case <-grown:
-		case <-deadline:
-			t.Fatalf("%s did not print %s", p.name, pattern)
-		}
-	}
+		defer p.mu.Unlock()
+		found = expression.FindStringSubmatch(p.text.String())
+		return found != nil
+	})
+	return found
 }

@@ -16,7 +16,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
@@ -152,7 +151,7 @@ func (s *services) record(m message) {
 // await waits until a service has a message whose title starts with a prefix and whose text has a part.
 func (s *services) await(t *testing.T, service, prefix, part string) (found message) {
 	t.Helper()
-	kit.Until(t, patience, 20*time.Millisecond, fmt.Sprintf("%q with %q at %s", prefix, part, service), func() bool {
+	kit.Until(t, patience, pollInterval, fmt.Sprintf("%q with %q at %s", prefix, part, service), func() bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		i := slices.IndexFunc(s.messages, func(m message) bool {

@@ -56,7 +56,7 @@ func TestOneTransactionIsOnePage(t *testing.T) {
 		"--sweep.interval=2s", "--transactions.look-up-after=2s").await(t, `Listening on address=(\S+)`)[1]
 	s.monitor(t, "group_wait: 30s", "group_wait: 10s")
 	s.webhook.await(t, "KafkaLSOStalled", "firing", "topic-9")
-	alerts, _ := s.webhook.received()
+	alerts := s.webhook.received()
 	pages := make(map[int]int) // the number of alerts, by notification
 	for _, a := range alerts {
 		if a.receiver == "/pager" && a.Labels["application"] == "sessions" {

@@ -2,11 +2,14 @@ package alerts
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"sync"
 	"testing"
-	"time"
+
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // An alert is one alert in an Alertmanager notification.
@@ -28,11 +31,10 @@ type webhook struct {
 	url    string
 	mu     sync.Mutex
 	alerts []alert
-	grown  chan struct{} // closed and replaced when alerts arrive
 }
 
 func newWebhook(t *testing.T) *webhook {
-	w := &webhook{grown: make(chan struct{})}
+	w := &webhook{}
 	server := httptest.NewServer(w)
 	t.Cleanup(server.Close)
 	w.url = server.URL
@@ -52,32 +54,27 @@ func (w *webhook) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 		a.receiver, a.notification = r.URL.Path, first
 		w.alerts = append(w.alerts, a)
 	}
-	close(w.grown)
-	w.grown = make(chan struct{})
 }
 
 // received are the alerts that have arrived.
-func (w *webhook) received() ([]alert, <-chan struct{}) {
+func (w *webhook) received() []alert {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return append([]alert(nil), w.alerts...), w.grown
+	return slices.Clone(w.alerts)
 }
 
 // await waits for an alert.
-func (w *webhook) await(t *testing.T, name, status, topic string) alert {
+func (w *webhook) await(t *testing.T, name, status, topic string) (found alert) {
 	t.Helper()
-	deadline := time.After(patience)
-	for {
-		alerts, grown := w.received()
+	kit.Await(t, patience, pollInterval, func() string {
+		alerts := w.received()
 		for _, a := range alerts {
 			if a.is(name, status, topic) {
-				return a
+				found = a
+				return ""
 			}
 		}
-		select {
-		case <-grown:
-		case <-deadline:
-			t.Fatalf("%s of %s did not arrive %s; what did: %v", name, topic, status, alerts)
-		}
-	}
+		return fmt.Sprintf("no %s alert %s on %s among %v", status, name, topic, alerts)
+	})
+	return found
 }

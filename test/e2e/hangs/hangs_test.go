@@ -24,6 +24,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/program"
 )
 
@@ -90,11 +91,7 @@ func (r *run) must(err error) {
 
 func (r *run) await(what string, done func() bool) {
 	r.t.Helper()
-	for limit := time.Now().Add(5 * time.Minute); !done(); time.Sleep(500 * time.Millisecond) {
-		if time.Now().After(limit) {
-			r.t.Fatalf("timed out waiting for %s", what)
-		}
-	}
+	kit.Until(r.t, 5*time.Minute, 500*time.Millisecond, what, done)
 }
 
 func (r *run) newClient(options ...kgo.Opt) *kgo.Client {
