@@ -139,6 +139,9 @@ func TestNotificationOfOneAlert(t *testing.T) {
 			for _, key := range []string{"summary", "next_step", "deadline", "description", "impact", "detail", "transactional_id", "blocked_groups", "runbook_url"} {
 				m.check(t, a.Annotations[key])
 			}
+			if strings.Contains(a.Annotations["next_step"], "the alert's detail") {
+				m.check(t, "\nDetail: "+a.Annotations["detail"])
+			}
 		}
 	}
 }
