@@ -14,7 +14,12 @@ receivers:
         severity: '{{ or .CommonLabels.severity "critical" }}'
         # By default, these two list every alert. Above 512 KB, Alertmanager drops all details.
         details:
-          firing: '{{ template "lso-exporter.text" . }}'
+          # Keep the heading. Without it the text can be a YAML mapping, whose values
+          # Alertmanager 0.31 expands as templates again, including the names from Kafka.
+          firing: |-
+            Alerts of lso-exporter
+
+            {{ template "lso-exporter.text" . }}
           resolved: ''
     opsgenie_configs:
       - api_key: API_KEY

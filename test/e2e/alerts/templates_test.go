@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 	"unicode/utf8"
+
+	"gopkg.in/yaml.v3"
 )
 
 // The smallest limits among the services.
@@ -113,6 +115,10 @@ func (m message) check(t *testing.T, parts ...string) {
 	title, text := utf8.RuneCountInString(m.title), utf8.RuneCountInString(m.text)
 	if title > maxTitleCharacters || text > maxTextCharacters || m.size > maxRequestBytes {
 		t.Errorf("%s: too large: title %d characters, text %d characters, request %d bytes", m.service, title, text, m.size)
+	}
+	var document yaml.Node
+	if m.service == "pagerduty" && yaml.Unmarshal([]byte(m.text), &document) == nil && document.Content[0].Kind != yaml.ScalarNode {
+		t.Errorf("Alertmanager 0.31 would parse this text as YAML, and expand its values as templates:\n%s", m.text)
 	}
 	for _, part := range parts {
 		if !strings.Contains(m.text, part) {
@@ -229,6 +235,20 @@ func TestNotificationOfLongNames(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A name that Alertmanager expanded as a template would make the notification fail.
+func TestNotificationOfANameWithTemplateSyntax(t *testing.T) {
+	const name = "billing{{"
+	n := startNotifier(t)
+	a := examples(t)["KafkaGroupStopped"]
+	a.Annotations["summary"] = "Group " + name + " has stopped"
+	n.post(t, a)
+	n.await(t, "pagerduty", "[FIRING:1] ", "").check(t, name)
+
+	a.EndsAt = time.Now()
+	n.post(t, a)
+	n.await(t, "pagerduty", "[RESOLVED:1] ", "").check(t, name)
 }
 
 // PagerDuty and Opsgenie page again only for a new key.
