@@ -110,19 +110,19 @@ func TestConfirmation(t *testing.T) {
 		{"one is behind", false, tells("orders", 0, -2, 0, 4), "hanging none x"},
 		{"one knows a topic of that name that was deleted", false, tells("orders", 0, 7, 99, 4), "hanging none x"},
 		{"two know a topic of that name that was deleted", false, tells("orders", 0, 7, 99, 2, 4), "unknown not_yet_confirmed x"},
-		{"one knows a newer coordinator", false, tells(kafka.TransactionStateTopic, keeperOfX, 1, 0, 4), "unknown coordinator_unavailable x"},
-		{"one knows a newer coordinator of other ids", false, tells(kafka.TransactionStateTopic, (keeperOfX+1)%4, 1, 0, 4), "hanging none x"},
+		{"one knows a newer coordinator", false, tells(kafka.TransactionStateTopic, partitionOfX, 1, 0, 4), "unknown coordinator_unavailable x"},
+		{"one knows a newer coordinator of other ids", false, tells(kafka.TransactionStateTopic, (partitionOfX+1)%4, 1, 0, 4), "hanging none x"},
 		{"no broker reports epochs", false, leads(), "hanging none x"},
 		{"no broker reports epochs, and one reports another leader", false, leads(4), "unknown leader_changed x"},
 		{"no coordinator knows it, and all brokers agree", true, silent(), "ownerless none"},
 		{"no coordinator knows it, and two of four brokers respond", true, silent(3, 4), "unknown not_yet_confirmed"},
-		{"no coordinator knows it, and one broker reports a newer coordinator", true, tells(kafka.TransactionStateTopic, (keeperOfX+1)%4, 1, 0, 4), "unknown coordinator_unavailable"},
+		{"no coordinator knows it, and one broker reports a newer coordinator", true, tells(kafka.TransactionStateTopic, (partitionOfX+1)%4, 1, 0, 4), "unknown coordinator_unavailable"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			w := newWatch(t, 4, Options{})
 			orders := w.calm("orders", 3)
 			orders.partitions[0].lso = 5
-			x := w.transaction("x", keeperOfX+1, 7, orders, 0, w.now.UnixMilli())
+			x := w.transaction("x", partitionOfX+1, 7, orders, 0, w.now.UnixMilli())
 			x.state, x.topics = "CompleteAbort", nil
 			if c.lost {
 				w.transactions = nil
@@ -175,7 +175,7 @@ func TestConfirmationCountsBrokersThatTheSweepDoesNotList(t *testing.T) {
 			w := newWatch(t, 4, Options{})
 			orders := w.calm("orders", 3)
 			orders.partitions[0].lso = 5
-			x := w.transaction("x", keeperOfX+1, 7, orders, 0, w.now.UnixMilli())
+			x := w.transaction("x", partitionOfX+1, 7, orders, 0, w.now.UnixMilli())
 			x.state, x.topics = "CompleteAbort", nil
 			w.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 				r, ok := req.(*kmsg.MetadataRequest)
@@ -202,9 +202,9 @@ func TestConfirmationCountsBrokersThatTheSweepDoesNotList(t *testing.T) {
 	}
 }
 
-// keeperOfX is the partition (of four) of __transaction_state that stores ID x.
-// Broker keeperOfX+1 leads it.
-const keeperOfX = int32('x' % 4)
+// partitionOfX is the partition (of four) of __transaction_state that stores ID x.
+// Broker partitionOfX+1 leads it.
+const partitionOfX = int32('x' % 4)
 
 // Without Describe on __transaction_state, the current coordinator of an ID is
 // unknown. Two competing coordinators are both distrusted, and so is a single

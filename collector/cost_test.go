@@ -251,7 +251,7 @@ func TestUnmatchedSelections(t *testing.T) {
 			{Options{Topics: matches("^order$")}, "topics [orders]"},
 			{Options{Topics: matches("^order$"), TopicNames: []string{"order"}}, "topics [orders]"},
 			{Options{Topics: matches("^[^o]")}, "topics [orders]"},
-			{Options{Topics: matches("^__"), SightTopic: "__x"}, ""},
+			{Options{Topics: matches("^__"), ACLProbeTopic: "__x"}, ""},
 			{Options{Topics: matches("^order$|^__")}, "topics [orders]"},
 			{Options{Groups: matches("h")}, "groups [g]"},
 			{Options{Assigned: func(lag.Member) bool { return false }}, "scope [client@127.0.0.1]"},

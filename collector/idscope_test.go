@@ -162,7 +162,7 @@ func scopeOfIDsAfterAHang(t *testing.T) {
 func TestScopeReportsOnlyItsOwnIDs(t *testing.T) {
 	f, ours, theirs := twoTeams()
 	f.scanPeriod, f.oldLists = "10000", true
-	runner := NewRunner(f, Options{Serial: true, TransactionalIDs: teamA, SightID: "a-", CensusPeriod: time.Second})
+	runner := NewRunner(f, Options{Serial: true, TransactionalIDs: teamA, ACLProbeID: "a-", CensusPeriod: time.Second})
 	blocker := func() *lag.Blocker {
 		t.Helper()
 		view := runner.View()
@@ -209,7 +209,7 @@ func TestScopeReportsOnlyItsOwnIDs(t *testing.T) {
 
 	// A producer without a known ID may belong to the team.
 	f.onlyIDs = "a-"
-	runner = NewRunner(f, Options{Serial: true, TransactionalIDs: teamA, SightID: "a-", CensusPeriod: time.Second})
+	runner = NewRunner(f, Options{Serial: true, TransactionalIDs: teamA, ACLProbeID: "a-", CensusPeriod: time.Second})
 	ours.state, ours.topics = "Ongoing", map[string][]int32{"orders": {0}}
 	for range 3 {
 		runner.Sweep(t.Context())
@@ -221,7 +221,7 @@ func TestScopeReportsOnlyItsOwnIDs(t *testing.T) {
 		t.Errorf("ids %s for who may not describe others", got)
 	}
 	f.onlyIDs, f.denials = "", []fakeDenial{{"a-", true}}
-	runner = NewRunner(f, Options{Serial: true, TransactionalIDs: teamA, SightID: "a-", CensusPeriod: time.Second})
+	runner = NewRunner(f, Options{Serial: true, TransactionalIDs: teamA, ACLProbeID: "a-", CensusPeriod: time.Second})
 	runner.Sweep(t.Context())
 	if got := ids(); got != " false" && got != "false" {
 		t.Errorf("ids %s for who may not describe them", got)

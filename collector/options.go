@@ -94,9 +94,9 @@ type Options struct {
 	// a fixed list. The collector then requests these by name instead of listing all.
 	TopicNames, GroupNames []string
 
-	// SightTopic and SightGroup are names that need the same ACL as the monitored ones.
+	// ACLProbeTopic and ACLProbeGroup are names that need the same ACL as the monitored ones.
 	// They are probed when no topic, or no group, is visible. Default: unused names.
-	SightTopic, SightGroup string
+	ACLProbeTopic, ACLProbeGroup string
 
 	// Assigned limits sweeps to the groups and partitions of the members that it accepts,
 	// for a sidecar. It must be safe for concurrent use.
@@ -118,9 +118,12 @@ type Options struct {
 	// transactional IDs, and reads the transaction log and the log directories.
 	Shard shard.Shard
 
-	// SightID is the prefix of unused IDs that need the same ACL as those in
+	// ACLProbeID is the prefix of unused IDs that need the same ACL as those in
 	// TransactionalIDs. Default: a prefix that no ID has.
-	SightID string
+	ACLProbeID string
+
+	// Deprecated: use ACLProbeTopic, ACLProbeGroup and ACLProbeID, which take precedence.
+	SightTopic, SightGroup, SightID string
 
 	// Observer receives events for the exporter's own metrics. Default: Unobserved.
 	Observer Observer
@@ -186,9 +189,9 @@ func (o Options) withDefaults() Options {
 	o.ConnectTimeout = cmp.Or(o.ConnectTimeout, DefaultConnectTimeout)
 	o.LookUpAfter = cmp.Or(o.LookUpAfter, 10*time.Second)
 	o.StillAfter = cmp.Or(o.StillAfter, time.Minute)
-	o.SightTopic = cmp.Or(o.SightTopic, kafka.UnusedTopic)
-	o.SightGroup = cmp.Or(o.SightGroup, kafka.UnusedGroup)
-	o.SightID = cmp.Or(o.SightID, kafka.UnusedID)
+	o.ACLProbeTopic = cmp.Or(o.ACLProbeTopic, o.SightTopic, kafka.UnusedTopic)
+	o.ACLProbeGroup = cmp.Or(o.ACLProbeGroup, o.SightGroup, kafka.UnusedGroup)
+	o.ACLProbeID = cmp.Or(o.ACLProbeID, o.SightID, kafka.UnusedID)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	if !o.Shard.OwnsCluster() {
 		o.CensusPeriod, o.TransactionLog, o.LogDirs = 0, false, false

@@ -40,10 +40,10 @@ func newReaders(o *Options, clusterID string) *readers {
 	return &readers{
 		clusterID: clusterID,
 		offsets:   offsets.NewReader(offsets.Options{LogEnd: o.enabled(Offsets), OnReadGap: o.Observer.ReadGap}),
-		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, Names: o.GroupNames, Scope: members, Probe: o.SightGroup}),
+		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, Names: o.GroupNames, Scope: members, Probe: o.ACLProbeGroup}),
 		blockers:  txn.NewReader(txn.Options{LookUpAfter: o.LookUpAfter, ExternalAuthorization: o.ExternalAuthorization}),
 		ids:       ids,
-		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.SightID},
+		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.ACLProbeID},
 		records:   &records.Reader{},
 		tail:      records.NewTail(o.Application),
 	}

@@ -152,10 +152,10 @@ func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *to
 		s.metadata.Reindex(s.shard.follow(committed))
 	}
 	if o.Auto == nil {
-		sample.Unmatched = append(topo.Unmatched(o.SightTopic), sample.Unmatched...)
+		sample.Unmatched = append(topo.Unmatched(o.ACLProbeTopic), sample.Unmatched...)
 	}
 	s.readers.groups.CheckTopics(ctx, round, s.metadata, committed)
-	s.metadata.ReportErrors(ctx, round, o.SightTopic)
+	s.metadata.ReportErrors(ctx, round, o.ACLProbeTopic)
 	return committed
 }
 

@@ -12,7 +12,7 @@ import (
 // IDNotFound records that a transactional ID of the report could not be described.
 // The report is then not healthy.
 func (w *Watch) IDNotFound(id string, cause error) {
-	w.missingIDs = append(w.missingIDs, Untold{
+	w.missingIDs = append(w.missingIDs, NotChecked{
 		Kind: "not_listed", Subject: "transactional ID " + id, Count: 1, Detail: cause.Error(),
 		Sentence: fmt.Sprintf("transactional ID %s not found: %s", name(id), printable(cause.Error())),
 	})
@@ -25,7 +25,7 @@ func (w *Watch) ReportOnSeen(s Selection, seen func(application string) bool) *R
 	own.missingIDs = slices.Clone(w.missingIDs)
 	for _, application := range s.Applications {
 		if !seen(application) {
-			own.missingIDs = append(own.missingIDs, Untold{
+			own.missingIDs = append(own.missingIDs, NotChecked{
 				Kind: "not_listed", Subject: "application " + application, Count: 1,
 				Sentence: fmt.Sprintf("the exporter has not seen the application %s; use the value of the application label, or --transactional-id for an ID", name(application)),
 			})
@@ -40,7 +40,7 @@ func (r *reporter) coverage() {
 		return
 	}
 	add := func(kind, subject, sentence string) {
-		r.report.Untold = append(r.report.Untold, Untold{Kind: kind, Subject: subject, Count: 1, Sentence: sentence})
+		r.report.Untold = append(r.report.Untold, NotChecked{Kind: kind, Subject: subject, Count: 1, Sentence: sentence})
 	}
 	for _, u := range r.view.Unmatched {
 		if u.Selection == lag.SelectTopics && len(r.Topics) > 0 || u.Selection == lag.SelectGroups && len(r.Groups) > 0 {

@@ -77,7 +77,7 @@ func (r *reporter) hidesVerdict(api lag.API) bool {
 // collectionErrors lists the errors other than missing ACLs.
 func (r *reporter) collectionErrors() {
 	if r.view.Failure != "" {
-		r.report.Untold = append(r.report.Untold, Untold{
+		r.report.Untold = append(r.report.Untold, NotChecked{
 			Kind: "failure", Subject: "the cluster", Count: 1, Detail: r.view.FailureLine(),
 			Sentence: "no broker responded: " + printable(r.view.FailureLine()),
 		})
@@ -99,7 +99,7 @@ func (r *reporter) collectionErrors() {
 		if m.Detail != "" {
 			sentence += " (" + printable(m.Detail) + ")"
 		}
-		r.report.Untold = append(r.report.Untold, Untold{
+		r.report.Untold = append(r.report.Untold, NotChecked{
 			Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence,
 			Harmless: gap.harmless && !r.hidesVerdict(m.API) || r.elsewhere(m.Resource),
 		})
@@ -126,7 +126,7 @@ func subject(m lag.Miss) string {
 }
 
 // notListed returns the error for a selected topic or group that Kafka did not list.
-func (r *reporter) notListed(kind, object string, filtered bool) Untold {
+func (r *reporter) notListed(kind, object string, filtered bool) NotChecked {
 	cause := "it does not exist"
 	if filtered {
 		cause = fmt.Sprintf("%[1]ss.include or %[1]ss.exclude hides it, %[2]s", kind, cause)
@@ -137,7 +137,7 @@ func (r *reporter) notListed(kind, object string, filtered bool) Untold {
 	if r.view.Coverage.Scoped {
 		cause = "the exporter's scope hides it, " + cause
 	}
-	return Untold{
+	return NotChecked{
 		Kind: "not_listed", Subject: kind + " " + object, Count: 1,
 		Sentence: fmt.Sprintf("%s %s is not listed: %s, or this principal may not describe it", kind, name(object), cause),
 	}
@@ -167,7 +167,7 @@ func (r *reporter) groupsWithoutCommits() {
 		if len(r.Groups) == 0 || !selected(r.Groups, g.Name) || len(g.Topics) > 0 || g.Type == lag.ShareGroup || !g.Orphans.IsKnown() || r.hasGroupError(g.Name) {
 			continue
 		}
-		r.report.Untold = append(r.report.Untold, Untold{
+		r.report.Untold = append(r.report.Untold, NotChecked{
 			Kind: "no_commits", Subject: "group " + g.Name, Count: 1,
 			Sentence: fmt.Sprintf("group %s has no committed offsets on visible topics", name(g.Name)), Harmless: r.seesAllTopics(),
 		})

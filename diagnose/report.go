@@ -137,8 +137,9 @@ type Report struct {
 	Untraced   []Untraced   `json:"untraced_groups,omitempty"`
 	// Missing lists the missing ACLs.
 	Missing []Missing `json:"missing_rights"`
-	// Untold lists the other collection errors.
-	Untold []Untold `json:"not_read"`
+	// Untold lists the other collection errors. It keeps its released name, because a
+	// field cannot have an alias.
+	Untold []NotChecked `json:"not_read"`
 	// Audit lists configuration risks to exactly-once. It does not affect the status.
 	Audit Audit `json:"audit"`
 }
@@ -152,8 +153,8 @@ type Cluster struct {
 	Groups     int    `json:"groups"`
 }
 
-// Untold is a collection error other than a missing ACL.
-type Untold struct {
+// NotChecked is a collection error other than a missing ACL.
+type NotChecked struct {
 	// Kind is a kind of lag.Miss, or "failure" if nothing could be read.
 	Kind     string `json:"kind"`
 	Subject  string `json:"subject"`
@@ -163,6 +164,11 @@ type Untold struct {
 	// Harmless means that the status does not depend on it.
 	Harmless bool `json:"harmless,omitempty"`
 }
+
+// Untold is the former name of [NotChecked].
+//
+// Deprecated: use [NotChecked].
+type Untold = NotChecked
 
 // reporter builds a report from a Watch.
 type reporter struct {
@@ -200,7 +206,7 @@ func (w *Watch) reporterWith(o Options) *reporter {
 	o.GroupsFiltered = o.GroupsFiltered || covered.GroupsFiltered && len(w.options.Groups) == 0
 	r := &reporter{Options: o, Watch: w, view: w.last, audited: cmp.Or(w.audit.WithGroups(w.last), w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
-		Conditions: []Condition{}, Transactions: []Transaction{}, Groups: []Group{}, Missing: []Missing{}, Untold: []Untold{},
+		Conditions: []Condition{}, Transactions: []Transaction{}, Groups: []Group{}, Missing: []Missing{}, Untold: []NotChecked{},
 	}}
 	for i := range r.view.Topics {
 		r.topics[r.view.Topics[i].Name] = &r.view.Topics[i]

@@ -262,14 +262,14 @@ var states = map[string]scene{
 		}
 	}),
 	"pending-offset-commit": once(func(v *lag.View) {
-		held(v, "__consumer_offsets", int(lag.Keeper("billing", 4)), ongoing(12*time.Minute)).Blocker.Groups = []string{"billing", "payments"}
+		held(v, "__consumer_offsets", int(lag.CoordinatorPartition("billing", 4)), ongoing(12*time.Minute)).Blocker.Groups = []string{"billing", "payments"}
 		group(v, "billing", "orders", 3, 10000, lag.StateConsuming)
 		v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders", Partition: 3}, {Topic: "payments", Partition: 0, For: 3 * time.Second}}
 	}),
 	// The group is stalled because its next offset commit is in an open
 	// transaction.
 	"stopped-with-a-pending-offset-commit": stood(func(v *lag.View) {
-		held(v, "__consumer_offsets", int(lag.Keeper("billing", 4)), ongoing(12*time.Minute)).Blocker.Groups = []string{"billing"}
+		held(v, "__consumer_offsets", int(lag.CoordinatorPartition("billing", 4)), ongoing(12*time.Minute)).Blocker.Groups = []string{"billing"}
 		group(v, "billing", "orders", 3, 9123, lag.StateStopped)
 		group(v, "billing", "payments", 0, 9123, lag.StateStopped)
 		group(v, "billing", "payments", 1, 9123, lag.StateStopped)
@@ -281,8 +281,8 @@ var states = map[string]scene{
 		v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders", Partition: 3, For: time.Minute}}
 	}),
 	"pending-offset-commit-on-a-topic-asked-about": stood(func(v *lag.View) {
-		held(v, "__consumer_offsets", int(lag.Keeper("billing", 4)), ongoing(12*time.Minute)).Blocker.Groups = []string{"billing"}
-		held(v, "__consumer_offsets", int(lag.Keeper("billing", 4))+1, ongoing(12*time.Minute))
+		held(v, "__consumer_offsets", int(lag.CoordinatorPartition("billing", 4)), ongoing(12*time.Minute)).Blocker.Groups = []string{"billing"}
+		held(v, "__consumer_offsets", int(lag.CoordinatorPartition("billing", 4))+1, ongoing(12*time.Minute))
 		group(v, "billing", "orders", 3, 10586, lag.StateCaughtUp)
 		v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders", Partition: 3, For: time.Minute}}
 	}).about(func(o *Options) { o.Topics = []string{"orders"} }),
@@ -482,7 +482,7 @@ func TestCommitsThatWereNotRead(t *testing.T) {
 			}
 			v.Groups = []lag.GroupView{g}
 		}).about(func(o *Options) { o.Groups = []string{"billing"} }).watch().Report()
-		if reported := slices.ContainsFunc(r.Untold, func(u Untold) bool { return u.Kind == "no_commits" }); reported != read {
+		if reported := slices.ContainsFunc(r.Untold, func(u NotChecked) bool { return u.Kind == "no_commits" }); reported != read {
 			t.Errorf("commits read: %v; reported that there are none: %v", read, reported)
 		}
 	}
@@ -762,7 +762,7 @@ func everythingAtOnce() scene {
 		late := ongoing(12 * time.Minute)
 		late.TransactionalID = "billing-8"
 		late.Groups = []string{"billing"}
-		held(v, "__consumer_offsets", int(lag.Keeper("billing", 4)), late)
+		held(v, "__consumer_offsets", int(lag.CoordinatorPartition("billing", 4)), late)
 		group(v, "billing", "orders", 3, 9123, lag.StateBlocked)
 		row := group(v, "copy", "orders", 2, 9000, lag.StateStopped)
 		row.Readable, row.LSOLagFor = lag.Known[lag.Count](100), lag.Known(90*time.Second)

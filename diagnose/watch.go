@@ -32,7 +32,7 @@ type Watch struct {
 
 	// first holds the first observation of each committed offset, for consume rates.
 	first      map[commitKey]observation
-	missingIDs []Untold
+	missingIDs []NotChecked
 	// unreadable holds the topics without the Read ACL. It is kept across sweeps because
 	// a denied Fetch is not repeated in every sweep.
 	unreadable map[string]bool
@@ -230,7 +230,7 @@ var transientReasons = map[lag.Reason]bool{
 // offsetsPartitionOf returns a group's partition of __consumer_offsets, or -1 if unknown.
 func (r *reporter) offsetsPartitionOf(group string) int32 {
 	if t := r.topics[offsetsTopic]; t != nil && len(t.Partitions) > 0 {
-		return lag.Keeper(group, len(t.Partitions))
+		return lag.CoordinatorPartition(group, len(t.Partitions))
 	}
 	return -1
 }

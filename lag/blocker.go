@@ -664,7 +664,7 @@ func (v *View) setBlockedGroups() {
 	for i := range v.Groups {
 		g := &v.Groups[i]
 		if topic := held[offsetsTopic]; topic != nil {
-			if p := topic.partition(Keeper(g.Name, len(topic.Partitions))); p != nil && p.Blocker != nil {
+			if p := topic.partition(CoordinatorPartition(g.Name, len(topic.Partitions))); p != nil && p.Blocker != nil {
 				p.Blocker.Groups = append(p.Blocker.Groups, g.Name)
 			}
 		}

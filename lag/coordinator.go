@@ -2,11 +2,11 @@ package lag
 
 import "unicode/utf16"
 
-// Keeper returns the coordinator partition of a group in __consumer_offsets, or of a
-// transactional ID in __transaction_state: the absolute value of Java's
+// CoordinatorPartition returns a group's partition of __consumer_offsets, or a
+// transactional ID's partition of __transaction_state: the absolute value of Java's
 // String.hashCode, modulo the partition count. That partition's leader is the
 // coordinator.
-func Keeper(name string, partitions int) int32 {
+func CoordinatorPartition(name string, partitions int) int32 {
 	hash := int32(0)
 	for _, unit := range utf16.Encode([]rune(name)) {
 		hash = 31*hash + int32(unit)
@@ -19,3 +19,8 @@ func Keeper(name string, partitions int) int32 {
 	}
 	return hash % int32(partitions)
 }
+
+// Keeper is the former name of [CoordinatorPartition].
+//
+// Deprecated: use [CoordinatorPartition].
+func Keeper(name string, partitions int) int32 { return CoordinatorPartition(name, partitions) }

@@ -18,7 +18,7 @@ func TestCoordinatorPartition(t *testing.T) {
 		{"ünïcødé", 50, 27},
 		{"😀x", 50, 39}, // of two units
 	} {
-		if got := Keeper(c.name, c.partitions); got != c.want {
+		if got := CoordinatorPartition(c.name, c.partitions); got != c.want {
 			t.Errorf("%q of %d: %d, want %d", c.name, c.partitions, got, c.want)
 		}
 	}

@@ -355,7 +355,7 @@ func TestAdviceWithoutTransactionAPIs(t *testing.T) {
 			!regexp.MustCompile(`transaction.max.timeout.ms .* Kafka 3.0 or later.* WARNING`).MatchString(advice) || strings.Contains(advice, "deadline") {
 			t.Errorf("%s\n%s", advice, command)
 		}
-		if len(r.Untold) == 0 || slices.ContainsFunc(r.Untold, func(u diagnose.Untold) bool { return u.Harmless }) {
+		if len(r.Untold) == 0 || slices.ContainsFunc(r.Untold, func(u diagnose.NotChecked) bool { return u.Harmless }) {
 			t.Errorf("the missing APIs make the verdict unknown, but got %+v", r.Untold)
 		}
 		_, dryRun, _ := strings.Cut(r.Transactions[0].Remedy[0], "\n")

@@ -29,8 +29,8 @@ func collectorOptions(c config.Config) collector.Options {
 		StillAfter:     c.GroupStates.StillAfter,
 		Topics:         matcher(c.Topics),
 		Groups:         matcher(c.Groups),
-		SightTopic:     c.Topics.Example(),
-		SightGroup:     c.Groups.Example(),
+		ACLProbeTopic:  c.Topics.Example(),
+		ACLProbeGroup:  c.Groups.Example(),
 
 		ExternalAuthorization: c.Kafka.ExternalAuthorization(),
 		NoReadableLag:         !c.GroupStates.ReadableLag,
@@ -72,7 +72,7 @@ func collectorOptions(c config.Config) collector.Options {
 		options.CensusPeriod = 0
 	case config.ScopeTransactionalID:
 		options.TransactionalIDs = c.Scope.TransactionalIDs
-		options.SightID = config.Filter{Include: c.Scope.TransactionalIDs}.Example()
+		options.ACLProbeID = config.Filter{Include: c.Scope.TransactionalIDs}.Example()
 	}
 	return options
 }

@@ -53,7 +53,7 @@ func TestScopeOfTransactionalIDs(t *testing.T) {
 	if want := []collector.Collector{collector.Audits, collector.Groups}; !slices.Equal(options.Disabled, want) {
 		t.Errorf("disabled are %v, want %v", options.Disabled, want)
 	}
-	if options.TransactionalIDs != c.Scope.TransactionalIDs || options.SightID != "billing-lso-exporter.unused" || options.CensusPeriod == 0 || options.TransactionLog {
+	if options.TransactionalIDs != c.Scope.TransactionalIDs || options.ACLProbeID != "billing-lso-exporter.unused" || options.CensusPeriod == 0 || options.TransactionLog {
 		t.Errorf("options %+v", options)
 	}
 	if page := expositionOptions(c); !page.Scoped || !page.OwnIDs {

@@ -67,7 +67,7 @@ func newKnown(b *testing.B) *known {
 	b.Cleanup(func() { sim.Close() })
 	k := &known{b: b, sim: sim, nodes: make(map[int]int32)}
 	for i := 0; len(k.nodes) < statePartitions; i++ {
-		if p := int(lag.Keeper(idOf(i), statePartitions)); k.nodes[p] == 0 {
+		if p := int(lag.CoordinatorPartition(idOf(i), statePartitions)); k.nodes[p] == 0 {
 			k.nodes[p] = k.coordinator(1, idOf(i))
 		}
 	}
@@ -90,7 +90,9 @@ func (k *known) coordinator(kind int8, key string) int32 {
 	return kit.Send(k.sender(), 1, req, 4, func(r *kmsg.FindCoordinatorResponse) int16 { return r.Coordinators[0].ErrorCode }).Coordinators[0].NodeID
 }
 
-func (k *known) of(id string) int32 { return k.nodes[int(lag.Keeper(id, statePartitions))] }
+func (k *known) of(id string) int32 {
+	return k.nodes[int(lag.CoordinatorPartition(id, statePartitions))]
+}
 
 func (k *known) initialize(id string) (producer int64, epoch int16) {
 	req := kmsg.NewPtrInitProducerIDRequest()

@@ -28,7 +28,7 @@ func offsetsPartition(topo *topology.Topology, group string) (index int, ok bool
 	if len(topo.ConsumerOffsets) == 0 {
 		return 0, false
 	}
-	return topo.Index(kafka.ConsumerOffsetsTopic, lag.Keeper(group, len(topo.ConsumerOffsets)))
+	return topo.Index(kafka.ConsumerOffsetsTopic, lag.CoordinatorPartition(group, len(topo.ConsumerOffsets)))
 }
 
 // ReadPending finds the offsets that groups have committed in open transactions.

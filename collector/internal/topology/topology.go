@@ -66,7 +66,7 @@ type Coordinators []lag.Term
 // Excludes reports whether a broker is known not to lead the partition that stores
 // a group or transactional ID.
 func (c Coordinators) Excludes(broker int32, name string) bool {
-	return len(c) > 0 && int32(c[lag.Keeper(name, len(c))].Leader) != broker
+	return len(c) > 0 && int32(c[lag.CoordinatorPartition(name, len(c))].Leader) != broker
 }
 
 // New indexes the topics of resp that filter accepts. It reorders resp.

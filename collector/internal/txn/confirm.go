@@ -81,7 +81,7 @@ func vote(topo *topology.Topology, index int, transactionalID string, views map[
 func checkCoordinator(view *topology.Topology, used topology.Coordinators, id string) leaderCheck {
 	worst := agrees
 	for n, term := range used {
-		if id == "" || int(lag.Keeper(id, len(used))) == n {
+		if id == "" || int(lag.CoordinatorPartition(id, len(used))) == n {
 			worst = max(worst, checkLeader(view, topology.Key{Topic: kafka.TransactionStateTopic, Partition: int32(n)}, lag.TopicID{}, term))
 		}
 	}

@@ -214,7 +214,7 @@ func unusedIDs(prefix string, n int) []string {
 		for rest := i; len(id) < len(prefix)+3 || rest > 0; rest /= kinds {
 			id += string(rune(first + rest%kinds))
 		}
-		if p := lag.Keeper(id, n); ids[p] == "" {
+		if p := lag.CoordinatorPartition(id, n); ids[p] == "" {
 			ids[p] = id
 			missing--
 		}

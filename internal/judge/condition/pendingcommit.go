@@ -26,7 +26,7 @@ func findPendingCommits(s *evaluation) {
 		g := &s.Groups[i]
 		log := &lag.PartitionView{}
 		if offsets != nil && len(offsets.Partitions) > 0 {
-			log = &offsets.Partitions[lag.Keeper(g.Name, len(offsets.Partitions))]
+			log = &offsets.Partitions[lag.CoordinatorPartition(g.Name, len(offsets.Partitions))]
 		}
 		limit := pendingLimitOf(s, g, log)
 		// A short allowance excuses nothing. It only has to replace one that the rules remember.

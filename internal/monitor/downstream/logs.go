@@ -116,7 +116,7 @@ func (l *Logs) Of(group string) (links []Link, gap string) {
 	if err != nil {
 		return nil, err.Error()
 	}
-	tp := partitions[lag.Keeper(group, len(partitions))]
+	tp := partitions[lag.CoordinatorPartition(group, len(partitions))]
 	if _, done := l.searched[tp.Number]; !done {
 		l.searched[tp.Number] = l.search(tp)
 	}

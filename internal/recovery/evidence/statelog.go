@@ -42,7 +42,7 @@ func statePartition(cluster *logread.Cluster, id string) (logread.TopicPartition
 	if err != nil {
 		return logread.TopicPartition{}, err
 	}
-	return all[lag.Keeper(id, len(all))], nil
+	return all[lag.CoordinatorPartition(id, len(all))], nil
 }
 
 // readHistories completes the searches, which are keyed by producer ID. It scans each
@@ -75,7 +75,7 @@ func readHistories(ctx context.Context, cluster *logread.Cluster, searches map[i
 		}
 	}
 	scanEach(func(s *search, tp logread.TopicPartition) bool {
-		return s.id != "" && lag.Keeper(s.id, len(partitions)) == tp.Number
+		return s.id != "" && lag.CoordinatorPartition(s.id, len(partitions)) == tp.Number
 	})
 	scanEach(func(s *search, _ logread.TopicPartition) bool { return s.id == "" })
 }

@@ -44,6 +44,14 @@ func TestGoAPI(t *testing.T) {
 	for i, line := range lines {
 		lines[i] = internal.ReplaceAllStringFunc(line, func(name string) string { return public[name] })
 	}
+	// A renamed type is still known by its alias.
+	for renamed, alias := range public {
+		for _, line := range lines {
+			if strings.HasSuffix(line, renamed) {
+				lines = append(lines, strings.TrimSuffix(line, renamed)+alias)
+			}
+		}
+	}
 	keeps(t, "go-api", lines)
 }
 

@@ -50,7 +50,7 @@ func TestACLProbe(t *testing.T) {
 			f.refusesTopics, f.refusesGroups, f.mayDescribe = true, true, "app-"
 			f.topic("app-orders", 1)
 			f.group("app-g", 1)
-		}, Options{SightTopic: "web-x", SightGroup: "web-x", Topics: func(name string) bool { return name[:4] == "web-" }, Groups: func(name string) bool { return name[:4] == "web-" }},
+		}, Options{ACLProbeTopic: "web-x", ACLProbeGroup: "web-x", Topics: func(name string) bool { return name[:4] == "web-" }, Groups: func(name string) bool { return name[:4] == "web-" }},
 			"[" + noGroups + " " + noTopics + "]", map[string]int{"Metadata": 1, "DescribeGroups": 1}},
 		{"a broker that does not list its groups is one miss", func(f *fake) {
 			f.refusesGroups = true
