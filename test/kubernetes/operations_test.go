@@ -146,7 +146,7 @@ func (s *story) deploy(checkout, tag string) {
 		"config: {topics: {exclude: %s}, alerts: {stalled: 1m, group_stopped: 30s, exporter_down: 1m, keep_firing: %s}}", books.input, outlast))
 	commands := standalone.fromGuide(t, installStandalone) + writer.prepare(t, s.dir)
 	if tag != os.Getenv("TAG") {
-		commands = "sed -i 's/>=0.4.0-0/0.1.0/' writer/Chart.yaml\n" + commands
+		commands = "sed -i 's/>=0.5.0-0/0.1.0/' writer/Chart.yaml\n" + commands
 	}
 	shell(t, s.dir, "TAG="+tag+"\n"+commands)
 	s.awaitVersion(tag)
