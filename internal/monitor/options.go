@@ -125,10 +125,11 @@ func policyOf(o collector.Options) condition.Policy {
 func Policy(c config.Config) condition.Policy {
 	policy := policyOf(collectorOptions(c))
 	policy.StoppedAlertsAfter, policy.Absolute = c.Alerts.GroupStopped, c.Alerts.Absolute()
+	policy.Thresholds, policy.ActiveFor = c.Alerts.Thresholds(), c.Alerts.GroupSeen
 	policy.Objective = func(group string) condition.Objective {
 		for _, o := range c.Alerts.GroupLag {
 			if o.Groups.MatchString(group) {
-				return condition.Objective{Offsets: o.Offsets, Age: o.Age, Absolute: o.Absolute()}
+				return condition.Objective{Offsets: o.Offsets, Age: o.Age, Name: o.String(), Absolute: o.Absolute()}
 			}
 		}
 		return condition.Objective{}

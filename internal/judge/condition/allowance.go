@@ -43,6 +43,10 @@ func (s *evaluation) pagesAfter(h *history.Subject) time.Duration {
 func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionView, wait time.Duration) Condition {
 	c, e := ofRows(h, affected), h.TopicView.Expectation
 	c.For, c.DueIn = wait-s.policy.StillAfter, s.pagesAfter(h)-wait
+	c.DueAfter = s.pagesAfter(h) - s.policy.StillAfter
+	if e.Provisional {
+		c.Unlearned = waitKey(h)
+	}
 	c.Allowance = s.allowanceOf(h, withoutMembers)
 	if e.Basis == lag.BasisWithMembers {
 		c.Allowance = s.allowanceOf(h, withMembers)

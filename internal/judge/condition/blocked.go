@@ -40,6 +40,8 @@ func findBlocked(s *evaluation) {
 		}
 		c := *oldest
 		c.Subject, c.Episode = Subject{Group: g.Name, Topic: t.Topic}, oldest.Partition+"@"+oldest.Episode
+		c.DueAfter, c.Unlearned = oldest.excusedFor, rekey(oldest, ofBlocked)
+		c.Rows = blocked
 		if len(blocked) > 0 {
 			c.Detail = owners(g, blocked) + " " + oldest.Detail
 		}

@@ -92,6 +92,11 @@ type Condition struct {
 	Subject
 	// For is how long it has held.
 	For time.Duration
+	// DueAfter is the value of For from which its alert is due, or Never.
+	DueAfter time.Duration
+	// Unlearned is set while this exporter has not learned the group or application. It is the key
+	// of the limit with which the rules replace DueAfter, if an earlier exporter had one.
+	Unlearned string
 
 	// Episode distinguishes this occurrence from others of the same subject, by a value in
 	// Kafka such as the stalled offset. Every exporter derives the same one, which lets the
@@ -121,12 +126,17 @@ type Condition struct {
 
 	// Rows are the partitions that a condition of a group concerns.
 	Rows []*lag.GroupPartitionView
+	// Objective is the lag objective that a group exceeds, as configured.
+	Objective string
 	// Hint names the likely cause, if one is known. Detail includes it.
 	Hint string
 	// Deadline is the nearest one behind a condition on retention.
 	Deadline forecast.Deadline
 	// DueIn is the time until a stopped group pages, unless the rules know the group better.
 	DueIn time.Duration
+
+	// excusedFor is the age up to which a stall is usual for its application.
+	excusedFor time.Duration
 }
 
 // Holds reports whether reports count the condition.
@@ -151,6 +161,8 @@ func (c Cause) Name() string {
 type Set struct {
 	// All holds the conditions in the order of Kinds, and of the view within a kind.
 	All []Condition
+	// Limits holds what this exporter has learned, by the keys that Condition.Unlearned can have.
+	Limits map[string]Limit
 	// Allowances are the durations that learned cadence excuses, by Condition.Allowance.
 	Allowances map[string]time.Duration
 	// Provisional holds the allowances of stopped groups that have not been seen working. The

@@ -76,6 +76,7 @@ const longestGap = 2 * time.Minute
 // dropped. The result is valid until the next call.
 func (s *evaluation) put(c Condition) *Condition {
 	c.Kind = s.kind
+	s.setDue(&c)
 	if c.Dormant && s.set.Retired[c.Group] {
 		return &c
 	}

@@ -30,6 +30,7 @@ type failing struct {
 	recent []failure // within failureWindow, oldest first
 	last   time.Time // of any failure
 	since  time.Time // of the condition; zero if it does not hold
+	found  time.Time // when the condition was first reported
 	held   time.Time // when it last held
 }
 
@@ -73,7 +74,8 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 		f.held = s.Ended
 		if f.since.IsZero() {
 			f.since = f.recent[0].at
+			f.found = s.Ended
 		}
-		s.add(Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since)})
+		s.add(Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since), DueAfter: f.found.Sub(f.since) + s.threshold(s.kind)})
 	}
 }

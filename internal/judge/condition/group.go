@@ -59,7 +59,7 @@ func ofRows(h *history.Subject, affected []*lag.GroupPartitionView) Condition {
 func (s *evaluation) continueAlert(h *history.Subject, undecided []*lag.GroupPartitionView) {
 	if len(undecided) > 0 {
 		c := ofRows(h, undecided)
-		c.Allowance, c.Excused = TooEarly, true
+		c.Allowance, c.Excused, c.DueAfter = TooEarly, true, Never
 		s.put(c)
 	}
 }

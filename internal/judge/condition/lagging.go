@@ -55,7 +55,10 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 	c := ofRows(h, rows(t, func(row *lag.GroupPartitionView) bool {
 		return unread(row) && value(row.LSOLag) >= value(backlog.Offsets)/lag.Count(farBehindShare*len(t.Partitions))
 	}))
-	c.Dormant = Dormant(h.GroupView)
+	c.Dormant, c.Objective = Dormant(h.GroupView), objective.Name
+	if s.mayBeExpected(h) || !c.Dormant && t.Expectation.Provisional && !objective.Absolute && h.GroupView.Members == lag.Known(0) {
+		c.Unlearned = waitKey(h)
+	}
 	if f := s.set.Forecasts.Of(h.Group, h.Topic); f != nil && f.CatchUp.IsKnown() {
 		c.Detail = "At this rate, it catches up within " + roughly(roundUp(value(f.CatchUp))) + ". " + c.Detail
 	}

@@ -25,6 +25,10 @@ func findLost(s *evaluation, h *history.Subject) {
 	if slices.ContainsFunc(lost, h.RecordDeleted) {
 		c := ofRows(h, lost)
 		c.Episode, c.Allowance, c.Dormant = episodeOf(lost[0]), lossKey(h, lost), neverSeen(h.GroupView)
+		c.Unlearned = c.Allowance
+		if c.Dormant && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return value(row.Lost) > 1 }) {
+			c.Unlearned = waitKey(h) // more than a marker is gone, so what matters is whether the group should run
+		}
 		c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
 		s.addTimed(c)
 		return
@@ -38,6 +42,7 @@ func findLost(s *evaluation, h *history.Subject) {
 	// Only a process that saw the offsets knows that they held no record.
 	if harmless := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return row.LostNoRecords }); len(harmless) > 0 {
 		s.set.Allowances[lossKey(h, harmless)] = Always
+		s.set.Limits[lossKey(h, harmless)] = Limit{Always, h.Group}
 	}
 }
 

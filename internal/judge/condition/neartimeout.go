@@ -20,7 +20,9 @@ var NearTimeout = &Kind{
 				continue
 			}
 			if stall := s.set.Find(Stalled, subject); stall != nil {
-				s.add(*stall)
+				c := *stall
+				c.DueAfter, c.Unlearned = 0, rekey(stall, ofDeadline)
+				s.add(c)
 			}
 		}
 	}),

@@ -33,6 +33,9 @@ func findPendingCommits(s *evaluation) {
 		if limit.learned > Brief || limit.learned > 0 && len(g.Pending) > 0 {
 			s.set.Allowances[pendingKey(g.Name)] = limit.learned
 		}
+		if limit.learned > s.threshold(s.kind) {
+			s.set.Limits[pendingKey(g.Name)] = Limit{limit.learned, g.Name}
+		}
 		if len(g.Pending) > 0 {
 			addPendingCommits(s, g, limit, s.set.Find(Stalled, OfPartition("__consumer_offsets", log.Number)))
 		}
@@ -65,9 +68,14 @@ func addPendingCommits(s *evaluation, g *lag.GroupView, limit pendingLimit, stal
 	abnormal := stall != nil && stall.Holds()
 	for _, commit := range g.Pending {
 		c := Condition{Subject: Subject{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition))}, For: commit.For}
+		c.DueAfter = max(limit.declared, limit.learned)
+		if c.DueAfter == 0 {
+			c.Unlearned = pendingKey(g.Name)
+		}
 		switch {
 		case abnormal:
 			c.Allowance, c.Concern = stall.Allowance, stall.Concern
+			c.DueAfter, c.Unlearned = stall.excusedFor, rekey(stall, ofBlocked)
 		case commit.For < max(s.policy.HeldAfter, limit.declared):
 			continue
 		case commit.For < limit.learned:

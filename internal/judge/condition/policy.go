@@ -17,7 +17,11 @@ type Policy struct {
 	CommitsLastRecord, Ephemeral func(group string) bool
 	// StoppedAlertsAfter is how long a group may be stopped before it alerts.
 	StoppedAlertsAfter time.Duration
+	// ActiveFor is how long records may wait for a group without members before it is abandoned.
+	ActiveFor time.Duration
 
+	// Thresholds holds the least time for which a condition must hold to alert, by Kind.Setting.
+	Thresholds map[string]time.Duration
 	// Absolute holds the thresholds that the operator lowered, by Kind.Setting. Learned cadence
 	// does not extend them.
 	Absolute map[string]time.Duration
@@ -32,6 +36,8 @@ type Policy struct {
 type Objective struct {
 	Offsets int64
 	Age     time.Duration
+	// Name is the objective as configured.
+	Name string
 	// Absolute means that cadence does not extend it.
 	Absolute bool
 }

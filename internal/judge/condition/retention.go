@@ -92,6 +92,12 @@ func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 		}
 		c := ofRows(h, slices.Compact(affected))
 		c.Allowance, c.Dormant, c.Deadline = allowance, neverSeen(h.GroupView), nearest
+		if allowance == TooEarly {
+			c.DueAfter = Never
+		}
+		if c.Dormant || allowance == TooEarly && h.TopicView.Expectation.Provisional && s.set.Find(Stopped, c.Subject) != nil {
+			c.Unlearned = waitKey(h)
+		}
 		c.hint(consequences[nearest.Limit])
 		c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
 		s.addTimed(c)

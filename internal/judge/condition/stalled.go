@@ -90,7 +90,14 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 	}
 	if p.Application != "" && !configured && !outlivesTimeout(c.Cause.Verdict) {
 		c.Allowance = applicationKey(p.Application)
+		if !p.UsualTransaction.IsKnown() || p.Tentative {
+			c.Unlearned = ofStall + p.Application
+		}
 	}
+	if !outlivesTimeout(c.Cause.Verdict) {
+		c.DueAfter = cadence.Allowance(value(p.UsualTransaction), st.timeout())
+	}
+	c.excusedFor = c.DueAfter
 	s.add(c)
 }
 
@@ -139,6 +146,14 @@ func (st *stall) update(s *evaluation, p *lag.PartitionView) {
 
 // age returns the transaction's age when it was last seen.
 func (st *stall) age() time.Duration { return st.seen.Sub(st.since) }
+
+// timeout returns the transaction's timeout, or 0 if it is unknown.
+func (st *stall) timeout() time.Duration {
+	if st.blocker == nil {
+		return 0
+	}
+	return value(st.blocker.Timeout)
+}
 
 func (st *stall) verdict() lag.Verdict { return causeOf(st.blocker, "").Verdict }
 
@@ -220,6 +235,7 @@ func (m *stallTracker) allow(s *evaluation) {
 	}
 	for name, duration := range usual {
 		s.set.Allowances[applicationKey(name)] = cadence.Allowance(duration, m.timeouts[name])
+		s.limitApplication(name, duration, m.timeouts[name])
 	}
 }
 

@@ -26,6 +26,7 @@ var Stopped = &Kind{
 
 func findStopped(s *evaluation) {
 	s.allowGroups()
+	s.limitGroups()
 	suspects := s.hangingChangelogs()
 	for _, h := range s.history.Subjects {
 		if !h.HasStopped() {
@@ -67,6 +68,12 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	c := s.ofWait(h, stopped, longest)
 	c.Episode = waitOf(h, stopped)
 	c.Dormant = Dormant(h.GroupView) && !slices.ContainsFunc(stopped, inState(lag.StateStopped))
+	if c.Dormant {
+		c.Unlearned = ""
+		if s.mayBeExpected(h) {
+			c.Unlearned = waitKey(h)
+		}
+	}
 	switch {
 	case suspect != nil:
 		c.hint("The probable cause is the hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ": restoring that changelog waits for it.")
@@ -75,6 +82,9 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	case OneRecordBehind(h.GroupView, h.TopicView):
 		c.hint("It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record.")
 		c.Allowance = s.allowanceOf(h, ofOneRecord)
+		if c.Unlearned != "" {
+			c.Unlearned = ofOneRecord + h.Group
+		}
 	}
 	return c
 }

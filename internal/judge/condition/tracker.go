@@ -60,7 +60,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 	s := &evaluation{View: view, policy: &t.policy, history: &t.history, episodes: t.episodes, set: &Set{
 		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration), Retired: make(map[string]bool),
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
-		Provisional: make(map[Subject]time.Duration), Removals: slices.Clone(t.history.Removals),
+		Limits: make(map[string]Limit), Provisional: make(map[Subject]time.Duration), Removals: slices.Clone(t.history.Removals),
 	}}
 	if t.set != nil {
 		s.set.All = slices.Grow(s.set.All, len(t.set.All)) // most conditions continue

@@ -1,0 +1,115 @@
+package condition
+
+import (
+	"math"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Never is the DueAfter of a condition for which this exporter begins no alert.
+const Never = time.Duration(math.MaxInt64)
+
+// A Limit is a DueAfter that this exporter has learned, or that was declared. The rules remember
+// it for an exporter that has not learned it yet.
+type Limit struct {
+	DueAfter time.Duration
+	// Group is the group that it is about, if any. The rules keep the limit while that is dormant.
+	Group string
+}
+
+// Due reports whether the condition's alert is due.
+func (c *Condition) Due() bool { return c.For >= c.DueAfter }
+
+// threshold returns the time for which a kind must hold at least.
+func (s *evaluation) threshold(k *Kind) time.Duration { return s.policy.Thresholds[k.Setting] }
+
+// setDue completes a condition's DueAfter, which its finder may have set to extend the threshold.
+func (s *evaluation) setDue(c *Condition) {
+	threshold := s.threshold(c.Kind)
+	if _, lowered := s.policy.Absolute[c.Kind.Setting]; lowered && c.Kind.Relaxed {
+		c.DueAfter = threshold
+		c.Unlearned = ""
+	}
+	c.DueAfter = max(c.DueAfter, threshold)
+	if c.Dormant || c.Ended || c.Excused && c.Due() {
+		c.DueAfter = Never
+	}
+}
+
+// waitKey returns the key of the limit for a group's wait, in its present state.
+func waitKey(h *history.Subject) string {
+	if value(h.GroupView.Members) > 0 {
+		return withMembers + h.Group
+	}
+	return withoutMembers + h.Group
+}
+
+// mayBeExpected reports whether an earlier exporter can have seen a dormant group run recently.
+func (s *evaluation) mayBeExpected(h *history.Subject) bool {
+	return neverSeen(h.GroupView) && value(UnreadOf(h.TopicView, h.TopicView.Partitions).Age) <= s.policy.ActiveFor
+}
+
+// limitGroups sets the limits of the groups that this exporter knows.
+func (s *evaluation) limitGroups() {
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		if !g.Rhythm.Established && !g.Rhythm.Declared {
+			continue
+		}
+		limit := func(prefix string, usual lag.Optional[time.Duration]) {
+			if g.Rhythm.Declared {
+				usual = g.CommitInterval
+			}
+			late := cadence.LateAfter(s.policy.StillAfter, value(usual))
+			s.set.Limits[prefix+g.Name] = Limit{late - s.policy.StillAfter + s.threshold(s.kind), g.Name}
+		}
+		limit(withMembers, g.Rhythm.WithMembers)
+		if !s.policy.Ephemeral(g.Name) {
+			limit(withoutMembers, g.Rhythm.WithoutMembers)
+		}
+		if g.CommitsLastRecord && !s.policy.CommitsLastRecord(g.Name) {
+			s.set.Limits[ofOneRecord+g.Name] = Limit{Always, g.Name}
+		}
+	}
+}
+
+// The prefixes of an application's limits.
+const (
+	ofStall    = "stalled/"
+	ofBlocked  = "blocked/"
+	ofDeadline = "deadline/"
+)
+
+// limitApplication sets the limits of an application, where its usual duration extends them. Most
+// applications have none, because their transactions are short. timeout is 0 if unknown.
+func (s *evaluation) limitApplication(name string, usual, timeout time.Duration) {
+	extend := func(prefix string, unlearned, learned time.Duration) {
+		if learned > unlearned {
+			s.set.Limits[prefix+name] = Limit{DueAfter: learned}
+		}
+	}
+	extend(ofStall, s.policy.Thresholds["alerts.stalled"], cadence.Allowance(usual, timeout))
+	extend(ofBlocked, s.policy.Thresholds["alerts.group_blocked"], cadence.Allowance(usual, timeout))
+	if timeout > 0 {
+		extend(ofDeadline, deadlineDueAfter(timeout, 0), deadlineDueAfter(timeout, usual))
+	}
+}
+
+// deadlineDueAfter returns the age from which a transaction is near its timeout.
+func deadlineDueAfter(timeout, usual time.Duration) time.Duration {
+	if age, inTime := cadence.AtRisk(timeout, usual); inTime {
+		return age
+	}
+	return Always
+}
+
+// rekey returns the key of another limit of the application that a stall's key names, if any.
+func rekey(stall *Condition, prefix string) string {
+	if stall.Unlearned == "" {
+		return ""
+	}
+	return prefix + stall.Unlearned[len(ofStall):]
+}
