@@ -57,6 +57,7 @@ func main() {
 	context.AfterFunc(stop, release)
 	p := &cli.Process{Stop: stop, Environment: os.Environ(), Stdout: os.Stdout, Stderr: os.Stderr}
 	p.NotifyHangUp = func(signals chan<- os.Signal) { signal.Notify(signals, syscall.SIGHUP) }
+	p.IgnoreDisconnect = func() { signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) }
 	os.Exit(runProgram(p, os.Args[1:]))
 }
 

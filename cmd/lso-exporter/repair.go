@@ -57,6 +57,9 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
+		if f.execute || f.Save {
+			p.OutliveOutput()
+		}
 		return cli.Failed(runRepair(p, c, f))
 	})
 }

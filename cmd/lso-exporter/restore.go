@@ -57,6 +57,9 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
+		if f.execute {
+			p.OutliveOutput()
+		}
 		return cli.Failed(runRestore(p, c, f))
 	})
 }

@@ -18,8 +18,10 @@ type Process struct {
 	// Environment holds NAME=VALUE entries.
 	Environment []string
 	// NotifyHangUp relays SIGHUP to a channel. It may be nil.
-	NotifyHangUp   func(chan<- os.Signal)
-	Stdout, Stderr io.Writer
+	NotifyHangUp func(chan<- os.Signal)
+	// IgnoreDisconnect keeps SIGPIPE and SIGHUP from ending the process. It may be nil.
+	IgnoreDisconnect func()
+	Stdout, Stderr   io.Writer
 }
 
 // Exit statuses.
