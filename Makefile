@@ -1,10 +1,28 @@
-# Every target is a check, unless TASKS or PARTS_OF_CI lists it. "make judge" and the
+# Every target is a check, unless one of these three lists has it. "make judge" and the
 # weekly workflow run all checks, after installing what each lists after "Needs:" (see
 # .ci/needs). Run by itself, a target skips the tests whose tools are missing.
 TASKS = help build generate pictures list-checks judge
 PARTS_OF_CI = test lint alerts
+ON_DEMAND = suites bench bench-process
 
-# KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
+# A check's result is valid until one of its inputs changes (see .ci/inputs). The packages in
+# its recipe are inputs. READS_CHECK adds the packages that it builds, and other paths.
+BINARY = ./cmd/lso-exporter
+ROUTING = deploy/prometheus deploy/alertmanager docs/alertmanager.yml
+READS_race = .
+READS_kafka = $(BINARY) docs/reference/consumer-groups-tool.md docs/development/litmus.md test/lint/docs/kafka-tools.txt
+READS_hangs = $(BINARY)
+READS_frameworks = $(BINARY) $(ROUTING)
+READS_stories = $(ROUTING)
+READS_mutants = ./lag ./internal/judge/...
+READS_rulers = $(ROUTING) test/e2e/alertoracle/testdata
+READS_chart = $(BINARY) deploy test/deploy/chart docs/guides/kubernetes.md docs/guides/sidecars.md docs/reference/kubernetes.md
+READS_image = $(BINARY) deploy dashboards LICENSE
+READS_kubernetes = $(BINARY) ./test/kubernetes/app deploy $(ROUTING) docs/guides/kubernetes.md docs/guides/sidecars.md docs/reference/kubernetes.md
+
+# KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven). Unless it is
+# given, "make kafka" runs on the reference, the oldest and the newest version.
+KAFKAS := $(or $(KAFKA),4.3.1 3.9.1 4.4.0)
 KAFKA ?= 4.3.1
 # HANGS is the least number of hanging transactions that "make hangs" creates.
 HANGS ?= 200
@@ -27,12 +45,10 @@ test: ## Run the tests that need only Go.
 race: ## Run them with the race detector.
 	go test -race -cpu 1 -timeout 20m ./...
 
-lint: ## Check formatting, go vet and staticcheck.
+lint: ## Check formatting, go vet, staticcheck and the GitHub workflows.
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "run gofmt -w on these"; exit 1; }
 	go vet ./...
 	go run $(STATICCHECK) ./...
-
-workflows: ## Check the GitHub workflows with actionlint.
 	go run $(ACTIONLINT)
 
 generate: ## Regenerate golden files and the generated parts of docs/.
@@ -48,14 +64,10 @@ vuln: ## Check for known vulnerabilities. Needs: vulndb.
 ci: ## Run the checks required before a merge (half an hour).
 	.ci/run
 
-kafka: ## Run all tests on a real Kafka, with the long ones. Needs: java, clients, kerberos.
-	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -p 1 -timeout 60m -v ./test/...
-
-kafka-oldest: ## Run them on Kafka 3.9.1. Needs: java, clients, kerberos.
-	$(MAKE) kafka KAFKA=3.9.1
-
-kafka-newest: ## Run them on Kafka 4.4.0. Needs: java, clients, kerberos.
-	$(MAKE) kafka KAFKA=4.4.0
+kafka: ## Run all tests, with the long ones, on three versions of a real Kafka. Needs: java, clients, kerberos.
+	failed=; for version in $(KAFKAS); do \
+		LSO_LONG=1 LSO_KAFKA=$$version go test -count=1 -p 1 -timeout 60m -v ./test/... || failed="$$failed $$version"; \
+	done; test -z "$$failed" || { echo "failed on Kafka$$failed"; exit 1; }
 
 histories: ## Verify every scrape of 1,000 random histories.
 	LSO_HISTORIES=1000 go test -count=1 -timeout 60m -run 'TestHistories$$' ./test/histories
@@ -72,21 +84,15 @@ hangs: ## Create hanging transactions on a real Kafka and repair them (10 minute
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour). Needs: java.
 	cd test/conformance/suites && go vet ./... && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
 
-frameworks: ## Check the alerts beside real Flink, Streams, Connect and Spring (40 minutes). Needs: linux, java, prometheus.
+frameworks: ## Check the pages for real Flink, Streams, Connect, Spring and plain consumers (90 minutes). Needs: linux, java, librdkafka, prometheus.
 	mkdir -p dist
-	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 70m -v -artifacts -outputdir $(CURDIR)/dist -skip LivePages ./test/e2e/frameworks
-
-live: ## Check the pages for real consumers through restarts and an outage (50 minutes). Needs: linux, java, librdkafka, prometheus.
-	mkdir -p dist
-	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 70m -v -artifacts -outputdir $(CURDIR)/dist -run LivePages ./test/e2e/frameworks
+	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 140m -v -artifacts -outputdir $(CURDIR)/dist ./test/e2e/frameworks
 
 alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
 
-oracle: ## Check the alert rules against 200 seeded histories. Needs: prometheus.
+stories: ## Check the notifications of every story, of 1,000 seeded consumers and of 200 seeded histories. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 180m -v -run 'ShippedRules|RetentionHistories' ./test/e2e/alertoracle -histories 200 -retention 200
-
-stories: ## Check the notifications of every story and of 1,000 seeded consumers. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 90m -run 'TestStories|TestVariations' ./test/e2e/alertoracle -long-stories -variations 1000
 	go test -run SeededApplications ./internal/judge/condition -seeds 2000
 
@@ -105,9 +111,9 @@ pictures: ## Draw the pictures in docs/images. Needs: prometheus, chromium.
 	test/pictures/run
 
 chart: ## Validate the charts with Helm, Kubernetes and an API server (the first build takes half an hour).
-	go -C test/deploy/chart/judge vet ./...
+	go -C test/deploy/chart/judge vet .
 	go -C test/deploy/chart/apiserver vet .
-	cd test/deploy/chart && go vet ./... && LSO_APISERVER=1 go test -count=1 -timeout 90m -v ./...
+	cd test/deploy/chart && go vet . && LSO_APISERVER=1 go test -count=1 -timeout 90m -v .
 
 image: ## Build the image twice, compare, and run it. Needs: linux, root, buildah.
 	LSO_IMAGE=1 go test -count=1 -timeout 15m -v ./test/deploy/image
@@ -123,7 +129,7 @@ bench-process: ## Measure whole processes. Add peers with ARGS="-kminion PATH". 
 	go run ./test/bench/process $(ARGS)
 
 list-checks: ## Print the names of the checks.
-	@echo $(filter-out $(TASKS) $(PARTS_OF_CI),$(TARGETS))
+	@echo $(filter-out $(TASKS) $(PARTS_OF_CI) $(ON_DEMAND),$(TARGETS))
 
-judge: ## Run all checks and print a table. Run it again to continue after an interruption.
+judge: ## Run each check that has no valid result, and print a table of all.
 	@.ci/checks

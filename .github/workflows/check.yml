@@ -21,7 +21,6 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-go@v6
         with: {go-version: stable}
-      - run: make workflows
       # .ci/run installs what is missing, but only as root.
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends prometheus prometheus-alertmanager
       - run: make ci

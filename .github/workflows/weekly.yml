@@ -20,9 +20,12 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
+      # GitHub's runners lack cgroup v1. The variable KUBERNETES_RUNNER names one that has it.
       - id: list
+        env:
+          OMITTED: ${{ vars.KUBERNETES_RUNNER == '' && 'kubernetes' || '' }}
         run: |
-          checks=$(.ci/checks --list | jq --raw-input --null-input --compact-output '[inputs]')
+          checks=$(.ci/checks --list | jq --raw-input --null-input --compact-output '[inputs] - [env.OMITTED]')
           echo "checks=$checks" >> "$GITHUB_OUTPUT"
 
   check:
@@ -32,7 +35,6 @@ jobs:
       fail-fast: false
       matrix:
         check: ${{ fromJSON(needs.list.outputs.checks) }}
-    # GitHub's runners lack cgroup v1. The variable KUBERNETES_RUNNER names one that has it.
     runs-on: ${{ matrix.check == 'kubernetes' && vars.KUBERNETES_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 300
     container:
@@ -57,7 +59,7 @@ jobs:
           overwrite: true
 
   table:
-    needs: check
+    needs: [list, check]
     if: always()
     runs-on: ubuntu-24.04
     steps:
@@ -65,4 +67,8 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/download-artifact@v4
         with: {path: dist/checks, merge-multiple: true}
-      - run: .ci/checks --table | tee -a "$GITHUB_STEP_SUMMARY"
+      - uses: actions/setup-go@v6
+        with: {go-version: stable}
+      - env:
+          CHECKS: ${{ needs.list.outputs.checks }}
+        run: jq --raw-output '.[]' <<< "$CHECKS" | xargs .ci/checks --table | tee -a "$GITHUB_STEP_SUMMARY"

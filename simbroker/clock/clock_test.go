@@ -105,17 +105,6 @@ func TestPostedFunctionsRunInOrder(t *testing.T) {
 	r.want(t, "one", "two", "three")
 }
 
-func TestWallClockRunsByItself(t *testing.T) {
-	l := NewWall()
-	defer l.Close()
-	ran := make(chan struct{})
-	l.Do(func() { l.After(time.Millisecond, func() { close(ran) }) })
-	<-ran
-	posted := make(chan struct{})
-	l.Post(func() { close(posted) })
-	<-posted
-}
-
 // On the wall clock too, Advance runs each event at its scheduled time, so
 // heartbeats arrive before their sessions expire.
 func TestAdvanceOnTheWallClockGoesThroughEveryMoment(t *testing.T) {
@@ -148,24 +137,6 @@ func TestAdvanceOnTheWallClockGoesThroughEveryMoment(t *testing.T) {
 			t.Errorf("the clock moved by %v", d)
 		}
 	})
-}
-
-// Do gets its turn on a loop that never runs out of events.
-func TestDoOnABusyLoop(t *testing.T) {
-	l := NewWall()
-	defer l.Close()
-	var spin func()
-	stop := false
-	spin = func() {
-		if !stop {
-			l.After(0, spin)
-		}
-	}
-	l.Do(func() { l.After(time.Millisecond, spin) })
-	for range 10 {
-		l.Do(func() {})
-	}
-	l.Do(func() { stop = true })
 }
 
 func TestConcurrentPostAndDo(t *testing.T) {

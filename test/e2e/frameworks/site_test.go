@@ -29,7 +29,7 @@ var sources = map[string]string{"flink": "FlinkJobs.java", "clients": "ClientJob
 // newSite builds the exporter and some modules, and starts Kafka.
 func newSite(t *testing.T, modules ...string) *site {
 	if os.Getenv("LSO_FRAMEWORKS") == "" {
-		t.Skip("not run: use make frameworks or make live")
+		t.Skip("not run: use make frameworks")
 	}
 	version := kafka.Version(t)
 	s := &site{t: t, dir: t.ArtifactDir()}

@@ -35,7 +35,7 @@ func targets(t *testing.T) (all []target) {
 	return all
 }
 
-// scheduled returns the commands of all checks.
+// scheduled returns the commands of all checks, and of the targets that run on demand.
 func scheduled(t *testing.T) string {
 	var others []string
 	for _, m := range regexp.MustCompile(`(?m)^(?:TASKS|PARTS_OF_CI) = (.*)$`).FindAllStringSubmatch(read(t, root, "Makefile"), -1) {
