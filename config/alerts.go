@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/manual"
 )
 
 // Alerts are the thresholds of the alert rules that "lso-exporter rules" prints.
@@ -135,7 +137,7 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.ExporterReload }, 0, week),
 	duration("alerts.keep_firing", "alerts.keep-firing", "How long an alert keeps firing after its condition was last seen. This covers gaps and exporter restarts. Use `0s` for Prometheus before 2.42.",
 		func(c *Config) *time.Duration { return &c.Alerts.KeepFiring }, 0, week),
-	namesHost(text("alerts.runbooks", "alerts.runbooks", "Base URL of the runbooks that alerts link to.",
+	namesHost(text("alerts.runbooks", "alerts.runbooks", "Base URL of the runbooks that alerts and the chart's dashboards link to. An exporter serves them under /runbooks/.",
 		func(c *Config) *string { return &c.Alerts.Runbooks }, baseURL)),
 }
 
@@ -150,7 +152,7 @@ func defaultAlerts() Alerts {
 		ExporterDown: 5 * time.Minute, ExporterIncomplete: 15 * time.Minute, ExporterReload: 10 * time.Minute,
 		EphemeralGroups: regexp.MustCompile("^(?s:(console|perf)-consumer-.*)$"), ProducersFailing: 5 * time.Minute,
 		ClusterLabel: DefaultClusterLabel, KeepFiring: 5 * time.Minute,
-		Runbooks: "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/",
+		Runbooks: manual.URL("runbooks/"),
 	}
 }
 
@@ -174,3 +176,6 @@ func baseURL(text string) error {
 	}
 	return oneLine(text)
 }
+
+// CheckRunbooks returns why a text is not a valid alerts.runbooks, or nil.
+func CheckRunbooks(text string) error { return baseURL(text) }

@@ -5,10 +5,11 @@ import (
 	"strconv"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/manual"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-const runbooks = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/"
+var runbooks = manual.URL("runbooks/")
 
 // runbookOf returns the URL of the runbook of a kind's alert.
 func runbookOf(k *condition.Kind) string { return runbooks + k.Runbook + ".md" }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/manual"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -23,7 +24,7 @@ var (
 	blockedRunbook    = runbookOf(condition.Blocked)
 	stoppedRunbook    = runbookOf(condition.Stopped)
 	pendingRunbook    = runbookOf(condition.PendingCommit)
-	unknownRunbook    = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/concepts/blocking-transactions.md#reasons"
+	unknownRunbook    = manual.URL("concepts/blocking-transactions.md#reasons")
 )
 
 // Runbooks lists the pages that reports point to.

@@ -8,6 +8,7 @@
 //	/api/report   the diagnose report, as JSON
 //	/api/v1/…     the status page's tables, as paged JSON
 //	/config       the configuration in effect, without secrets
+//	/runbooks/…   the runbooks, and beside them the pages that they link to
 //
 // No route sends a request to Kafka or waits for a sweep. Package metrics renders the
 // metrics, and package diagnose builds the report.
@@ -52,6 +53,7 @@ func NewHandler(o Options) http.Handler {
 	for _, path := range statusPaths {
 		mux.Handle("GET "+path, o.Status)
 	}
+	handleManual(mux)
 	return mux
 }
 

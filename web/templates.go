@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/manual"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // documents is the base URL of the manual.
-const documents = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/"
+var documents = manual.URL("")
 
 var (
 	//go:embed templates/*.html

@@ -1,15 +1,18 @@
 package main
 
 import (
+	"encoding/json"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/dashboards"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+	"github.com/lso-exporter/lso-exporter/internal/manual"
 )
 
 // dashboardCommand adds the command that prints or writes the dashboards.
@@ -22,16 +25,33 @@ func dashboardCommand(app *kingpin.Application, p *cli.Process) {
 		label = name
 		return config.CheckClusterLabel(name)
 	}})
+	runbooks := manual.URL("runbooks/")
+	command.Flag("alerts.runbooks", "Base URL of the runbooks that panels link to. Default: the published manual.").
+		PlaceHolder("URL").SetValue(cli.Checked{Flag: "alerts.runbooks", Parse: func(base string) error {
+		runbooks = base
+		return config.CheckRunbooks(base)
+	}})
+	// The links come last, because an address can contain the word "cluster".
+	adapt := func(dashboard []byte) []byte {
+		return withLinks(dashboards.WithClusterLabel(dashboard, label), runbooks)
+	}
 	command.Action(func(*kingpin.ParseContext) error {
 		if *dir != "" {
-			return cli.Failed(writeDashboards(*dir, label))
+			return cli.Failed(writeDashboards(*dir, adapt))
 		}
-		_, err := p.Stdout.Write(dashboards.WithClusterLabel(dashboards.LSOExporter, label))
+		_, err := p.Stdout.Write(adapt(dashboards.LSOExporter))
 		return cli.Failed(err)
 	})
 }
 
-func writeDashboards(dir, label string) error {
+// withLinks points a dashboard's links to the given runbooks and to this build's manual.
+func withLinks(dashboard []byte, runbooks string) []byte {
+	quoted, _ := json.Marshal(runbooks) // a string always has a JSON form
+	links := strings.NewReplacer(manual.UpstreamURL("runbooks/"), string(quoted[1:len(quoted)-1]), manual.UpstreamURL(""), manual.URL(""))
+	return []byte(links.Replace(string(dashboard)))
+}
+
+func writeDashboards(dir string, adapt func([]byte) []byte) error {
 	return fs.WalkDir(dashboards.Files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -43,6 +63,6 @@ func writeDashboards(dir, label string) error {
 		if err != nil {
 			return err
 		}
-		return os.WriteFile(filepath.Join(dir, name), dashboards.WithClusterLabel(content, label), 0o644)
+		return os.WriteFile(filepath.Join(dir, name), adapt(content), 0o644)
 	})
 }

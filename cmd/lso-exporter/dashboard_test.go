@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
@@ -26,5 +27,15 @@ func TestDashboardDirectory(t *testing.T) {
 		if files, err := os.ReadDir(dir); status != cli.ExitOK || len(files) != 4 {
 			t.Errorf("status %d, %s: %v, %v", status, stderr, files, err)
 		}
+	}
+}
+
+func TestDashboardLinksToOtherRunbooks(t *testing.T) {
+	status, stdout, stderr := execute(t, "dashboard", "--alerts.runbooks=https://wiki.example/kafka/")
+	if status != cli.ExitOK || !strings.Contains(stdout, "https://wiki.example/kafka/lso-stalled.md") || strings.Contains(stdout, "docs/runbooks") {
+		t.Errorf("status %d, %s, and links that were not replaced", status, stderr)
+	}
+	if status, _, stderr := execute(t, "dashboard", "--alerts.runbooks=https://wiki.example"); status != cli.ExitUsage || !strings.Contains(stderr, "must end with a slash") {
+		t.Errorf("an invalid address: status %d, %s", status, stderr)
 	}
 }

@@ -53,8 +53,12 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("application", "Report only this application, with its timeouts, aborts and fencing. Needs --exporter. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.applications)
 	cli.DurationFlag(command, "wait", "How long to keep polling, every 2s, while a verdict is pending. With 0s, poll once. Default: 75s (groups.still_after + 15s).", &flags.wait, 0, 24*time.Hour).
 		IsSetByUser(&flags.waitGiven)
+	runbook := command.Flag("runbook", "Print this runbook instead of a report. Takes its name, such as group-stopped, or an alert's link to it.").PlaceHolder("NAME").String()
 	settings := config.AddFlags(command)
 	command.Action(func(parsed *kingpin.ParseContext) error {
+		if *runbook != "" {
+			return printRunbook(p.Stdout, *runbook)
+		}
 		if flags.exporter != "" && len(flags.proof.sources) > 0 {
 			return cli.Usage(errors.New("command line: --exporter prints that exporter's own report, to which --proof cannot add; remove one of them"))
 		}

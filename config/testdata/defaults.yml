@@ -534,7 +534,8 @@ alerts:
   # --alerts.keep-firing, LSO_EXPORTER_ALERTS_KEEP_FIRING; source: default
   keep_firing: 5m
 
-  # Base URL of the runbooks that alerts link to.
+  # Base URL of the runbooks that alerts and the chart's dashboards link to. An exporter
+  # serves them under /runbooks/.
   # --alerts.runbooks, LSO_EXPORTER_ALERTS_RUNBOOKS; source: default
   runbooks: "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/"
 

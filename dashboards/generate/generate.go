@@ -17,6 +17,8 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/cog"
 	"github.com/grafana/grafana-foundation-sdk/go/common"
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
+
+	"github.com/lso-exporter/lso-exporter/internal/manual"
 )
 
 // UID identifies the overview dashboard: /d/lso-exporter.
@@ -29,7 +31,7 @@ const (
 )
 
 // docs is the base URL of the documentation.
-const docs = "https://github.com/lso-exporter/lso-exporter/blob/main/docs/"
+var docs = manual.UpstreamURL("")
 
 // A row is a title with panels under it.
 type row struct {

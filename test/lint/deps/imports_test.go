@@ -52,11 +52,11 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"web"}, own: []string{"lag", "internal/judge/forecast", "diagnose", "internal/monitor/api", "internal/monitor/incident", "internal/monitor/recent", "internal/connect/socket"}, others: []string{"github.com/prometheus/exporter-toolkit"},
+		packages: []string{"web"}, own: []string{"docs", "internal/manual", "lag", "internal/judge/forecast", "diagnose", "internal/monitor/api", "internal/monitor/incident", "internal/monitor/recent", "internal/connect/socket"}, others: []string{"github.com/prometheus/exporter-toolkit", "github.com/yuin/goldmark"},
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
@@ -76,15 +76,19 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:      "it only compares strings",
 	},
 	{
+		packages: []string{"docs", "internal/manual"},
+		why:      "they hold only pages and an address, so that every package can import them",
+	},
+	{
 		packages: []string{"dashboards"},
 		why:      "the binary embeds the generated dashboards, not their generator",
 	},
 	{
-		packages: []string{"dashboards/generate"}, own: []string{"config", "lag", "metrics"}, others: []string{"github.com/grafana/grafana-foundation-sdk/go"},
+		packages: []string{"dashboards/generate"}, own: []string{"internal/manual", "config", "lag", "metrics"}, others: []string{"github.com/grafana/grafana-foundation-sdk/go"},
 		why: "queries use the catalogue's metrics and label values, and colours use the default alert thresholds",
 	},
 	{
-		packages: []string{"config"}, own: []string{"internal/input/configtext", "internal/input", "internal/connect/keystore", "internal/input/properties", "internal/monitor/shard", "internal/connect/tunnel", "internal/connect/ciphers"},
+		packages: []string{"config"}, own: []string{"internal/manual", "internal/input/configtext", "internal/input", "internal/connect/keystore", "internal/input/properties", "internal/monitor/shard", "internal/connect/tunnel", "internal/connect/ciphers"},
 		others: []string{"gopkg.in/yaml.v3", "github.com/prometheus/common/model", "github.com/alecthomas/kingpin/v2", "github.com/prometheus/exporter-toolkit", "github.com/aws/aws-sdk-go-v2/service/sts"},
 		why:    "configuration is plain values, so that every package can be used without a file or flags",
 	},

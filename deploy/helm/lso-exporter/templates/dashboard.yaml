@@ -1,5 +1,7 @@
 {{- if and (include "lso-exporter.enabled" .) .Values.dashboard.enabled }}
 {{- $label := .Values.config.cluster_label | default "cluster" }}
+{{- $published := (get (include "lso-exporter.settings" . | fromYaml) "alerts.runbooks").default }}
+{{- $runbooks := (.Values.config.alerts).runbooks | default $published | toRawJson | trimAll `"` }}
 {{- /* One ConfigMap each: together they exceed the size that kubectl apply can record. */}}
 {{- range $file, $_ := .Files.Glob "files/*.json" }}
 ---
@@ -16,12 +18,12 @@ metadata:
 data:
   {{ base $file }}: |
     {{- range $.Files.Get $file | trimSuffix "\n" | splitList "\n" }}
-      {{- /* As dashboards.WithClusterLabel does. */}}
-      {{- if and (contains "cluster" .) (not (regexMatch `^ *"(title|description)":` .)) }}
-        {{- regexReplaceAllLiteral `\bcluster\b` . $label | nindent 4 }}
-      {{- else }}
-        {{- nindent 4 . }}
+      {{- $line := . }}
+      {{- /* As dashboards.WithClusterLabel does, but never in a link to the manual. */}}
+      {{- if and (contains "cluster" .) (not (regexMatch `^ *"(title|description)":|https://` .)) }}
+        {{- $line = regexReplaceAllLiteral `\bcluster\b` . $label }}
       {{- end }}
+      {{- replace $published $runbooks $line | nindent 4 }}
     {{- end }}
 {{- end }}
 {{- end }}
