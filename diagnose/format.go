@@ -2,11 +2,11 @@ package diagnose
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
+
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 )
 
 // Span formats a duration as reports do: 12 m, 2 h 4 m, 3 d.
@@ -77,74 +77,11 @@ func plural(noun string) string {
 }
 
 // plainName matches names that need no quotes in a sentence or a shell.
-var plainName = regexp.MustCompile(`^[A-Za-z0-9_.:/=+,@-]+$`)
-
-// name quotes a name if it has special characters.
-func name(s string) string {
-	if plainName.MatchString(s) {
-		return s
-	}
-	return strconv.Quote(s)
-}
-
-// shell quotes an argument for a POSIX shell. Non-printing characters need a shell with
-// $'…' quoting (POSIX.1-2024, bash, zsh).
-func shell(s string) string {
-	switch {
-	case plainName.MatchString(s):
-		return s
-	case printable(s) == s:
-		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-	}
-	var b strings.Builder
-	b.WriteString("$'")
-	for i := 0; i < len(s); {
-		r, size := utf8.DecodeRuneInString(s[i:])
-		switch {
-		case r == '\\' || r == '\'':
-			b.WriteByte('\\')
-			b.WriteRune(r)
-		case prints(r, size):
-			b.WriteRune(r)
-		default:
-			for _, c := range []byte(s[i : i+size]) {
-				fmt.Fprintf(&b, `\x%02x`, c)
-			}
-		}
-		i += size
-	}
-	b.WriteByte('\'')
-	return b.String()
-}
-
-// option formats a flag with its value. A value that starts with "-" is joined with "="
-// so that it is not parsed as a flag.
-func option(name, value string) string {
-	if strings.HasPrefix(value, "-") {
-		return name + "=" + shell(value)
-	}
-	return name + " " + shell(value)
-}
-
-// prints reports whether a decoded rune is valid and printable.
-func prints(r rune, size int) bool {
-	return strconv.IsPrint(r) && !(r == utf8.RuneError && size == 1)
-}
-
-// printable escapes the non-printing characters of untrusted text.
-func printable(s string) string {
-	var b strings.Builder
-	for i := 0; i < len(s); {
-		r, size := utf8.DecodeRuneInString(s[i:])
-		if prints(r, size) {
-			b.WriteRune(r)
-		} else {
-			b.WriteString(strings.Trim(strconv.Quote(s[i:i+size]), `"`))
-		}
-		i += size
-	}
-	return b.String()
-}
+// The quoting of names in sentences and in commands.
+func name(s string) string             { return quote.Name(s) }
+func shell(s string) string            { return quote.Shell(s) }
+func option(flag, value string) string { return quote.Option(flag, value) }
+func printable(s string) string        { return quote.Printable(s) }
 
 // enumerate joins names with commas and "and". It truncates a long list.
 func enumerate(names []string) string {

@@ -56,7 +56,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition", "internal/quote"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
@@ -72,8 +72,8 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:      "ownership is a pure function of a name",
 	},
 	{
-		packages: []string{"internal/input/podname"},
-		why:      "it only compares strings",
+		packages: []string{"internal/input/podname", "internal/quote"},
+		why:      "they only handle strings",
 	},
 	{
 		packages: []string{"docs", "internal/manual"},

@@ -1,0 +1,80 @@
+// Package quote keeps names from Kafka inert in sentences and in printed commands. Whoever can use
+// the cluster chooses those names.
+package quote
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+var plainName = regexp.MustCompile(`^[A-Za-z0-9_.:/=+,@-]+$`)
+
+// Name quotes a name if it has special characters.
+func Name(s string) string {
+	if plainName.MatchString(s) {
+		return s
+	}
+	return strconv.Quote(s)
+}
+
+// Shell quotes an argument for a POSIX shell. Non-printing characters need a shell with
+// $'…' quoting (POSIX.1-2024, bash, zsh).
+func Shell(s string) string {
+	switch {
+	case plainName.MatchString(s):
+		return s
+	case Printable(s) == s:
+		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+	}
+	var b strings.Builder
+	b.WriteString("$'")
+	for i := 0; i < len(s); {
+		r, size := utf8.DecodeRuneInString(s[i:])
+		switch {
+		case r == '\\' || r == '\'':
+			b.WriteByte('\\')
+			b.WriteRune(r)
+		case prints(r, size):
+			b.WriteRune(r)
+		default:
+			for _, c := range []byte(s[i : i+size]) {
+				fmt.Fprintf(&b, `\x%02x`, c)
+			}
+		}
+		i += size
+	}
+	b.WriteByte('\'')
+	return b.String()
+}
+
+// Option formats a flag with its value. A value that starts with "-" is joined with "="
+// so that it is not parsed as a flag.
+func Option(name, value string) string {
+	if strings.HasPrefix(value, "-") {
+		return name + "=" + Shell(value)
+	}
+	return name + " " + Shell(value)
+}
+
+// prints reports whether a decoded rune is valid and printable.
+func prints(r rune, size int) bool {
+	return strconv.IsPrint(r) && !(r == utf8.RuneError && size == 1)
+}
+
+// Printable escapes the non-printing characters of untrusted text.
+func Printable(s string) string {
+	var b strings.Builder
+	for i := 0; i < len(s); {
+		r, size := utf8.DecodeRuneInString(s[i:])
+		if prints(r, size) {
+			b.WriteRune(r)
+		} else {
+			b.WriteString(strings.Trim(strconv.Quote(s[i:i+size]), `"`))
+		}
+		i += size
+	}
+	return b.String()
+}
