@@ -11,6 +11,7 @@ builds:
     flags: [-trimpath]
     ldflags:
       - -s -w -X github.com/lso-exporter/lso-exporter/internal/version.release=v{{ .Version }}
+      - -X github.com/lso-exporter/lso-exporter/internal/manual.repository={{ .Env.REPOSITORY_URL }}
     mod_timestamp: "{{ .CommitTimestamp }}"
 
 archives:
@@ -21,10 +22,10 @@ archives:
       - LICENSE
       - README.md
       - {src: dist/release/THIRD_PARTY_NOTICES, strip_parent: true}
-      - {src: deploy/prometheus/lso-exporter.rules.yml, strip_parent: true}
+      - {src: dist/stage/*.rules.yml, strip_parent: true}
       - {src: docs/alertmanager.yml, dst: alertmanager, strip_parent: true}
       - {src: deploy/alertmanager/*, dst: alertmanager, strip_parent: true}
-      - dashboards/*.json
+      - {src: dist/stage/dashboards/*.json, dst: dashboards, strip_parent: true}
 
 sboms:
   - artifacts: archive

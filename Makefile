@@ -115,7 +115,8 @@ chart: ## Validate the charts with Helm, Kubernetes and an API server (the first
 	go -C test/deploy/chart/apiserver vet .
 	cd test/deploy/chart && go vet . && LSO_APISERVER=1 go test -count=1 -timeout 90m -v .
 
-image: ## Build the image twice, compare, and run it. Needs: linux, root, buildah.
+image: ## Build the image twice, compare and run it, and publish from a fork to a local registry. Needs: linux, root, helm.
+	cd deploy/image && LSO_IMAGE=1 go test -count=1 -timeout 30m -v work
 	LSO_IMAGE=1 go test -count=1 -timeout 15m -v ./test/deploy/image
 
 kubernetes: ## Run the Kubernetes guide and an upgrade in real pods (half an hour). Needs: root, cgroup1, micromamba.

@@ -9,11 +9,14 @@ permissions:
 
 jobs:
   release:
-    runs-on: ubuntu-24.04 # includes buildah, skopeo and gh
+    runs-on: ubuntu-24.04 # includes gh
     timeout-minutes: 60
     permissions:
       contents: write
       packages: write
+    env:
+      RELEASE_TAG: ${{ github.ref_name }}
+      REPOSITORY_URL: ${{ vars.REPOSITORY_URL || format('{0}/{1}', github.server_url, github.repository) }}
     steps:
       - uses: actions/checkout@v6
         with: {fetch-depth: 0, persist-credentials: false}
@@ -23,19 +26,16 @@ jobs:
         with: {install-only: true, version: "~> v2"}
       - uses: anchore/sbom-action/download-syft@v0
       - uses: azure/setup-helm@v5
-      - run: make test
+      - run: env --unset RELEASE_TAG make test
+      # An owner's name can have capitals, but an image's cannot.
+      - run: echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >> "$GITHUB_ENV"
       - run: deploy/release/build
       - name: Publish
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
-          version=${GITHUB_REF_NAME#v}
-          skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
-          skopeo copy --all "oci-archive:dist/release/lso-exporter_${version}_image.oci.tar" "docker://ghcr.io/lso-exporter/lso-exporter:$version"
-          for chart in dist/release/*.tgz; do
-            helm push "$chart" oci://ghcr.io/lso-exporter/charts
-          done
+          deploy/publish "$REGISTRY"
           prerelease=false
-          [[ $version != *-* ]] || prerelease=true
-          gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes --prerelease="$prerelease" dist/release/*
+          [[ $RELEASE_TAG != *-* ]] || prerelease=true
+          gh release create "$RELEASE_TAG" --verify-tag --generate-notes --prerelease="$prerelease" dist/release/*

@@ -39,7 +39,7 @@ jobs:
     timeout-minutes: 300
     container:
       image: buildpack-deps:bookworm # .ci/needs installs Debian's packages
-      options: --init --privileged --shm-size=4g # buildah mounts, and a suite keeps Kafka's data in /dev/shm
+      options: --init --privileged --shm-size=4g # tests mount, and keep Kafka's data in /dev/shm
     steps:
       - uses: actions/checkout@v6
         with: {fetch-depth: 0, persist-credentials: false}

@@ -53,7 +53,10 @@ func TestDifferentContentsGetDifferentTags(t *testing.T) {
 		{"echo a > new.go", ofChanges},
 		{"echo b > new.go", ofChanges},
 		{commit, ofCommit},
+		{"git -c user.name=test -c user.email=test@example.org tag --message candidate v1.2.3-rc1", `^1\.2\.3-rc1$`},
 		{"git tag v1.2.3", `^1\.2\.3$`},
+		{"git tag v1.2.3-rc2; export RELEASE_TAG=v1.2.3-rc2", `^1\.2\.3-rc2$`},
+		{"export RELEASE_TAG=v1.2.3-rc3", `^the checkout is not exactly the tag v1.2.3-rc3; .*\nrefused$`},
 		{"echo c > new.go", ofChanges},
 		{commit + " && git tag v1.3.0", `^the tag v1.3.0 is not the version 1.2.3 .*\nrefused$`},
 	} {

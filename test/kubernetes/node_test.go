@@ -99,7 +99,7 @@ func runOnNode(t *testing.T) {
 	}
 	shell(t, repository, `
 		chmod 755 "$NODE_DIR"
-		cp dist/image/lso-exporter "$NODE_DIR"
+		cp dist/image/*/lso-exporter "$NODE_DIR"
 		CGO_ENABLED=0 go build -o "$NODE_DIR/app" ./test/kubernetes/app
 		buildah() { command buildah --root "$NODE_DIR/images" --runroot "$NODE_DIR/run" --storage-driver vfs "$@"; }
 		container=$(buildah from scratch)

@@ -9,8 +9,7 @@ enabled: true
 native: auto
 
 image:
-  # The release workflow pushes here. For an image that you build, name your own
-  # registry (docs/reference/image.md).
+  # deploy/publish sets this to the registry that it pushes to (docs/reference/image.md).
   repository: ghcr.io/lso-exporter/lso-exporter
   # Default: the chart's appVersion, which only a published release has. For your own build,
   # set the tag that deploy/image/build prints. A digest (sha256:...) takes precedence.
@@ -35,7 +34,7 @@ config:
     # Required, unless bootstrapServer or commandConfig supplies them.
     brokers: []
   # Name the application in groups.include, topics.include or scope.transactional_ids
-  # (docs/guides/kubernetes.md).
+  # (docs/guides/sidecars.md).
   scope:
     # ${DEFAULT} leaves a setting to the sidecar. The kind is then auto, or assigned if
     # you set host or client_id. The host is the pod's address, for the kinds that use one.

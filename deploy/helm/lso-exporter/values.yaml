@@ -8,8 +8,7 @@ exporter:
   enabled: true
 
 image:
-  # The release workflow pushes here. For an image that you build, name your own
-  # registry (docs/reference/image.md).
+  # deploy/publish sets this to the registry that it pushes to (docs/reference/image.md).
   repository: ghcr.io/lso-exporter/lso-exporter
   # Default: the chart's appVersion, which only a published release has. For your own build,
   # set the tag that deploy/image/build prints. A digest (sha256:...) takes precedence.
@@ -115,6 +114,26 @@ rules:
   alertLabels: {}
   # Your own rule file instead: --set-file rules.file=FILE.
   file: ""
+  # Send a test page and a test ticket. They resolve 15 minutes after the chart was rendered.
+  test: false
+
+# An AlertmanagerConfig with the routes, inhibitions and message formats for these alerts.
+# Enable it in the release that has the rules.
+alertmanager:
+  enabled: false
+  # Labels that match your Alertmanager's alertmanagerConfigSelector.
+  labels: {}
+  # The receivers of critical alerts and of warnings, in the Prometheus Operator's form.
+  # A key or a Slack URL is a reference to a Secret, or a text that the chart stores in one.
+  #
+  # pager: {pagerdutyConfigs: [{routingKey: {name: my-secret, key: routing-key}}]}
+  # tickets: {slackConfigs: [{apiURL: "https://hooks.slack.com/services/..."}]}
+  pager: {}
+  tickets: {}
+  # By default the Operator applies an AlertmanagerConfig only to alerts of its own namespace,
+  # so the rules give every alert that label. Set this to keep the namespace of a sidecar's
+  # alerts. Your Alertmanager then needs an alertmanagerConfigMatcherStrategy that allows it.
+  keepNamespace: false
 
 # The dashboards as ConfigMaps, which Grafana's sidecar selects by label.
 dashboard:

@@ -166,7 +166,8 @@ func (d *desk) define(t *testing.T) {
 	t.Helper()
 	folder := filepath.Join(d.clone, "definitions")
 	generate := exec.Command("go", "run", controllerGen, "crd",
-		"paths=github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1", "output:crd:dir="+folder)
+		"paths=github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1",
+		"paths=github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1alpha1", "output:crd:dir="+folder)
 	if output, err := generate.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}

@@ -43,6 +43,14 @@ var toggles = []struct{ name, values string }{
 	{"ServiceMonitor", `{service: {enabled: false}, monitor: {kind: ServiceMonitor}}`},
 	{"rules", `{rules: {enabled: true, labels: {release: prometheus}, alertLabels: {team: a}}}`},
 	{"rules of one's own", `{config: {alerts: {stalled: 1h}}, rules: {enabled: true, file: "groups: []\n"}}`},
+	{"a test alert", `{rules: {enabled: true, test: true}}`},
+	{"routes", `
+alertmanager:
+  enabled: true
+  labels: {release: prometheus}
+  keepNamespace: true
+  pager: {pagerdutyConfigs: [{routingKey: KEY}], opsgenieConfigs: [{apiKey: {name: mine, key: key}}]}
+  tickets: {slackConfigs: [{apiURL: "https://slack.example/hook"}], emailConfigs: [{to: a@example.com}]}`},
 	{"dashboard", `{dashboard: {enabled: true, labels: {grafana_dashboard: "1"}, annotations: {grafana_folder: Kafka}}}`},
 	{"network policy", `{networkPolicy: {enabled: true}}`},
 	{"network policy, both ways", `

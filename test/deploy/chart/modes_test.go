@@ -78,20 +78,33 @@ func TestUmbrella(t *testing.T) {
 	}
 }
 
+// Two applications of one namespace share a parent, and each keeps its settings and credentials.
 func TestKustomizeComponent(t *testing.T) {
-	build := exec.Command("kubectl", "kustomize", "../../../deploy/sidecar/example")
+	dir := t.TempDir()
+	build := exec.Command("kubectl", "kustomize", dir)
 	if build.Err != nil {
 		t.Skip("not run: ", build.Err)
 	}
+	if err := os.CopyFS(dir, os.DirFS("../../../deploy/sidecar")); err != nil {
+		t.Fatal(err)
+	}
+	other := strings.NewReplacer("consumer", "billing", ", podmonitor.yaml", "")
+	for _, file := range []string{"kustomization.yaml", "deployment.yaml", "sidecar.yaml"} {
+		writeFile(t, filepath.Join(dir, "other", file), other.Replace(read(t, filepath.Join(dir, "example", file))))
+	}
+	writeFile(t, filepath.Join(dir, "kustomization.yaml"), "{namespace: shop, resources: [example, other]}")
 	output, err := build.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
-	all := objects(t, string(output))
-	pod := object(all["Deployment/consumer"].at("spec", "template", "spec").(map[string]any))
-	settings := all["ConfigMap/"+pod.text("initContainers", 0, "envFrom", 0, "configMapRef", "name")]
-	if pod.text("containers", 0, "name") != "consumer" || pod.text("initContainers", 0, "restartPolicy") != "Always" || settings.text("data", "LSO_EXPORTER_KAFKA_BROKERS") == "" {
-		t.Errorf("%s", output)
+	for _, name := range []string{"consumer", "billing"} {
+		pod := object(objects(t, string(output))["Deployment/"+name].at("spec", "template", "spec").(map[string]any))
+		settings := fmt.Sprint(pod.at("initContainers", 0, "env"))
+		if pod.text("containers", 0, "name") != name || pod.text("initContainers", 0, "restartPolicy") != "Always" ||
+			!strings.Contains(settings, "orders-"+name) || !strings.Contains(settings, "POD_IP") ||
+			pod.text("volumes", 0, "secret", "secretName") != name+"-kafka" || pod.at("volumes", 0, "secret", "optional") != true {
+			t.Errorf("%s in\n%s", name, output)
+		}
 	}
 }
 

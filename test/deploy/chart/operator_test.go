@@ -6,15 +6,17 @@ import (
 	"testing"
 
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
+	alpha "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1alpha1"
 	"sigs.k8s.io/yaml"
 )
 
 // operatorKinds makes an empty object of each kind of the Prometheus operator that
 // the charts render.
 var operatorKinds = map[string]func() any{
-	"PodMonitor":     func() any { return new(monitoring.PodMonitor) },
-	"ServiceMonitor": func() any { return new(monitoring.ServiceMonitor) },
-	"PrometheusRule": func() any { return new(monitoring.PrometheusRule) },
+	"PodMonitor":         func() any { return new(monitoring.PodMonitor) },
+	"ServiceMonitor":     func() any { return new(monitoring.ServiceMonitor) },
+	"PrometheusRule":     func() any { return new(monitoring.PrometheusRule) },
+	"AlertmanagerConfig": func() any { return new(alpha.AlertmanagerConfig) },
 }
 
 // What is for the Prometheus operator has only fields that it knows.
@@ -28,7 +30,11 @@ func TestOperatorTakesEverything(t *testing.T) {
 				continue
 			}
 			seen[kind] = true
-			if version := all[name].text("apiVersion"); version != "monitoring.coreos.com/v1" {
+			want := "monitoring.coreos.com/v1"
+			if kind == "AlertmanagerConfig" {
+				want += "alpha1"
+			}
+			if version := all[name].text("apiVersion"); version != want {
 				t.Errorf("%s: %s has the version %q", c.name, name, version)
 			}
 			text, err := yaml.Marshal(all[name])

@@ -14,6 +14,8 @@ func TestWrongValuesAreRefused(t *testing.T) {
 	}{
 		{"a key that does not exist", `replica: 2`, []string{"additional properties 'replica' not allowed"}},
 		{"a key of a section that does not exist", `image: {repo: x}`, []string{"at '/image'", "additional properties 'repo' not allowed"}},
+		{"routes without a receiver", `alertmanager: {enabled: true, pager: {webhookConfigs: [{url: "http://a"}]}}`, []string{"alertmanager.tickets has no receiver"}},
+		{"a test without rules", `rules: {test: true}`, []string{"rules.test needs rules.enabled"}},
 		{"negative replicas", `replicas: -1`, []string{"at '/replicas'", "minimum: got -1, want 0"}},
 		{"a text for a number", `port: "10308"`, []string{"at '/port'", "got string, want integer"}},
 		{"a port that is none", `port: 70000`, []string{"at '/port'", "maximum: got 70,000, want 65,535"}},

@@ -27,9 +27,6 @@ func tools(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("to mount and to become another user needs root")
 	}
-	if _, err := exec.LookPath("buildah"); err != nil {
-		t.Skip("buildah is not here; Debian's package is buildah")
-	}
 }
 
 // run runs a program in a folder and returns what it printed.

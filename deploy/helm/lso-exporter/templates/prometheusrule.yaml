@@ -1,12 +1,27 @@
+{{- if and .Values.rules.test (not .Values.rules.enabled) }}
+  {{- fail "rules.test needs rules.enabled, because it tests the way that those rules take" }}
+{{- end }}
 {{- if and (include "lso-exporter.enabled" .) .Values.rules.enabled }}
 {{- $spec := or .Values.rules.file (include "lso-exporter.rules" .) | fromYaml }}
 {{- if not (hasKey $spec "groups") }}
   {{- fail "rules.file is not a Prometheus rule file: pass its content with --set-file" }}
 {{- end }}
+{{- if .Values.rules.test }}
+  {{- $test := first (.Files.Get "files/test.rules.yml" | fromYaml).groups }}
+  {{- range $test.rules }}
+    {{- /* Long enough for the Operator, the first scrape and group_wait. */}}
+    {{- $_ := set . "expr" (printf "%s and on () vector(time()) < %s" .expr (now | dateModify "15m" | unixEpoch)) }}
+  {{- end }}
+  {{- $_ := set $spec "groups" (append $spec.groups $test) }}
+{{- end }}
+{{- $labels := deepCopy (.Values.rules.alertLabels | default dict) }}
+{{- if and (.Values.alertmanager).enabled (not (.Values.alertmanager).keepNamespace) }}
+  {{- $_ := set $labels "namespace" .Release.Namespace }}
+{{- end }}
 {{- range $spec.groups }}
   {{- range .rules }}
     {{- if .alert }}
-      {{- $_ := set . "labels" (mergeOverwrite (.labels | default dict) ($.Values.rules.alertLabels | default dict)) }}
+      {{- $_ := set . "labels" (mergeOverwrite (.labels | default dict) $labels) }}
     {{- end }}
   {{- end }}
 {{- end }}

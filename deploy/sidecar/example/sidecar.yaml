@@ -1,0 +1,18 @@
+# The sidecar's settings for one workload. They need no object of their own, so any number of
+# applications can share a namespace and a parent kustomization.
+apiVersion: apps/v1
+kind: Deployment # the target in kustomization.yaml replaces the kind and the name
+metadata: {name: any}
+spec:
+  template:
+    spec:
+      initContainers:
+        - name: lso-exporter
+          env:
+            - {name: LSO_EXPORTER_KAFKA_BROKERS, value: "kafka-1:9092"}
+            - {name: LSO_EXPORTER_GROUPS_INCLUDE, value: orders-consumer}
+            - {name: LSO_EXPORTER_TOPICS_INCLUDE, value: orders|__consumer_offsets}
+            # With client.properties in the Secret below:
+            # - {name: LSO_EXPORTER_KAFKA_COMMAND_CONFIG, value: client.properties}
+      volumes:
+        - {name: lso-exporter-files, secret: {secretName: consumer-kafka}}
