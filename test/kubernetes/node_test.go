@@ -3,15 +3,19 @@ package kubernetes
 import (
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/test/certificates"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 const (
@@ -26,11 +30,12 @@ const (
 	securedBrokers = nodeAddress + ":9094" // SASL_SSL
 	natAddress     = "10.88.0.254"         // no pod has it, but it has a route
 
-	exporterImage = "registry.example/lso-exporter"
+	registry      = "127.0.0.1:5000"
+	exporterImage = registry + "/lso-exporter"
 	appImage      = "registry.example/app:1"
 	repository    = "../.."
 	// previousRelease is the commit from which the test upgrades.
-	previousRelease = "33b05fb7"
+	previousRelease = "5241a526"
 )
 
 // shell runs a script in a directory, with the installed tools first on its path.
@@ -66,21 +71,21 @@ func readFile(t *testing.T, path string) string {
 }
 
 // onNode reports whether the test runs in the node's network. Otherwise it has run it there.
-func onNode(t *testing.T) bool {
+func onNode(t *testing.T, preparations ...func(*testing.T)) bool {
 	switch {
 	case os.Getenv(toolsVariable) == "":
 		t.Skip("not run: use make kubernetes")
 	case os.Getenv(insideVariable) == "":
-		runOnNode(t)
+		runOnNode(t, preparations)
 		return false
 	}
 	return true
 }
 
 // runOnNode downloads and builds everything, starts the node, and runs the calling test
-// again in the node's network namespace, which has no route out. TAG and PREVIOUS_TAG are
-// the tags of the two images, and NODE_DIR/previous is the previous release's checkout.
-func runOnNode(t *testing.T) {
+// again in the node's network namespace, which has no route out. TAG is the version of
+// the checkout.
+func runOnNode(t *testing.T, preparations []func(*testing.T)) {
 	if _, err := kafka.Jars(t.Context(), kafka.Version(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -92,12 +97,9 @@ func runOnNode(t *testing.T) {
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	t.Setenv("NODE_DIR", dir)
-	shell(t, repository, `git clone --quiet --no-checkout . "$NODE_DIR/previous"; git -C "$NODE_DIR/previous" checkout --quiet `+previousRelease)
-	for variable, checkout := range map[string]string{"TAG": repository, "PREVIOUS_TAG": filepath.Join(dir, "previous")} {
-		t.Setenv(variable, strings.TrimSpace(shell(t, checkout, "deploy/release/version")))
-		shell(t, checkout, "deploy/image/build")
-	}
+	t.Setenv("TAG", strings.TrimSpace(shell(t, repository, "deploy/release/version")))
 	shell(t, repository, `
+		deploy/image/build
 		chmod 755 "$NODE_DIR"
 		cp dist/image/*/lso-exporter "$NODE_DIR"
 		CGO_ENABLED=0 go build -o "$NODE_DIR/app" ./test/kubernetes/app
@@ -107,10 +109,10 @@ func runOnNode(t *testing.T) {
 		buildah config --user 65534:65534 --cmd '' --entrypoint '["/app"]' "$container"
 		buildah commit --quiet "$container" "oci-archive:$NODE_DIR/app.tar:`+appImage+`"`)
 	t.Cleanup(func() { shell(t, ".", "./node.sh down") })
-	t.Log(shell(t, ".", `./node.sh up
-		./node.sh load "$NODE_DIR/app.tar"
-		./node.sh load ../../dist/lso-exporter.oci.tar `+exporterImage+`:$TAG
-		./node.sh load "$NODE_DIR/previous/dist/lso-exporter.oci.tar" `+exporterImage+`:$PREVIOUS_TAG`))
+	t.Log(shell(t, ".", `./node.sh up; ./node.sh load "$NODE_DIR/app.tar"`))
+	for _, prepare := range preparations {
+		prepare(t)
+	}
 
 	self, err := os.Executable()
 	if err != nil {
@@ -121,6 +123,28 @@ func runOnNode(t *testing.T) {
 	if err := inside.Run(); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// loadPreviousRelease builds its image as PREVIOUS_TAG, from a checkout in NODE_DIR/previous.
+func loadPreviousRelease(t *testing.T) {
+	shell(t, repository, `git clone --quiet --no-checkout . "$NODE_DIR/previous"; git -C "$NODE_DIR/previous" checkout --quiet `+previousRelease)
+	checkout := filepath.Join(os.Getenv("NODE_DIR"), "previous")
+	t.Setenv("PREVIOUS_TAG", strings.TrimSpace(shell(t, checkout, "deploy/release/version")))
+	shell(t, checkout, "deploy/image/build")
+	shell(t, ".", `./node.sh load "$NODE_DIR/previous/dist/lso-exporter.oci.tar" `+exporterImage+`:$PREVIOUS_TAG`)
+}
+
+// publish starts a registry, and runs the guide's first command for this machine's architecture.
+func publish(t *testing.T) {
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "registry.yml"), "{version: 0.1, storage: {inmemory: {}}, http: {addr: '"+registry+"'}}")
+	server := exec.CommandContext(t.Context(), "docker-registry", "serve", filepath.Join(dir, "registry.yml"))
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { server.Wait() })
+	kit.Until(t, patience, time.Second, "the registry", func() bool { return succeeds(http.Get("http://" + registry + "/v2/")) })
+	t.Log(shell(t, repository, "ARCH="+runtime.GOARCH+" "+workload{}.fromGuide(t, "deploy/publish")))
 }
 
 // startKafka starts a broker that pods reach at three addresses. At natBrokers it sees all

@@ -39,7 +39,7 @@ var (
 )
 
 func TestOperationsInPods(t *testing.T) {
-	if !onNode(t) {
+	if !onNode(t, loadPreviousRelease) {
 		return
 	}
 	s := newStory(t, []workload{writer})
@@ -47,14 +47,14 @@ func TestOperationsInPods(t *testing.T) {
 	pages := s.startMonitoring()
 	s.storeCredentials()
 
-	s.deploy(filepath.Join(os.Getenv("NODE_DIR"), "previous"), os.Getenv("PREVIOUS_TAG"))
+	s.deploy(os.Getenv("PREVIOUS_TAG"))
 	s.stick()
-	s.deploy(repository, os.Getenv("TAG"))
+	s.deploy(os.Getenv("TAG"))
 	s.wait(outlasted)
 	shell(t, s.dir, "helm rollback lso-exporter --namespace monitoring; helm rollback writer")
 	s.awaitVersion(os.Getenv("PREVIOUS_TAG"))
 	s.wait(outlasted)
-	s.deploy(repository, os.Getenv("TAG"))
+	s.deploy(os.Getenv("TAG"))
 
 	s.checkQuota()
 	s.startBlindSidecars()
@@ -115,12 +115,18 @@ func (s *story) startMonitoring() *pager {
 	}
 	t.Cleanup(func() { listener.Close() })
 	go http.Serve(listener, p)
-	startServer(t, repository, "prometheus-alertmanager", "--config.file=docs/alertmanager.yml", "--storage.path="+t.TempDir(),
+	s.startServers("docs/alertmanager.yml")
+	return p
+}
+
+// startServers starts Alertmanager with a configuration file, and Prometheus without rules.
+func (s *story) startServers(routes string) {
+	t := s.t
+	startServer(t, repository, "prometheus-alertmanager", "--config.file="+routes, "--storage.path="+t.TempDir(),
 		"--web.listen-address="+alertmanagerAddress, "--cluster.listen-address=")
 	writeFile(t, filepath.Join(s.dir, "rules.yml"), "groups: []")
 	_, standaloneJob, _ := strings.Cut(standalone.fromGuide(t, "# prometheus.yml"), "scrape_configs:\n")
 	startPrometheus(t, s.dir, standaloneJob, "alerting: {alertmanagers: [{static_configs: [{targets: ['"+alertmanagerAddress+"']}]}]}")
-	return p
 }
 
 // storeCredentials creates the user of the guide's file, and its Secret in both namespaces.
@@ -132,33 +138,42 @@ func (s *story) storeCredentials() {
 		t.Fatal(err, altered.Error())
 	}
 	writeFile(t, filepath.Join(s.dir, "client.properties"), standalone.fromGuide(t, "# client.properties"))
-	store := standalone.fromGuide(t, "kubectl create namespace monitoring")
+	store := standalone.fromGuide(t, "kubectl --namespace monitoring create secret")
 	shell(t, s.dir, "keytool -importcert -noprompt -file ca.crt -storetype PKCS12 -keystore truststore.p12 -storepass PASSWORD\n"+
-		store+strings.ReplaceAll(store, "monitoring", "default"))
+		"kubectl create namespace monitoring\n"+store+strings.ReplaceAll(store, "monitoring", "default"))
 }
 
-// deploy installs or upgrades the standalone exporter, the rules and the writer from a checkout.
-// The standalone exporter leaves the topic of books to its sidecars.
-func (s *story) deploy(checkout, tag string) {
+// deploy installs or upgrades the standalone exporter, the rules and the writer. The standalone
+// exporter leaves the topic of books to its sidecars. Alertmanager has its routes from a file.
+func (s *story) deploy(tag string) {
 	t := s.t
-	shell(t, checkout, fmt.Sprintf("rm -rf %[1]s/deploy; cp -R deploy %[1]s", s.dir))
-	writeFile(t, filepath.Join(s.dir, "values.yaml"), standalone.fromGuide(t, "# values.yaml")+fmt.Sprintf(
+	values, _, _ := strings.Cut(standalone.fromGuide(t, "# values.yaml"), "alertmanager:")
+	writeFile(t, filepath.Join(s.dir, "values.yaml"), values+"commandConfig: {existingSecret: lso-exporter-files}\n"+fmt.Sprintf(
 		"config: {topics: {exclude: %s}, alerts: {stalled: 1m, group_stopped: 30s, exporter_down: 1m, keep_firing: %s}}", books.input, outlast))
 	commands := standalone.fromGuide(t, installStandalone) + writer.prepare(t, s.dir)
 	if tag != os.Getenv("TAG") {
-		commands = "sed -i 's/>=0.5.0-0/0.1.0/' writer/Chart.yaml\n" + commands
+		// The previous release could not publish its charts, so they come from its checkout.
+		commands = fmt.Sprintf(`charts=$NODE_DIR/previous/deploy/helm
+			helm install lso-exporter "$charts/lso-exporter" --namespace monitoring --values values.yaml --set image.repository=%[1]s,image.tag=%[2]s
+			sed -i "s|oci://.*|file://$charts/lso-exporter-sidecar|; s|version: $TAG|version: '*'|" writer/Chart.yaml
+			helm dependency update writer
+			helm install writer writer --set lso-exporter-sidecar.image.repository=%[1]s,lso-exporter-sidecar.image.tag=%[2]s`, exporterImage, tag)
 	}
-	shell(t, s.dir, "TAG="+tag+"\n"+commands)
+	shell(t, s.dir, commands)
 	s.awaitVersion(tag)
 }
 
-// awaitVersion loads the release's rules, as the Prometheus Operator would, and waits until both
-// exporters run a version.
-func (s *story) awaitVersion(tag string) {
+// loadRules loads the release's rules, as the Prometheus Operator would.
+func (s *story) loadRules() {
 	shell(s.t, s.dir, "kubectl get prometheusrule lso-exporter --namespace monitoring --output 'jsonpath={.spec}' > rules.yml")
 	if !succeeds(http.Post("http://"+rulesAddress+"/-/reload", "", nil)) {
 		s.t.Fatal("Prometheus rejects the chart's rules")
 	}
+}
+
+// awaitVersion loads the rules, and waits until both exporters run a version.
+func (s *story) awaitVersion(tag string) {
+	s.loadRules()
 	s.await(func() string {
 		got := query(s.t, `count by (version) (lso_exporter_build_info and on (job, instance) lso_exporter_last_sweep_success == 1)`)
 		if len(got) != 1 || got[fmt.Sprintf(`{version="v%s"}`, tag)] != 2 {
@@ -274,7 +289,7 @@ func (s *story) awaitHalves() {
 }
 
 func (s *story) checkDiagnose() {
-	command := strings.TrimSpace(standalone.fromGuide(s.t, "kubectl --namespace monitoring exec"))
+	command := strings.TrimSpace(standalone.fromGuide(s.t, checkCluster))
 	for _, pod := range []string{"monitoring exec deployment/lso-exporter", "default exec deployment/writer", "default exec books-1"} {
 		s.awaitOutput(strings.NewReplacer("monitoring exec deployment/lso-exporter", pod, "--topic orders", "--topic "+writer.output).Replace(command), "transaction blocks 1 partition")
 	}

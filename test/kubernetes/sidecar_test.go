@@ -48,7 +48,9 @@ type story struct {
 }
 
 func newStory(t *testing.T, workloads []workload) *story {
+	publish(t)
 	dir := t.TempDir()
+	shell(t, repository, "cp -R deploy "+dir)
 	shell(t, dir, operatorKinds+"kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
 	return &story{t: t, dir: dir, workloads: workloads, bootstrap: startKafka(t, dir).Bootstrap(), control: startControl(t), stalled: make(map[string]alert)}
 }
@@ -129,7 +131,6 @@ func (s *story) awaitCoordinators() {
 
 func (s *story) install() {
 	t, dir := s.t, s.dir
-	shell(t, repository, "cp -R deploy "+dir)
 	shell(t, dir, fmt.Sprintf(`"$NODE_DIR/lso-exporter" rules --alerts.stalled=1m --alerts.group-blocked=30s --alerts.group-stopped=30s --alerts.pending-commit=1m \
 		--alerts.exporter-down=1m --alerts.exporter-incomplete=1m --alerts.keep-firing=%s > rules.yml`, keepFiring))
 	startPrometheus(t, dir, "", "")

@@ -93,11 +93,14 @@ spec:
 `, w.name, w.replicas, appImage, w.brokers, controlAddress, group, w.input, w.output, w.manual, kind, w.in(), w.static, cpu)
 }
 
-// fromGuide returns the code block of the Kubernetes guide that begins with a text. It has
+// fromGuide returns the code block of the guides that begins with a text. It has
 // the workload's names, and lacks the lines of those that the workload does not set.
 func (w workload) fromGuide(t *testing.T, begin string) string {
 	t.Helper()
-	guide := readFile(t, repository+"/docs/guides/kubernetes.md")
+	var guide string
+	for _, page := range []string{"guides/kubernetes.md", "guides/sidecars.md", "reference/kubernetes.md"} {
+		guide += readFile(t, repository+"/docs/"+page)
+	}
 	match := regexp.MustCompile("(?s)```\\w*\n( *)(" + regexp.QuoteMeta(begin) + ".*?)\n *```").FindStringSubmatch(guide)
 	if match == nil {
 		t.Fatalf("the guide has no block that begins with %s", begin)
@@ -116,33 +119,23 @@ func (w workload) fromGuide(t *testing.T, begin string) string {
 	if w.secured {
 		brokers = securedBrokers
 	}
-	return strings.NewReplacer("my-application", w.name, "my-namespace", w.in(), "kafka-1.example:9092", brokers,
-		"my-group", w.groups, "my-topic", w.topics, "newTag: TAG", "newTag: "+os.Getenv("TAG")).
-		Replace(strings.TrimSuffix(strings.Join(lines, "\n"), `\`)) + "\n"
+	text := strings.NewReplacer("my-application-kafka", "lso-exporter-files", "my-application", w.name, "my-namespace", w.in(), "kafka-1.example:9092", brokers,
+		"my-group", w.groups, "my-topic", w.topics, ": TAG", ": "+os.Getenv("TAG"), "$(deploy/release/version)", "$TAG", "registry.example", registry).
+		Replace(strings.Join(lines, "\n"))
+	return usesRegistry.ReplaceAllString(text, "$0 --plain-http") + "\n"
 }
+
+// usesRegistry matches the place in a command where a registry without TLS needs a flag.
+var usesRegistry = regexp.MustCompile(`deploy/publish \S+|--version \S+|helm dependency update`)
 
 // The beginnings of the guide's code blocks.
 const (
 	installStandalone = "helm upgrade --install lso-exporter"
+	sendTestAlert     = "helm upgrade lso-exporter"
+	checkCluster      = "kubectl --namespace monitoring exec"
 	installByHelm     = "helm dependency update"
 	applyByKustomize  = "kubectl apply --kustomize"
 )
-
-// operatorKinds stands in for the definitions of the Prometheus Operator, which does not run.
-const operatorKinds = `for kind in PodMonitor PrometheusRule; do
-kubectl apply --filename - <<END
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: {name: ${kind,,}s.monitoring.coreos.com}
-spec:
-  group: monitoring.coreos.com
-  scope: Namespaced
-  names: {kind: $kind, plural: ${kind,,}s}
-  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
-END
-done
-kubectl wait crd --all --for condition=Established
-`
 
 // install follows the guide, in a directory that has the repository's deploy folder.
 func (w workload) install(t *testing.T, dir string) { shell(t, dir, w.prepare(t, dir)) }
@@ -155,16 +148,18 @@ func (w workload) prepare(t *testing.T, dir string) string {
 		write("deployment.yaml", w.manifest())
 		kustomization := w.fromGuide(t, "# my-application/kustomization.yaml")
 		if w.declared {
-			kustomization += "      - LSO_EXPORTER_GROUPS_COMMIT_INTERVALS=" + w.name + " 10s\n"
+			kustomization += strings.Repeat(" ", 18) + "- {name: LSO_EXPORTER_GROUPS_COMMIT_INTERVALS, value: " + w.name + " 10s}\n"
 		}
 		write("kustomization.yaml", kustomization)
 		return w.fromGuide(t, applyByKustomize)
 	case byHelm:
 		write("Chart.yaml", "apiVersion: v2\nversion: 1.0.0\nname: "+w.name+"\n"+w.fromGuide(t, "# my-application/Chart.yaml"))
 		write("templates/deployment.yaml", strings.Replace(w.fromGuide(t, "# my-application/templates/"), "# ... the file's previous content ...", w.manifest(), 1))
+		values := w.fromGuide(t, "# my-application/values.yaml")
 		if w.declared {
-			write("values.yaml", "lso-exporter-sidecar: {config: {groups: {commit_intervals: ["+w.name+" 10s]}}}")
+			values = strings.Replace(values, "groups: {", "groups: {commit_intervals: ["+w.name+" 10s], ", 1)
 		}
+		write("values.yaml", values)
 		return w.fromGuide(t, installByHelm)
 	}
 	container := regexp.MustCompile(`image: .*`).ReplaceAllString(readFile(t, repository+"/deploy/sidecar/container.yaml"), "image: "+exporterImage+":"+os.Getenv("TAG"))

@@ -223,13 +223,20 @@ func refusals(t *testing.T, d *desk) {
 // installs matches a command that installs a release, perhaps into a namespace.
 var installs = regexp.MustCompile(`^helm install (\S+) .*?(?:--namespace (\S+) |--set)`)
 
+// fromClone takes the charts from the clone. test/kubernetes takes them from a registry.
+var fromClone = strings.NewReplacer(
+	"oci://registry.example/charts/lso-exporter --version $(deploy/release/version)", "deploy/helm/lso-exporter",
+	"oci://registry.example/charts", "file://../deploy/helm/lso-exporter-sidecar",
+	"version: TAG", "version: '*'",
+)
+
 // commandsOfThePages runs what apiserver/commands.txt lists, which a test of the pages
 // holds to what they say.
 func commandsOfThePages(t *testing.T, d *desk) {
-	page := read(t, "../../../docs/guides/kubernetes.md")
+	page := read(t, "../../../docs/guides/kubernetes.md") + read(t, "../../../docs/guides/sidecars.md")
 	d.write(t, "lso-exporter.yml", "kafka: {brokers: [kafka-1.example:9092, kafka-2.example:9092]}\ncluster: main\nalerts: {stalled: 15m}\n")
 	d.must(t, ".", "lso-exporter rules --config.file=lso-exporter.yml > rules.yml")
-	d.write(t, "values.yaml", block(t, strings.ReplaceAll(page, "\n   ", "\n"), "# values.yaml\nimage:"))
+	d.write(t, "values.yaml", block(t, strings.ReplaceAll(page, "\n   ", "\n"), "# values.yaml\n"))
 	d.write(t, "client.properties", "security.protocol=SSL\n")
 	d.write(t, "truststore.p12", "a truststore\n")
 	// The application is that of the examples, as a chart and as a kustomization.
@@ -237,14 +244,16 @@ func commandsOfThePages(t *testing.T, d *desk) {
 		t.Fatal(err)
 	}
 	chart, _, _ := strings.Cut(read(t, filepath.Join(charts, "examples/consumer/Chart.yaml")), "dependencies:")
-	d.write(t, "my-application/Chart.yaml", chart+block(t, page, "# my-application/Chart.yaml"))
-	d.write(t, "my-application/deployment.yaml", read(t, "../../../deploy/sidecar/example/deployment.yaml"))
+	d.write(t, "my-application/Chart.yaml", chart+fromClone.Replace(block(t, page, "# my-application/Chart.yaml")))
+	d.write(t, "my-application/values.yaml", "image: registry.example/consumer:1.0.0\nreplicas: 1\n"+block(t, page, "# my-application/values.yaml"))
+	d.write(t, "my-application/deployment.yaml", strings.ReplaceAll(read(t, "../../../deploy/sidecar/example/deployment.yaml"), "consumer", "my-application"))
 	d.write(t, "my-application/kustomization.yaml", block(t, page, "# my-application/kustomization.yaml"))
 	d.namespace(t, "my-namespace")
 	d.namespace(t, "kafka")
+	d.namespace(t, "monitoring")
 
 	for line := range strings.Lines(read(t, "apiserver/commands.txt")) {
-		command := strings.TrimPrefix(strings.TrimSpace(line), "+ ")
+		command := fromClone.Replace(strings.TrimPrefix(strings.TrimSpace(line), "+ "))
 		if command == "" || strings.HasPrefix(command, "#") {
 			continue
 		}

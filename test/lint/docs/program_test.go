@@ -148,7 +148,7 @@ func (d desk) check(t *testing.T, folder, text string) {
 	}
 	status, output := run(t, folder, text)
 	want := 0
-	if strings.Contains(text, "lso-exporter diagnose") && !strings.HasSuffix(text, "--help") {
+	if strings.Contains(text, "lso-exporter diagnose") && !strings.HasSuffix(text, "--help") && !strings.Contains(text, " --runbook ") {
 		want = 1 // the desk's cluster has a blocked partition
 	}
 	if strings.Contains(text, "--execute") && (strings.Contains(text, "lso-exporter restore") || strings.Contains(text, "--partition")) {

@@ -1,0 +1,90 @@
+package alerts
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/lso-exporter/lso-exporter/test/program"
+	"github.com/lso-exporter/lso-exporter/test/promtool"
+)
+
+// recipe returns the YAML block of the recipes that has a file's name as its first line.
+func recipe(t *testing.T, file string) string {
+	t.Helper()
+	_, rest, found := strings.Cut(read(t, "docs/guides/recipes.md"), "```yaml\n# "+file+"\n")
+	if !found {
+		t.Fatalf("no recipe for %s", file)
+	}
+	block, _, _ := strings.Cut(rest, "```")
+	return block
+}
+
+// One dead letter arrives in minute 41, and the last order in minute 40. The exporter is replaced
+// in between, and one partition of orders is never written.
+func TestRecipesForTopics(t *testing.T) {
+	promtool.Require(t)
+	at := func(minute int, name string, topics ...string) promtool.Firing {
+		firing := promtool.Firing{At: model.Duration(time.Duration(minute) * time.Minute), Name: name}
+		for _, topic := range topics {
+			firing.Alerts = append(firing.Alerts, promtool.Alert{Labels: map[string]string{"topic": topic}})
+		}
+		return firing
+	}
+	const byDefault = "kafka_partition_high_watermark"
+	for _, metric := range []string{byDefault, "kafka_topic_high_watermark_offsets"} {
+		series := map[string]string{
+			metric + `{instance="old", topic="orders-dlt"}`: "7x40 stale",
+			metric + `{instance="new", topic="orders-dlt"}`: "_x41 8x40",
+			metric + `{instance="old", topic="orders"}`:     "0+5x40 stale",
+			metric + `{instance="new", topic="orders"}`:     "_x41 200x40",
+		}
+		if metric == byDefault {
+			series[metric+`{instance="other", topic="orders", partition="1"}`] = "0x80"
+		}
+		rules := strings.ReplaceAll(recipe(t, "topics.rules.yml"), byDefault, metric)
+		input := promtool.Input{Rules: [][]byte{[]byte(rules)}, Scrape: time.Minute, Evaluation: time.Minute, Series: series}
+		if differences := input.Compare(t, []promtool.Firing{
+			at(1, "DeadLetters"), at(40, "DeadLetters"), at(41, "DeadLetters", "orders-dlt"), at(52, "DeadLetters"),
+			at(1, "TopicNotWritten"), at(69, "TopicNotWritten"), at(70, "TopicNotWritten", "orders"),
+		}); differences != "" {
+			t.Errorf("%s: %s", metric, differences)
+		}
+	}
+}
+
+// The test alerts take the shipped routes, and the recipe gives a team only its own alerts.
+func TestTestAlertsAndTeamLabel(t *testing.T) {
+	tools(t)
+	folder, webhook := t.TempDir(), newWebhook(t)
+	exporter := start(t, program.Path(t), "demo", "--web.listen-address=127.0.0.1:0").await(t, `metrics  http://(\S+)/metrics\n`)[1]
+	routing := replaced(t, read(t, "docs/alertmanager.yml"), "group_wait: 30s", "group_wait: 1s", "http://127.0.0.1:9095", webhook.url)
+	write(t, filepath.Join(folder, "rules.yml"), read(t, "deploy/prometheus/test.rules.yml")+`
+      - {alert: KafkaGroupStopped, expr: vector(1), labels: {topic: a, group: billing-eu}}
+      - {alert: KafkaGroupStopped, expr: vector(1), labels: {topic: b, group: rebilling}}
+      - {alert: KafkaLSOStalled, expr: vector(1), labels: {topic: c, application: billing}}
+`)
+	write(t, filepath.Join(folder, "prometheus.yml"), recipe(t, "prometheus.yml")+fmt.Sprintf(`
+  alertmanagers: [{static_configs: [{targets: [%q]}]}]
+global: {scrape_interval: 1s, evaluation_interval: 1s}
+rule_files: [rules.yml]
+scrape_configs: [{job_name: lso-exporter, honor_labels: true, static_configs: [{targets: [%q]}]}]
+`, startAlertmanager(t, folder, routing), exporter))
+	start(t, "prometheus", "--config.file="+filepath.Join(folder, "prometheus.yml"), "--storage.tsdb.path="+filepath.Join(folder, "data"), "--web.listen-address=127.0.0.1:0")
+
+	for _, want := range []struct{ name, topic, receiver, team string }{
+		{"LSOExporterTestPage", "", "/pager", ""},
+		{"LSOExporterTestTicket", "", "/tickets", ""},
+		{"KafkaGroupStopped", "a", "/tickets", "payments"},
+		{"KafkaGroupStopped", "b", "/tickets", ""},
+		{"KafkaLSOStalled", "c", "/tickets", "payments"},
+	} {
+		if got := webhook.await(t, want.name, "firing", want.topic); got.receiver != want.receiver || got.Labels["team"] != want.team {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+}
