@@ -297,8 +297,8 @@ func (d *day) settlement() {
 			m.read(int64(s.Slow.Batch))
 			return d.slow(s.Slow.Work)
 		}
-		m.read(0)
-		return d.slow(d.rhythm(s.Fast.Topic))
+		m.read(int64(s.Fast.Batch))
+		return d.slow(s.Fast.Work)
 	})
 }
 

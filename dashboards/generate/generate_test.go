@@ -21,6 +21,7 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/prometheus"
 
 	"github.com/lso-exporter/lso-exporter/dashboards"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
@@ -110,10 +111,11 @@ var (
 // legends by labels that it has, and by values that those take.
 func TestQueriesAreOfTheCatalogue(t *testing.T) {
 	values := map[string][]string{
-		"verdict": textsOf(lag.Verdicts()),
-		"state":   textsOf(lag.GroupStates()),
-		"kind":    {string(lag.MissUnauthorized)},
-		"result":  {"committed"},
+		"verdict":   textsOf(lag.Verdicts()),
+		"state":     textsOf(lag.GroupStates()),
+		"kind":      {string(lag.MissUnauthorized)},
+		"result":    {"committed", "timed_out"},
+		"condition": {condition.Stopped.Name, condition.Lost.Name, condition.Ahead.Name},
 	}
 	for _, q := range queries(t) {
 		has := map[string]bool{"cluster": true, "instance": true, "le": true}

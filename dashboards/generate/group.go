@@ -74,26 +74,26 @@ func groupDetailRow() row {
 	value := func(name string) string { return most(byGroupPartition, of(name)) }
 	commits := func(name string) string { return number(value(name), anyGroup()) }
 	behind := func(name string) string { return top(graphSeries, byGroupPartition, value(name), atTheEnd(name)) }
-	worst := func(name string) string {
-		return top(tableRows, byGroupPartition, value(name), of("kafka_group_partition_hwm_lag")+" or "+of("kafka_group_partition_lso_lag"))
+	worst := func(query string) string {
+		return top(tableRows, byGroupPartition, query, of("kafka_group_partition_hwm_lag")+" or "+of("kafka_group_partition_lso_lag"))
 	}
 	return row{title: "Partitions of the group", panels: []cog.Builder[dashboard.Panel]{
 		columns("Lag by partition", "runbooks/group-lag.md",
-			"The 200 partitions with the most HWM lag. Lag on only a few suggests a hot key or one slow consumer."+needsPartitions,
+			"The 200 partitions with the most HWM lag. Lag on only a few suggests a hot key or one slow consumer. With granularity compact, a partition has no time lag."+needsPartitions,
 			fullWidth, 10, "HWM lag", []column{
 				{label: "cluster", title: "cluster", width: 100},
 				{label: "group", title: "group"},
 				{label: "topic", title: "topic"},
 				{label: "partition", title: "partition", width: 90, properties: toPartition},
-				{value: worst(committed), title: "committed offset", unit: unitExact, width: 150},
-				{value: worst("kafka_group_partition_lso_lag"), title: "LSO lag", unit: unitExact, width: 120},
-				{value: worst("kafka_group_partition_hwm_lag"), title: "HWM lag", unit: unitExact, width: 120},
-				{value: worst("kafka_group_partition_lso_lag_seconds"), title: "LSO lag in time", unit: unitSeconds, width: 140},
+				{value: worst(value(committed)), title: "committed offset", unit: unitExact, width: 150},
+				{value: worst(value("kafka_group_partition_lso_lag")), title: "LSO lag", unit: unitExact, width: 120},
+				{value: worst(partitionHWMLag("")), title: "HWM lag", unit: unitExact, width: 120},
+				{value: worst(value("kafka_group_partition_lso_lag_seconds")), title: "LSO lag in time", unit: unitSeconds, width: 140},
 			}),
 		graph("LSO lag by partition", "runbooks/group-lag.md", "Readable offsets that the group has not committed. Top 10."+needsPartitions,
 			halfWidth, unitOffsets, over(behind("kafka_group_partition_lso_lag"), legend)),
 		graph("HWM lag by partition", "runbooks/group-blocked.md", "Offsets from the committed offset to the high watermark. Top 10."+needsPartitions,
-			halfWidth, unitOffsets, over(behind("kafka_group_partition_hwm_lag"), legend)),
+			halfWidth, unitOffsets, over(top(graphSeries, byGroupPartition, partitionHWMLag(""), partitionHWMLag(end)), legend)),
 		stacked(coloured(counts("Groups by state", "concepts/offsets-and-lag.md",
 			"Each group counts once per topic. The states caught_up and consuming are healthy.",
 			over(numberBy("state", groupStates()), "{{state}}")),

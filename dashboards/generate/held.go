@@ -3,6 +3,7 @@ package generate
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/grafana/grafana-foundation-sdk/go/cog"
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
@@ -107,10 +108,10 @@ func stuckColumns() []column {
 	const waits = "kafka_group_partition_blocked_seconds"
 	blocked := each(most(byGroupPartition, of(waits)))
 	held := ofBlocker(blocked, "transactional_id") + "\nor\n" + blocked + "\nunless on (" + byPartition + ") " + of(info)
-	// Granularity compact has no HWM lag per partition, but it has both offsets.
-	behind := fmt.Sprintf("(%s or %s - on (%s) group_right () %s)", most(byGroupPartition, of("kafka_group_partition_hwm_lag")),
-		most(byPartition, of("kafka_partition_high_watermark")), byPartition, most(byGroupPartition, of(committed)))
 	others := withState(stuckStates...)
+	// Each of these states has a condition of the same name.
+	conditions := of("kafka_condition_seconds", fmt.Sprintf("condition=~%q", strings.Join(textsOf(stuckStates), "|")))
+	stuckFor := most(byGroupTopic, conditions) + "\nand on (" + byGroupTopic + ") " + others
 	return []column{
 		{label: "cluster", title: "cluster", width: 65},
 		{label: "group", title: "group", properties: toGroup},
@@ -118,8 +119,8 @@ func stuckColumns() []column {
 		{label: "partition", title: "partition", width: 75},
 		{value: fmt.Sprintf("label_replace(%s, \"state\", %q, \"\", \"\")\nor %s", held, lag.StateBlocked, most(byGroupTopic+", state", others))},
 		{label: "state", title: "state", width: 85, properties: inColours(stateColours)},
-		{value: most(byGroupPartition, of(waits)), title: "blocked for", unit: unitSeconds, width: 100},
-		{value: behind + "\nand on (" + byGroupPartition + ") " + of(waits) +
+		{value: most(byGroupPartition, of(waits)) + "\nor " + stuckFor, title: "stuck for", unit: unitSeconds, width: 90},
+		{value: partitionHWMLag("") + "\nand on (" + byGroupPartition + ") " + of(waits) +
 			"\nor (" + groupLag(hwmLag, "") + ")\nand on (" + byGroupTopic + ") " + others,
 			title: "HWM lag", unit: unitExact, width: 85},
 		{label: "transactional_id", title: "transactional ID"},

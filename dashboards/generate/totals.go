@@ -69,6 +69,13 @@ func groupLag(name, at string) string {
 		sidecarsOnly(fmt.Sprintf("%s by (%s) (%s)", aggregate, byGroupTopic, most(byGroupPartition, of("kafka_group_partition"+part)+at)), at))
 }
 
+// partitionHWMLag returns the HWM lag per partition. Granularity compact lacks that metric, but
+// has both offsets while a transaction blocks the group. at is empty or [end].
+func partitionHWMLag(at string) string {
+	return fmt.Sprintf("(%s or clamp_min(%s - on (%s) group_right () %s, 0))", most(byGroupPartition, of("kafka_group_partition_hwm_lag")+at),
+		most(byPartition, of("kafka_partition_high_watermark")+at), byPartition, most(byGroupPartition, of(committed)+at))
+}
+
 // throughput returns the offsets per second of the ten busiest subjects. Offsets are
 // gauges: rate would turn an offset reset into a spike.
 func throughput(by, total, offset string) string {

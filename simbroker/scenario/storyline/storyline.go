@@ -112,8 +112,11 @@ type Held struct {
 func Of(brokers int, seeds []string) Story {
 	replicas := min(brokers, 3)
 	settlement := workload.Consumer{Seeds: seeds, Group: "settlement", Topic: "payments"}
-	slow := settlement
+	// Payments arrive at 20 per second. The group falls over two minutes behind and recovers
+	// gradually, because only a backlog of over a minute has a time to catch up.
+	slow, fast := settlement, settlement
 	slow.Batch, slow.Work = 5, time.Second
+	fast.Batch, fast.Work = 30, time.Second
 	return Story{
 		Topics: []Topic{
 			{"orders", 3, replicas}, {"invoices", 3, replicas}, {"payments", 1, replicas}, {"shipments", 1, replicas},
@@ -150,7 +153,7 @@ func Of(brokers int, seeds []string) Story {
 			Timeout: 40 * time.Second, Pause: 20 * time.Second,
 		},
 		LedgerImport: Hang{Topic: "ledger", TransactionalID: "ledger-import", Records: 4},
-		Settlement:   Settlement{Slow: slow, Fast: settlement, SlowFor: 30 * time.Second, FastFor: 15 * time.Second},
+		Settlement:   Settlement{Slow: slow, Fast: fast, SlowFor: 3 * time.Minute, FastFor: 6 * time.Minute},
 		Refunds:      Refunds{workload.Consumer{Seeds: seeds, Group: "refunds", Topic: "returns"}, 5 * time.Second},
 		Held:         Held{Topic: "audit", Fetching: 15 * time.Second, Standing: 10 * time.Second},
 	}

@@ -43,7 +43,7 @@ var deployments = map[string][]string{
 }
 
 // excuses holds the note with which a panel may be empty in a deployment.
-var excuses = map[string]string{"sidecars": "Needs a standalone exporter", "compact": "Needs granularity partition"}
+var excuses = map[string]string{"sidecars": "Needs a standalone exporter"}
 
 // startCrowd starts those exporters and that Prometheus, and returns its address.
 func (s *site) startCrowd(t *testing.T, folder, program string) string {
@@ -215,8 +215,11 @@ func (b board) checkPanels(t *testing.T, cluster string, query func(string, bool
 			if cluster == "sidecars" && strings.Contains(target.Expr, "kafka_group_members") {
 				excuse = "members is empty"
 			}
+			if cluster == "compact" && strings.Contains(target.Expr, "kafka_group_partition_lso_lag_seconds") && p.Title == "Lag by partition" {
+				excuse = "no time lag"
+			}
 			reply := query(target.Expr, target.Instant)
-			late := strings.Contains(target.Expr, "catch_up_seconds") // no group of the demo is a minute behind and catching up
+			late := strings.Contains(target.Expr, "catch_up_seconds") // the demo's slow group recovers only after three minutes
 			if len(reply) == 0 && !late && (excuse == "" || !strings.Contains(p.Description, excuse)) {
 				t.Errorf("%s, query %s: no data", p.Title, target.RefID)
 			}
