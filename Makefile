@@ -96,7 +96,7 @@ stories: ## Check the notifications of every story, of 1,000 seeded consumers an
 	LSO_PROMETHEUS=1 go test -timeout 90m -run 'TestStories|TestVariations' ./test/e2e/alertoracle -long-stories -variations 1000
 	go test -run SeededApplications ./internal/judge/condition -seeds 2000
 
-mutants: ## Require the tests of each package in internal/judge to kill 85% of its mutants.
+mutants: ## Require the tests of each package in internal/judge, and of the learning in lag, to kill 85% of its mutants.
 	go test -count=1 -timeout 90m -v ./test/mutants -least 85
 
 rulers: ## Run the rule scenarios on Prometheus 3 and vmalert (over 18 minutes). Needs: vmalert.

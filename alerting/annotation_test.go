@@ -221,7 +221,7 @@ func TestAnnotations(t *testing.T) {
 	golden(t, filepath.Join("testdata", "annotations.txt"), strings.TrimSpace(page.String())+"\n")
 	for _, g := range All("", (&story{}).config(t).Alerts) {
 		for _, a := range g.Alerts {
-			if !said[a.Name] {
+			if !said[a.Name] && !inWholeStories()[a.Name] {
 				t.Errorf("what %s says is in no story", a.Name)
 			}
 		}

@@ -74,7 +74,7 @@ var settingStories = []story{
 				}
 				return stateUntil("stopped", 12, "inactive")(m)
 			},
-			rows: []row{{committed: steady(10), lag: steady(5).until(13, steady(200000))}}}), condition.Policy{}, condition.Policy{Ephemeral: everyGroup}),
+			rows: []row{{committed: steady(10), lag: steady(5).until(13, steady(200000))}}}), condition.Policy{}, condition.Policy{ActiveFor: time.Nanosecond}),
 		firing: []firing{{"KafkaGroupStopped", billing(), 7, 16}},
 	},
 }

@@ -434,11 +434,15 @@ func (e *exporter) group(m float64, g group) lag.GroupView {
 		t.Partitions = append(t.Partitions, p)
 	}
 	v.Running = v.Running || g.members != nil && g.members(m) > 0
-	if v.Running && !strings.HasPrefix(g.name, "console-consumer-") && (e.policy.Ephemeral == nil || !e.policy.Ephemeral(g.name)) {
+	ephemeral := strings.HasPrefix(g.name, "console-consumer-") || e.policy.ActiveFor == time.Nanosecond
+	if v.Running {
 		e.since["seen "+g.name] = m
 	}
-	_, v.Expected = e.since["seen "+g.name]
-	v.Seen = v.Expected
+	if _, seen := e.since["seen "+g.name]; ephemeral && v.Members == lag.Known(0) {
+		v.Duty = lag.DutyNone
+	} else if seen {
+		v.Duty = lag.DutyExpected
+	}
 	t.Left = !slices.ContainsFunc(t.Partitions, func(p lag.GroupPartitionView) bool { return !p.Unassigned })
 	v.CommitsLastRecord = e.policy.CommitsLastRecord != nil && e.policy.CommitsLastRecord(g.name)
 	v.Topics = []lag.GroupTopicView{withTotals(t)}

@@ -130,7 +130,8 @@ func TestRequestsForKindsOfGroups(t *testing.T) {
 		}
 		want := map[string]int{
 			"ListGroups": 3, "DescribeGroups": 1, "ConsumerGroupDescribe": 1, "ShareGroupDescribe": 2, "StreamsGroupDescribe": 1,
-			"OffsetFetch": 2, "DescribeShareGroupOffsets": 2, // the third coordinates a share group alone
+			"DescribeConfigs": 1,                                 // the isolation level of the share groups
+			"OffsetFetch":     2, "DescribeShareGroupOffsets": 2, // the third coordinates a share group alone
 		}
 		if !maps.Equal(got, want) {
 			t.Errorf("requests %v, want %v", got, want)

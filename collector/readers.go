@@ -12,6 +12,7 @@ import (
 type advisor interface {
 	SearchDates(*lag.Sample) func(*lag.Sample) []lag.WantedDate
 	WantFetches(*lag.Sample) []lag.WantedFetch
+	WantEndings(*lag.Sample) []lag.WantedEnding
 	WantConfirmations(*lag.Sample) []lag.WantedConfirmation
 }
 

@@ -110,6 +110,8 @@ type fixed struct {
 
 func (f fixed) WantFetches(*lag.Sample) []lag.WantedFetch { return f.fetches }
 
+func (f fixed) WantEndings(*lag.Sample) []lag.WantedEnding { return nil }
+
 func (f fixed) WantConfirmations(*lag.Sample) []lag.WantedConfirmation { return nil }
 
 func (f fixed) SearchDates(*lag.Sample) func(*lag.Sample) []lag.WantedDate { return f.WantDates }

@@ -200,7 +200,7 @@ func (r *Runner) Sweep(ctx context.Context) {
 		sample.Audit = r.currentAudit(previous, r.sweeper.metadata.Last())
 	}
 	sample.Coverage = r.coverage
-	r.tracker.Reconfigure(r.trackerSettings())
+	r.tracker.SetPeriod(r.sweeper.brokers.Interval())
 	view := r.tracker.Observe(sample)
 	view.Audit = view.Audit.WithGroups(view)
 	r.sweeper.waiting = forecast.Waits(view, r.sweeper.waiting)

@@ -19,6 +19,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/logdirs"
 	"github.com/lso-exporter/lso-exporter/collector/internal/metadata"
 	"github.com/lso-exporter/lso-exporter/collector/internal/offsets"
+	"github.com/lso-exporter/lso-exporter/collector/internal/records"
 	"github.com/lso-exporter/lso-exporter/collector/internal/replicas"
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
@@ -37,15 +38,14 @@ type Sweeper struct {
 	scope    scopeReader
 	shard    shardTopics
 
-	// inTrouble selects the stalled partitions that need DescribeProducers in every sweep.
-	inTrouble func(topic string, partition int32) bool
+	wanted txn.Wanted
 }
 
 // NewSweeper returns a sweeper. It panics if the options are invalid.
 func NewSweeper(client Client, options Options) *Sweeper {
 	o, policy := options.resolve()
 	s := &Sweeper{options: o, brokers: broker.NewPool(client, policy), metadata: metadata.NewReader(o.Topics)}
-	s.inTrouble = func(string, int32) bool { return true }
+	s.wanted = txn.Wanted{Producers: func(string, int32) bool { return true }, AtOnce: func(string, int32) bool { return false }}
 	s.scope = newScopeReader(&s.options, s.metadata)
 	if o.Shard.Partial() {
 		s.shard.shard, s.metadata.Needed = o.Shard, s.shard.contains
@@ -54,7 +54,9 @@ func NewSweeper(client Client, options Options) *Sweeper {
 }
 
 // follow lets a tracker select the lookups.
-func (s *Sweeper) follow(t *lag.Tracker) { s.advisor, s.inTrouble = t, t.WantProducers }
+func (s *Sweeper) follow(t *lag.Tracker) {
+	s.advisor, s.wanted = t, txn.Wanted{Producers: t.WantProducers, AtOnce: t.WantBlocker}
+}
 
 // Sweep reads one sample. If it can read nothing, the sample says why.
 func (s *Sweeper) Sweep(ctx context.Context) lag.Sample {
@@ -108,9 +110,12 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 		return sample
 	}
 	if o.enabled(Transactions) {
-		sample.Transactions = s.readers.blockers.Lookup(ctx, round, topo, s.inTrouble)
+		sample.Transactions = s.readers.blockers.Lookup(ctx, round, topo, s.wanted)
 		if s.advisor != nil {
 			txn.Confirm(ctx, round, topo, s.advisor.WantConfirmations(soFar()), s.metadata.Prefer)
+		}
+		if s.advisor != nil && !o.NoReadableLag {
+			records.ReadEndings(ctx, round, topo, s.advisor.WantEndings(soFar()))
 		}
 		sample.Census = s.readers.counter.Read(ctx, round, topo)
 		watch.lap(Transactions)
@@ -162,6 +167,7 @@ func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *to
 // readGroupDetails makes the lookups that no offset or offset lag depends on.
 func (s *Sweeper) readGroupDetails(ctx context.Context, round *broker.Round, topo *topology.Topology, committed *groups.Result, soFar func() *lag.Sample) {
 	committed.ReadShares(ctx, round, topo)
+	s.readers.groups.ReadIsolation(ctx, round, committed)
 	committed.ReadPending(ctx, round, topo, !s.options.NoPendingCommits)
 	if s.advisor != nil && !s.options.NoReadableLag {
 		s.readers.records.ReadReadable(ctx, round, topo, s.advisor.WantFetches(soFar()))

@@ -150,7 +150,7 @@ func defaultAlerts() Alerts {
 		GroupLagFor: 5 * time.Minute,
 		Commits:     5 * time.Minute, GroupSeen: 24 * time.Hour,
 		ExporterDown: 5 * time.Minute, ExporterIncomplete: 15 * time.Minute, ExporterReload: 10 * time.Minute,
-		EphemeralGroups: regexp.MustCompile("^(?s:(console|perf)-consumer-.*)$"), ProducersFailing: 5 * time.Minute,
+		EphemeralGroups: regexp.MustCompile("^(?s:(console|perf)-consumer-.*|.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*)$"), ProducersFailing: 5 * time.Minute,
 		ClusterLabel: DefaultClusterLabel, KeepFiring: 5 * time.Minute,
 		Runbooks: manual.URL("runbooks/"),
 	}

@@ -69,7 +69,7 @@ func TestDefaults(t *testing.T) {
 			GroupLagFor: 5 * time.Minute, Commits: 5 * time.Minute, GroupSeen: 24 * time.Hour,
 			ExporterDown: 5 * time.Minute, ExporterStale: 150 * time.Second, ExporterIncomplete: 15 * time.Minute,
 			ExporterReload:  10 * time.Minute,
-			EphemeralGroups: regexp.MustCompile("^(?s:(console|perf)-consumer-.*)$"), ProducersFailing: 5 * time.Minute,
+			EphemeralGroups: regexp.MustCompile("^(?s:(console|perf)-consumer-.*|.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*)$"), ProducersFailing: 5 * time.Minute,
 			ClusterLabel: "cluster", KeepFiring: 5 * time.Minute,
 			Runbooks: "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/",
 		},

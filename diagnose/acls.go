@@ -18,7 +18,7 @@ type Missing struct {
 	Grant string `json:"grant,omitempty"`
 	// Find is the command that lists the Deny ACLs to remove, if they are the cause.
 	Find string `json:"find,omitempty"`
-	// Harmless means that the status does not depend on the ACL.
+	// Harmless means that this report's status does not depend on the ACL. Alerts may.
 	Harmless bool `json:"harmless,omitempty"`
 }
 
@@ -83,11 +83,7 @@ func (r *reporter) addMissing(op operation, on resource, object string, harmless
 // someIDsDenied reports whether Deny ACLs explain a hidden transactional ID. That is
 // the case if the ACL probe shows a grant on all IDs.
 func (r *reporter) someIDsDenied() bool {
-	if r.audited == nil {
-		return false
-	}
-	all, known := r.audited.Sight.AllTransactionalIDs.Get()
-	return known && all
+	return r.probes().AllTransactionalIDs == lag.Known(true)
 }
 
 // grant returns the command that grants this principal an operation on a target.
@@ -127,6 +123,12 @@ func (r *reporter) aclsForVerdicts() {
 		case lag.ReasonNoDescribeOnTransactionalID:
 			r.addMissing(describe, idResource, wildcard, false, "which transactional ID holds a partition, and whether the transaction is ownerless")
 		case lag.ReasonNoTransactionState:
+			if denied(r.probes().AllTransactionalIDs) {
+				continue // a hidden ID is the likelier cause, and aclsForListing names it
+			}
+			if !r.probes().AllTransactionalIDs.IsKnown() {
+				r.addMissing(describe, idResource, wildcard, false, "the transactional ID, if it is one that this principal may not describe")
+			}
 			r.addMissing(describe, topicResource, stateTopic, false, "whether all transaction coordinators were queried (a hosted service may hide this topic regardless of ACLs)")
 		case lag.ReasonNoDescribeOnCluster:
 			r.addMissing(describe, clusterResource, "", false, whetherDenied)
@@ -184,23 +186,32 @@ func (r *reporter) aclForGroup(m lag.Miss) {
 // aclsForListing adds the ACLs without which Kafka silently omits topics, groups or
 // transactional IDs.
 func (r *reporter) aclsForListing() {
-	var probes lag.Sight
-	if r.audited != nil {
-		probes = r.audited.Sight
-	}
-	hidden := func(o lag.Optional[bool]) bool { all, known := o.Get(); return known && !all }
-	if hidden(probes.AllTopics) || r.missed(lag.AllTopics) {
+	probes := r.probes()
+	if denied(probes.AllTopics) || r.missed(lag.AllTopics) {
 		r.addMissing(describe, topicResource, wildcard, r.sees(r.Topics, func(n string) bool { return r.topics[n] != nil }),
 			"some topics and the committed offsets on them: Kafka omits them without an error")
 	}
-	if hidden(probes.AllGroups) || r.missed(lag.AllGroups) {
+	if denied(probes.AllGroups) || r.missed(lag.AllGroups) {
 		r.addMissing(describe, groupResource, wildcard, r.sees(r.Groups, r.seesGroup),
 			"some groups: Kafka omits them without an error")
 	}
-	if hidden(probes.AllTransactionalIDs) {
-		r.addMissing(describe, idResource, wildcard, true, "the transactional IDs of some blocking transactions")
+	if denied(probes.AllTransactionalIDs) {
+		unnamed := slices.ContainsFunc(r.report.Transactions, func(t Transaction) bool { return t.TransactionalID == "" })
+		r.addMissing(describe, idResource, wildcard, !unnamed,
+			"the IDs and deadlines of some transactions, which the pages on timeouts need")
 	}
 }
+
+// probes returns the results of the audit's ACL probes, which are unknown without an audit.
+func (r *reporter) probes() lag.Sight {
+	if r.audited == nil {
+		return lag.Sight{}
+	}
+	return r.audited.Sight
+}
+
+// denied reports whether a probe has shown that an ACL is missing.
+func denied(probe lag.Optional[bool]) bool { return probe == lag.Known(false) }
 
 // missed reports whether the sweep had an authorization error for a resource type.
 func (r *reporter) missed(all lag.ResourceType) bool {
@@ -238,9 +249,9 @@ func (r *reporter) aclsForAudit() {
 		case lag.GapNoDescribeConfigsOnCluster:
 			r.addMissing(describeConfigs, clusterResource, "", true, "transaction.max.timeout.ms and transaction.partition.verification.enable")
 		case lag.GapNoDescribeConfigsOnTopic:
-			r.addMissing(describeConfigs, topicResource, wildcard, true, "min.insync.replicas and unclean.leader.election.enable")
+			r.addMissing(describeConfigs, topicResource, wildcard, true, "min.insync.replicas, unclean.leader.election.enable, and the retention, which the alerts on deadlines need")
 		case lag.GapNoReadOnTopic:
-			r.addMissing(read, topicResource, wildcard, true, "which partitions transactions write to (no record is read)")
+			r.addMissing(read, topicResource, wildcard, true, "what some pages need: the blocking transactions, repeated timeouts, and whether a small lag is a record")
 		}
 	}
 }

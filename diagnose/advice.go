@@ -75,7 +75,25 @@ func (r *reporter) restoreCommands(removal history.Removal) (commands []string) 
 
 func (r *reporter) resetCommand(group, topic string, partition int32, to lag.Offset) string {
 	return fmt.Sprintf("%s --reset-offsets %s %s --to-offset %d --execute",
-		r.tool("kafka-consumer-groups.sh"), option("--group", group), option("--topic", fmt.Sprint(topic, ":", partition)), to)
+		r.toolFor(r.typeOf(group)), option("--group", group), option("--topic", fmt.Sprint(topic, ":", partition)), to)
+}
+
+// describeOffsets returns the command that prints a group's committed offsets.
+func (r *reporter) describeOffsets(group string) string {
+	kind := r.typeOf(group)
+	command := r.toolFor(kind) + " --describe " + option("--group", group)
+	if kind == lag.StreamsGroup {
+		command += " --offsets --verbose" // otherwise it prints only the lag
+	}
+	return command
+}
+
+// typeOf returns a group's type, which is unknown once the group is deleted.
+func (r *reporter) typeOf(group string) lag.GroupType {
+	if i := slices.IndexFunc(r.view.Groups, func(g lag.GroupView) bool { return g.Name == group }); i >= 0 {
+		return r.view.Groups[i].Type
+	}
+	return lag.UnknownGroup
 }
 
 // adviseOnDeadline offers to double the limits of a topic, if that would keep the records.
@@ -86,7 +104,7 @@ func (r *reporter) adviseOnDeadline(out *Condition, c *condition.Condition) {
 	switch d.Limit {
 	case forecast.OffsetExpiry:
 		out.NextStep = "Start a member of the group, which keeps its offsets. If you cannot, save the output of this command:"
-		out.Commands = []string{r.tool("kafka-consumer-groups.sh") + " --describe " + option("--group", c.Group)}
+		out.Commands = []string{r.describeOffsets(c.Group)}
 		return
 	case forecast.Tombstones:
 		values = fmt.Sprint("delete.retention.ms=", max(2*d.Of, least).Milliseconds())

@@ -55,7 +55,7 @@ func TestAdviceSuitsTheCause(t *testing.T) {
 			scene: scene{sweeps: []time.Duration{10 * time.Second, 0}, change: func(v *lag.View, n int) {
 				if n == 0 {
 					group(v, "billing", "orders", 3, 9123, lag.StateConsuming)
-					v.Groups[0].Seen = true
+					v.Groups[0].Duty = lag.DutyExpected
 				}
 			}},
 			says: []string{"It had committed 9123 on partition 3.", "--reset-offsets --group billing --topic orders:3 --to-offset 9123 --execute"},

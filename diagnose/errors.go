@@ -160,7 +160,8 @@ func (o *Options) elsewhere(r lag.Resource) bool {
 }
 
 // groupsWithoutCommits reports the selected groups that have no visible committed
-// offset. Kafka omits offsets on topics that the principal may not describe.
+// offset. Such a group may fail on its first record, or Kafka may omit its offsets because the
+// principal may not describe their topics.
 func (r *reporter) groupsWithoutCommits() {
 	for i := range r.view.Groups {
 		g := &r.view.Groups[i]
@@ -169,16 +170,7 @@ func (r *reporter) groupsWithoutCommits() {
 		}
 		r.report.Untold = append(r.report.Untold, NotChecked{
 			Kind: "no_commits", Subject: "group " + g.Name, Count: 1,
-			Sentence: fmt.Sprintf("group %s has no committed offsets on visible topics", name(g.Name)), Harmless: r.seesAllTopics(),
+			Sentence: fmt.Sprintf("group %s has no committed offsets on visible topics", name(g.Name)),
 		})
 	}
-}
-
-// seesAllTopics reports whether neither ACLs nor filters hide a topic.
-func (r *reporter) seesAllTopics() bool {
-	if r.audited == nil || r.TopicsFiltered {
-		return false
-	}
-	all, known := r.audited.Sight.AllTopics.Get()
-	return known && all
 }

@@ -82,7 +82,9 @@ func (r *reporter) explainGroup(f *Group) {
 		f.meaning("A transaction marker takes an offset. A consumer that commits its last record plus one keeps this lag until the next record arrives.")
 	case KindShare:
 		f.Headline = fmt.Sprintf("share %s on %s has %s that it has not acknowledged, according to its coordinator", who, where, lagOf(f.HWMLag, "offset"))
-		f.meaning("Share groups use read_uncommitted by default. Open transactions then do not block them.")
+		if f.view.ReadUncommitted {
+			f.meaning("It reads uncommitted records, which is the default of share.isolation.level. Open transactions do not block it.")
+		}
 	case KindCaughtUp:
 		f.Headline = fmt.Sprintf("%s on %s has read everything", who, where)
 	}
@@ -105,13 +107,20 @@ func (r *reporter) adviseAhead(f *Group) {
 	f.Commands = []string{reset + " --to-earliest --dry-run", reset + " --to-latest --dry-run"}
 }
 
-// groupsTool returns a kafka-consumer-groups.sh command for an entry.
+// groupsTool returns the command of Kafka's tool for an entry.
 func (r *reporter) groupsTool(f *Group, action string) string {
-	tool := "kafka-consumer-groups.sh"
-	if f.Type == lag.ShareGroup {
-		tool = "kafka-share-groups.sh"
+	return fmt.Sprintf("%s %s %s %s", r.toolFor(f.Type), action, option("--group", f.Group), option("--topic", f.Topic))
+}
+
+// toolFor returns the start of a command for a type of group. Each tool rejects the other types.
+func (r *reporter) toolFor(kind lag.GroupType) string {
+	switch kind {
+	case lag.ShareGroup:
+		return r.tool("kafka-share-groups.sh")
+	case lag.StreamsGroup:
+		return r.tool("kafka-streams-groups.sh")
 	}
-	return fmt.Sprintf("%s %s %s %s", r.tool(tool), action, option("--group", f.Group), option("--topic", f.Topic))
+	return r.tool("kafka-consumer-groups.sh")
 }
 
 // waited is the longest time that the group has had something to read without committing.
@@ -150,6 +159,8 @@ func (r *reporter) explainPage(f *Group) {
 		when = "is due in " + span(f.cause.DueIn)
 	}
 	switch e := f.topic.Expectation; {
+	case f.cause.DueAfter == condition.Never:
+		f.meaning("No page is due, because this exporter has not seen the group work for long enough. An earlier exporter may have.")
 	case e.Provisional:
 		f.meaning("The page %s. The group has not been seen working, so it gets as long as an hourly job, unless an earlier exporter knew it.", when)
 	case e.Basis == lag.BasisConfigured:
@@ -174,7 +185,7 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 		f.remedy("With auto.offset.reset=latest, restarting the member skips these records. Check its log first.")
 	case f.waited() > 0:
 		f.Headline = fmt.Sprintf("%s on %s may be stopped: new offsets have waited %s for its first commit", who, where, span(f.waited()))
-		f.remedy("Check the member's log. If the application stores its offsets outside Kafka, add the group to groups.exclude.")
+		f.remedy("Check the member's log. If the application stores its offsets outside Kafka, add the group to alerts.ephemeral_groups.")
 	default:
 		f.Headline = fmt.Sprintf("%s has no committed offset on %s, so its lag there is unknown", who, where)
 		f.meaning("No new record was seen. With auto.offset.reset=latest the group skips older records, and this is normal.")
@@ -292,6 +303,10 @@ func (r *reporter) explainConsuming(f *Group, who, where string) {
 		f.meaning("%s.", pace)
 	}
 	r.explainOwners(f)
+	if f.mayBeAborted {
+		f.remedy("Its lag may consist of aborted records, or of records that a long transaction has just released. Check the topic's producers first.")
+		return
+	}
 	f.remedy("Add members, up to one per partition, or speed up the processing.")
 }
 

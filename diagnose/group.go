@@ -77,6 +77,8 @@ type Group struct {
 	// cause is the condition that the entry describes, or nil.
 	cause *condition.Condition
 	pace  float64
+	// mayBeAborted means that transactions write to its partitions, and no record was seen there.
+	mayBeAborted bool
 }
 
 // GroupPartition holds a group's offsets on one partition.
@@ -150,7 +152,7 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 		f := byKind[kind]
 		if f == nil {
 			f = newGroup(g, t.Topic, kind)
-			f.topic, f.uncommitted = t, r.readsUncommitted(g.Name, t)
+			f.topic, f.uncommitted = t, g.ReadUncommitted || r.readsUncommitted(g.Name, t)
 			byKind[kind] = f
 		}
 		if c := causes[row]; c != nil && Kind(c.Kind.Name) == kind {
@@ -317,6 +319,9 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 	f.pace += r.Watch.pace(f.Group, t.Topic, row)
 	f.Partitions = append(f.Partitions, p)
 	switch f.Kind {
+	case KindSlow:
+		log := r.partition(t.Topic, row.Partition)
+		f.mayBeAborted = f.mayBeAborted || !f.uncommitted && !row.RecordSeen && (log.Below || log.BelowFor > 0)
 	case KindUndetermined:
 		f.beyond = f.beyond || beyond(row, r.partition(t.Topic, row.Partition))
 		f.overtaken = f.overtaken || mayHaveLost(row)

@@ -248,7 +248,7 @@ var states = map[string]scene{
 		group(v, "billing", "orders", 3, 880, lag.StateLost)
 	}),
 	"share": once(func(v *lag.View) {
-		v.Groups = []lag.GroupView{{Name: "queue", Type: lag.ShareGroup, State: "Stable", Members: lag.Known(2), Shares: []lag.ShareView{
+		v.Groups = []lag.GroupView{{Name: "queue", Type: lag.ShareGroup, ReadUncommitted: true, State: "Stable", Members: lag.Known(2), Shares: []lag.ShareView{
 			{Topic: "orders", SharePartition: lag.SharePartition{Partition: 0, Lag: lag.Known[lag.Count](3)}},
 			{Topic: "orders", SharePartition: lag.SharePartition{Partition: 1}},
 		}}}
@@ -683,7 +683,7 @@ func TestBacklogWithoutCommittedOffset(t *testing.T) {
 	for want, row := range map[Status]lag.GroupPartitionView{
 		Healthy:  {State: lag.StateUndetermined},
 		Unknown:  {State: lag.StateUndetermined, HasUnread: true, WaitingFor: time.Minute},
-		HeldBack: {State: lag.StateStopped, HasUnread: true, WaitingFor: time.Minute},
+		HeldBack: {State: lag.StateUndetermined, HasUnread: true, RecordSeen: true, WaitingFor: 15 * time.Minute},
 	} {
 		r := stood(func(v *lag.View) {
 			v.Groups = []lag.GroupView{{Name: "billing", UncommittedTopics: []lag.GroupTopicView{{Topic: "orders", Uncommitted: []lag.GroupPartitionView{row}}}}}
@@ -793,6 +793,7 @@ func TestReadACLIsNotMissingOnceRecordsAreFetched(t *testing.T) {
 		w.See(once(func(v *lag.View) {
 			group(v, "billing", "orders", 3, 9000, lag.StateUndetermined)
 			group(v, "shipping", "orders", 3, 9001, c.other)
+			v.Groups[1].Topics[0].Partitions[0].RecordSeen = c.other == lag.StateStopped
 		}).watch().last)
 		if missing := w.Report().Missing; len(missing) != c.missing {
 			t.Errorf("beside a %s group: missing ACLs %v, want %d", c.other, missing, c.missing)

@@ -214,7 +214,7 @@ func (t *text) missingACLs(r *Report) {
 	for _, m := range r.Missing {
 		s := "hides " + m.Hides
 		if m.Harmless {
-			s += "; this does not affect the result"
+			s += "; this report did not need it"
 		}
 		t.prose("", m.Right+" "+s)
 		if command := cmp.Or(m.Grant, m.Find); command != "" {

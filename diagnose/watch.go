@@ -108,7 +108,7 @@ func (w *Watch) Snapshot() *Watch {
 func (w *Watch) forgetDenials(view *lag.View) {
 	fetched := func(row lag.GroupPartitionView) bool {
 		readable, _ := row.Readable.Get()
-		return readable > 0 || row.State == lag.StateStopped
+		return readable > 0 || row.RecordSeen
 	}
 	for i := range view.Groups {
 		for _, t := range view.Groups[i].Topics {

@@ -17,12 +17,13 @@ const commonCheckpoint = time.Minute
 
 // applicationTracker learns how long an application keeps its transactions open.
 //
-// Only transactions that stall a partition are looked up. The one long transaction
-// of an otherwise fast application would therefore be its only sample. A duration
-// counts only if the next long transaction follows soon, as with checkpoints.
+// Only transactions that stall a partition are looked up. The time in which its partitions
+// did not stall stands for the others, and is healthy time. A duration counts only if the
+// next long transaction follows soon, as with checkpoints.
 type applicationTracker struct {
-	duration cadence.Cycles
-	seen     time.Time // when it last held a partition
+	durations cadence.Waits
+	habit     cadence.Habit // of durations
+	seen      time.Time     // when it last held a partition
 
 	// candidate is the duration of the transaction that was last seen open at
 	// ended. It is 0 once it was learned or discarded.
@@ -33,10 +34,13 @@ type applicationTracker struct {
 // holder is the last transaction that was seen open on a partition.
 type holder struct {
 	application string
+	id          string
+	lso         Offset
 	open        bool
 	age         time.Duration // at seen
 	seen        time.Time
 	deadline    time.Time
+	timeout     time.Duration
 }
 
 // observeHolder updates the cadence of the application that holds a partition, and
@@ -64,8 +68,8 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	}
 	p.Application = m.holder.application
 	declared := t.settings.Policy.TransactionDuration(p.Application)
-	p.UsualTransaction = positive(cmp.Or(declared, a.duration.Usual()))
-	p.Tentative = declared == 0 && a.duration.Count() == 1
+	p.UsualTransaction = positive(cmp.Or(declared, a.habit.Usual))
+	p.Tentative = declared == 0 && a.habit.Count == 1 && a.habit.Usual > 0
 }
 
 // hold records the transaction that holds a partition in this sweep.
@@ -73,17 +77,24 @@ func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
 	name := t.applicationOf(b.TransactionalID)
 	a := t.applications[name]
 	if a == nil {
-		a = &applicationTracker{duration: cadence.Cycles{ShortStart: true}} // Flink delays its first checkpoint at random
+		a = &applicationTracker{}
 		t.applications[name] = a
 	}
-	a.seen = m.readAt
+	if flowed := min(m.flowed, m.readAt.Sub(a.seen)); flowed > 0 {
+		a.durations.Idled(m.readAt, flowed)
+		a.learn(m.readAt)
+	}
+	a.seen, m.flowed = m.readAt, 0
 	if m.holder == nil || m.holder.application != name {
 		m.holder = &holder{application: name}
 	}
 	switch b.Verdict {
 	case OngoingTransaction:
-		*m.holder = holder{application: name, open: true, age: b.Age, seen: m.readAt, deadline: b.Deadline.value}
-		a.begin(m.readAt.Add(-b.Age), t.settings.StillAfter)
+		*m.holder = holder{
+			application: name, id: b.TransactionalID, lso: m.lastStable.value, open: true,
+			age: b.Age, seen: m.readAt, deadline: b.Deadline.value, timeout: b.Timeout.value,
+		}
+		a.begin(m.readAt.Add(-b.Age))
 	case Overdue, Hanging, Ownerless:
 		m.holder.open = false
 	}
@@ -107,34 +118,52 @@ func (a *applicationTracker) end(h *holder) {
 
 // begin records an open transaction by its start time. A two-phase sink starts the
 // next transaction shortly before it commits the previous one.
-func (a *applicationTracker) begin(started time.Time, threshold time.Duration) {
+func (a *applicationTracker) begin(started time.Time) {
 	pause := started.Sub(a.ended)
 	if a.candidate == 0 || pause < -a.candidate/2 {
 		return // a parallel transaction of the same cycle
 	}
-	late := a.duration.Established() && a.candidate > cadence.LateAfter(threshold, a.duration.Usual())
-	if pause <= max(time.Minute, a.candidate/4) && !late {
-		a.duration.Learn(a.candidate)
+	if pause <= max(time.Minute, a.candidate/4) {
+		a.durations.Add(cadence.Wait{Ended: a.ended, Length: a.candidate})
+		a.learn(a.ended)
 	}
 	a.candidate = 0
 }
 
-// forgetApplications drops idle applications, and the candidates that the
-// transaction log shows to have been aborted.
+// learn updates the habit. Unlike a group's wait, a transaction needs no confirmation.
+func (a *applicationTracker) learn(now time.Time) {
+	a.durations.Advance(now, func(int32) int64 { return 0 })
+	a.habit = a.durations.Rhythm().Habits[cadence.WithoutMembers]
+}
+
+// forgetApplications drops idle applications, and the candidates that are known to
+// have been aborted.
 func (t *Tracker) forgetApplications(view *View) {
 	t.matched = make(map[string]string)
 	for name, a := range t.applications {
 		idle := view.Ended.Sub(a.seen)
-		if idle > cadence.Remembered || idle > unlearnedRetention && a.duration.Count() == 0 {
+		if idle > cadence.Remembered || idle > unlearnedRetention && a.habit.Count == 0 {
 			delete(t.applications, name)
 		}
 	}
-	if view.TransactionLog == nil {
-		return
-	}
-	for _, e := range view.TransactionLog.Ended {
+	for e := range view.EndedTransactions {
 		if a := t.applications[e.Application]; a != nil && e.Result != Committed {
 			a.candidate = 0
+		}
+	}
+}
+
+// EndedTransactions yields those of the transaction log, and then Fetched. Both can hold the same one.
+func (v *View) EndedTransactions(yield func(*EndedTransaction) bool) {
+	var logged []EndedTransaction
+	if v.TransactionLog != nil {
+		logged = v.TransactionLog.Ended
+	}
+	for _, list := range [][]EndedTransaction{logged, v.Fetched} {
+		for i := range list {
+			if !yield(&list[i]) {
+				return
+			}
 		}
 	}
 }

@@ -4,12 +4,17 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 )
 
 // afterTransactions runs consecutive transactions of an application on one partition. It returns
 // the partition just before the last one ends.
-func afterTransactions(tracker *Tracker, application string, lengths ...time.Duration) (p PartitionView) {
-	m := &partitionTracker{readAt: start}
+func afterTransactions(tracker *Tracker, application string, lengths ...time.Duration) PartitionView {
+	return runTransactions(tracker, &partitionTracker{readAt: start}, application, lengths...)
+}
+
+func runTransactions(tracker *Tracker, m *partitionTracker, application string, lengths ...time.Duration) (p PartitionView) {
 	for _, length := range lengths {
 		deadline := m.readAt.Add(time.Hour)
 		for age := time.Duration(0); age <= length; age += tick {
@@ -47,6 +52,66 @@ func TestEveryApplicationHasItsOwnCadence(t *testing.T) {
 		name, usual := fmt.Sprint("sink", n), time.Duration(1+n%5)*time.Minute
 		if p := afterTransactions(tracker, name, usual, usual); p.Application != name || p.UsualTransaction != Known(usual) {
 			t.Fatalf("%s is %s with %v, want %v", name, p.Application, p.UsualTransaction.value, usual)
+		}
+	}
+}
+
+// The producer is fast for some time. Then one transaction takes twelve minutes, and the next begins.
+func TestOneSlowTransactionIsNotUsual(t *testing.T) {
+	for fast, want := range map[time.Duration]time.Duration{0: 12 * minute, 12 * minute: 12 * minute, 12*minute + tick: 0} {
+		tracker := NewTracker(tick)
+		m := &partitionTracker{readAt: start, flowed: fast}
+		if p := runTransactions(tracker, m, "app", 12*minute, minute); p.UsualTransaction != positive(want) || p.Tentative != (want > 0) {
+			t.Errorf("after %v of short transactions: %v, tentative %t, want %v", fast, p.UsualTransaction.value, p.Tentative, want)
+		}
+	}
+}
+
+func TestOnlyTimeWithoutAStallIsHealthy(t *testing.T) {
+	tracker := NewTracker(tick)
+	for i, e := range [][2]Offset{{1, 1}, {5, 5}, {9, 12}, {15, 18}, {15, 20}, {21, 21}, {21, 21}} {
+		now := float64(10 * i)
+		tracker.Observe(sampled(now, topic(1, four(now, 0, 0, e[0], e[1], e[1]))))
+	}
+	if got := tracker.topics["t"].partitions[0].flowed; got != 3*tick {
+		t.Errorf("%v of healthy time, want three sweeps", got)
+	}
+}
+
+func TestWhichTransactionsFormACycle(t *testing.T) {
+	for pause, want := range map[time.Duration]time.Duration{
+		-4*minute - 1: 0, -4 * minute: 8 * minute, 2 * minute: 8 * minute, 2*minute + 1: 0,
+	} {
+		a := &applicationTracker{candidate: 8 * minute, ended: start}
+		if a.begin(start.Add(pause)); a.habit.Usual != want {
+			t.Errorf("the next one after %v: usual %v, want %v", pause, a.habit.Usual, want)
+		}
+	}
+}
+
+func TestApplicationsAreForgotten(t *testing.T) {
+	for _, c := range []struct {
+		learned int
+		idle    time.Duration
+		kept    bool
+	}{{0, hour, true}, {0, hour + 1, false}, {1, cadence.Remembered, true}, {1, cadence.Remembered + 1, false}} {
+		tracker := NewTracker(tick)
+		tracker.applications["app"] = &applicationTracker{seen: start, habit: cadence.Habit{Count: c.learned}}
+		if tracker.forgetApplications(&View{Ended: start.Add(c.idle)}); (tracker.applications["app"] != nil) != c.kept {
+			t.Errorf("%+v", c)
+		}
+	}
+}
+
+func TestAnAbortedTransactionIsNotLearned(t *testing.T) {
+	for result, want := range map[TransactionResult]time.Duration{Committed: minute, Aborted: 0, TimedOut: 0} {
+		ended := []EndedTransaction{{Application: "app", Result: result}}
+		for _, view := range []*View{{Ended: start, Fetched: ended}, {Ended: start, TransactionLog: &TransactionLog{Ended: ended}}} {
+			tracker := NewTracker(tick)
+			tracker.applications["app"] = &applicationTracker{seen: start, candidate: minute}
+			if tracker.forgetApplications(view); tracker.applications["app"].candidate != want {
+				t.Errorf("%s: the candidate is %v, want %v", result, tracker.applications["app"].candidate, want)
+			}
 		}
 	}
 }

@@ -19,14 +19,14 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 		{reason: "nothing before a whole cycle"},
 		{reason: "one cycle", cycles: []int{600}, want: 10 * time.Minute},
 		{reason: "an outage", cycles: append(slices.Repeat([]int{30}, 80), 900), want: 30 * time.Second},
-		{reason: "a new rhythm after a day of the old one", cycles: append(slices.Repeat([]int{30}, 2880), 900, 900), want: 15 * time.Minute},
+		{reason: "a new rhythm after a day of the old one", cycles: append(slices.Repeat([]int{30}, 2880), 900, 900, 900), want: 15 * time.Minute},
 		{reason: "two outages, long ago", cycles: append([]int{900, 900}, slices.Repeat([]int{30}, 600)...), want: 30 * time.Second},
 		{reason: "a crash loop", cycles: []int{600, 600, 600}, crawls: true},
-		{reason: "cycles beyond the bound", cycles: []int{4200, 4200, 4200}},
+		{reason: "cycles of over an hour", cycles: []int{4200, 4200, 4200}, want: 70 * time.Minute},
 		{reason: "an extra commit at a savepoint", cycles: []int{600, 600, 100}, want: 10 * time.Minute},
 		{reason: "one commit after a long idle time", cycles: []int{1800}, idle: true, want: tick},
 		{reason: "a prompt consumer of rare records", cycles: []int{600, 600}, idle: true, want: tick},
-		{reason: "a slow consumer whose first record came late", cycles: []int{480, 480}, wait: 30, want: 8 * time.Minute},
+		{reason: "a slow consumer whose first record came late", cycles: []int{480, 480, 480}, wait: 30, want: 8 * time.Minute},
 	} {
 		tracker, now := NewTracker(tick), 0
 		var view *View

@@ -67,21 +67,6 @@ type decidingTracker struct {
 // forgotten.
 const maxMissedCensuses = 3
 
-// observeCensus copies the latest census into the view. No API returns how long a
-// transaction has been completing, so it is measured from the first census that saw the
-// transaction to the latest.
-func (t *Tracker) observeCensus(view *View, census *Census) {
-	if census == nil {
-		return
-	}
-	view.TransactionalIDs = census.IDs
-	if m := &t.census; !census.Taken.Equal(m.taken) {
-		m.taken = census.Taken
-		m.record(census)
-	}
-	view.Completing = t.census.found
-}
-
 // record applies a new census.
 func (m *censusTracker) record(census *Census) {
 	since := make(map[decidingKey]decidingTracker, len(census.Deciding))

@@ -23,10 +23,8 @@ type classifier struct {
 	overall Expectation    // the most patient one
 
 	idle            bool          // no members, and no commit for overall.LateAfter
-	expected        bool          // seen running, and its records have not waited for expectedFor
 	ephemeral       bool          // by configuration
 	readUncommitted bool          // by configuration
-	unseenJob       bool          // it runs rarely by configuration, and has not run yet
 	expectedFor     time.Duration // how long its records may wait before it counts as abandoned
 
 	// The topic of the last call to partition.
@@ -37,30 +35,30 @@ type classifier struct {
 // runningAtLeast keeps a group running for long enough that a scrape sees a single commit.
 const runningAtLeast = 2 * time.Minute
 
-// rareJob is the declared commit interval above which a job may not have run since the
-// tracker started.
+// rareJob is the commit interval above which a job may not have run since the tracker started.
 const rareJob = 20 * time.Minute
 
 // classify records the group's committed offsets and fills in its states.
 func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	policy := &t.settings.Policy
 	c := &classifier{
-		tracker: t, view: view, sample: s, group: g, result: v, tracked: t.trackGroup(g),
-		readUncommitted: t.settings.ReadUncommitted(g.Name), ephemeral: policy.Ephemeral(g.Name),
+		tracker: t, view: view, sample: s, group: g, result: v, tracked: t.trackGroup(view, g),
+		readUncommitted: t.readsUncommitted(g),
 	}
+	c.ephemeral = t.ephemeral(g.Name, c.tracked)
 	v.CommitsLastRecord, v.ReadUncommitted = t.skipped(g.Name) > 0, c.readUncommitted
 	c.recordCommits()
+	c.findSuccessor()
 	c.expect(v)
 	m, late := c.tracked, c.overall.LateAfter
-	v.Seen = !m.active.IsZero() && !c.ephemeral
-	// Only time with records to read counts, so a quiet weekend does not retire a group.
 	c.expectedFor = policy.ActiveFor + late - t.settings.StillAfter
-	c.expected = v.Seen && s.Ended.Sub(m.settled) < c.expectedFor
 	c.idle = g.Members == Known(0) && m.quiet >= late
-	c.unseenJob = v.Rhythm.Declared && c.overall.Usual > rareJob && m.active.IsZero() && !c.ephemeral
-	v.QuietFor, v.Expected = m.quiet, c.expected
+	v.Duty, v.Appeared, v.QuietFor = c.duty(), m.debut == appeared, m.quiet
+	if v.Duty == DutyReplaced {
+		v.Successor = m.successor
+	}
 	v.Running = s.Ended.Sub(m.active) < max(late, runningAtLeast)
-	v.Abandoned = c.idle && !c.expected && !c.unseenJob
+	v.Abandoned = c.idle && !v.Duty.Awaited() && !c.declaredJob()
 	if g.Members == Known(0) {
 		v.EmptyFor = s.Ended.Sub(m.emptied)
 	}
@@ -69,6 +67,12 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		c.classifyTopic(&v.Topics[i])
 	}
 	c.classifyUncommitted(v)
+	v.setFormerFlags()
+}
+
+// declaredJob reports whether the group runs rarely by configuration, and has not run yet.
+func (c *classifier) declaredJob() bool {
+	return c.result.Rhythm.Declared && c.overall.Usual > rareJob && c.tracked.active.IsZero() && !c.ephemeral
 }
 
 // recordCommits applies the sweep's committed offsets to the group's state.
@@ -90,6 +94,7 @@ func (c *classifier) recordCommits() {
 	}
 	if members, known := c.group.Members.Get(); known {
 		m.observeMembers(members, moved, waiting, at)
+		m.observeStart(members, at)
 	}
 	m.endSweep(moved, complete, at, c.tracker.settings.Period)
 }
@@ -163,6 +168,7 @@ func (c *classifier) classifyTopic(v *GroupTopicView) {
 func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView, p *PartitionView, m *commitTracker) {
 	s := c.inputs(topic, p, m, c.readUncommitted || topic.ReadUncommitted)
 	s.ahead = row.Ahead.value > 0
+	s.recordImplied = m.impliesRecord(&s, p)
 	position := s.position()
 	if s.found.whole && position < s.lastStable {
 		row.Readable = Known(s.found.committed)
@@ -194,19 +200,25 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	if topic.Left {
 		m.waited, m.cycled = 0, false // if the group returns, its wait begins then
 	}
+	if age, known := row.LSOLagFor.Get(); known && c.group.Members == Known(0) {
+		m.backdate(age)
+	}
 	row.WaitingFor = m.waited
 	if age, known := row.LSOLagFor.Get(); known && c.result.Rhythm.Declared {
 		s.works = s.works || age < c.overall.LateAfter // no commit was seen yet, but none is due
-		if c.unseenJob && m.waited >= c.tracker.settings.StillAfter {
+		if c.declaredJob() && m.waited >= c.tracker.settings.StillAfter {
 			// The job's period may be longer than this process has run. Its oldest unread
 			// record shows when it last ran.
 			row.WaitingFor = max(age, m.waited)
 			s.waited, s.expected = row.WaitingFor >= c.overall.LateAfter, age < c.expectedFor
 			s.idle = !s.expected
-			c.result.Expected = c.result.Expected || s.expected
+			if s.expected {
+				c.result.Duty = DutyExpected
+			}
 		}
 	}
 	row.State, row.Waits, row.RecordSeen = s.state(), s.waits(), s.recordSeen()
+	row.ReachesEnd = m.arrivals.reachesEnd
 	row.LostNoRecords = s.committed < s.logStart && s.lostNoRecords
 	row.setBlocked(m, c.sample.Ended, p.StalledFor)
 	if m.end == 0 {
@@ -234,7 +246,7 @@ func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTr
 	s := inputsAt(m.committed, p)
 	s.still, s.waited = m.watched >= topic.Expectation.LateAfter, m.waited >= topic.Expectation.LateAfter
 	s.works, s.left = m.works, topic.Left
-	s.idle, s.expected, s.empty = c.idle, c.expected, c.group.Members == Known(0)
+	s.idle, s.expected, s.empty = c.idle, c.result.Duty.Awaited(), c.group.Members == Known(0)
 	s.selfAssigned = c.selfAssigned()
 	s.stalled, s.readUncommitted = p.Held(c.tracker.settings.Policy.HeldAfter), readUncommitted
 

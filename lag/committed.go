@@ -18,9 +18,16 @@ const groupRetention = time.Hour
 
 // groupTracker is the state of one group.
 type groupTracker struct {
-	read   time.Time              // when its offsets were last read
+	first  time.Time              // when its offsets were first read
+	read   time.Time              // when they were last read
 	quiet  time.Duration          // how long all its offsets were observed unchanged
 	topics []*topicCommitsTracker // by name
+
+	debut debut
+	// ephemeral is the result of Policy.Ephemeral with the settings of that generation.
+	ephemeral  bool
+	generation int
+	successor  string // the group that has replaced it, if any
 
 	active       time.Time     // when it last had a member or committed
 	settled      time.Time     // when it was last active, or had no record waiting
@@ -28,10 +35,13 @@ type groupTracker struct {
 	joined       time.Time     // since when it has members; zero while it has none
 	emptied      time.Time     // since when it has none
 	commits      int           // the sweeps in which an offset changed
+	starts       int           // how often members have joined since then, while records waited
 	served       time.Duration // its longest time with members, up to a wait that has not ended
 	selfAssigned bool          // it commits without members
 	lastRecord   bool          // it was seen to commit its last record's offset instead of the next
 
+	shares      map[topicPartition]sharePosition  // of a share group
+	assigned    []TopicAssignment                 // the last one, while it has no committed offset
 	pending     map[topicPartition]pendingTracker // nil while there is none
 	uncommitted map[topicPartition]*commitTracker // partitions without a committed offset
 }
@@ -74,6 +84,7 @@ type commitTracker struct {
 	works            bool // it was seen to move, or with nothing to read
 	oneLeft          bool // it is stopped with exactly one record to read
 	oneLeftAgain     bool // so it was before its last commit, and it has not caught up since
+	arrivals         arrivals
 }
 
 // fetched is what fetches have found after a committed offset.
@@ -104,6 +115,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 		m.works, m.cycled = true, true
 		m.watched, m.waited = 0, 0
 		m.endAtCommit = m.end
+		m.arrivals = m.arrivals.afterCommit()
 		if f := m.fetches; f != nil && (f.emptyUntil != 0 || f.readableFrom != 0) {
 			m.fetches = &fetched{fetchTracker: f.fetchTracker}
 		}
@@ -115,6 +127,13 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 		}
 	}
 	m.committed, m.read = committed, at
+}
+
+// impliesRecord applies a sweep's offsets, and reports whether they must stand in for a Fetch and
+// show a record.
+func (m *commitTracker) impliesRecord(s *stateInputs, p *PartitionView) bool {
+	g := growth{position: s.position(), highWatermark: s.highWatermark, before: m.end, lastStable: s.lastStable, stalled: p.StalledFor > 0}
+	return m.arrivals.observe(g) && s.found == found{}
 }
 
 // setUnread records whether there is something to commit.
@@ -134,6 +153,14 @@ func (t *Tracker) skipped(group string) Offset {
 	return 0
 }
 
+// ephemeral matches a group's name once for each configuration, because the search for a UUID is slow.
+func (t *Tracker) ephemeral(name string, m *groupTracker) bool {
+	if m.generation != t.generation {
+		m.ephemeral, m.generation = t.settings.Policy.Ephemeral(name), t.generation
+	}
+	return m.ephemeral
+}
+
 // observedTime returns the time between two sweeps, or 0 if it exceeds intervalPeriods.
 func observedTime(from, to time.Time, period time.Duration) time.Duration {
 	if d := to.Sub(from); d > 0 && d <= intervalPeriods*period {
@@ -144,10 +171,10 @@ func observedTime(from, to time.Time, period time.Duration) time.Duration {
 
 // trackGroup returns a group's state, with one entry per committed offset in the order
 // of the sample.
-func (t *Tracker) trackGroup(g *Group) *groupTracker {
+func (t *Tracker) trackGroup(view *View, g *Group) *groupTracker {
 	m := t.groups[g.Name]
 	if m == nil {
-		m = &groupTracker{}
+		m = &groupTracker{first: view.Ended, debut: t.debutOfNew(view)}
 		t.groups[g.Name] = m
 	}
 	topics := make([]*topicCommitsTracker, 0, len(g.Commits))
@@ -215,7 +242,7 @@ func (m *topicCommitsTracker) commit(partition int32) *commitTracker {
 func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.Duration) {
 	switch {
 	case moved:
-		m.quiet = 0
+		m.quiet, m.starts = 0, 0
 		m.commits++
 	case complete && !m.read.IsZero():
 		m.quiet += observedTime(m.read, at, period)
@@ -237,6 +264,9 @@ func (m *groupTracker) observeMembers(members int, moved bool, waiting time.Dura
 		m.emptyAt = at
 	case m.joined.IsZero():
 		m.joined = at
+		if waiting > 0 || len(m.uncommitted) > 0 {
+			m.starts++
+		}
 	default:
 		m.served = max(m.served, at.Sub(m.joined)-waiting)
 	}

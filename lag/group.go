@@ -7,6 +7,8 @@ import (
 
 // observeGroups fills in the view's groups. It must run after observeTopics.
 func (t *Tracker) observeGroups(view *View, s *Sample) {
+	t.observeListing(s)
+	t.findNewcomers(s)
 	clear(t.aboveNow)
 	view.Groups = make([]GroupView, 0, len(s.Groups))
 	var memory blocks[GroupPartitionView] // rows are the largest part of a view
@@ -28,7 +30,7 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, memory *blocks[G
 		Coordinator: g.Coordinator, State: g.State, Members: g.Members, MemberList: g.MemberList,
 	}
 	v.setShares(g)
-	g = g.positions(s)
+	g, shares := t.positions(g, s)
 	if !g.CommitsRead {
 		return v
 	}
@@ -55,7 +57,8 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, memory *blocks[G
 	t.classify(view, s, g, &v)
 	if g.Shares.known { // nothing that describes committed offsets applies
 		v.ShareTopics, v.Topics = v.Topics, nil
-		v.limitShareLags()
+		t.groups[g.Name].shares = shares
+		v.setShareLags()
 		v.Uncommitted, v.Orphans = Optional[Count]{}, Optional[Count]{}
 		return v
 	}

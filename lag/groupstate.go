@@ -56,6 +56,7 @@ type stateInputs struct {
 	readUncommitted bool // the group reads up to the high watermark
 
 	found         found
+	recordImplied bool // no Fetch has read the lag, but markers cannot explain it
 	recordAhead   bool // some Fetch found a committed record after the position
 	lostNoRecords bool // no record lay between the committed offset and the log start
 }
@@ -115,7 +116,7 @@ func (s *stateInputs) state() GroupState {
 		return StateInactive
 	case nothing:
 		return StateCaughtUp
-	case s.waited && s.recordSeen():
+	case s.waited && (s.recordSeen() || s.recordImplied):
 		return StateStopped
 	case s.waited, !s.works, s.idle && !s.selfAssigned:
 		return StateUndetermined

@@ -22,6 +22,9 @@ type partitionTracker struct {
 	// blocker is nil while no transaction was found to hold the partition.
 	blocker *blockerTracker
 	holder  *holder
+	ending  endingTracker
+	// flowed is the time since the last holder in which the LSO moved without a stall.
+	flowed time.Duration
 	// ordinary means that the last view had an ongoing transaction here, within its usual duration.
 	ordinary bool
 

@@ -17,6 +17,8 @@ type Retention struct {
 	Bytes Optional[int64]
 	// Tombstones is delete.retention.ms. It is known if cleanup.policy includes "compact".
 	Tombstones Optional[time.Duration]
+	// CompactionLag is min.compaction.lag.ms: the cleaner leaves younger records alone.
+	CompactionLag time.Duration
 	// Offsets is the broker's offsets.retention.minutes. It is unknown without the
 	// DescribeConfigs ACL on the cluster.
 	Offsets Optional[time.Duration]

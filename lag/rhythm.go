@@ -7,14 +7,16 @@ import (
 )
 
 // Rhythm is what a tracker has learned about how long a group's records wait for a commit
-// (docs/concepts/group-states.md).
+// (docs/reference/learning.md).
 type Rhythm struct {
 	// Declared means that the operator has set the commit interval, so nothing is learned.
 	Declared bool
-	// Established means that the group has been seen working for long enough.
+	// Established means that GroupView.Familiarity is not Learning.
+	//
+	// Deprecated: use GroupView.Familiarity.
 	Established bool
 	// WithMembers and WithoutMembers are the usual waits. Each is known if it extends
-	// Settings.StillAfter and rests on more than one wait. In an established rhythm, one wait
+	// Settings.StillAfter and rests on more than one wait. In a learned rhythm, one wait
 	// of that length is enough, even an unusual one.
 	WithMembers, WithoutMembers Optional[time.Duration]
 }
@@ -55,28 +57,33 @@ func (c *classifier) expect(v *GroupView) {
 	switch fixed := settings.Policy.FixedStillAfter; {
 	case declared > 0:
 		usual, v.Rhythm.Declared = declared, true
+		v.Familiarity = Declared
 		c.overall = Expectation{Usual: usual, LateAfter: cadence.LateAfter(settings.StillAfter, usual), Basis: BasisConfigured}
 	case fixed != nil && fixed(v.Name):
+		v.Familiarity = Declared
 		c.overall = Expectation{LateAfter: settings.StillAfter, Basis: BasisConfigured}
 	default:
 		c.overall = Expectation{Usual: usual, LateAfter: cadence.LateAfter(settings.StillAfter, usual)}
+		if c.rhythm.Established(settings.StillAfter, m.served) {
+			v.Familiarity = Learned
+		}
 		v.Rhythm = c.learned()
 	}
 	if v.Rhythm.Declared || m.commits > 1 { // a first wait may be a small part of a cycle
 		v.CommitInterval = positive(usual)
 	}
 	for i := range v.Topics {
-		v.Topics[i].Expectation = c.expectation(m.commitsOn(v.Topics[i].Topic))
+		topic := m.commitsOn(v.Topics[i].Topic)
+		v.Topics[i].Expectation, v.Topics[i].Slowed = c.expectation(topic), topic.waits.Slowed()
 	}
 }
 
 func (c *classifier) learned() (r Rhythm) {
 	threshold := c.tracker.settings.StillAfter
-	r.Established = c.rhythm.Established(threshold, c.tracked.served)
 	usual := func(p cadence.Presence) Optional[time.Duration] {
 		habit := c.rhythm.Habit(p)
 		repeated := habit.Count > 1 && !habit.Prompt(threshold)
-		if !r.Established && !repeated || cadence.LateAfter(threshold, habit.Longest) == threshold {
+		if c.result.Familiarity == Learning && !repeated || cadence.LateAfter(threshold, habit.Longest) == threshold {
 			return Optional[time.Duration]{}
 		}
 		return Known(habit.Usual)
@@ -96,16 +103,32 @@ func (c *classifier) expectation(topic *topicCommitsTracker) Expectation {
 	threshold := c.tracker.settings.StillAfter
 	presence := c.tracked.presence(c.sample.Ended.Add(-topic.longestWait - startingUp))
 	habit, own := c.rhythm.Habit(presence), topic.rhythm.Habit(presence)
-	e := Expectation{Usual: habit.Usual, Provisional: !c.result.Rhythm.Established}
+	e := Expectation{Usual: habit.Usual, Provisional: c.result.Familiarity == Learning && !c.knownEarly(presence)}
 	if presence == cadence.WithMembers {
 		e.Basis = BasisWithMembers
-		e.Provisional = e.Provisional && !habit.Prompt(threshold)
 	}
 	if own.Prompt(threshold) && !habit.Prompt(threshold) {
 		e.Usual, e.Basis = own.Usual, BasisTopic
 	}
 	e.LateAfter = cadence.LateAfter(threshold, e.Usual)
 	return e
+}
+
+// earlyRun is how long a group that ran from the start must work before its end counts as a failure.
+// It exceeds the run of a small scheduled job.
+const earlyRun = 4 * time.Minute
+
+// knownEarly reports whether a long wait is abnormal although the group is still being learned.
+func (c *classifier) knownEarly(presence cadence.Presence) bool {
+	m, now, threshold := c.tracked, c.sample.Ended, c.tracker.settings.StillAfter
+	prompt := c.rhythm.Habit(cadence.WithMembers).Prompt(threshold)
+	if presence == cadence.WithMembers {
+		return prompt
+	}
+	// A job commits once it has members. Those of a failing service do not.
+	failsToStart := m.crashes(now) || !m.joined.IsZero() && now.Sub(m.joined) >= startingUp
+	neverPaused := len(m.topics) > 0 && c.rhythm.Habit(presence).Longest <= cadence.ShortWait
+	return prompt && failsToStart || m.debut == runningAtStart && neverPaused && max(m.served, c.rhythm.Evidence) >= earlyRun
 }
 
 // presence returns whether the group has had members ever since a time.
@@ -132,5 +155,18 @@ func (m *commitTracker) wait(at time.Time, period time.Duration) cadence.Wait {
 	}
 	// A group that replays a backlog works if it reads as much as has arrived.
 	until := min(m.end, m.committed+max(m.end-m.endAtCommit, leastRead))
-	return cadence.Wait{Ended: at, Length: length + observedTime(*m.read, at, period), Partition: m.partition, Until: int64(until)}
+	return cadence.Wait{
+		Ended: at, Length: length + observedTime(*m.read, at, period), Resolution: 2 * period,
+		Partition: m.partition, Until: int64(until),
+	}
+}
+
+// backdate applies the age of the next record to a wait that began before the tracker, as the pause
+// of a nightly job does. Timestamps can be those of a backfill, so they count only once the observed
+// part of the wait is longer than any checkpoint or hourly pause.
+func (m *commitTracker) backdate(age time.Duration) {
+	if !m.cycled && m.waited >= cadence.LateAfter(0, cadence.ProvisionalWait) {
+		m.waited = max(m.waited, age)
+		m.watched, m.cycled = m.waited, true
+	}
 }

@@ -110,6 +110,9 @@ type Partition struct {
 
 	// Fetches are the results for Tracker.WantFetches.
 	Fetches []Fetch
+
+	// Ending is the result for Tracker.WantEndings, or nil.
+	Ending *Ending
 }
 
 // Group is one group of a sample.
@@ -152,6 +155,8 @@ type Group struct {
 
 	// Shares holds a share group's offsets, sorted by topic.
 	Shares Optional[[]TopicShares]
+	// ShareReadCommitted means that a share group's share.isolation.level is known to be read_committed.
+	ShareReadCommitted bool
 }
 
 // Member is one member of a group, as its coordinator describes it.

@@ -1,13 +1,41 @@
 package lag
 
-// positions returns the group with its positions as Commits. A share group commits nothing,
-// but its start offsets mean the same: every record below them is processed.
-func (g *Group) positions(s *Sample) *Group {
+// sharePosition is the next offset that a share group reads, and the start offset that it follows from.
+type sharePosition struct{ start, next Offset }
+
+// advance returns the position after a sweep. m is the previous one, if known.
+//
+// Kafka reports the start offset from before the last acknowledgement, and only the lag includes
+// that. The lag is read after the high watermark, so their difference varies while records arrive.
+// It therefore counts only when the group is known to have moved.
+func (m sharePosition) advance(known bool, p SharePartition, highWatermark Optional[Offset]) sharePosition {
+	now := sharePosition{p.Start.value, p.Start.value}
+	if known && now.start >= m.start { // otherwise the group was reset
+		now.next = max(now.next, m.next)
+	}
+	end, read := highWatermark.Get()
+	if !read {
+		return now
+	}
+	if p.Lag.known && (!known || now.start != m.start || p.Lag.value == 0) {
+		now.next = max(now.next, end-Offset(p.Lag.value))
+	}
+	now.next = min(now.next, end)
+	return now
+}
+
+// positions returns the group with its positions as Commits. A share group commits nothing, but
+// every record below its position is processed. next is its state after the sample.
+func (t *Tracker) positions(g *Group, s *Sample) (with *Group, next map[topicPartition]sharePosition) {
 	shares, known := g.Shares.Get()
 	if !known {
-		return g
+		return g, nil
 	}
-	copied := *g
+	var before map[topicPartition]sharePosition
+	if m := t.groups[g.Name]; m != nil {
+		before = m.shares
+	}
+	copied, next := *g, make(map[topicPartition]sharePosition)
 	copied.CommitsRead, copied.Commits = true, nil
 	for _, share := range shares {
 		commits, topic := TopicCommits{Topic: share.Topic}, s.topic(share.Topic)
@@ -15,30 +43,43 @@ func (g *Group) positions(s *Sample) *Group {
 			if !p.Start.known || topic == nil {
 				continue
 			}
-			if read := partitionOf(topic, p.Partition); read != nil && offsetOf(read.HighWatermark).known {
-				// Start offsets are read after the high watermarks, so they can be above them. The
-				// stored one also trails the last acknowledgement, which only the lag includes.
-				if end := offsetOf(read.HighWatermark).value; p.Start.value > end || p.Lag == Known[Count](0) {
-					p.Start.value = end
-				}
+			var end Optional[Offset]
+			if read := partitionOf(topic, p.Partition); read != nil {
+				end = offsetOf(read.HighWatermark)
 			}
-			commits.Partitions = append(commits.Partitions, Commit{p.Partition, p.Start})
+			key := topicPartition{share.Topic, p.Partition}
+			position, tracked := before[key]
+			next[key] = position.advance(tracked, p, end)
+			commits.Partitions = append(commits.Partitions, Commit{p.Partition, Known(next[key].next)})
 		}
 		copied.Commits = append(copied.Commits, commits)
 	}
-	return &copied
+	return &copied, next
 }
 
-// limitShareLags lowers each lag to the coordinator's figure, which omits the acknowledged
-// records above the start offset.
-func (g *GroupView) limitShareLags() {
+// readsUncommitted reports whether a group reads up to the high watermark by its configuration, or by
+// the operator's. That is Kafka's default for share groups.
+func (t *Tracker) readsUncommitted(g *Group) bool {
+	return g.Type == ShareGroup && !g.ShareReadCommitted || t.settings.ReadUncommitted(g.Name)
+}
+
+// setShareLags makes each lag the backlog at the group's isolation level. It is at most the
+// coordinator's figure, which omits the acknowledged records above the position.
+func (g *GroupView) setShareLags() {
 	reported := make(map[topicPartition]Optional[Count], len(g.Shares))
 	for _, share := range g.Shares {
 		reported[topicPartition{share.Topic, share.Partition}] = share.Lag
 	}
-	for _, t := range g.ShareTopics {
-		for i := range t.Partitions {
-			row := &t.Partitions[i]
+	for i := range g.ShareTopics {
+		t := &g.ShareTopics[i]
+		if g.ReadUncommitted {
+			t.LSOLag, t.LSOLagFor = t.HWMLag, t.HWMLagFor
+		}
+		for k := range t.Partitions {
+			row := &t.Partitions[k]
+			if g.ReadUncommitted {
+				row.LSOLag, row.LSOLagFor = row.HWMLag, row.HWMLagFor
+			}
 			if most, known := reported[topicPartition{t.Topic, row.Partition}].Get(); known {
 				row.LSOLag.value, row.HWMLag.value = min(row.LSOLag.value, most), min(row.HWMLag.value, most)
 			}

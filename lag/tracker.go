@@ -13,6 +13,7 @@ package lag
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 )
@@ -24,12 +25,16 @@ const intervalPeriods = 3
 // Tracker turns consecutive samples of one cluster into views and keeps the state
 // between them. Create one with NewTracker. It is not safe for concurrent use.
 type Tracker struct {
-	settings Settings
-	sweeps   uint64     // number of samples observed
-	ended    *time.Time // the end of the last sweep, which its committed offsets share
+	settings   Settings
+	generation int        // of settings, from 1
+	sweeps     uint64     // number of samples observed
+	ended      *time.Time // the end of the last sweep, which its committed offsets share
 
 	trimmedIn uint64    // the sweep in which histories were last cleaned up
 	complete  time.Time // the end of the last sweep that read everything
+	// began is since when the tracker has watched the same groups without a gap, and listed when it
+	// last did.
+	began, listed time.Time
 
 	topics       map[string]*topicTracker
 	groups       map[string]*groupTracker
@@ -40,9 +45,10 @@ type Tracker struct {
 	above        map[groupPartition]struct{} // committed offsets above the HWM in the previous sweep
 
 	// Buffers that Observe reuses.
-	aboveNow map[groupPartition]struct{}
-	matched  map[string]string // transactional ID → application, in this sweep
-	index    map[string]int    // topic name → index in the view being built
+	newcomers []newcomer
+	aboveNow  map[groupPartition]struct{}
+	matched   map[string]string // transactional ID → application, in this sweep
+	index     map[string]int    // topic name → index in the view being built
 }
 
 // topicTracker is the state of one topic.
@@ -121,6 +127,7 @@ func (s Settings) NewTracker() *Tracker {
 	}
 	return &Tracker{
 		settings:     s,
+		generation:   1,
 		applications: make(map[string]*applicationTracker),
 		takeovers:    takeoverTracker{inUse: make(map[string]time.Time), initialized: make(map[string]time.Time)},
 		log:          make(logTracker),
@@ -135,7 +142,14 @@ func (s Settings) NewTracker() *Tracker {
 
 // Reconfigure replaces the settings and keeps the state. It panics if the settings are
 // invalid.
-func (t *Tracker) Reconfigure(s Settings) { t.settings = s.NewTracker().settings }
+func (t *Tracker) Reconfigure(s Settings) {
+	t.settings = s.NewTracker().settings
+	t.generation++
+	t.listed = time.Time{} // other groups may come into view
+}
+
+// SetPeriod replaces Settings.Period, which grows while a cluster is slow. It must be positive.
+func (t *Tracker) SetPeriod(period time.Duration) { t.settings.Period = period }
 
 // Observe applies the next sample and returns the resulting view. The tracker keeps no
 // reference to the sample, but the view shares its strings, Cluster, Audit and Missed.
@@ -175,7 +189,11 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 		tracked := t.trackTopic(topic)
 		first := len(backing)
 		for j := range topic.Partitions {
+			before := tracked.partitions[j].lastRead()
 			p, ok := tracked.partitions[j].observe(&topic.Partitions[j], s.Ended, t.settings.Period)
+			if p.LastStable.known {
+				t.observeEnding(view, &tracked.partitions[j], before, topic.Partitions[j].Ending)
+			}
 			if !ok {
 				inconsistent++
 			} else if h := tracked.partitions[j].history; h != nil {
@@ -268,4 +286,33 @@ func (t *Tracker) handleMissingTopics(s Sample) {
 			tracked.partitions[i].closeInterval(s.Ended, t.settings.Period)
 		}
 	}
+}
+
+// observeLog fills in the view's TransactionLog.
+func (t *Tracker) observeLog(view *View, records []TransactionRecord) {
+	if len(records) == 0 {
+		return
+	}
+	view.TransactionLog = &TransactionLog{TakenOver: t.takeovers.observe(records, view.Ended)}
+	applications := make(map[string]bool)
+	for i := range records {
+		t.log.record(&records[i], view.TransactionLog)
+		applications[records[i].Application] = true
+	}
+	view.TransactionLog.Applications = slices.Sorted(maps.Keys(applications))
+}
+
+// observeCensus copies the latest census into the view. No API returns how long a
+// transaction has been completing, so it is measured from the first census that saw the
+// transaction to the latest.
+func (t *Tracker) observeCensus(view *View, census *Census) {
+	if census == nil {
+		return
+	}
+	view.TransactionalIDs = census.IDs
+	if m := &t.census; !census.Taken.Equal(m.taken) {
+		m.taken = census.Taken
+		m.record(census)
+	}
+	view.Completing = t.census.found
 }

@@ -1,10 +1,6 @@
 package lag
 
-import (
-	"maps"
-	"slices"
-	"time"
-)
+import "time"
 
 // TransactionRecord is one record of __transaction_state: a state change of a
 // transactional ID.
@@ -47,6 +43,8 @@ type EndedTransaction struct {
 	ID          string
 	Application string
 	Result      TransactionResult
+	// Timeout is the producer's transaction.timeout.ms, or 0 if it is unknown.
+	Timeout time.Duration
 
 	// Duration is the time from start to completion. Completion is the time from the
 	// decision to completion. Each is unknown if clock skew between two coordinators
@@ -71,20 +69,6 @@ type TransactionLog struct {
 // logTracker holds the partition count of each transaction in Prepare*, by ID.
 type logTracker map[string]int
 
-// observeLog fills in the view's TransactionLog.
-func (t *Tracker) observeLog(view *View, records []TransactionRecord) {
-	if len(records) == 0 {
-		return
-	}
-	view.TransactionLog = &TransactionLog{TakenOver: t.takeovers.observe(records, view.Ended)}
-	applications := make(map[string]bool)
-	for i := range records {
-		t.log.record(&records[i], view.TransactionLog)
-		applications[records[i].Application] = true
-	}
-	view.TransactionLog.Applications = slices.Sorted(maps.Keys(applications))
-}
-
 // record applies one record.
 func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
 	partitions, prepared := m[r.ID]
@@ -101,7 +85,7 @@ func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
 			return
 		}
 		e := EndedTransaction{
-			ID: r.ID, Application: r.Application, Result: r.result(),
+			ID: r.ID, Application: r.Application, Result: r.result(), Timeout: r.Timeout,
 			Duration: since(r.Start, r.Appended), Completion: since(r.LastUpdate, r.Appended),
 		}
 		if prepared {

@@ -19,7 +19,15 @@ const baselineRetention = 20 * time.Minute
 // place of the committed offset.
 func (c *classifier) classifyUncommitted(v *GroupView) {
 	assignment, known := c.group.Assignment.Get()
-	if !known || c.ephemeral || c.group.Members.value > 0 && !c.group.assigns() {
+	if c.ephemeral || c.group.Members.value > 0 && !c.group.assigns() {
+		return
+	}
+	if len(v.Topics) == 0 && len(assignment) == 0 {
+		assignment, known = c.lastAssignment(), true
+	} else if len(v.Topics) == 0 {
+		c.tracked.assigned = withoutOwners(assignment)
+	}
+	if !known {
 		return // during a rebalance the state is kept for later
 	}
 	for i := range v.Topics {
@@ -44,6 +52,27 @@ func (c *classifier) classifyUncommitted(v *GroupView) {
 	})
 }
 
+// lastAssignment returns the partitions of a group that has never committed and is between two
+// assignments. Nothing else shows which topics a service reads that crashes on its first record.
+func (c *classifier) lastAssignment() []TopicAssignment {
+	if c.sample.Ended.Sub(c.tracked.active) > longestBackoff {
+		c.tracked.assigned = nil
+	}
+	return c.tracked.assigned
+}
+
+// withoutOwners copies an assignment, as if every partition were moving to another member.
+func withoutOwners(assignment []TopicAssignment) []TopicAssignment {
+	copied := make([]TopicAssignment, len(assignment))
+	for i, topic := range assignment {
+		copied[i].Topic = topic.Topic
+		for _, p := range topic.Partitions {
+			copied[i].Partitions = append(copied[i].Partitions, AssignedPartition{Partition: p.Partition, Member: -1})
+		}
+	}
+	return copied
+}
+
 // uncommittedRows returns the rows of one topic.
 func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedPartition) (rows []GroupPartitionView) {
 	topic, commits := c.tracker.topic(c.view, t.Topic), c.tracked.commitsOn(t.Topic)
@@ -56,7 +85,8 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 		}
 		row := GroupPartitionView{Partition: p.Number}
 		row.setOwner(assigned, c.group.MemberList)
-		if !c.shouldRead(t, &row) {
+		failedHere := len(c.result.Topics) == 0 && c.tracked.uncommitted[key] != nil
+		if !failedHere && !c.shouldRead(t, &row) {
 			continue
 		}
 		if !p.LogStart.known || !p.LastStable.known {
@@ -70,11 +100,17 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 			continue
 		}
 		s := c.inputs(t, p, m, false)
+		implied := m.impliesRecord(&s, p)
+		m.end, m.arrivals.wasAtEnd = s.lastStable, false // a baseline is no commit
 		m.setUnread(!s.nothingReadable())
-		row.State, row.HasUnread, row.WaitingFor, row.RecordSeen = StateUndetermined, m.unread, m.waited, s.recordSeen()
-		// A group without members assigns partitions itself, and may omit some on purpose.
-		if len(c.result.Topics) > 0 && c.group.Members.value > 0 && s.waited && s.recordSeen() {
+		row.HasUnread, row.WaitingFor, row.RecordSeen = m.unread, m.waited, s.recordSeen() || implied && s.waited
+		switch commitsElsewhere := len(c.result.Topics) > 0; {
+		case commitsElsewhere && !m.unread:
+			row.State = StateCaughtUp // librdkafka commits only where it has consumed a record
+		case commitsElsewhere && c.group.Members.value > 0 && s.waited && row.RecordSeen:
 			row.State = StateStopped
+		default: // it may store its offsets elsewhere, or omit the partition on purpose
+			row.State = StateUndetermined
 		}
 		rows = append(rows, row)
 	}
@@ -93,7 +129,7 @@ func (c *classifier) shouldRead(t *GroupTopicView, row *GroupPartitionView) bool
 	case c.group.Members.value > 0:
 		return row.Unassigned
 	}
-	return c.expected && c.selfAssigned() && (partial == nil || !partial(c.group.Name))
+	return c.result.Duty.Awaited() && c.selfAssigned() && (partial == nil || !partial(c.group.Name))
 }
 
 // baseline returns the state of a partition without a committed offset, updated for

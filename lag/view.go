@@ -31,6 +31,10 @@ type View struct {
 	// there are none. Each record appears in exactly one view.
 	TransactionLog *TransactionLog
 
+	// Fetched holds the ends of transactions that a Fetch has shown in this sweep. It covers only
+	// producers whose transactions seem to fail. Durations are lower bounds.
+	Fetched []EndedTransaction
+
 	// Storage holds replica offsets and log directories, if they are collected.
 	Storage Storage
 
@@ -218,18 +222,27 @@ type GroupView struct {
 	QuietFor time.Duration
 	// EmptyFor is how long the group has been observed without members.
 	EmptyFor time.Duration
-	// Abandoned means that the group has no members, does not commit and is not
-	// expected to run.
+	// Familiarity says whether the group's usual wait is known, and Duty whether it should run.
+	Familiarity Familiarity
+	Duty        Duty
+	// Appeared means that the group was created while the tracker was watching.
+	Appeared bool
+	// Successor is the group that has replaced it. It is set with DutyReplaced.
+	Successor string
+	// Abandoned means that the group is not awaited, and that its next commit is overdue.
 	Abandoned bool
 	// Running means that the group has members, or that its next commit is not due yet.
-	// Seen means that the tracker has seen it running and that it is not ephemeral. Expected
-	// adds that its records have not waited for Policy.ActiveFor since.
-	Running, Seen, Expected bool
+	Running bool
+	// Expected is Duty.Awaited, and Seen also includes DutyLapsed.
+	//
+	// Deprecated: use Duty.
+	Seen, Expected bool
 	// CommitsLastRecord means that the group commits the offset of its last processed
 	// record, by configuration or by evidence. Its states and time lags start after that
 	// record. Its lags in offsets include it.
 	CommitsLastRecord bool
-	// ReadUncommitted means that the group is configured as read_uncommitted.
+	// ReadUncommitted means that the group is configured as read_uncommitted, in the exporter or
+	// as a share group in Kafka.
 	ReadUncommitted bool
 
 	// Pending holds the offset commits in open transactions, sorted by topic and
@@ -279,6 +292,8 @@ type GroupTopicView struct {
 
 	// Expectation is how long its records may wait for a commit.
 	Expectation Expectation
+	// Slowed means that the group used to commit promptly here, whatever its usual wait is now.
+	Slowed bool
 	// Left means that the group has changed its subscription and no longer reads the topic.
 	Left bool
 
@@ -339,8 +354,12 @@ type GroupPartitionView struct {
 	// HasUnread means that the group may have something to read. Without a committed
 	// offset it means that the partition has grown since it was first seen assigned.
 	HasUnread bool
-	// RecordSeen means that a Fetch has found a record for the group to read.
+	// RecordSeen means that a Fetch has found a record for the group to read. Without a committed
+	// offset, steady input is enough.
 	RecordSeen bool
+	// ReachesEnd means that the group has been seen to commit the high watermark here. It then
+	// leaves no transaction marker unread.
+	ReachesEnd bool
 	// ReadableExpires means that Readable will not last: new records are arriving, and a
 	// backlog of this size is not counted again.
 	ReadableExpires bool

@@ -103,7 +103,7 @@ func (t *Tracker) eachUnread(s *Sample, f func(*unread)) {
 	}
 	readers := make(map[string][]reader)
 	for i := range s.Groups {
-		g := s.Groups[i].positions(s)
+		g, _ := t.positions(&s.Groups[i], s)
 		if !g.CommitsRead {
 			continue
 		}
@@ -127,7 +127,7 @@ func (t *Tracker) eachUnread(s *Sample, f func(*unread)) {
 // live reports whether a group has members or was recently active.
 func (t *Tracker) live(g *Group, now time.Time) bool {
 	m, policy := t.groups[g.Name], &t.settings.Policy
-	return g.Members.value > 0 || m != nil && now.Sub(m.active) < policy.ActiveFor && !policy.Ephemeral(g.Name)
+	return g.Members.value > 0 || m != nil && now.Sub(m.active) < policy.ActiveFor && !m.ephemeral
 }
 
 // eachUnreadOn is eachUnread for one group on one topic.
@@ -142,7 +142,7 @@ func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, g *Group, commits *Topic
 			before = m
 		}
 	}
-	readUncommitted := t.settings.ReadUncommitted(g.Name) || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
+	readUncommitted := t.readsUncommitted(g) || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
 	skipped := t.skipped(g.Name)
 	for _, c := range commits.Partitions {
 		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+skipped) {

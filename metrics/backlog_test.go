@@ -15,8 +15,8 @@ func TestBacklogOfARetiredGroup(t *testing.T) {
 		Topic: "t", LSOLag: behind, Partitions: []lag.GroupPartitionView{{State: lag.StateInactive, LSOLag: behind, HasUnread: true}},
 	}}
 	view := aView()
-	view.Groups = []lag.GroupView{{Name: "kept", Members: lag.Known(0), Topics: topics}, {Name: "retired", Members: lag.Known(0), Topics: topics}}
-	e := at(0, Options{Judge: condition.NewTracker(condition.Policy{Ephemeral: func(group string) bool { return group == "retired" }}).Judge})
+	view.Groups = []lag.GroupView{{Name: "kept", Members: lag.Known(0), Topics: topics}, {Name: "retired", Duty: lag.DutyNone, Members: lag.Known(0), Topics: topics}}
+	e := at(0, Options{Judge: condition.NewTracker(condition.Policy{}).Judge})
 	e.Publish(view)
 	const want = `kafka_group_unread_offsets{group="retired",partition="",topic="t"} 0` + "\n"
 	if page := text(t, e); !strings.Contains(page, want) || strings.Count(page, "kafka_group_unread_offsets{") != 1 {

@@ -54,7 +54,7 @@ func viewWithRareValues() *lag.View {
 	v.TransactionLog.TakenOver = []string{"billing"}
 	p := &v.Topics[0].Partitions[0]
 	p.UsualTransaction, p.Blocker = lag.Known(time.Minute), &lag.Blocker{Timeout: lag.Known(time.Hour)}
-	v.Groups = append(v.Groups, lag.GroupView{Name: "\U0010FFFF", Running: true, CommitInterval: lag.Known(time.Hour), Rhythm: lag.Rhythm{Established: true}, Topics: []lag.GroupTopicView{{
+	v.Groups = append(v.Groups, lag.GroupView{Name: "\U0010FFFF", Running: true, CommitInterval: lag.Known(time.Hour), Familiarity: lag.Learned, Topics: []lag.GroupTopicView{{
 		Topic: "orders", Expectation: lag.Expectation{Usual: time.Hour},
 		Partitions: []lag.GroupPartitionView{{State: lag.StateCaughtUp, Lost: lag.Known[lag.Count](1), LostNoRecords: true}},
 	}}})

@@ -104,8 +104,8 @@ var conditionSources = []source{
 
 	ofGroupsThat(Metric{
 		Name:    "kafka_group_cadence_known",
-		Meaning: "Always 1. This exporter has seen the group working for about ten minutes, and knows its usual wait.",
-	}, func(g *lag.GroupView) bool { return g.Rhythm.Established }),
+		Meaning: "Always 1. This exporter has seen the group working for about ten minutes, or its interval is configured.",
+	}, func(g *lag.GroupView) bool { return g.Familiarity != lag.Learning }),
 
 	ofGroupsThat(Metric{
 		Name:    "kafka_group_running",
@@ -131,6 +131,7 @@ func (o *objects) setConditions() {
 		case c.Kind.Level == condition.Partition && !o.shard.Owns(c.Topic):
 		case c.Dormant && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds):
 			// The rules compare the backlog themselves. They need these only for its members.
+		case (c.Kind == condition.MayBeStopped || c.Kind == condition.NotCommitting) && !c.Due():
 		case !c.Kind.OfTransaction && c.Kind != condition.PendingCommit:
 			o.exported = append(o.exported, c)
 		case c.Concern == condition.Trouble:

@@ -504,7 +504,7 @@ alerts:
   # Groups that are not expected to run once their members have left. Group states use
   # this too.
   # --alerts.ephemeral-groups, LSO_EXPORTER_ALERTS_EPHEMERAL_GROUPS; source: default
-  ephemeral_groups: "(console|perf)-consumer-.*"
+  ephemeral_groups: "(console|perf)-consumer-.*|.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*"
 
   # How long an application may keep aborting without a commit, or its producers keep
   # fencing each other. Below 5m, a single restart can raise these alerts.

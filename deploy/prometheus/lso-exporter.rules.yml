@@ -37,7 +37,7 @@ groups:
           # The last report of a condition. Its own value continues while its exporter is blind and no other reports it.
           max by(cluster,condition,group,topic,partition,job,instance) (
             time() * group by(cluster,condition,group,topic,partition,job,instance) (
-              (kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|stopped|not_recovered|pending_commit|ahead|lost|lag_offsets|lag_seconds|partitions_unread|offsets_removed|skipped|retention_near|retention_imminent|falling_behind", verdict=""} or kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|stopped|not_recovered|pending_commit|ahead|lost|lag_offsets|lag_seconds|partitions_unread|offsets_removed|skipped|retention_near|retention_imminent|falling_behind", verdict!="", episode!=""})
+              (kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|stopped|not_recovered|may_be_stopped|pending_commit|ahead|lost|lag_offsets|lag_seconds|partitions_unread|offsets_removed|skipped|retention_near|retention_imminent|falling_behind", verdict=""} or kafka_condition_seconds{condition=~"stalled|near_timeout|hanging|ownerless|overdue|completing|blocked|stopped|not_recovered|may_be_stopped|pending_commit|ahead|lost|lag_offsets|lag_seconds|partitions_unread|offsets_removed|skipped|retention_near|retention_imminent|falling_behind", verdict!="", episode!=""})
               unless on(cluster,job,instance) lso_exporter:stale
               and on(cluster) count by(cluster) (lso_exporter:past_target) > 1
             )
@@ -497,6 +497,24 @@ groups:
           verdict: '{{with printf `topk by(verdict) (1, kafka_condition_seconds{cluster=%q,group=%q,topic=%q,verdict!=""})` (or $labels.cluster "") $labels.group $labels.topic | query}}{{(first (sortByLabel `verdict` .)).Labels.verdict}}{{else}}unknown{{end}}'
   - name: lso-exporter-applications
     rules:
+      - alert: KafkaProducersNotCommitting
+        expr: |
+          max by(cluster,application) (
+            last_over_time(kafka_condition_seconds{condition="not_committing"}[3m])
+            unless on(cluster,job,instance) lso_exporter:stale
+          ) > 0
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(cluster,application) (ALERTS{alertname="KafkaProducersNotCommitting", alertstate="firing"} and on(cluster) lso_exporter:blind)
+        for: 5m
+        keep_firing_for: 5m
+        labels:
+          severity: critical
+        annotations:
+          description: read_committed consumers get no records from it, and their lag looks normal.
+          detail: '{{with printf `kafka_condition_seconds{cluster=%q,application=%q,topic=""}` (or $labels.cluster "") $labels.application | query}}Exporter: {{(first (sortByLabel `instance` .)).Labels.instance}}.{{end}}'
+          next_step: Check the application's log. If its transactions time out, make them shorter or increase transaction.timeout.ms. Run lso-exporter diagnose --exporter=HOST:PORT --application='{{reReplaceAll `'` `'\''` $labels.application}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/producers-not-committing.md
+          summary: Application {{printf "%q" $labels.application}}{{with $labels.cluster}} in {{.}}{{end}} commits none of its transactions
       - record: lso_exporter:start
         expr: |
           min by(cluster,condition,application) (
@@ -858,6 +876,38 @@ groups:
   - name: lso-exporter-deadlines
     interval: 1m
     rules:
+      - alert: KafkaGroupMayBeStopped
+        expr: |
+          (
+            max by(cluster,group,topic) (
+              kafka_condition_seconds{condition="may_be_stopped"}
+              unless on(cluster,job,instance) lso_exporter:stale
+            ) > 300
+          )
+          * on(cluster,group,topic,partition) group_left(namespace) topk by(cluster,group,topic,partition) (1, group by(cluster,group,topic,partition,namespace) (
+            ALERTS{alertname="KafkaGroupMayBeStopped"}
+            or on(cluster,group,topic,partition) lso_exporter:namespace
+            or on(cluster,group,topic,partition) (
+              max by(cluster,group,topic) (
+                kafka_condition_seconds{condition="may_be_stopped"}
+                unless on(cluster,job,instance) lso_exporter:stale
+              ) > 300
+            )
+          ))
+          # Nothing resolves while its exporters are blind.
+          or 0 * max by(cluster,group,topic,namespace) (
+            ALERTS{alertname="KafkaGroupMayBeStopped", alertstate="firing"} and on(cluster) lso_exporter:blind
+            or ALERTS{alertname="KafkaGroupMayBeStopped", alertstate="firing"} and on(cluster,group,topic,partition) lso_exporter:unobserved{condition=~"may_be_stopped"}
+          )
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          description: It has offsets to read and does not commit. The evidence is not enough for a page.
+          detail: '{{$any := 0}}{{$own := 0}}{{$backlog := 0}}{{$headroom := 0}}{{range printf `{__name__=~"kafka_condition_seconds|kafka_group_topic_backlog|kafka_group_topic_retention_headroom_seconds",cluster=%q,group=%q,topic=%q}` (or $labels.cluster "") $labels.group $labels.topic | query | sortByLabel `instance`}}{{$any = .}}{{$name := or .Labels.condition .Labels.__name__}}{{if eq $name `may_be_stopped`}}{{$own = .}}{{else if eq $name `kafka_group_topic_backlog`}}{{$backlog = .}}{{else if eq $name `kafka_group_topic_retention_headroom_seconds`}}{{$headroom = .}}{{end}}{{end}}Run lso-exporter diagnose --exporter={{with or $own $any}}{{.Labels.instance}}{{else}}HOST:PORT{{end}} --group=''{{reReplaceAll `''` `''\''''` $labels.group}}'' for a report.{{with $own}} {{.Labels.detail}}{{end}}{{with $backlog}} Backlog: {{printf `%.0f` .Value}} offsets.{{end}}{{with $headroom}} Time until records can be lost: {{humanizeDuration .Value}}.{{end}}'
+          next_step: Check whether the application should be running. If it should, check its log. Run the diagnose command in the alert's detail.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-may-be-stopped.md
+          summary: Group {{printf "%q" $labels.group}} on {{$labels.topic}}{{with $labels.cluster}} in {{.}}{{end}} may have stopped{{if $labels.namespace}}{{with printf `kafka_condition_seconds{cluster=%q,group=%q,topic=%q,namespace=%q,condition=~"may_be_stopped"}` (or $labels.cluster "") $labels.group $labels.topic $labels.namespace | query | sortByLabel `pod`}}{{with (first .).Labels}}{{if .pod}} (pod {{.namespace}}/{{.pod}}){{end}}{{end}}{{end}}{{end}}
       - alert: KafkaGroupPartitionsUnread
         expr: |
           (
@@ -1342,7 +1392,7 @@ groups:
       - record: lso_exporter:past_usual_unread
         expr: max by(cluster,group,topic) (max_over_time(kafka_group_usual_unread_seconds[1d]))
       - record: lso_exporter:past_running
-        expr: max by(cluster,group) (last_over_time(kafka_group_running{group!~"(console|perf)-consumer-.*"}[1d]))
+        expr: max by(cluster,group) (last_over_time(kafka_group_running{group!~"(console|perf)-consumer-.*|.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*"}[1d]))
       - record: lso_exporter:past_target
         expr: max by(cluster,job,instance) (last_over_time(lso_exporter_last_sweep_success[1d]))
       - record: lso_exporter:past_shard

@@ -117,7 +117,7 @@ func policyOf(o collector.Options) condition.Policy {
 	return condition.Policy{
 		HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter,
 		TransactionDuration: o.Policy.TransactionDuration,
-		CommitsLastRecord:   o.Policy.CommitsLastRecord, Ephemeral: o.Policy.Ephemeral,
+		CommitsLastRecord:   o.Policy.CommitsLastRecord,
 	}
 }
 

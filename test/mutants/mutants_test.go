@@ -119,11 +119,14 @@ func passes(binary, test, mutant string, usual time.Duration) bool {
 	return command.Run() == nil
 }
 
+// learning lists the files of package lag that learn, and that decide whether a group should run.
+var learning = []string{"application.go", "arrivals.go", "committed.go", "ending.go", "rhythm.go", "standing.go", "successor.go"}
+
 // kill returns how many mutants of a package its tests kill, and logs the others.
 func kill(t *testing.T, dir string) (killed, total int) {
 	var mutants []mutant
 	for _, file := range must(filepath.Glob(dir + "/*.go")) {
-		if !strings.HasSuffix(file, "_test.go") {
+		if !strings.HasSuffix(file, "_test.go") && (filepath.Base(dir) != "lag" || slices.Contains(learning, filepath.Base(file))) {
 			mutants = append(mutants, mutantsOf(file)...)
 		}
 	}
@@ -152,7 +155,7 @@ func TestMutants(t *testing.T) {
 	if *least == 0 {
 		t.Skip("not run: use make mutants")
 	}
-	for _, dir := range must(filepath.Glob(must(filepath.Abs("../../internal/judge/*")))) {
+	for _, dir := range append(must(filepath.Glob(must(filepath.Abs("../../internal/judge/*")))), must(filepath.Abs("../../lag"))) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			killed, total := kill(t, dir)
 			t.Logf("%d of %d mutants killed", killed, total)

@@ -23,12 +23,14 @@ type Reader struct {
 	known     map[string]knownGroup
 	discovery metadata.Discovery
 	orphans   map[topology.Key]bool // see dropNewPartitions
+
+	isolations map[string]isolation // of share groups
 }
 
 // NewReader returns a reader.
 func NewReader(options Options) *Reader {
 	options.Names = slices.DeleteFunc(slices.Clone(options.Names), func(name string) bool { return !options.Shard.Owns(name) })
-	return &Reader{options: options, known: make(map[string]knownGroup)}
+	return &Reader{options: options, known: make(map[string]knownGroup), isolations: make(map[string]isolation)}
 }
 
 // Read returns the groups with their members and committed offsets. It takes at most

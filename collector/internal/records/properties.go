@@ -20,7 +20,7 @@ const (
 	tieringAge              = 10 * time.Minute
 
 	policyProperty, timeProperty, bytesProperty = "cleanup.policy", "retention.ms", "retention.bytes"
-	tombstonesProperty                          = "delete.retention.ms"
+	tombstonesProperty, compactionLagProperty   = "delete.retention.ms", "min.compaction.lag.ms"
 
 	// retentionAge is short, so that an alert ends soon after the operator has extended the
 	// retention. Properties that cannot be read again are dropped after tieringAge.
@@ -56,6 +56,13 @@ func (t *retention) apply(resource kmsg.DescribeConfigsResponseResource, now tim
 	}
 	if ms, err := strconv.ParseInt(kafka.Config(resource, tombstonesProperty), 10, 64); err == nil && strings.Contains(policy, "compact") {
 		t.Tombstones = limit(ms)
+	}
+	if ms, err := strconv.ParseInt(kafka.Config(resource, compactionLagProperty), 10, 64); err == nil {
+		var finite bool
+		t.CompactionLag, finite = limit(ms).Get()
+		if !finite {
+			t.Tombstones = lag.Optional[time.Duration]{}
+		}
 	}
 	if bytes, err := strconv.ParseInt(kafka.Config(resource, bytesProperty), 10, 64); err == nil && bytes >= 0 {
 		t.Bytes = lag.Known(bytes)

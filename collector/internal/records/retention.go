@@ -95,7 +95,7 @@ func (r *Reader) readProperties(ctx context.Context, round *broker.Round, now ti
 			r.retention[name].sent = now
 		}
 		req := kafka.DescribeConfigs(kmsg.ConfigResourceTypeTopic, part, policyProperty, timeProperty, bytesProperty,
-			tombstonesProperty, remoteStorageProperty, redpandaStorageProperty)
+			tombstonesProperty, compactionLagProperty, remoteStorageProperty, redpandaStorageProperty)
 		id := round.Any()
 		if now.Sub(r.offsetsSent) >= offsetsAge {
 			r.offsetsSent = now

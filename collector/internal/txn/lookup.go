@@ -26,6 +26,13 @@ type Options struct {
 	ExternalAuthorization bool
 }
 
+// Wanted selects the partitions that need more than the usual lookup.
+type Wanted struct {
+	// Producers selects those whose producers are described in every sweep, and AtOnce those that
+	// are looked up before they have stalled.
+	Producers, AtOnce func(topic string, partition int32) bool
+}
+
 // A Reader looks up blockers.
 type Reader struct {
 	options     Options
@@ -49,12 +56,10 @@ func NewReader(options Options) *Reader {
 //	ListTransactions      on all brokers, for the blocking producers
 //	DescribeTransactions  on the brokers that listed one
 //	ListOffsets           on the leaders, for the LSO again
-//
-// inTrouble selects the partitions whose producers are described in every sweep.
-func (r *Reader) Lookup(ctx context.Context, round *broker.Round, topo *topology.Topology, inTrouble func(topic string, partition int32) bool) *lag.Transactions {
+func (r *Reader) Lookup(ctx context.Context, round *broker.Round, topo *topology.Topology, wanted Wanted) *lag.Transactions {
 	c := round.Caller(broker.Lookup, broker.Transactions)
-	stalled := leaders{c, topo, r.stalls.update(topo, r.options.LookUpAfter)}
-	stalled.describeProducers(ctx, inTrouble)
+	stalled := leaders{c, topo, r.stalls.update(topo, r.options.LookUpAfter, wanted.AtOnce)}
+	stalled.describeProducers(ctx, wanted.Producers)
 	producers := stalled.wantedProducers()
 	if len(producers) == 0 {
 		stalled.readAgain(ctx, nil)

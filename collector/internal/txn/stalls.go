@@ -57,9 +57,10 @@ type stalls struct {
 }
 
 // update returns the partitions to look up, by leader and in index order: those whose LSO has
-// not moved for the given time, and on a leader's first response all with LSO < HWM. A
-// partition stays selected until its LSO moves, so that its verdict does not come and go.
-func (s *stalls) update(topo *topology.Topology, after time.Duration) map[int32][]target {
+// not moved for the given time, those that atOnce selects, and on a leader's first response all
+// with LSO < HWM. A partition stays selected until its LSO moves,
+// so that its verdict does not come and go.
+func (s *stalls) update(topo *topology.Topology, after time.Duration, atOnce func(topic string, partition int32) bool) map[int32][]target {
 	s.updates++
 	seen, targets := maps.Clone(s.leadersSeen), make(map[int32][]target)
 	for i, topic := range topo.All() {
@@ -87,7 +88,7 @@ func (s *stalls) update(topo *topology.Topology, after time.Duration) map[int32]
 		if state.heldAt != positionOf(p) {
 			state.holder = nil
 		}
-		if state.Lasted(at) >= after || state.lookedUp || !seen[p.Leader] {
+		if state.Lasted(at) >= after || state.lookedUp || !seen[p.Leader] || atOnce(topic.Name, p.Number) {
 			state.lookedUp = true
 			targets[int32(p.Leader)] = append(targets[int32(p.Leader)], target{i, state})
 		}

@@ -7,32 +7,6 @@ import (
 
 const second, minute = time.Second, time.Minute
 
-func TestCycles(t *testing.T) {
-	for reason, c := range map[string]struct {
-		shortStart bool
-		cycles     []time.Duration
-		usual      time.Duration
-		count      int
-	}{
-		"none":                     {},
-		"an outage is no cycle":    {cycles: []time.Duration{0, LongestCycle + second}},
-		"the longest cycle":        {cycles: []time.Duration{LongestCycle}, usual: LongestCycle, count: 1},
-		"the shorter of two":       {cycles: []time.Duration{minute, 5 * minute}, usual: minute, count: 2},
-		"a partial first cycle":    {shortStart: true, cycles: []time.Duration{minute, 5 * minute}, usual: 5 * minute, count: 2},
-		"the median":               {shortStart: true, cycles: []time.Duration{5, 1 * minute, 9 * minute, 2 * minute, 3 * minute}, usual: 2 * minute, count: 5},
-		"the lower of two medians": {cycles: []time.Duration{1 * minute, 9 * minute, 2 * minute, 3 * minute}, usual: 2 * minute, count: 4},
-		"only the last nine count": {cycles: []time.Duration{1, 1, 1, 1, 1, 1, 1, minute, minute, minute, minute, minute}, usual: minute, count: 9},
-	} {
-		cycles := Cycles{ShortStart: c.shortStart}
-		for _, cycle := range c.cycles {
-			cycles.Learn(cycle)
-		}
-		if cycles.Usual() != c.usual || cycles.Count() != c.count || cycles.Established() != (c.count >= 5) {
-			t.Errorf("%s: %v from %d cycles, established %t", reason, cycles.Usual(), cycles.Count(), cycles.Established())
-		}
-	}
-}
-
 func TestDeadlines(t *testing.T) {
 	for _, c := range []struct {
 		timeout, usual, atRisk, allowance time.Duration

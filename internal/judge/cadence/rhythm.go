@@ -6,6 +6,8 @@ const (
 	// ProvisionalWait stands in for the usual wait of a group that has not been seen working.
 	// Nothing shows yet that it is not an hourly job.
 	ProvisionalWait = time.Hour
+	// LongRun is the time of work that tells a service from a job, a test or a developer's session.
+	LongRun = 2 * time.Hour
 	// enoughEvidence is how long a group must be seen working to be known. It is ten minutes,
 	// less the sweeps at both ends. Most batch jobs have ended their run by then.
 	enoughEvidence = 9 * time.Minute
@@ -16,8 +18,10 @@ type Rhythm struct {
 	// Habits is indexed by Presence. A service that scales to zero waits long without members,
 	// and must still page quickly if its members freeze.
 	Habits [2]Habit
-	// Evidence is the length of all waits but the longest, which may be an accident. With
-	// several waits it is at least the time that they span, so that a group with rare input becomes known.
+	// Total is the time that the history covers: all waits, and the healthy time between them.
+	Total time.Duration
+	// Evidence is Total without the longest wait, which may be an accident. Healthy time counts
+	// from the third wait on.
 	Evidence time.Duration
 }
 
@@ -26,10 +30,12 @@ type Habit struct {
 	// Usual is the longest wait that is no exception, or 0.
 	Usual, Longest time.Duration
 	Count          int
+	// Recurs means that Usual is a long wait that was seen more than once.
+	Recurs bool
 }
 
 func (h Habit) merge(o Habit) Habit {
-	return Habit{Usual: max(h.Usual, o.Usual), Longest: max(h.Longest, o.Longest), Count: max(h.Count, o.Count)}
+	return Habit{Usual: max(h.Usual, o.Usual), Longest: max(h.Longest, o.Longest), Count: max(h.Count, o.Count), Recurs: h.Recurs || o.Recurs}
 }
 
 // Prompt reports whether the group repeatedly committed so soon that a threshold needs no
@@ -44,7 +50,7 @@ func (r Rhythm) Merge(o Rhythm) Rhythm {
 	for p := range r.Habits {
 		r.Habits[p] = r.Habits[p].merge(o.Habits[p])
 	}
-	r.Evidence = max(r.Evidence, o.Evidence)
+	r.Total, r.Evidence = max(r.Total, o.Total), max(r.Evidence, o.Evidence)
 	return r
 }
 

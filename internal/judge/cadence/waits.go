@@ -8,18 +8,10 @@ import (
 )
 
 const (
-	// LongestWait is the longest wait that is learned: an hour, and some jitter of a scheduler.
-	LongestWait = 66 * time.Minute
-	// shortWait is the length up to which a wait counts at once. No outage is that short.
-	shortWait = time.Minute
+	// ShortWait is the length up to which a wait is healthy. No outage is that short.
+	ShortWait = time.Minute
 	// maxUnconfirmed bounds the waits of a group that never reads its backlog.
 	maxUnconfirmed = 8
-
-	// keptDays covers a weekly pattern, with a day to spare.
-	keptDays = 8
-	// recentHours of waiting hold two of the longest waits, so that a new rhythm is learned
-	// without outweighing a week of the old one.
-	recentHours = 3
 	// similar is the ratio up to which two lengths share a tally.
 	similar = 1.25
 
@@ -27,12 +19,13 @@ const (
 	// with rare input. The longest of three is rarely less than half a cycle.
 	sampleSize = 3
 
-	// usualShare is the part of all waiting that waits of some length must fill to be usual.
-	// A job that pauses for six minutes in an hour just reaches it, and shorter pauses never page.
-	usualShare = 0.1
-	// singleShare is that part for a single wait. A job reaches it if it pauses for as long
-	// as it runs. A service that had one outage soon falls below it.
-	singleShare = 0.3
+	// Waits of some length are usual if they fill one in usualShare parts of all time. A single
+	// wait needs one in singleShare: a job's first pause is longer than its run.
+	usualShare, singleShare = 3, 2
+
+	// longestIdle limits the healthy time that one commit proves for a group without members. A
+	// record that arrives just before a rare checkpoint is committed promptly by chance.
+	longestIdle = 30 * time.Minute
 )
 
 // Presence says whether a group had members throughout a wait.
@@ -49,138 +42,216 @@ type Wait struct {
 	Ended    time.Time
 	Length   time.Duration
 	Presence Presence
+	// Resolution is the length that sweeps can measure for an immediate commit.
+	Resolution time.Duration
 	// The wait is confirmed once the group has committed Until on Partition.
 	Partition int32
 	Until     int64
 }
 
-// Waits is the bounded history of a group's waits on one topic. The zero value is empty.
+func (w Wait) short() bool { return w.Length > 0 && w.Length <= max(ShortWait, w.Resolution) }
+
+// Waits is the bounded history of a group's waits on one topic, or of an application's
+// transactions. The zero value is empty.
+//
+// A long wait becomes usual in one of two ways. Either such waits fill a third of all time,
+// including healthy time, or three of them form a streak. Outages do neither.
 type Waits struct {
-	daily, hourly tallies
-	total         time.Duration // of all confirmed waits; the clock of hourly
-	first, latest time.Time     // the ends of confirmed waits, with no overlong one between them
-	unconfirmed   []Wait
+	tallies     []tally // longest first
+	streaks     [2]streak
+	unconfirmed []longWait
+
 	// lastShort and lastLong are the latest accepted waits of each size.
 	lastShort, lastLong Wait
+	// run is the healthy time since the last long wait, and longestRun its maximum.
+	run, longestRun time.Duration
 }
 
-// A tally sums the similar waits of one day, or of one hour of waiting.
+// longWait is a wait with the healthy time before it.
+type longWait struct {
+	Wait
+	after time.Duration
+}
+
+// A tally sums the similar waits of one day, or the healthy time between them.
 type tally struct {
 	longest, spent time.Duration
-	day, hour      int32
-	count          int32
+	day, count     int32
 	size           int16
 	presence       Presence
+	short          bool
 }
-
-// tallies are sorted by length, longest first.
-type tallies []tally
 
 // Add records a wait. Partitions wait in parallel, so a wait that overlaps a similar one is
 // the same event and is dropped.
 func (h *Waits) Add(w Wait) {
 	last := &h.lastLong
-	if w.Length <= shortWait {
+	if w.short() {
 		last = &h.lastShort
 	}
 	overlaps := w.Ended.Add(-w.Length / 2).Before(last.Ended)
-	if w.Length <= 0 || overlaps && w.Length < LateAfter(0, last.Length) {
+	if w.Length <= 0 || w.Length > Remembered || overlaps && w.Length < LateAfter(0, last.Length) {
 		return
 	}
+	h.Idled(w.Ended, h.idleBefore(w))
 	*last = w
-	switch {
-	case w.Length <= shortWait:
+	if w.short() {
 		h.count(w)
-	case w.Length > LongestWait:
-		h.first, h.latest = time.Time{}, time.Time{}
-	case len(h.unconfirmed) < maxUnconfirmed:
-		h.unconfirmed = append(h.unconfirmed, w)
+		h.worked(w.Length)
+		return
+	}
+	if len(h.unconfirmed) < maxUnconfirmed {
+		h.unconfirmed = append(h.unconfirmed, longWait{w, h.run})
+	}
+	h.run = 0
+}
+
+// idleBefore returns the healthy time between the previous wait and the next. Time without input
+// is healthy only beside a short wait: between two long ones it says nothing.
+func (h *Waits) idleBefore(next Wait) time.Duration {
+	previous := h.lastShort
+	if h.lastLong.Ended.After(previous.Ended) {
+		previous = h.lastLong
+	}
+	witness := previous
+	if next.short() {
+		witness = next
+	}
+	if previous.Length == 0 || !witness.short() {
+		return 0
+	}
+	idle := next.Ended.Add(-next.Length).Sub(previous.Ended)
+	if witness.Presence == WithoutMembers {
+		return min(idle, longestIdle)
+	}
+	return idle
+}
+
+// Idled records healthy time in which nothing waited.
+func (h *Waits) Idled(ended time.Time, length time.Duration) {
+	if length > 0 {
+		h.merge(tally{spent: length, day: dayOf(ended), short: true})
+		h.worked(length)
+	}
+}
+
+// worked applies healthy time to the run and the streaks.
+func (h *Waits) worked(length time.Duration) {
+	h.run += length
+	h.longestRun = max(h.longestRun, h.run)
+	for p := range h.streaks {
+		h.streaks[p].outgrow(min(length, longestIdle))
 	}
 }
 
 // Advance counts the waits after which the group has read what was waiting, and drops what
 // has expired. A crash loop never reads that much, so its waits never become usual.
 func (h *Waits) Advance(now time.Time, committed func(partition int32) int64) {
-	h.unconfirmed = slices.DeleteFunc(h.unconfirmed, func(w Wait) bool {
+	h.unconfirmed = slices.DeleteFunc(h.unconfirmed, func(w longWait) bool {
 		confirmed := committed(w.Partition) >= w.Until
 		if confirmed {
-			h.count(w)
+			h.count(w.Wait)
+			h.streaks[w.Presence].add(w)
 		}
-		return confirmed || dayOf(now)-dayOf(w.Ended) > keptDays
+		return confirmed || expired(dayOf(w.Ended), now)
 	})
-	expired := func(t tally) bool { return dayOf(now)-t.day > keptDays }
-	h.daily = slices.DeleteFunc(h.daily, expired)
-	h.hourly = slices.DeleteFunc(h.hourly, func(t tally) bool { return expired(t) || int32(h.total/time.Hour)-t.hour >= recentHours })
+	h.tallies = slices.DeleteFunc(h.tallies, func(t tally) bool { return expired(t.day, now) })
+	for p := range h.streaks {
+		h.streaks[p].expire(now)
+	}
 }
 
-func dayOf(t time.Time) int32 { return int32(t.Unix() / int64(24*time.Hour/time.Second)) }
+func dayOf(t time.Time) int32 { return int32(t.Unix() / int64(day/time.Second)) }
+
+func expired(day int32, now time.Time) bool { return dayOf(now)-day > keptDays }
 
 func (h *Waits) count(w Wait) {
-	if h.first.IsZero() {
-		h.first = w.Ended
-	}
-	h.latest = w.Ended
-	h.total += w.Length
-	t := tally{
-		longest: w.Length, spent: w.Length, count: 1, presence: w.Presence, day: dayOf(w.Ended),
+	h.merge(tally{
+		longest: w.Length, spent: w.Length, count: 1, presence: w.Presence, day: dayOf(w.Ended), short: w.short(),
 		size: int16(math.Log(float64(w.Length)) / math.Log(similar)),
-	}
-	h.daily = h.daily.with(t)
-	t.hour = int32(h.total / time.Hour)
-	h.hourly = h.hourly.with(t)
+	})
 }
 
-// with adds a tally, or merges it into one of the same period, size and presence.
-func (list tallies) with(t tally) tallies {
-	i := slices.IndexFunc(list, func(o tally) bool {
-		return o.day == t.day && o.hour == t.hour && o.size == t.size && o.presence == t.presence
+// merge adds a tally to one of the same day, size and presence, or to the list.
+func (h *Waits) merge(t tally) {
+	i := slices.IndexFunc(h.tallies, func(o tally) bool {
+		return o.day == t.day && o.size == t.size && o.presence == t.presence && o.short == t.short
 	})
 	if i < 0 {
-		list = append(list, t)
+		h.tallies = append(h.tallies, t)
 	} else {
-		list[i].longest = max(list[i].longest, t.longest)
-		list[i].spent += t.spent
-		list[i].count++
+		h.tallies[i].longest = max(h.tallies[i].longest, t.longest)
+		h.tallies[i].spent += t.spent
+		h.tallies[i].count += t.count
 	}
-	slices.SortFunc(list, func(a, b tally) int { return cmp.Compare(b.longest, a.longest) })
-	return list
-}
-
-func (list tallies) spent() (total time.Duration) {
-	for _, t := range list {
-		total += t.spent
-	}
-	return total
-}
-
-// habit summarizes the waits of one presence. everything is the length of the whole history.
-func (list tallies) habit(p Presence, everything time.Duration) (h Habit) {
-	var covered time.Duration
-	enough := usualShare * float64(list.spent())
-	for _, t := range list {
-		if t.presence != p {
-			continue
-		}
-		covered += t.spent
-		h.Count += int(t.count)
-		h.Longest = max(h.Longest, t.longest)
-		representative := h.Count > 1 || float64(covered) >= singleShare*float64(everything)
-		if h.Usual == 0 && float64(covered) >= enough && representative {
-			h.Usual = t.longest
-		}
-	}
-	return h
+	slices.SortFunc(h.tallies, func(a, b tally) int { return cmp.Compare(b.longest, a.longest) })
 }
 
 // Rhythm returns what the history shows.
 func (h *Waits) Rhythm() (r Rhythm) {
-	everything := h.daily.spent()
+	var waited time.Duration
+	for _, t := range h.tallies {
+		r.Total += t.spent
+		if t.count > 0 {
+			waited += t.spent
+			habit := &r.Habits[t.presence]
+			habit.Longest = max(habit.Longest, t.longest)
+			habit.Count += int(t.count)
+		}
+	}
 	for p := range r.Habits {
-		r.Habits[p] = h.daily.habit(Presence(p), everything).merge(h.hourly.habit(Presence(p), everything))
+		long, recurs := h.usualLong(Presence(p), r.Total)
+		r.Habits[p].Usual = cmp.Or(max(long, h.streaks[p].usual), h.usualShort(Presence(p)))
+		r.Habits[p].Recurs = recurs || h.streaks[p].usual > 0
 	}
-	r.Evidence = everything - max(r.Habits[WithMembers].Longest, r.Habits[WithoutMembers].Longest)
-	if r.Habits[WithMembers].Count+r.Habits[WithoutMembers].Count >= sampleSize && len(h.unconfirmed) == 0 {
-		r.Evidence = max(r.Evidence, h.latest.Sub(h.first))
+	with, without := r.Habits[WithMembers], r.Habits[WithoutMembers]
+	if with.Count+without.Count >= sampleSize {
+		waited = r.Total
 	}
+	r.Evidence = waited - max(with.Longest, without.Longest)
 	return r
 }
+
+// usualLong returns the greatest length that long waits reach for their share of all time, or 0.
+// A longer wait counts only with that length, so one great outage does not carry a small one.
+func (h *Waits) usualLong(p Presence, total time.Duration) (usual time.Duration, recurs bool) {
+	var count time.Duration
+	for _, t := range h.tallies {
+		if t.presence != p || t.short {
+			continue
+		}
+		count += time.Duration(t.count)
+		recurs = count > 1 && usualShare*count*t.longest >= total
+		// After a long run, one pause is an outage however long it took.
+		firstPause := count == 1 && singleShare*t.longest >= total && h.longestRun < LongRun
+		if recurs || firstPause {
+			return t.longest, recurs
+		}
+	}
+	return 0, false
+}
+
+// usualShort is usualLong among the short waits alone.
+func (h *Waits) usualShort(p Presence) time.Duration {
+	counts := func(t tally) bool { return t.presence == p && t.short && t.count > 0 }
+	var total, covered time.Duration
+	for _, t := range h.tallies {
+		if counts(t) {
+			total += t.spent
+		}
+	}
+	for _, t := range h.tallies {
+		if !counts(t) {
+			continue
+		}
+		covered += t.spent
+		if usualShare*covered >= total {
+			return t.longest
+		}
+	}
+	return 0
+}
+
+// Slowed reports whether short waits were ever the rule for long enough to make a group known. Its
+// long waits are then a change for the worse, and not how it was built.
+func (h *Waits) Slowed() bool { return h.longestRun >= enoughEvidence }

@@ -36,25 +36,74 @@ func (d *diary) idles(length time.Duration) *diary {
 
 func newDiary() *diary { return &diary{now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)} }
 
+// rarely adds immediate commits of records that arrive at an interval.
+func (d *diary) rarely(total, interval time.Duration, p Presence) *diary {
+	for ; total > 0; total -= interval {
+		d.idles(interval-10*time.Second).spend(10*time.Second, 10*time.Second, p)
+	}
+	return d
+}
+
+func (d *diary) repeat(times int, cycle func(*diary)) *diary {
+	for range times {
+		cycle(d)
+	}
+	return d
+}
+
 func TestUsualWaitWithoutMembers(t *testing.T) {
-	const m, h, day, prompt = time.Minute, time.Hour, 24 * time.Hour, 30 * time.Second
+	const m, h, prompt, atOnce = time.Minute, time.Hour, 30 * time.Second, 10 * time.Second
+	cycle := func(up, down time.Duration) func(*diary) { return func(d *diary) { d.works(up).away(down) } }
 	for reason, c := range map[string]struct {
 		*diary
-		want time.Duration
+		want   time.Duration
+		recurs bool
 	}{
-		"a job's first pause":                 {newDiary().works(10 * m).away(20 * m).works(10 * m), 20 * m},
-		"one outage of a service":             {newDiary().works(30 * m).away(15 * m).works(30 * m), prompt},
-		"two pauses after days of work":       {newDiary().works(3 * day).away(20 * m).works(5 * m).away(30 * m), 20 * m},
-		"the same, four hours of work later":  {newDiary().works(3 * day).away(20 * m).works(5 * m).away(30 * m).works(4 * h), prompt},
-		"the same, after an idle night":       {newDiary().works(3 * day).away(20 * m).works(5 * m).away(30 * m).idles(12 * h), 20 * m},
-		"last night's pauses":                 {newDiary().spend(8*h, 40*m, WithoutMembers).works(16 * h), 40 * m},
-		"a rhythm of a week ago":              {newDiary().spend(2*h, 10*m, WithoutMembers).idles(7 * day), 10 * m},
-		"a rhythm that has expired":           {newDiary().spend(2*h, 10*m, WithoutMembers).idles(9 * day), 0},
-		"pauses beyond the bound":             {newDiary().spend(6*h, 2*h, WithoutMembers), 0},
-		"members that are slow count as well": {newDiary().spend(h, 10*m, WithMembers), 10 * m},
+		"a job's first pause":          {newDiary().works(10 * m).away(20 * m).works(10 * m), 20 * m, false},
+		"its first pause, a bit later": {newDiary().works(10 * m).away(20 * m).works(11 * m), prompt, false},
+		"a nightly job":                {newDiary().works(90 * m).away(22 * h).works(90 * m), 22 * h, false},
+		"a job that runs for long":     {newDiary().repeat(3, cycle(40*m, 20*m)), 20 * m, true},
+		"one that runs for longer":     {newDiary().repeat(3, cycle(41*m, 20*m)), prompt, false},
+		"office hours":                 {newDiary().repeat(2, cycle(8*h, 16*h)), 16 * h, true},
+
+		"an outage of days after a long run":   {newDiary().works(LongRun).away(3 * day), prompt, false},
+		"a small outage after a great one":     {newDiary().works(4 * h).away(10 * h).works(h).away(30 * m), prompt, false},
+		"outages all day":                      {newDiary().works(4*h).repeat(5, cycle(30*m, 30*m)), prompt, false},
+		"outages of a quiet service":           {newDiary().rarely(8*h, 2*h, WithMembers).away(40*m).rarely(h, h, WithMembers).away(40 * m), atOnce, false},
+		"an outage long after its only record": {newDiary().works(prompt).idles(8 * h).away(40 * m), prompt, false},
+		"a quiet service without members":      {newDiary().rarely(4*h, 20*m, WithoutMembers).away(45 * m), atOnce, false},
+		"prompt by chance between checkpoints": {newDiary().away(20*m).away(20*m).rarely(10*h, 10*h, WithoutMembers), 20 * m, true},
+
+		"two pauses after days of work":     {newDiary().works(3*day).repeat(2, cycle(5*m, 20*m)), prompt, false},
+		"a streak after days of work":       {newDiary().works(3 * day).away(40 * m).works(5 * m).away(20 * m).works(5 * m).away(30 * m), 30 * m, true},
+		"too much work between its waits":   {newDiary().works(3*day).repeat(3, cycle(6*m, 20*m)), prompt, false},
+		"last night's pauses":               {newDiary().works(3*day).spend(8*h, 40*m, WithoutMembers).works(day), 40 * m, true},
+		"pauses before a whole day of work": {newDiary().works(3*day).spend(8*h, 40*m, WithoutMembers).works(day + m), prompt, false},
+		"an idle weekend is no work":        {newDiary().works(3*day).spend(h, 10*m, WithoutMembers).rarely(3*day, 3*day, WithMembers), 10 * m, true},
+		"parts of a cycle for a night":      {newDiary().spend(h, 10*m, WithoutMembers).spend(8*h, 2*m, WithoutMembers), 10 * m, true},
+		"a shorter cycle for good":          {newDiary().spend(h, 10*m, WithoutMembers).spend(25*h, 2*m, WithoutMembers), 2 * m, true},
+		"a rhythm of a week ago":            {newDiary().spend(2*h, 10*m, WithoutMembers).idles(7 * day), 10 * m, true},
+		"a rhythm that has expired":         {newDiary().spend(2*h, 10*m, WithoutMembers).idles(9 * day), 0, false},
+		"members that are slow count too":   {newDiary().spend(h, 10*m, WithMembers), 10 * m, false},
 	} {
-		if got := c.Rhythm().Habit(WithoutMembers).Usual; got != c.want {
-			t.Errorf("%s: %v, want %v", reason, got, c.want)
+		if got := c.Rhythm().Habit(WithoutMembers); got.Usual != c.want || got.Recurs != c.recurs {
+			t.Errorf("%s: %+v, want %v and recurs %t", reason, got, c.want, c.recurs)
+		}
+	}
+}
+
+func TestUsualShortWait(t *testing.T) {
+	for slow, want := range map[time.Duration]time.Duration{4 * time.Minute: 30 * time.Second, 5 * time.Minute: time.Minute} {
+		if got := newDiary().works(10*time.Minute).spend(slow, time.Minute, WithMembers).Rhythm().Habits[WithMembers].Usual; got != want {
+			t.Errorf("with %v of slower commits: %v, want %v", slow, got, want)
+		}
+	}
+}
+
+func TestSlowed(t *testing.T) {
+	for worked, want := range map[time.Duration]bool{8 * time.Minute: false, enoughEvidence: true} {
+		if got := newDiary().works(worked).spend(time.Hour, 20*time.Minute, WithMembers).Slowed(); got != want {
+			t.Errorf("after %v of prompt commits: %t", worked, got)
 		}
 	}
 }
@@ -119,13 +168,13 @@ func TestHistoryIsBounded(t *testing.T) {
 		d.now = d.now.Add(5 * time.Minute)
 		d.Add(Wait{Ended: d.now, Length: 5 * time.Minute, Until: 1})
 	}
-	if len(d.daily) > keptDays+1 || len(d.hourly) > recentHours+1 || len(d.unconfirmed) != maxUnconfirmed {
-		t.Errorf("%d daily and %d hourly tallies, %d unconfirmed waits", len(d.daily), len(d.hourly), len(d.unconfirmed))
+	if len(d.tallies) > keptDays+1 || len(d.unconfirmed) != maxUnconfirmed {
+		t.Errorf("%d tallies, %d unconfirmed waits", len(d.tallies), len(d.unconfirmed))
 	}
 }
 
 func TestShortWaitsNeedNoConfirmation(t *testing.T) {
-	for length, want := range map[time.Duration]int{0: 0, shortWait: 1, shortWait + time.Second: 0} {
+	for length, want := range map[time.Duration]int{0: 0, ShortWait: 1, ShortWait + time.Second: 0} {
 		d := newDiary()
 		d.Add(Wait{Ended: d.now, Length: length, Until: 1})
 		if got := d.Rhythm().Habits[WithoutMembers].Count; got != want {
@@ -135,15 +184,15 @@ func TestShortWaitsNeedNoConfirmation(t *testing.T) {
 }
 
 func TestBoundsOfTheHistory(t *testing.T) {
-	const day = 24 * time.Hour
 	for reason, c := range map[string]struct {
 		*diary
 		want Habit
 	}{
-		"the longest wait":       {newDiary().away(LongestWait), Habit{LongestWait, LongestWait, 1}},
-		"the last day":           {newDiary().away(time.Hour).idles(keptDays * day), Habit{time.Hour, time.Hour, 1}},
+		"the longest wait":       {newDiary().away(Remembered), Habit{Remembered, Remembered, 1, false}},
+		"a longer one":           {newDiary().away(Remembered + 1), Habit{}},
+		"the last day":           {newDiary().away(time.Hour).idles(keptDays * day), Habit{time.Hour, time.Hour, 1, false}},
 		"the day after":          {newDiary().away(time.Hour).idles((keptDays + 1) * day), Habit{}},
-		"waits of similar sizes": {newDiary().away(10 * time.Minute).away(601 * time.Second), Habit{601 * time.Second, 601 * time.Second, 2}},
+		"waits of similar sizes": {newDiary().away(10 * time.Minute).away(601 * time.Second), Habit{601 * time.Second, 601 * time.Second, 2, true}},
 	} {
 		if got := c.Rhythm().Habits[WithoutMembers]; got != c.want {
 			t.Errorf("%s: %+v, want %+v", reason, got, c.want)

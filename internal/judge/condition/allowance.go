@@ -8,9 +8,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Always is an allowance that excuses any duration.
-const Always = 365 * 24 * time.Hour
-
 // The prefixes of a group's allowances. The rules remember the learned ones, so that a new
 // process need not learn them again. A configured value must end with its setting, so it has a
 // key of its own.
@@ -44,8 +41,11 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 	c, e := ofRows(h, affected), h.TopicView.Expectation
 	c.For, c.DueIn = wait-s.policy.StillAfter, s.pagesAfter(h)-wait
 	c.DueAfter = s.pagesAfter(h) - s.policy.StillAfter
-	if e.Provisional {
-		c.Unlearned = waitKey(h)
+	if !shouldRun(h.GroupView) {
+		c.DueAfter, c.DueIn = Never, Never
+	}
+	if !Dormant(h.GroupView) && e.Basis != lag.BasisTopic || s.mayBeExpected(h) {
+		c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
 	}
 	c.Allowance = s.allowanceOf(h, withoutMembers)
 	if e.Basis == lag.BasisWithMembers {
@@ -93,4 +93,13 @@ func (s *evaluation) allowGroups() {
 			s.set.Allowances[ofOneRecord+g.Name] = Always
 		}
 	}
+}
+
+// doubtFactor is how many thresholds of a page a ticket waits. The default makes it as late as
+// the ticket on lag, and spares a job that runs every quarter of an hour.
+const doubtFactor = 3
+
+// doubtAfter returns the wait after which a subject gets a ticket.
+func (s *evaluation) doubtAfter(h *history.Subject) time.Duration {
+	return max(doubtFactor*s.policy.StoppedAlertsAfter, s.lateAfter(h)+s.policy.StoppedAlertsAfter)
 }

@@ -132,7 +132,7 @@ type Condition struct {
 	Hint string
 	// Deadline is the nearest one behind a condition on retention.
 	Deadline forecast.Deadline
-	// DueIn is the time until a stopped group pages, unless the rules know the group better.
+	// DueIn is the time until a stopped group pages, unless the rules know the group better. It may be Never.
 	DueIn time.Duration
 
 	// excusedFor is the age up to which a stall is usual for its application.
@@ -170,7 +170,7 @@ type Set struct {
 	Provisional map[Subject]time.Duration
 	// UsualLags are the time lags that cadence explains, by group and topic.
 	UsualLags map[Subject]time.Duration
-	// Retired holds the ephemeral groups without members. No memory of the rules can make them
+	// Retired holds the groups that have ended on purpose. No memory of the rules can make them
 	// alert, because they have no dormant conditions, and a backlog of 0.
 	Retired map[string]bool
 	// Forecasts holds what is expected to happen to each group on each topic.

@@ -129,7 +129,7 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 			if c.every(15 * time.Minute) {
 				c.catchUp()
 			}
-		}), want: spans{{36, 44}}},
+		}), want: spans{{36, 44}, {51, 59}}},
 		"each cycle is a fifth longer, which is only slow": {behave: degrades(func(c *consumer) {
 			if c.now >= next {
 				c.catchUp()
@@ -150,10 +150,10 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 			}
 		}), want: spans{{36, 44}, {106, 300}}},
 
-		"a job every 15 minutes":                     {behave: batch(15*time.Minute, never)},
-		"an hourly job":                              {behave: batch(time.Hour, never)},
-		"an hourly job that dies":                    {behave: batch(time.Hour, 150*time.Minute), want: spans{{214, 300}}},
-		"each run of a rarer job resolves the alert": {behave: batch(2*time.Hour, never), want: spans{{97, 119}, {217, 239}}},
+		"a job every 15 minutes":                    {behave: batch(15*time.Minute, never)},
+		"an hourly job":                             {behave: batch(time.Hour, never)},
+		"an hourly job that dies":                   {behave: batch(time.Hour, 150*time.Minute), want: spans{{214, 300}}},
+		"a rarer job is learned in its first pause": {behave: batch(2*time.Hour, never), want: spans{{97, 119}}},
 		"scale to zero, waking at a lag of 10": {behave: func(c *consumer) {
 			if c.every(4 * time.Minute) {
 				c.end++

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
-	"github.com/lso-exporter/lso-exporter/internal/judge/history"
-	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Never is the DueAfter of a condition for which this exporter begins no alert.
 const Never = time.Duration(math.MaxInt64)
+
+// Always is an allowance that excuses any duration.
+const Always = 365 * 24 * time.Hour
 
 // A Limit is a DueAfter that this exporter has learned, or that was declared. The rules remember
 // it for an exporter that has not learned it yet.
@@ -36,43 +37,6 @@ func (s *evaluation) setDue(c *Condition) {
 	c.DueAfter = max(c.DueAfter, threshold)
 	if c.Dormant || c.Ended || c.Excused && c.Due() {
 		c.DueAfter = Never
-	}
-}
-
-// waitKey returns the key of the limit for a group's wait, in its present state.
-func waitKey(h *history.Subject) string {
-	if value(h.GroupView.Members) > 0 {
-		return withMembers + h.Group
-	}
-	return withoutMembers + h.Group
-}
-
-// mayBeExpected reports whether an earlier exporter can have seen a dormant group run recently.
-func (s *evaluation) mayBeExpected(h *history.Subject) bool {
-	return neverSeen(h.GroupView) && value(UnreadOf(h.TopicView, h.TopicView.Partitions).Age) <= s.policy.ActiveFor
-}
-
-// limitGroups sets the limits of the groups that this exporter knows.
-func (s *evaluation) limitGroups() {
-	for i := range s.Groups {
-		g := &s.Groups[i]
-		if !g.Rhythm.Established && !g.Rhythm.Declared {
-			continue
-		}
-		limit := func(prefix string, usual lag.Optional[time.Duration]) {
-			if g.Rhythm.Declared {
-				usual = g.CommitInterval
-			}
-			late := cadence.LateAfter(s.policy.StillAfter, value(usual))
-			s.set.Limits[prefix+g.Name] = Limit{late - s.policy.StillAfter + s.threshold(s.kind), g.Name}
-		}
-		limit(withMembers, g.Rhythm.WithMembers)
-		if !s.policy.Ephemeral(g.Name) {
-			limit(withoutMembers, g.Rhythm.WithoutMembers)
-		}
-		if g.CommitsLastRecord && !s.policy.CommitsLastRecord(g.Name) {
-			s.set.Limits[ofOneRecord+g.Name] = Limit{Always, g.Name}
-		}
 	}
 }
 

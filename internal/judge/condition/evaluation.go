@@ -18,6 +18,8 @@ type evaluation struct {
 	kind     *Kind // being evaluated
 	episodes map[key]*episode
 
+	notCommitting []string // the applications for which NotCommitting holds
+
 	objective struct { // the last result of objectiveOf
 		group string
 		Objective
@@ -60,7 +62,7 @@ func (s *evaluation) add(c Condition) *Condition {
 func (s *evaluation) addTimed(c Condition) {
 	k := key{s.kind, c.Subject}
 	e := s.episodes[k]
-	if e == nil || e.id != c.Episode || s.Ended.Sub(e.seen) > longestGap {
+	if e == nil || e.id != c.Episode || s.Ended.Sub(e.seen) > max(longestGap, missedSweeps*s.Period) {
 		e = &episode{id: c.Episode, since: s.Ended}
 		s.episodes[k] = e
 	}
@@ -71,6 +73,9 @@ func (s *evaluation) addTimed(c Condition) {
 // longestGap is how long a condition may be missing and still continue. It spans a few failed
 // requests and their backoff.
 const longestGap = 2 * time.Minute
+
+// missedSweeps replaces longestGap if sweeps are slow. It is the gap that package lag counts as observed.
+const missedSweeps = 3
 
 // put records a condition with the duration that it has. A dormant one of a retired group is
 // dropped. The result is valid until the next call.

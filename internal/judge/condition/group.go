@@ -21,14 +21,6 @@ func ofEachSubject(find func(*evaluation, *history.Subject)) func() func(*evalua
 	})
 }
 
-// Dormant reports whether a group has no members and this process has no evidence that it
-// should run. The rules may know better, because Prometheus has a longer memory.
-func Dormant(g *lag.GroupView) bool { return g.Members == lag.Known(0) && !g.Expected }
-
-// neverSeen reports whether a dormant group has not run during this process either. One that
-// has is still warned before it loses records.
-func neverSeen(g *lag.GroupView) bool { return Dormant(g) && !g.Seen }
-
 // unread reports whether a partition has a record for the group. A transaction marker takes
 // an offset, so a lag of 1 counts only if the record was seen.
 func unread(row *lag.GroupPartitionView) bool {
@@ -54,6 +46,10 @@ func inState(state lag.GroupState) func(*lag.GroupPartitionView) bool {
 func ofRows(h *history.Subject, affected []*lag.GroupPartitionView) Condition {
 	return Condition{Subject: Subject{Group: h.Group, Topic: h.Topic}, Rows: affected, Detail: owners(h.GroupView, affected)}
 }
+
+// TooEarly is the allowance of a condition whose cause may be an ordinary pause. It continues an
+// alert that is firing, but starts none.
+const TooEarly = "too-early"
 
 // continueAlert records a condition of some partitions that keeps an alert firing, but begins none.
 func (s *evaluation) continueAlert(h *history.Subject, undecided []*lag.GroupPartitionView) {

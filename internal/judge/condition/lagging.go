@@ -56,8 +56,11 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 		return unread(row) && value(row.LSOLag) >= value(backlog.Offsets)/lag.Count(farBehindShare*len(t.Partitions))
 	}))
 	c.Dormant, c.Objective = Dormant(h.GroupView), objective.Name
-	if s.mayBeExpected(h) || !c.Dormant && t.Expectation.Provisional && !objective.Absolute && h.GroupView.Members == lag.Known(0) {
-		c.Unlearned = waitKey(h)
+	if g := h.GroupView; s.mayBeExpected(h) || !c.Dormant && !objective.Absolute && t.Expectation.Provisional && g.Members == lag.Known(0) {
+		c.Unlearned = s.unlearned(g, withoutMembers+g.Name)
+	}
+	if mayHaveEnded(h.GroupView) && !objective.Absolute {
+		c.DueAfter = Never
 	}
 	if f := s.set.Forecasts.Of(h.Group, h.Topic); f != nil && f.CatchUp.IsKnown() {
 		c.Detail = "At this rate, it catches up within " + roughly(roundUp(value(f.CatchUp))) + ". " + c.Detail
@@ -119,11 +122,11 @@ func UnreadOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Unr
 const longCycle = time.Minute
 
 // usualLag returns the time lag that cadence explains, or 0. A record first waits for its
-// producer's commit and then for the group's. A learned wait counts only without members: members
-// that have become slow are late, however regularly.
+// producer's commit and then for the group's. A learned wait does not count for members
+// that have become slow: they are late, however regularly.
 func usualLag(h *history.Subject) time.Duration {
 	var usual time.Duration
-	if e := h.TopicView.Expectation; e.Usual > longCycle && e.Basis != lag.BasisWithMembers {
+	if e := h.TopicView.Expectation; e.Usual > longCycle && (e.Basis != lag.BasisWithMembers || !h.TopicView.Slowed) {
 		usual = e.Usual
 	}
 	if transaction := h.UsualTransaction; transaction > longCycle {

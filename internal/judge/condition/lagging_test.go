@@ -57,18 +57,21 @@ func TestCadenceExtendsTheDefaultObjective(t *testing.T) {
 	for reason, c := range map[string]struct {
 		usual, transaction time.Duration
 		basis              lag.Basis
+		slowed             bool
 		excused            time.Duration
 	}{
-		"short cycles":      {usual: minute, transaction: minute},
-		"slow members":      {usual: 20 * minute, basis: lag.BasisWithMembers},
-		"a job":             {usual: 20 * minute, excused: 30 * minute},
-		"long transactions": {transaction: 10 * minute, excused: 15 * minute},
-		"both":              {usual: 20 * minute, transaction: 10 * minute, excused: 45 * minute},
+		"short cycles":                  {usual: minute, transaction: minute},
+		"slow members":                  {usual: 20 * minute, basis: lag.BasisWithMembers, slowed: true},
+		"members that were always slow": {usual: 20 * minute, basis: lag.BasisWithMembers, excused: 30 * minute},
+		"a job":                         {usual: 20 * minute, excused: 30 * minute},
+		"long transactions":             {transaction: 10 * minute, excused: 15 * minute},
+		"both":                          {usual: 20 * minute, transaction: 10 * minute, excused: 45 * minute},
 	} {
 		objective := Objective{Offsets: 100, Age: 10 * minute}
 		for excess := range 2 {
 			view := readerView(behind(lag.Count(100+excess), max(objective.Age, c.excused)+time.Duration(excess)))
 			view.Groups[0].Topics[0].Expectation = lag.Expectation{Usual: c.usual, Basis: c.basis}
+			view.Groups[0].Topics[0].Slowed = c.slowed
 			view.Topics[0].Partitions[0].UsualTransaction = lag.Known(c.transaction)
 			set := NewTracker(Policy{Objective: func(string) Objective { return objective }}).Judge(view)
 			usual, exported := set.UsualLags[reader]

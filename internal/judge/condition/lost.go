@@ -26,8 +26,11 @@ func findLost(s *evaluation, h *history.Subject) {
 		c := ofRows(h, lost)
 		c.Episode, c.Allowance, c.Dormant = episodeOf(lost[0]), lossKey(h, lost), neverSeen(h.GroupView)
 		c.Unlearned = c.Allowance
-		if c.Dormant && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return value(row.Lost) > 1 }) {
-			c.Unlearned = waitKey(h) // more than a marker is gone, so what matters is whether the group should run
+		if mayHaveEnded(h.GroupView) {
+			c.DueAfter = Never
+		}
+		if c.DueAfter == Never && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return value(row.Lost) > 1 }) {
+			c.Unlearned = ofLoss + h.Group // more than a marker is gone, so what matters is whether the group should run
 		}
 		c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
 		s.addTimed(c)

@@ -43,7 +43,7 @@ func findNotRecovered(s *evaluation, h *history.Subject) {
 		c := s.ofWait(h, affected, longest)
 		c.hint("It commits now and then, as in a crash loop.")
 		c.Dormant = Dormant(h.GroupView)
-		s.put(c)
+		s.joinProducer(s.put(c), h.GroupView)
 	}
 }
 

@@ -12,9 +12,9 @@ type Policy struct {
 	// StillAfter is how long a group may have records to read without committing.
 	// Default: 1m.
 	StillAfter time.Duration
-	// CommitsLastRecord and Ephemeral are those of lag.Policy. A view has their effect, but does
-	// not say whether it was configured or learned.
-	CommitsLastRecord, Ephemeral func(group string) bool
+	// CommitsLastRecord is that of lag.Policy. A view has its effect, but does not say whether it
+	// was configured or learned.
+	CommitsLastRecord func(group string) bool
 	// StoppedAlertsAfter is how long a group may be stopped before it alerts.
 	StoppedAlertsAfter time.Duration
 	// ActiveFor is how long records may wait for a group without members before it is abandoned.
@@ -44,13 +44,14 @@ type Objective struct {
 
 func (p Policy) withDefaults() Policy {
 	p.HeldAfter, p.StillAfter = cmp.Or(p.HeldAfter, 10*time.Second), cmp.Or(p.StillAfter, time.Minute)
+	if p.Thresholds == nil { // otherwise the operator may have chosen 0
+		p.StoppedAlertsAfter = cmp.Or(p.StoppedAlertsAfter, earliestAlert)
+	}
 	if p.TransactionDuration == nil {
 		p.TransactionDuration = func(string) time.Duration { return 0 }
 	}
-	for _, test := range []*func(string) bool{&p.CommitsLastRecord, &p.Ephemeral} {
-		if *test == nil {
-			*test = func(string) bool { return false }
-		}
+	if p.CommitsLastRecord == nil {
+		p.CommitsLastRecord = func(string) bool { return false }
 	}
 	if p.Objective == nil {
 		p.Objective = func(string) Objective { return Objective{} }

@@ -46,10 +46,6 @@ func (m margin) of(limit time.Duration) time.Duration {
 // as long again.
 const safetyFactor = 2
 
-// TooEarly is the allowance of a condition whose cause may be an ordinary pause. It continues an
-// alert that is firing, but starts none.
-const TooEarly = "too-early"
-
 // consequences says what each limit other than the retention of records costs.
 var consequences = map[forecast.Limit]string{
 	forecast.Tombstones:   "The limit is delete.retention.ms: after that, the group can miss that a key was deleted.",
@@ -92,11 +88,16 @@ func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 		}
 		c := ofRows(h, slices.Compact(affected))
 		c.Allowance, c.Dormant, c.Deadline = allowance, neverSeen(h.GroupView), nearest
-		if allowance == TooEarly {
+		// A group that has worked for some time still gets the ticket.
+		doubted := mayHaveEnded(h.GroupView) && (s.kind.Critical || h.GroupView.Duty != lag.DutyLikely)
+		if allowance == TooEarly || doubted {
 			c.DueAfter = Never
 		}
-		if c.Dormant || allowance == TooEarly && h.TopicView.Expectation.Provisional && s.set.Find(Stopped, c.Subject) != nil {
-			c.Unlearned = waitKey(h)
+		switch {
+		case doubted:
+			c.Unlearned = ofLoss + h.Group
+		case allowance == TooEarly && h.TopicView.Expectation.Provisional && s.set.Find(Stopped, c.Subject) != nil:
+			c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
 		}
 		c.hint(consequences[nearest.Limit])
 		c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))

@@ -32,10 +32,11 @@ func TestWhenADeadlineCannotWait(t *testing.T) {
 	}
 }
 
-// A new exporter finds a group whose next record has used 59 minutes of an hour.
+// A new exporter finds a group whose next record has used 59 minutes of an hour. The cleaner
+// does not reach the tombstones of one that is blocked.
 func TestWhichGroupsNearADeadlineAreStuck(t *testing.T) {
 	for state, want := range map[lag.GroupState]bool{
-		lag.StateBlocked: true, lag.StateLost: true, lag.StateInactive: true, lag.StateStopped: true, lag.StateConsuming: false,
+		lag.StateBlocked: false, lag.StateLost: true, lag.StateInactive: true, lag.StateStopped: true, lag.StateConsuming: false,
 	} {
 		first := behind(50, 59*minute)
 		first.State = state

@@ -33,7 +33,10 @@ func findStopped(s *evaluation) {
 			continue
 		}
 		if stopped := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.overdue(h, row) }); len(stopped) > 0 {
-			s.put(s.ofStop(h, stopped, suspects[h.Group]))
+			c := s.ofStop(h, stopped, suspects[h.Group])
+			// Until its ticket, a report does not accuse a group that may store its offsets elsewhere.
+			c.Excused = neverCommitted(h.GroupView) && !c.Due() && c.For < s.doubtAfter(h)-s.policy.StillAfter
+			s.joinProducer(s.put(c), h.GroupView)
 			continue
 		}
 		if waiting := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.mayBeLate(h, row) }); len(waiting) > 0 {
@@ -49,6 +52,9 @@ func (s *evaluation) overdue(h *history.Subject, row *lag.GroupPartitionView) bo
 	// A process that started after the group's last run cannot give it the state stopped.
 	unproven := h.GroupView.Members == lag.Known(0) && (row.State == lag.StateInactive || row.State == lag.StateUndetermined) && row.Committed.IsKnown()
 	stopped := row.State == lag.StateStopped || (unproven || row.State == lag.StateLost) && unread(row)
+	if neverCommitted(h.GroupView) {
+		stopped = row.RecordSeen && shouldRun(h.GroupView)
+	}
 	return stopped && h.IdleFor(row) >= s.lateAfter(h) && !h.TopicView.Left
 }
 
@@ -61,32 +67,37 @@ func (s *evaluation) mayBeLate(h *history.Subject, row *lag.GroupPartitionView) 
 
 // ofStop returns the condition of a subject's waiting partitions.
 func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionView, suspect *Condition) Condition {
-	var longest time.Duration
-	for _, row := range stopped {
-		longest = max(longest, h.IdleFor(row))
-	}
-	c := s.ofWait(h, stopped, longest)
+	c := s.ofWait(h, stopped, longestIdle(h, stopped))
 	c.Episode = waitOf(h, stopped)
 	c.Dormant = Dormant(h.GroupView) && !slices.ContainsFunc(stopped, inState(lag.StateStopped))
-	if c.Dormant {
-		c.Unlearned = ""
-		if s.mayBeExpected(h) {
-			c.Unlearned = waitKey(h)
-		}
-	}
 	switch {
 	case suspect != nil:
 		c.hint("The probable cause is the hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ": restoring that changelog waits for it.")
+	case neverCommitted(h.GroupView):
+		c.hint(neverCommittedHint)
 	case value(h.GroupView.Members) > 0 && !slices.ContainsFunc(stopped, func(row *lag.GroupPartitionView) bool { return !row.Unassigned }):
 		c.hint("No member is assigned these partitions. Its subscription may match nothing, or its metadata may be outdated.")
 	case OneRecordBehind(h.GroupView, h.TopicView):
 		c.hint("It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record.")
 		c.Allowance = s.allowanceOf(h, ofOneRecord)
-		if c.Unlearned != "" {
+		if h.GroupView.Familiarity == lag.Learned {
 			c.Unlearned = ofOneRecord + h.Group
 		}
 	}
 	return c
+}
+
+const neverCommittedHint = "It has never committed, and may be stuck on its first record. If it stores its offsets outside Kafka, add it to alerts.ephemeral_groups."
+
+// neverCommitted reports whether a group has no committed offset at all.
+func neverCommitted(g *lag.GroupView) bool { return len(g.Topics)+len(g.ShareTopics) == 0 }
+
+// longestIdle returns the longest wait of some partitions.
+func longestIdle(h *history.Subject, waiting []*lag.GroupPartitionView) (longest time.Duration) {
+	for _, row := range waiting {
+		longest = max(longest, h.IdleFor(row))
+	}
+	return longest
 }
 
 // hangingChangelogs returns the hanging transactions on changelogs of Kafka Streams, by each name

@@ -14,13 +14,19 @@ var TimedOut = &Kind{
 	Summary:  "had a transaction time out",
 	Impact:   "The coordinator aborted it. A two-phase sink such as Flink has lost its records if they were part of a completed checkpoint.",
 	NextStep: "Check that the application is running. For a two-phase sink, check its output for missing records.",
-	Meaning:  "A coordinator aborted a transaction by timeout in the last 10 minutes.",
+	Meaning:  "A coordinator aborted a transaction by timeout in the last 10 minutes. Without the txnlog collector, it takes two in a row.",
 	Runbook:  "transaction-timed-out",
 	finder: func() func(*evaluation) {
 		last := make(map[string]time.Time) // by application
 		return func(s *evaluation) {
 			for _, e := range s.log().Ended {
 				if e.Result == lag.TimedOut {
+					last[e.Application] = s.Ended
+				}
+			}
+			// A Fetch sees only some timeouts, so they count once they repeat.
+			for _, e := range s.Fetched {
+				if e.Result == lag.TimedOut && slices.Contains(s.notCommitting, e.Application) {
 					last[e.Application] = s.Ended
 				}
 			}

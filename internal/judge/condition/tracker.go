@@ -14,8 +14,8 @@ import (
 func Kinds() []*Kind {
 	return []*Kind{
 		Stalled, NearTimeout, Hanging, Ownerless, Overdue, Completing, Blocked,
-		TimedOut, Aborting, Fencing, CoordinatorCompleting,
-		Stopped, NotRecovered, PendingCommit, Ahead, Lost, LagOffsets, LagSeconds,
+		NotCommitting, TimedOut, Aborting, Fencing, CoordinatorCompleting,
+		Stopped, NotRecovered, MayBeStopped, PendingCommit, Ahead, Lost, LagOffsets, LagSeconds,
 		PartitionsUnread, OffsetsRemoved, Skipped, RetentionNear, RetentionImminent, FallingBehind,
 	}
 }
@@ -66,7 +66,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 		s.set.All = slices.Grow(s.set.All, len(t.set.All)) // most conditions continue
 	}
 	for i := range view.Groups {
-		if g := &view.Groups[i]; Dormant(g) && t.policy.Ephemeral(g.Name) {
+		if g := &view.Groups[i]; retired(g) {
 			s.set.Retired[g.Name] = true
 		}
 	}

@@ -16,7 +16,10 @@ const (
 )
 
 var (
-	origin = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	origin     = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	thresholds = map[string]time.Duration{
+		Stopped.Setting: alertAfter, Lost.Setting: alertAfter, LagSeconds.Setting: alertAfter, NotCommitting.Setting: alertAfter,
+	}
 	reader = Subject{Group: "g", Topic: "t"}
 )
 
@@ -137,7 +140,7 @@ type run struct {
 func (r run) each(see func(now time.Duration, set *Set)) (set *Set) {
 	views := lag.Settings{Period: sweepInterval, Policy: r.settings}.NewTracker()
 	conditions := NewTracker(Policy{StoppedAlertsAfter: alertAfter, CommitsLastRecord: r.settings.CommitsLastRecord,
-		Ephemeral: r.settings.Ephemeral, Objective: func(string) Objective { return r.objective }})
+		ActiveFor: 24 * hour, Thresholds: thresholds, Objective: func(string) Objective { return r.objective }})
 	c := &consumer{members: 1}
 	for c.partition = c.on(0); c.now <= r.length; c.now += sweepInterval {
 		r.behave(c)
@@ -149,17 +152,10 @@ func (r run) each(see func(now time.Duration, set *Set)) (set *Set) {
 
 func (r run) last() *Set { return r.each(func(time.Duration, *Set) {}) }
 
-// due reports whether rules with default thresholds and no memory would alert.
+// due reports whether rules without a memory would alert.
 func due(set *Set, k *Kind) bool {
 	c := set.Find(k, reader)
-	if c == nil || !c.Holds() || c.Allowance == TooEarly {
-		return false
-	}
-	excused := set.Allowances[c.Allowance]
-	if k.Alert == Stopped.Alert {
-		excused = max(excused, set.Provisional[reader])
-	}
-	return k.Setting == "" || c.For-excused > alertAfter
+	return c != nil && c.Due()
 }
 
 // spans are the times in which something held, in whole minutes.

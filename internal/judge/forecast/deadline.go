@@ -92,8 +92,9 @@ func (l *limits) deadlines(row *lag.GroupPartitionView) (list []Deadline, why Re
 			}
 		}
 	}
-	if of, limited := r.Tombstones.Get(); limited {
-		add(Tombstones, of, waited)
+	// The cleaner never passes the last stable offset, and starts the clock only when it first sees a tombstone.
+	if of, limited := r.Tombstones.Get(); limited && row.LSOLag != lag.Known[lag.Count](0) && row.State != lag.StateBlocked {
+		add(Tombstones, r.CompactionLag+of, waited)
 	}
 	if of, limited := r.Offsets.Get(); limited && l.subject.GroupView.Members == lag.Known(0) && l.subject.GroupView.Type != lag.ShareGroup {
 		add(OffsetExpiry, of, l.unused(row))
@@ -113,7 +114,7 @@ func (l *limits) unused(row *lag.GroupPartitionView) time.Duration {
 	if g.ProtocolType == "consumer" && (g.Type == lag.Classic || g.Type == lag.UnknownGroup) {
 		used = g.EmptyFor
 	}
-	if !g.Seen {
+	if g.Duty == lag.DutyUnknown {
 		return max(used, value(history.Age(row)))
 	}
 	return used

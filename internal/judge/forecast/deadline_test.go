@@ -17,7 +17,7 @@ func outlook(amend func(*lag.View, *lag.Retention, *lag.GroupView)) *Forecast {
 	var set *Set
 	for sweep := range 61 {
 		view := viewOf(sweep, "orders", 1, log{committed: 400, end: lag.Offset(1000 + 10*sweep)})
-		view.Groups[0].Members, view.Groups[0].Seen, view.Topics[0].Partitions[0].Replicas = lag.Known(1), true, 2
+		view.Groups[0].Members, view.Groups[0].Duty, view.Topics[0].Partitions[0].Replicas = lag.Known(1), lag.DutyExpected, 2
 		retention := lag.Retention{Read: true}
 		amend(view, &retention, &view.Groups[0])
 		view.Retention = map[string]lag.Retention{"orders": retention}
@@ -37,7 +37,10 @@ func TestHeadroom(t *testing.T) {
 	empty := func(kind lag.GroupType, protocol string, seen bool) amend {
 		return func(_ *lag.View, r *lag.Retention, g *lag.GroupView) {
 			r.Offsets, g.Members, g.EmptyFor = lag.Known(hour), lag.Known(0), 2*minute
-			g.Type, g.ProtocolType, g.Seen = kind, protocol, seen
+			g.Type, g.ProtocolType = kind, protocol
+			if !seen {
+				g.Duty = lag.DutyUnknown
+			}
 		}
 	}
 	both := func(a, b amend) amend {

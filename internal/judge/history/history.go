@@ -44,7 +44,7 @@ type Subject struct {
 
 	id      lag.TopicID
 	now     Seconds // of the last view that had it
-	running bool    // GroupView.Seen, which outlasts the view
+	running bool    // the group was more than a test, which outlasts the view
 	// expected is that of the previous view, because the wait that a commit ends must not excuse it.
 	expected  lag.Expectation
 	positions []position // by partition number
@@ -56,7 +56,7 @@ type Subject struct {
 type Stops struct {
 	// From is when the first one began, and To when the last one was last seen. To is 0 for none.
 	From, To Seconds
-	turn     Seconds // when a backlogCommit last explained a wait; 0 for never
+	turn     Seconds // when the member's other work last explained a wait; 0 for never
 }
 
 // Topic returns a topic of a view, or nil.

@@ -19,7 +19,7 @@ func viewAt(sweep int) *lag.View {
 	return &lag.View{
 		Ended: time.Unix(1e9, 0).Add(time.Duration(sweep) * period), Period: period,
 		Topics: []lag.TopicView{{Name: "orders", ID: lag.TopicID{1}, Partitions: []lag.PartitionView{{LogStart: lag.Known[lag.Offset](0)}}}},
-		Groups: []lag.GroupView{{Name: "app", Seen: true, Topics: []lag.GroupTopicView{{Topic: "orders", Partitions: []lag.GroupPartitionView{row}}}}},
+		Groups: []lag.GroupView{{Name: "app", Duty: lag.DutyExpected, Topics: []lag.GroupTopicView{{Topic: "orders", Partitions: []lag.GroupPartitionView{row}}}}},
 	}
 }
 
@@ -33,7 +33,8 @@ func TestRemovals(t *testing.T) {
 		"the group expires":        {after: gone, sweeps: 5, removed: true},
 		"one offset is deleted":    {after: func(_ *Store, v *lag.View) { v.Groups[0].Topics = nil }, sweeps: 5, removed: true},
 		"one sweep lacks it":       {after: gone, sweeps: 1},
-		"it was never seen to run": {before: func(_ *Store, v *lag.View) { v.Groups[0].Seen = false }, after: gone, sweeps: 5},
+		"it was never seen to run": {before: func(_ *Store, v *lag.View) { v.Groups[0].Duty = lag.DutyUnknown }, after: gone, sweeps: 5},
+		"it was only a test":       {before: func(_ *Store, v *lag.View) { v.Groups[0].Duty = lag.DutyUnproven }, after: gone, sweeps: 5},
 		"it had left the topic":    {before: func(_ *Store, v *lag.View) { v.Groups[0].Topics[0].Left = true }, after: gone, sweeps: 5},
 		"its topic is deleted":     {after: func(_ *Store, v *lag.View) { v.Groups, v.Topics = nil, nil }, sweeps: 5},
 		"its topic is re-created":  {after: func(_ *Store, v *lag.View) { v.Groups, v.Topics[0].ID = nil, lag.TopicID{2} }, sweeps: 5},

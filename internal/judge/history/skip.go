@@ -178,7 +178,8 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, logStart 
 		return append(skips, Skip{view.Ended, s.Group, s.Topic, row.Partition, cause, from, to})
 	}
 	jump := committed - logStart
-	jumpedToEnd := jump > max(1, jumpFactor*ordinary) && float64(value(row.LSOLag)) <= atEndShare*float64(jump)
+	// A share group always continues at the log start.
+	jumpedToEnd := s.GroupView.Type != lag.ShareGroup && jump > max(1, jumpFactor*ordinary) && float64(value(row.LSOLag)) <= atEndShare*float64(jump)
 	switch gap := logStart - from; {
 	case p.pace == keepingUp:
 	case expected.Provisional && took < firstCycle && p.mayHaveRead(gap, took): // it may be an ordinary commit

@@ -33,7 +33,7 @@ func viewOf(sweep int, topic string, logs ...log) *lag.View {
 	}
 	return &lag.View{
 		Ended: time.Unix(1e9, 0).Add(time.Duration(sweep) * period), Period: period,
-		Topics: []lag.TopicView{t}, Groups: []lag.GroupView{{Name: "app", Seen: true, Topics: []lag.GroupTopicView{g}}},
+		Topics: []lag.TopicView{t}, Groups: []lag.GroupView{{Name: "app", Duty: lag.DutyExpected, Topics: []lag.GroupTopicView{g}}},
 	}
 }
 

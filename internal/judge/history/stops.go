@@ -15,17 +15,24 @@ const (
 	turnShare = 0.5
 )
 
-// backlogCommit is a commit that left a record of some age unread.
-type backlogCommit struct{ at, age Seconds }
-
-// explains reports whether a partition of the same member only waits for its turn. A client may
-// finish what it has fetched of one partition before it reads the next.
-func (c backlogCommit) explains(row *lag.GroupPartitionView) bool {
-	return !row.Unassigned && float64(c.age) >= turnShare*row.WaitingFor.Seconds()
+// memberWork is what one member has done recently, on any topic.
+type memberWork struct {
+	// at and age are those of its commit that left the oldest record unread.
+	at, age Seconds
+	// advancing counts the partitions on which it works off a backlog, and waiting those without a commit.
+	advancing, waiting int
 }
 
-// work holds each member's recent commit on its oldest backlog, on any topic.
-type work map[*lag.Member]backlogCommit
+// explains reports whether a partition of the member only waits for its turn. A client may finish
+// what it has fetched of one partition before it reads the next. One that reads several partitions
+// at once and omits a single one takes no turns.
+func (w memberWork) explains(row *lag.GroupPartitionView) bool {
+	omitsOne := w.advancing > 1 && w.waiting == 1
+	return !row.Unassigned && !omitsOne && float64(w.age) >= turnShare*row.WaitingFor.Seconds()
+}
+
+// work holds the work of a group's members.
+type work map[*lag.Member]memberWork
 
 // add includes the commits on one topic.
 func (w work) add(s *Subject, stillAfter time.Duration) {
@@ -33,16 +40,25 @@ func (w work) add(s *Subject, stillAfter time.Duration) {
 	for i := range s.TopicView.Partitions {
 		row := &s.TopicView.Partitions[i]
 		p := &s.positions[row.Partition]
-		if !row.HasUnread || p.step != advanced || (s.now-p.moved).Duration() >= stillAfter {
-			continue
-		}
 		age, dated := Age(row).Get()
 		if !dated {
 			age = s.now.Duration() // sweeps date the records that they see arrive, so it may precede them all
 		}
-		if ageAtCommit := age - row.WaitingFor; ageAtCommit >= max(old, w[row.Owner].age.Duration()) {
-			w[row.Owner] = backlogCommit{p.moved, secondsOf(ageAtCommit)}
+		ageAtCommit := age - row.WaitingFor
+		advances := p.step == advanced && (s.now-p.moved).Duration() < stillAfter && ageAtCommit >= old
+		if !row.HasUnread || !advances && row.WaitingFor < stillAfter {
+			continue
 		}
+		member := w[row.Owner]
+		if advances {
+			member.advancing++
+		} else {
+			member.waiting++
+		}
+		if advances && ageAtCommit >= member.age.Duration() {
+			member.at, member.age = p.moved, secondsOf(ageAtCommit)
+		}
+		w[row.Owner] = member
 	}
 }
 

@@ -78,6 +78,6 @@ func (s *Store) subject(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView)
 	}
 	subject.GroupView, subject.TopicView, subject.Log = g, t, log
 	subject.UsualTransaction = usualTransaction(log)
-	subject.running = g.Seen && !t.Left && g.Type != lag.ShareGroup
+	subject.running = (g.Duty >= lag.DutyLikely || g.Duty == lag.DutyLapsed) && !t.Left && g.Type != lag.ShareGroup
 	return subject
 }

@@ -17,7 +17,7 @@ func TestRemovedOffsetsOutlastTheirCondition(t *testing.T) {
 		v := view(minute, "")
 		if minute == 0 {
 			row := lag.GroupPartitionView{Partition: 1, Committed: lag.Known[lag.Offset](7), HWMLag: lag.Known[lag.Count](2), State: lag.StateConsuming}
-			v.Groups = []lag.GroupView{{Name: "billing", Seen: true, Topics: []lag.GroupTopicView{{Topic: "orders", Partitions: []lag.GroupPartitionView{row}}}}}
+			v.Groups = []lag.GroupView{{Name: "billing", Duty: lag.DutyExpected, Topics: []lag.GroupTopicView{{Topic: "orders", Partitions: []lag.GroupPartitionView{row}}}}}
 		}
 		changes += len(h.Observe(v, tracker.Judge(v), time.Minute))
 	}

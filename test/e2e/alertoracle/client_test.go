@@ -31,6 +31,7 @@ func startCluster(t *testing.T) client {
 		"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1",
 		"transaction.state.log.num.partitions": "1", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
 		"group.consumer.session.timeout.ms": never, "group.consumer.max.session.timeout.ms": never,
+		"group.max.session.timeout.ms": never, "group.initial.rebalance.delay.ms": "0",
 		"transaction.max.timeout.ms": "3600000", "offsets.retention.minutes": "43200",
 		"transaction.partition.verification.enable": "false", // lets a transaction hang
 	}})

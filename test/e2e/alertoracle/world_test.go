@@ -30,6 +30,12 @@ type world struct {
 	steps     []func()
 	// restarts and blind report whether the exporter is replaced, or reaches no broker, now.
 	restarts, blind func() bool
+	// absent reports whether no exporter runs now. A new one starts afterwards.
+	absent func() bool
+	// swept is called after each sweep.
+	swept func(*monitor.Pipeline)
+	// requested is called with the API key of each of the exporter's requests.
+	requested func(key int16)
 }
 
 func (w *world) each(step func())                   { w.steps = append(w.steps, step) }
@@ -58,6 +64,9 @@ func (w *world) Request(ctx context.Context, _ int32, req kmsg.Request) (kmsg.Re
 	if w.blind != nil && w.blind() {
 		return nil, io.ErrUnexpectedEOF
 	}
+	if w.requested != nil {
+		w.requested(req.Key())
+	}
 	return w.sim.Request(context.WithoutCancel(ctx), 1, req)
 }
 
@@ -74,11 +83,18 @@ func play(t *testing.T, s *story) *database {
 		for _, step := range w.steps {
 			step()
 		}
-		if w.restarts != nil && w.restarts() {
+		if w.absent != nil && w.absent() {
+			pipeline = nil
+			continue
+		}
+		if pipeline == nil || w.restarts != nil && w.restarts() {
 			pipeline, instance = monitor.NewSerialPipeline(w, c, w.sim.Now), instance+1
 		}
 		if w.every(c.Sweep.Interval) {
 			pipeline.Runner.Sweep(t.Context())
+			if w.swept != nil {
+				w.swept(pipeline)
+			}
 		}
 		if w.every(s.scrape) {
 			db.scrape(t, pipeline, fmt.Sprintf(`job="exporter",instance="%d"`, instance), start, w.now)

@@ -3,7 +3,7 @@
 alerts.commits: {kind: duration, default: "5m", min: 0, max: 604800000}
 alerts.completing: {kind: duration, default: "1m", min: 0, max: 604800000}
 alerts.coordinator_completing: {kind: duration, default: "5m", min: 60000, max: 604800000}
-alerts.ephemeral_groups: {kind: regular expression, default: "(console|perf)-consumer-.*"}
+alerts.ephemeral_groups: {kind: regular expression, default: "(console|perf)-consumer-.*|.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*"}
 alerts.exporter_down: {kind: duration, default: "5m", min: 0, max: 604800000}
 alerts.exporter_incomplete: {kind: duration, default: "15m", min: 0, max: 604800000}
 alerts.exporter_reload: {kind: duration, default: "10m", min: 0, max: 604800000}

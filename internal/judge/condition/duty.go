@@ -1,0 +1,107 @@
+package condition
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// The prefixes of a group's limits, besides withMembers and withoutMembers.
+const (
+	ofDoubt = "doubt/" // the wait after which it gets a ticket
+	ofLoss  = "loss/"  // it has run, so a loss of its records pages
+)
+
+const (
+	// longestPause is when a daily job is late, with some jitter of its scheduler.
+	longestPause = 38 * time.Hour
+	// recentStop is how long before an exporter's start a group may have stopped and still get a ticket.
+	recentStop = time.Hour
+)
+
+// Dormant reports whether a group has no members and this process has no evidence that it
+// should run. The rules may know better, because Prometheus has a longer memory.
+func Dormant(g *lag.GroupView) bool { return g.Members == lag.Known(0) && !g.Duty.Awaited() }
+
+// retired reports whether a group is known to have ended on purpose.
+func retired(g *lag.GroupView) bool { return g.Duty == lag.DutyNone || g.Duty == lag.DutyReplaced }
+
+// shouldRun reports whether there is enough evidence to page for a group's stop.
+func shouldRun(g *lag.GroupView) bool { return g.Members != lag.Known(0) || g.Duty >= lag.DutyTrying }
+
+// neverSeen reports whether a dormant group has not run during this process either. One that
+// has is still warned before it loses records.
+func neverSeen(g *lag.GroupView) bool { return Dormant(g) && g.Duty != lag.DutyLapsed }
+
+// mayHaveEnded reports whether a group has stopped committing, and nothing shows that it should
+// go on. Its lag and its losses then begin no alert.
+func mayHaveEnded(g *lag.GroupView) bool {
+	return !shouldRun(g) && !g.Running && g.Duty != lag.DutyLapsed
+}
+
+// mayBeExpected reports whether an earlier exporter can still await a group that this one does not know.
+func (s *evaluation) mayBeExpected(h *history.Subject) bool {
+	return h.GroupView.Duty == lag.DutyUnknown && value(UnreadOf(h.TopicView, h.TopicView.Partitions).Age) <= s.policy.ActiveFor+longestPause
+}
+
+// waitKey returns the key of the limit for a group's wait, in its present state.
+func waitKey(h *history.Subject) string {
+	if value(h.GroupView.Members) > 0 && h.TopicView.Expectation.Basis != lag.BasisWithoutMembers {
+		return withMembers + h.Group
+	}
+	return withoutMembers + h.Group
+}
+
+// unlearned returns a key for Condition.Unlearned. It is empty if this exporter has that limit
+// itself, or has watched the group's whole life.
+func (s *evaluation) unlearned(g *lag.GroupView, key string) string {
+	if _, learned := s.set.Limits[key]; learned || g.Appeared {
+		return ""
+	}
+	return key
+}
+
+// limitGroups sets the limits of the groups that this exporter knows. A limit of Always replaces
+// what the rules remember, and keeps the next exporter from alerting while it learns.
+func (s *evaluation) limitGroups() {
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		limit := func(prefix string, dueAfter time.Duration) { s.set.Limits[prefix+g.Name] = Limit{dueAfter, g.Name} }
+		known, pause := g.Familiarity != lag.Learning, s.stopDueAfter(g, g.Rhythm.WithoutMembers)
+		switch {
+		case g.CommitsLastRecord && !s.policy.CommitsLastRecord(g.Name):
+			limit(withMembers, Always)
+			limit(ofOneRecord, Always)
+		case known && g.ProtocolType != "" && !retired(g):
+			limit(withMembers, s.stopDueAfter(g, g.Rhythm.WithMembers))
+		}
+		switch {
+		case g.Duty == lag.DutyExpected && known:
+			limit(withoutMembers, pause)
+			limit(ofDoubt, Always)
+		case g.Duty == lag.DutyLapsed, g.Duty == lag.DutyReplaced:
+			limit(withoutMembers, Always)
+			limit(ofDoubt, Always)
+		case g.Duty == lag.DutyLikely && (g.Appeared || pause > cadence.LongRun):
+			// One exporter rarely sees the second pause of a nightly job.
+			limit(ofDoubt, max(pause, doubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter))
+		case g.Appeared && g.Duty <= lag.DutyUnproven && g.EmptyFor <= recentStop:
+			limit(ofDoubt, Always)
+		case g.Appeared && g.Duty == lag.DutyTrying:
+			limit(withoutMembers, Always) // the next exporter may find it running at its start
+		}
+		if g.Members == lag.Known(0) && (g.Duty == lag.DutyExpected && known || g.Duty == lag.DutyLapsed) {
+			limit(ofLoss, s.policy.Thresholds["alerts.commits"])
+		}
+	}
+}
+
+// stopDueAfter returns the DueAfter of a known group's stop, for one of its usual waits.
+func (s *evaluation) stopDueAfter(g *lag.GroupView, usual lag.Optional[time.Duration]) time.Duration {
+	if g.Rhythm.Declared {
+		usual = g.CommitInterval
+	}
+	return cadence.LateAfter(s.policy.StillAfter, value(usual)) - s.policy.StillAfter + s.policy.StoppedAlertsAfter
+}

@@ -1,0 +1,107 @@
+package condition
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// MayBeStopped holds while records wait for a group, and the evidence does not suffice for a page.
+// Its hint says what is missing and when it would page. Its duration is that of Stopped.
+var MayBeStopped = &Kind{
+	Name: "may_be_stopped", Alert: "KafkaGroupMayBeStopped", Level: GroupTopic,
+	Setting:  "alerts.group_stopped",
+	Summary:  "may have stopped",
+	Impact:   "It has offsets to read and does not commit. The evidence is not enough for a page.",
+	NextStep: "Check whether the application should be running. If it should, check its log.",
+	Meaning:  "Records wait for a group's commit for three times the threshold, but the evidence is not enough for KafkaGroupStopped.",
+	Runbook:  "group-may-be-stopped",
+	finder:   stateless(findMayBeStopped),
+}
+
+func findMayBeStopped(s *evaluation) {
+	replaced := make(map[Subject]bool) // by family and topic
+	for _, h := range s.history.Subjects {
+		g := h.GroupView
+		if !h.HasStopped() || h.TopicView.Left || g.Duty == lag.DutyNone || g.Duty == lag.DutyLapsed || s.pagesFirst(h) {
+			continue
+		}
+		waiting := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.mayWait(h, row) })
+		if len(waiting) == 0 {
+			continue
+		}
+		wait := longestIdle(h, waiting)
+		if g.Duty == lag.DutyUnknown && Dormant(g) && !s.mayBeExpected(h) {
+			continue
+		}
+		if g.Duty == lag.DutyReplaced {
+			family := Subject{Group: lag.Family(g.Name), Topic: h.Topic}
+			if replaced[family] {
+				continue // one ticket stands for a deployment
+			}
+			replaced[family] = true
+		}
+		c := ofRows(h, waiting)
+		c.For, c.DueAfter = wait-s.policy.StillAfter, s.doubtAfter(h)-s.policy.StillAfter
+		c.Episode, c.Unlearned = episodeOf(waiting[0]), s.unlearned(g, ofDoubt+g.Name)
+		if !s.deservesTicket(g, wait) {
+			c.DueAfter = Never
+		}
+		c.Excused = !c.Due()
+		c.hint(s.doubt(h, waiting))
+		s.put(c)
+	}
+}
+
+// pagesFirst reports whether a subject's page is due, or will be no later than a ticket.
+func (s *evaluation) pagesFirst(h *history.Subject) bool {
+	return slices.ContainsFunc([]*Kind{Stopped, NotRecovered}, func(k *Kind) bool {
+		c := s.set.Find(k, Subject{Group: h.Group, Topic: h.Topic})
+		return c != nil && (c.Due() || c.DueAfter <= s.doubtAfter(h)-s.policy.StillAfter)
+	})
+}
+
+// mayWait reports whether a partition's commit is late, and its lag may hold a record.
+func (s *evaluation) mayWait(h *history.Subject, row *lag.GroupPartitionView) bool {
+	if !row.HasUnread || h.IdleFor(row) < s.lateAfter(h) {
+		return false
+	}
+	if !row.Committed.IsKnown() {
+		return value(h.GroupView.Members) > 0 || neverCommitted(h.GroupView) // PartitionsUnread has the others
+	}
+	return unread(row) || row.ReachesEnd
+}
+
+// deservesTicket reports whether anything suggests that a group should run. One that stopped just
+// before the exporter started does, once it has missed an hourly run.
+func (s *evaluation) deservesTicket(g *lag.GroupView, wait time.Duration) bool {
+	if g.Duty == lag.DutyUnknown && Dormant(g) {
+		before := wait - s.set.Observed
+		return before > 0 && before <= recentStop && s.set.Observed >= cadence.LateAfter(0, cadence.ProvisionalWait)
+	}
+	return g.Duty != lag.DutyUnproven
+}
+
+// doubt says which evidence is missing, and when the group would page.
+func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView) string {
+	g, pages := h.GroupView, " It pages after a wait of "+roughly(s.pagesAfter(h))+"."
+	switch {
+	case g.Duty == lag.DutyReplaced:
+		return "It left when group " + text(g.Successor) + " began to read the same topics, so it does not page. " +
+			"If deployments replace these groups, add them to alerts.ephemeral_groups."
+	case !shouldRun(g) && g.Duty == lag.DutyUnknown:
+		return "This exporter has not seen it work, so it does not page. If it should run, add it to groups.commit_intervals."
+	case !shouldRun(g):
+		return "It has worked for less than two hours, so it does not page. If it should run, add it to groups.commit_intervals."
+	case !slices.ContainsFunc(waiting, func(row *lag.GroupPartitionView) bool { return row.RecordSeen || row.State == lag.StateStopped }) &&
+		s.set.Find(Stopped, Subject{Group: h.Group, Topic: h.Topic}) == nil:
+		return "Its lag may be only transaction markers or aborted records. It pages once a Fetch finds a record, " +
+			"which needs the Read ACL on the topic and groups.readable_lag."
+	case neverCommitted(g):
+		return neverCommittedHint + pages
+	}
+	return "Its usual wait is not known yet." + pages + " If it commits rarely, add it to groups.commit_intervals."
+}

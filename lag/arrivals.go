@@ -1,0 +1,38 @@
+package lag
+
+// steadyInput is in how many sweeps a lag must grow to imply a record. One aborted transaction makes
+// it grow once or twice.
+const steadyInput = 3
+
+// arrivals is what offsets alone show about the lag after one committed offset. It stands in for a
+// Fetch, which needs the Read ACL. A lag without records consists of transaction markers and aborted
+// records, which some clients never commit.
+type arrivals struct {
+	grew       uint8 // the sweeps in which the lag has grown, up to steadyInput
+	stalled    bool  // a long transaction was open meanwhile, and may have timed out
+	wasAtEnd   bool  // this committed offset was the high watermark
+	reachesEnd bool  // so was an earlier one
+}
+
+// afterCommit returns the state for the next committed offset.
+func (a arrivals) afterCommit() arrivals { return arrivals{reachesEnd: a.reachesEnd} }
+
+// growth is one sweep of a partition, from a group's position.
+type growth struct {
+	position, highWatermark Offset
+	before, lastStable      Offset // the LSO in the previous sweep, or 0, and in this one
+	stalled                 bool
+}
+
+// observe applies a sweep, and reports whether the lag implies a record.
+func (a *arrivals) observe(g growth) bool {
+	if g.position > 0 && g.position == g.highWatermark {
+		*a = arrivals{wasAtEnd: true, reachesEnd: true}
+	}
+	if g.before > 0 && g.lastStable > max(g.before, g.position) {
+		a.grew = min(a.grew+1, steadyInput)
+	}
+	a.stalled = a.stalled || g.stalled
+	// A group at the very end either reads no transactions, or commits past their markers.
+	return g.lastStable-g.position > 1 && !a.stalled && (a.wasAtEnd || a.grew == steadyInput)
+}

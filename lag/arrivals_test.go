@@ -1,0 +1,35 @@
+package lag
+
+import "testing"
+
+func TestWhenOffsetsImplyARecord(t *testing.T) {
+	const stall = -1 // before an end: a transaction was open for long
+	for reason, c := range map[string]struct {
+		committed Offset
+		ends      []Offset
+		want      bool
+	}{
+		"steady input":                 {5, []Offset{6, 8, 10, 12}, true},
+		"one aborted transaction":      {5, []Offset{6, 500, 501, 501}, false},
+		"a backlog of unknown origin":  {5, []Offset{500, 500, 500, 500}, false},
+		"input after the very end":     {5, []Offset{5, 7}, true},
+		"a single offset after it":     {5, []Offset{5, 6}, false},
+		"an empty partition is no end": {0, []Offset{0, 7}, false},
+		"growth below its position":    {9, []Offset{6, 7, 8, 11}, false},
+		"transactions that time out":   {5, []Offset{6, stall, 8, 10, 12, 14}, false},
+	} {
+		var a arrivals
+		g, got := growth{position: c.committed}, false
+		for _, end := range c.ends {
+			if end == stall {
+				g.stalled = true
+				continue
+			}
+			g.before, g.lastStable, g.highWatermark = g.lastStable, end, end
+			got, g.stalled = a.observe(g), false
+		}
+		if got != c.want {
+			t.Errorf("%s: %t", reason, got)
+		}
+	}
+}

@@ -1,0 +1,223 @@
+package lag
+
+import (
+	"slices"
+	"time"
+)
+
+// WantedEnding requests the records with which a partition's LSO has moved. An Ending is its result.
+type WantedEnding struct {
+	Topic     string
+	Partition int32
+	// From is below the LSO, and not above the marker of the transaction that began at Held.
+	From Offset
+	// Held is the previous LSO, if a transaction was open there.
+	Held Optional[Offset]
+}
+
+// Ending is what one bounded Fetch shows about the transactions that have just ended.
+type Ending struct {
+	// Failed means that the broker refused the Fetch.
+	Failed bool
+	// Aborted is the producer of the transaction at WantedEnding.Held, if it was aborted.
+	Aborted Optional[ProducerID]
+	// Marked is the timestamp of that abort's marker, if the response reached it.
+	Marked Optional[time.Time]
+	// Committers are the producers of the committed transactional records in the response.
+	Committers []ProducerID
+}
+
+const (
+	// followFor is how long a partition is followed after an abort. It spans a restart backoff.
+	followFor = 10 * time.Minute
+	// unusualAge is the age from which a transaction is suspect, unless it is usual for its application.
+	unusualAge = 2 * time.Minute
+	// clearedFor is how long a commit spares a partition further requests. The page on a producer
+	// that begins to time out just then is later by as much.
+	clearedFor = 2 * time.Minute
+)
+
+// endingTracker finds transactions that time out, without the transaction log. A Fetch shows whether
+// one was aborted. Healthy partitions must not cost that request, so it needs a suspicion first.
+type endingTracker struct {
+	rested    bool // the LSO did not move in the previous sweep
+	suspected bool // a transaction looked like a timeout, and none has looked healthy since
+	cleared   *time.Time
+	followed  *followed // nil unless a transaction was aborted recently
+}
+
+// followed is the state of a partition on which every end of a transaction is fetched.
+type followed struct {
+	last        time.Time // of the last abort
+	producer    ProducerID
+	application string       // of producer; empty if unknown
+	committers  []ProducerID // since the first abort
+}
+
+// maxCommitters bounds followed.committers.
+const maxCommitters = 100
+
+// lastRead is a partition as the previous sweep read it.
+type lastRead struct {
+	lso, hwm Optional[Offset]
+	below    bool
+}
+
+func (m *partitionTracker) lastRead() lastRead {
+	return lastRead{m.lastStable, m.highWatermark, m.below}
+}
+
+// sign is what the offsets suggest about the transactions that have moved an LSO.
+type sign uint8
+
+const (
+	noSign       sign = iota
+	healthySign       // they were too short to be seen, or ended before their deadline
+	shortTimeout      // one ended before its lookup, as it would with a timeout of ten seconds
+	lateEnd           // one ended at about its deadline, or after an unusual time, as when a restart aborts it
+)
+
+// heldBy returns the transaction that held an LSO, or nil if it was not identified.
+func (m *partitionTracker) heldBy(before lastRead) *holder {
+	if h := m.holder; h != nil && before.below && h.lso == before.lso.value && !h.deadline.IsZero() {
+		return h
+	}
+	return nil
+}
+
+// signOf rates the move of the LSO to an offset.
+func (m *partitionTracker) signOf(before lastRead, lso Offset, at time.Time, period time.Duration) sign {
+	held, recent := m.heldBy(before), m.holder
+	switch {
+	case held != nil && (!at.Before(held.deadline) || !m.ordinary && held.age >= unusualAge):
+		return lateEnd
+	case held != nil, !before.below:
+		return healthySign
+	case m.blocker != nil:
+		return noSign // its lookup found no deadline, so an abort would name nobody
+	case recent != nil && recent.timeout > intervalPeriods*period && at.Sub(recent.seen) < clearedFor:
+		return healthySign // a transaction of that producer would be looked up before it times out
+	case m.ending.rested, lso == before.hwm.value+1:
+		// Transactions that are shorter than a sweep move the LSO in every sweep, and by more than a marker.
+		return shortTimeout
+	}
+	return noSign
+}
+
+// wantsEnding reports whether a move of the LSO is worth a Fetch.
+func (m *partitionTracker) wantsEnding(lso Offset, at time.Time, period time.Duration) bool {
+	before, e := m.lastRead(), &m.ending
+	if !before.lso.known || lso <= before.lso.value || e.cleared != nil && at.Before(*e.cleared) {
+		return false
+	}
+	sign := m.signOf(before, lso, at, period)
+	return e.followed != nil || sign == lateEnd || sign == shortTimeout && e.suspected
+}
+
+// WantEndings returns the fetches that show whether transactions have timed out. It changes nothing.
+func (t *Tracker) WantEndings(s *Sample) (wants []WantedEnding) {
+	for i := range s.Topics {
+		topic, tracked := &s.Topics[i], t.topics[s.Topics[i].Name]
+		if tracked == nil || topic.Internal || recreated(tracked.id, topic.ID) {
+			continue
+		}
+		for j := range topic.Partitions {
+			p := &topic.Partitions[j]
+			m := tracked.partition(p.Number)
+			if m == nil || !m.below && m.ending.followed == nil {
+				continue
+			}
+			lso, logStart, _, known := p.Pinned()
+			if !known || lso == logStart.value || !m.wantsEnding(lso, p.LastStable.Within.Answered, t.settings.Period) {
+				continue
+			}
+			want := WantedEnding{Topic: topic.Name, Partition: p.Number, From: m.lastStable.value}
+			if m.below {
+				want.From, want.Held = min(m.highWatermark.value, lso-1), m.lastStable
+			}
+			want.From = max(want.From, logStart.value)
+			wants = append(wants, want)
+		}
+	}
+	return wants
+}
+
+// WantBlocker reports whether a partition's open transaction should be looked up at once. One that
+// times out after ten seconds may be gone by the next sweep.
+func (t *Tracker) WantBlocker(topic string, partition int32) bool {
+	m := t.topics[topic].partition(partition)
+	return m != nil && m.ending.followed != nil
+}
+
+// observeEnding applies a sweep. It must precede the blocker and the holder of that sweep.
+func (t *Tracker) observeEnding(view *View, m *partitionTracker, before lastRead, result *Ending) {
+	e, moved := &m.ending, before.lso.known && m.lastStable.value > before.lso.value
+	if moved {
+		switch m.signOf(before, m.lastStable.value, m.readAt, t.settings.Period) {
+		case healthySign:
+			e.suspected = false
+		case shortTimeout:
+			e.suspected = true
+		}
+	}
+	if moved && (!before.below || !e.rested && m.blocker == nil) {
+		m.flowed += t.settings.Period
+	}
+	e.rested = !moved
+	if e.followed != nil && m.readAt.Sub(e.followed.last) > followFor {
+		e.followed = nil
+	}
+	if result != nil {
+		view.Fetched = append(view.Fetched, e.apply(result, m.heldBy(before), m.readAt)...)
+	}
+}
+
+// apply returns the ended transactions that a Fetch proves. held may be nil.
+func (e *endingTracker) apply(result *Ending, held *holder, at time.Time) (ended []EndedTransaction) {
+	if result.Failed {
+		e.followed, e.cleared = nil, new(at.Add(followFor)) // the broker logs each denied request
+		return nil
+	}
+	producer, aborted := result.Aborted.Get()
+	if aborted && e.followed == nil {
+		e.followed = &followed{}
+	}
+	f := e.followed
+	if f == nil {
+		e.cleared = new(at.Add(clearedFor))
+		return nil
+	}
+	if aborted {
+		f.last, f.producer = at, producer
+	}
+	if aborted && held != nil {
+		f.application = held.application
+		ended = append(ended, held.aborted(result.Marked, at))
+	}
+	for _, committer := range result.Committers {
+		if len(f.committers) < maxCommitters && !slices.Contains(f.committers, committer) {
+			f.committers = append(f.committers, committer)
+		}
+	}
+	// A restart can give the application another producer ID, but not another name.
+	if slices.Contains(f.committers, f.producer) || !aborted && held != nil && held.application == f.application {
+		e.followed, e.cleared = nil, new(at.Add(clearedFor))
+		if f.application != "" {
+			ended = append(ended, EndedTransaction{Application: f.application, Result: Committed})
+		}
+	}
+	return ended
+}
+
+// aborted returns the transaction after its abort. Without the marker's time, the sweep's is the
+// best that is known.
+func (h *holder) aborted(marked Optional[time.Time], seen time.Time) EndedTransaction {
+	e := EndedTransaction{ID: h.id, Application: h.application, Result: Aborted, Timeout: h.timeout, Duration: Known(h.age)}
+	if marked.known {
+		seen = marked.value
+	}
+	if !seen.Before(h.deadline) {
+		e.Result = TimedOut
+	}
+	return e
+}

@@ -1,0 +1,62 @@
+package lag
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// handover is the longest time between one group's end and its successor's start, in either order.
+// A rolling deployment starts the new pod first.
+const handover = 10 * time.Minute
+
+// newcomer is a group that has appeared recently, and that commits.
+type newcomer struct {
+	name, family string
+	tracked      *groupTracker
+}
+
+// Family returns the part of a group's name that deployments keep: what precedes the word with
+// the first digit. It is empty for a name without digits, which nothing has generated.
+func Family(group string) string {
+	digit := strings.IndexAny(group, "0123456789")
+	if digit < 0 {
+		return ""
+	}
+	if word := strings.LastIndexAny(group[:digit], "-._"); word >= 0 {
+		return group[:word]
+	}
+	return group[:digit]
+}
+
+// findNewcomers lists the groups that may replace another one, as of the previous sweep.
+func (t *Tracker) findNewcomers(s *Sample) {
+	t.newcomers = t.newcomers[:0]
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		if m := t.groups[g.Name]; m != nil && m.debut == appeared && m.commits > 0 && g.Members.value > 0 && s.Ended.Sub(m.first) <= 2*handover {
+			t.newcomers = append(t.newcomers, newcomer{g.Name, Family(g.Name), m})
+		}
+	}
+}
+
+// findSuccessor records the group that has taken over from one whose members have left. The
+// result stands until the group runs again.
+func (c *classifier) findSuccessor() {
+	m := c.tracked
+	if m.active.Equal(c.sample.Ended) {
+		m.successor = ""
+		return
+	}
+	if m.successor != "" || c.selfAssigned() || len(m.topics) == 0 {
+		return
+	}
+	for _, n := range c.tracker.newcomers {
+		together := n.tracked.first.Sub(m.active).Abs() <= handover && n.tracked.first.After(m.first)
+		lacks := func(t *topicCommitsTracker) bool { return !t.left && n.tracked.commitsOn(t.topic) == nil }
+		if together && n.family != "" && n.family == Family(c.group.Name) && !slices.ContainsFunc(m.topics, lacks) {
+			m.successor = n.name
+			return
+		}
+	}
+}

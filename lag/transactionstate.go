@@ -1,0 +1,22 @@
+package lag
+
+// TransactionState is Kafka's name for the state of a transaction.
+type TransactionState string
+
+// The transaction states that the tracker distinguishes.
+const (
+	Empty          TransactionState = "Empty"
+	Ongoing        TransactionState = "Ongoing"
+	PrepareCommit  TransactionState = "PrepareCommit"
+	PrepareAbort   TransactionState = "PrepareAbort"
+	CompleteCommit TransactionState = "CompleteCommit"
+	CompleteAbort  TransactionState = "CompleteAbort"
+)
+
+// preparing reports whether the outcome is decided and markers are being written.
+func (s TransactionState) preparing() bool { return s == PrepareCommit || s == PrepareAbort }
+
+// ended reports whether the coordinator has no open transaction.
+func (s TransactionState) ended() bool {
+	return s == Empty || s == CompleteCommit || s == CompleteAbort
+}
