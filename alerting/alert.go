@@ -1,23 +1,20 @@
 // Package alerting writes the alerts as Prometheus rules.
 //
-// Package internal/judge/condition decides what is wrong, and declares the alerts about Kafka. A
-// rule only compares a condition's age with a threshold and removes duplicates. The alerts
-// about the exporter itself are declared here. [All] lists them all. The rule files
-// ([PrometheusRules], [PrometheusRule]) and the reference table ([Reference]) are generated
-// from that list.
+// The exporter decides and writes every alert on Kafka, in package internal/judge/alert. The rules
+// forward those alerts, and add only what one exporter cannot know:
 //
-// The rules guarantee:
+//   - What its predecessors learned, and since when they saw a problem.
+//   - Which exporter's report to use, so that two exporters raise one alert.
+//   - Whether the absence of a report means that the problem has ended.
+//   - That many groups have stopped together.
+//   - Whether the exporters themselves work.
 //
-//   - A missed sweep or scrape neither resets a pending alert nor resolves a firing one.
-//   - An exporter restart neither causes nor resolves an alert, because the rules look
-//     back at what its predecessor exported.
-//   - Series from an exporter with stale data raise no alert.
-//   - Two exporters of one cluster raise one alert.
-//   - An alert's labels do not change while it fires. Values that can are annotations.
-//   - Nothing resolves while no exporter reads the cluster, or while the last one that
-//     reported it is blind.
-//   - Every match names its labels, so they work on rulers that add labels or lack staleness
-//     markers. ALERTS and a rule's own output only continue what has begun.
+// [All] lists the rules. The rule files ([PrometheusRules], [PrometheusRule]) and the reference table
+// ([Reference]) are generated from that list.
+//
+// An alert's labels do not change while it fires. No annotation runs a query, and no rule looks back
+// more than a day. Every match names its labels, so the rules work on rulers that add labels or lack
+// staleness markers.
 package alerting
 
 import (
@@ -44,7 +41,7 @@ type Alert struct {
 	Subject []string
 	// Routing names further labels of the series. They may be absent.
 	Routing []string
-	// Labels are additional static labels.
+	// Labels are additional static labels. An empty value removes that label from the alert.
 	Labels map[string]string
 
 	// Expr is the PromQL condition. It returns one series per affected subject.
@@ -66,9 +63,6 @@ type Alert struct {
 	Meaning string
 	// Thresholds are the settings that Expr depends on.
 	Thresholds []Threshold
-
-	// candidates, unless empty, selects at least the subjects of Expr and is cheaper to evaluate.
-	candidates string
 }
 
 // Record is a recording rule.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 // All returns the alerts for the given thresholds. They cover only the named cluster,
@@ -13,33 +12,20 @@ import (
 func All(cluster string, thresholds config.Alerts) []Group {
 	s := scope{cluster: cluster, Alerts: thresholds}
 	s.ClusterLabel = cmp.Or(s.ClusterLabel, config.DefaultClusterLabel)
-	at := func(levels ...condition.Level) []Alert {
-		return s.transactionAlerts(func(k *condition.Kind) bool { return !k.OfTransaction && slices.Contains(levels, k.Level) })
-	}
-	waits, deadlines := s.groupAlerts()
-	groups := slices.Concat([]Group{{
-		// The shared records are here, because a deadline page cannot wait for another group.
-		Name: "partitions", Title: "Blocking transactions", Records: slices.Concat([]Record{s.staleRecord(), s.namespaceRecord()}, s.blindRecords(), s.transactionRecords()),
-		Alerts: s.transactionAlerts(func(k *condition.Kind) bool { return k.OfTransaction }),
-	},
-		{Name: "applications", Title: "Transactional applications (with the txnlog collector)", Alerts: at(condition.Application)},
-		{Name: "coordinators", Title: "Transaction coordinators", Alerts: at(condition.Broker)},
-		{
-			Name: "groups", Title: "Consumer groups", Interval: intervalFor(s.GroupStopped),
-			Records: s.groupRecords(), Alerts: append(waits, at(condition.GroupPartition)...),
-		},
-		{Name: "deadlines", Title: "Warnings on deadlines and trends of consumer groups", Interval: intervalFor(s.GroupStopped), Alerts: deadlines},
-	}, s.lagGroups())
-	for _, g := range groups {
-		for i := range g.Alerts {
-			s.locateSubject(&g.Alerts[i])
-			s.holdWhileBlind(&g.Alerts[i])
-		}
-	}
-	groups = append(groups,
-		Group{Name: "exporter", Title: "The exporter itself", Alerts: s.exporterAlerts()},
-		Group{Name: "history", Interval: historyInterval, Records: slices.Concat(s.historyRecords(), []Record{s.explainedRecord()}, s.transactionHistory())},
-	)
+	groups := []Group{{
+		// The records are in this group, because a page cannot wait for the evaluation of another.
+		Name: "pages", Title: "Pages",
+		Records: []Record{s.beganRecord(), s.overdueRecord(), s.routingRecord(), s.reportedRecord(), s.alertRecord()},
+		Alerts:  append(s.forwarded(Critical), s.massStopAlert()),
+	}, {
+		Name: "tickets", Title: "Tickets", Interval: ticketInterval(s.GroupLagFor),
+		Records: s.objectiveRecords(), Alerts: s.forwarded(Warning),
+	}, {
+		Name: "exporter", Title: "The exporter itself",
+		Records: []Record{s.staleRecord(), s.readingRecord()}, Alerts: s.exporterAlerts(),
+	}, {
+		Name: "history", Interval: historyInterval, Records: slices.Concat([]Record{s.limitRecord()}, s.targetRecords()),
+	}}
 	for i := range groups {
 		g := &groups[i]
 		g.Name = "lso-exporter-" + g.Name

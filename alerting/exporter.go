@@ -5,13 +5,16 @@ import (
 	"time"
 )
 
-// scrapeGap is how long an alert about an exporter outlasts failed scrapes.
-const scrapeGap = 150 * time.Second
-
 // absentAfter is how long rules may exist without any exporter. It leaves time to install one.
 const absentAfter = time.Hour
 
+// Metrics of the exporter.
 const (
+	// alive is a metric that every exporter has from startup.
+	alive            = "lso_exporter_last_sweep_success"
+	lastSweep        = "lso_exporter_last_sweep_timestamp_seconds"
+	alertsCurrent    = "lso_exporter_alerts_current"
+	shardInfo        = "lso_exporter_shard_info"
 	clusterInfo      = "lso_exporter_cluster_info"
 	partitionsRead   = "lso_exporter_partitions_read"
 	selectionEmpty   = "lso_exporter_selection_empty"
@@ -41,26 +44,10 @@ func (s scope) toCluster() string {
 	return "{{with $labels." + s.ClusterLabel + "}}cluster {{.}}{{else}}the cluster{{end}}"
 }
 
-// latest selects each exporter's latest sample of a metric. A failed scrape then neither
-// resets nor resolves an alert.
-func (s scope) latest(metric string, matchers ...string) string {
-	return s.most(ofTarget, s.last(metric, scrapeGap, matchers...))
-}
-
-// errors selects the exporters that counted errors in the last five minutes.
-func (s scope) errors(matcher string) string {
-	return s.most(ofTarget, s.over("increase", errorsTotal, 5*time.Minute, matcher)) + " > 0"
-}
-
-// recent prints a label of the alert's exporter's counters that grew.
-func (s scope) recent(metric, matcher, label, otherwise string) string {
-	return s.query("topk(10, sum by("+label+") (increase("+metric+"{"+matcher+"%s}[10m])) > 0)", ofTarget, list(label, "{{$s.Labels."+label+"}}"), otherwise)
-}
-
 // unknownTargets selects the targets of exporters that have not responded within a day. Nothing
 // says which cluster they are for.
 func unknownTargets(selected string) string {
-	return selected + " unless on(job,instance) " + pastTarget
+	return selected + " unless on(job,instance,pod) " + pastTarget
 }
 
 func (s scope) exporterDown() Alert {
@@ -68,7 +55,7 @@ func (s scope) exporterDown() Alert {
 	expected := s.series(pastTarget, "job!~"+sidecarJob) + "\nor " + s.series(pastTarget) + " and on(job) up"
 	return Alert{
 		Name: "LSOExporterDown", Severity: Critical, Subject: s.subject(""), For: s.ExporterDown,
-		Expr: s.most("", expected) + s.on("unless", "", s.series(alive)) +
+		Expr: s.maxBy("", expected) + s.on("unless", "", s.series(alive)) +
 			fmt.Sprintf("\nor on() absent(%s) and on() (%s)", s.series(alive), unknownTargets("up{"+ownJobs+"} == 0")),
 		Summary:     "No exporter monitors " + s.toCluster(),
 		Description: "None can be scraped, so no other alert can fire for it.",
@@ -83,7 +70,7 @@ func (s scope) exporterDown() Alert {
 func (s scope) exporterAbsent() Alert {
 	none := fmt.Sprintf("absent(%s) unless on() (%s)", s.series(pastTarget), unknownTargets("up{"+ownJobs+"} == 0"))
 	standalone := s.series(pastTarget, "job!~"+sidecarJob)
-	removed := s.most("", standalone) + s.on("and", "", s.series(alive, sidecarJobs)) +
+	removed := s.maxBy("", standalone) + s.on("and", "", s.series(alive, sidecarJobs)) +
 		s.on("unless", "", block(standalone+" and on(job,instance) up"))
 	return Alert{
 		Name: "LSOExporterAbsent", Severity: Warning, Subject: s.subject(""), For: absentAfter,
@@ -113,8 +100,8 @@ func (s scope) exporterTargetDown() Alert {
 	responded := func(window time.Duration) string {
 		return block(ofProcess.last(alive, window) + "\nor " + ofProcess.last(reloadSuccessful, window))
 	}
-	targets := s.most(ofTarget, s.series(pastTarget)+" and on(job,instance) (up == 0 or "+silent+")") +
-		"\nor max by(job,instance) (" + unknownTargets(silent) + ")"
+	targets := s.perTarget(s.series(pastTarget)+" and on(job,instance,pod) (up == 0 or "+silent+")") +
+		"\nor max by(job,instance,pod) (" + unknownTargets(silent) + ")"
 	return Alert{
 		Name: "LSOExporterTargetDown", Severity: Warning, Subject: s.subject(ofTarget),
 		Expr:        block(targets) + s.failing("up", own, responded),
@@ -128,7 +115,9 @@ func (s scope) exporterTargetDown() Alert {
 }
 
 func (s scope) exporterTargetBlind() Alert {
-	others := s.most("", s.series(sighted)) + s.on("and", "", s.series(sighted)+" offset "+duration(blindAfter))
+	// blindAfter keeps this alert from firing while all exporters lose or regain the brokers.
+	const blindAfter = 90 * time.Second
+	others := s.maxBy("", s.series(reading)) + s.on("and", "", s.series(reading)+" offset "+duration(blindAfter))
 	return Alert{
 		Name: "LSOExporterTargetBlind", Severity: Warning, Subject: s.subject(ofTarget),
 		Expr: s.fresh(s.latest(partitionsRead)+" == 0 and on(job,instance) up") + s.failing(s.series(alive), s.series(alive), s.readWithin) +
@@ -144,7 +133,7 @@ func (s scope) exporterTargetBlind() Alert {
 
 // exporterClusterConflict checks the label on which all deduplication depends.
 func (s scope) exporterClusterConflict() Alert {
-	pairs := func(selected string) string { return s.most("cluster_id", selected) }
+	pairs := func(selected string) string { return s.maxBy("cluster_id", selected) }
 	label := "$labels." + s.ClusterLabel
 	return Alert{
 		Name: "LSOExporterClusterConflict", Severity: Warning, Subject: s.subject("cluster_id"), For: s.ExporterDown,
@@ -163,11 +152,11 @@ func (s scope) exporterClusterConflict() Alert {
 func (s scope) exporterStale() Alert {
 	return Alert{
 		Name: "LSOExporterStale", Severity: Critical, Subject: s.subject(ofTarget), For: time.Minute,
-		Expr: s.most(ofTarget, s.series(stale)) + "\n" + "or " + s.most(ofTarget, s.series(alive)) + // no sweep has ended since it started
+		Expr: s.perTarget(s.series(stale)) + "\n" + "or " + s.perTarget(s.series(alive)) + // no sweep has ended since it started
 			s.on("unless", ofTarget, s.series(lastSweep)),
 		KeepFiring:  min(s.KeepFiring/5, time.Minute), // outlasts a failed scrape
 		Summary:     "Exporter " + s.ofExporter() + " has stale data",
-		Description: "No sweep has ended in the last " + duration(s.ExporterStale) + ". Other alerts ignore this exporter.",
+		Description: "No sweep has ended in the last " + duration(s.ExporterStale) + ".",
 		NextStep:    "Compare the clocks of Prometheus and the exporter. Then check its log and CPU usage.",
 		Runbook:     "exporter-stale",
 		Meaning:     "An exporter's last sweep is older than the threshold and than three of its sweep intervals.",
@@ -177,12 +166,12 @@ func (s scope) exporterStale() Alert {
 
 func (s scope) exporterBlind() Alert {
 	latest := func(metric string) string {
-		return s.most("", s.fresh(s.last(metric, scrapeGap)))
+		return s.maxBy("", s.fresh(s.recent(metric)))
 	}
 	return Alert{
 		Name: "LSOExporterBlind", Severity: Critical, Subject: s.subject(""), For: s.ExporterDown,
 		Expr: latest(partitionsRead) + " == 0\n" + comment("A cluster without topics is not an error.",
-			fmt.Sprintf("and (%s == 0\n  or %s)", s.most("", s.last(alive, scrapeGap)), s.most("", s.last(selectionEmpty, scrapeGap)))),
+			fmt.Sprintf("and (%s == 0\n  or %s)", s.maxBy("", s.recent(alive)), s.maxBy("", s.recent(selectionEmpty)))),
 		Summary:     "No exporter reads any offsets of " + s.toCluster(),
 		Description: "The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.",
 		NextStep:    "Check that the brokers are up. The exporter's log names the cause.",
@@ -193,10 +182,10 @@ func (s scope) exporterBlind() Alert {
 }
 
 func (s scope) exporterSelectsNothing() Alert {
-	empty := s.last(selectionEmpty, scrapeGap)
+	empty := s.recent(selectionEmpty)
 	return Alert{
 		Name: "LSOExporterSelectsNothing", Severity: Warning, Subject: s.subject("job, selection"), For: s.ExporterDown,
-		Expr: s.most("job, selection", empty) + "\n# One idle sidecar among several is normal." +
+		Expr: s.maxBy("job, selection", empty) + "\n# One idle sidecar among several is normal." +
 			s.on("unless", "job", block(s.series(partitionsRead)+" > 0"+s.on("unless", ofTarget, s.series(selectionEmpty)))),
 		Summary:     "Job {{$labels.job}}" + s.ofCluster() + ": the {{$labels.selection}} settings select nothing",
 		Description: "The job monitors nothing, so its alerts cannot fire.",
@@ -212,8 +201,8 @@ func (s scope) exporterIncomplete() Alert {
 		Name: "LSOExporterIncomplete", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterIncomplete,
 		Expr:        s.latest(alive) + " == 0",
 		Summary:     "Exporter " + s.ofExporter() + " has incomplete data",
-		Description: "The affected partitions and groups cannot alert. Errors: " + s.recent(errorsTotal, "", "kind", "none recently") + ".",
-		NextStep:    "Find the error in the exporter's log.",
+		Description: "The affected partitions and groups cannot alert.",
+		NextStep:    "Find the error in the exporter's log. " + errorsTotal + " counts them by kind.",
 		Runbook:     "exporter-incomplete",
 		Meaning:     "Every sweep of an exporter has collection errors.",
 		Thresholds:  []Threshold{{"alerts.exporter_incomplete", duration(s.ExporterIncomplete)}},
@@ -225,14 +214,13 @@ func (s scope) exporterAuthenticationFailed() Alert {
 		Name: "LSOExporterAuthenticationFailed", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterDown,
 		// The window keeps errors for five minutes, so a complete sweep resolves the alert
 		// early.
-		Expr:    s.errors(`kind=~"authentication|tls"`) + "\nand " + s.latest(alive) + " == 0",
-		Summary: "Exporter " + s.ofExporter() + " fails SASL authentication or the TLS handshake",
-		Description: "A certificate or the credentials are rejected or unavailable. Broker IDs: " +
-			s.recent("lso_exporter_requests_total", `error=~"authentication|tls",`, "broker", "none contacted") + ".",
-		NextStep:   "Find the error in the exporter's log.",
-		Runbook:    "exporter-authentication-failed",
-		Meaning:    "SASL authentication or the TLS handshake with a broker fails.",
-		Thresholds: []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
+		Expr:        s.errors(`kind=~"authentication|tls"`) + "\nand " + s.latest(alive) + " == 0",
+		Summary:     "Exporter " + s.ofExporter() + " fails SASL authentication or the TLS handshake",
+		Description: "A certificate or the credentials are rejected or unavailable.",
+		NextStep:    "Find the error in the exporter's log.",
+		Runbook:     "exporter-authentication-failed",
+		Meaning:     "SASL authentication or the TLS handshake with a broker fails.",
+		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }
 
@@ -254,7 +242,7 @@ func (s scope) exporterReloadFailed() Alert {
 	return Alert{
 		Name: "LSOExporterReloadFailed", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterReload,
 		// The reload metric has no cluster label.
-		Expr:        s.latest(alive) + "\nand on(job,instance) " + ofProcess.last(reloadSuccessful, scrapeGap) + " == 0",
+		Expr:        s.latest(alive) + "\nand on(job,instance) " + ofProcess.recent(reloadSuccessful) + " == 0",
 		Summary:     "Exporter " + s.ofExporter() + " could not reload its configuration",
 		Description: "The previous one stays in effect. A restart would probably fail.",
 		NextStep:    "Fix the errors in the exporter's log.",
@@ -268,7 +256,7 @@ func (s scope) exporterConfigRejected() Alert {
 	return Alert{
 		Name: "LSOExporterConfigRejected", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterDown,
 		// Without a configuration, a sidecar belongs to no cluster.
-		Expr:        s.most(ofTarget, ofProcess.last(reloadSuccessful, scrapeGap)) + " == 0\nunless on(job,instance) " + ofProcess.last(alive, scrapeGap),
+		Expr:        s.perTarget(ofProcess.recent(reloadSuccessful)) + " == 0\nunless on(job,instance) " + ofProcess.recent(alive),
 		Summary:     "Sidecar " + s.ofExporter() + " has no valid configuration",
 		Description: "It keeps its pod ready, but monitors nothing.",
 		NextStep:    "Fix the errors in the exporter's log.",
@@ -281,9 +269,9 @@ func (s scope) exporterConfigRejected() Alert {
 func (s scope) exporterOutdated() Alert {
 	return Alert{
 		Name: "LSOExporterOutdated", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterDown,
-		Expr:        s.latest(alive) + "\nunless " + s.latest("lso_exporter_conditions_info"),
+		Expr:        s.latest(alive) + "\nunless " + s.latest(alertsCurrent),
 		Summary:     "Exporter " + s.ofExporter() + " is too old for these rules",
-		Description: "It exports no conditions, so its partitions and groups cannot alert.",
+		Description: "It exports no alerts, so its partitions and groups cannot alert.",
 		NextStep:    "Upgrade it, or load the rules that its own version prints.",
 		Runbook:     "exporter-outdated",
 		Meaning:     "An exporter lacks the metrics that the rules read.",

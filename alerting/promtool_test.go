@@ -1,6 +1,7 @@
 package alerting
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"os/exec"
@@ -23,7 +24,8 @@ import (
 type story struct {
 	name      string
 	minutes   int
-	settings  []string // SETTING=VALUE, as environment variables without their prefix
+	settings  []string      // SETTING=VALUE, as environment variables without their prefix
+	scrape    time.Duration // default: usualScrape
 	exporters []*exporter
 	firing    []firing
 }
@@ -106,9 +108,10 @@ func (s *story) check(t *testing.T, foreign map[string]string) {
 // input returns the scenario's scrapes with some rules.
 func (s *story) input(t *testing.T, rules []byte) promtool.Input {
 	t.Helper()
-	world := watch(s.exporters, s.minutes)
+	scrape := cmp.Or(s.scrape, usualScrape)
+	world := watch(s.exporters, s.minutes, scrape)
 	world.check(t)
-	return promtool.Input{Rules: [][]byte{rules}, Scrape: time.Minute / ticksPerMinute, Evaluation: time.Minute, Series: promtool.Notation(world.series)}
+	return promtool.Input{Rules: [][]byte{rules}, Scrape: scrape, Evaluation: time.Minute, Series: promtool.Notation(world.series)}
 }
 
 // promtool evaluates every scenario and compares the firing alerts.

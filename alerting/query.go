@@ -2,7 +2,6 @@ package alerting
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,18 +9,12 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 // Label lists, without the cluster's label.
 const (
-	ofGroupTopic = "group, topic"
-	ofShard      = "shards, shard"
-	ofTarget     = "job, instance"
-	// ofSubject covers the subjects of all conditions that a transaction causes.
-	ofSubject = "group, topic, partition"
-	// ofCondition identifies one occurrence of a condition, whichever exporter reports it.
-	ofCondition = "condition, " + ofSubject + ", broker, episode"
+	ofShard  = "shards, shard"
+	ofTarget = "job, instance"
 )
 
 // scope builds queries for the clusters and thresholds of one configuration.
@@ -59,9 +52,9 @@ func (s scope) last(metric string, window time.Duration, matchers ...string) str
 	return s.over("last_over_time", metric, window, matchers...)
 }
 
-// most aggregates by maximum. That removes duplicates from several exporters, and any label
+// maxBy aggregates by maximum. That removes duplicates from several exporters, and any label
 // that a ruler adds to recorded series.
-func (s scope) most(labels, query string) string {
+func (s scope) maxBy(labels, query string) string {
 	return fmt.Sprintf("max by(%s) %s", s.by(labels), block(query))
 }
 
@@ -81,17 +74,8 @@ func block(query string) string {
 // comment puts a sentence above a query.
 func comment(text, query string) string { return "# " + text + "\n" + query }
 
-// longestGap returns how long a pending alert may go without data. It is shorter than the
-// pending time, so one observation never fires an alert.
-func longestGap(pending time.Duration) time.Duration {
-	return min(max(pending*3/5, shortestWindow), 3*time.Minute)
-}
-
 // shortestWindow holds a sample at the longest usual scrape interval.
 const shortestWindow = 65 * time.Second
-
-// named matches the series of a kind's conditions.
-func named(k *condition.Kind) string { return "condition=" + quote(k.Name) }
 
 // quote returns a PromQL string literal, which has Go's syntax.
 func quote(text string) string { return strconv.Quote(text) }
@@ -102,33 +86,10 @@ func duration(d time.Duration) string { return model.Duration(d.Round(time.Milli
 // seconds formats a duration as a number of seconds.
 func seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) }
 
-// aboutTransactions reports whether transactions.go has the rules of a kind.
-func aboutTransactions(k *condition.Kind) bool {
-	return k.OfTransaction || k == condition.PendingCommit || k.Level == condition.Application || k.Level == condition.Broker
-}
+// perTarget aggregates by exporter, and keeps the name of its pod.
+func (s scope) perTarget(query string) string { return s.maxBy(ofTarget+", pod", query) }
 
-func onTopic(k *condition.Kind) bool {
-	return k.Level != condition.Application && k.Level != condition.Broker
-}
-
-// kindsOf returns the kinds behind an alert on a partition or a group, which sidecars can raise.
-func kindsOf(a *Alert) []*condition.Kind {
-	return slices.DeleteFunc(condition.Kinds(), func(k *condition.Kind) bool { return k.Alert != a.Name || !onTopic(k) })
-}
-
-// kinds matches the conditions of the kinds that pass a test. operator is =~ or !~.
-func kinds(operator string, test func(*condition.Kind) bool) string {
-	var names []string
-	for _, k := range condition.Kinds() {
-		if test(k) {
-			names = append(names, k.Name)
-		}
-	}
-	return "condition" + operator + quote(strings.Join(names, "|"))
-}
-
-// subjects are the labels of each level, without the cluster's.
-var subjects = map[condition.Level]string{
-	condition.Partition: "topic, partition", condition.GroupTopic: ofGroupTopic, condition.GroupPartition: ofSubject,
-	condition.Application: "application", condition.Broker: "broker",
+// ofCluster appends the cluster's name to an annotation, if the alert has one.
+func (s scope) ofCluster() string {
+	return "{{with $labels." + s.ClusterLabel + "}} in {{.}}{{end}}"
 }

@@ -17,7 +17,12 @@ func Reference(groups []Group) string {
 		}
 		fmt.Fprintf(&b, "\n### %s\n\n| alert | severity | labels | thresholds | meaning | runbook |\n|---|---|---|---|---|---|\n", g.Title)
 		for _, a := range g.Alerts {
-			labels := slices.Concat(a.Subject, a.Routing, slices.Sorted(maps.Keys(a.Labels)))
+			labels := slices.Concat(a.Subject, a.Routing)
+			for _, name := range slices.Sorted(maps.Keys(a.Labels)) {
+				if a.Labels[name] != "" {
+					labels = append(labels, name)
+				}
+			}
 			for i := range labels {
 				labels[i] = "`" + labels[i] + "`"
 			}

@@ -1,9 +1,6 @@
 package alerting
 
 import (
-	"maps"
-	"os"
-	"slices"
 	"testing"
 
 	"gopkg.in/yaml.v3"
@@ -29,22 +26,6 @@ type (
 	}
 )
 
-func (r rule) pages() bool { return r.Labels["severity"] == string(Critical) }
-
-// find returns the index of the alert whose state a reload hands to r, or -1.
-func (g ruleGroup) find(r rule) int {
-	return slices.IndexFunc(g.Rules, func(own rule) bool { return own.Alert == r.Alert && maps.Equal(own.Labels, r.Labels) })
-}
-
-func (f ruleFile) group(name string) ruleGroup {
-	for _, g := range f.Groups {
-		if g.Name == name {
-			return g
-		}
-	}
-	return ruleGroup{}
-}
-
 func parseRules(t *testing.T, content []byte) (f ruleFile) {
 	t.Helper()
 	if err := yaml.Unmarshal(content, &f); err != nil {
@@ -56,14 +37,4 @@ func parseRules(t *testing.T, content []byte) (f ruleFile) {
 func defaultRules(t *testing.T) ruleFile {
 	t.Helper()
 	return parseRules(t, PrometheusRules(All("", defaults(t))))
-}
-
-// previousRules are those of release 0.3.0.
-func previousRules(t *testing.T) ruleFile {
-	t.Helper()
-	content, err := os.ReadFile("../test/e2e/alertoracle/testdata/rules-0.3.0.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return parseRules(t, content)
 }

@@ -30,27 +30,20 @@ func ofUnscraped(workload, pod string) map[string]string {
 }
 
 func healthySidecar() *exporter {
-	return sidecarOf("calm", "calm-0", clusterOf(blue, []partition{idle("calm", 0)}))
+	return sidecarOf("calm", "calm-0", readable(blue))
 }
 
 // stalledFor has a stall from minute 2, and a stopped group from the start.
 func stalledFor(minutes float64) *cluster {
-	return clusterOf(blue, []partition{pinned(minutes, ongoing())},
-		group{name: "billing", topic: "orders", members: steady(1), state: stateUntil("stopped", 2+minutes, "caught_up")})
-}
-
-// watching adds the count of the partitions that a sidecar watches for a reason.
-func watching(reason string, c *cluster) *cluster {
-	c.extra = append(c.extra, extra{"lso_exporter_scope_partitions", []string{"reason", reason}, steady(1)})
-	return c
+	return having(stall(2, 2+minutes), stop(0, 2+minutes))
 }
 
 // besideStandalone has three exporters of one stall. The producer's sidecar sees no group.
 func besideStandalone() []*exporter {
 	return []*exporter{
 		watched(stalledFor(18)),
-		{of: watching("member", stalledFor(18)), workload: "accounts/billing", instance: "billing-0"},
-		sidecarOf("checkout", "checkout-0", watching("topic", clusterOf(blue, []partition{pinned(18, ongoing())}))),
+		{of: stalledFor(18), workload: "accounts/billing", instance: "billing-0"},
+		sidecarOf("checkout", "checkout-0", having(stall(2, 20).with(func(r *report) { r.writes = true }))),
 	}
 }
 
@@ -58,14 +51,14 @@ func besideStandalone() []*exporter {
 func unreachableSidecars() []*exporter {
 	return []*exporter{
 		sidecarOf("walled", "walled-0", &cluster{}).with(func(e *exporter) { e.up = never }),
-		sidecarOf("cut", "cut-0", clusterOf(blue, nil)).with(func(e *exporter) { e.incomplete = always }),
+		sidecarOf("cut", "cut-0", empty(blue)).with(func(e *exporter) { e.incomplete = always }),
 	}
 }
 
 // rollouts replaces the pod of a workload every three minutes.
 func rollouts(workload string, change func(e *exporter, running present)) (pods []*exporter) {
 	for i, pod := range []string{"p0", "p1", "p2", "p3"} {
-		e := sidecarOf(workload, pod, clusterOf(blue, nil))
+		e := sidecarOf(workload, pod, empty(blue))
 		e.listed = between(3*float64(i), 3*float64(i+1)+0.5)
 		change(e, e.listed)
 		pods = append(pods, e)
@@ -74,7 +67,7 @@ func rollouts(workload string, change func(e *exporter, running present)) (pods 
 }
 
 func ofClusterID(name, id, instance string) *exporter {
-	return &exporter{of: &cluster{name: name, extra: []extra{{clusterInfo, []string{"cluster_id", id}, steady(1)}}}, instance: instance}
+	return &exporter{of: &cluster{name: name, extra: []extra{{clusterInfo, []string{"cluster_id", id}, 1, nil}}}, instance: instance}
 }
 
 func conflicting() []*exporter {
@@ -87,7 +80,7 @@ func blindFrom(minute, until float64, successor string) []*exporter {
 	return []*exporter{
 		healthySidecar(),
 		sidecarOf("billing", "billing-a", stalledFor(30)).with(func(e *exporter) { e.up, e.removed, e.starts = sighted, true, []float64{until} }),
-		sidecarOf("billing", successor, clusterOf(blue, nil)).with(func(e *exporter) {
+		sidecarOf("billing", successor, empty(blue)).with(func(e *exporter) {
 			e.up, e.removed, e.incomplete = between(minute+1, until), true, always
 		}),
 	}
@@ -98,7 +91,7 @@ var sidecarStories = []story{
 		name: "a standalone exporter beside sidecars raises one alert, in the producer's namespace", minutes: 14,
 		exporters: besideStandalone(),
 		firing: []firing{
-			{"KafkaLSOStalled", inShop(held0()), 13, 14},
+			{"KafkaLSOStalled", inShop(held0()), 12, 14},
 			{"KafkaGroupStopped", of("group", "billing", "topic", "orders", "namespace", "accounts"), 5, 14},
 		},
 	},
@@ -108,7 +101,7 @@ var sidecarStories = []story{
 			watched(stalledFor(30)),
 			sidecarOf("billing", "billing-0", stalledFor(30)).with(func(e *exporter) { e.up, e.removed = between(8, 15), true }),
 		},
-		firing: []firing{{"KafkaGroupStopped", billing(), 5, 20}, {"KafkaLSOStalled", inShop(held0()), 13, 20}},
+		firing: []firing{{"KafkaGroupStopped", billing(), 5, 20}, {"KafkaLSOStalled", inShop(held0()), 12, 20}},
 	},
 	{
 		name: "one healthy sidecar does not hide those that are blind from the start", minutes: 8,
@@ -159,15 +152,15 @@ var sidecarStories = []story{
 	},
 	{
 		name: "a standalone exporter is no longer a target", minutes: 10,
-		exporters: []*exporter{{of: clusterOf(blue, nil), instance: "a:10308", up: between(0, 3), removed: true}},
+		exporters: []*exporter{{of: empty(blue), instance: "a:10308", up: between(0, 3), removed: true}},
 		firing:    []firing{{"LSOExporterDown", of(), 8, 10}},
 	},
 	{
 		name: "a sidecar does not hide the removal of the standalone exporter", minutes: 68,
 		exporters: []*exporter{
 			healthySidecar(),
-			{of: clusterOf(blue, nil), instance: "a:10308", up: between(0, 3), removed: true},
-			{of: clusterOf(blue, nil), instance: "b:10308", up: from(65), removed: true},
+			{of: empty(blue), instance: "a:10308", up: between(0, 3), removed: true},
+			{of: empty(blue), instance: "b:10308", up: from(65), removed: true},
 		},
 		firing: []firing{{"LSOExporterAbsent", of(), 63, 65}},
 	},
@@ -179,7 +172,7 @@ var sidecarStories = []story{
 		name: "alerts continue while their sidecar cannot be scraped", minutes: 44,
 		exporters: []*exporter{healthySidecar(), sidecarOf("billing", "billing-a", stalledFor(30)).with(func(e *exporter) { e.up = between(15, 36).not() })},
 		firing: []firing{
-			{"KafkaGroupStopped", inShop(billing()), 5, 40}, {"KafkaLSOStalled", inShop(held0()), 13, 40},
+			{"KafkaGroupStopped", inShop(billing()), 5, 40}, {"KafkaLSOStalled", inShop(held0()), 12, 40},
 			{"LSOExporterTargetDown", ofPod("billing", "billing-a"), 20, 35},
 		},
 	},
@@ -187,7 +180,7 @@ var sidecarStories = []story{
 		name: "alerts continue while their sidecar's successor reaches no broker", minutes: 38,
 		exporters: blindFrom(15, 29, "billing-b"),
 		firing: []firing{
-			{"KafkaGroupStopped", inShop(billing()), 5, 36}, {"KafkaLSOStalled", inShop(held0()), 13, 36},
+			{"KafkaGroupStopped", inShop(billing()), 5, 36}, {"KafkaLSOStalled", inShop(held0()), 12, 36},
 			{"LSOExporterTargetBlind", ofPod("billing", "billing-b"), 21, 28},
 			{"LSOExporterIncomplete", ofPod("billing", "billing-b"), 31, 31},
 		},
@@ -196,20 +189,20 @@ var sidecarStories = []story{
 		name: "another exporter resolves the alerts of a blind sidecar", minutes: 26,
 		exporters: []*exporter{watched(stalledFor(18)), sidecarOf("billing", "billing-a", stalledFor(18)).with(func(e *exporter) { e.up = between(0, 15) })},
 		firing: []firing{
-			{"KafkaGroupStopped", inShop(billing()), 5, 24}, {"KafkaLSOStalled", inShop(held0()), 13, 24},
+			{"KafkaGroupStopped", inShop(billing()), 5, 24}, {"KafkaLSOStalled", inShop(held0()), 12, 24},
 			{"LSOExporterTargetDown", ofPod("billing", "billing-a"), 20, 26},
 		},
 	},
 	{
-		name: "alerts end with their workload", minutes: 22,
+		name: "alerts end after their workload", minutes: 36,
 		exporters: []*exporter{healthySidecar(), sidecarOf("billing", "billing-a", stalledFor(30)).with(func(e *exporter) { e.up, e.removed = between(0, 15), true })},
-		firing:    []firing{{"KafkaGroupStopped", inShop(billing()), 5, 19}, {"KafkaLSOStalled", inShop(held0()), 13, 19}},
+		firing:    []firing{{"KafkaGroupStopped", inShop(billing()), 5, 33}, {"KafkaLSOStalled", inShop(held0()), 12, 33}},
 	},
 	{
 		name: "healthy sidecars do not resolve the alerts of a blind standalone exporter", minutes: 24,
 		exporters: []*exporter{healthySidecar(), watched(stalledFor(30)).with(func(e *exporter) { e.up = between(0, 15) })},
 		firing: []firing{
-			{"KafkaGroupStopped", billing(), 5, 24}, {"KafkaLSOStalled", held0(), 13, 24}, {"LSOExporterTargetDown", exporterA(), 20, 24},
+			{"KafkaGroupStopped", billing(), 5, 24}, {"KafkaLSOStalled", held0(), 12, 24}, {"LSOExporterTargetDown", exporterA(), 20, 24},
 		},
 	},
 	{

@@ -37,7 +37,7 @@ func TestAlertScenariosOnVictoriaMetrics(t *testing.T) {
 	for i := range stories {
 		if s := &stories[i]; s.shareable() {
 			played[i] = s
-			for series, values := range watch(s.exporters, s.minutes).series {
+			for series, values := range watch(s.exporters, s.minutes, usualScrape).series {
 				series = strings.Replace(series, `lso-exporter"`, fmt.Sprintf(`%d-lso-exporter"`, i), 1) // its job
 				all[own.ReplaceAllString(series, fmt.Sprint("$1/", i))] = values
 			}
@@ -64,11 +64,7 @@ func TestAlertScenariosOnVictoriaMetrics(t *testing.T) {
 		}
 		for alert, minutes := range fired[i] {
 			// A scenario's series end with it, and its exporters then count as gone.
-			switch {
-			case minutes[0] > s.minutes:
-			case minutes[1]-minutes[0] <= 1 && s.expectsWithApplication(alert):
-				t.Logf("%s: %s fires briefly before its application is recorded, as the manual says", s.name, alert)
-			default:
+			if minutes[0] <= s.minutes {
 				t.Errorf("%s: %s fires in the minutes %v", s.name, alert, minutes)
 			}
 		}
@@ -78,22 +74,12 @@ func TestAlertScenariosOnVictoriaMetrics(t *testing.T) {
 
 // shareable reports whether a scenario can share a database and a rule file with others.
 func (s *story) shareable() bool {
-	return s.settings == nil && s.exporters != nil && !slices.ContainsFunc(s.exporters, func(e *exporter) bool { return e.of.name == "" })
-}
-
-// expectsWithApplication reports whether an alert is an expected one without that label.
-func (s *story) expectsWithApplication(alert string) bool {
-	return slices.ContainsFunc(s.firing, func(f firing) bool {
-		l := maps.Clone(f.labels)
-		l["alertname"] = f.alert
-		delete(l, "application")
-		return labels(l) == alert
-	})
+	return s.settings == nil && s.scrape == 0 && s.exporters != nil && !slices.ContainsFunc(s.exporters, func(e *exporter) bool { return e.of.name == "" })
 }
 
 // expose writes the current sample of each series.
 func expose(w io.Writer, all map[string][]float64, origin time.Time) {
-	tick := int(time.Since(origin) * ticksPerMinute / time.Minute)
+	tick := int(time.Since(origin) / usualScrape)
 	for series, values := range all {
 		if tick >= len(values) || math.IsNaN(values[tick]) {
 			continue
@@ -134,7 +120,6 @@ func runVmalert(t *testing.T, server string, length time.Duration) {
 	alertmanager := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer alertmanager.Close()
 	groups := All("", (&story{settings: []string{"ALERTS_KEEP_FIRING=0s"}}).config(t).Alerts)
-	groups[slices.IndexFunc(groups, func(g Group) bool { return strings.HasSuffix(g.Name, "groups") })].Interval = 0
 	rules := writeTemporary(t, PrometheusRules(groups))
 	ctx, stop := context.WithTimeout(t.Context(), length)
 	defer stop()

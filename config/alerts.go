@@ -95,6 +95,9 @@ func (o LagObjective) Absolute() bool {
 	return o.Offsets != d.Offsets || o.Age != d.Age || o.Pattern() != d.Pattern()
 }
 
+// DefaultLagObjective returns the objective that applies without alerts.group_lag.
+func DefaultLagObjective() LagObjective { return defaultObjective }
+
 var defaultObjective = LagObjective{Groups: regexp.MustCompile(matchAll), Offsets: 100_000, Age: 10 * time.Minute}
 
 // week is the longest threshold of an alert.

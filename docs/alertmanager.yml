@@ -52,44 +52,20 @@ inhibit_rules:
     target_matchers: [alertname =~ "LSOExporterIncomplete|LSOExporterTargetBlind"]
     equal: [cluster, job, instance]
 
-  # A page on the transaction is more specific than one on the stall.
-  - source_matchers: [alertname =~ "KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"]
-    target_matchers: [alertname = "KafkaLSOStalled"]
-    equal: [cluster, topic, partition]
+  # Groups that stop together are one incident. The label marks only the groups that it counted.
+  - source_matchers: [alertname = "KafkaGroupMassStop"]
+    target_matchers: [alertname = "KafkaGroupStopped", mass_stop = "true"]
+    equal: [cluster]
 
   # A blocked group is a consequence of the stall.
   - source_matchers: [alertname =~ "KafkaTransaction.*|KafkaLSOStalled"]
     target_matchers: [alertname = "KafkaGroupBlockedByTransaction"]
     equal: [cluster, topic]
 
-  # Groups that stop together are one incident.
-  - source_matchers: [alertname = "KafkaGroupMassStop"]
-    target_matchers: [alertname = "KafkaGroupStopped"]
-    equal: [cluster]
-
-  # A group that has stopped or lost records also lags.
+  # A group that has stopped or lost records also lags. An exporter omits those tickets itself,
+  # but the page may come from another one.
   - source_matchers: [alertname =~ "KafkaGroupStopped|KafkaGroupCommitsLost"]
-    target_matchers: [alertname =~ "KafkaGroupLSOLag.*"]
-    equal: [cluster, group, topic]
-
-  # A page on the retention includes its warning.
-  - source_matchers: [alertname = "KafkaGroupRetentionImminent"]
-    target_matchers: [alertname = "KafkaGroupRetentionNear"]
-    equal: [cluster, group, topic]
-
-  # The deadline has passed for a group that has lost records.
-  - source_matchers: [alertname =~ "KafkaGroupCommitsLost|KafkaGroupSkippedRecords"]
-    target_matchers: [alertname =~ "KafkaGroupRetention.*"]
-    equal: [cluster, group, topic]
-
-  # A growing lag adds nothing to these.
-  - source_matchers: [alertname =~ "KafkaGroupStopped|KafkaGroupSkippedRecords|KafkaGroupRetention.*|KafkaGroupLSOLag.*"]
-    target_matchers: [alertname = "KafkaGroupFallingBehind"]
-    equal: [cluster, group, topic]
-
-  # Report lag once, as time.
-  - source_matchers: [alertname = "KafkaGroupLSOLagSeconds"]
-    target_matchers: [alertname = "KafkaGroupLSOLagOffsets"]
+    target_matchers: [alertname =~ "KafkaGroupMayBeStopped|KafkaGroupLSOLag.*|KafkaGroupFallingBehind"]
     equal: [cluster, group, topic]
 
 receivers:

@@ -42,7 +42,7 @@ func byGroupTopic(values map[condition.Subject]time.Duration, add emit) {
 	}
 }
 
-// conditionSources are the metrics that the alert rules read.
+// conditionSources are the metrics that rule files of 0.3 and 0.4 read.
 var conditionSources = []source{
 	ofConditions(Metric{
 		Name: "kafka_condition_seconds", Unit: "seconds, as of the sweep",
@@ -145,8 +145,8 @@ func (o *objects) setConditions() {
 	o.exported = append(limited, o.exported...)
 }
 
-// conditionsInfo lets the rules notice an exporter that lacks conditionSources.
+// conditionsInfo lets those rules notice an exporter that lacks conditionSources.
 var conditionsInfo = Metric{
 	Name: "lso_exporter_conditions_info", Type: Gauge, Cluster: true,
-	Meaning: "Always 1. This exporter has the metrics that the alert rules read.",
+	Meaning: "Always 1. This exporter has the metrics that the rules of 0.3 and 0.4 read.",
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -36,6 +37,9 @@ func NewExposition(options Options) *Exposition {
 func (e *Exposition) Succeed(options Options) *Exposition {
 	if options.Judge == nil {
 		options.Judge = e.options.Judge
+	}
+	if options.Alerts == nil {
+		options.Alerts = e.options.Alerts
 	}
 	options = options.withDefaults()
 	self := e.Self
@@ -104,6 +108,8 @@ func (e *Exposition) Series(granularity Granularity) (n int) {
 	}
 	if options, judged := e.options, p.objects.conditions; granularity != options.Granularity {
 		options.Granularity, options.Judge = granularity, func(*lag.View) *condition.Set { return judged }
+		decided := p.objects.decided
+		options.Alerts = func(*lag.View) *alert.Set { return decided }
 		p = newPage(p.view, &options, &e.Self.log.applications)
 	}
 	for i := range sources {
@@ -155,7 +161,7 @@ func (e *Exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) { combine
 type pageCollector struct {
 	exposition *Exposition
 
-	partitions, groups, timestamp, success, altered, conditions *prometheus.Desc
+	partitions, groups, timestamp, success, altered, conditions, current *prometheus.Desc
 }
 
 func newPageCollector(e *Exposition) *pageCollector {
@@ -166,13 +172,13 @@ func newPageCollector(e *Exposition) *pageCollector {
 		exposition: e,
 		partitions: desc(partitions), groups: desc(groups),
 		timestamp: desc(lastSweepTimestamp), success: desc(lastSweepSuccess), altered: desc(alteredLabelValues),
-		conditions: desc(conditionsInfo),
+		conditions: desc(conditionsInfo), current: desc(alertsCurrent),
 	}
 }
 
 // Describe implements prometheus.Collector.
 func (c *pageCollector) Describe(descs chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{c.partitions, c.groups, c.timestamp, c.success, c.altered, c.conditions} {
+	for _, d := range []*prometheus.Desc{c.partitions, c.groups, c.timestamp, c.success, c.altered, c.conditions, c.current} {
 		descs <- d
 	}
 }
@@ -193,8 +199,13 @@ func (c *pageCollector) Collect(samples chan<- prometheus.Metric) {
 	gauge(c.conditions, 1)
 	shown := c.exposition.current()
 	if shown == nil {
-		shown = &page{objects: &objects{}}
+		shown = &page{objects: &objects{decided: &alert.Set{}}}
 	}
+	current := 0.0
+	if shown.objects.decided.Current {
+		current = 1
+	}
+	gauge(c.current, current, shardLabel(c.exposition.options.Shard))
 	gauge(c.partitions, float64(shown.objects.partitionCount))
 	gauge(c.groups, float64(len(shown.objects.groups)))
 	for _, label := range alterableLabels {

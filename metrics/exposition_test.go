@@ -235,8 +235,13 @@ func TestFailedSweepShowsNothing(t *testing.T) {
 	e := at(0, Options{})
 	e.Publish(aView())
 	e.Publish(&lag.View{Ended: sweepEnd, Period: time.Second, Failure: "no broker reachable"})
-	if got := ofKafka(text(t, e)); got != "" {
-		t.Errorf("still served:\n%s", got)
+	for line := range strings.Lines(ofKafka(text(t, e))) {
+		if !strings.Contains(line, "kafka_alert_") { // nothing shows that they have ended
+			t.Errorf("still served: %s", line)
+		}
+	}
+	if page := text(t, e); !strings.Contains(page, `lso_exporter_alerts_current{shard=""} 0`) {
+		t.Errorf("its alerts count as current:\n%s", page)
 	}
 }
 

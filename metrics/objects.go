@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -38,6 +39,8 @@ type objects struct {
 
 	conditions *condition.Set
 	exported   []*condition.Condition
+	decided    *alert.Set
+	alerts     []*alert.Alert // those that have series
 	scoped     bool
 	compact    bool
 	shard      shard.Shard
@@ -91,6 +94,7 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 	o.setTransactions(view, applications)
 	o.setBlocked()
 	o.setConditions()
+	o.setAlerts(options.Alerts(view))
 	return o
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -31,6 +32,8 @@ type Options struct {
 	Cluster, ClusterLabel string
 	// Judge returns a view's conditions. Default: a tracker with the default policy.
 	Judge func(*lag.View) *condition.Set
+	// Alerts returns a view's alerts. Default: a tracker of the conditions of Judge.
+	Alerts func(*lag.View) *alert.Set
 	// Granularity defaults to PerPartition.
 	Granularity Granularity
 	// Without names the collectors whose metrics are omitted. A view may still hold their
@@ -81,6 +84,10 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Judge == nil {
 		o.Judge = condition.NewTracker(condition.Policy{}).Judge
+	}
+	if o.Alerts == nil {
+		tracker, judge := alert.NewTracker(alert.Options{}), o.Judge
+		o.Alerts = func(view *lag.View) *alert.Set { return tracker.Decide(view, judge(view)) }
 	}
 	o.ClusterLabel = cmp.Or(o.ClusterLabel, "cluster")
 	if o.Now == nil {

@@ -7,7 +7,7 @@ import (
 
 // sources holds the metrics of a view, by name.
 var sources = func() []source {
-	all := slices.Concat(clusterSources, auditSources, storageSources, partitionSources, groupProgressSources, groupStateSources, coverageSources, compactSources, blockerSources, outcomeSources, transactionSources, groupSources, conditionSources, forecastSources, kafkaExporterSources)
+	all := slices.Concat(clusterSources, auditSources, storageSources, partitionSources, groupProgressSources, groupStateSources, coverageSources, compactSources, blockerSources, outcomeSources, transactionSources, groupSources, conditionSources, alertSources, forecastSources, kafkaExporterSources)
 	slices.SortFunc(all, func(a, b source) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }()
@@ -20,7 +20,7 @@ func Catalogue() []Metric {
 		all = append(all, s.Metric)
 	}
 	all = append(all, selfMetrics...)
-	all = append(append(all, logMetrics...), conditionsInfo)
+	all = append(append(all, logMetrics...), conditionsInfo, alertsCurrent)
 	slices.SortFunc(all, func(a, b Metric) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }

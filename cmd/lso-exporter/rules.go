@@ -27,6 +27,7 @@ const defaultName = "lso-exporter"
 type rulesFlags struct {
 	format, name, namespace string
 	labels                  map[string]string
+	queries                 bool
 }
 
 // Valid Kubernetes resource and namespace names (RFC 1123).
@@ -45,6 +46,8 @@ func rulesCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("namespace", "Namespace of the resource.").PlaceHolder("NAME").StringVar(&flags.namespace)
 	command.Flag("label", "Label of the resource, for Prometheus' rule selector. May be repeated.").
 		PlaceHolder("NAME=VALUE").SetValue(cli.Checked{Flag: "label", Parse: flags.label, Repeatable: true})
+	command.Flag("query-annotations", "Let annotations query the text of alerts. This is for versions of vmalert that keep a label with an empty value, and costs far more.").
+		BoolVar(&flags.queries)
 	configuration := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
 		loaded, err := config.LoadContext(p.Stop, config.Sources{
@@ -96,6 +99,9 @@ func (f *rulesFlags) label(text string) error {
 
 // rules renders the alerts in the selected format.
 func (f *rulesFlags) rules(groups []alerting.Group) ([]byte, error) {
+	if f.queries {
+		groups = alerting.WithQueries(groups)
+	}
 	if f.format == formatPrometheus {
 		if f.name != defaultName || f.namespace != "" || len(f.labels) > 0 {
 			return nil, cli.Usage(errors.New("command line: --name, --namespace and --label are for a resource; add --format=" + formatPrometheusRule))

@@ -59,7 +59,8 @@ func New(c config.Config, logger zerolog.Logger, onView func(*lag.View)) (*Monit
 	}
 	m.pipeline = NewPipeline(m.kafka, m.collectorOptions(), expositionOptions(c))
 	m.pipeline.warn = m.warn
-	m.pipeline.SetPolicy(Policy(c))
+	m.pipeline.readsOutcomes = true
+	m.pipeline.Configure(c)
 	m.subscribe()
 	m.warnAbout(c, nil)
 	return m, nil
@@ -129,7 +130,7 @@ func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
 	if m.config.SweepsLike(c) {
 		m.config = c
 		m.pipeline.reconfigure(expositionOptions(c))
-		m.pipeline.SetPolicy(Policy(c))
+		m.pipeline.Configure(c)
 		return nil
 	}
 	kafka, err := NewKafka(c, m.warn)
@@ -143,7 +144,7 @@ func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
 		newRunner = collector.NewRunner
 		m.pipeline.forget()
 	}
-	m.pipeline.SetPolicy(Policy(c))
+	m.pipeline.Configure(c)
 	m.config, m.kafka = c, kafka
 	m.pipeline.connect(newRunner, kafka, m.collectorOptions())
 	m.subscribe()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -21,7 +22,9 @@ type Pipeline struct {
 	Activity *web.Activity
 	// Outcomes adds evidence to the hangs of each view, once it is started.
 	Outcomes outcomes.Finder
-	warn     func(message string)
+	// readsOutcomes means that Outcomes will be started.
+	readsOutcomes bool
+	warn          func(message string)
 
 	// subscribers get each view that the metrics have accepted.
 	subscribers []func(*lag.View)
@@ -33,18 +36,21 @@ type Pipeline struct {
 	mu         sync.Mutex
 	exposition *metrics.Exposition
 
-	// judging guards the tracker against a reload. judged is the result of its last step.
+	// judging guards the trackers against a reload. judged and decided are their last results.
 	judging    sync.Mutex
 	conditions *condition.Tracker
 	judged     atomic.Pointer[condition.Set]
+	alerts     *alert.Tracker
+	decided    atomic.Pointer[alert.Set]
 }
 
-// NewPipeline returns a pipeline that has not swept yet. It sets options.Observer and
-// page.Judge.
+// NewPipeline returns a pipeline that has not swept yet. It sets options.Observer,
+// page.Judge and page.Alerts.
 func NewPipeline(client collector.Client, options collector.Options, page metrics.Options) *Pipeline {
 	p := &Pipeline{Activity: web.NewActivity(), warn: func(string) {}}
 	p.conditions = condition.NewTracker(policyOf(options))
-	page.Judge = p.Judge
+	p.alerts = alert.NewTracker(alert.Options{})
+	page.Judge, page.Alerts = p.Judge, p.Alerts
 	p.exposition = metrics.NewExposition(page)
 	p.connect(collector.NewRunner, client, options)
 	return p
@@ -56,7 +62,7 @@ func NewSerialPipeline(client collector.Client, c config.Config, now func() time
 	options, page := collectorOptions(c), expositionOptions(c)
 	options.Serial, options.Now, page.Now = true, now, now
 	p := NewPipeline(client, options, page)
-	p.SetPolicy(Policy(c))
+	p.Configure(c)
 	return p
 }
 
@@ -66,11 +72,26 @@ func (p *Pipeline) View() *lag.View { return p.view.Load() }
 // Judge returns the conditions of the view that is being published, or was published last.
 func (p *Pipeline) Judge(*lag.View) *condition.Set { return p.judged.Load() }
 
-// judge is the step from a view to its conditions. Presenters only read its result.
+// Alerts returns the alerts of the view that is being published, or was published last.
+func (p *Pipeline) Alerts(*lag.View) *alert.Set { return p.decided.Load() }
+
+// judge is the step from a view to its conditions and alerts. Presenters only read its result.
 func (p *Pipeline) judge(view *lag.View) {
 	p.judging.Lock()
 	defer p.judging.Unlock()
-	p.judged.Store(p.conditions.Judge(view))
+	conditions := p.conditions.Judge(view)
+	p.decided.Store(p.alerts.Decide(view, conditions))
+	p.judged.Store(conditions)
+}
+
+// Configure applies the settings of conditions and alerts from the next view on.
+func (p *Pipeline) Configure(c config.Config) {
+	options := alertOptions(c)
+	options.ReadsOutcomes = p.readsOutcomes && c.Transactions.Outcomes
+	p.judging.Lock()
+	defer p.judging.Unlock()
+	p.conditions.Reconfigure(Policy(c))
+	p.alerts.Reconfigure(options)
 }
 
 // SetPolicy replaces the policy of conditions from the next view on.
@@ -87,6 +108,7 @@ func (p *Pipeline) forget() {
 	p.judging.Lock()
 	defer p.judging.Unlock()
 	p.conditions = condition.NewTracker(condition.Policy{})
+	p.alerts = alert.NewTracker(alert.Options{})
 }
 
 // Exposition returns the handler that serves scrapes.

@@ -1,7 +1,9 @@
 package deploy
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"path/filepath"
 	"reflect"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/prometheus/common/model"
+	"gopkg.in/yaml.v3"
 
 	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/config"
@@ -20,9 +23,7 @@ import (
 )
 
 // The chart's rule template is the output of package alerting with placeholders:
-// __runbooks__, __ephemeral__, __cluster__, __allowance/SETTING__ and __episode/SETTING__ for the
-// matchers that depend on whether a threshold is below its default, a lag objective's __objective__, __groups__ and
-// __offsets__, and for each number that depends on a threshold
+// __runbooks__, __cluster__, and for each number that depends on a setting
 //
 //	__FORMAT/SETTING/PERCENT/MIN/MAX__
 //
@@ -32,7 +33,7 @@ import (
 func TestRuleTemplate(t *testing.T) {
 	base := probeRules("", probe)
 	template := slices.Clone(base)
-	for key := range durationsOf(&config.Alerts{GroupLag: make([]config.LagObjective, 1)}) {
+	for key := range durationsOf(&config.Alerts{}) {
 		low, high, check := probeRules(key, lowProbe), probeRules(key, highProbe), probeRules(key, checkProbe)
 		if len(low) != len(base) || len(high) != len(base) || len(check) != len(base) {
 			t.Fatalf("%s changes the structure of the rules, which the chart cannot follow", key)
@@ -49,6 +50,8 @@ func TestRuleTemplate(t *testing.T) {
 		}
 	}
 	_, rules, _ := strings.Cut(strings.Join(template, ""), "\ngroups:")
+	// This setting also adds a line, so it cannot be varied alone.
+	rules = strings.Replace(rules, "tickets\n    interval: 1m", "tickets\n    interval: __duration/alerts.group_lag_for/20/5000/60000__", 1)
 	same(t, filepath.Join(helm, "lso-exporter/files/rules.template.yml"), []byte("# "+generated+"\ngroups:"+rules))
 }
 
@@ -84,9 +87,16 @@ func fit(key, base, low, high, check string) (placeholder string, fits bool) {
 
 var wordStart = regexp.MustCompile(`\B[A-Z]`)
 
-// durationsOf returns the thresholds by key. "age" is that of the lag objective.
+// durationsOf returns the durations that change only numbers in the rules, by key.
 func durationsOf(alerts *config.Alerts) map[string]*time.Duration {
-	all := map[string]*time.Duration{"age": &alerts.GroupLag[0].Age}
+	all := fieldsOf(alerts)
+	maps.DeleteFunc(all, func(key string, _ *time.Duration) bool { return condition.DefaultThresholds[key] > 0 })
+	return all
+}
+
+// fieldsOf returns all durations by key.
+func fieldsOf(alerts *config.Alerts) map[string]*time.Duration {
+	all := make(map[string]*time.Duration)
 	for field, value := range reflect.ValueOf(alerts).Elem().Fields() {
 		if d, ok := value.Addr().Interface().(*time.Duration); ok {
 			all["alerts."+strings.ToLower(wordStart.ReplaceAllString(field.Name, "_$0"))] = d
@@ -95,28 +105,97 @@ func durationsOf(alerts *config.Alerts) map[string]*time.Duration {
 	return all
 }
 
+// withPlaceholders returns settings that add no line to the rules.
+func withPlaceholders() config.Alerts {
+	alerts := config.Alerts{Runbooks: "__runbooks__", ClusterLabel: "__cluster__", GroupLag: []config.LagObjective{config.DefaultLagObjective()}}
+	for key, d := range fieldsOf(&alerts) {
+		*d = cmp.Or(condition.DefaultThresholds[key], probe)
+	}
+	return alerts
+}
+
 var numberOrText = regexp.MustCompile(`(?:\d+(?:\.\d+)?(?:ms|[smhdwy])?)+|\D+`)
 
 // probeRules returns the rules, split at numbers, with one threshold at value and
 // all others at probe.
 func probeRules(key string, value time.Duration) []string {
-	alerts := config.Alerts{
-		Runbooks: "__runbooks__", ClusterLabel: "__cluster__", EphemeralGroups: regexp.MustCompile("__ephemeral__"),
-		GroupLag: []config.LagObjective{{Groups: regexp.MustCompile("__groups__"), Offsets: math.MaxInt64}},
-	}
+	alerts := withPlaceholders()
 	for name, d := range durationsOf(&alerts) {
 		*d = probe
 		if name == key {
 			*d = value
 		}
 	}
-	names := strings.NewReplacer(alerts.GroupLag[0].String(), "__objective__", fmt.Sprint(alerts.GroupLag[0].Offsets), "__offsets__")
-	rules := names.Replace(string(alerting.PrometheusRules(alerting.All("", alerts))))
-	for _, k := range condition.Kinds() {
-		if selector := "{condition=" + strconv.Quote(k.Name) + ", "; k.Relaxed && k.Setting != "" {
-			matcher := regexp.MustCompile(regexp.QuoteMeta(selector) + `(allowance|episode)!?="(none)?"`)
-			rules = matcher.ReplaceAllString(rules, selector+"__${1}/"+k.Setting+"__")
+	return numberOrText.FindAllString(string(alerting.PrometheusRules(alerting.All("", alerts))), -1)
+}
+
+// recordOf returns the expression of a recording rule.
+func recordOf(t *testing.T, alerts config.Alerts, name string) string {
+	for _, g := range alerting.All("", alerts) {
+		for _, r := range g.Records {
+			if r.Name == name {
+				return r.Expr
+			}
 		}
 	}
-	return numberOrText.FindAllString(rules, -1)
+	t.Fatalf("no rule records %s", name)
+	return ""
+}
+
+// addedLines returns the lines that some settings add to the record of reported alerts.
+func addedLines(t *testing.T, alerts config.Alerts) []string {
+	const name = "lso_exporter:reported"
+	added, found := strings.CutPrefix(recordOf(t, alerts, name), recordOf(t, withPlaceholders(), name)+"\n")
+	if !found {
+		t.Fatalf("%+v changes more than the end of %s, which the chart cannot follow", alerts, name)
+	}
+	return strings.Split(added, "\n")
+}
+
+// The format of files/rules.overrides.yml.
+type (
+	overrides struct {
+		Thresholds map[string]override
+		Objectives objectiveOverride
+	}
+	// override has the lines that remove alerts, for a raised threshold, and that add some. Their
+	// placeholders are __seconds__, and __difference__ for the seconds above the default.
+	override struct{ Default, Remove, Add string }
+	// objectiveOverride adds two records. One has a comparison for each objective between its first and
+	// last lines, with the placeholders __groups__, __offsets__, __age__ and __objective__.
+	objectiveOverride struct {
+		override                `yaml:",inline"`
+		Backlog                 struct{ Record, Expr string }
+		First, Comparison, Last string
+	}
+)
+
+func TestRuleOverrides(t *testing.T) {
+	// These values appear nowhere else in the rules.
+	const raised, lowered = 7777 * time.Second, 17 * time.Second
+	file := overrides{Thresholds: make(map[string]override)}
+	for key, standard := range condition.DefaultThresholds {
+		line := func(value time.Duration) string {
+			alerts := withPlaceholders()
+			*fieldsOf(&alerts)[key] = value
+			numbers := strings.NewReplacer(fmt.Sprint(" ", value.Seconds(), " #"), " __seconds__ #", fmt.Sprint(" ", (value-standard).Seconds()), " __difference__")
+			return numbers.Replace(addedLines(t, alerts)[0])
+		}
+		file.Thresholds[key] = override{model.Duration(standard).String(), line(raised), line(lowered)}
+	}
+
+	alerts := withPlaceholders()
+	alerts.GroupLag = []config.LagObjective{{Groups: regexp.MustCompile("__groups__"), Offsets: math.MaxInt64, Age: raised}}
+	added, o := addedLines(t, alerts), &file.Objectives
+	o.override = override{config.DefaultLagObjective().String(), added[0], strings.ReplaceAll(added[1], "5m", "__duration/alerts.group_lag_for/100/1000/0__")}
+	o.Backlog.Record, o.Backlog.Expr = "lso_exporter:backlog", recordOf(t, alerts, "lso_exporter:backlog")+"\n"
+	names := strings.NewReplacer(alerts.GroupLag[0].String(), "__objective__", fmt.Sprint(alerts.GroupLag[0].Offsets), "__offsets__", fmt.Sprint(raised.Seconds()), "__age__")
+	compared := strings.Split(names.Replace(recordOf(t, alerts, "lso_exporter:objective")), "\n")
+	o.First, o.Comparison, o.Last = compared[0]+"\n", compared[1], compared[2]+"\n"
+
+	content, err := yaml.Marshal(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	same(t, filepath.Join(helm, "lso-exporter/files/rules.overrides.yml"), append([]byte("# "+generated+"\n"), content...))
 }

@@ -80,9 +80,10 @@ type Firing struct {
 	Alerts []Alert        `yaml:"exp_alerts,omitempty"`
 }
 
-// Alert is an expected alert without annotations.
+// Alert is an expected alert.
 type Alert struct {
-	Labels map[string]string `yaml:"exp_labels"`
+	Labels      map[string]string `yaml:"exp_labels"`
+	Annotations map[string]string `yaml:"exp_annotations,omitempty"`
 }
 
 // Compare returns promtool's description of the alerts that differ from the expected ones, or "".

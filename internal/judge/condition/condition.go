@@ -97,6 +97,8 @@ type Condition struct {
 	// Unlearned is set while this exporter has not learned the group or application. It is the key
 	// of the limit with which the rules replace DueAfter, if an earlier exporter had one.
 	Unlearned string
+	// Configured means that the threshold of its kind is not the default.
+	Configured bool
 
 	// Episode distinguishes this occurrence from others of the same subject, by a value in
 	// Kafka such as the stalled offset. Every exporter derives the same one, which lets the

@@ -17,8 +17,10 @@ const Always = 365 * 24 * time.Hour
 // it for an exporter that has not learned it yet.
 type Limit struct {
 	DueAfter time.Duration
-	// Group is the group that it is about, if any. The rules keep the limit while that is dormant.
-	Group string
+	// Group or Application is what it is about. The rules keep the limit while that exists.
+	Group, Application string
+	// Declared means that it follows from a setting. The rules then forget it with its exporter.
+	Declared bool
 }
 
 // Due reports whether the condition's alert is due.
@@ -30,6 +32,7 @@ func (s *evaluation) threshold(k *Kind) time.Duration { return s.policy.Threshol
 // setDue completes a condition's DueAfter, which its finder may have set to extend the threshold.
 func (s *evaluation) setDue(c *Condition) {
 	threshold := s.threshold(c.Kind)
+	c.Configured = threshold != DefaultThresholds[c.Kind.Setting]
 	if _, lowered := s.policy.Absolute[c.Kind.Setting]; lowered && c.Kind.Relaxed {
 		c.DueAfter = threshold
 		c.Unlearned = ""
@@ -52,7 +55,7 @@ const (
 func (s *evaluation) limitApplication(name string, usual, timeout time.Duration) {
 	extend := func(prefix string, unlearned, learned time.Duration) {
 		if learned > unlearned {
-			s.set.Limits[prefix+name] = Limit{DueAfter: learned}
+			s.set.Limits[prefix+name] = Limit{DueAfter: learned, Application: name}
 		}
 	}
 	extend(ofStall, s.policy.Thresholds["alerts.stalled"], cadence.Allowance(usual, timeout))

@@ -68,7 +68,9 @@ func (s *evaluation) unlearned(g *lag.GroupView, key string) string {
 func (s *evaluation) limitGroups() {
 	for i := range s.Groups {
 		g := &s.Groups[i]
-		limit := func(prefix string, dueAfter time.Duration) { s.set.Limits[prefix+g.Name] = Limit{dueAfter, g.Name} }
+		limit := func(prefix string, dueAfter time.Duration) {
+			s.set.Limits[prefix+g.Name] = Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Familiarity == lag.Declared}
+		}
 		known, pause := g.Familiarity != lag.Learning, s.stopDueAfter(g, g.Rhythm.WithoutMembers)
 		switch {
 		case g.CommitsLastRecord && !s.policy.CommitsLastRecord(g.Name):

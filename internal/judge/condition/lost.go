@@ -45,7 +45,7 @@ func findLost(s *evaluation, h *history.Subject) {
 	// Only a process that saw the offsets knows that they held no record.
 	if harmless := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return row.LostNoRecords }); len(harmless) > 0 {
 		s.set.Allowances[lossKey(h, harmless)] = Always
-		s.set.Limits[lossKey(h, harmless)] = Limit{Always, h.Group}
+		s.set.Limits[lossKey(h, harmless)] = Limit{DueAfter: Always, Group: h.Group}
 	}
 }
 

@@ -34,7 +34,7 @@ func findPendingCommits(s *evaluation) {
 			s.set.Allowances[pendingKey(g.Name)] = limit.learned
 		}
 		if limit.learned > s.threshold(s.kind) {
-			s.set.Limits[pendingKey(g.Name)] = Limit{limit.learned, g.Name}
+			s.set.Limits[pendingKey(g.Name)] = Limit{DueAfter: limit.learned, Group: g.Name}
 		}
 		if len(g.Pending) > 0 {
 			addPendingCommits(s, g, limit, s.set.Find(Stalled, OfPartition("__consumer_offsets", log.Number)))

@@ -42,7 +42,24 @@ type Objective struct {
 	Absolute bool
 }
 
+// DefaultThresholds holds the defaults of Policy.Thresholds. It must not be modified.
+var DefaultThresholds = map[string]time.Duration{
+	"alerts.stalled":                10 * time.Minute,
+	"alerts.overdue":                time.Minute,
+	"alerts.completing":             time.Minute,
+	"alerts.coordinator_completing": 5 * time.Minute,
+	"alerts.pending_commit":         5 * time.Minute,
+	"alerts.group_blocked":          5 * time.Minute,
+	"alerts.group_stopped":          5 * time.Minute,
+	"alerts.group_lag_for":          5 * time.Minute,
+	"alerts.commits":                5 * time.Minute,
+	"alerts.producers_failing":      5 * time.Minute,
+}
+
 func (p Policy) withDefaults() Policy {
+	if p.Thresholds == nil {
+		p.Thresholds = DefaultThresholds
+	}
 	p.HeldAfter, p.StillAfter = cmp.Or(p.HeldAfter, 10*time.Second), cmp.Or(p.StillAfter, time.Minute)
 	if p.Thresholds == nil { // otherwise the operator may have chosen 0
 		p.StoppedAlertsAfter = cmp.Or(p.StoppedAlertsAfter, earliestAlert)

@@ -23,6 +23,7 @@ func TestThresholdsRenderAsTheExporterPrintsThem(t *testing.T) {
 		`{alerts: {keep_firing: 0s, overdue: 0s, group_stopped: 0, exporter_down: 0s, group_lag_for: 1s, group_lag: [], ephemeral_groups: ""}}`,
 		`{alerts: {group_seen: 3w, commits: 1d12h, stalled: 1.5h, group_blocked: 45s, keep_firing: 7m, exporter_stale: 1w, runbooks: "https://wiki/?a&b=/"}}`,
 		`{alerts: {group_lag: ['app-\d{1,3} 100 90s', 'a"b - 60m', 'skip - -', '.* 5000000 -'], ephemeral_groups: ['tmp\..*', b]}}`,
+		`{alerts: {group_lag: ['a$ 10 -', '.* 100000 10m'], group_lag_for: 2m, pending_commit: 1h, producers_failing: 1m}}`,
 		`{alerts: {group_lag: 'app-\d{1,3} 100 5m, .* 1 1h30m'}}`,
 	} {
 		want, err := runExporter(t, "rules", config)

@@ -53,14 +53,14 @@ func (h *history) expectations(p *pipeline) []expectation {
 		blocked := max(p.opened+commit, min(near, p.opened+allowed(5*time.Minute, checkpoint)))
 		return []expectation{
 			{alert: "KafkaTransactionNearTimeout", due: h.after(near, 0), end: deadline, over: deadline},
-			{alert: "KafkaLSOStalled", due: h.after(max(near, p.opened+10*time.Minute), 0), end: deadline, over: deadline},
+			{alert: "KafkaLSOStalled", over: deadline}, // the page on the deadline supersedes it
 			{alert: "KafkaGroupBlockedByTransaction", due: h.after(blocked, 0), end: deadline, over: deadline},
 			h.timedOut(deadline), h.abortedLag(p),
 		}
 	case lateWrite:
 		return []expectation{
 			{alert: "KafkaTransactionHanging", due: h.after(p.from+checkpoint, 0), end: length, over: length},
-			{alert: "KafkaLSOStalled", due: h.after(p.from+10*time.Minute, time.Minute), end: length, over: length},
+			{alert: "KafkaLSOStalled", over: length}, // the page on the hang supersedes it
 			{alert: "KafkaGroupBlockedByTransaction", due: h.after(p.from+max(5*time.Minute, checkpoint+commit), time.Minute), end: length, over: length},
 		}
 	case abortLoop:
@@ -173,7 +173,13 @@ func (h *history) expectOfReader(db *database, r *reader) (required int) {
 	}
 	// A new exporter cannot know a skip that began before it.
 	if h.after(r.overtaken, at-r.overtaken) == at {
-		must(skipped, at, at+condition.EventLasts-scrapeInterval)
+		end := at + condition.EventLasts - scrapeInterval
+		for _, restart := range h.restarts {
+			if restart > at { // the next exporter does not know it either
+				end = min(end, restart+keepFiring-scrapeInterval)
+			}
+		}
+		must(skipped, at, end)
 	}
 	return required
 }

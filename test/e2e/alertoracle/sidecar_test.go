@@ -107,7 +107,6 @@ func (h podHistory) expect(db *database, workloads []*workload) {
 	for _, w := range workloads {
 		topic := cmp.Or(w.output, w.input)
 		require("KafkaTransactionHanging", topic, hangsAt, 0)
-		require("KafkaLSOStalled", topic, hangsAt, 10*time.Minute)
 		switch {
 		case w.manual:
 			require("KafkaGroupBlockedByTransaction", topic, hangsAt, 5*time.Minute)

@@ -39,6 +39,10 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "conditions follow from views and a policy alone, so that every presenter can import them",
 	},
 	{
+		packages: []string{"internal/judge/alert"}, own: []string{"lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/quote"},
+		why: "alerts follow from views and conditions alone, so that every presenter can import them",
+	},
+	{
 		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/input/podname"), others: []string{"github.com/twmb/franz-go"},
 		why: "the collector reads Kafka and returns only samples",
 	},
@@ -48,19 +52,19 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:    "it only opens connections, and its callers supply the secrets",
 	},
 	{
-		packages: []string{"metrics"}, own: []string{"lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/monitor/shard"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
+		packages: []string{"metrics"}, own: []string{"lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/monitor/shard", "internal/judge/alert", "internal/quote"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"web"}, own: []string{"docs", "internal/manual", "lag", "internal/judge/forecast", "diagnose", "internal/monitor/api", "internal/monitor/incident", "internal/monitor/recent", "internal/connect/socket"}, others: []string{"github.com/prometheus/exporter-toolkit", "github.com/yuin/goldmark"},
+		packages: []string{"web"}, own: []string{"docs", "internal/manual", "lag", "internal/judge/forecast", "diagnose", "internal/monitor/api", "internal/monitor/incident", "internal/monitor/recent", "internal/connect/socket", "internal/judge/alert"}, others: []string{"github.com/prometheus/exporter-toolkit", "github.com/yuin/goldmark"},
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition", "internal/quote"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"alerting"}, own: []string{"config", "lag", "internal/judge/condition"}, others: []string{"github.com/prometheus/common", "gopkg.in/yaml.v3"},
+		packages: []string{"alerting"}, own: []string{"config", "lag", "internal/judge/condition", "internal/judge/alert"}, others: []string{"github.com/prometheus/common", "gopkg.in/yaml.v3"},
 		why: "rules need only thresholds and metric names, which a test checks against the catalogue",
 	},
 	{

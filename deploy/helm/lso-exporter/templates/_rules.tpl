@@ -1,30 +1,73 @@
 {{/*
-The rules that `lso-exporter rules` prints for config.alerts, as JSON. They come from
-files/rules.template.yml, which is generated from package alerting. The placeholders
-are described in test/deploy/rules_test.go.
+The rules that `lso-exporter rules` prints for config.alerts, as JSON. Package alerting
+generates both files. files/rules.template.yml has the rules, and files/rules.overrides.yml
+the line that each setting other than its default adds. This template only fills in
+names and numbers. The placeholders are described in test/deploy/rules_test.go.
 */}}
 {{- define "lso-exporter.rules" -}}
 {{- $c := include "lso-exporter.thresholds" . | fromJson -}}
-{{- $groups := list -}}
-{{- range (.Files.Get "files/rules.template.yml" | fromYaml).groups -}}
-  {{- if eq .name "lso-exporter-lag-1" -}}
-    {{- $groups = concat $groups (include "lso-exporter.objectiveGroups" (list . $c) | fromJsonArray) -}}
-  {{- else -}}
-    {{- $groups = append $groups . -}}
+{{- $overrides := .Files.Get "files/rules.overrides.yml" | fromYaml -}}
+{{- $objectives := include "lso-exporter.objectives" (list $overrides.objectives $c) | fromJson -}}
+{{- $lines := include "lso-exporter.thresholdLines" (list $overrides.thresholds $c) | fromJson -}}
+{{- $added := concat $lines.remove $objectives.remove $lines.add $objectives.add -}}
+{{- $rules := .Files.Get "files/rules.template.yml" | fromYaml -}}
+{{- range $rules.groups -}}
+  {{- range .rules -}}
+    {{- if eq (.record | default "") "lso_exporter:reported" -}}
+      {{- $_ := set . "expr" (print (prepend $added (trim .expr) | join "\n") "\n") -}}
+    {{- end -}}
+  {{- end -}}
+  {{- if eq .name "lso-exporter-tickets" -}}
+    {{- $_ := set . "rules" (concat $objectives.records .rules) -}}
   {{- end -}}
 {{- end -}}
-{{- $text := include "lso-exporter.fillDurations" (list (toJson (dict "groups" $groups)) $c) -}}
+{{- $text := include "lso-exporter.fillDurations" (list (toJson $rules) $c) -}}
 {{- $text = replace "__cluster__" (get $c "cluster_label") $text -}}
-{{- $settings := include "lso-exporter.settings" . | fromYaml -}}
-{{- range regexFindAll `__allowance/[a-z_.]+__` $text -1 | uniq -}}
-  {{- $key := trimAll "_" . | trimPrefix "allowance/" -}}
-  {{- $lowered := lt (include "lso-exporter.millis" (get $c $key) | int64) (include "lso-exporter.millis" (get $settings $key).default | int64) -}}
-  {{- $text = replace . (ternary `allowance=\"none\"` `allowance!=\"\"` $lowered) $text -}}
-  {{- $text = replace (printf "__episode/%s__" $key) (ternary `episode!=\"none\"` `episode!=\"\"` $lowered) $text -}}
-{{- end -}}
 {{- $text = regexReplaceAll `,"(for|keep_firing_for)":"0s"` $text "" -}}
-{{- $text = include "lso-exporter.fill" (list $text `"__ephemeral__"` (get $c "alerts.ephemeral_groups" | quote)) -}}
-{{- include "lso-exporter.fill" (list $text "__runbooks__" (get $c "alerts.runbooks")) -}}
+{{- replace "__runbooks__" (get $c "alerts.runbooks" | toJson | trimPrefix `"` | trimSuffix `"`) $text -}}
+{{- end -}}
+
+{{/* The lines of thresholds that remove and add alerts. Takes a list: their overrides and the settings. */}}
+{{- define "lso-exporter.thresholdLines" -}}
+{{- $lines := dict "remove" list "add" list -}}
+{{- range $setting, $override := first . -}}
+  {{- $millis := include "lso-exporter.millis" (get (last $) $setting) | int64 -}}
+  {{- $difference := sub $millis (include "lso-exporter.millis" $override.default) -}}
+  {{- if ne $difference 0 -}}
+    {{- $effect := gt $difference 0 | ternary "remove" "add" -}}
+    {{- $line := get $override $effect | replace "__seconds__" (divf $millis 1000 | toJson) | replace "__difference__" (divf $difference 1000 | toJson) -}}
+    {{- $_ := set $lines $effect (append (get $lines $effect) $line) -}}
+  {{- end -}}
+{{- end -}}
+{{- toJson $lines -}}
+{{- end -}}
+
+{{/* The lines and records of lag objectives, unless they are the default. Takes a list: their overrides and the settings. */}}
+{{- define "lso-exporter.objectives" -}}
+{{- $override := first . -}}
+{{- $names := list -}}
+{{- $comparisons := "" -}}
+{{- range get (last .) "alerts.group_lag" -}}
+  {{- $fields := regexFindAll `\S+` . -1 -}}
+  {{- $groups := index $fields 0 }}{{ $offsets := index $fields 1 }}{{ $age := index $fields 2 -}}
+  {{- $millis := include "lso-exporter.millis" $age -}}
+  {{- if ne $age "-" -}}
+    {{- $age = regexReplaceAll `(h)0m0s$|(m)0s$` (duration (div $millis 1000)) "$1$2" -}}
+  {{- end -}}
+  {{- $name := join " " (list $groups $offsets $age) -}}
+  {{- $names = append $names $name -}}
+  {{- $isDefault := eq $name $override.default -}}
+  {{- $line := $override.comparison | replace "__offsets__" (or $isDefault (eq $offsets "-") | ternary "+Inf" $offsets) -}}
+  {{- $line = replace "__age__" (or $isDefault (eq $age "-") | ternary "+Inf" (divf $millis 1000 | toJson)) $line -}}
+  {{- $line = replace `"__objective__"` (replace "$" "$$" $name | quote) $line -}}
+  {{- $comparisons = print $comparisons (replace `"__groups__"` (quote $groups) $line) "\n" -}}
+{{- end -}}
+{{- if eq (join "\n" $names) $override.default -}}
+  {{- dict "remove" list "add" list "records" list | toJson -}}
+{{- else -}}
+  {{- $compared := dict "record" "lso_exporter:objective" "expr" (print $override.first $comparisons $override.last) -}}
+  {{- dict "remove" (list $override.remove) "add" (list $override.add) "records" (list $override.backlog $compared) | toJson -}}
+{{- end -}}
 {{- end -}}
 
 {{/* The effective settings. Staleness allows for the slowest exporter of the release. */}}
@@ -53,40 +96,6 @@ are described in test/deploy/rules_test.go.
 {{- toJson $c -}}
 {{- end -}}
 
-{{/* Makes a rule group for each lag objective. Takes a list: the model group and the settings. */}}
-{{- define "lso-exporter.objectiveGroups" -}}
-{{- $all := list -}}
-{{- $earlier := list -}}
-{{- range $i, $_ := get (last .) "alerts.group_lag" -}}
-  {{- $rules := list -}}
-  {{- $fields := regexFindAll `\S+` . -1 -}}
-  {{- $groups := index $fields 0 }}{{ $offsets := index $fields 1 }}{{ $age := index $fields 2 -}}
-  {{- if ne $age "-" -}}
-    {{- $age = regexReplaceAll `(h)0m0s$|(m)0s$` (duration (div (include "lso-exporter.millis" $age) 1000)) "$1$2" -}}
-  {{- end -}}
-  {{- $objective := join " " (list $groups $offsets $age) -}}
-  {{- $matchers := eq $groups ".*" | ternary $earlier (prepend $earlier (printf "group=~%q" $groups)) | join ", " -}}
-  {{- $earlier = append $earlier (printf "group!~%q" $groups) -}}
-  {{- range (first $).rules -}}
-    {{- if ne "-" (regexMatch "(?i)offsets" (or .alert .record) | ternary $offsets $age) -}}
-      {{- $rule := deepCopy . -}}
-      {{- if eq $objective ".* 100000 10m" -}}
-        {{- $_ := set $rule "expr" (regexReplaceAll `(?m)^( *)unless .*kafka_group_dormant.*$` .expr "${0}\n${1}unless on(__cluster__,group,topic) lso_exporter:explained") -}}
-      {{- end -}}
-      {{- $text := include "lso-exporter.fillDurations" (list (toJson $rule) (merge (dict "age" (last $fields)) (last $))) | replace "__offsets__" $offsets -}}
-      {{- $text = include "lso-exporter.fill" (list $text `{group=~"__groups__"}` (and $matchers (printf "{%s}" $matchers))) -}}
-      {{- $text = include "lso-exporter.fill" (list $text `, group=~"__groups__"` (and $matchers (printf ", %s" $matchers))) -}}
-      {{- $text = include "lso-exporter.fill" (list $text `objective="__objective__"` (printf "objective=%q" $objective)) -}}
-      {{- $rules = append $rules (include "lso-exporter.fill" (list $text "__objective__" $objective) | fromJson) -}}
-    {{- end -}}
-  {{- end -}}
-  {{- if $rules -}}
-    {{- $all = append $all (dict "name" (print "lso-exporter-lag-" (add1 $i)) "interval" (first $).interval "rules" $rules) -}}
-  {{- end -}}
-{{- end -}}
-{{- toJson $all -}}
-{{- end -}}
-
 {{/* Replaces the duration placeholders. Takes a list: the text and the settings. */}}
 {{- define "lso-exporter.fillDurations" -}}
 {{- $text := first . -}}
@@ -98,9 +107,4 @@ are described in test/deploy/rules_test.go.
   {{- $text = replace . (eq $part._0 "duration" | ternary (include "lso-exporter.duration" $millis) (divf $millis 1000 | toJson)) $text -}}
 {{- end -}}
 {{- $text -}}
-{{- end -}}
-
-{{/* Replaces text inside JSON strings. Takes a list: the JSON, the old and the new text. */}}
-{{- define "lso-exporter.fill" -}}
-{{- first . | replace (index . 1 | toJson | trimPrefix `"` | trimSuffix `"`) (last . | toJson | trimPrefix `"` | trimSuffix `"`) -}}
 {{- end -}}

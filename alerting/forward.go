@@ -1,0 +1,138 @@
+package alerting
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+)
+
+// subjects are the labels of each level, without the cluster's.
+var subjects = map[condition.Level]string{
+	condition.Partition: "topic, partition", condition.GroupTopic: "group, topic", condition.GroupPartition: "group, topic, partition",
+	condition.Application: "application", condition.Broker: "broker",
+}
+
+// inhibited are the tickets that Alertmanager inhibits during a page (docs/alertmanager.yml). They end
+// before that page, or they would be sent as it resolves.
+var inhibited = []*condition.Kind{condition.Blocked, condition.MayBeStopped, condition.LagSeconds, condition.LagOffsets, condition.FallingBehind}
+
+// ticketInterval returns the evaluation interval of tickets: a fifth of their usual threshold, and at
+// most Prometheus' default. They can fire by the thousand, and a ruler expands the annotations of each
+// one in every evaluation.
+func ticketInterval(threshold time.Duration) time.Duration {
+	const evaluations, shortest, longest = 5, 5 * time.Second, time.Minute
+	return min(max(threshold/evaluations, shortest), longest)
+}
+
+// forwarded returns a rule for each alert of a severity that exporters decide.
+func (s scope) forwarded(severity Severity) (alerts []Alert) {
+	for _, k := range condition.Kinds() {
+		listed := slices.ContainsFunc(alerts, func(a Alert) bool { return a.Name == k.Alert })
+		if k.Critical == (severity == Critical) && !listed {
+			alerts = append(alerts, s.forward(k, severity))
+		}
+	}
+	return alerts
+}
+
+// forward returns the rule of a kind's alert. Its text arrives in labels. A rule label with an empty
+// value removes such a label from the alert, so that a new text is no new alert, and annotations can
+// still read it.
+func (s scope) forward(k *condition.Kind, severity Severity) Alert {
+	a := Alert{
+		Name: k.Alert, Severity: severity, Subject: s.subject(subjects[k.Level]), Routing: s.routingOf(k),
+		Labels: make(map[string]string), KeepFiring: s.KeepFiring, Runbook: k.Runbook, Meaning: k.Meaning,
+	}
+	if slices.Contains(inhibited, k) {
+		a.KeepFiring = s.KeepFiring * 3 / 5
+	}
+	if isLag(k) {
+		a.Thresholds = []Threshold{{"alerts.group_lag", s.objectives()}}
+	}
+	if k.Setting != "" {
+		a.Thresholds = append(a.Thresholds, Threshold{k.Setting, duration(s.Thresholds()[k.Setting])})
+	}
+	texts := s.annotate(&a, k)
+	for _, label := range texts {
+		a.Labels[label] = ""
+	}
+	// Without staleness markers, an earlier text stays visible beside the present one.
+	identity := a.Subject
+	if isLag(k) {
+		identity = append(slices.Clone(identity), "objective")
+	}
+	a.Expr = fmt.Sprintf("topk by(%s) (1, max by(%s) (%s))", strings.Join(identity, ","),
+		strings.Join(slices.Concat(a.Subject, a.Routing, texts), ","), s.series(chosen, "alertname="+quote(k.Alert)))
+	if k == condition.Stalled {
+		a.Expr += s.expand(fmt.Sprintf(`
+
+# Another exporter may know more. A stall that has not paged yet then needs no page of its own.
+unless on($cluster,topic,partition) ((lso_exporter:alert{alertname=~%[1]q} or ALERTS{alertname=~%[1]q}) unless on($cluster,topic,partition) ALERTS{alertname=%[2]q})`,
+			strings.Join(alert.SupersededBy(k), "|"), k.Alert))
+	}
+	return a
+}
+
+// routingOf returns the labels that a kind's alert can have beyond its subject.
+func (s scope) routingOf(k *condition.Kind) (labels []string) {
+	if k.OfTransaction {
+		labels = append(labels, "application")
+	}
+	if k.Level != condition.Broker && s.ClusterLabel != namespaceLabel {
+		labels = append(labels, namespaceLabel)
+	}
+	if isLag(k) {
+		labels = append(labels, "objective")
+	}
+	if k.Alert == condition.Stopped.Alert {
+		labels = append(labels, massLabel)
+	}
+	return labels
+}
+
+// annotate sets the annotations of a kind's alert, and returns the labels that they read. A ruler
+// expands each label and annotation in every evaluation, so an alert has only those that it needs.
+func (s scope) annotate(a *Alert, k *condition.Kind) (texts []string) {
+	text := func(label string) string {
+		texts = append(texts, label)
+		return "{{$labels." + label + "}}"
+	}
+	textOr := func(label, otherwise string) string {
+		texts = append(texts, label)
+		return "{{with $labels." + label + "}}{{.}}{{else}}" + otherwise + "{{end}}"
+	}
+	if rulesCanRaise(k) {
+		a.Summary, a.NextStep = textOr("summary", subjectText[k.Level]+" "+k.Summary), textOr("next_step", k.NextStep)
+	} else {
+		a.Summary, a.NextStep = text("summary"), text("next_step")
+	}
+	a.Summary += "{{with $labels." + s.ClusterLabel + "}} (cluster {{.}}){{end}}"
+	a.Description, a.Extra = k.Impact, make(map[string]string)
+	if k.OfTransaction {
+		a.Extra["transactional_id"], a.Extra["verdict"] = textOr("transactional_id", "unknown"), text("verdict")
+	}
+	if !k.OfTransaction || k.Level != condition.Partition {
+		a.Extra["detail"] = text("detail")
+		return texts
+	}
+	a.Extra["last_stable_offset"], a.Extra["blocked_groups"] = textOr("last_stable_offset", "unknown"), textOr("blocked_groups", "none known")
+	if k.Critical && k != condition.Stalled {
+		a.Description, a.Extra["impact"] = condition.Stalled.Impact, k.Impact
+	}
+	a.Description = text("detail") + " " + a.Description
+	if k == condition.NearTimeout {
+		a.Extra["deadline"] = text("deadline")
+	}
+	return texts
+}
+
+// subjectText names the subject of an alert that has no text from an exporter.
+var subjectText = map[condition.Level]string{
+	condition.Partition:      "{{$labels.topic}}-{{$labels.partition}}",
+	condition.GroupTopic:     `Group {{printf "%q" $labels.group}} on {{$labels.topic}}`,
+	condition.GroupPartition: `Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}}`,
+}

@@ -1,0 +1,63 @@
+package alerting
+
+import (
+	"fmt"
+	"time"
+)
+
+// The recorded series about running exporters.
+const (
+	stale   = "lso_exporter:stale"
+	reading = "lso_exporter:reading"
+)
+
+const (
+	// scrapeGap is how long an alert about an exporter outlasts failed scrapes.
+	scrapeGap = 150 * time.Second
+	// slowScrape is longer than the longest supported scrape interval.
+	slowScrape = 270 * time.Second
+)
+
+// recent selects the latest sample of each series. A failed scrape then neither resets nor resolves an
+// alert. The range covers that, and the instant selector covers slow scrapes.
+func (s scope) recent(metric string, matchers ...string) string {
+	return fmt.Sprintf("(%s or %s)", s.series(metric, matchers...), s.last(metric, scrapeGap, matchers...))
+}
+
+// latest selects each exporter's latest sample of a metric.
+func (s scope) latest(metric string, matchers ...string) string {
+	return s.perTarget(s.recent(metric, matchers...))
+}
+
+// errors selects the exporters that counted errors in the last five minutes. With slow scrapes, that
+// range can have too few samples for an increase.
+func (s scope) errors(matcher string) string {
+	counted := s.series(errorsTotal, matcher)
+	return s.perTarget(fmt.Sprintf("%s > 0\n  or %[2]s > %[2]s offset %s", s.over("increase", errorsTotal, 5*time.Minute, matcher), counted, duration(slowScrape)))
+}
+
+// fresh drops the series of stale exporters from a query.
+func (s scope) fresh(query string) string { return query + s.on("unless", ofTarget, s.series(stale)) }
+
+// staleRecord measures a sweep's age at its scrape, so that slow scrapes do not add to it.
+func (s scope) staleRecord() Record {
+	sweepAge := s.perTarget(fmt.Sprintf("timestamp(%[1]s) - %[1]s", s.series(lastSweep)))
+	return Record{
+		Name: stale,
+		Expr: comment("The exporters whose last sweep is too old.", sweepAge+" > "+seconds(s.ExporterStale)+"\nunless "+sweepAge+
+			"\n  <= 3 * "+s.perTarget(s.series("lso_exporter_sweep_interval_seconds"))),
+	}
+}
+
+func (s scope) readingRecord() Record {
+	return Record{
+		Name: reading,
+		Expr: comment("The exporters whose last sweep read offsets.", s.fresh(s.perTarget(s.series(partitionsRead)+" > 0 or "+s.series(alive)+" > 0"))),
+	}
+}
+
+// readWithin selects the exporters that have read offsets within a window. A complete sweep of a
+// cluster without topics counts too.
+func (s scope) readWithin(window time.Duration) string {
+	return block(s.over("max_over_time", partitionsRead, window) + " > 0\nor " + s.over("max_over_time", alive, window) + " > 0")
+}

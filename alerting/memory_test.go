@@ -1,0 +1,148 @@
+package alerting
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/test/promtool"
+)
+
+// replacedAt returns an exporter, and the one in another pod that replaces it a minute later.
+func replacedAt(minute float64, before, after *cluster) []*exporter {
+	return []*exporter{
+		{of: before, instance: "a:10308", up: between(0, minute), removed: true},
+		{of: after, instance: "b:10308", up: from(minute + 1), removed: true},
+	}
+}
+
+// knowing returns a cluster whose exporter has a limit for the group billing.
+func knowing(limit float64, declared bool) *cluster {
+	c := having()
+	c.limits = []knownLimit{{"members/billing", condition.Limit{DueAfter: minutes(limit), Group: "billing", Declared: declared}}}
+	return c
+}
+
+// with adds a report to a cluster.
+func (c *cluster) with(r report) *cluster {
+	c.reports = append(c.reports, r)
+	return c
+}
+
+// unlearnedStop is a stop of a group that its exporter has not seen working.
+func unlearnedStop(from, dueAfter float64) report {
+	return stop(from, forever).with(func(r *report) { r.dueAfter, r.unlearned = dueAfter, "members/billing" })
+}
+
+// memoryStories cover what the rules add for a new exporter.
+var memoryStories = []story{
+	{
+		name: "a wait continues through a restart", minutes: 14,
+		exporters: replacedAt(4, having(unknownStall(2, forever), stop(2, forever)), having(unknownStall(2, forever), stop(2, forever))),
+		firing:    []firing{{"KafkaLSOStalled", orders0(), 12, 14}, {"KafkaGroupStopped", billing(), 7, 14}},
+	},
+	{
+		name: "a pod that is replaced every three minutes pages", minutes: 12,
+		exporters: rollouts("billing", func(e *exporter, running present) { e.of, e.up = having(stop(1, forever)), running }),
+		firing:    []firing{{"KafkaGroupStopped", inShop(billing()), 6, 12}},
+	},
+	{
+		name: "a wait at another offset starts again", minutes: 12,
+		exporters: replacedAt(4, having(stop(2, forever)), having(stop(2, forever).with(func(r *report) { r.episode = "0@11" }))),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 10, 12}},
+	},
+	{
+		name: "a firing alert continues although the new exporter cannot decide it", minutes: 30,
+		exporters: replacedAt(8, having(stop(0, forever)), having(stop(11, 20).with(func(r *report) { r.dueAfter, r.episode = undecided, "" }))),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 5, 24}},
+	},
+	{
+		name: "a slow group's usual wait does not continue its alert", minutes: 30,
+		exporters: replacedAt(22, knowing(20, false).with(stop(0, forever).with(func(r *report) { r.dueAfter = 20 })),
+			having(unlearnedStop(24, 94).with(func(r *report) { r.episode = "0@11" }))),
+		firing: []firing{{"KafkaGroupStopped", billing(), 20, 27}},
+	},
+	{
+		name: "the alert of an application continues through a restart", minutes: 20,
+		exporters: func() []*exporter {
+			c := having(report{kind: condition.Fencing, Subject: condition.Subject{Application: "billing"}, to: forever, dueAfter: 9})
+			return replacedAt(10, c, c)
+		}(),
+		firing: []firing{{"KafkaProducersFencing", of("application", "billing"), 9, 20}},
+	},
+	{
+		name: "a remembered limit is shorter than the new exporter's", minutes: 14,
+		exporters: replacedAt(3, knowing(5, false), having(unlearnedStop(6, 94))),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 11, 14}},
+	},
+	{
+		name: "a remembered limit is longer than the new exporter's", minutes: 22,
+		exporters: replacedAt(3, knowing(15, false), having(unlearnedStop(6, 5))),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 21, 22}},
+	},
+	{
+		name: "a remembered limit decides what the new exporter cannot", minutes: 14,
+		exporters: replacedAt(3, knowing(5, false), having(unlearnedStop(6, undecided))),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 11, 14}},
+	},
+	{
+		name: "an exporter that has learned the group has the last word", minutes: 14,
+		exporters: replacedAt(3, knowing(65, false), having(stop(6, forever))),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 11, 14}},
+	},
+	{
+		name: "a newer limit replaces a remembered one", minutes: 16,
+		exporters: []*exporter{
+			{of: knowing(65, false), instance: "a:10308", up: between(0, 3), removed: true},
+			{of: knowing(5, false), instance: "b:10308", up: between(3, 6), removed: true},
+			{of: having(unlearnedStop(8, 94)), instance: "c:10308", up: from(6), removed: true},
+		},
+		firing: []firing{{"KafkaGroupStopped", billing(), 13, 16}},
+	},
+	{
+		name: "an interval that one exporter declares decides for a sidecar without it", minutes: 8,
+		exporters: []*exporter{watched(knowing(5, true)), sidecarOf("billing", "billing-0", having(unlearnedStop(1, 94)))},
+		firing:    []firing{{"KafkaGroupStopped", inShop(billing()), 6, 8}},
+	},
+	{
+		name: "a new exporter finds a slow application's transaction due at once", minutes: 16,
+		exporters: func() []*exporter {
+			before := having()
+			before.limits = []knownLimit{{"stalled/billing", condition.Limit{DueAfter: 15 * time.Minute, Application: "billing"}}}
+			return replacedAt(11, before, having(stall(0, forever).with(func(r *report) { r.unlearned = "stalled/billing" })))
+		}(),
+		firing: []firing{{"KafkaLSOStalled", held0(), 15, 16}},
+	},
+	{
+		name: "a declared interval ends with its exporter", minutes: 14,
+		exporters: replacedAt(3, knowing(1440, true), having(unlearnedStop(6, 5))),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 11, 14}},
+	},
+}
+
+// A cluster's only exporter has a page and two limits, and is then removed for good. Another exporter
+// of that job has the group of one limit.
+func TestWhatIsRememberedExpires(t *testing.T) {
+	promtool.Require(t)
+	const step = 4 * time.Minute
+	before := having(hang(0, forever))
+	for _, group := range []string{"deleted", "dormant"} {
+		before.limits = append(before.limits, knownLimit{"group/" + group, condition.Limit{DueAfter: time.Minute, Group: group}})
+	}
+	after := &cluster{name: blue, extra: []extra{{metric: "kafka_group_dormant", labels: []string{"group", "dormant"}, value: 1}}}
+	s := story{minutes: 50 * 60, scrape: step, exporters: []*exporter{
+		{of: before, instance: "a:10308", up: between(0, 8), removed: true},
+		{of: after, instance: "b:10308", up: from(8), removed: true, incomplete: always},
+	}}
+	input := s.input(t, PrometheusRules(All("", defaults(t))))
+	input.Evaluation = step
+	const remembered = `ALERTS{alertname="KafkaTransactionHanging"} or last_over_time(lso_exporter:limit[1d])`
+	hours := make(map[string]float64)
+	for _, sample := range input.Query(t, fmt.Sprintf("max_over_time((time() / 3600 * group by(alertname,group) (%s))[50h:1h])", remembered), 50*time.Hour) {
+		hours[sample.Labels["alertname"]+sample.Labels["group"]] = sample.Value
+	}
+	if got, want := fmt.Sprint(hours), "map[KafkaTransactionHanging:24 deleted:24 dormant:50]"; got != want {
+		t.Errorf("remembered until the hours %s, want %s", got, want)
+	}
+}

@@ -1,0 +1,154 @@
+// Package alert turns conditions into alerts. An [Alert] is the whole decision: whether it is due,
+// whether a more specific one replaces it, and what it says. Metrics, reports, the status page and
+// the API only present it, and the Prometheus rules only forward it.
+//
+// The package is pure: it has no clock, goroutine or I/O. docs/reference/alerts.md explains it to
+// operators.
+package alert
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+)
+
+// State is how far an alert has come.
+type State string
+
+// The states, most urgent first.
+const (
+	// Due: on-call must be told. It stays due until a sweep sees its subject healthy.
+	Due State = "due"
+	// Pending: it becomes due if its condition lasts until DueAfter.
+	Pending State = "pending"
+	// Undecided: this exporter lacks the evidence for it, which an earlier one may have had.
+	Undecided State = "undecided"
+	// Superseded: a more specific alert on the same subject is due.
+	Superseded State = "superseded"
+	// Ended: its subject is healthy again, but Prometheus keeps it firing for a few minutes.
+	Ended State = "ended"
+
+	// incomplete: it is not published, because its text still lacks a fact that is being read.
+	incomplete State = "incomplete"
+)
+
+var statesByUrgency = []State{Due, Pending, Undecided, Superseded, Ended}
+
+// Key identifies an alert. Several kinds of conditions can have one name.
+type Key struct {
+	Name string
+	condition.Subject
+}
+
+// Alert is one thing that on-call is told, or may be told soon.
+type Alert struct {
+	Key
+	// Kind is that of the condition behind it.
+	Kind  *condition.Kind
+	State State
+
+	// Since is when the problem began, as far as this exporter knows. For is its age, and DueAfter
+	// the age from which the alert is due, or condition.Never.
+	Since         time.Time
+	For, DueAfter time.Duration
+	// Episode, Unlearned, Objective and Configured are those of the condition. The rules use them to
+	// add what earlier exporters knew.
+	Episode, Unlearned, Objective string
+	Configured                    bool
+
+	Text
+	// Transaction is the one that causes it. It is nil unless Kind.OfTransaction is set.
+	Transaction *Transaction
+
+	// partitions are those that an alert on a group concerns, or none for all.
+	partitions []int32
+	// seen is when a view last had its condition, and ended when its subject was seen healthy.
+	seen, ended time.Time
+	// notBefore is the least DueAfter of an alert that was superseded.
+	notBefore time.Duration
+}
+
+// Text is what an alert says. It changes only when a fact does, because every text is a series.
+type Text struct {
+	// Title says what is wrong, and the time left if a deadline is near.
+	Title string
+	// Step is the first thing to do. Command carries it out, or gives the report that does.
+	Step, Command string
+	// Detail has the further facts.
+	Detail string
+	// Deadline is when records can be lost. It is zero if that is unknown or far away.
+	Deadline time.Time
+}
+
+// NextStep returns the step with its command.
+func (t Text) NextStep() string { return t.Step + " Run: " + t.Command }
+
+// Transaction is the transaction behind an alert.
+type Transaction struct {
+	condition.Cause
+	// LastStable is the offset at which it holds the partition of the alert.
+	LastStable string
+	// Blocked are the groups that wait on its topic, sorted.
+	Blocked []string
+	// Partial means that its verdict or outcome is unknown. Another exporter may know more.
+	Partial bool
+	// Writes means that this exporter is the sidecar of an application that writes to the topic.
+	Writes bool
+}
+
+// Critical reports whether the alert is a page.
+func (a *Alert) Critical() bool { return a.Kind.Critical }
+
+// Severity returns the value of the label severity.
+func (a *Alert) Severity() string {
+	if a.Critical() {
+		return "critical"
+	}
+	return "warning"
+}
+
+// Application returns the application that the alert is about, or whose transaction causes it.
+func (a *Alert) Application() string {
+	if a.Transaction != nil {
+		return a.Transaction.Application
+	}
+	return a.Subject.Application
+}
+
+// DueIn returns the time until a pending alert is due.
+func (a *Alert) DueIn() time.Duration { return a.DueAfter - a.For }
+
+// Set holds the alerts of one view. It is immutable.
+type Set struct {
+	// All holds the alerts, most urgent first.
+	All []Alert
+	// Current means that the absence of an alert shows that it has ended. It is false while the
+	// exporter reads nothing, and until a new exporter has read everything once.
+	Current bool
+}
+
+// sortByUrgency orders alerts by state. Due ones follow their severity, then their deadline, and
+// pending ones the time until they are due. The order is otherwise that of the conditions.
+func sortByUrgency(alerts []Alert) {
+	slices.SortStableFunc(alerts, func(a, b Alert) int {
+		if a.State != b.State {
+			return slices.Index(statesByUrgency, a.State) - slices.Index(statesByUrgency, b.State)
+		}
+		if a.State == Pending {
+			return cmp.Or(cmp.Compare(a.DueIn(), b.DueIn()), trueFirst(a.Critical(), b.Critical()))
+		}
+		return cmp.Or(trueFirst(a.Critical(), b.Critical()), trueFirst(!a.Deadline.IsZero(), !b.Deadline.IsZero()), a.Deadline.Compare(b.Deadline))
+	})
+}
+
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}

@@ -1,0 +1,109 @@
+package alert
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// missingFor is how long a topic or group must be absent from incomplete views before it counts as
+// deleted. It spans an outage of a coordinator. A lasting error must not keep its alerts for good.
+const missingFor = 30 * time.Minute
+
+// observes reports whether a view would have the condition of an alert if that still held.
+func observes(view *lag.View, a *Alert) bool {
+	switch {
+	case a.Kind.Event && a.For >= condition.EventLasts:
+		return true
+	case view.Failure != "":
+		return false
+	case a.Kind.Event, a.Topic == "":
+		return true
+	case a.Group == "":
+		return observesPartition(view, a)
+	}
+	return observesGroup(view, a)
+}
+
+// deleted reports whether the subject of an alert no longer exists, given that the view lacks it.
+func deleted(view *lag.View, a *Alert) bool {
+	return view.Complete() || view.Ended.Sub(a.seen) > missingFor
+}
+
+func observesPartition(view *lag.View, a *Alert) bool {
+	p := partitionOf(view, a.Subject)
+	if p == nil {
+		return deleted(view, a)
+	}
+	lso, read := p.LastStable.Get()
+	if !read {
+		return false
+	}
+	if a.Transaction == nil || !p.Below || strconv.FormatInt(int64(lso), 10) != a.Transaction.LastStable {
+		return true
+	}
+	// The same transaction still holds it. A hang stays one when its producer begins another.
+	if p.Blocker == nil || p.Blocker.Verdict == lag.Unknown {
+		return false
+	}
+	return p.Blocker.Verdict.NeedsRepair() || a.Kind != condition.Hanging && a.Kind != condition.Ownerless
+}
+
+func observesGroup(view *lag.View, a *Alert) bool {
+	g := groupOf(view, a.Group)
+	if g != nil && a.Kind.Level == condition.GroupPartition {
+		return g.Orphans.IsKnown() // its offsets were read
+	}
+	t := groupTopicOf(g, a.Topic)
+	if t == nil {
+		return deleted(view, a)
+	}
+	for row := range t.AllPartitions {
+		concerned := len(a.partitions) == 0 || slices.Contains(a.partitions, row.Partition)
+		if concerned && row.State == "" {
+			return false
+		}
+	}
+	return true
+}
+
+// partitionOf returns the partition of a subject, or nil.
+func partitionOf(view *lag.View, s condition.Subject) *lag.PartitionView {
+	number, err := strconv.Atoi(s.Partition)
+	t := history.Topic(view, s.Topic)
+	if err != nil || t == nil {
+		return nil
+	}
+	i, found := slices.BinarySearchFunc(t.Partitions, number, func(p lag.PartitionView, number int) int { return int(p.Number) - number })
+	if !found {
+		return nil
+	}
+	return &t.Partitions[i]
+}
+
+// groupOf returns a group of a view, or nil.
+func groupOf(view *lag.View, name string) *lag.GroupView {
+	i, found := slices.BinarySearchFunc(view.Groups, name, func(g lag.GroupView, name string) int { return strings.Compare(g.Name, name) })
+	if !found {
+		return nil
+	}
+	return &view.Groups[i]
+}
+
+// groupTopicOf returns a topic of a group, or nil. The group may be nil.
+func groupTopicOf(g *lag.GroupView, topic string) *lag.GroupTopicView {
+	if g == nil {
+		return nil
+	}
+	for _, topics := range [][]lag.GroupTopicView{g.Topics, g.ShareTopics, g.UncommittedTopics} {
+		if i := slices.IndexFunc(topics, func(t lag.GroupTopicView) bool { return t.Topic == topic }); i >= 0 {
+			return &topics[i]
+		}
+	}
+	return nil
+}

@@ -1,0 +1,63 @@
+package alert
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+)
+
+// supersededBy lists, for a kind, the kinds whose alerts say the same about a subject more exactly.
+var supersededBy = map[*condition.Kind][]*condition.Kind{
+	condition.Stalled: {condition.NearTimeout, condition.Hanging, condition.Ownerless, condition.Overdue},
+
+	// A producer that commits nothing also aborts and times out.
+	condition.TimedOut: {condition.NotCommitting},
+	condition.Aborting: {condition.NotCommitting},
+
+	// The deadline has passed for a group that has lost records.
+	condition.RetentionImminent: {condition.Lost, condition.Skipped},
+	condition.RetentionNear:     {condition.Lost, condition.Skipped, condition.RetentionImminent},
+
+	// A group that has stopped or lost records also lags. Lag is reported once, as time.
+	condition.MayBeStopped: {condition.Stopped, condition.Lost},
+	condition.LagSeconds:   {condition.Stopped, condition.Lost, condition.MayBeStopped},
+	condition.LagOffsets:   {condition.Stopped, condition.Lost, condition.MayBeStopped, condition.LagSeconds},
+	condition.FallingBehind: {
+		condition.Stopped, condition.MayBeStopped, condition.Skipped, condition.RetentionImminent, condition.RetentionNear, condition.LagSeconds, condition.LagOffsets,
+	},
+}
+
+// SupersededBy returns the names of the alerts that keep the alert of a kind from beginning.
+func SupersededBy(k *condition.Kind) (names []string) {
+	for _, other := range supersededBy[k] {
+		names = append(names, other.Alert)
+	}
+	return names
+}
+
+// settle is how long an alert waits after the one that superseded it has ended. A group that
+// recovers from a stop needs that time to catch up, and its lag is no news until then.
+const settle = 5 * time.Minute
+
+// supersede keeps alerts from beginning while a more specific one is due. One that is due already
+// continues, because its end would tell on-call that the problem is over.
+func (t *Tracker) supersede(alerts []Alert) {
+	due := make(map[Key]bool)
+	for i := range alerts {
+		if a := &alerts[i]; a.State == Due || a.State == incomplete {
+			due[a.Key] = true
+		}
+	}
+	for i := range alerts {
+		a := &alerts[i]
+		isDue := func(k *condition.Kind) bool { return due[Key{k.Alert, a.Subject}] }
+		if a.State == Ended || t.wasDue(a.Key) || !slices.ContainsFunc(supersededBy[a.Kind], isDue) {
+			continue
+		}
+		a.State = Superseded
+		a.notBefore = a.For + settle
+		a.DueAfter = condition.Never
+		a.Unlearned = ""
+	}
+}

@@ -1,0 +1,212 @@
+package alert
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// stopCause is the likely reason why a group has stopped.
+type stopCause int
+
+const (
+	// unexplained: it is unknown whether the group has members.
+	unexplained stopCause = iota
+	// gone: its members have left.
+	gone
+	// silent: it never had members, like Flink, and no longer commits.
+	silent
+	// unassigned: it has members, but none has the partitions.
+	unassigned
+	// hinted: its condition names a cause.
+	hinted
+	// frozen: its member commits nothing.
+	frozen
+	// stuckOnRecord: its member commits on other partitions.
+	stuckOnRecord
+	// crashLooping: it commits between its stops.
+	crashLooping
+)
+
+// causeOfStop explains a stop from the group's members and its commits elsewhere.
+func (w *writer) causeOfStop(g *lag.GroupView, c *condition.Condition) stopCause {
+	members, known := g.Members.Get()
+	hasOwner := slices.ContainsFunc(c.Rows, func(row *lag.GroupPartitionView) bool { return !row.Unassigned })
+	switch {
+	case members > 0 && !hasOwner:
+		return unassigned
+	case c.Kind == condition.Stopped && c.Hint != "":
+		return hinted
+	case w.conditions.Find(condition.NotRecovered, c.Subject) != nil:
+		return crashLooping
+	case !known:
+		return unexplained
+	case members == 0 && g.ProtocolType == "":
+		return silent
+	case members == 0:
+		return gone
+	case worksElsewhere(g, c.Rows):
+		return stuckOnRecord
+	}
+	return frozen
+}
+
+// worksElsewhere reports whether the member of the first stopped partition keeps up with another one,
+// while the group still commits.
+func worksElsewhere(g *lag.GroupView, stopped []*lag.GroupPartitionView) bool {
+	first := stopped[0]
+	if first.Owner == nil || g.QuietFor > first.WaitingFor/2 {
+		return false
+	}
+	for i := range g.Topics {
+		for row := range g.Topics[i].AllPartitions {
+			keepsUp := row.State == lag.StateConsuming || row.State == lag.StateCaughtUp
+			if keepsUp && row.Owner != nil && row.Owner.ID == first.Owner.ID {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// retentionMatters is the time from which a stop names the retention. A later deadline would only
+// suggest that there is no hurry.
+const retentionMatters = 12 * time.Hour
+
+func (w *writer) writeStop(t *Text, c *condition.Condition) {
+	g := groupOf(w.view, c.Group)
+	if g == nil || len(c.Rows) == 0 {
+		return
+	}
+	var wrong string
+	switch at := position(c.Rows[0]); w.causeOfStop(g, c) {
+	case unexplained:
+		wrong, t.Step = c.Kind.Summary, "Check the application and its log."
+	case hinted:
+		wrong, t.Step = c.Kind.Summary, c.Hint+" Check the application's log."
+		t.Detail = strings.TrimSpace(strings.TrimPrefix(t.Detail, c.Hint))
+	case gone:
+		wrong, t.Step = "has stopped: no consumer is running", "Find out why the application has exited, and start it. If it is retired, delete the group."
+	case silent:
+		wrong, t.Step = "has stopped committing", "Check whether the job runs and completes its checkpoints. If it is retired, delete the group."
+	case unassigned:
+		wrong, t.Step = "has stopped: no member is assigned its partitions", "Check the subscription of its consumers, and look for a rebalance that does not end."
+	case frozen:
+		wrong, t.Step = "has stopped: its consumer is frozen", "Look in the consumer's log for an error that repeats at "+at+". If there is none, take a thread dump and restart it."
+	case stuckOnRecord:
+		wrong, t.Step = "is stuck on a record", "Find the error for "+at+" in the consumer's log. A restart will not help. Skipping the record loses it; the runbook shows how."
+	case crashLooping:
+		wrong, t.Step = "stops again and again, as in a crash loop", "Find the exception or rebalance that repeats in the application's log. Another restart will not help."
+	}
+	if slices.ContainsFunc(c.Rows, func(row *lag.GroupPartitionView) bool { return !row.Committed.IsKnown() }) {
+		t.Step = "A partition has no committed offset, so a restart can skip its records. " + t.Step
+	}
+	wrong += w.addDeadline(t, g, c)
+	t.Title = title(c.Subject, wrong) + w.podAtFault(c.Rows)
+}
+
+// addDeadline adds the nearest deadline of a stopped group to a text, and returns its part of the title.
+func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) string {
+	if own := w.ownTransaction(g, c); own != nil {
+		t.Deadline = own.Cause.Deadline
+		t.Step = "If it is a two-phase sink such as Flink, restore it from its checkpoint before the deadline, or its records are lost. " + t.Step
+		t.Detail = sentences(fmt.Sprintf("Its transaction %s is open on %s, and times out at %s.",
+			own.Cause.Name(), place(own.Subject), own.Cause.Deadline.UTC().Format("15:04 MST")), t.Detail)
+		if w.deadlineIsNear(own.Cause) {
+			return ", and its open transaction " + w.timesOut(own.Cause)
+		}
+		return ""
+	}
+	f := w.conditions.Forecasts.Of(c.Group, c.Topic)
+	if f == nil {
+		return ""
+	}
+	left, known := f.Headroom.Get()
+	if !known || left > retentionMatters {
+		return ""
+	}
+	t.Deadline = w.view.Ended.Add(left)
+	t.Detail = sentences("It "+canLose(f.Nearest.Limit, left)+".", t.Detail)
+	if left <= near {
+		return ", and " + canLose(f.Nearest.Limit, left)
+	}
+	return ""
+}
+
+// ownTransaction returns the stall of a transaction that a stopped group has left open, or nil. Kafka
+// links the two only through a pending offset commit. Otherwise the transaction must have the group's
+// name. Either way it has been open throughout the stop, which a working application's has not.
+func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (own *condition.Condition) {
+	for _, stall := range w.stalls {
+		id := stall.Cause.TransactionalID
+		named := stall.Cause.Application == g.Name || id == g.Name || strings.HasPrefix(id, g.Name+"-")
+		if stall.For < stop.For || !named && !w.holdsOffsets(g, stall) {
+			continue
+		}
+		if own == nil || stall.Cause.Deadline.Before(own.Cause.Deadline) || own.Topic == offsetsTopic {
+			own = stall
+		}
+	}
+	return own
+}
+
+const offsetsTopic = "__consumer_offsets"
+
+// holdsOffsets reports whether a stall is that of the partition in which a group has pending commits.
+func (w *writer) holdsOffsets(g *lag.GroupView, stall *condition.Condition) bool {
+	if len(g.Pending) == 0 || stall.Topic != offsetsTopic {
+		return false
+	}
+	b := w.blocker(stall.Subject)
+	return b != nil && slices.Contains(b.Groups, g.Name)
+}
+
+// podAtFault names this exporter's pod, if the member of every affected partition runs in it.
+func (w *writer) podAtFault(affected []*lag.GroupPartitionView) string {
+	if w.Pod == "" || w.InPod == nil {
+		return ""
+	}
+	if slices.ContainsFunc(affected, func(row *lag.GroupPartitionView) bool { return row.Owner == nil || !w.InPod(*row.Owner) }) {
+		return ""
+	}
+	return " (pod " + quote.Name(w.Pod) + ")"
+}
+
+// position names the record that a group reads next on a partition.
+func position(row *lag.GroupPartitionView) string {
+	if committed, known := row.Committed.Get(); known {
+		return fmt.Sprintf("offset %d of partition %d", committed, row.Partition)
+	}
+	return fmt.Sprintf("the start of partition %d", row.Partition)
+}
+
+// canLose says what a limit can cost a group, and when.
+func canLose(limit forecast.Limit, left time.Duration) string {
+	what := "unread records"
+	if limit == forecast.OffsetExpiry {
+		what = "its committed offsets"
+	}
+	if left <= 0 {
+		return "can lose " + what + " at any moment"
+	}
+	return "can lose " + what + " " + within(left)
+}
+
+func (w *writer) writeRetention(t *Text, c *condition.Condition) {
+	d := c.Deadline
+	if d.Limit == "" {
+		return
+	}
+	t.Title = title(c.Subject, canLose(d.Limit, d.Left))
+	t.Deadline = w.view.Ended.Add(d.Left)
+	t.Step = "Increase " + string(d.Limit) + " of the topic, then find out why the group is behind."
+	if d.Limit == forecast.OffsetExpiry {
+		t.Step = "Start a consumer of the group, or note its committed offsets, which the report lists."
+	}
+}

@@ -1,0 +1,227 @@
+package alert
+
+import (
+	"encoding/base64"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Options are what the texts and the lifetime of alerts need beyond conditions.
+type Options struct {
+	// Address is where this exporter is reached, as --exporter and --proof take it. Without one,
+	// commands read Kafka.
+	Address string
+	// Connection holds the flags with which a command connects to Kafka.
+	Connection []string
+	// Cluster is the cluster's name, if it has one. An exporter can monitor several.
+	Cluster string
+	// Pod is the name of this exporter's pod, and InPod reports whether a member runs in it. Both are
+	// optional.
+	Pod   string
+	InPod func(lag.Member) bool
+	// ReadsOutcomes means that a hang gets its outcome soon after its verdict.
+	ReadsOutcomes bool
+	// KeepFiring is how long Prometheus keeps an alert firing after it has ended.
+	KeepFiring time.Duration
+}
+
+const (
+	// outcomeWait is how long the page on a hang waits for its outcome. Alertmanager sends no
+	// notification for a changed text, so the first one must have it. A read takes about a second.
+	outcomeWait = time.Minute
+
+	// sameStart is how far the start of a problem may move before the text follows it. An age comes
+	// from reads at different moments of a sweep.
+	sameStart = 2 * time.Minute
+
+	// warmUp is how long a new exporter may go without a complete sweep before it counts as current
+	// anyway. A missing ACL must not keep its predecessor's alerts firing for good.
+	warmUp = 10 * time.Minute
+
+	// resolving is the time that a scrape and a rule evaluation add to Options.KeepFiring.
+	resolving = 2 * time.Minute
+)
+
+// Tracker decides the alerts of consecutive views. It is not safe for concurrent use.
+type Tracker struct {
+	options  Options
+	previous map[Key]*Alert
+	// reconfigured means that the settings have changed since the last view.
+	reconfigured bool
+	// hasReadAll means that some view was complete.
+	hasReadAll bool
+
+	view *lag.View // the last one
+	set  *Set
+}
+
+// NewTracker returns a tracker that has seen no view.
+func NewTracker(o Options) *Tracker { return &Tracker{options: o} }
+
+// Reconfigure replaces the options from the next view on. An alert that is due must then be due
+// under the new settings, or the operator could not end it by changing them.
+func (t *Tracker) Reconfigure(o Options) {
+	t.options = o
+	t.reconfigured = true
+}
+
+// Decide returns the alerts of the next view and its conditions. For the same view it returns the
+// same set, so several presenters can share a tracker.
+func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
+	if view == t.view {
+		return t.set
+	}
+	w := newWriter(view, conditions, &t.options)
+	var alerts []Alert
+	for _, c := range candidates(conditions) {
+		alerts = append(alerts, t.alertOf(w, c))
+	}
+	alerts = append(alerts, t.without(alerts, view)...)
+	t.supersede(alerts)
+
+	t.hasReadAll = t.hasReadAll || view.Complete()
+	reads := view.Complete() || view.PartitionsRead() > 0
+	t.set = &Set{Current: reads && (t.hasReadAll || conditions.Observed >= warmUp)}
+	t.previous = make(map[Key]*Alert, len(alerts))
+	for i := range alerts {
+		t.previous[alerts[i].Key] = &alerts[i]
+		if alerts[i].State != incomplete {
+			t.set.All = append(t.set.All, alerts[i])
+		}
+	}
+	sortByUrgency(t.set.All)
+	t.view = view
+	t.reconfigured = false
+	return t.set
+}
+
+// candidates returns the conditions that can lead to an alert. Of several with one alert, it
+// returns the one that is due first.
+func candidates(conditions *condition.Set) (chosen []*condition.Condition) {
+	index := make(map[Key]int)
+	for i := range conditions.All {
+		c := &conditions.All[i]
+		if !canAlert(c) {
+			continue
+		}
+		switch at, found := index[keyOf(c)]; {
+		case !found:
+			index[keyOf(c)] = len(chosen)
+			chosen = append(chosen, c)
+		case c.DueAfter-c.For < chosen[at].DueAfter-chosen[at].For:
+			chosen[at] = c
+		}
+	}
+	return chosen
+}
+
+func keyOf(c *condition.Condition) Key { return Key{c.Kind.Alert, c.Subject} }
+
+// canAlert reports whether this exporter or the rules can make an alert of a condition. Ordinary
+// transactions are open all the time, and must cost nothing.
+func canAlert(c *condition.Condition) bool {
+	switch {
+	case c.Ended, c.Dormant && c.Unlearned == "":
+		return false
+	case c.Due():
+		return true
+	}
+	return c.Concern == condition.Trouble && !(c.Kind.OfTransaction && c.Excused)
+}
+
+// alertOf returns the alert of a condition, before other alerts are considered.
+func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
+	a := Alert{
+		Key: keyOf(c), Kind: c.Kind, Since: w.view.Ended.Add(-c.For), For: c.For, DueAfter: c.DueAfter,
+		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured,
+		Transaction: w.transaction(c), seen: w.view.Ended,
+	}
+	for _, row := range c.Rows {
+		a.partitions = append(a.partitions, row.Partition)
+	}
+	if before := t.previous[a.Key]; before != nil && before.continuesAs(&a) {
+		t.resume(before, &a)
+	}
+	switch {
+	case t.awaitsOutcome(w, c) && !t.wasDue(a.Key):
+		a.State = incomplete
+	case a.For >= a.DueAfter:
+		a.State = Due
+	case a.DueAfter == condition.Never, !c.Holds():
+		a.State = Undecided
+	default:
+		a.State = Pending
+	}
+	a.Text = w.text(&a, c)
+	return a
+}
+
+// episodeOf adds the topic's ID to a condition's episode, because offsets recur in a re-created topic.
+func episodeOf(c *condition.Condition) string {
+	if c.Episode == "" || c.TopicID == (lag.TopicID{}) {
+		return c.Episode
+	}
+	return c.Episode + "/" + base64.RawURLEncoding.EncodeToString(c.TopicID[:])
+}
+
+// continuesAs reports whether an alert of the next view is about the same problem. A group's
+// episode changes with every commit of a crash loop, so only that of a transaction counts.
+func (a *Alert) continuesAs(next *Alert) bool {
+	return a.State != Ended && (a.Transaction == nil || a.Episode == next.Episode)
+}
+
+// resume carries over to an alert what was decided for the same problem in the previous view.
+func (t *Tracker) resume(before, a *Alert) {
+	if before.State == Due && !a.Kind.Event || a.Since.Sub(before.Since).Abs() < sameStart {
+		a.Since = before.Since
+	}
+	if before.notBefore > 0 && a.For >= before.For {
+		a.notBefore = before.notBefore
+		a.DueAfter = max(a.DueAfter, a.notBefore)
+		a.Unlearned = ""
+	}
+	if before.State == Due && !t.reconfigured {
+		a.DueAfter = min(a.DueAfter, a.For)
+	}
+}
+
+func (t *Tracker) wasDue(k Key) bool { return t.previous[k] != nil && t.previous[k].State == Due }
+
+// awaitsOutcome reports whether a condition is a hang whose outcome is still being read.
+func (t *Tracker) awaitsOutcome(w *writer, c *condition.Condition) bool {
+	if !t.options.ReadsOutcomes || c.Kind != condition.Hanging && c.Kind != condition.Ownerless {
+		return false
+	}
+	b := w.blocker(c.Subject)
+	return b != nil && b.Evidence == nil && c.For < outcomeWait
+}
+
+// without returns what becomes of the previous alerts that have no condition any more. One that was
+// due stays so until the view shows its subject.
+func (t *Tracker) without(found []Alert, view *lag.View) (kept []Alert) {
+	if t.set == nil {
+		return nil
+	}
+	present := make(map[Key]bool, len(found))
+	for i := range found {
+		present[found[i].Key] = true
+	}
+	for _, a := range t.set.All {
+		switch {
+		case present[a.Key]:
+			continue
+		case a.State == Due && !observes(view, &a):
+			a.For += view.Ended.Sub(t.view.Ended)
+			a.Text = a.Text.lastKnown()
+		case a.State == Due:
+			a.State = Ended
+			a.ended = view.Ended
+		case a.State != Ended, view.Ended.Sub(a.ended) > t.options.KeepFiring+resolving:
+			continue
+		}
+		kept = append(kept, a)
+	}
+	return kept
+}

@@ -1,0 +1,151 @@
+package metrics
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
+	"github.com/lso-exporter/lso-exporter/internal/quote"
+)
+
+// The labels of an alert's series, in the order of the functions that return their values.
+var (
+	joinLabels        = []string{"id", "episode", "subject"}
+	subjectLabels     = []string{"alertname", "severity", "group", "topic", "partition", "broker", "objective", "application"}
+	verdictLabels     = []string{"due", "configured", "shard"}
+	textLabels        = []string{"summary", "next_step", "detail"}
+	transactionLabels = []string{"transactional_id", "verdict", "deadline", "last_stable_offset", "blocked_groups", "partial", "writes"}
+)
+
+// alertSources are the metrics that the alert rules forward.
+var alertSources = []source{
+	ofConditions(Metric{
+		Name: "kafka_alert_seconds", Unit: "seconds, as of the sweep",
+		Meaning: "Age of the problem behind an alert. The label due is the exporter's verdict, and the labels hold the alert's text. Labels that do not apply are empty.",
+		Sparse:  "while an alert is due, or can become due",
+	}, func(o *objects, add emit) {
+		for _, a := range o.alerts {
+			subject := []string{a.Name, a.Severity(), a.Group, a.Topic, a.Partition, a.Broker, a.Objective, a.Application()}
+			verdict := []string{strconv.FormatBool(a.State == alert.Due), ifTrue(a.Configured), shardLabel(o.shard)}
+			text := []string{a.Title, a.NextStep(), a.Detail}
+			add(a.For.Seconds(), slices.Concat(joinedBy(a), subject, verdict, text, transactionOf(a))...)
+		}
+	}, slices.Concat(joinLabels, subjectLabels, verdictLabels, textLabels, transactionLabels)...),
+
+	ofConditions(Metric{
+		Name: "kafka_alert_due_after_seconds", Unit: "seconds",
+		Meaning: "Value of kafka_alert_seconds from which this exporter finds the alert due.",
+		Sparse:  "for an alert that this exporter can make due",
+	}, func(o *objects, add emit) {
+		for _, a := range o.alerts {
+			if a.DueAfter != condition.Never {
+				add(a.DueAfter.Seconds(), joinedBy(a)...)
+			}
+		}
+	}, joinLabels...),
+
+	ofConditions(Metric{
+		Name: "kafka_alert_limit_seconds", Unit: "seconds",
+		Meaning: "Value of kafka_alert_due_after_seconds that was learned or declared for a group or application. The rules apply it to the alerts with the same label subject, which only an exporter that has not learned it sets.",
+		Sparse:  "for known groups and slow applications",
+	}, func(o *objects, add emit) {
+		for _, key := range slices.Sorted(maps.Keys(o.conditions.Limits)) {
+			l := o.conditions.Limits[key]
+			add(l.DueAfter.Seconds(), key, l.Group, l.Application, ifTrue(l.Declared))
+		}
+	}, "subject", "group", "application", "declared"),
+}
+
+// alertsCurrent tells the rules whether they may end an alert that this exporter lacks. An exporter
+// has it from its start, so the rules also notice one that is too old for them.
+var alertsCurrent = Metric{
+	Name: "lso_exporter_alerts_current", Type: Gauge, Cluster: true, Labels: []string{"shard"},
+	Meaning: "1 if an alert that this exporter lacks has ended. 0 while it reads nothing, and after its start until a sweep is complete, for at most 10 minutes.",
+}
+
+// joinedBy returns the labels on which the rules join. They build the same id from the labels of a
+// firing alert, so it must consist of label values.
+func joinedBy(a *alert.Alert) []string {
+	parts := []string{a.Name, a.Group, a.Topic, a.Partition, a.Broker, a.Objective}
+	if a.Topic == "" {
+		parts = append(parts, a.Application())
+	}
+	for i := range parts {
+		parts[i], _ = LabelValue(parts[i])
+	}
+	return []string{strings.Join(parts, "/"), a.Episode, a.Unlearned}
+}
+
+// maxBlockedGroups limits the names in the label blocked_groups.
+const maxBlockedGroups = 10
+
+func transactionOf(a *alert.Alert) []string {
+	t := a.Transaction
+	if t == nil {
+		return make([]string, len(transactionLabels))
+	}
+	var deadline string
+	if !t.Deadline.IsZero() {
+		deadline = t.Deadline.UTC().Truncate(time.Second).String()
+	}
+	var blocked []string
+	for _, group := range t.Blocked[:min(len(t.Blocked), maxBlockedGroups)] {
+		blocked = append(blocked, quote.Printable(group))
+	}
+	return []string{t.Name(), string(t.Verdict), deadline, t.LastStable, strings.Join(blocked, ", "), ifTrue(t.Partial), ifTrue(t.Writes)}
+}
+
+// ifTrue returns the value of a label that is absent unless it is true.
+func ifTrue(set bool) string {
+	if set {
+		return "true"
+	}
+	return ""
+}
+
+// shardLabel returns a shard's index, or "" if there are no shards.
+func shardLabel(s shard.Shard) string {
+	if !s.Partial() {
+		return ""
+	}
+	return strconv.Itoa(s.Index)
+}
+
+// maxAlerts limits the alerts that have series. Beyond it, one alert of each name remains for every
+// application and group, so that the limit costs nobody a notification.
+const maxAlerts = 10_000
+
+// setAlerts lists the alerts that have series.
+func (o *objects) setAlerts(decided *alert.Set) {
+	o.decided = decided
+	for i := range decided.All {
+		a := &decided.All[i]
+		if a.State != alert.Ended && (a.Kind.Level != condition.Partition || o.shard.Owns(a.Topic)) {
+			o.alerts = append(o.alerts, a)
+		}
+	}
+	if len(o.alerts) <= maxAlerts {
+		return
+	}
+	type notification struct{ name, application, group string }
+	first := make(map[notification]*alert.Alert)
+	for _, a := range o.alerts {
+		n := notification{a.Name, a.Application(), a.Group}
+		first[n] = cmp.Or(first[n], a)
+	}
+	rank := func(a *alert.Alert) int {
+		if first[notification{a.Name, a.Application(), a.Group}] == a {
+			return 0
+		}
+		return 1
+	}
+	kept := keepFirst(o.alerts, max(maxAlerts, len(first)), func(a, b *alert.Alert) int { return rank(a) - rank(b) })
+	o.noteCut("kafka_alert_seconds", len(o.alerts)-len(kept))
+	o.alerts = kept
+}
