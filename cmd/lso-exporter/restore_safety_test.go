@@ -82,10 +82,17 @@ func (s *site) purge() {
 	s.must(err)
 }
 
-// asVersion2 removes what release 33b05fb7 did not save.
-func (s *site) asVersion2() {
+// unchecked returns saved.jsonl in version 3, which has no checksums and so can be edited.
+func (s *site) unchecked() []byte {
 	content, err := os.ReadFile("saved.jsonl")
 	s.must(err)
+	content = regexp.MustCompile(`,"crc32c":"\w*"|,"proven_earlier":true`).ReplaceAll(content, nil)
+	return []byte(strings.ReplaceAll(string(content), `"version":4`, `"version":3`))
+}
+
+// asVersion2 removes what release 33b05fb7 did not save.
+func (s *site) asVersion2() {
+	content := regexp.MustCompile(`,"proof":\{"proof_version".*`).ReplaceAll(s.unchecked(), []byte("}"))
 	content = regexp.MustCompile(`,"(topic_id|partition_count|saved_ms|codec)":[^,}]*|,"open_offsets":\[[^]]*]`).ReplaceAll(content, nil)
 	s.must(os.WriteFile("saved.jsonl", []byte(strings.ReplaceAll(string(content), `"version":3`, `"version":2`)), 0o600))
 }
@@ -442,8 +449,7 @@ func TestCopiesAreExact(t *testing.T) {
 		odd := keyed("k", "v")
 		odd.Headers = []kgo.RecordHeader{{Key: "id\xff\xfe", Value: []byte("x")}}
 		s.lose(odd, keyed("k", "v"))
-		content, err := os.ReadFile("saved.jsonl") // franz-go cannot produce the timestamp
-		s.must(err)
+		content := s.unchecked() // franz-go cannot produce the timestamp
 		content = regexp.MustCompile(`"offset":1,"timestamp_ms":\d+`).ReplaceAll(content, fmt.Append(nil, `"offset":1,"timestamp_ms":`, microseconds))
 		s.must(os.WriteFile("saved.jsonl", content, 0o600))
 		s.cluster.Install(simbroker.DropMarkers{Topic: "orders"})

@@ -3,8 +3,10 @@ package backup
 import (
 	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"iter"
+	"math"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -118,7 +120,7 @@ func TestDamagedFilesAreRejected(t *testing.T) {
 			}
 		}
 	}
-	if _, err := Read(strings.NewReader(`{"type":"header","version":4}` + "\n")); err == nil || !strings.Contains(err.Error(), "newer") {
+	if _, err := Read(strings.NewReader(`{"type":"header","version":5}` + "\n")); err == nil || !strings.Contains(err.Error(), "newer") {
 		t.Errorf("a later version: %v", err)
 	}
 }
@@ -127,5 +129,58 @@ func TestMissingDirectoryIsNamed(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "missing", "backup.jsonl")
 	if _, err := Create(path); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), path+": ") {
 		t.Error(err)
+	}
+}
+
+// A changed byte may cost the file, but never gives another record or partition.
+func TestNoDamageChangesTheContent(t *testing.T) {
+	path, _ := sample(t)
+	content, _ := os.ReadFile(path)
+	decode := func(content []byte) (all []loaded, err error) {
+		transactions, err := Read(bytes.NewReader(content))
+		for _, saved := range transactions {
+			l := loaded{Header: saved.Header}
+			for r := range saved.Records {
+				l.Records = append(l.Records, r)
+			}
+			all = append(all, l)
+		}
+		return all, err
+	}
+	want, _ := decode(content)
+	for at := range content {
+		for _, bits := range []byte{1, 7} { // 7 turns version 4 into 3
+			changed := bytes.Clone(content)
+			changed[at] ^= bits
+			if got, err := decode(changed); err == nil && !reflect.DeepEqual(got, want) {
+				t.Errorf("accepted with other content:\n%s", changed)
+			}
+		}
+	}
+	if _, err := decode(bytes.Replace(content, []byte(`"value":"AP8="`), []byte(`"valve":"AP8="`), 1)); err == nil || !strings.Contains(err.Error(), "line 3: it is damaged") {
+		t.Errorf("a record without its value: %v", err)
+	}
+}
+
+// endless is a file whose last line never ends.
+type endless struct{ start []byte }
+
+func (e endless) ReadAt(buffer []byte, at int64) (int, error) {
+	clear(buffer)
+	copy(buffer, e.start[min(at, int64(len(e.start))):])
+	return len(buffer), nil
+}
+
+func TestLongLinesAreRefused(t *testing.T) {
+	path, _ := sample(t)
+	content, _ := os.ReadFile(path)
+	header := content[:bytes.IndexByte(content, '\n')+1]
+	for want, start := range map[string][]byte{"line 1: the line exceeds 4 MiB": nil, "line 2: the line exceeds 140 MiB": header} {
+		if _, err := Read(endless{start}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+	if _, err := io.Copy(&lineLimiter{Writer: io.Discard}, io.NewSectionReader(endless{}, 0, math.MaxInt64)); !errors.Is(err, longLineError{maxRecordLine}) {
+		t.Errorf("a pipe: %v", err)
 	}
 }

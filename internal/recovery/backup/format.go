@@ -1,7 +1,7 @@
 // Package backup writes and reads the files in which repair saves open records.
 //
 // A backup is JSON Lines. Each transaction in it has a header, one line per record and
-// a trailer. docs/guides/repair.md documents the fields.
+// a trailer. docs/reference/recovery.md documents the fields.
 package backup
 
 import (
@@ -17,7 +17,8 @@ import (
 // Version is the format that Create writes. Version 1 has a single transaction and no
 // outcome per record, and the outcome in its header can be wrong. Version 2 lacks the
 // topic ID, the partition count, the time, the open offsets, codecs and binary header keys.
-const Version = 3
+// Version 3 lacks checksums.
+const Version = 4
 
 // Header describes one producer's open transaction in one partition.
 type Header struct {
@@ -92,10 +93,12 @@ type (
 	headerLine struct {
 		Type string `json:"type"`
 		Header
+		Checksum string `json:"crc32c"`
 	}
 	recordLine struct {
 		Type string `json:"type"`
 		Record
+		Checksum string `json:"crc32c"`
 	}
 	trailerLine struct {
 		Type    string `json:"type"`

@@ -27,6 +27,9 @@ func ReadProofs(kept *proof.Set, path string) error {
 	case err == nil:
 		f.AddProofs(kept, path)
 		return f.Close()
+	case errors.Is(err, errDamaged):
+		kept.Reject(path, errDamaged)
+		return nil
 	case errors.Is(err, ErrIncomplete):
 		kept.Reject(path, proof.ErrTruncated)
 		return nil

@@ -1,14 +1,12 @@
 package backup
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"math"
 	"os"
 	"slices"
@@ -63,7 +61,7 @@ func (f *File) spool() error {
 		return err
 	}
 	_ = os.Remove(copied.Name()) // so that a kill leaves nothing; Windows needs Close for that
-	_, err = io.Copy(copied, transform.NewReader(f.file, unicode.BOMOverride(transform.Nop)))
+	_, err = io.Copy(&lineLimiter{Writer: copied}, transform.NewReader(f.file, unicode.BOMOverride(transform.Nop)))
 	err = errors.Join(err, f.file.Close())
 	f.file, f.temporary = copied, true
 	return err
@@ -82,11 +80,11 @@ func (f *File) Close() error {
 func Read(r io.ReaderAt) ([]*Transaction, error) {
 	p := parser{source: r}
 	number := 0
-	for l, err := range lines(r, 0, math.MaxInt64) {
-		if err != nil {
-			return nil, err
-		}
+	for l, err := range lines(r, 0, math.MaxInt64, p.limit) {
 		number++
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", number, err)
+		}
 		if l.blank() {
 			continue
 		}
@@ -103,39 +101,6 @@ func Read(r io.ReaderAt) ([]*Transaction, error) {
 		return nil, fmt.Errorf("%w: its last line is missing; use a complete copy", ErrIncomplete)
 	}
 	return p.all, nil
-}
-
-type textLine struct {
-	Line
-	text []byte
-}
-
-func (l textLine) blank() bool { return len(bytes.TrimSpace(l.text)) == 0 }
-
-// lines yields the lines in a range of bytes. A line's text is valid until the next one.
-func lines(r io.ReaderAt, from, to int64) iter.Seq2[textLine, error] {
-	const bufferBytes = 64 << 10
-	return func(yield func(textLine, error) bool) {
-		scanner := bufio.NewScanner(io.NewSectionReader(r, from, to-from))
-		scanner.Buffer(make([]byte, bufferBytes), math.MaxInt)
-		scanner.Split(splitAfterNewline)
-		for start := from; scanner.Scan(); start += int64(len(scanner.Bytes())) {
-			if !yield(textLine{Line{start, int64(len(scanner.Bytes()))}, scanner.Bytes()}, nil) {
-				return
-			}
-		}
-		if err := scanner.Err(); err != nil {
-			yield(textLine{}, err)
-		}
-	}
-}
-
-func splitAfterNewline(data []byte, atEOF bool) (int, []byte, error) {
-	n, _, err := bufio.ScanLines(data, atEOF)
-	if n == 0 {
-		return 0, nil, err
-	}
-	return n, data[:n], err
 }
 
 type parser struct {
@@ -157,14 +122,26 @@ type section struct {
 var (
 	errFormat   = errors.New("not a valid line of a backup; pass a file that repair --backup wrote")
 	errModified = errors.New("the backup changed while it was in use")
+	errDamaged  = errors.New("it is damaged, because its checksum does not match; use an unchanged copy of the backup")
 )
+
+// limit returns the greatest length of the next line.
+func (p *parser) limit() int64 {
+	if p.open == nil {
+		return maxHeaderLine
+	}
+	return maxRecordLine
+}
 
 func (p *parser) parse(l textLine) error {
 	if p.open != nil {
-		if r, ok := p.open.decode(l); ok && r.Offset >= p.open.least {
+		switch r, err := p.open.decode(l); {
+		case err == nil && r.Offset >= p.open.least:
 			p.open.count++
 			p.open.least = r.Offset + 1
 			return nil
+		case err == errDamaged:
+			return err
 		}
 	}
 	var t trailerLine
@@ -187,13 +164,16 @@ func (p *parser) parse(l textLine) error {
 }
 
 func (p *parser) parseHeader(l textLine) error {
-	h := Header{Partition: -1, ProducerID: -1, StartOffset: -1}
-	err := json.Unmarshal(l.text, &h)
+	line := headerLine{Header: Header{Partition: -1, ProducerID: -1, StartOffset: -1}}
+	err := json.Unmarshal(l.text, &line)
+	h := line.Header
 	switch {
 	case h.Version > Version:
 		return fmt.Errorf("the backup has version %d; use a newer lso-exporter", h.Version)
 	case err != nil || h.Version < 1 || h.Topic == "" || h.Partition < 0 || h.ProducerID < 0 || h.StartOffset < 0 || !valid(h.Outcome):
 		return errFormat
+	case !intact(h.Version, line.Checksum, h.checksum):
+		return errDamaged
 	case slices.ContainsFunc(p.all, func(t *Transaction) bool { return t.Is(h.TopicPartition(), h.ProducerID, h.StartOffset) }):
 		return errors.New("the same transaction appears twice; pass each backup on its own")
 	}
@@ -202,25 +182,30 @@ func (p *parser) parseHeader(l textLine) error {
 	return nil
 }
 
-// decode reports whether a line is a valid record.
-func (s *section) decode(l textLine) (Record, bool) {
+// decode returns the record in a line.
+func (s *section) decode(l textLine) (Record, error) {
 	var r recordLine
 	r.Offset, r.Line = -1, l.Line
 	if s.header.Version == 1 {
 		r.Outcome = s.header.Outcome
 	}
-	ok := json.Unmarshal(l.text, &r) == nil && r.Type == "record" && valid(r.Outcome)
-	return r.Record, ok
+	switch {
+	case json.Unmarshal(l.text, &r) != nil || r.Type != "record" || !valid(r.Outcome):
+		return Record{}, errFormat
+	case !intact(s.header.Version, r.Checksum, r.checksum):
+		return Record{}, errDamaged
+	}
+	return r.Record, nil
 }
 
 func (s *section) records(yield func(Record, error) bool) {
 	count := 0
-	for l, err := range lines(s.source, s.from, s.to) {
+	for l, err := range lines(s.source, s.from, s.to, func() int64 { return maxRecordLine }) {
 		if err == nil && l.blank() {
 			continue
 		}
-		r, ok := s.decode(l)
-		if !ok {
+		r, invalid := s.decode(l)
+		if invalid != nil {
 			yield(Record{}, cmp.Or(err, errModified))
 			return
 		}
@@ -239,8 +224,8 @@ func (s *section) reread(at Line) (Record, error) {
 	if _, err := s.source.ReadAt(l.text, at.Start); err != nil {
 		return Record{}, fmt.Errorf("read the backup: %w", err)
 	}
-	r, ok := s.decode(l)
-	if !ok {
+	r, err := s.decode(l)
+	if err != nil {
 		return Record{}, errModified
 	}
 	return r, nil

@@ -57,17 +57,17 @@ func (w *Writer) Add(h Header, records iter.Seq2[Record, error]) (int, error) {
 
 func (w *Writer) encode(h Header, records iter.Seq2[Record, error]) (n int, err error) {
 	buffer := bufio.NewWriter(w.file)
-	out := json.NewEncoder(buffer)
+	out := json.NewEncoder(&lineLimiter{Writer: buffer})
 	if w.trailer != nil {
 		err = out.Encode(trailerLine{"end", w.trailer.Records, true})
 	}
 	h.Version = Version
-	if err = errors.Join(err, out.Encode(headerLine{"header", h})); err != nil {
+	if err = errors.Join(err, out.Encode(headerLine{"header", h, h.checksum()})); err != nil {
 		return 0, err
 	}
 	for r, err := range records {
 		if err == nil {
-			err = out.Encode(recordLine{"record", r})
+			err = out.Encode(recordLine{"record", r, r.checksum()})
 		}
 		if err != nil {
 			return 0, err

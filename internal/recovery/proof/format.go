@@ -145,8 +145,11 @@ func (s *Set) Of(key Key) []*Proof {
 // apart after it.
 func (s *Set) Read(source string, r io.Reader) {
 	limited := &io.LimitedReader{R: r, N: MaxTotalBytes}
-	decoder := json.NewDecoder(transform.NewReader(limited, unicode.BOMOverride(transform.Nop)))
+	// The decoder buffers a whole value, so each gets a limit of its own.
+	value := &io.LimitedReader{R: transform.NewReader(limited, unicode.BOMOverride(transform.Nop))}
+	decoder := json.NewDecoder(value)
 	for {
+		value.N = 2 * MaxBytes // a proof that is only a little too large costs no other
 		var encoded json.RawMessage
 		err := decoder.Decode(&encoded)
 		switch {
@@ -155,6 +158,8 @@ func (s *Set) Read(source string, r io.Reader) {
 			continue
 		case limited.N == 0:
 			s.Reject(source, errTooMany)
+		case value.N == 0:
+			s.Reject(source, ErrTooLarge)
 		case errors.Is(err, io.ErrUnexpectedEOF):
 			s.Reject(source, ErrTruncated)
 		case err != io.EOF:

@@ -47,3 +47,12 @@ func TestTransactionalIDThatIsNotUTF8(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestALongLineIsNotReadToItsEnd(t *testing.T) {
+	var s Set
+	input := strings.NewReader(`{"proof":"` + strings.Repeat("x", 8*MaxBytes))
+	s.Read("file", input)
+	if read := input.Size() - int64(input.Len()); !errors.Is(errors.Join(s.Rejected...), ErrTooLarge) || read > 3*MaxBytes {
+		t.Errorf("%v after %d bytes", s.Rejected, read)
+	}
+}

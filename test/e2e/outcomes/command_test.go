@@ -95,7 +95,7 @@ func (l *live) checkRepairs(kafka3 bool) {
 	l.run(0, "Wrote the ABORT marker", execute("dropped", "2")...)
 	l.run(0, "Wrote the COMMIT marker", execute(offsetsTopic, "3")...)
 
-	l.checkBackup(filepath.Join(dir, "1"), `"version":3`, `"key":null,"value":"YQ=="`, `"value":"Yg=="`, `"offset":3`, `{"type":"end","records":3}`)
+	l.checkBackup(filepath.Join(dir, "1"), `"version":4`, `"key":null,"value":"YQ=="`, `"value":"Yg=="`, `"offset":3`, `{"type":"end","records":3}`)
 	l.checkVisible(transactionalID, "kept", "a", "b", "plain", "c")
 	l.checkVisible("aborter", "dropped")
 	l.await("the committed offset", func() bool {

@@ -1,0 +1,95 @@
+package backup
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+)
+
+// Limits on the length of a line, in bytes.
+const (
+	// maxRecordLine holds 100 MiB in base64, which is the default limit of a Kafka request.
+	maxRecordLine = 140 << 20
+	// maxHeaderLine holds a proof of the greatest size several times.
+	maxHeaderLine = 4 << 20
+)
+
+// longLineError rejects a line that exceeds a limit.
+type longLineError struct{ limit int64 }
+
+func (e longLineError) Error() string {
+	return fmt.Sprintf("the line exceeds %d MiB; pass a file that repair --backup wrote", e.limit>>20)
+}
+
+type textLine struct {
+	Line
+	text []byte
+}
+
+func (l textLine) blank() bool { return len(bytes.TrimSpace(l.text)) == 0 }
+
+// lines yields the lines in a range of bytes. A line's text is valid until the next one. limit
+// returns the greatest length of the next line. A long line is measured before it is loaded,
+// so one above the limit takes no memory.
+func lines(r io.ReaderAt, from, to int64, limit func() int64) iter.Seq2[textLine, error] {
+	const bufferBytes = 64 << 10
+	return func(yield func(textLine, error) bool) {
+		reader := bufio.NewReaderSize(io.NewSectionReader(r, from, to-from), bufferBytes)
+		for start := from; ; {
+			l, err := nextLine(reader, start, limit())
+			if err == nil && int64(len(l.text)) < l.Length {
+				l.text = make([]byte, l.Length)
+				_, err = r.ReadAt(l.text, l.Start)
+			}
+			if err != nil {
+				yield(textLine{}, err)
+				return
+			}
+			if l.Length == 0 || !yield(l, nil) {
+				return
+			}
+			start += l.Length
+		}
+	}
+}
+
+// nextLine reads past one line, which is empty at the end of the input. Its text is complete
+// only if it fits into the reader's buffer.
+func nextLine(reader *bufio.Reader, start, limit int64) (textLine, error) {
+	l := textLine{Line: Line{Start: start}}
+	for {
+		var err error
+		l.text, err = reader.ReadSlice('\n')
+		l.Length += int64(len(l.text))
+		switch {
+		case l.Length > limit:
+			return l, longLineError{limit}
+		case err == io.EOF:
+			return l, nil
+		case !errors.Is(err, bufio.ErrBufferFull):
+			return l, err
+		}
+	}
+}
+
+// lineLimiter fails once a line exceeds maxRecordLine.
+type lineLimiter struct {
+	io.Writer
+	length int64 // of the unfinished line
+}
+
+func (w *lineLimiter) Write(data []byte) (int, error) {
+	for part := range bytes.Lines(data) {
+		w.length += int64(len(part))
+		if w.length > maxRecordLine {
+			return 0, longLineError{maxRecordLine}
+		}
+		if bytes.HasSuffix(part, []byte("\n")) {
+			w.length = 0
+		}
+	}
+	return w.Writer.Write(data)
+}
