@@ -25,7 +25,7 @@ var (
 		"last epoch", "other protocol", "failed add", "restart", "empty abort", "failed commit", "failed Complete", "timeout or fencing restart",
 		"marker lost elsewhere", "still open", "no Complete yet",
 	}
-	leaderEvents = []string{"election", "deposed leader keeps appending", "second write", "marker sent twice", "abort by hand"}
+	leaderEvents = []string{"election", "deposed leader keeps appending", "second write", "marker sent twice", "abort by hand", "commit by repair"}
 )
 
 // focus selects histories and their checks. Fewer kinds of events allow higher bounds.

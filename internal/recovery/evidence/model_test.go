@@ -311,12 +311,42 @@ func (m *model) abortByHand() {
 	}
 }
 
+// commitByRepair writes the COMMIT marker that repair would, if all open records are committed.
+// Like repair, it uses the epochs that the partition already has. It reports whether the producer
+// still has that epoch.
+func (m *model) commitByRepair() (unfenced bool) {
+	if m.left == 0 {
+		return false
+	}
+	log := m.partitions[target]
+	open, previous := m.now().open(m.memory.id)
+	uncommitted := func(offset int) bool { return m.outcomes[log[offset].txn] != lag.OutcomeCommitted }
+	if len(open) == 0 || slices.ContainsFunc(open, uncommitted) {
+		return false
+	}
+	last := log[open[len(open)-1]]
+	live := m.memory.state == kmsg.TransactionStateOngoing && m.memory.partitions[target]
+	if live && last.epoch == m.memory.epoch || m.event("commit by repair") == "" {
+		return false
+	}
+	marker := batch{id: last.id, epoch: last.epoch, marker: lag.OutcomeCommitted}
+	if previous >= 0 {
+		marker.coordinator = log[previous].coordinator
+	}
+	m.deliver(target, marker)
+	return last.epoch == m.memory.epoch
+}
+
 func (m *model) between() {
 	const idleOneIn = 6
 	if m.random != nil && m.random.IntN(idleOneIn) == 0 {
 		m.tick += pause
 	}
 	m.abortByHand()
+	// The documented assumption: a producer that is not fenced is stopped for the repair.
+	if m.commitByRepair() {
+		m.fenced = true
+	}
 	if m.fenced {
 		m.initialize(true)
 	}
@@ -369,6 +399,7 @@ func (m *model) transaction(txn int, last bool) {
 			}
 			continue
 		}
+		m.commitByRepair() // beneath a live transaction of a later epoch
 		m.arrivals()
 		if m.event("no write") == "" {
 			written = true
