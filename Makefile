@@ -75,10 +75,10 @@ histories: ## Verify every scrape of 1,000 random histories.
 model: ## Check transaction outcomes in every history up to the full bounds, and in long random ones.
 	GOGC=200 go test -count=1 -timeout 60m -v -run Histor ./internal/recovery/evidence -full
 
-protocol: ## Interrupt a restore and a rewrite before each of their requests (20 minutes).
-	GOGC=400 LSO_LONG=1 go test -count=1 -timeout 60m -v -run 'TestRestoreProtocol|TestKilledCommands' ./cmd/lso-exporter -every-step
+protocol: ## Interrupt repair and restore before each of their requests, and account for every record (an hour).
+	GOGC=400 LSO_LONG=1 go test -count=1 -timeout 150m -v -run 'TestRestoreProtocol|TestKilledCommands' ./cmd/lso-exporter -every-step
 
-hangs: ## Create hanging transactions on a real Kafka and repair them (10 minutes). Needs: java, librdkafka.
+hangs: ## Create hanging transactions on a real Kafka and repair them (15 minutes). Needs: java, librdkafka, prometheus.
 	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 60m -v ./test/e2e/hangs -hangs $(HANGS)
 
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour). Needs: java.

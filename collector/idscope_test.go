@@ -41,7 +41,7 @@ func TestScopeOfIDs(t *testing.T) {
 		case *kmsg.ListOffsetsRequest:
 			noteOffsets(requested, r)
 		case *kmsg.ListTransactionsRequest:
-			if p := *r.TransactionalIDPattern; p != teamA.String() {
+			if p := *r.TransactionalIDPattern; p != teamA.String()+"|"+lag.IntentPrefix+".*" {
 				t.Errorf("a broker is sent the expression %q", p)
 			}
 		case *kmsg.DescribeTransactionsRequest:

@@ -118,6 +118,7 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 			records.ReadEndings(ctx, round, topo, s.advisor.WantEndings(soFar()))
 		}
 		sample.Census = s.readers.counter.Read(ctx, round, topo)
+		sample.Intents = s.readers.counter.Intents()
 		watch.lap(Transactions)
 	}
 	if o.enabled(Groups) {

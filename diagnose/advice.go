@@ -19,6 +19,10 @@ const fixTimestamps = "Fix the producer's timestamps, which must be in milliseco
 func (r *reporter) advise(out *Condition, c *condition.Condition) {
 	f := r.judged.Forecasts.Of(c.Group, c.Topic)
 	switch c.Kind {
+	case condition.Undelivered:
+		r.adviseOnUndelivered(out, c)
+	case condition.Exposed:
+		r.adviseOnExposed(out, c)
 	case condition.Skipped:
 		r.adviseOnSkips(out, c, f.Skips)
 	case condition.OffsetsRemoved:

@@ -48,6 +48,7 @@ func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 	}
 	t.Outcome, t.Merged = e.Outcome(), merged(b, e)
 	t.endangered = t.endangered || e.Committed || e.Suspect
+	t.compacted = t.compacted || e.Reason == lag.OutcomeCompacted
 	t.tainted = t.tainted || e.Aborted
 	if offset, known := e.Boundary.Get(); known {
 		t.boundaries = append(t.boundaries, offset)
@@ -149,6 +150,9 @@ func (r *reporter) explainOutcome(t *Transaction) {
 	default:
 		t.meaning("The outcome is unknown. The records may have been acknowledged as committed, in which case an abort loses them.")
 	}
+	if t.compacted && t.Outcome == lag.OutcomeUnknown && !t.Merged {
+		step = "Kafka has compacted the evidence. If an exporter saw the hang, it has kept the proof: add --proof with its HOST:PORT or its proof directory. " + step
+	}
 	switch {
 	case t.continued && t.Outcome == lag.OutcomeUnknown:
 		t.meaning("The ID's live transaction, of a later epoch, has added the partition and will end these records with its own outcome. Once it has written there, repair can only save the records (--save). Until they are repaired or saved, do not restart %s or abort its transaction.", t.owner())
@@ -201,12 +205,18 @@ func (r *Report) PassToRepair(flags [][2]string) {
 	for _, flag := range flags {
 		suffix += " " + option(flag[0], flag[1])
 	}
-	for _, t := range r.Transactions {
-		for i, command := range t.Commands {
+	extend := func(commands []string) {
+		for i, command := range commands {
 			if strings.HasPrefix(command, "lso-exporter repair ") {
-				t.Commands[i] += suffix
+				commands[i] += suffix
 			}
 		}
+	}
+	for _, t := range r.Transactions {
+		extend(t.Commands)
+	}
+	for _, c := range r.Conditions {
+		extend(c.Commands)
 	}
 }
 

@@ -235,6 +235,7 @@ func (r *reporter) build() *Report {
 	r.forecasts()
 	r.collectMissingACLs()
 	r.collectionErrors()
+	r.uncheckedHangs()
 	r.coverage()
 	r.findings()
 	r.conclude()

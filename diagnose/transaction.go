@@ -62,6 +62,8 @@ type Transaction struct {
 	boundaries            []lag.Offset // see lag.Evidence, for those of its partitions that have one
 	// tainted: aborted records are open, which a commit would expose.
 	tainted bool
+	// compacted: the coordinator's log no longer has the evidence.
+	compacted bool
 }
 
 // HeldPartition is a partition with a stalled last stable offset.

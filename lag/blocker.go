@@ -31,6 +31,8 @@ type Blocker struct {
 	// OpenTransactions counts the producers with an open transaction in the partition. It is
 	// known only in the sweeps that describe the partition's producers.
 	OpenTransactions Optional[Count]
+	// OpenStarts are their start offsets, ascending. It is nil if OpenTransactions is unknown.
+	OpenStarts []Offset
 
 	// Age is how long the transaction has been open, or a lower bound. It is at least the
 	// partition's StalledFor.
@@ -612,7 +614,8 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 		}
 	}
 	if l := e.partition.Lookup; l.ProducersFailed == ReasonNone && !l.Remembered {
-		v.OpenTransactions = Known(l.open())
+		v.OpenStarts = l.openStarts()
+		v.OpenTransactions = Known(Count(len(v.OpenStarts)))
 	}
 	if t := f.transaction; v.Verdict == OngoingTransaction && t.Start.known && t.Timeout != twoPhaseTimeout {
 		start, _ := b.startedBy()

@@ -271,13 +271,14 @@ func (l *Lookup) producer(id ProducerID) *Producer {
 	return nil
 }
 
-// open counts the open transactions.
-func (l *Lookup) open() Count {
-	n := Count(0)
+// openStarts returns the start offsets of the open transactions, ascending. It is not nil.
+func (l *Lookup) openStarts() []Offset {
+	starts := make([]Offset, 0, 1)
 	for i := range l.Producers {
-		if l.Producers[i].Start.known {
-			n++
+		if start, open := l.Producers[i].Start.Get(); open {
+			starts = append(starts, start)
 		}
 	}
-	return n
+	slices.Sort(starts)
+	return starts
 }

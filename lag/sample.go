@@ -31,6 +31,10 @@ type Sample struct {
 	// has expired.
 	Census *Census
 
+	// Intents are the transactional IDs with IntentPrefix that have not committed, as of the last
+	// listing of the census or the scope.
+	Intents []string
+
 	// Audit is the latest finished audit, or nil.
 	Audit *Audit
 

@@ -27,6 +27,12 @@ type View struct {
 	TransactionalIDs Optional[[]IDCount]
 	Completing       []Completion
 
+	// Intents are those of the sample.
+	Intents []string
+	// EndedHangs are the hanging transactions with undelivered records, and others that got a
+	// marker recently. A sweep leaves it empty; the exporter sets it once it has read the logs.
+	EndedHangs []EndedHang
+
 	// TransactionLog summarizes the new records of __transaction_state, or is nil if
 	// there are none. Each record appears in exactly one view.
 	TransactionLog *TransactionLog

@@ -27,7 +27,7 @@ var guides = map[string]cli.Guide{
 		"diagnose --exporter localhost:10308 --group billing",
 	}},
 	"inspect": {Settings: clusterFlags, Examples: []string{"inspect" + exampleCluster + " --topic ledger --partition 0"}},
-	"repair":  {Settings: clusterFlags, Examples: []string{"repair" + exampleCluster + " --all", "repair" + exampleCluster + " --topic ledger --partition 0"}},
+	"repair":  {Settings: clusterFlags, Examples: []string{"repair" + exampleCluster + " --all"}},
 	"restore": {Settings: clusterFlags, Examples: []string{"restore" + exampleCluster + " --backup incident.jsonl"}},
 	"rules": {Settings: []string{"cluster", "alerts.stalled", "alerts.group-lag"}, Examples: []string{
 		"rules --alerts.stalled 5m",

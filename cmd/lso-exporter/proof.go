@@ -26,7 +26,7 @@ type proofFlags struct {
 func (f *proofFlags) add(command *kingpin.CmdClause) {
 	command.Flag("proof", "Kept proof of outcomes: a running exporter's HOST:PORT or URL, a proof directory or file, or a backup. May be repeated.").
 		PlaceHolder("SOURCE").StringsVar(&f.sources)
-	command.Flag("exporter.http-config", "Prometheus HTTP client file with the TLS settings and credentials for a running exporter.").PlaceHolder("FILE").StringVar(&f.httpConfig)
+	command.Flag("exporter.http-config", "TLS and credentials for an exporter, as a Prometheus HTTP client file.").PlaceHolder("FILE").StringVar(&f.httpConfig)
 }
 
 // given returns the flags, for the commands that a report prints.

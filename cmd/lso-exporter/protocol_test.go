@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -97,17 +98,29 @@ func atStep(step int) func(kmsg.Key) bool {
 	}
 }
 
+// job is what the command has to do.
+type job string
+
+const (
+	restoring  job = "restore"
+	rewriting  job = "rewrite"
+	committing job = "commit"  // the hangs have only committed records
+	delivering job = "deliver" // they are aborted, and only the exporter has their proof
+)
+
 // shape is the state of a partition before the command.
 type shape struct {
-	rewrite, compacted, equal bool
-	producers                 int
+	job              job
+	compacted, equal bool
+	producers        int
 }
 
 // trial is one history with its oracle.
 type trial struct {
 	*site
 	shape
-	hanging []*kgo.Client
+	exporter *site
+	hanging  []*kgo.Client
 	// committed has the applications' committed records, oldest first.
 	committed []*kgo.Record
 	// exposed: a producer's own commit may have delivered its aborted record.
@@ -125,7 +138,8 @@ func (tr *trial) record(key, value string) *kgo.Record {
 }
 
 // newTrial lets each producer commit two records and abort one, all without markers. The
-// producers' records alternate. For a restore, they are then saved and aborted.
+// producers' records alternate. An exporter then sees the hangs. For a restore and a delivery, they
+// are aborted afterwards.
 func newTrial(t *testing.T, sh shape) *trial {
 	tr := &trial{site: newFragile(t, ""), shape: sh, began: time.Now()}
 	tr.create("orders", fragile)
@@ -137,9 +151,15 @@ func newTrial(t *testing.T, sh shape) *trial {
 	}
 	tr.loseMarkers(kgo.TryCommit, func(n int) *kgo.Record { return tr.record("shared", fmt.Sprint("shared-", n)) },
 		func(n int) *kgo.Record { return tr.record(fmt.Sprint("own-", n), fmt.Sprint("own-", n)) })
-	tr.loseMarkers(kgo.TryAbort, func(int) *kgo.Record { return keyed("shared", "withdrawn") })
-	if !sh.rewrite {
+	if sh.job != committing {
+		tr.loseMarkers(kgo.TryAbort, func(int) *kgo.Record { return keyed("shared", "withdrawn") })
+	}
+	tr.exporter = newSite(t, tr.cluster, "--collector.groups=false", "--collector.audit=false")
+	tr.exporter.awaitText("/api/v1/proofs", fmt.Sprint("app-", sh.producers-1))
+	if sh.job == restoring {
 		tr.command(0, "repair --all --save --backup saved.jsonl")
+	}
+	if sh.job == restoring || sh.job == delivering {
 		tr.abortByHand("orders")
 	}
 	return tr
@@ -168,8 +188,8 @@ func (tr *trial) loseMarkers(how kgo.TransactionEndTry, rounds ...func(producer 
 }
 
 func (tr *trial) line(backup string) string {
-	if tr.rewrite {
-		return "repair --all --execute --backup " + backup
+	if tr.job != restoring {
+		return "repair --all --execute --proof " + tr.exporter.base + " --backup " + backup
 	}
 	return "restore --execute --backup saved.jsonl"
 }
@@ -187,9 +207,9 @@ func (tr *trial) otherRun(first bool) {
 	if first {
 		producer, selection = 0, "--to 0"
 	}
-	if tr.rewrite {
+	if tr.job != restoring {
 		selection = fmt.Sprint("--transactional-id app-", producer)
-		tr.start(tr.t.Context(), "repair --execute --backup other.jsonl "+selection)
+		tr.start(tr.t.Context(), "repair --execute --backup other.jsonl --proof "+tr.exporter.base+" "+selection)
 		return
 	}
 	tr.start(tr.t.Context(), tr.line("")+" "+selection)
@@ -209,7 +229,22 @@ var events = map[string]func(tr *trial, kill func()) string{
 	},
 	"hanging producer commits": func(tr *trial, _ func()) string {
 		tr.commitRecord(tr.hanging[0], keyed("shared", "next"))
-		tr.exposed = tr.rewrite
+		tr.exposed = tr.job == rewriting
+		return "again.jsonl"
+	},
+	"hanging producer aborts": func(tr *trial, _ func()) string {
+		tr.abortNext(tr.hanging[0])
+		return "again.jsonl"
+	},
+	"kill, and hanging producer aborts": func(tr *trial, kill func()) string {
+		kill()
+		tr.abortNext(tr.hanging[0])
+		return "again.jsonl"
+	},
+	"kill, and hanging producer commits": func(tr *trial, kill func()) string {
+		kill()
+		tr.commitRecord(tr.hanging[0], keyed("shared", "next"))
+		tr.exposed = tr.job == rewriting
 		return "again.jsonl"
 	},
 	"kill": func(_ *trial, kill func()) string {
@@ -264,28 +299,46 @@ func (tr *trial) judge() error {
 	return nil
 }
 
+// has reports whether an event is tried on a shape. An abort matters only while the transactions
+// hang. It and the kills that are combined with the producer's marker skip the larger shapes, to
+// save time.
+func (sh shape) has(event string) bool {
+	everywhere := event == "hanging producer commits" || !strings.Contains(event, "hanging producer")
+	return everywhere || (sh.job == rewriting || sh.job == committing) && !sh.equal && sh.producers < 3
+}
+
 func shapes() (all []shape) {
 	for producers := 1; producers <= 3; producers++ {
-		for bits := range 8 {
-			all = append(all, shape{rewrite: bits&1 != 0, compacted: bits&2 != 0, equal: bits&4 != 0, producers: producers})
+		for bits := range 4 {
+			for _, j := range []job{restoring, rewriting} {
+				all = append(all, shape{job: j, compacted: bits&1 != 0, equal: bits&2 != 0, producers: producers})
+			}
 		}
+	}
+	for _, j := range []job{committing, delivering} {
+		all = append(all, shape{job: j, producers: 1}, shape{job: j, compacted: true, producers: 2})
 	}
 	return all
 }
 
-// Each event happens before each request of a rewrite and of a restore. A command that
-// succeeds must have finished the job. One that fails is run once more.
+// Each event happens before each request of each job. Whatever state that leaves, the exporter
+// must account for every committed record; the kills expose the state at each step. A command
+// that succeeds must have finished the job. One that fails is run once more.
 func TestRestoreProtocol(t *testing.T) {
-	const sampleStride = 97 // a prime, so that the sample reaches other steps in each case
+	const sampleStride = 97              // a prime, so that the sample reaches other steps in each case
+	const reportDelay = 50 * time.Second // one sweep finds a change, and the next has the result
 	histories, position := 0, 0
 	for _, sh := range shapes() {
 		for _, name := range slices.Sorted(maps.Keys(events)) {
+			if !sh.has(name) {
+				continue
+			}
 			t.Run(fmt.Sprintf("%+v/%s", sh, name), func(t *testing.T) {
 				step, stride := 0, 1
 				if !*everyStep {
 					position++
 					step, stride = position*position%sampleStride, sampleStride
-					if position%3 != 0 {
+					if position%5 != 0 {
 						t.Skip("not run: use make protocol")
 					}
 				}
@@ -296,6 +349,10 @@ func TestRestoreProtocol(t *testing.T) {
 						var status int
 						var output string
 						status, output, reached = tr.interrupt(tr.line(backup), atStep(step), func(kill func()) { backup = events[name](tr, kill) })
+						time.Sleep(reportDelay)
+						if err := tr.account(tr.exporter.report()); err != nil {
+							t.Errorf("step %d: %v\n%s", step, err, output)
+						}
 						if status != 0 {
 							_, stdout, stderr := tr.start(t.Context(), tr.line(backup))
 							output += "\nThe second run:\n" + stdout + stderr

@@ -23,19 +23,20 @@ type repairFlags struct {
 
 // repairCommand adds the command that ends hanging transactions.
 func repairCommand(app *kingpin.Application, p *cli.Process) {
-	command := app.Command("repair", "End hanging transactions. Without --execute, print the plan.")
+	command := app.Command("repair", "End hanging transactions, and deliver committed records that were aborted.")
 	f := &repairFlags{}
 	command.Flag("all", "Repair every hanging transaction in the cluster.").BoolVar(&f.all)
 	command.Flag("transactional-id", "Repair this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&f.TransactionalIDs)
 	command.Flag("topic", "Repair this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&f.Topics)
 	partitionFlag(command, "partition", "Repair one transaction in this partition of --topic.", &f.Partition)
 	int64Flag(command, "start-offset", "OFFSET", "With --partition, where the transaction starts. Default: the oldest.", &f.StartOffset)
-	command.Flag("execute", "Write the markers. Needs --backup, and the Alter ACL on the cluster.").BoolVar(&f.execute)
+	command.Flag("execute", "Apply the plan. Needs --backup. Default: only print the plan.").BoolVar(&f.execute)
 	command.Flag("backup", "New file that receives the transactions' records, as JSON Lines.").PlaceHolder("FILE").StringVar(&f.Backup)
 	command.Flag("save", "Only save the open records to --backup, also those of live transactions.").BoolVar(&f.Save)
 	command.Flag("commit", "Commit one transaction of unknown outcome. Its records become visible.").BoolVar(&f.commit)
 	command.Flag("abort", "Abort one transaction whose outcome is unknown. Its records are lost.").BoolVar(&f.abort)
 	command.Flag("rewrite", "Let a rewrite leave one producer's doubtful records in the backup.").BoolVar(&f.Rewrite)
+	command.Flag("accept-loss", "Give up committed records that were aborted, and end their alert.").BoolVar(&f.AcceptLoss)
 	command.Flag("producer-stopped", "Confirm that the producers are stopped, if the plan asks for it.").BoolVar(&f.ProducerStopped)
 	f.proof.add(command)
 	outputFlag(command, &f.output)
@@ -71,6 +72,8 @@ func (f *repairFlags) check() error {
 		return errors.New("--execute needs --backup FILE: the records are saved before a marker is written")
 	case f.commit && f.abort, f.Rewrite && (f.commit || f.abort):
 		return errors.New("--commit, --abort and --rewrite are mutually exclusive: pass only one")
+	case f.AcceptLoss && (f.commit || f.abort || f.Rewrite || f.Save):
+		return errors.New("--accept-loss ends no transaction: pass it without --commit, --abort, --rewrite and --save")
 	case f.Save && (f.Backup == "" || f.execute || f.commit || f.abort || f.Rewrite):
 		return errors.New("--save writes no marker: pass it with --backup FILE, and without --execute, --commit, --abort and --rewrite")
 	case f.Partition.IsKnown() && len(f.Topics) != 1:

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
@@ -269,7 +270,7 @@ func TestAnyLaterRepairFinishesAKilledRewrite(t *testing.T) {
 				s.merge("app", keyed("a", "1"), keyed("b", "2"))
 				s.interrupt(repairAll, atCommit(), func(kill func()) { kill() })
 				s.mustShow("orders", 0)
-				s.command(0, "repair --all", "Finish an interrupted rewrite")
+				s.command(0, "repair --all", "Deliver the records")
 				c.meanwhile(s)
 				s.command(0, c.again)
 				s.mustShow("orders", 0, "1", "2")
@@ -348,6 +349,10 @@ func (s *site) process(cl *kgo.Client, offset int64) {
 	s.must(cl.ProduceSync(s.t.Context(), keyed("k", fmt.Sprint("output-", offset))).FirstErr())
 	id, epoch, err := cl.ProducerID(s.t.Context())
 	s.must(err)
+	if !cl.OptValue(kgo.MaxVersions).(*kversion.Versions).HasKey(kmsg.ShareFetch.Int16()) { // transaction version 1
+		_, err = (&kmsg.AddOffsetsToTxnRequest{TransactionalID: "app", ProducerID: id, ProducerEpoch: epoch, Group: "billing"}).RequestWith(s.t.Context(), cl)
+		s.must(err)
+	}
 	sent, err := (&kmsg.TxnOffsetCommitRequest{TransactionalID: "app", ProducerID: id, ProducerEpoch: epoch, Group: "billing", Generation: -1,
 		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: "orders", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}},
 	}).RequestWith(s.t.Context(), cl)

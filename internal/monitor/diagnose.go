@@ -15,6 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -96,6 +97,7 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 	options := d.Options(c)
 	runner := collector.NewRunner(kafka, options)
 	preview := diagnose.Preview{Colours: d.Colours}
+	checker := outcomes.NewChecker(kafka, d.Kept)
 	var begun time.Time
 	repeated := false
 	for n := 1; ; n++ {
@@ -105,6 +107,9 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 		if ctx.Err() != nil || view == nil {
 			return n > 1
 		}
+		limited, cancel := context.WithTimeout(ctx, evidenceTimeout)
+		checker.Attach(limited, view)
+		cancel()
 		watch.See(view)
 		if n == 1 {
 			begun = time.Now() // groups are observed from here, however slow the sweep was
@@ -155,7 +160,8 @@ func (d Diagnosis) Options(c config.Config) collector.Options {
 	options := collectorOptions(c)
 	options.Policy.HeldAfter, options.Policy.FetchEarly = options.LookUpAfter, true
 	options.LookUpAfter = atOnce
-	options.Shard = config.Shard{} // in a shard's pod too, the command examines the whole cluster
+	options.CensusPeriod = c.Transactions.CensusInterval // it finds interrupted rewrites, also in a sidecar's pod
+	options.Shard = config.Shard{}                       // in a shard's pod too, the command examines the whole cluster
 	options.Logger, options.ReplicaOffsets, options.LogDirs = d.Logger, false, false
 	if len(d.Groups) > 0 {
 		options.Groups = among(d.Groups, options.Groups)

@@ -3,6 +3,8 @@ package monitor
 import (
 	"iter"
 
+	"github.com/rs/zerolog"
+
 	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -17,7 +19,7 @@ func (m *Monitor) outcomeOptions() outcomes.Options {
 		return outcomes.Options{}
 	}
 	return outcomes.Options{
-		Directory: proof.Directory(c.Transactions.ProofDirectory), Warn: m.warn, Found: m.logOutcome,
+		Directory: proof.Directory(c.Transactions.ProofDirectory), Warn: m.warn, Found: m.logOutcome, Ended: m.logEnd,
 		Connect: func() (logread.Client, func(), error) {
 			kafka, err := NewKafka(c, func(string) {}) // the sweeps' client has logged the warnings
 			if err != nil {
@@ -35,6 +37,24 @@ func (m *Monitor) logOutcome(key proof.Key, e lag.Evidence) {
 		line = line.Str("reason", string(e.Reason))
 	}
 	line.Strs("evidence", e.Facts).Msg("outcome of a hanging transaction")
+}
+
+func (m *Monitor) logEnd(e lag.EndedHang) {
+	level, message := zerolog.InfoLevel, "a hanging transaction has ended"
+	switch e.Result {
+	case lag.HangUndelivered:
+		level, message = zerolog.ErrorLevel, "committed records were aborted"
+	case lag.HangDeleted:
+		level, message = zerolog.ErrorLevel, "undelivered records were deleted"
+	case lag.HangExposed:
+		level, message = zerolog.ErrorLevel, "aborted records were committed"
+	}
+	line := m.logger.WithLevel(level).Str("topic", e.Topic).Int32("partition", e.Partition).Int64("start_offset", int64(e.Start)).
+		Int64("producer_id", e.ProducerID).Str("transactional_id", e.TransactionalID).Str("result", string(e.Result))
+	if e.Result != lag.HangMarked {
+		line = line.Int64("first_offset", int64(e.First)).Int64("last_offset", int64(e.Last))
+	}
+	line.Msg(message)
 }
 
 // proofs returns the encoded proofs on the hangs of a topic and partition. An empty topic and

@@ -34,6 +34,23 @@ type Counter struct {
 	last        *lag.Census
 	authorized  bool // the last count was denied no ID
 	scopeDenied bool
+	intents     []string // of the last count
+}
+
+// Intents returns the unfinished intents that the count and the scope have last listed, sorted.
+func (n *Counter) Intents() []string {
+	all := slices.Clone(n.intents)
+	if n.Scope != nil {
+		all = append(all, n.Scope.intents...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// unfinishedIntent reports whether an ID announces committed records that still need a copy.
+func unfinishedIntent(s kmsg.ListTransactionsResponseTransactionState) bool {
+	state := lag.TransactionState(s.TransactionState)
+	return strings.HasPrefix(s.TransactionalID, lag.IntentPrefix) && state != lag.PrepareCommit && state != lag.CompleteCommit
 }
 
 // Read returns the last count, after taking a new one if it is due.
@@ -58,7 +75,11 @@ func (n *Counter) Read(ctx context.Context, round *broker.Round, topo *topology.
 func (n *Counter) count(ctx context.Context, coverage *coverage, census *lag.Census) {
 	coordinators := coverage.topo.TransactionState
 	states, listedBy := make(map[string]lag.TransactionState), make(map[string]int32)
+	n.intents = nil
 	coverage.list(ctx, []kmsg.ListTransactionsRequest{*n.Scope.listRequest()}, func(from int32, s kmsg.ListTransactionsResponseTransactionState) {
+		if unfinishedIntent(s) {
+			n.intents = append(n.intents, s.TransactionalID)
+		}
 		// A former coordinator may still list the ID.
 		if id := s.TransactionalID; n.Scope.Contains(id) && (states[id] == "" || !coordinators.Excludes(from, id)) {
 			states[id], listedBy[id] = lag.TransactionState(s.TransactionState), from

@@ -26,6 +26,7 @@ type Scope struct {
 	pattern         *regexp.Regexp
 	patternRejected atomic.Bool // a broker's RE2 dialect does not accept it
 	writers         map[topology.Key]*writer
+	intents         []string // unfinished, in the last listing
 }
 
 // writer is the ID that was last seen writing to a partition.
@@ -38,6 +39,7 @@ type writer struct {
 type listing struct {
 	ok       bool
 	ids      []string
+	intents  []string
 	rejected topology.Examples
 	writes   map[topology.Key]*writer
 }
@@ -53,11 +55,11 @@ func NewScope(pattern *regexp.Regexp) *Scope {
 // Contains reports whether an ID is in the scope.
 func (s *Scope) Contains(id string) bool { return s == nil || s.pattern.MatchString(id) }
 
-// listRequest lists the scope's IDs. Brokers before Kafka 4.1 (KIP-1152) list all IDs.
+// listRequest lists the scope's IDs and the intents. Brokers before Kafka 4.1 (KIP-1152) list all IDs.
 func (s *Scope) listRequest() *kmsg.ListTransactionsRequest {
 	req := kmsg.NewPtrListTransactionsRequest()
 	if s != nil && !s.patternRejected.Load() {
-		req.TransactionalIDPattern = kmsg.StringPtr(s.pattern.String())
+		req.TransactionalIDPattern = kmsg.StringPtr(s.pattern.String() + "|" + lag.IntentPrefix + ".*")
 	}
 	return req
 }
@@ -69,9 +71,11 @@ func (s *Scope) Read(ctx context.Context, round *broker.Round, topo *topology.To
 	maps.DeleteFunc(s.writers, func(key topology.Key, _ *writer) bool { return topo.Topic(key.Topic) == nil })
 	listed, responded := make(map[string]bool), make(map[int32]bool)
 	var rejected topology.Examples
+	s.intents = nil
 	for i, l := range broker.Each(round, round.Brokers(), func(id int32) listing { return s.readBroker(ctx, c, topo, id, budgeted) }) {
 		responded[round.Brokers()[i]] = l.ok
 		maps.Copy(s.writers, l.writes)
+		s.intents = append(s.intents, l.intents...)
 		rejected.Add(l.rejected...)
 		for _, id := range l.ids {
 			listed[id] = true
@@ -128,6 +132,9 @@ func (s *Scope) readBroker(ctx context.Context, c broker.Caller, topo *topology.
 	}
 	var open []string
 	for _, t := range resp.TransactionStates {
+		if unfinishedIntent(t) {
+			l.intents = append(l.intents, t.TransactionalID)
+		}
 		if !s.Contains(t.TransactionalID) {
 			l.rejected.Add(t.TransactionalID)
 			continue

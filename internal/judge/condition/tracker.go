@@ -20,6 +20,9 @@ func Kinds() []*Kind {
 	}
 }
 
+// evaluated adds the kinds that only reports present.
+func evaluated() []*Kind { return append(Kinds(), Undelivered, Exposed) }
+
 // Tracker judges the consecutive views of one cluster. It is not safe for concurrent use.
 type Tracker struct {
 	policy   Policy
@@ -35,7 +38,7 @@ type Tracker struct {
 // NewTracker returns a tracker that has seen no view.
 func NewTracker(policy Policy) *Tracker {
 	t := &Tracker{policy: policy.withDefaults(), episodes: make(map[key]*episode)}
-	for _, kind := range Kinds() {
+	for _, kind := range evaluated() {
 		t.finders = append(t.finders, kind.finder())
 	}
 	return t
@@ -70,7 +73,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 			s.set.Retired[g.Name] = true
 		}
 	}
-	for i, kind := range Kinds() {
+	for i, kind := range evaluated() {
 		s.kind = kind
 		if view.Failure == "" { // a failed sweep knows nothing, and the state waits for the next
 			t.finders[i](s)

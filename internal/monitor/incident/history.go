@@ -24,7 +24,8 @@ const (
 // Ending is how an incident ended.
 type Ending string
 
-// The endings. An incident can also end with any lag.TransactionResult.
+// The endings. An incident can also end with any lag.TransactionResult, and a hang with the
+// lag.HangResult of its records.
 const (
 	// BeforeDeadline: the producer committed or aborted, or was fenced.
 	BeforeDeadline Ending = "before_deadline"
@@ -61,8 +62,10 @@ type Incident struct {
 	Groups     []string           `json:"blocked_groups"`
 	Skipped    []forecast.Skip    `json:"skipped,omitempty"`
 	Removed    *condition.Removal `json:"removed,omitempty"`
+	Records    []Records          `json:"records,omitempty"`
 
 	application string
+	hangs       map[hangKey]bool
 	outcomes    map[Partition]lag.Outcome
 	state       lag.TransactionState
 	seen        time.Time // the last sweep in which it held a partition
@@ -90,6 +93,7 @@ type History struct {
 	held        map[Partition]*hold
 	open, ended []*Incident // oldest first
 	count       int
+	results     results
 }
 
 // Observe applies the next view and returns the incidents that started or ended with
@@ -154,10 +158,49 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 	}
 	h.open = slices.DeleteFunc(h.open, func(i *Incident) bool { return i.holding == 0 })
 	h.ended = slices.DeleteFunc(h.ended, func(i *Incident) bool { return i.wasCheckpoint(usual[i.application]) })
+	if view.Failure == "" {
+		changed = append(changed, h.addResults(view.EndedHangs, view.Ended)...)
+	}
 	changed = append(changed, h.addSkips(judged.Forecasts.Skips)...)
 	changed = append(changed, h.addRemovals(judged.Removals, view.Ended)...)
 	h.ended = slices.Delete(h.ended, 0, max(0, len(h.ended)-maxEnded))
 	return changed
+}
+
+// addResults records the new results of ended hangs, and returns the incidents that they change.
+func (h *History) addResults(ends []lag.EndedHang, now time.Time) (changed []Incident) {
+	var touched []*Incident
+	for _, records := range h.results.update(ends) {
+		i := h.incidentOfHang(records, now)
+		i.Records = withRecords(i.Records, records)
+		if !i.End.IsZero() {
+			i.Ending = Ending(worstResult(i.Records))
+		}
+		if !slices.Contains(touched, i) {
+			touched = append(touched, i)
+		}
+	}
+	for _, i := range touched {
+		changed = append(changed, *i)
+	}
+	return changed
+}
+
+// incidentOfHang returns the incident of an ended hang. One that never held the LSO of a view
+// gets a new incident.
+func (h *History) incidentOfHang(r Records, now time.Time) *Incident {
+	for _, i := range slices.Backward(slices.Concat(h.ended, h.open)) {
+		if i.hangs[r.hangKey] {
+			return i
+		}
+	}
+	h.count++
+	i := &Incident{
+		ID: h.count, Start: now, End: now, TransactionalID: r.transactionalID, Verdict: lag.Hanging,
+		Partitions: []Partition{{r.Topic, r.Partition}}, Groups: []string{}, hangs: map[hangKey]bool{r.hangKey: true},
+	}
+	h.ended = append(h.ended, i)
+	return i
 }
 
 // continues returns the incident of a partition that is still held. Otherwise it releases
@@ -206,7 +249,7 @@ func (h *History) incidentOf(stall *condition.Condition, now time.Time) *Inciden
 		return nil
 	}
 	h.count++
-	i := &Incident{ID: h.count, Start: now.Add(-stall.For), Verdict: lag.Unknown, Groups: []string{}}
+	i := &Incident{ID: h.count, Start: now.Add(-stall.For), Verdict: lag.Unknown, Groups: []string{}, hangs: make(map[hangKey]bool)}
 	h.open = append(h.open, i)
 	return i
 }
@@ -224,6 +267,10 @@ func (i *Incident) update(p *lag.PartitionView, topic string) {
 	if b.Verdict.NeedsRepair() {
 		outcome, _ := b.Outcome()
 		i.setOutcome(Partition{topic, p.Number}, outcome)
+		producer, _ := b.Producer.Get()
+		if start, known := producer.Start.Get(); known {
+			i.hangs[hangKey{topic, p.Number, start}] = true
+		}
 	}
 	if deadline, ok := b.Deadline.Get(); ok {
 		i.Deadline = deadline
@@ -265,6 +312,8 @@ func appendNew[T comparable](list []T, item T) []T {
 // ending determines how the incident ended, in the first view without it.
 func (i *Incident) ending(view *lag.View) Ending {
 	switch {
+	case len(i.Records) > 0:
+		return Ending(worstResult(i.Records))
 	case i.unproven:
 		return Unknown
 	case i.Verdict.NeedsRepair():

@@ -1,5 +1,6 @@
 // Package outcomes determines the outcome of each hanging transaction that a sweep confirms,
-// and keeps the proof.
+// and keeps the proof. Once the transaction has a marker, it compares the two, and follows
+// committed records that were aborted until they are delivered.
 //
 // The reads run beside the sweeps, on connections of their own. A cluster without a hang gets
 // no request.
@@ -9,6 +10,7 @@ import (
 	"context"
 	"iter"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -28,17 +30,9 @@ type Options struct {
 	Warn func(message string)
 	// Found, if set, receives each new result.
 	Found func(proof.Key, lag.Evidence)
+	// Ended, if set, receives each new result of a hang that has got its marker.
+	Ended func(lag.EndedHang)
 }
-
-// Pauses before a hang is read again. They double, because the proof may be compacted soon,
-// but a lasting failure must not load the brokers.
-const (
-	firstPause   = 15 * time.Second
-	longestPause = 10 * time.Minute
-)
-
-// forgetAfter is how long a hang is remembered while no view has its partition.
-const forgetAfter = 24 * time.Hour
 
 // A Finder remembers the hangs of one cluster. The zero value reads nothing until Start is
 // called. It is safe for concurrent use.
@@ -48,6 +42,7 @@ type Finder struct {
 	hangs   map[place]*hang
 	now     time.Time // of the last view
 	proofs  store
+	claims  claims
 
 	ctx     context.Context
 	stop    context.CancelFunc
@@ -56,19 +51,18 @@ type Finder struct {
 	warned  string // the last warning
 }
 
-// place is a partition of one incarnation of a topic.
-type place struct {
-	cluster string
-	topic   lag.TopicID
-	logread.TopicPartition
-}
-
 // hang is the hanging transaction that holds a partition.
 type hang struct {
 	place   place
 	blocker evidence.Blocked // as last confirmed
 	seen    time.Time
 	queued  bool
+
+	// starts are the start offsets of the partition's open transactions, as last described. lasting
+	// are those that the description before had too, and examined those that need no further read.
+	starts, lasting []lag.Offset
+	examined        []int64
+	behindAt        time.Time // the last read of the transactions behind it
 
 	// The last read. evidence is nil before the first.
 	evidence *lag.Evidence
@@ -94,6 +88,11 @@ func (f *Finder) Start(ctx context.Context, o Options) {
 	defer f.mu.Unlock()
 	f.ctx, f.stop = context.WithCancel(ctx)
 	f.options = o
+	if o.Directory != f.proofs.directory {
+		for p := range o.Directory.Unsettled() { // an earlier exporter has not seen their end
+			f.claims.add(placeOf(p), p.Key, f.now)
+		}
+	}
 	f.proofs.moveTo(o.Directory)
 	for _, h := range f.hangs {
 		h.pause = 0 // the new settings may be the remedy
@@ -110,8 +109,8 @@ func (f *Finder) Stop() {
 	f.worker.Wait()
 }
 
-// Attach sets the evidence of a new view's blockers, and starts the reads that are due. It
-// does not wait for them.
+// Attach sets the evidence of a new view's blockers and its ended hangs, and starts the reads
+// that are due. It does not wait for them.
 func (f *Finder) Attach(view *lag.View) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -119,17 +118,18 @@ func (f *Finder) Attach(view *lag.View) {
 		return
 	}
 	f.now = view.Ended
-	cluster, _ := view.Cluster.Get()
 	due := f.proofs.unsavedSince(f.now.Add(-longestPause))
-	for _, topic := range view.Topics {
-		for i := range topic.Partitions {
-			if p := &topic.Partitions[i]; p.Blocker != nil || len(f.hangs) > 0 {
-				due = f.observe(place{cluster.ID, topic.ID, logread.TopicPartition{Topic: topic.Name, Number: p.Number}}, p) || due
-			}
+	eachPartition(view, func(at place, p *lag.PartitionView) {
+		if p.Blocker != nil || len(f.hangs) > 0 {
+			due = f.observe(at, p) || due
 		}
-	}
+	})
 	maps.DeleteFunc(f.hangs, func(_ place, h *hang) bool { return f.now.Sub(h.seen) > forgetAfter })
-	f.proofs.keepOnly(func(at place) bool { return f.hangs[at] != nil })
+	for _, c := range f.claims.observe(view) {
+		f.proofs.drop(c.place, c.Key)
+	}
+	view.EndedHangs = f.claims.ended()
+	due = due || len(f.claims.queued()) > 0
 	if due && !f.working && f.ctx.Err() == nil {
 		f.working = true
 		ctx, options := f.ctx, f.options
@@ -145,13 +145,14 @@ func (f *Finder) observe(at place, p *lag.PartitionView) (due bool) {
 	switch {
 	case b.Blocker != nil && b.Located() && b.Verdict.NeedsRepair():
 		if h == nil || h.blocker.Key() != b.Key() {
-			h = f.add(at, b.Key())
+			h = f.add(at)
 		}
 		h.blocker, h.seen = evidence.Blocked{Partition: b.Partition, Blocker: new(*p.Blocker)}, f.now
-		h.queued = h.queued || h.due(f.now)
+		h.observeStarts(p.Blocker.OpenStarts)
+		h.queued = h.queued || h.due(f.now) || h.behindDue(f.now)
 	case h == nil || !read:
 		return false
-	case int64(lso) > f.proofs.lastStart(at, h.blocker.Key()) && p.LogStart != p.LastStable: // retention moves the LSO too
+	case int64(lso) > h.blocker.Key().StartOffset && p.LogStart != p.LastStable: // retention moves the LSO too
 		delete(f.hangs, at)
 		return false
 	default:
@@ -164,12 +165,11 @@ func (f *Finder) observe(at place, p *lag.PartitionView) (due bool) {
 	return h.queued
 }
 
-// add replaces a partition's hang. The proofs of later transactions stay.
-func (f *Finder) add(at place, key proof.Key) *hang {
+// add replaces a partition's hang. The proof on the previous one stays until its claim is settled.
+func (f *Finder) add(at place) *hang {
 	if f.hangs == nil {
 		f.hangs = make(map[place]*hang)
 	}
-	f.proofs.dropBefore(at, key.StartOffset)
 	f.hangs[at] = &hang{place: at}
 	return f.hangs[at]
 }
@@ -179,10 +179,22 @@ func (h *hang) due(now time.Time) bool {
 	if h.evidence == nil {
 		return true
 	}
-	open, _ := h.blocker.OpenTransactions.Get()
-	wasOpen, _ := h.read.OpenTransactions.Get()
-	crowdChanged := open > wasOpen || open > 0 && int(open) <= len(h.evidence.Behind)
-	return now.Sub(h.at) >= h.pause && (h.again != never || crowdChanged || h.grown(h.blocker.Blocker))
+	return now.Sub(h.at) >= h.pause && (h.again != never || h.grown(h.blocker.Blocker))
+}
+
+func (h *hang) observeStarts(starts []lag.Offset) {
+	if starts != nil {
+		h.lasting = slices.DeleteFunc(slices.Clone(starts), func(start lag.Offset) bool { return !slices.Contains(h.starts, start) })
+		h.starts = starts
+	}
+}
+
+// behindDue reports whether another transaction may hang behind this one. Most live ones end
+// between two sweeps, and so cost no read.
+func (h *hang) behindDue(now time.Time) bool {
+	return now.Sub(h.behindAt) >= behindPause && h.again == never && slices.ContainsFunc(h.lasting, func(start lag.Offset) bool {
+		return int64(start) != h.blocker.Key().StartOffset && !slices.Contains(h.examined, int64(start))
+	})
 }
 
 // grown reports whether the producer has written to the partition since the last read.
@@ -204,16 +216,29 @@ func (h *hang) evidenceOn(b *lag.Blocker, now time.Time) *lag.Evidence {
 		e.Facts = append(e.Facts[:len(e.Facts):len(e.Facts)], "The producer has continued in the partition since this evidence was read.")
 		h.again = max(h.again, afterPause)
 	}
-	e.Behind = nil
-	for _, behind := range h.evidence.Behind {
-		aged := *behind.Blocker
-		aged.Age += now.Sub(h.at)
-		e.Behind = append(e.Behind, lag.Hang{Blocker: &aged, Evidence: behind.Evidence})
-	}
+	e.Behind = h.behindAged(now)
 	return &e
 }
 
-// Proofs returns the encoded proofs of the current hangs whose key is selected. It
+// behindAged returns the hangs behind this one that are still open, with their age at a time.
+func (h *hang) behindAged(now time.Time) (list []lag.Hang) {
+	for _, behind := range h.evidence.Behind {
+		aged := *behind.Blocker
+		aged.Age += now.Sub(h.behindAt)
+		if h.starts == nil || slices.Contains(h.starts, startOf(behind)) {
+			list = append(list, lag.Hang{Blocker: &aged, Evidence: behind.Evidence})
+		}
+	}
+	return list
+}
+
+func startOf(h lag.Hang) lag.Offset {
+	producer, _ := h.Blocker.Producer.Get()
+	start, _ := producer.Start.Get()
+	return start
+}
+
+// Proofs returns the encoded proofs of the current hangs and undelivered records whose key is selected. It
 // decompresses one at a time.
 func (f *Finder) Proofs(selected func(proof.Key) bool) iter.Seq[[]byte] {
 	f.mu.Lock()

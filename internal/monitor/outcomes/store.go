@@ -17,10 +17,11 @@ const maxKeptBytes = 8 << 20
 
 // kept is one proof in memory.
 type kept struct {
-	key        proof.Key
-	file       string
-	compressed []byte
-	saved      bool // the directory has it
+	key         proof.Key
+	file        string
+	compressed  []byte
+	saved       bool // the directory has it
+	undelivered bool // only it can deliver some records
 }
 
 func pack(p *proof.Proof) (*kept, error) {
@@ -65,24 +66,21 @@ func (s *store) put(at place, proofs []*kept) {
 	}
 }
 
-// dropBefore drops the proofs of a partition's transactions that start before an offset.
-func (s *store) dropBefore(at place, offset int64) {
-	if list := s.byPlace[at]; list != nil {
-		s.byPlace[at] = slices.DeleteFunc(list, func(k *kept) bool { return k.key.StartOffset < offset })
+// drop removes the proof on a transaction from memory.
+func (s *store) drop(at place, key proof.Key) {
+	if rest := slices.DeleteFunc(s.of(at), func(k *kept) bool { return k.key == key }); len(rest) > 0 {
+		s.byPlace[at] = rest
+	} else {
+		delete(s.byPlace, at)
 	}
 }
 
-func (s *store) keepOnly(wanted func(place) bool) {
-	maps.DeleteFunc(s.byPlace, func(at place, _ []*kept) bool { return !wanted(at) })
-}
-
-// lastStart returns the greatest start offset among a partition's blocker and its proofs.
-func (s *store) lastStart(at place, blocker proof.Key) int64 {
-	start := blocker.StartOffset
-	for _, k := range s.byPlace[at] {
-		start = max(start, k.key.StartOffset)
+// find returns the proof on a transaction, or nil.
+func (s *store) find(at place, key proof.Key) *kept {
+	if i := slices.IndexFunc(s.byPlace[at], func(k *kept) bool { return k.key == key }); i >= 0 {
+		return s.byPlace[at][i]
 	}
-	return start
+	return nil
 }
 
 // list returns the selected proofs, by partition and start offset.
@@ -116,7 +114,7 @@ func (s *store) shrink() (dropped bool) {
 	excess, total := make(map[*kept]bool), 0
 	for _, k := range all {
 		total += len(k.compressed)
-		if total > maxKeptBytes {
+		if total > maxKeptBytes && !k.undelivered {
 			excess[k] = true
 		}
 	}

@@ -27,7 +27,8 @@ const (
 type job struct {
 	hang    *hang
 	blocker evidence.Blocked
-	kept    []*kept
+	// behindOnly means that the hang's own evidence is current.
+	behindOnly bool
 }
 
 // work reads batches until none is due.
@@ -38,27 +39,46 @@ func (f *Finder) work(ctx context.Context, o Options) {
 	}
 	for {
 		f.save(o)
-		batch, now := f.next(ctx)
-		if len(batch) == 0 {
+		batch, audits, now := f.next(ctx)
+		if len(batch)+len(audits) == 0 {
 			return
 		}
 		findings := failed(batch, err)
-		if err == nil {
-			findings = read(ctx, client, o.Directory, batch, now)
+		for _, a := range audits {
+			a.err = err
+		}
+		if err == nil && len(batch) > 0 {
+			findings = f.read(ctx, client, o.Directory, batch, now)
 		}
 		if ctx.Err() == nil {
 			f.record(o, batch, findings)
 		}
+		if err == nil && len(audits) > 0 {
+			limited, cancel := context.WithTimeout(ctx, batchTimeout)
+			runAudits(limited, client, audits, func(at place, key proof.Key) *proof.Set { return f.kept(o.Directory, at, key) })
+			cancel()
+		}
+		if ctx.Err() == nil {
+			f.recordAudits(o, audits)
+		}
 	}
 }
 
-// next returns the next batch. If it is empty, the worker must end.
-func (f *Finder) next(ctx context.Context) (batch []job, now time.Time) {
+// next returns the next hangs to read and claims to audit. If there are none, the worker must end.
+func (f *Finder) next(ctx context.Context) (batch []job, audits []*audit, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if ctx.Err() == nil {
+		batch, audits = f.nextHangs(), f.claims.queued()
+	}
+	f.working = len(batch)+len(audits) > 0
+	return batch, audits[:min(len(audits), batchSize)], f.now
+}
+
+func (f *Finder) nextHangs() (batch []job) {
 	var queued []*hang
 	for _, h := range f.hangs {
-		if h.queued && ctx.Err() == nil {
+		if h.queued {
 			queued = append(queued, h)
 		}
 	}
@@ -71,10 +91,13 @@ func (f *Finder) next(ctx context.Context) (batch []job, now time.Time) {
 		if len(batch) > 0 && h.again == alone {
 			break
 		}
-		batch = append(batch, job{h, h.blocker, f.proofs.of(h.place)})
+		j := job{hang: h, blocker: h.blocker, behindOnly: h.evidence != nil && h.again == never && !h.grown(h.blocker.Blocker)}
+		if j.behindOnly {
+			j.blocker.Examined = append(slices.Clone(h.examined), h.blocker.Key().StartOffset)
+		}
+		batch = append(batch, j)
 	}
-	f.working = len(batch) > 0
-	return batch, f.now
+	return batch
 }
 
 func failed(batch []job, err error) []evidence.Finding {
@@ -85,7 +108,7 @@ func failed(batch []job, err error) []evidence.Finding {
 }
 
 // read returns a finding for each job. Proof from memory and from the directory counts too.
-func read(ctx context.Context, client logread.Client, directory proof.Directory, batch []job, now time.Time) []evidence.Finding {
+func (f *Finder) read(ctx context.Context, client logread.Client, directory proof.Directory, batch []job, now time.Time) []evidence.Finding {
 	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
 	defer cancel()
 	cluster, err := logread.Source{Client: client}.Connect(ctx)
@@ -93,29 +116,33 @@ func read(ctx context.Context, client logread.Client, directory proof.Directory,
 		return failed(batch, err)
 	}
 	var blockers []evidence.Blocked
-	var earlier proof.Set
 	for _, j := range batch {
 		blockers = append(blockers, j.blocker)
-		for _, k := range j.kept {
-			earlier.AddEncoded("memory", k.encoded())
-		}
 	}
 	return evidence.ForHangs(ctx, cluster, blockers, now, func(key proof.Key) *proof.Set {
-		var found proof.Set
-		for _, p := range earlier.Of(key) {
-			found.Add(p)
-		}
-		if directory != "" {
-			path := filepath.Join(string(directory), proof.FileName(cluster.ID, cluster.TopicID(key.Topic), key))
-			if err := found.ReadPath(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				found.Reject(path, err)
-			}
-		}
-		if len(found.Of(key))+len(found.Rejected) == 0 {
-			return nil
-		}
-		return &found
+		return f.kept(directory, place{cluster.ID, cluster.TopicID(key.Topic), logread.TopicPartition{Topic: key.Topic, Number: key.Partition}}, key)
 	})
+}
+
+// kept returns the proof on a transaction from memory and from the directory, or nil.
+func (f *Finder) kept(directory proof.Directory, at place, key proof.Key) *proof.Set {
+	var found proof.Set
+	f.mu.Lock()
+	k := f.proofs.find(at, key)
+	f.mu.Unlock()
+	if k != nil {
+		found.AddEncoded("memory", k.encoded())
+	}
+	if directory != "" {
+		path := filepath.Join(string(directory), proof.FileName(at.cluster, at.topicID, key))
+		if err := found.ReadPath(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			found.Reject(path, err)
+		}
+	}
+	if len(found.Of(key))+len(found.Rejected) == 0 {
+		return nil
+	}
+	return &found
 }
 
 // record applies the findings of a batch.
@@ -133,10 +160,15 @@ func (f *Finder) record(o Options, batch []job, findings []evidence.Finding) {
 		}
 		f.mu.Lock()
 		h := j.hang
-		changed := h.evidence == nil || h.evidence.Summary() != found.Summary() || h.evidence.Reason != found.Reason
-		h.apply(found, *j.blocker.Blocker, f.now, len(batch) > 1)
-		if f.hangs[h.place] == h {
-			f.proofs.put(h.place, packed)
+		changed := !j.behindOnly && (h.evidence == nil || h.evidence.Summary() != found.Summary() || h.evidence.Reason != found.Reason)
+		if j.behindOnly {
+			h.addBehind(found, f.now)
+		} else {
+			h.apply(found, *j.blocker.Blocker, f.now, len(batch) > 1)
+		}
+		f.proofs.put(h.place, packed)
+		for _, k := range packed {
+			f.claims.add(h.place, k.key, f.now)
 		}
 		f.mu.Unlock()
 		if changed && o.Found != nil {
@@ -149,11 +181,8 @@ func (f *Finder) record(o Options, batch []job, findings []evidence.Finding) {
 func (h *hang) apply(found evidence.Finding, read lag.Blocker, now time.Time, shared bool) {
 	// Any later read starts from the kept proof. One that fails must not replace its result.
 	if h.evidence == nil || !found.Provisional || h.grown(&read) || h.evidence.Outcome() == lag.OutcomeUnknown && !h.evidence.Committed {
-		open, _ := read.OpenTransactions.Get()
-		wasOpen, _ := h.read.OpenTransactions.Get()
-		read.OpenTransactions = lag.Known(max(open, wasOpen)) // live transactions come and go
-		h.evidence = new(found.Evidence)                      // a pointer into found would keep its uncompressed proofs
-		h.read = read
+		h.evidence = new(found.Evidence) // a pointer into found would keep its uncompressed proofs
+		h.read, h.examined, h.behindAt = read, found.Examined, now
 	}
 	h.queued, h.at = false, now
 	h.pause = min(max(2*h.pause, firstPause), longestPause)
@@ -166,6 +195,45 @@ func (h *hang) apply(found evidence.Finding, read lag.Blocker, now time.Time, sh
 		h.again = afterPause
 	default:
 		h.again = never
+	}
+}
+
+// addBehind records a read of the transactions behind the hang that were not examined yet.
+func (h *hang) addBehind(found evidence.Finding, now time.Time) {
+	e := *h.evidence
+	e.Behind = slices.DeleteFunc(h.behindAged(now), func(b lag.Hang) bool { return !slices.Contains(h.examined, int64(startOf(b))) })
+	e.Behind = append(e.Behind, found.Behind...)
+	slices.SortFunc(e.Behind, func(a, b lag.Hang) int { return cmp.Compare(startOf(a), startOf(b)) })
+	h.evidence, h.examined = &e, append(h.examined, found.Examined...)
+	h.queued, h.behindAt = false, now
+}
+
+// recordAudits applies audits. It keeps the proof on undelivered records in memory, from where
+// the repair command fetches it, and releases the proof behind a final result.
+func (f *Finder) recordAudits(o Options, audits []*audit) {
+	for _, a := range audits {
+		c := a.of
+		var needed *kept
+		if proofs := f.kept(o.Directory, c.place, c.Key).Of(c.Key); a.end.Result == lag.HangUndelivered && len(proofs) > 0 {
+			needed, _ = pack(proofs[0]) // it was encoded before
+		}
+		f.mu.Lock()
+		changed := a.apply(f.now)
+		end := c.end
+		switch inMemory := f.proofs.find(c.place, c.Key); {
+		case end.Result.Final():
+			f.proofs.drop(c.place, c.Key)
+		case needed != nil:
+			needed.undelivered, needed.saved = true, inMemory == nil || inMemory.saved
+			f.proofs.put(c.place, []*kept{needed})
+		}
+		f.mu.Unlock()
+		if end.Result.Final() && o.Directory != "" {
+			_ = o.Directory.Settle(proof.FileName(c.place.cluster, c.place.topicID, c.Key)) // otherwise the next exporter checks it again
+		}
+		if changed && end.Result != "" && o.Ended != nil {
+			o.Ended(end)
+		}
 	}
 }
 

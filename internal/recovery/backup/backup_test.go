@@ -16,6 +16,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -70,7 +71,7 @@ func sample(t testing.TB) (path string, want []*loaded) {
 		t.Fatal(err)
 	}
 	for partition := range int32(2) {
-		h := Header{Version: Version, Topic: "orders", TopicID: "id", Partition: partition, PartitionCount: 2, ProducerID: 7, OpenOffsets: []OpenOffsets{{1, 2, 3}}, Outcome: lag.OutcomeUnknown}
+		h := Header{Version: Version, Topic: "orders", TopicID: "id", Partition: partition, PartitionCount: 2, ProducerID: 7, Offsets: proof.Offsets{OpenOffsets: []proof.OpenOffsets{{Partition: 1, StartOffset: 2, ProducerEpoch: 3}}}, Outcome: lag.OutcomeUnknown}
 		list := []Record{
 			{Outcome: lag.OutcomeCommitted, Record: logread.Record{Offset: 0, Key: []byte{}, Headers: []logread.Header{{Key: "h"}, {Key: "id\xff\xfe", Value: []byte{}}}}},
 			{ProducerEpoch: 1, Outcome: lag.OutcomeAborted, Codec: 4, Record: logread.Record{Offset: 5, TimestampMs: -1, Value: []byte{0, 255}}},

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -37,22 +38,11 @@ type Header struct {
 	Marker logread.Marker `json:"marker,omitempty"`
 	// SavedMs is a time at which the transaction was still open.
 	SavedMs int64 `json:"saved_ms,omitempty"`
-	// OpenOffsets are the producer's offset commits that were open too.
-	OpenOffsets []OpenOffsets `json:"open_offsets,omitempty"`
-	// OffsetsUnknown reports that OpenOffsets may be incomplete.
-	OffsetsUnknown bool `json:"offsets_unknown,omitempty"`
+	proof.Offsets
 	// Boundary is the probable last offset of a committed transaction that later records follow.
 	Boundary *int64 `json:"boundary,omitempty"`
 	// Proof is the evidence behind the outcomes, as package proof encodes it.
 	Proof json.RawMessage `json:"proof,omitempty"`
-}
-
-// OpenOffsets is a producer's open transaction in a partition of __consumer_offsets.
-type OpenOffsets struct {
-	Partition   int32 `json:"partition"`
-	StartOffset int64 `json:"start_offset"`
-	// ProducerEpoch is that of its first offset commit.
-	ProducerEpoch int16 `json:"producer_epoch"`
 }
 
 // TopicPartition returns the partition that held the records.

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
@@ -17,6 +18,15 @@ type decision struct {
 	firstCommitted bool
 	// live, ended, shared and suspect are documented in Result and lag.Evidence.
 	live, ended, shared, suspect bool
+	authors                      authors
+}
+
+// authors bounds the transactions that can have written the records. Each is given by the offset
+// of its last state record before Complete, which is never 0. So 0 means unknown.
+type authors struct {
+	// firstCommitted is the earliest committed one, and lastOfFirst the latest that can have
+	// written the first batch.
+	firstCommitted, lastOfFirst int64
 }
 
 // decide returns the outcome of the records. Neither records nor markers name their
@@ -45,7 +55,7 @@ func (o *observations) decide() decision {
 		d.reason = lag.OutcomeContradictory
 		return d
 	}
-	d.outcome = c.agreed(len(c.owners))
+	d.outcome, d.authors = c.agreed(len(c.owners)), c.authors()
 	if d.outcome != lag.OutcomeUnknown {
 		return d
 	}
@@ -99,6 +109,14 @@ func (c ownership) agreed(n int) lag.Outcome {
 		return lag.OutcomeUnknown
 	}
 	return outcome
+}
+
+func (c ownership) authors() authors {
+	a := authors{lastOfFirst: c.owners[cmp.Or(c.ofFirst, len(c.owners))-1].Offset}
+	if at := slices.IndexFunc(c.owners, func(t transaction) bool { return t.outcome == lag.OutcomeCommitted }); at >= 0 {
+		a.firstCommitted = c.owners[at].Offset
+	}
+	return a
 }
 
 // commitsAfterAborts reports whether the owners end with commits, and have only aborts before.

@@ -5,15 +5,13 @@
 // transactional ID's latest transaction. This package matches the epochs of the
 // open records with the ID's history in __transaction_state, and compares the result
 // with the transaction's markers in other partitions. Whatever it cannot prove is
-// unknown. docs/concepts/transaction-outcome.md has the rules and assumptions.
+// unknown. docs/development/recovery.md has the rules and assumptions.
 package evidence
 
 import (
 	"context"
-	"math"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
-	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Gather reads the evidence on the subjects. A failed read makes only the affected
@@ -34,29 +32,6 @@ func Gather(ctx context.Context, cluster *logread.Cluster, subjects []*Subject) 
 	}
 	for _, q := range inquiries {
 		q.conclude(ctx, searches[q.Producer.ProducerID])
-	}
-}
-
-// Recall decides from kept proof alone, on a subject's records up to an offset. Their
-// transaction may have ended since, after which the logs no longer show it as open. The
-// partition must still have the records, because the proof is checked against them.
-func Recall(ctx context.Context, cluster *logread.Cluster, s *Subject, lastOffset int64) {
-	q := &inquiry{Subject: s, session: &session{cluster: cluster}}
-	open := openRecords{producer: s.Producer}
-	open.producer.ProducerEpoch = math.MaxInt32 // no batch is the producer's last
-	log, err := cluster.Partition(ctx, s.Partition)
-	if err == nil {
-		log.HighWatermark = min(log.HighWatermark, lastOffset+1)
-		_, err = open.read(ctx, log, s.Limits.budget(), func(*logread.Batch) bool { return false })
-	}
-	switch {
-	case err != nil:
-		s.fail(err)
-	case len(open.epochs) == 0:
-		s.leaveUnknown(lag.OutcomeDeleted)
-		s.note("Kept proof: it cannot be checked, because the partition no longer has the records.")
-	default:
-		q.recall(open.epochs)
 	}
 }
 

@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -11,6 +12,8 @@ import (
 
 // offsetsTopic has batches whose sequence numbers do not count up.
 const offsetsTopic = "__consumer_offsets"
+
+var errEnded = errors.New("the transaction has ended")
 
 // openRecords collects a producer's open batches in log order, by producer epoch.
 type openRecords struct {
@@ -76,7 +79,7 @@ func (r *openRecords) read(ctx context.Context, p *logread.Partition, budget *lo
 			return false, err
 		case b.ProducerID != r.producer.ProducerID:
 		case b.Control():
-			return false, fmt.Errorf("the transaction has ended at offset %d", b.FirstOffset)
+			return false, fmt.Errorf("%w at offset %d", errEnded, b.FirstOffset)
 		case !r.add(b):
 			return true, nil
 		case done(b):

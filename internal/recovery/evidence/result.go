@@ -20,9 +20,10 @@ type Result struct {
 	// Bumped reports that the log shows a completed epoch bump after the records.
 	Bumped bool
 
-	claims map[int16]claim
-	keep   []proof.Epoch // the evidence behind the claims
-	facts  []fact
+	claims  map[int16]claim
+	authors map[int16]authors
+	keep    []proof.Epoch // the evidence behind the claims
+	facts   []fact
 }
 
 // claim is the outcome of an epoch's records up to an offset.
@@ -85,7 +86,7 @@ func find(o observations, through int64) finding {
 // conclude decides on each epoch of the open records, from the logs and from kept evidence.
 // The proof that reaches furthest counts, unless another contradicts it.
 func conclude(current []observations, kept []proof.Epoch) Result {
-	r := Result{claims: make(map[int16]claim), Ended: true}
+	r := Result{claims: make(map[int16]claim), authors: make(map[int16]authors), Ended: true}
 	latest := current[len(current)-1].ProducerEpoch
 	for _, o := range current {
 		fresh := find(o, everyRecord)
@@ -163,7 +164,7 @@ func (r *Result) add(records proof.Records, fresh, best finding) {
 	if len(records.Runs) > 0 && c.through < records.Runs[0].FirstOffset { // retention has deleted them
 		c = claim{lag.OutcomeUnknown, noRecord}
 	}
-	r.claims[epoch] = c
+	r.claims[epoch], r.authors[epoch] = c, best.authors
 	r.Committed = r.Committed || c.outcome == lag.OutcomeCommitted
 	r.Aborted = r.Aborted || c.outcome == lag.OutcomeAborted
 	r.Live = r.Live || fresh.live

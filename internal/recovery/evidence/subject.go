@@ -29,6 +29,8 @@ type Subject struct {
 	Result
 	// Proof is the evidence behind the result, or nil if there is none.
 	Proof *proof.Proof
+	// Offsets is set by AddOffsets.
+	proof.Offsets
 	// Deleted reports that retention has deleted all the records.
 	Deleted bool
 	// Err is the failure that made the outcome unknown, if another attempt may succeed.

@@ -18,6 +18,9 @@ const maxOngoing = 8
 type Blocked struct {
 	Partition logread.TopicPartition
 	*lag.Blocker
+	// Examined has the start offsets of the partition's transactions that ForHangs need not read
+	// again. It can include the blocker's.
+	Examined []int64
 }
 
 // Key identifies the blocker's proof.
@@ -77,6 +80,8 @@ type Finding struct {
 	lag.Evidence
 	// Proofs are on the blocker and on the transactions that hang behind it.
 	Proofs []*proof.Proof
+	// Examined has the start offsets of the transactions behind it that need no further read.
+	Examined []int64
 	// Provisional reports that another attempt may find more.
 	Provisional bool
 }
@@ -85,19 +90,33 @@ type Finding struct {
 // sends no request about any other partition than theirs and their transactions'.
 func ForHangs(ctx context.Context, cluster *logread.Cluster, hangs []Blocked, now time.Time, kept func(proof.Key) *proof.Set) []Finding {
 	open := locate(ctx, cluster, hangs)
+	examined := make(map[logread.TopicPartition][]int64)
+	for _, b := range hangs {
+		examined[b.Partition] = b.Examined
+	}
 	behind := findBehind(ctx, cluster, slices.DeleteFunc(slices.Clone(hangs), func(b Blocked) bool { return !b.crowded() }))
-	all := pending(open, behind)
+	known := func(o *Open) bool { return slices.Contains(examined[o.Partition], o.Producer.CurrentTxnStartOffset) }
+	behind = slices.DeleteFunc(behind, known)
+	all := slices.DeleteFunc(pending(open, behind), known)
 	for _, o := range all {
 		o.Kept, o.Limits = kept(o.Key()), Bounded
 	}
 	examine(ctx, cluster, all)
+	AddOffsets(ctx, cluster, slices.DeleteFunc(slices.Clone(all), func(o *Open) bool { return !o.Committed }))
 	findings := make([]Finding, len(hangs))
 	for i, o := range open {
 		f := Finding{Evidence: o.report(), Provisional: o.Err != nil || o.Closed || o.Reason == lag.OutcomeUnfinished}
 		f.Behind = hangsIn(o.Partition, behind, now)
 		for _, other := range all {
-			if other.Partition == o.Partition && other.Proof != nil && !other.Closed {
+			if other.Partition != o.Partition {
+				continue
+			}
+			// The proof of one that has just ended shows whether its marker is right.
+			if other.Proof != nil {
 				f.Proofs = append(f.Proofs, other.Proof)
+			}
+			if other != o && other.Err == nil && !other.Live && (other.Verdict() == lag.Hanging || other.Owner == nil) {
+				f.Examined = append(f.Examined, other.Producer.CurrentTxnStartOffset)
 			}
 		}
 		findings[i] = f
@@ -164,7 +183,7 @@ func candidates(view *lag.View) (examined, crowded []Blocked) {
 	var ongoing []Blocked
 	for _, topic := range view.Topics {
 		for i := range topic.Partitions {
-			b := Blocked{logread.TopicPartition{Topic: topic.Name, Number: topic.Partitions[i].Number}, topic.Partitions[i].Blocker}
+			b := Blocked{Partition: logread.TopicPartition{Topic: topic.Name, Number: topic.Partitions[i].Number}, Blocker: topic.Partitions[i].Blocker}
 			if b.Blocker == nil {
 				continue
 			}

@@ -7,8 +7,11 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 	"strings"
+
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Prefix starts every transactional ID of a restore.
@@ -18,7 +21,7 @@ const Prefix = "lso-exporter-restore-"
 // releases must keep reading them: another layout needs another prefix.
 const (
 	manifestPrefix = Prefix + "copy-"
-	intentPrefix   = Prefix + "rewrite-"
+	intentPrefix   = lag.IntentPrefix
 )
 
 // Digest stands for a name in an ID.
@@ -40,6 +43,23 @@ type Spans []Span
 func (s Spans) Contains(offset int64) bool {
 	at := sort.Search(len(s), func(n int) bool { return s[n].Last >= offset })
 	return at < len(s) && s[at].First <= offset
+}
+
+// Overlaps reports whether two lists have an offset in common.
+func (s Spans) Overlaps(other Spans) bool {
+	return slices.ContainsFunc(s, func(span Span) bool {
+		rest := other.After(span.First - 1)
+		return len(rest) > 0 && rest[0].First <= span.Last
+	})
+}
+
+// After returns the part that follows an offset.
+func (s Spans) After(offset int64) Spans {
+	rest := slices.Clone(s[sort.Search(len(s), func(n int) bool { return s[n].Last > offset }):])
+	if len(rest) > 0 {
+		rest[0].First = max(rest[0].First, offset+1)
+	}
+	return rest
 }
 
 // Copies lists the originals that a transaction copies to one partition, in order.
@@ -146,9 +166,9 @@ func parseManifest(id string) (Manifest, bool) {
 	return m, !d.failed
 }
 
-// Intent announces that a rewrite aborts committed records, so that any later run can
-// finish it. Its ID is initialized before the ABORT marker, and commits an empty
-// transaction once the records are delivered.
+// Intent announces that committed records are aborted, so that any exporter can report them and
+// any later run can deliver them. A rewrite initializes its ID before the ABORT marker. The ID
+// commits an empty transaction once the records are delivered, or their loss is accepted.
 type Intent struct {
 	Partition, TransactionalID Digest
 	ProducerID, StartOffset    int64
@@ -156,7 +176,7 @@ type Intent struct {
 	Committed Spans
 	Count     int64
 
-	// ID and Finished are set in a Ledger.
+	// ID is set in a parsed intent, and Finished in a Ledger.
 	ID       string
 	Finished bool
 }
@@ -166,11 +186,12 @@ func (i Intent) Encode() string {
 	return encode(intentPrefix, appendSpans([]int64{int64(i.Partition), int64(i.TransactionalID), i.ProducerID, i.StartOffset, i.Count}, i.Committed))
 }
 
-func parseIntent(id string) (Intent, bool) {
+// ParseIntent is the inverse of Encode.
+func ParseIntent(id string) (Intent, bool) {
 	d := newDecoder(intentPrefix, id)
 	i := Intent{
 		Partition: Digest(d.number()), TransactionalID: Digest(d.number()),
-		ProducerID: d.number(), StartOffset: d.number(), Count: d.number(), Committed: d.spans(),
+		ProducerID: d.number(), StartOffset: d.number(), Count: d.number(), Committed: d.spans(), ID: id,
 	}
 	return i, !d.failed && len(d.data) == 0
 }

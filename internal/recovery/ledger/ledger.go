@@ -4,7 +4,7 @@
 // write anywhere but to the destination topic and to IDs with the prefix [Prefix]. Each
 // transaction therefore gets a new ID that lists the originals which it copies. The
 // coordinators map a batch's producer ID back to that list, and the batch's sequence
-// numbers select the entries. docs/guides/restore.md describes the protocol.
+// numbers select the entries. docs/development/recovery.md describes the protocol.
 package ledger
 
 import (
@@ -53,7 +53,7 @@ func (e Entry) Ongoing() bool { return e.state == "Ongoing" }
 type Ledger struct {
 	// Producers has the entries by producer ID.
 	Producers map[int64]Entry
-	// Intents has every rewrite that was announced.
+	// Intents has every intent, finished or not.
 	Intents []Intent
 
 	cluster *logread.Cluster
@@ -98,10 +98,10 @@ func (l *Ledger) add(producer int64, e Entry) {
 		return
 	}
 	manifest, hasManifest := parseManifest(e.ID)
-	intent, isIntent := parseIntent(e.ID)
+	intent, isIntent := ParseIntent(e.ID)
 	switch {
 	case isIntent:
-		intent.ID, intent.Finished = e.ID, e.Committed()
+		intent.Finished = e.Committed()
 		l.Intents = append(l.Intents, intent)
 		return
 	case hasManifest:

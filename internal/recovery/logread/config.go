@@ -13,11 +13,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// ErrNoConfig marks a topic whose configuration the principal may not read.
+var ErrNoConfig = errors.New("not authorized; grant the DescribeConfigs ACL on the topic")
+
 // TopicConfig is what a topic does with the records that it receives.
 type TopicConfig struct {
 	Compacted, LogAppendTime bool
 	// RetentionMs is negative if records do not expire.
 	RetentionMs int64
+	// SizeLimited reports that retention.bytes deletes records.
+	SizeLimited bool
 	// DeleteRetentionMs is the least time for which compaction keeps a transaction marker.
 	DeleteRetentionMs int64
 	// MaxBatchBytes is the size of the largest batch that the topic accepts.
@@ -39,7 +44,7 @@ func (c *Cluster) TopicConfig(ctx context.Context, tp TopicPartition) (TopicConf
 	case len(resp.Resources) != 1:
 		err = errMalformed
 	case resp.Resources[0].ErrorCode == kerr.TopicAuthorizationFailed.Code:
-		err = errors.New("not authorized; grant the DescribeConfigs ACL on the topic")
+		err = ErrNoConfig
 	default:
 		err = kerr.ErrorForCode(resp.Resources[0].ErrorCode)
 	}
@@ -71,6 +76,7 @@ func topicConfig(values map[string]string) TopicConfig {
 		Compacted:         strings.Contains(values["cleanup.policy"], "compact"),
 		LogAppendTime:     values["message.timestamp.type"] == "LogAppendTime",
 		RetentionMs:       number("retention.ms", -1),
+		SizeLimited:       number("retention.bytes", -1) >= 0,
 		DeleteRetentionMs: number("delete.retention.ms", 0),
 		MaxBatchBytes:     min(number("max.message.bytes", defaultBatchBytes), number("segment.bytes", math.MaxInt64)),
 		MaxPastMs:         number("message.timestamp.before.max.ms", math.MaxInt64),
@@ -83,7 +89,7 @@ func topicConfig(values map[string]string) TopicConfig {
 		config.MaxFutureMs = difference
 	}
 	if !strings.Contains(values["cleanup.policy"], "delete") {
-		config.RetentionMs = -1
+		config.RetentionMs, config.SizeLimited = -1, false
 	}
 	return config
 }

@@ -94,13 +94,18 @@ func (p *Partition) listOffset(ctx context.Context, timestamp int64, isolation i
 }
 
 // fetch returns record data that starts at or before an offset.
-func (p *Partition) fetch(ctx context.Context, offset int64) (data []byte, err error) {
+func (p *Partition) fetch(ctx context.Context, offset int64) ([]byte, error) {
+	result, err := p.fetchAs(ctx, offset, readUncommitted)
+	return result.RecordBatches, err
+}
+
+func (p *Partition) fetchAs(ctx context.Context, offset int64, isolation int8) (result kmsg.FetchResponseTopicPartition, err error) {
 	err = p.atLeader(ctx, func(l leadership) error {
 		wanted := kmsg.NewFetchRequestTopicPartition()
 		wanted.Partition, wanted.CurrentLeaderEpoch = p.Number, l.epoch
 		wanted.FetchOffset, wanted.PartitionMaxBytes = offset, fetchBytes
 		req := kmsg.NewPtrFetchRequest()
-		req.Version, req.MaxBytes, req.IsolationLevel = 12, fetchBytes, readUncommitted
+		req.Version, req.MaxBytes, req.IsolationLevel = 12, fetchBytes, isolation
 		req.MinBytes, req.MaxWaitMillis = 1, 2000 // time for a read from tiered storage
 		req.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{wanted}}}
 		for {
@@ -115,16 +120,15 @@ func (p *Partition) fetch(ctx context.Context, offset int64) (data []byte, err e
 			case len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1:
 				return errMalformed
 			}
-			result := resp.Topics[0].Partitions[0]
-			data = result.RecordBatches
-			if result.ErrorCode == 0 && len(data) == 0 {
+			result = resp.Topics[0].Partitions[0]
+			if result.ErrorCode == 0 && len(result.RecordBatches) == 0 {
 				// A slow remote read, or a new leader whose high watermark lags.
 				return fmt.Errorf("the leader returned no batch at offset %d", offset)
 			}
 			return kerr.ErrorForCode(result.ErrorCode)
 		}
 	})
-	return data, err
+	return result, err
 }
 
 // atLeader runs a read, and repeats it with fresh metadata after a transient error.

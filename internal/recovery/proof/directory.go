@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -16,6 +17,10 @@ import (
 type Directory string
 
 const suffix = ".proof.json"
+
+// settledSuffix names an empty file beside a proof. It says that the transaction has ended, and
+// that none of its records still needs delivering.
+const settledSuffix = ".settled"
 
 // maxDirectoryBytes is the size above which Prune deletes files. It holds about 5,000 proofs.
 const maxDirectoryBytes = 64 << 20
@@ -50,6 +55,38 @@ func (d Directory) Write(name string, encoded []byte) error {
 	return err
 }
 
+// Settle marks a proof, if the directory has it, so that nobody checks its marker again.
+func (d Directory) Settle(name string) error {
+	path := filepath.Join(string(d), name)
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return os.WriteFile(path+settledSuffix, nil, 0o644)
+}
+
+func (d Directory) settled(name string) bool {
+	_, err := os.Stat(filepath.Join(string(d), name+settledSuffix))
+	return err == nil
+}
+
+// Unsettled yields the valid proofs that are not marked as settled.
+func (d Directory) Unsettled() iter.Seq[*Proof] {
+	return func(yield func(*Proof) bool) {
+		files, _ := d.files() // the first write reports an unusable directory
+		for _, file := range files {
+			var one Set
+			if d.settled(file.Name()) || one.readFile(filepath.Join(string(d), file.Name())) != nil {
+				continue
+			}
+			for _, proofs := range one.byKey {
+				if !yield(proofs[0]) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // files returns the directory's proof files, newest first.
 func (d Directory) files() ([]fs.FileInfo, error) {
 	entries, err := os.ReadDir(string(d))
@@ -72,7 +109,8 @@ func (d Directory) Prune(needed func(name string) bool) error {
 	for _, file := range files {
 		total += file.Size()
 		if total > maxDirectoryBytes && !needed(file.Name()) {
-			err = cmp.Or(err, os.Remove(filepath.Join(string(d), file.Name())))
+			path := filepath.Join(string(d), file.Name())
+			err = cmp.Or(err, os.Remove(path), os.RemoveAll(path+settledSuffix))
 		}
 	}
 	return err
@@ -96,9 +134,12 @@ func (s *Set) ReadPath(path string) error {
 			s.Reject(path, errTooMany)
 			break
 		}
-		name := filepath.Join(path, file.Name())
+		name, unsettled := filepath.Join(path, file.Name()), s.unsettled
 		if err := s.readFile(name); err != nil {
 			s.Reject(name, err)
+		}
+		if Directory(path).settled(file.Name()) {
+			s.unsettled = unsettled
 		}
 	}
 	return err

@@ -17,8 +17,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 )
 
-// Version is the format that Encode writes.
-const Version = 1
+// Version is the latest format. Version 1 lacks Offsets.
+const Version = 2
 
 // Size limits. A typical proof has 1 to 20 KiB.
 const (
@@ -56,7 +56,11 @@ func (p *Proof) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	line, err := json.Marshal(envelope{Version, checksum(body), body})
+	version := Version
+	if len(p.OpenOffsets) == 0 && !p.OffsetsUnknown {
+		version = 1 // so that earlier releases can read it
+	}
+	line, err := json.Marshal(envelope{version, checksum(body), body})
 	if len(line) > MaxBytes {
 		return nil, ErrTooLarge
 	}
@@ -69,10 +73,10 @@ func Decode(encoded []byte) (*Proof, error) {
 	switch {
 	case len(encoded) > MaxBytes:
 		return nil, ErrTooLarge
-	case json.Unmarshal(encoded, &e) != nil || e.Version == 0:
+	case json.Unmarshal(encoded, &e) != nil || e.Version < 1:
 		return nil, errors.New("it is no proof of lso-exporter")
-	case e.Version != Version:
-		return nil, fmt.Errorf("it has version %d, and this release reads version %d: upgrade lso-exporter", e.Version, Version)
+	case e.Version > Version:
+		return nil, fmt.Errorf("it has version %d, and this release reads up to version %d: upgrade lso-exporter", e.Version, Version)
 	}
 	var p Proof
 	if err := json.Unmarshal(e.Proof, &p); err != nil {
@@ -102,6 +106,8 @@ func (e *Epoch) valid() bool {
 // Set is the proofs that a command was given. A nil Set is empty.
 type Set struct {
 	byKey map[Key][]*Proof
+	// unsettled has the keys of the proofs that no directory marks as settled.
+	unsettled []Key
 	// Rejected has the first reasons against inputs.
 	Rejected []error
 }
@@ -112,6 +118,15 @@ func (s *Set) Add(p *Proof) {
 		s.byKey = make(map[Key][]*Proof)
 	}
 	s.byKey[p.Key] = append(s.byKey[p.Key], p)
+	s.unsettled = append(s.unsettled, p.Key)
+}
+
+// Unsettled returns the keys of the proofs whose records may still need delivering.
+func (s *Set) Unsettled() []Key {
+	if s == nil {
+		return nil
+	}
+	return s.unsettled
 }
 
 // AddEncoded adds an encoded proof, or the reason against it.

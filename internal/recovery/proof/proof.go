@@ -27,6 +27,36 @@ type Proof struct {
 	Key
 	TransactionalID string  `json:"transactional_id"`
 	Epochs          []Epoch `json:"epochs"`
+	Offsets
+}
+
+// LastOffset returns the offset of the last record that was read, or -1.
+func (p *Proof) LastOffset() int64 {
+	last := int64(-1)
+	for _, e := range p.Epochs {
+		for _, run := range e.Runs {
+			last = max(last, run.LastOffset)
+		}
+	}
+	return last
+}
+
+// Offsets are the producer's offset commits that were open together with its records.
+type Offsets struct {
+	OpenOffsets []OpenOffsets `json:"open_offsets,omitempty"`
+	// OffsetsUnknown reports that OpenOffsets may be incomplete.
+	OffsetsUnknown bool `json:"offsets_unknown,omitempty"`
+}
+
+// OpenOffsets is a producer's open transaction in a partition of __consumer_offsets.
+type OpenOffsets struct {
+	Partition   int32 `json:"partition"`
+	StartOffset int64 `json:"start_offset"`
+	// ProducerEpoch is that of its first offset commit.
+	ProducerEpoch int16 `json:"producer_epoch"`
+	// Earlier reports proof that this commit is from no later transaction than the committed
+	// records of its epoch. Under transaction version 1, the epoch alone does not show that.
+	Earlier bool `json:"proven_earlier,omitempty"`
 }
 
 // Epoch is the evidence on the open records of one producer epoch.

@@ -25,6 +25,15 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan) error {
 	if len(plan.pending()) == 0 {
 		return plan.Err()
 	}
+	if err := r.apply(ctx, cluster, plan); err != nil {
+		return err
+	}
+	r.reportAborted(ctx, cluster, plan)
+	return plan.Err()
+}
+
+// apply saves the records and takes the actions. Its error concerns all transactions.
+func (r *Repairer) apply(ctx context.Context, cluster *logread.Cluster, plan *Plan) error {
 	if err := r.save(ctx, cluster, plan); err != nil {
 		return fmt.Errorf("no marker was written: save the backup: %w", err)
 	}
@@ -32,7 +41,11 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan) error {
 		for _, i := range plan.pending() {
 			i.Done = true
 		}
-		return plan.Err()
+		return nil
+	}
+	if plan.request.AcceptLoss {
+		r.accept(ctx, cluster, plan.pending())
+		return nil
 	}
 	if err := r.recheck(ctx, plan); err != nil {
 		return fmt.Errorf("no marker was written: %w", err)
@@ -53,7 +66,7 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan) error {
 			r.rewrite(ctx, cluster, plan.request, items, saved.Transactions)
 		}
 	}
-	return plan.Err()
+	return nil
 }
 
 // recheck requires a second, independent plan to agree with the first. The first

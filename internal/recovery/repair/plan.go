@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -33,6 +32,8 @@ type Request struct {
 	ProducerStopped bool
 	// Save selects live transactions too, and only saves the records.
 	Save bool
+	// AcceptLoss gives up undelivered records instead of producing them. It selects no open transaction.
+	AcceptLoss bool
 	// Backup is the file that receives the records. An interrupted run may have left it.
 	Backup string
 }
@@ -47,13 +48,16 @@ const (
 	Abort  Action = "abort"
 	// Rewrite aborts the records and produces the committed ones again.
 	Rewrite Action = "rewrite"
-	// Finish produces the committed records that an interrupted rewrite has aborted.
+	// Finish produces committed records that are aborted already: by their producer, by another
+	// tool or by an interrupted rewrite.
 	Finish Action = "finish"
+	// Accept records that such records are given up.
+	Accept Action = "accept_loss"
 	Save   Action = "save"
 )
 
 func (a Action) marker() logread.Marker {
-	return map[Action]logread.Marker{Commit: logread.Commit, Abort: logread.Abort, Rewrite: logread.Abort, Finish: logread.Abort}[a]
+	return map[Action]logread.Marker{Commit: logread.Commit, Abort: logread.Abort, Rewrite: logread.Abort, Finish: logread.Abort, Accept: logread.Abort}[a]
 }
 
 // copies reports whether the action produces records.
@@ -78,13 +82,14 @@ var (
 	ErrPartlyKnown    = &Refusal{"partly_known", "some records are committed, and the outcome of the others is unknown: pass --rewrite to abort all and produce the committed ones again; the others then exist only in the backup"}
 	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set; select by --transactional-id, so that the decision includes the output"}
 	ErrNotFenced      = &Refusal{"not_fenced", "the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped"}
+	ErrOriginalsGone  = &Refusal{"originals_gone", "these committed records were aborted, and Kafka has deleted them since: pass a --backup that has them, or --accept-loss"}
 	ErrMarkerACL      = &Refusal{"not_authorized", "not authorized to write the marker: grant the Alter ACL on the cluster (ClusterAction on older brokers)"}
 )
 
 // obstacles has the refusal code of each obstacle to a rewrite.
 var obstacles = map[error]string{
 	restore.ErrContested: "contested", restore.ErrPending: "contested", restore.ErrExpired: "expired", restore.ErrRejected: "rejected",
-	restore.ErrUnauthorized: ErrMarkerACL.Code, restore.ErrReprocessed: "reprocessed", restore.ErrUnverified: "unverified", restore.ErrOriginalsGone: "originals_gone",
+	restore.ErrUnauthorized: ErrMarkerACL.Code, restore.ErrReprocessed: "reprocessed", restore.ErrOffsetsOpen: "reprocessed", restore.ErrUnverified: "unverified",
 }
 
 // refusalOf returns the refusal of a rewrite that failed to be planned.
@@ -97,12 +102,12 @@ func refusalOf(err error) *Refusal {
 	return &Refusal{ErrUnread.Code, "the rewrite could not be planned: " + err.Error()}
 }
 
-var errChanged = errors.New("the transaction changed during the repair: run repair again with a new backup file")
+var errChanged = errors.New("the transaction changed during the repair: run repair again with a new backup file, and pass this one to --proof")
 
 // ErrSeveral rejects a choice that would apply to more than one transaction.
 var ErrSeveral = errors.New("--commit, --abort and --rewrite apply to one transaction only: select it with --topic, --partition and --start-offset")
 
-// Plan is the state found in the cluster, with what to do. docs/guides/repair.md
+// Plan is the state found in the cluster, with what to do. docs/reference/recovery.md
 // documents its JSON fields.
 type Plan struct {
 	Format       int     `json:"format"`
@@ -144,11 +149,8 @@ type Item struct {
 	Error     string `json:"error,omitempty"`
 
 	open *evidence.Open
-	// offsets are the producer's open offset commits, unless offsetsUnknown.
-	offsets        []backup.OpenOffsets
-	offsetsUnknown bool
-	// unfinished is set for the action Finish.
-	unfinished *restore.Unfinished
+	// aborted is set for the actions Finish and Accept.
+	aborted *restore.AbortedTransaction
 }
 
 func newItem(o *evidence.Open) *Item {
@@ -160,14 +162,6 @@ func newItem(o *evidence.Open) *Item {
 		Topic: o.Partition.Topic, Partition: o.Partition.Number, StartOffset: o.Producer.CurrentTxnStartOffset,
 		TransactionalID: o.TransactionalID, ProducerID: o.Producer.ProducerID, ProducerEpoch: o.Producer.ProducerEpoch,
 		Verdict: o.Verdict(), Outcome: o.Outcome(), OutcomeReason: reason, Merged: o.Merged(), Evidence: o.Facts, open: o,
-	}
-}
-
-func unfinishedItem(u restore.Unfinished) *Item {
-	return &Item{
-		Topic: u.Topic, Partition: u.Partition, StartOffset: u.StartOffset, TransactionalID: u.TransactionalID, ProducerID: u.ProducerID,
-		Verdict: lag.Hanging, Outcome: u.Outcome, Merged: true, Action: Finish,
-		open: &evidence.Open{Subject: evidence.Subject{Partition: u.TopicPartition()}}, unfinished: &u,
 	}
 }
 

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -21,49 +22,21 @@ func byPartition(items []*Item) (groups [][]*Item) {
 		}
 		groups[at] = append(groups[at], i)
 	}
+	// Offset commits go first, because their marker decides whether output needs copies.
+	slices.SortStableFunc(groups, func(a, b []*Item) int { return cmp.Compare(rank(a[0]), rank(b[0])) })
 	return groups
 }
 
-// findUnfinished returns an item for each rewrite that an interrupted run has left.
-func (p *Plan) findUnfinished(ctx context.Context, cluster *logread.Cluster, partitions []logread.TopicPartition, earlier *backup.File) (items []*Item) {
-	if p.request.Save {
-		return nil
+func rank(i *Item) int {
+	if i.Topic == offsetsTopic {
+		return 0
 	}
-	var saved []*backup.Transaction
-	if earlier != nil {
-		saved = earlier.Transactions
-	}
-	found, err := restore.FindUnfinished(ctx, cluster, partitions, p.request.TransactionalIDs, saved)
-	if err != nil {
-		p.Unread = append(p.Unread, "search for interrupted rewrites: "+err.Error())
-	}
-	for _, u := range found {
-		if start, restricted := p.request.StartOffset.Get(); !restricted || start == u.StartOffset {
-			items = append(items, unfinishedItem(u))
-		}
-	}
-	return items
-}
-
-// addOffsets finds the offset commits that are open together with each transaction. They
-// decide whether the application produces aborted records again by itself.
-func (p *Plan) addOffsets(ctx context.Context, cluster *logread.Cluster) {
-	var producers []int64
-	for _, i := range p.Transactions {
-		producers = append(producers, i.ProducerID)
-	}
-	if len(producers) == 0 {
-		return
-	}
-	open, complete := restore.OpenOffsets(ctx, cluster, slices.Compact(slices.Sorted(slices.Values(producers))))
-	for _, i := range p.Transactions {
-		i.offsets, i.offsetsUnknown = open[i.ProducerID], !complete
-	}
+	return 1
 }
 
 // checkAccess refuses the markers that the principal may not write.
 func (p *Plan) checkAccess(ctx context.Context, cluster *logread.Cluster) {
-	marked := slices.DeleteFunc(p.feasible(), func(i *Item) bool { return i.Action == Save || i.Action == Finish })
+	marked := slices.DeleteFunc(p.feasible(), func(i *Item) bool { return i.Action == Save || i.aborted != nil })
 	if len(marked) == 0 {
 		return
 	}
@@ -108,7 +81,8 @@ func (r *Repairer) previewRewrites(ctx context.Context, cluster *logread.Cluster
 	for _, i := range plan.feasible() {
 		if i.Action.copies() {
 			rewrites = append(rewrites, i)
-		} else {
+		}
+		if !i.Action.copies() || i.Topic == offsetsTopic {
 			req.Planned[restore.Producer{Partition: i.open.Partition, ID: i.ProducerID}] = i.Action.marker()
 		}
 	}
@@ -120,10 +94,6 @@ func (r *Repairer) previewRewrites(ctx context.Context, cluster *logread.Cluster
 			}
 		}
 	}
-	// A backup alone does not show whether its rewrite has finished.
-	plan.Transactions = slices.DeleteFunc(plan.Transactions, func(i *Item) bool {
-		return i.Action == Finish && !i.unfinished.Announced && i.Restore != nil && i.Restore.Records+i.Restore.Waiting() == 0
-	})
 }
 
 // preview plans the restore of one partition's rewrites, and returns any obstacle to it.

@@ -1,6 +1,6 @@
 // Package repair ends hanging transactions with the markers they should have had.
 //
-// Every run starts from the cluster's state, which also shows an unfinished rewrite. A
+// Every run starts from the cluster's state, which also shows undelivered records. A
 // repair is therefore safe to interrupt at any point and run again.
 package repair
 
@@ -50,7 +50,7 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	// The log may still name the ID of a transaction that has no owner.
 	selected := slices.DeleteFunc(survey.Open, func(o *evidence.Open) bool { return o.Owner != nil && !req.wantsID(o.Owner.ID) })
 	open := req.narrow(selected)
-	if !req.Partition.IsKnown() {
+	if !req.Partition.IsKnown() && !req.AcceptLoss {
 		plan.live = len(selected) - len(open)
 	}
 	earlier := openEarlier(req.Backup)
@@ -74,9 +74,9 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	if survey.Unlisted != nil && len(req.TransactionalIDs) > 0 && slices.ContainsFunc(open, func(o *evidence.Open) bool { return o.TransactionalID == "" }) {
 		plan.Unread = append(plan.Unread, survey.Unlisted.Error()) // it may be one of the selected IDs
 	}
-	unfinished := plan.findUnfinished(ctx, cluster, partitions, earlier)
+	aborted := plan.findAborted(ctx, cluster, partitions, req.Kept, earlier)
 	for _, id := range req.TransactionalIDs {
-		selected := slices.ContainsFunc(slices.Concat(plan.Transactions, unfinished), func(i *Item) bool { return i.TransactionalID == id })
+		selected := slices.ContainsFunc(slices.Concat(plan.Transactions, aborted), func(i *Item) bool { return i.TransactionalID == id })
 		if !selected && cluster.Unknown(ctx, id) {
 			return nil, fmt.Errorf("no coordinator knows the transactional ID %q, and no open transaction has it: check its spelling, or select by --topic if it has expired", id)
 		}
@@ -87,9 +87,17 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	for _, i := range plan.Transactions {
 		i.Action, i.Refusal = req.decide(i)
 	}
-	plan.addOffsets(ctx, cluster)
-	plan.Transactions = append(plan.Transactions, unfinished...)
+	if len(aborted) > 0 { // --start-offset has found its transaction
+		plan.Transactions = slices.DeleteFunc(plan.Transactions, func(i *Item) bool { return i.Refusal == ErrOtherStart })
+	}
+	var examined []*evidence.Open
+	for _, i := range plan.Transactions {
+		examined = append(examined, i.open)
+	}
+	evidence.AddOffsets(ctx, cluster, examined)
+	plan.Transactions = append(plan.Transactions, aborted...)
 	r.previewRewrites(ctx, cluster, plan)
+	plan.decideOnAborted()
 	r.checkCopies(ctx, cluster, plan)
 	plan.checkAccess(ctx, cluster)
 	return plan, ctx.Err()
@@ -119,6 +127,9 @@ func (req Request) wantsID(id string) bool {
 
 // narrow returns the transactions to examine.
 func (req Request) narrow(open []*evidence.Open) []*evidence.Open {
+	if req.AcceptLoss {
+		return nil
+	}
 	if !req.Partition.IsKnown() {
 		return slices.DeleteFunc(slices.Clone(open), func(o *evidence.Open) bool { return !req.Save && !o.MayHang() })
 	}

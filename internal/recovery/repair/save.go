@@ -64,8 +64,8 @@ func openEarlier(path string) *backup.File {
 
 // transaction returns the item's header with a way to read its records.
 func (i *Item) transaction(ctx context.Context, cluster *logread.Cluster) (*backup.Transaction, error) {
-	if i.unfinished != nil {
-		return i.unfinished.Transaction, nil
+	if i.aborted != nil {
+		return i.aborted.Transaction, nil
 	}
 	p, err := cluster.Partition(ctx, i.open.Partition)
 	if err != nil {
@@ -75,7 +75,7 @@ func (i *Item) transaction(ctx context.Context, cluster *logread.Cluster) (*back
 	t := &backup.Transaction{Records: i.records(ctx, p), Header: backup.Header{
 		Version: backup.Version, ClusterID: cluster.ID, Topic: i.Topic, TopicID: cluster.TopicID(i.Topic), Partition: i.Partition, PartitionCount: len(partitions),
 		TransactionalID: i.TransactionalID, ProducerID: i.ProducerID, StartOffset: i.StartOffset, LogStartOffset: p.LogStart,
-		Outcome: i.Outcome, Marker: i.Action.marker(), SavedMs: time.Now().UnixMilli(), OpenOffsets: i.offsets, OffsetsUnknown: i.offsetsUnknown,
+		Outcome: i.Outcome, Marker: i.Action.marker(), SavedMs: time.Now().UnixMilli(), Offsets: i.open.Offsets,
 	}}
 	if offset, known := i.open.Boundary.Get(); known {
 		t.Boundary = new(int64(offset))
@@ -98,12 +98,12 @@ func (i *Item) in(saved []*backup.Transaction) *backup.Transaction {
 
 // savedIn reports whether a backup has exact copies of all the item's records, and no other plan.
 func (i *Item) savedIn(ctx context.Context, cluster *logread.Cluster, saved []*backup.Transaction) bool {
+	if i.aborted != nil && i.aborted.Saved {
+		return true // its records were taken from this file
+	}
 	t := i.in(saved)
 	if t == nil || t.Version == 1 || t.ClusterID != cluster.ID || t.Marker != "" && t.Marker != i.Action.marker() {
 		return false
-	}
-	if i.unfinished != nil {
-		return true // its records were taken from this file
 	}
 	current, err := i.transaction(ctx, cluster)
 	if err != nil || t.TopicID != "" && t.TopicID != current.TopicID {

@@ -16,7 +16,8 @@ var effects = map[Action]string{
 	Commit:  "Write the COMMIT marker. read_committed consumers will receive the records.",
 	Abort:   "Write the ABORT marker. read_committed consumers will never see the records.",
 	Rewrite: "Replace the records: produce the committed ones again and write the ABORT marker. " + restore.Effects,
-	Finish:  "Finish an interrupted rewrite: the originals are aborted, so produce the committed ones that have no copy yet. " + restore.Effects,
+	Finish:  "Deliver the records: they were committed, but their producer, another tool or an interrupted rewrite has aborted them. Produce those again that have no copy yet. " + restore.Effects,
+	Accept:  "Accept the loss: save the records, and record in Kafka that they need no copy. read_committed consumers will not receive them unless you restore the backup.",
 	Save:    "Save the records.",
 }
 
@@ -58,6 +59,9 @@ func (req Request) nothingFound() string {
 	if req.Save {
 		verb, kind = "save", "open"
 	}
+	if req.AcceptLoss {
+		return "Nothing to accept: no undelivered records are known in the selection. If an exporter reports some, pass its address to --proof.\n"
+	}
 	if start, restricted := req.StartOffset.Get(); restricted {
 		return fmt.Sprintf("Nothing to %s: no transaction is open at offset %d. Remove --start-offset to look for later ones.\n", verb, start)
 	}
@@ -75,7 +79,7 @@ func writeGroup(out *strings.Builder, group []*Item) {
 	var partitions, facts []string
 	for _, i := range group {
 		extent := fmt.Sprintf("open from offset %d, epoch %d", i.StartOffset, i.ProducerEpoch)
-		if i.Action == Finish {
+		if i.aborted != nil {
 			extent = fmt.Sprint("ended, from offset ", i.StartOffset)
 		}
 		partitions = append(partitions, fmt.Sprintf("%s, %s", i.open.Partition, extent))
@@ -107,7 +111,7 @@ func writeGroup(out *strings.Builder, group []*Item) {
 		fact("Plan:", effects[first.Action])
 	}
 	for _, i := range group {
-		if i.Restore != nil {
+		if i.Restore != nil && i.Action != Accept {
 			fact("Rewrite:", append([]string{fmt.Sprintf("Records of %s to produce again: %d", i, i.Restore.Records)}, i.restoreDetails()...)...)
 		}
 	}
@@ -133,7 +137,7 @@ func (p *Plan) DryRunText() string {
 		}
 	}
 	text := fmt.Sprintf("Dry run: nothing was written. Ready: %d. Ready once their producer is stopped: %d. Refused: %d.\n", ready, unfenced, refused)
-	if ready+unfenced > 0 {
+	if slices.ContainsFunc(p.feasible(), func(i *Item) bool { return i.aborted == nil }) {
 		text += "A marker cannot be undone. repair saves the records and checks everything again before it writes one.\n" +
 			"It needs the Alter ACL on the cluster, or ClusterAction on older brokers.\n"
 	}

@@ -59,9 +59,11 @@ func (r *run) check(ctx context.Context) error {
 // copy. Equal records for all of them are what an earlier rewrite leaves, so they suffice.
 func (r *run) consent(s *saved) error {
 	switch {
+	case r.abortDue && s.fate == markedAbort && s.Skipped[OffsetsOpen] > 0:
+		return ErrOffsetsOpen
 	case !r.abortDue || r.Partial || s.fate != stillOpen:
 		return nil
-	case s.Skipped[Reprocessed] > 0:
+	case s.Skipped[Reprocessed]+s.Skipped[OffsetsOpen] > 0:
 		return ErrReprocessed
 	case s.Skipped[Unverified] > 0 && s.Records > 0:
 		return ErrUnverified
@@ -97,7 +99,11 @@ func (r *run) warnOfTopic(d *destination, s *saved) {
 		r.plan.warn("The transaction in %s has not ended. If it commits, or repair commits it, consumers receive both the originals and the copies.", s.backup.TopicPartition())
 	}
 	if s.local && (s.backup.OffsetsUnknown || s.backup.Version < 3) {
-		r.plan.warn("The backup may not show whether the transaction's offset commits in %s were open too. If they were aborted, the application produces these records again by itself, and the copies duplicate them.", offsetsTopic)
+		r.plan.warn("It is not known whether the transaction's offset commits in %s were open too. If they were aborted, the application produces these records again by itself, and the copies duplicate them.", offsetsTopic)
+	}
+	if d.config.Compacted {
+		r.plan.warn("%s is compacted. If an application updates one of the keys meanwhile, the copies are aborted and written again without it. "+
+			"read_uncommitted consumers also receive the aborted copies, so they can end with the old value of that key. Pause the writers if such consumers exist.", s.Topic)
 	}
 	if d.config.LogAppendTime {
 		r.plan.warn("%s uses LogAppendTime, so the broker replaces the saved timestamps.", s.Topic)

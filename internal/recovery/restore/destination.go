@@ -27,6 +27,8 @@ type destination struct {
 
 	// next is the offset of the first unread batch.
 	next int64
+	// budget limits all reads together.
+	budget *logread.Budget
 	// lastGap is the highest offset that was deleted before it could be read.
 	lastGap int64
 	open    map[int64]*openTransaction // by producer ID
@@ -34,6 +36,9 @@ type destination struct {
 	writers map[int64]bool
 	// lastCopy has the offset of the last batch of each restore, by producer ID.
 	lastCopy map[int64]int64
+	// abortedRuns has the producer IDs of the restores with an ABORT marker, and ownRuns those of
+	// this run's transactions.
+	abortedRuns, ownRuns map[int64]bool
 
 	// keys indexes the saved keys of a compacted topic. newest has the age of each key's
 	// newest committed value.
@@ -73,7 +78,7 @@ func (t *openTransaction) isRestore() bool {
 // that started after it was read.
 func (d *destination) read(ctx context.Context, l *ledger.Ledger, to int64) error {
 	updated := false
-	for b, err := range d.Batches(ctx, d.next, to, logread.Unlimited()) {
+	for b, err := range d.Batches(ctx, d.next, to, d.budget) {
 		if err != nil {
 			return err
 		}
@@ -82,6 +87,9 @@ func (d *destination) read(ctx context.Context, l *ledger.Ledger, to int64) erro
 		}
 		d.next = b.LastOffset() + 1
 		if b.Control() {
+			if b.Marker == logread.Abort && l.Producers[b.ProducerID].ID != "" { // only a restore's entry has an ID
+				d.abortedRuns[b.ProducerID] = true
+			}
 			d.readMarker(b)
 			continue
 		}
@@ -157,6 +165,9 @@ func (d *destination) end(producer int64, marker logread.Marker) {
 	}
 	for _, r := range t.copies {
 		d.deliver(r)
+		if d.ownRuns[producer] {
+			r.delivery = byThisRun
+		}
 	}
 	switch {
 	case t.kind == ledger.EarlierRestore:

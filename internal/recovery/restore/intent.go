@@ -2,7 +2,6 @@ package restore
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -10,65 +9,81 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/produce"
-	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// intent lists the records that a rewrite must deliver.
-func (s *saved) intent() ledger.Intent {
-	i := ledger.Intent{Partition: s.source, TransactionalID: ledger.DigestOf(s.backup.TransactionalID), ProducerID: s.ProducerID, StartOffset: s.StartOffset}
+// spansOf covers the selected ones among a producer's consecutive records, and counts them.
+func spansOf(records []*record, selected func(*record) bool) (spans ledger.Spans, count int64) {
 	adjacent := false // to the last span, among the producer's records
-	for _, rec := range s.records {
+	for _, rec := range records {
 		switch {
-		case rec.outcome != committed || rec.reprocessed():
+		case !selected(rec):
 			adjacent = false
 			continue
 		case adjacent:
-			i.Committed[len(i.Committed)-1].Last = rec.offset
+			spans[len(spans)-1].Last = rec.offset
 		default:
-			i.Committed = append(i.Committed, ledger.Span{First: rec.offset, Last: rec.offset})
+			spans = append(spans, ledger.Span{First: rec.offset, Last: rec.offset})
 		}
 		adjacent = true
-		i.Count++
+		count++
 	}
+	return spans, count
+}
+
+// intentOn returns an intent on a transaction that lists no record.
+func intentOn(t *backup.Transaction, partition ledger.Digest) ledger.Intent {
+	return ledger.Intent{Partition: partition, TransactionalID: ledger.DigestOf(t.TransactionalID), ProducerID: t.ProducerID, StartOffset: t.StartOffset}
+}
+
+// intent lists the records that must be delivered. It cannot name offset commits, so it leaves
+// out the output that depends on them.
+func (s *saved) intent() ledger.Intent {
+	i := intentOn(s.backup, s.source)
+	i.Committed, i.Count = spansOf(s.records, func(rec *record) bool { return rec.outcome == committed && !rec.reprocessed() && !rec.awaitsOffsets() })
 	return i
 }
 
-// owed reports whether a committed record still lacks its copy.
-func (r *run) owed(d *destination, s *saved) bool {
-	return slices.ContainsFunc(s.records, func(rec *record) bool {
-		settled := rec.delivery != undelivered || s.fate == markedCommit || d.superseded(rec) || d.equal.unverified(rec) || rec.reprocessed()
-		return rec.outcome == committed && !settled
-	})
+// owes reports whether a record is committed and still needs a copy.
+func (d *destination) owes(rec *record) bool {
+	settled := rec.delivery != undelivered || rec.of.fate == markedCommit || d.superseded(rec) || d.equal.unverified(rec) || rec.reprocessed()
+	return rec.outcome == committed && !settled
 }
 
-// announce records the intent of each rewrite that is about to abort undelivered records.
+// announce records an intent for each transaction whose undelivered records are aborted, or are
+// about to be. Any exporter then reports them until they have copies.
 func (r *run) announce(ctx context.Context) error {
 	for _, d := range r.destinations {
 		for _, s := range d.saved {
-			if s.fate != stillOpen || !r.owed(d, s) {
+			// Announcing an aborted one again would reopen a loss that the operator has accepted.
+			due := s.fate == stillOpen && r.abortDue || s.fate == markedAbort && len(intentsOn(r.ledger, s.source, s.ProducerID, s.StartOffset)) == 0
+			if !due || !s.local || s.announced || !slices.ContainsFunc(s.records, d.owes) || s.intent().Count == 0 {
 				continue
 			}
 			if _, err := r.writer.Init(ctx, s.intent().Encode()); err != nil {
 				return err
 			}
+			s.announced = true
 		}
 	}
 	return nil
 }
 
-// finishIntents marks the rewrites as finished whose records are all delivered.
+// finishIntents marks the intents as finished whose records are all delivered.
 func (r *run) finishIntents(ctx context.Context) error {
 	if err := r.ledger.Update(ctx); err != nil {
 		return err
 	}
 	for _, d := range r.destinations {
 		for _, s := range d.saved {
-			for _, i := range r.ledger.Intents {
-				if i.Finished || !s.local || i.Partition != s.source || i.ProducerID != s.ProducerID || i.StartOffset != s.StartOffset || r.owed(d, s) {
+			for _, i := range intentsOn(r.ledger, s.source, s.ProducerID, s.StartOffset) {
+				owed := slices.ContainsFunc(s.records, func(rec *record) bool {
+					return i.Committed.Contains(rec.offset) && (d.owes(rec) || rec.outcome == undecided && rec.delivery == undelivered)
+				})
+				if i.Finished || !s.local || owed {
 					continue
 				}
-				if err := r.finish(ctx, i, d.TopicPartition); err != nil && !produce.Fenced(err) { // another run finishes it
-					return fmt.Errorf("record the end of the rewrite: %w", explain(err))
+				if err := finish(ctx, r.writer, i.ID, d.TopicPartition); err != nil && !produce.Fenced(err) { // another run finishes it
+					return fmt.Errorf("record that the records are delivered: %w", explain(err))
 				}
 			}
 		}
@@ -76,8 +91,9 @@ func (r *run) finishIntents(ctx context.Context) error {
 	return nil
 }
 
-func (r *run) finish(ctx context.Context, i ledger.Intent, tp logread.TopicPartition) error {
-	t, err := r.writer.Init(ctx, i.ID)
+// finish commits an empty transaction of an intent's ID.
+func finish(ctx context.Context, w *produce.Writer, id string, tp logread.TopicPartition) error {
+	t, err := w.Init(ctx, id)
 	if err == nil {
 		err = t.Begin(ctx, tp)
 	}
@@ -87,114 +103,36 @@ func (r *run) finish(ctx context.Context, i ledger.Intent, tp logread.TopicParti
 	return err
 }
 
-// Unfinished is a rewrite that has ended its transaction, but may not have committed all copies.
-type Unfinished struct {
-	*backup.Transaction
-	// Announced reports that a coordinator lists it as unfinished. Otherwise only a backup
-	// has it, as before Kafka 3.0 or once its ID has expired.
-	Announced bool
+// Announce returns the number of a transaction's committed records that are aborted and need a
+// copy, and records an intent for them. The count stays valid if that fails.
+func (r *Restorer) Announce(ctx context.Context, t *backup.Transaction) (int64, error) {
+	run, err := r.start(ctx, Request{Transactions: []*backup.Transaction{t}})
+	if err != nil || run.saved[0].fate != markedAbort {
+		return 0, err
+	}
+	_, count := spansOf(run.saved[0].records, run.destinations[0].owes)
+	return count, explain(run.announce(ctx))
 }
 
-// ErrOriginalsGone ends the records of an unfinished rewrite that the log no longer has.
-var ErrOriginalsGone = errors.New("an interrupted rewrite aborted these records, and some are deleted by now: pass its backup file to repair or restore")
-
-// FindUnfinished returns the unfinished rewrites in some partitions, restricted to some
-// transactional IDs unless there are none. It takes their records from an earlier backup
-// if that has them, and from the log otherwise.
-func FindUnfinished(ctx context.Context, cluster *logread.Cluster, partitions []logread.TopicPartition, ids []string, earlier []*backup.Transaction) ([]Unfinished, error) {
+// Accept records that the operator gives up a transaction's undelivered records. It finishes
+// their intents, or writes a finished one.
+func (r *Restorer) Accept(ctx context.Context, cluster *logread.Cluster, t *backup.Transaction) error {
 	l, err := ledger.Read(ctx, cluster)
-	if err != nil || len(l.Intents)+len(earlier) == 0 {
-		return nil, err
+	if err != nil {
+		return err
 	}
-	var all []Unfinished
-	for _, tp := range partitions {
-		for _, u := range unfinishedIn(ctx, cluster, l, tp, ids, earlier) {
-			open, err := isOpen(ctx, cluster, tp, u.ProducerID, u.StartOffset)
-			if err != nil {
-				return all, err
-			}
-			if !open {
-				all = append(all, u)
-			}
-		}
+	digest := partitionDigest(cluster.ID, cluster.TopicID(t.Topic), t.TopicPartition())
+	known := intentsOn(l, digest, t.ProducerID, t.StartOffset)
+	if len(known) == 0 {
+		known = intents{{ID: intentOn(t, digest).Encode()}}
 	}
-	return all, nil
-}
-
-func unfinishedIn(ctx context.Context, cluster *logread.Cluster, l *ledger.Ledger, tp logread.TopicPartition, ids []string, earlier []*backup.Transaction) []Unfinished {
-	type transaction struct{ producer, start int64 }
-	var found []Unfinished
-	digest := partitionDigest(cluster.ID, cluster.TopicID(tp.Topic), tp)
-	intents := slices.DeleteFunc(slices.Clone(l.Intents), func(i ledger.Intent) bool { return i.Partition != digest })
-	taken := make(map[transaction]bool)
-	for _, t := range earlier {
-		rewrite := t.Version > 1 && t.Marker == logread.Abort && t.Outcome != lag.OutcomeAborted
-		if !rewrite || t.ClusterID != cluster.ID || t.TopicPartition() != tp || len(ids) > 0 && !slices.Contains(ids, t.TransactionalID) {
+	for _, i := range known {
+		if i.Finished {
 			continue
 		}
-		own := slices.DeleteFunc(slices.Clone(intents), func(i ledger.Intent) bool { return !t.Is(tp, i.ProducerID, i.StartOffset) })
-		announced := slices.ContainsFunc(own, func(i ledger.Intent) bool { return !i.Finished })
-		if announced || len(own) == 0 && hasCommitted(t) {
-			found = append(found, Unfinished{t, announced})
-			taken[transaction{t.ProducerID, t.StartOffset}] = true
+		if err := finish(ctx, produce.NewWriter(cluster, r.Writer), i.ID, t.TopicPartition()); err != nil {
+			return explain(err)
 		}
 	}
-	for _, i := range intents {
-		at := slices.IndexFunc(ids, func(id string) bool { return ledger.DigestOf(id) == i.TransactionalID })
-		if i.Finished || taken[transaction{i.ProducerID, i.StartOffset}] || len(ids) > 0 && at < 0 {
-			continue
-		}
-		t := fromLog(ctx, cluster, tp, i)
-		if at >= 0 {
-			t.TransactionalID = ids[at]
-		}
-		found = append(found, Unfinished{t, true})
-		taken[transaction{i.ProducerID, i.StartOffset}] = true
-	}
-	return found
-}
-
-func hasCommitted(t *backup.Transaction) bool {
-	for r, err := range t.Records {
-		if err != nil || r.Outcome == lag.OutcomeCommitted {
-			return true
-		}
-	}
-	return false
-}
-
-// fromLog returns the records that an intent lists. Aborted records stay in the log until
-// retention or compaction deletes them.
-func fromLog(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition, i ledger.Intent) *backup.Transaction {
-	partitions, _ := cluster.Partitions(tp.Topic) // it has the intent's partition
-	t := &backup.Transaction{Header: backup.Header{
-		Version: backup.Version, ClusterID: cluster.ID, Topic: tp.Topic, TopicID: cluster.TopicID(tp.Topic), Partition: tp.Number, PartitionCount: len(partitions),
-		ProducerID: i.ProducerID, StartOffset: i.StartOffset, Outcome: lag.OutcomeCommitted, Marker: logread.Abort,
-	}}
-	t.Records = func(yield func(backup.Record, error) bool) {
-		count := int64(0)
-		for b, err := range batchesOf(ctx, cluster, tp, i.ProducerID, i.StartOffset) {
-			if err == nil && b.Control() {
-				break
-			}
-			var records []logread.Record
-			if err == nil {
-				records, err = b.Decode()
-			}
-			if err != nil {
-				yield(backup.Record{}, err)
-				return
-			}
-			for _, r := range slices.DeleteFunc(records, func(r logread.Record) bool { return !i.Committed.Contains(r.Offset) }) {
-				count++
-				if !yield(backup.Record{ProducerEpoch: b.ProducerEpoch, Outcome: lag.OutcomeCommitted, Codec: b.Codec(), Record: r}, nil) {
-					return
-				}
-			}
-		}
-		if count < i.Count {
-			yield(backup.Record{}, ErrOriginalsGone)
-		}
-	}
-	return t
+	return nil
 }

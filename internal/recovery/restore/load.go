@@ -39,7 +39,8 @@ func (req Request) selection(clusterID string) ([]*saved, error) {
 // newDestination returns a destination without records. An internal topic is never read.
 func newDestination(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition) (*destination, error) {
 	d := &destination{
-		digest: partitionDigest(cluster.ID, cluster.TopicID(tp.Topic), tp), lastGap: -1,
+		digest: partitionDigest(cluster.ID, cluster.TopicID(tp.Topic), tp), lastGap: -1, budget: logread.Unlimited(),
+		abortedRuns: make(map[int64]bool), ownRuns: make(map[int64]bool),
 		open: make(map[int64]*openTransaction), writers: make(map[int64]bool), lastCopy: make(map[int64]int64), keys: make(map[fingerprint]int32),
 		equal: equalRecords{suspected: make(map[int32]int32), only: make(map[int64]map[int32]int32)},
 	}
@@ -95,7 +96,7 @@ func (d *destination) addKey(key []byte) int32 {
 func (d *destination) flawOf(w *produce.Writer, r backup.Record, nowMs int64) flaw {
 	const noTimestamp = -1
 	switch {
-	case d.Partition == nil:
+	case d.Partition == nil, w == nil: // nothing is written
 	case d.config.Compacted && r.Key == nil:
 		return keyless
 	case !w.Fits(r.Record, r.Codec, d.config.MaxBatchBytes):

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -9,37 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-// OpenOffsets returns the open offset commits of each producer. It skips the partitions
-// of __consumer_offsets that it cannot read; complete reports that there are none.
-func OpenOffsets(ctx context.Context, cluster *logread.Cluster, producers []int64) (open map[int64][]backup.OpenOffsets, complete bool) {
-	open = make(map[int64][]backup.OpenOffsets)
-	partitions, err := cluster.Partitions(offsetsTopic)
-	described := cluster.Producers(ctx, partitions...)
-	complete = err == nil || cluster.Absent(ctx, offsetsTopic)
-	for _, tp := range partitions {
-		complete = complete && described[tp].Err == nil
-		for _, id := range producers {
-			state, found := described[tp].Open(id)
-			if !found {
-				continue
-			}
-			// If the first batch cannot be read, the epoch 0 covers all records.
-			offsets := backup.OpenOffsets{Partition: tp.Number, StartOffset: state.CurrentTxnStartOffset}
-			for b := range batchesOf(ctx, cluster, tp, id, offsets.StartOffset) {
-				if b != nil {
-					offsets.ProducerEpoch = b.ProducerEpoch
-				}
-				break
-			}
-			open[id] = append(open[id], offsets)
-		}
-	}
-	return open, complete
-}
 
 // batchesOf yields a producer's batches from an offset on. An error is the last element.
 func batchesOf(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition, producer, from int64) iter.Seq2[*logread.Batch, error] {
@@ -49,82 +24,113 @@ func batchesOf(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPa
 			yield(nil, err)
 			return
 		}
-		for b, err := range p.Batches(ctx, from, p.HighWatermark, logread.Unlimited()) {
-			if (err != nil || b.ProducerID == producer) && !yield(b, err) {
-				return
-			}
-		}
+		p.BatchesOf(ctx, producer, from, logread.Unlimited())(yield)
 	}
 }
 
 // offsetsOf returns the offset commits that were open together with a transaction. A
 // backup before version 3 only has those whose partition was saved too.
-func (req Request) offsetsOf(t *backup.Transaction) ([]backup.OpenOffsets, error) {
+func (req Request) offsetsOf(t *backup.Transaction) []proof.OpenOffsets {
 	all := slices.Clone(t.OpenOffsets)
 	for _, other := range req.Transactions {
 		if t.Version >= 3 || other.Topic != offsetsTopic || other.ProducerID != t.ProducerID {
 			continue
 		}
-		for r, err := range other.Records {
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, backup.OpenOffsets{Partition: other.Partition, StartOffset: other.StartOffset, ProducerEpoch: r.ProducerEpoch})
-			break
-		}
+		all = append(all, proof.OpenOffsets{Partition: other.Partition, StartOffset: other.StartOffset})
 	}
-	return all, nil
+	return all
 }
 
 // checkOffsets determines whether the application processes the input of the records again.
+// Without proof of that they are restored, because a duplicate can be removed and a loss cannot.
 func (s *saved) checkOffsets(ctx context.Context, cluster *logread.Cluster, req Request) error {
 	if s.backup.ClusterID != cluster.ID || s.Topic != s.SourceTopic || internal(s.Topic) {
 		return nil
 	}
-	all, err := req.offsetsOf(s.backup)
-	if err != nil {
-		return err
-	}
-	for _, offsets := range all {
+	for _, offsets := range req.offsetsOf(s.backup) {
 		producer := Producer{logread.TopicPartition{Topic: offsetsTopic, Number: offsets.Partition}, s.ProducerID}
-		marker, planned := req.Planned[producer]
-		if !planned {
-			marker, err = markerOf(ctx, cluster, producer, offsets.StartOffset)
-		}
+		found, err := readCommits(ctx, cluster, producer, offsets)
 		if err != nil {
 			return err
 		}
-		if marker == logread.Commit {
+		marker := cmp.Or(req.Planned[producer], found.marker)
+		from, retained := found.includesFrom.Get()
+		switch {
+		case marker == logread.Commit:
 			s.note("The producer's offset commits in %s are committed, so the application does not produce these records again.", producer.Partition)
 			continue
+		case !retained:
+		case marker == logread.Abort:
+			s.reprocessedFrom = earliest(s.reprocessedFrom, from)
+		default:
+			s.awaitsOffsetsFrom = earliest(s.awaitsOffsetsFrom, from)
 		}
-		if from, known := s.reprocessedFrom.Get(); !known || offsets.ProducerEpoch < from {
-			s.reprocessedFrom = lag.Known(offsets.ProducerEpoch)
+		if slices.ContainsFunc(s.records, func(r *record) bool {
+			return r.outcome == committed && (!retained || r.epoch >= found.epoch && r.epoch < from)
+		}) {
+			s.note("WARNING: The producer had open offset commits in %s from offset %d, but nothing proves that those for these records were aborted. "+
+				"The records are therefore restored. Check whether the application has processed their input again: if so, the copies duplicate its output.", producer.Partition, offsets.StartOffset)
 		}
 	}
 	return nil
 }
 
-// markerOf returns the marker of the transaction that starts at an offset, or "" if it is
-// open or unknown.
-func markerOf(ctx context.Context, cluster *logread.Cluster, p Producer, start int64) (logread.Marker, error) {
-	retained := false
-	for b, err := range batchesOf(ctx, cluster, p.Partition, p.ID, start) {
-		if errors.Is(err, logread.ErrNoAccess) {
-			break
-		}
-		if err != nil {
-			return "", err
-		}
-		retained = retained || b.FirstOffset == start
-		if !retained {
-			break // its marker may be compacted too
-		}
-		if b.Control() {
-			return b.Marker, nil
+func earliest(known lag.Optional[int16], epoch int16) lag.Optional[int16] {
+	if other, found := known.Get(); found {
+		epoch = min(epoch, other)
+	}
+	return lag.Known(epoch)
+}
+
+// commits is what the log shows of offset commits that were open.
+type commits struct {
+	// epoch is that of the first.
+	epoch int16
+	// includesFrom is the first epoch whose saved records have their offset commits among them. It
+	// is unknown if the log no longer has them, or may not be read.
+	includesFrom lag.Optional[int16]
+	// marker is empty while they are open.
+	marker logread.Marker
+}
+
+func readCommits(ctx context.Context, cluster *logread.Cluster, p Producer, offsets proof.OpenOffsets) (commits, error) {
+	log, err := cluster.Partition(ctx, p.Partition)
+	var first *logread.Batch
+	if err == nil {
+		first, err = log.FirstRetained(ctx, p.ID, offsets.StartOffset, offsets.StartOffset)
+	}
+	if errors.Is(err, logread.ErrNoAccess) {
+		return commits{}, nil
+	}
+	if first == nil {
+		return commits{}, err
+	}
+	found := commits{epoch: first.ProducerEpoch, includesFrom: lag.Known(first.ProducerEpoch)}
+	found.marker, err = log.MarkerOf(ctx, first, logread.Unlimited())
+	if err == nil && found.marker != logread.Commit && !offsets.Earlier && !beginsEpoch(ctx, log, first) {
+		found.includesFrom = lag.Known(first.ProducerEpoch + 1)
+	}
+	return found, err
+}
+
+// beginsEpoch reports proof that a batch is the first of its producer epoch in the partition.
+// Under transaction version 1, an earlier transaction of the epoch can have a marker of its own.
+func beginsEpoch(ctx context.Context, log *logread.Partition, first *logread.Batch) bool {
+	bumped := false // the marker that ends the previous epoch can have this one
+	for b, err := range log.HeadersBefore(ctx, first.FirstOffset, new(evidence.Bounded.Scan)) {
+		switch {
+		case err != nil:
+			return false
+		case b.ProducerID != first.ProducerID:
+		case b.ProducerEpoch < first.ProducerEpoch:
+			return !bumped || !b.Control()
+		case !b.Control():
+			return false
+		default:
+			bumped = true
 		}
 	}
-	return "", nil
+	return !bumped
 }
 
 // explainOffsets lists the saved offset commits, which only a group's own commit or

@@ -42,7 +42,7 @@ type Producer struct {
 	ID        int64
 }
 
-// Plan is what a restore would do, or did. docs/guides/restore.md documents its JSON fields.
+// Plan is what a restore would do, or did. docs/reference/recovery.md documents its JSON fields.
 type Plan struct {
 	Format       int      `json:"format"`
 	Executed     bool     `json:"executed"`
@@ -69,6 +69,8 @@ type Item struct {
 	Records int            `json:"records"`
 	Skipped map[Reason]int `json:"skipped,omitempty"`
 	Notes   []string       `json:"notes,omitempty"`
+	// Committed counts the records that are proven committed, whether or not they are restored.
+	Committed int `json:"-"`
 }
 
 func (i *Item) destination() logread.TopicPartition {

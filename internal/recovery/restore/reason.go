@@ -15,6 +15,7 @@ const (
 	Recreated     Reason = "recreated"
 	Repartitioned Reason = "repartitioned"
 	Reprocessed   Reason = "reprocessed"
+	OffsetsOpen   Reason = "offsets_open" // overridden together with Reprocessed
 	Unverified    Reason = "unverified"
 	Visible       Reason = "visible"
 	Pending       Reason = "pending"
@@ -46,8 +47,9 @@ var explanations = []struct {
 	{Recreated, true, "the topic was re-created or truncated since the backup; if the records belong in the new log, use restore --include recreated"},
 	{Repartitioned, true, "the topic has gained partitions since the backup, so a key can have newer records in another partition; " +
 		"restore --include repartitioned uses the old partition anyway, and restore --topic writes to a topic from which you can forward them by key"},
-	{Reprocessed, true, "the transaction's offset commits are not known to be committed, so the application processes that input again and produces this output itself; " +
+	{Reprocessed, true, "the transaction's offset commits were aborted too, so the application processes that input again and produces this output itself; " +
 		"use restore --include reprocessed only if you set the group's offsets past that input before the application resumed"},
+	{OffsetsOpen, true, "the transaction's offset commits are still open, and their marker decides whether the application produces this output itself; repair " + offsetsTopic + " first"},
 	{Unverified, true, "an equal record exists that may be a copy, but no coordinator confirms that a restore wrote it; if it is no copy, use restore --include unverified"},
 	{Offsets, false, "clients cannot write to " + offsetsTopic},
 	{Internal, false, "clients cannot write to Kafka's internal topics; choose another --topic"},
@@ -62,6 +64,8 @@ var (
 	ErrExpired     = errors.New("retention could delete the copies at once, because they keep their timestamps: raise the topic's retention.ms until consumers have read them, then try again")
 	ErrReprocessed = errors.New("the transaction's offset commits are open too, and this command does not commit them. If they get a COMMIT marker, repair them first. " +
 		"Otherwise pass --transactional-id and --rewrite to abort both: the application then processes that input again, so its output is not copied")
+	ErrOffsetsOpen = errors.New("the transaction's offset commits are still open, and their marker decides whether the application produces these records again: " +
+		"select by --transactional-id, which repairs both, or wait until the live transaction has ended")
 	ErrUnverified = errors.New("some records have an equal record that may be a copy, but no coordinator confirms that a restore wrote it: " +
 		"pass --rewrite to copy only the others; if it is no copy, run restore --include unverified afterwards")
 	ErrRejected     = errors.New("the topic would reject some records")

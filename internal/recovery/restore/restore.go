@@ -3,7 +3,7 @@
 //
 // A run reads the log, writes the copies in a transaction, and reads what arrived in
 // between. It commits only if it would still decide the same. The log orders all writers,
-// so this needs no lock, and a run can be killed at any point. docs/guides/restore.md
+// so this needs no lock, and a run can be killed at any point. docs/development/recovery.md
 // describes the protocol.
 package restore
 
@@ -41,6 +41,11 @@ func (r *Restorer) Execute(ctx context.Context, req Request) (*Plan, error) {
 	}
 	if run.plan.Obstacle != nil {
 		return run.plan, run.plan.Obstacle
+	}
+	if run.plan.Records > 0 && !run.abortDue {
+		if err := run.announce(ctx); err != nil {
+			return run.plan, explain(err)
+		}
 	}
 	err = run.execute(ctx)
 	run.count()

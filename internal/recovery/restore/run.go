@@ -87,11 +87,12 @@ func (r *run) add(ctx context.Context, s *saved) (err error) {
 }
 
 // recall applies the restores that the coordinators remember as committed, because their
-// copies may be deleted by now.
+// copies may be deleted by now. The log takes precedence: a commit can lose its marker, and
+// somebody can then abort the copies.
 func (r *run) recall(d *destination) {
 	earlierID := r.earlierID()
 	for producer, entry := range r.ledger.Producers {
-		if !entry.Committed() || d.open[producer] != nil {
+		if !entry.Committed() || d.open[producer] != nil || d.abortedRuns[producer] {
 			continue
 		}
 		var copied []*record
@@ -148,6 +149,7 @@ func (r *run) reason(d *destination, rec *record) Reason {
 		{s.fate == markerLost, Deleted},
 		{s.repartitioned, Repartitioned},
 		{rec.reprocessed(), Reprocessed},
+		{rec.awaitsOffsets() && !slices.Contains(r.Include, Reprocessed), OffsetsOpen},
 	} {
 		if c.applies && !slices.Contains(r.Include, c.reason) {
 			return c.reason
@@ -246,9 +248,12 @@ func errorOf(reason Reason) error {
 func (r *run) count() {
 	r.plan.Records = 0
 	for _, s := range r.saved {
-		s.Records, s.Skipped = 0, make(map[Reason]int)
+		s.Records, s.Committed, s.Skipped = 0, 0, make(map[Reason]int)
 		d := r.byPartition[s.destination()]
 		for _, rec := range s.records {
+			if rec.outcome == committed {
+				s.Committed++
+			}
 			switch reason := r.reason(d, rec); {
 			case !rec.selected:
 			case rec.delivery == byThisRun, reason == "" && !r.plan.Executed:

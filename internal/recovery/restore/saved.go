@@ -38,8 +38,11 @@ type saved struct {
 	fate                     fate
 	// retained reports that the log has an original. Its marker cannot be deleted before it.
 	retained bool
-	// reprocessedFrom is the first producer epoch whose offset commits were not committed.
-	reprocessedFrom lag.Optional[int16]
+	// reprocessedFrom is the first producer epoch whose offset commits are proven aborted, and
+	// awaitsOffsetsFrom the first whose offset commits are still open.
+	reprocessedFrom, awaitsOffsetsFrom lag.Optional[int16]
+	// announced reports that this run has recorded its intent.
+	announced bool
 }
 
 func (s *saved) lastOffset() int64 {
@@ -118,6 +121,11 @@ func (r *record) line() backup.Line {
 
 func (r *record) reprocessed() bool {
 	from, known := r.of.reprocessedFrom.Get()
+	return known && r.epoch >= from
+}
+
+func (r *record) awaitsOffsets() bool {
+	from, known := r.of.awaitsOffsetsFrom.Get()
 	return known && r.epoch >= from
 }
 

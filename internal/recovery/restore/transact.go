@@ -31,6 +31,9 @@ func (r *run) transact(ctx context.Context, c *chunk) error {
 	}
 	r.ledger.Add(t.ProducerID, id)
 	r.own = t.ProducerID
+	for _, p := range c.parts {
+		p.ownRuns[t.ProducerID] = true
+	}
 	defer func() { r.own = noProducer }()
 	if err := r.stage(ctx, t, c); err != nil {
 		const abortTimeout = 10 * time.Second
@@ -42,12 +45,7 @@ func (r *run) transact(ctx context.Context, c *chunk) error {
 	if err := t.Commit(ctx); err != nil {
 		return fmt.Errorf("the copies may or may not have been committed; run the same command again: %w", err)
 	}
-	r.plan.Executed = true
-	for _, p := range c.parts {
-		for _, rec := range p.records {
-			rec.delivery = byThisRun
-		}
-	}
+	r.plan.Executed = true // the records count as delivered once the next read finds the COMMIT marker
 	return nil
 }
 

@@ -1,0 +1,78 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// selectsEnded reports whether an ended hang belongs to the selection.
+func (r *reporter) selectsEnded(e lag.EndedHang) bool {
+	consumes := func(g lag.GroupView) bool {
+		return slices.Contains(r.Groups, g.Name) && slices.ContainsFunc(g.Topics, func(t lag.GroupTopicView) bool { return t.Topic == e.Topic })
+	}
+	if len(r.Applications) > 0 {
+		p := r.partition(e.Topic, e.Partition)
+		if p != nil && p.Application != "" && !slices.Contains(r.Applications, p.Application) {
+			return false
+		}
+	}
+	return selected(r.Topics, e.Topic) && (e.TransactionalID == "" || selected(r.TransactionalIDs, e.TransactionalID)) &&
+		(len(r.Groups) == 0 || slices.ContainsFunc(r.view.Groups, consumes))
+}
+
+// endedBehind returns the selected ended hangs behind a condition.
+func (r *reporter) endedBehind(c *condition.Condition) []lag.EndedHang {
+	result := map[*condition.Kind]lag.HangResult{condition.Undelivered: lag.HangUndelivered, condition.Exposed: lag.HangExposed}[c.Kind]
+	if result == "" {
+		return nil
+	}
+	return slices.DeleteFunc(condition.EndedIn(r.view, c.Subject, result), func(e lag.EndedHang) bool { return !r.selectsEnded(e) })
+}
+
+func (r *reporter) adviseOnUndelivered(out *Condition, c *condition.Condition) {
+	out.NextStep = "Deliver the records. The command saves them, and produces them again at new offsets. " +
+		"read_uncommitted consumers then have them twice. Without --execute, it prints the plan. To give the records up instead, add --accept-loss."
+	needsProof := false
+	for _, e := range r.endedBehind(c) {
+		out.Commands = append(out.Commands, fmt.Sprintf("lso-exporter repair %s %s", r.connection(), deliveryFlags(e)))
+		needsProof = needsProof || !e.Announced
+	}
+	if r.Unending && needsProof {
+		out.NextStep += " It needs --proof with this exporter's HOST:PORT."
+	}
+}
+
+// deliveryFlags select by transactional ID if they can. That covers the transaction's other
+// partitions, and its offset commits.
+func deliveryFlags(e lag.EndedHang) string {
+	selection := option("--transactional-id", e.TransactionalID)
+	if e.TransactionalID == "" {
+		selection = fmt.Sprintf("%s --partition %d --start-offset %d", option("--topic", e.Topic), e.Partition, e.Start)
+	}
+	return selection + " --execute " + option("--backup", fmt.Sprintf("undelivered-%s-%d-%d.jsonl", e.Topic, e.Partition, e.Start))
+}
+
+func (r *reporter) adviseOnExposed(out *Condition, c *condition.Condition) {
+	for _, e := range r.endedBehind(c) {
+		out.Commands = append(out.Commands, fmt.Sprintf("lso-exporter inspect %s %s --partition %d --producer-id %d --from %d --to %d --records",
+			r.connection(), option("--topic", e.Topic), e.Partition, e.ProducerID, e.First, e.Last))
+	}
+}
+
+// uncheckedHangs lists the ended hangs whose records may be undelivered.
+func (r *reporter) uncheckedHangs() {
+	for _, e := range r.view.EndedHangs {
+		if e.Result != lag.HangUnchecked || !r.selectsEnded(e) {
+			continue
+		}
+		subject := fmt.Sprintf("%s-%d", name(e.Topic), e.Partition)
+		sentence := fmt.Sprintf("the transaction that hung in %s at offset %d has ended, and it is not known yet whether its records were delivered", subject, e.Start)
+		if e.Failure != "" {
+			sentence += ": " + printable(e.Failure)
+		}
+		r.report.Untold = append(r.report.Untold, NotChecked{Kind: "ended_hang", Subject: subject, Count: 1, Detail: e.Failure, Sentence: sentence})
+	}
+}

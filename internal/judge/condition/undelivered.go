@@ -1,0 +1,132 @@
+package condition
+
+import (
+	"fmt"
+	"iter"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// copyingFor is how long a rewrite or a restore may take before its records alert. Between its
+// ABORT marker and its commit, they are undelivered too.
+const copyingFor = time.Minute
+
+// Undelivered holds while committed records of a partition are aborted and have no copies.
+var Undelivered = &Kind{
+	Name: "undelivered", Alert: "KafkaCommittedRecordsUndelivered", Level: Partition, Critical: true,
+	Summary:  "has committed records that were aborted",
+	Impact:   "Their producer was told that they are committed, but read_committed consumers have skipped them.",
+	NextStep: "Deliver them with lso-exporter repair before Kafka deletes them.",
+	Meaning:  "Committed records of a hanging transaction got an ABORT marker, and have no committed copies.",
+	Runbook:  "undelivered-records",
+	finder: stateless(func(s *evaluation) {
+		for subject, ends := range s.endedWith(lag.HangUndelivered) {
+			c := Condition{Subject: subject, Episode: offset(ends[0].Start), DueAfter: copyingFor}
+			var details []string
+			for _, e := range ends {
+				c.For = max(c.For, s.Ended.Sub(e.Since))
+				if !e.Announced {
+					c.DueAfter = 0
+				}
+				details = append(details, describeUndelivered(e, s.Ended))
+			}
+			c.Detail = firstOf(details)
+			s.put(c)
+		}
+	}),
+}
+
+// Exposed holds after aborted records of a hanging transaction got a COMMIT marker.
+var Exposed = &Kind{
+	Name: "exposed", Alert: "KafkaAbortedRecordsExposed", Level: Partition, Event: true,
+	Summary:  "has aborted records that were committed",
+	Impact:   "read_committed consumers receive records that their producer had withdrawn. Nothing can hide them again.",
+	NextStep: "List the records with lso-exporter inspect, and correct their effects in the consumers.",
+	Meaning:  "Aborted records of a hanging transaction got a COMMIT marker in the last 10 minutes.",
+	Runbook:  "exposed-records",
+	finder: stateless(func(s *evaluation) {
+		for subject, ends := range s.endedWith(lag.HangExposed) {
+			c := Condition{Subject: subject, For: EventLasts}
+			var details []string
+			for _, e := range ends {
+				c.For = min(c.For, s.Ended.Sub(e.Since))
+				details = append(details, fmt.Sprintf("They are the records of %s at offsets %d to %d.", producerOf(e), e.First, e.Last))
+			}
+			c.Detail = firstOf(details)
+			s.put(c)
+		}
+	}),
+}
+
+// EndedIn returns the hangs of a partition that have a result, oldest first.
+func EndedIn(view *lag.View, subject Subject, result lag.HangResult) (ends []lag.EndedHang) {
+	for _, e := range view.EndedHangs {
+		if e.Result == result && e.Topic == subject.Topic && OfPartition(e.Topic, e.Partition) == subject {
+			ends = append(ends, e)
+		}
+	}
+	return ends
+}
+
+// endedWith yields the partitions with hangs that have a result.
+func (s *evaluation) endedWith(result lag.HangResult) iter.Seq2[Subject, []lag.EndedHang] {
+	return func(yield func(Subject, []lag.EndedHang) bool) {
+		var last Subject // the list is sorted
+		for _, e := range s.EndedHangs {
+			subject := OfPartition(e.Topic, e.Partition)
+			if e.Result != result || subject == last {
+				continue
+			}
+			last = subject
+			if !yield(subject, EndedIn(s.View, subject, result)) {
+				return
+			}
+		}
+	}
+}
+
+// firstOf joins the details on a partition's first few transactions.
+func firstOf(details []string) string {
+	const most = 3
+	if len(details) > most {
+		details = append(details[:most], fmt.Sprintf("Further transactions in the partition: %d.", len(details)-most))
+	}
+	return strings.Join(details, " ")
+}
+
+func producerOf(e lag.EndedHang) string {
+	if e.TransactionalID == "" {
+		return fmt.Sprint("producer ", e.ProducerID)
+	}
+	return "transactional ID " + text(e.TransactionalID)
+}
+
+func describeUndelivered(e lag.EndedHang, now time.Time) string {
+	detail := fmt.Sprintf("Undelivered records of %s: %d, at offsets %d to %d. %s", producerOf(e), e.Records, e.First, e.Last, describeRemains(e.Remains, now))
+	if e.Copying {
+		detail += " Their copies are in an open transaction, so a repair is running or was interrupted."
+	}
+	return detail
+}
+
+// describeRemains says how long Kafka keeps undelivered records.
+func describeRemains(known lag.Optional[lag.Remains], now time.Time) string {
+	r, read := known.Get()
+	unless := ""
+	if r.SizeLimited {
+		unless = ", unless the partition reaches retention.bytes earlier"
+	}
+	switch {
+	case !read:
+		return "How long Kafka keeps them is unknown without the DescribeConfigs ACL on the topic."
+	case r.Compacted:
+		return "Compaction can delete them at any time."
+	case r.Until.IsZero():
+		return "Kafka keeps them without a time limit" + unless + "."
+	case !r.Until.After(now):
+		return "They are older than retention.ms, so Kafka can delete them at any time."
+	}
+	return "Kafka keeps them at least until " + r.Until.UTC().Format("2006-01-02 15:04 UTC") + unless + "."
+}

@@ -1,0 +1,25 @@
+package outcomes
+
+import "time"
+
+// Pauses before a hang is read again. They double, because the proof may be compacted soon,
+// but a lasting failure must not load the brokers.
+const (
+	firstPause   = 15 * time.Second
+	longestPause = 10 * time.Minute
+)
+
+// behindPause is the time between two reads of the transactions that stay open behind a hang.
+const behindPause = 30 * time.Second
+
+// forgetAfter is how long a hang or an open claim is remembered while no view has its partition.
+const forgetAfter = 24 * time.Hour
+
+const (
+	// auditPause is the least time between two audits of undelivered records.
+	auditPause = 15 * time.Second
+	// auditShare limits the audits of one claim to that part of the time, however long they take.
+	auditShare = 10
+	// resultLasts is how long the views have a final result. It is the duration of an event.
+	resultLasts = 10 * time.Minute
+)

@@ -1,0 +1,103 @@
+package evidence
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Recall decides from kept proof alone, on a subject's records up to an offset. Their
+// transaction may have ended since, after which the logs no longer show it as open. The
+// partition must still have the records, because the proof is checked against them.
+func Recall(ctx context.Context, cluster *logread.Cluster, s *Subject, lastOffset int64) {
+	q := &inquiry{Subject: s, session: &session{cluster: cluster}}
+	open := openRecords{producer: s.Producer}
+	open.producer.ProducerEpoch = math.MaxInt32 // no batch is the producer's last
+	log, err := cluster.Partition(ctx, s.Partition)
+	if err == nil {
+		log.HighWatermark = min(log.HighWatermark, lastOffset+1)
+		_, err = open.read(ctx, log, s.Limits.budget(), everyBatch)
+	}
+	switch {
+	case err != nil:
+		s.fail(err)
+	case len(open.epochs) == 0:
+		s.leaveUnknown(lag.OutcomeDeleted)
+		s.note("Kept proof: it cannot be checked, because the partition no longer has the records.")
+	default:
+		q.recall(open.epochs)
+	}
+}
+
+// everyBatch lets a scan continue.
+func everyBatch(*logread.Batch) (done bool) { return false }
+
+// Proven is a range of offsets in which a producer's records have a proven outcome.
+type Proven struct {
+	Outcome     lag.Outcome
+	First, Last int64
+}
+
+// Recollection is what kept proof says about the retained records of a transaction.
+type Recollection struct {
+	TransactionalID string
+	// Ranges are in log order.
+	Ranges []Proven
+	proof.Offsets
+}
+
+// Recollect is like Recall, but takes the extent of the records from the proof.
+func Recollect(ctx context.Context, cluster *logread.Cluster, log *logread.Partition, key proof.Key, kept *proof.Set) (Recollection, error) {
+	q := &inquiry{session: &session{cluster: cluster}, Subject: &Subject{
+		Partition: log.TopicPartition, Kept: kept, Producer: logread.Producer{ProducerID: key.ProducerID, CurrentTxnStartOffset: key.StartOffset},
+	}}
+	var furthest *proof.Proof
+	for _, p := range kept.Of(key) {
+		if q.binds(p) && len(p.Epochs) > 0 && (furthest == nil || p.LastOffset() >= furthest.LastOffset()) {
+			furthest = p
+		}
+	}
+	if furthest == nil {
+		return Recollection{}, nil
+	}
+	records, err := recordsOf(ctx, log, furthest)
+	if err != nil || len(records) == 0 {
+		return Recollection{}, err
+	}
+	q.recall(records)
+	found := Recollection{TransactionalID: furthest.TransactionalID, Offsets: furthest.Offsets}
+	for _, r := range records {
+		if c := q.claims[r.ProducerEpoch]; c.outcome != lag.OutcomeUnknown {
+			found.Ranges = append(found.Ranges, Proven{c.outcome, r.Runs[0].FirstOffset, min(c.through, r.Runs[len(r.Runs)-1].LastOffset)})
+		}
+	}
+	return found, nil
+}
+
+// recordsOf locates the retained records that a proof describes.
+func recordsOf(ctx context.Context, log *logread.Partition, p *proof.Proof) ([]proof.Records, error) {
+	last := slices.MaxFunc(p.Epochs, func(a, b proof.Epoch) int { return int(a.ProducerEpoch) - int(b.ProducerEpoch) })
+	read := func(end int64) (records []proof.Records, whole bool, err error) {
+		open := openRecords{offsets: p.Topic == offsetsTopic, producer: logread.Producer{
+			ProducerID: p.ProducerID, CurrentTxnStartOffset: p.StartOffset,
+			ProducerEpoch: int32(last.ProducerEpoch), LastSequence: last.Last.Sequence, LastTimestamp: last.Last.TimestampMs,
+		}}
+		bounded := *log
+		bounded.HighWatermark = min(log.HighWatermark, end)
+		whole, err = open.read(ctx, &bounded, logread.Unlimited(), everyBatch)
+		if errors.Is(err, errEnded) {
+			return open.epochs, true, nil
+		}
+		return open.epochs, whole, err
+	}
+	records, whole, err := read(p.LastOffset() + 1)
+	if err == nil && !whole && len(records) > 0 { // a limit had ended the read for the proof
+		records, _, err = read(math.MaxInt64)
+	}
+	return records, err
+}

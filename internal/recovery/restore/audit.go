@@ -1,0 +1,219 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// auditWindow limits the records that an audit holds in memory to about 4 MiB.
+const auditWindow = 30_000
+
+// An Auditor determines what became of claims. It decides on each record as a restore would,
+// but only reads, and within limits.
+type Auditor struct {
+	cluster *logread.Cluster
+	ledger  *ledger.Ledger
+}
+
+// NewAuditor lists the transactional IDs, which the audits share.
+func NewAuditor(ctx context.Context, cluster *logread.Cluster) (*Auditor, error) {
+	l, err := ledger.Read(ctx, cluster)
+	return &Auditor{cluster, l}, err
+}
+
+// Audit returns the result of a claim, which is empty while its transaction is open. It narrows
+// the claim to the undelivered records, so that the next audit reads only what is new.
+func (a *Auditor) Audit(ctx context.Context, c *Claim, kept *proof.Set) (lag.EndedHang, error) {
+	digest := partitionDigest(a.cluster.ID, c.TopicID, c.partition())
+	known := intentsOn(a.ledger, digest, c.ProducerID, c.StartOffset)
+	state, err := a.locate(ctx, c, known, kept)
+	switch {
+	case err != nil || state == unmarked:
+		return lag.EndedHang{}, err
+	case c.marker == logread.Commit && len(c.aborted) > 0:
+		return c.report(lag.HangExposed, c.aborted, 0), nil
+	case state == vanished && c.count == 0, state == marked && !c.copyable():
+		return c.report(lag.HangMarked, nil, 0), nil
+	}
+	end, copied := c.report(lag.HangDeleted, c.committed, c.count), c.hasCopies(a.ledger, digest)
+	if state == marked {
+		end, err = a.compare(ctx, c, copied)
+	}
+	end.Announced = known.announced()
+	switch {
+	case end.Result == lag.HangDelivered, end.Result == lag.HangNotNeeded:
+	case copied && (end.Result == lag.HangDeleted || end.Result == lag.HangUnchecked && known.closed()):
+		end.Result = lag.HangDelivered // the coordinator stands in for a log that cannot tell
+	case known.closed():
+		end.Result = lag.HangAccepted
+	}
+	return end, err
+}
+
+// locate resolves a claim once, and notices if its topic is deleted.
+func (a *Auditor) locate(ctx context.Context, c *Claim, known intents, kept *proof.Set) (standing, error) {
+	if id := a.cluster.TopicID(c.Topic); id != "" && id != c.TopicID || a.cluster.Absent(ctx, c.Topic) {
+		return vanished, nil
+	}
+	if c.marker != "" {
+		return marked, nil
+	}
+	log, err := a.cluster.Partition(ctx, c.partition())
+	if err != nil {
+		return unmarked, err
+	}
+	return c.resolve(ctx, a.cluster, log, known, kept)
+}
+
+func (c *Claim) report(result lag.HangResult, spans ledger.Spans, count int64) lag.EndedHang {
+	end := lag.EndedHang{TransactionalID: c.transactionalID, Result: result, Records: lag.Count(count)}
+	if len(spans) > 0 {
+		end.First, end.Last = lag.Offset(spans[0].First), lag.Offset(spans[len(spans)-1].Last)
+	}
+	return end
+}
+
+// compare searches the log for copies of a claim's records, one window after another, until one
+// has undelivered records. copied reports that a coordinator lists committed copies.
+func (a *Auditor) compare(ctx context.Context, c *Claim, copied bool) (lag.EndedHang, error) {
+	before := *c
+	var retained int64
+	delivered := false
+	for len(c.committed) > 0 {
+		w, err := a.read(ctx, c)
+		if err != nil {
+			return lag.EndedHang{}, err
+		}
+		retained += w.committed
+		delivered = delivered || slices.ContainsFunc(w.saved.records, func(r *record) bool { return r.delivery != undelivered })
+		if !c.narrow(w) {
+			continue
+		}
+		end := c.report(lag.HangUndelivered, c.committed, c.count)
+		end.Copying, end.Remains = w.copying(), w.remains()
+		if copied && w.next < w.HighWatermark {
+			end.Result = lag.HangUnchecked // the copies can be in the part that was not read
+		}
+		return end, nil
+	}
+	result := lag.HangNotNeeded
+	switch {
+	case retained < before.count:
+		result = lag.HangDeleted
+	case delivered:
+		result = lag.HangDelivered
+	}
+	return c.report(result, before.committed, max(before.count, retained)), nil
+}
+
+// window is the first records of a claim, and what the log shows of them.
+type window struct {
+	*destination
+	saved *saved
+	// configured reports that the topic's configuration was read.
+	configured bool
+	// committed counts the committed records in the window, and beyond those after it.
+	committed, beyond int64
+	oldestMs          int64
+}
+
+func (a *Auditor) read(ctx context.Context, c *Claim) (*window, error) {
+	d, err := newDestination(ctx, a.cluster, c.partition())
+	w := &window{destination: d, configured: err == nil, oldestMs: math.MaxInt64}
+	if errors.Is(err, logread.ErrNoConfig) {
+		d.Partition, err = a.cluster.Partition(ctx, c.partition())
+	}
+	if err != nil {
+		return nil, err
+	}
+	t := c.transaction(ctx, a.cluster)
+	t.Records = w.fill(c.records(ctx, a.cluster, c.committed[len(c.committed)-1].Last))
+	w.saved = &saved{backup: t, source: d.digest, local: true, fate: markedAbort, Item: &Item{SourceTopic: c.Topic, Topic: c.Topic, ProducerID: c.ProducerID}}
+	if _, err := d.load(ctx, a.cluster.Source, nil, w.saved, Request{}); err != nil || w.committed == 0 {
+		return w, err
+	}
+	if err := w.saved.checkOffsets(ctx, a.cluster, Request{}); err != nil {
+		return nil, err
+	}
+	d.start()
+	d.next, d.budget = max(d.next, c.resume), new(evidence.Bounded.Scan)
+	if err := d.read(ctx, a.ledger, d.HighWatermark); !errors.Is(err, logread.ErrBudget) {
+		return w, err
+	}
+	return w, nil
+}
+
+// fill passes on the records that fit into the window, and counts the others.
+func (w *window) fill(records iter.Seq2[backup.Record, error]) iter.Seq2[backup.Record, error] {
+	return func(yield func(backup.Record, error) bool) {
+		for r, err := range records {
+			full := len(w.saved.records) >= auditWindow && w.committed > 0
+			switch {
+			case err != nil || r.Outcome != lag.OutcomeCommitted:
+			case full:
+				w.beyond++
+			default:
+				w.committed++
+				w.oldestMs = min(w.oldestMs, r.TimestampMs)
+			}
+			if (err != nil || !full) && !yield(r, err) {
+				return
+			}
+		}
+	}
+}
+
+// narrow removes the settled records of a window from the claim, and reports whether the window
+// has others.
+func (c *Claim) narrow(w *window) (undelivered bool) {
+	left, count := spansOf(w.saved.records, w.owes)
+	c.resume = w.settledBefore(c.ProducerID)
+	if w.beyond > 0 {
+		left = append(left, c.committed.After(w.saved.lastOffset())...)
+		c.resume = 0 // the log has not been compared with the later records
+	}
+	c.committed, c.count = left, count+w.beyond
+	return count > 0
+}
+
+// settledBefore returns the offset before which no open transaction can change a decision.
+func (w *window) settledBefore(own int64) int64 {
+	offset := w.next
+	for producer, t := range w.open {
+		if producer != own && len(t.copies)+len(t.lookalikes)+len(t.values) > 0 {
+			offset = min(offset, t.firstOffset)
+		}
+	}
+	return offset
+}
+
+func (w *window) copying() bool {
+	for _, t := range w.open {
+		if len(t.copies) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (w *window) remains() lag.Optional[lag.Remains] {
+	if !w.configured {
+		return lag.Optional[lag.Remains]{}
+	}
+	r := lag.Remains{Compacted: w.config.Compacted, SizeLimited: w.config.SizeLimited}
+	if limit := w.config.RetentionMs; limit >= 0 && limit < math.MaxInt64/2 { // some topics have the greatest number for no limit
+		r.Until = time.UnixMilli(w.oldestMs + limit)
+	}
+	return lag.Known(r)
+}

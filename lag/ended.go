@@ -1,0 +1,72 @@
+package lag
+
+import "time"
+
+// IntentPrefix starts the transactional IDs with which the repair and restore commands announce
+// that committed records need a copy.
+const IntentPrefix = "lso-exporter-restore-rewrite-"
+
+// HangResult is what became of the records of a hanging transaction once it had a marker.
+type HangResult string
+
+// The results.
+const (
+	// HangUnchecked: the marker has not been compared with the proof yet.
+	HangUnchecked HangResult = "unchecked"
+	// HangMarked: the marker contradicts nothing that is proven.
+	HangMarked HangResult = "marker_written"
+	// HangExposed: aborted records got a COMMIT marker.
+	HangExposed HangResult = "aborted_records_exposed"
+	// HangUndelivered: committed records got an ABORT marker, and have no committed copies. It
+	// changes into one of the following results.
+	HangUndelivered HangResult = "records_undelivered"
+	// HangDelivered: they have committed copies.
+	HangDelivered HangResult = "records_delivered"
+	// HangNotNeeded: they need no copy. Their keys have newer values, or their offset commits
+	// were aborted too, so that the application produces them again.
+	HangNotNeeded HangResult = "copies_not_needed"
+	// HangAccepted: the operator has accepted their loss.
+	HangAccepted HangResult = "loss_accepted"
+	// HangDeleted: Kafka has deleted them before they were delivered.
+	HangDeleted HangResult = "records_deleted"
+)
+
+// Final reports whether the result can no longer change.
+func (r HangResult) Final() bool { return r != "" && r != HangUnchecked && r != HangUndelivered }
+
+// EndedHang is a hanging transaction that has got a marker in one partition.
+type EndedHang struct {
+	Topic           string
+	Partition       int32
+	ProducerID      int64
+	Start           Offset
+	TransactionalID string
+
+	// Result has been known since Since.
+	Result HangResult
+	Since  time.Time
+	// Failure is the error of the last check, or empty. The other fields are from the one before.
+	Failure string
+
+	// First and Last enclose the records that the result is about. Records is their number,
+	// which is 0 if it is unknown.
+	First, Last Offset
+	Records     Count
+
+	// The remaining fields are set for HangUndelivered.
+
+	// Announced means that a coordinator lists the records, so that repair needs no proof.
+	Announced bool
+	// Copying means that copies are in an open transaction.
+	Copying bool
+	// Remains says how long Kafka keeps the records. It is unknown without the DescribeConfigs ACL.
+	Remains Optional[Remains]
+}
+
+// Remains is how long Kafka keeps some aborted records.
+type Remains struct {
+	// Until is the time from which retention.ms allows their deletion, or zero without that limit.
+	Until time.Time
+	// Compacted and SizeLimited mean that compaction or retention.bytes can delete them earlier.
+	Compacted, SizeLimited bool
+}
