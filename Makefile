@@ -52,7 +52,7 @@ lint: ## Check formatting, go vet, staticcheck and the GitHub workflows.
 	go run $(ACTIONLINT)
 
 generate: ## Regenerate golden files and the generated parts of docs/.
-	go test ./config ./metrics ./alerting ./dashboards/generate ./web -update
+	go test ./config ./internal/judge/alert ./metrics ./alerting ./dashboards/generate ./web -update
 	go test ./test/deploy -update # the chart files derived from them
 
 soak: ## Watch a tenth of cluster D for a simulated day, and check that heap and series do not grow.

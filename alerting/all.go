@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 // All returns the alerts for the given thresholds. They cover only the named cluster,
@@ -14,12 +15,12 @@ func All(cluster string, thresholds config.Alerts) []Group {
 	s.ClusterLabel = cmp.Or(s.ClusterLabel, config.DefaultClusterLabel)
 	groups := []Group{{
 		// The records are in this group, because a page cannot wait for the evaluation of another.
-		Name: "pages", Title: "Pages",
+		Name: "pages", Title: "Pages, and the groups that a transaction blocks",
 		Records: []Record{s.beganRecord(), s.overdueRecord(), s.routingRecord(), s.reportedRecord(), s.alertRecord()},
-		Alerts:  append(s.forwarded(Critical), s.massStopAlert()),
+		Alerts:  append(s.forwarded(isUrgent), s.massStopAlert()),
 	}, {
-		Name: "tickets", Title: "Tickets", Interval: ticketInterval(s.GroupLagFor),
-		Records: s.objectiveRecords(), Alerts: s.forwarded(Warning),
+		Name: "tickets", Title: "Other tickets", Interval: ticketInterval(s.GroupLagFor),
+		Records: s.objectiveRecords(), Alerts: s.forwarded(func(k *condition.Kind) bool { return !isUrgent(k) }),
 	}, {
 		Name: "exporter", Title: "The exporter itself",
 		Records: []Record{s.staleRecord(), s.readingRecord()}, Alerts: s.exporterAlerts(),

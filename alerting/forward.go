@@ -28,12 +28,16 @@ func ticketInterval(threshold time.Duration) time.Duration {
 	return min(max(threshold/evaluations, shortest), longest)
 }
 
-// forwarded returns a rule for each alert of a severity that exporters decide.
-func (s scope) forwarded(severity Severity) (alerts []Alert) {
+// isUrgent reports whether a kind's alert is evaluated with the pages. A blocked group's is, so that it
+// begins and ends with the page that inhibits it.
+func isUrgent(k *condition.Kind) bool { return k.Critical || k == condition.Blocked }
+
+// forwarded returns a rule for each alert that exporters decide, if its kind passes a test.
+func (s scope) forwarded(test func(*condition.Kind) bool) (alerts []Alert) {
 	for _, k := range condition.Kinds() {
 		listed := slices.ContainsFunc(alerts, func(a Alert) bool { return a.Name == k.Alert })
-		if k.Critical == (severity == Critical) && !listed {
-			alerts = append(alerts, s.forward(k, severity))
+		if test(k) && !listed {
+			alerts = append(alerts, s.forward(k))
 		}
 	}
 	return alerts
@@ -42,10 +46,13 @@ func (s scope) forwarded(severity Severity) (alerts []Alert) {
 // forward returns the rule of a kind's alert. Its text arrives in labels. A rule label with an empty
 // value removes such a label from the alert, so that a new text is no new alert, and annotations can
 // still read it.
-func (s scope) forward(k *condition.Kind, severity Severity) Alert {
+func (s scope) forward(k *condition.Kind) Alert {
 	a := Alert{
-		Name: k.Alert, Severity: severity, Subject: s.subject(subjects[k.Level]), Routing: s.routingOf(k),
+		Name: k.Alert, Severity: Warning, Subject: s.subject(subjects[k.Level]), Routing: s.routingOf(k),
 		Labels: make(map[string]string), KeepFiring: s.KeepFiring, Runbook: k.Runbook, Meaning: k.Meaning,
+	}
+	if k.Critical {
+		a.Severity = Critical
 	}
 	if slices.Contains(inhibited, k) {
 		a.KeepFiring = s.KeepFiring * 3 / 5
@@ -110,7 +117,7 @@ func (s scope) annotate(a *Alert, k *condition.Kind) (texts []string) {
 	} else {
 		a.Summary, a.NextStep = text("summary"), text("next_step")
 	}
-	a.Summary += "{{with $labels." + s.ClusterLabel + "}} (cluster {{.}}){{end}}"
+	a.Summary += s.ofCluster()
 	a.Description, a.Extra = k.Impact, make(map[string]string)
 	if k.OfTransaction {
 		a.Extra["transactional_id"], a.Extra["verdict"] = textOr("transactional_id", "unknown"), text("verdict")

@@ -5,6 +5,23 @@ import (
 	"time"
 )
 
+// Metrics of the exporter.
+const (
+	// alive is a metric that every exporter has from startup.
+	alive            = "lso_exporter_last_sweep_success"
+	lastSweep        = "lso_exporter_last_sweep_timestamp_seconds"
+	alertsCurrent    = "lso_exporter_alerts_current"
+	shardInfo        = "lso_exporter_shard_info"
+	clusterInfo      = "lso_exporter_cluster_info"
+	partitionsRead   = "lso_exporter_partitions_read"
+	selectionEmpty   = "lso_exporter_selection_empty"
+	errorsTotal      = "lso_exporter_errors_total"
+	reloadSuccessful = "lso_exporter_config_last_reload_successful"
+)
+
+// ofProcess selects series without the cluster's label.
+var ofProcess scope
+
 // The recorded series about running exporters.
 const (
 	stale   = "lso_exporter:stale"

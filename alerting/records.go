@@ -105,7 +105,7 @@ func (s scope) reportedRecord() Record {
 # A firing alert continues while an exporter has it at all, because a new one needs time to find it due.
 kafka_alert_seconds{} and on($cluster,id) lso_exporter:routing{alertstate="firing"}
   # A wait that a remembered limit shows to be a usual one does not count.
-  unless (kafka_alert_seconds{} and on($cluster,subject) lso_exporter:limit{} and on($cluster,id) lso_exporter:overdue{} < -` + seconds(usualMargin) + `)
+  unless (kafka_alert_seconds{} and on($cluster,subject) lso_exporter:limit{} and on($cluster,id) lso_exporter:overdue{} < -`+seconds(usualMargin)+`)
 # An alert begins on an exporter's verdict, or on what its predecessors knew.
 or (
   kafka_alert_seconds{due="true"} unless on($cluster,subject) lso_exporter:limit{}

@@ -5,23 +5,28 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // conclude sets the status. HeldBack takes precedence over Unknown.
 func (r *reporter) conclude() {
-	out := r.report
+	out, doubt := r.report, cmp.Or(r.uncertainty(), r.unconfirmedAlerts(), r.unseenGroups())
 	switch {
 	// A lookup of outcomes can also find a hanging transaction behind the blocking one.
 	case len(out.Conditions) > 0, slices.ContainsFunc(out.Transactions, func(t Transaction) bool { return t.HeldBack }):
 		out.Status = HeldBack
 		out.Summary = r.heldSummary()
-	case r.uncertainty() != "":
+	case r.firstDue() != nil && r.view.Failure == "":
+		out.Status = HeldBack
+		out.Summary = printable(r.firstDue().Title)
+	case doubt != "":
 		out.Status = Unknown
-		out.Summary = "status unknown: " + r.uncertainty()
+		out.Summary = "status unknown: " + doubt
 	default:
 		out.Status = Healthy
 		out.Summary = "nothing is blocked"
@@ -53,8 +58,28 @@ func (r *Report) AddDownstream(groups []Downstream, untraced []Untraced) {
 	}
 }
 
-// inactiveWithLag counts the inactive groups that are behind. A job that died before
-// this process started looks like an abandoned group.
+// unseenGroups returns why inactive groups keep a report from being healthy, or "". A service that
+// died just before this process started looks like an abandoned group, but another exporter pages
+// for it. Once the process has watched for long enough, its own alerts say the same.
+func (r *reporter) unseenGroups() string {
+	if r.judged.Observed > 2*r.StillAfter {
+		return ""
+	}
+	groups := make(map[string]bool)
+	for _, g := range r.report.Groups {
+		behind, _ := g.unread()
+		recent := g.LagSeconds == nil || *g.LagSeconds <= r.AbandonedAfter.Seconds()
+		if g.Kind == KindInactive && behind != nil && *behind > 0 && recent && g.view.Duty == lag.DutyUnknown {
+			groups[g.Group] = true
+		}
+	}
+	if len(groups) == 0 {
+		return ""
+	}
+	return count(len(groups), "group") + " without members and with recent unread records, which may be stopped"
+}
+
+// inactiveWithLag counts the inactive groups that are behind.
 func (r *reporter) inactiveWithLag() int {
 	groups := make(map[string]bool)
 	for _, g := range r.report.Groups {
@@ -243,10 +268,7 @@ func (r *reporter) conditions() {
 		if c.Kind.Level == condition.GroupPartition {
 			subject.Partition = ""
 		}
-		// Whoever asks an exporter about a group by name follows an alert, which knows that the
-		// group should run.
-		requested := c.Dormant && !c.Excused && r.Unending && len(r.Groups) > 0
-		if !c.Holds() && !requested || !r.concerns(c, entries[subject]) {
+		if !c.Holds() || !r.concerns(c, entries[subject]) {
 			continue
 		}
 		// An entry says more than the conditions of a transaction, and lag is a consequence of it.
@@ -259,6 +281,60 @@ func (r *reporter) conditions() {
 		}
 		r.report.Conditions = append(r.report.Conditions, out)
 	}
+}
+
+// alerts lists the alerts of the selection.
+func (r *reporter) alerts() {
+	for i := range r.decided.All {
+		a := &r.decided.All[i]
+		if !r.selects(a) {
+			continue
+		}
+		if a.State != alert.Ended {
+			r.alerting = append(r.alerting, a)
+		}
+		if r.Unending { // nothing fires for a single diagnosis
+			r.report.Alerts = append(r.report.Alerts, newAlert(a))
+		}
+	}
+}
+
+// selects reports whether an alert belongs to the selection.
+func (r *reporter) selects(a *alert.Alert) bool {
+	switch {
+	case !r.narrowed():
+		return true
+	case r.ofProducers():
+		ofID := a.Transaction != nil && slices.Contains(r.TransactionalIDs, a.Transaction.TransactionalID)
+		return (ofID || slices.Contains(r.Applications, a.Application())) && (a.Topic == "" || selected(r.Topics, a.Topic))
+	case a.Topic == "" || !selected(r.Topics, a.Topic):
+		return false
+	case a.Kind.Level != condition.Partition:
+		return selected(r.Groups, a.Group)
+	}
+	partition, _ := strconv.ParseInt(a.Partition, 10, 32) // a condition wrote it
+	return len(r.Groups) == 0 || r.reads(a.Topic, int32(partition))
+}
+
+// firstDue returns the most urgent alert of the selection, if that is due.
+func (r *reporter) firstDue() *alert.Alert {
+	if len(r.alerting) > 0 && r.alerting[0].State == alert.Due {
+		return r.alerting[0]
+	}
+	return nil
+}
+
+// unconfirmedAlerts returns why a report without a finding is not healthy, or "". The rules continue a
+// firing alert while an exporter has it in any state.
+func (r *reporter) unconfirmedAlerts() string {
+	if len(r.alerting) == 0 {
+		return ""
+	}
+	first := r.alerting[0]
+	if len(r.alerting) > 1 {
+		return fmt.Sprintf("%s and %s more are not confirmed, and may be firing", first.Name, number(len(r.alerting)-1))
+	}
+	return fmt.Sprintf("%s for %s is not confirmed, and may be firing", first.Name, name(cmp.Or(first.Group, first.Topic, first.Application(), first.Broker)))
 }
 
 // forecasts lists the outlook of the selected groups.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -70,7 +71,26 @@ func (r *reporter) coverage() {
 		add("starting", "exporter", fmt.Sprintf("the exporter has run for only %s, so an alert may rest on what it has not seen; try again in %s",
 			span(observed), span(r.historyNeeded()-observed)))
 	}
+	if blocked := r.blockedUpstream(); blocked != "" {
+		add("upstream", "pipeline", fmt.Sprintf("a selected group gets no records, and may be downstream of the blocked group %s; "+
+			"run the command with --bootstrap-server instead of --exporter to follow the pipeline", name(blocked)))
+	}
 	r.report.Untold = append(r.report.Untold, r.missingIDs...)
+}
+
+// blockedUpstream returns a blocked group whose output a selected group may lack, or "". A running
+// exporter reads no records to find out.
+func (r *reporter) blockedUpstream() string {
+	idle := func(g lag.GroupView) bool { return slices.Contains(r.Groups, g.Name) && g.QuietFor >= r.StillAfter }
+	if !r.Unending || len(r.Groups) == 0 || !slices.ContainsFunc(r.view.Groups, idle) {
+		return ""
+	}
+	for i := range r.decided.All {
+		if a := &r.decided.All[i]; a.Kind == condition.Blocked && a.State != alert.Ended && !slices.Contains(r.Groups, a.Group) {
+			return a.Group
+		}
+	}
+	return ""
 }
 
 // awaitsTransaction reports whether the scope has no partition until one of its

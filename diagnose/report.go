@@ -15,6 +15,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -29,6 +30,8 @@ type Options struct {
 
 	// Judge returns a view's conditions. Default: a tracker with HeldAfter and StillAfter.
 	Judge func(*lag.View) *condition.Set
+	// Alerts returns a view's alerts. Default: a tracker of the conditions of Judge.
+	Alerts func(*lag.View) *alert.Set
 
 	// Bootstrap is the value of --bootstrap-server in commands.
 	Bootstrap string
@@ -67,6 +70,9 @@ type Options struct {
 	// StillAfter is the time without a commit after which a group is stopped. It is also
 	// the time lag at which a consuming group is slow.
 	StillAfter time.Duration
+	// AbandonedAfter is how long records may wait for a group without members before nobody expects
+	// it to run. Default: 24h.
+	AbandonedAfter time.Duration
 }
 
 // selected reports whether a name is in a selection. An empty selection has all names.
@@ -123,6 +129,8 @@ type Report struct {
 
 	Cluster Cluster `json:"cluster"`
 
+	// Alerts lists a running exporter's alerts, most urgent first.
+	Alerts []Alert `json:"alerts,omitempty"`
 	// Conditions lists everything that is wrong. The status is HeldBack if there is any.
 	Conditions []Condition `json:"conditions"`
 	// Transactions are the blocking transactions, worst first.
@@ -151,6 +159,8 @@ type Cluster struct {
 	Topics     int    `json:"topics"`
 	Partitions int    `json:"partitions"`
 	Groups     int    `json:"groups"`
+	// Bootstrap holds the bootstrap servers of a running exporter.
+	Bootstrap string `json:"bootstrap,omitempty"`
 }
 
 // NotChecked is a collection error other than a missing ACL.
@@ -185,6 +195,8 @@ type reporter struct {
 	blocked map[condition.Subject][]string
 	// consumed holds the partitions of the selected groups, once they were needed.
 	consumed map[condition.Subject]bool
+	// alerting holds the selection's alerts that have not ended, most urgent first.
+	alerting []*alert.Alert
 	// repairAll is the command that repairs every transaction, once it was needed.
 	repairAll string
 }
@@ -232,6 +244,7 @@ func (r *reporter) build() *Report {
 	r.transactions()
 	r.groups()
 	r.conditions()
+	r.alerts()
 	r.forecasts()
 	r.collectMissingACLs()
 	r.collectionErrors()
@@ -247,6 +260,9 @@ func (r *reporter) count() {
 	c := &r.report.Cluster
 	if cluster, known := r.view.Cluster.Get(); known {
 		c.ID, c.Brokers = cluster.ID, len(cluster.Brokers)
+	}
+	if r.Unending {
+		c.Bootstrap = r.Bootstrap
 	}
 	c.Topics, c.Groups = len(r.view.Topics), len(r.view.Groups)
 	for i := range r.view.Topics {

@@ -31,6 +31,7 @@ func (r *Report) JSON(w io.Writer) error {
 func (r *Report) Text(w io.Writer, colours bool) error {
 	t := &text{colours: colours}
 	t.status(r)
+	t.alerts(r)
 	t.held(r)
 	t.downstream(r)
 	t.forecasts(r)
@@ -69,6 +70,26 @@ func (t *text) status(r *Report) {
 	}
 	t.WriteString(t.paint(faint, fmt.Sprintf("cluster%s: %s, %s, %s, %s; %s at %s", id, count(c.Brokers, "broker"), count(c.Topics, "topic"),
 		count(c.Partitions, "partition"), count(c.Groups, "group"), watched, clock(r.At))) + "\n")
+}
+
+// alerts writes what on-call is told, or will be.
+func (t *text) alerts(r *Report) {
+	list := Notifications(r.Alerts)
+	if len(list) == 0 {
+		return
+	}
+	t.section(bold, "ALERTS")
+	t.WriteString("\n")
+	for _, n := range list[:min(len(list), maxPartitions)] {
+		line := fmt.Sprintf("%s, %s: %s", n.Name, n.When(), n.Summary)
+		if n.More > 0 {
+			line += fmt.Sprintf(" (and %s more)", number(n.More))
+		}
+		t.prose("- ", printable(line))
+	}
+	if len(list) > maxPartitions {
+		t.prose("- ", omitted(len(list)-maxPartitions))
+	}
 }
 
 // entries writes a section's first entries in full and the rest briefly. It points out

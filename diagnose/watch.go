@@ -1,11 +1,13 @@
 package diagnose
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -19,6 +21,7 @@ type Watch struct {
 	started time.Time // when the first sweep ended
 	last    *lag.View
 	judged  *condition.Set // of last
+	decided *alert.Set     // of last
 	sweeps  int
 	audit   *lag.Audit
 
@@ -55,6 +58,11 @@ func NewWatch(o Options) *Watch {
 	if o.Judge == nil {
 		o.Judge = condition.NewTracker(condition.Policy{HeldAfter: o.HeldAfter, StillAfter: o.StillAfter}).Judge
 	}
+	if o.Alerts == nil {
+		tracker, judge := alert.NewTracker(alert.Options{}), o.Judge
+		o.Alerts = func(view *lag.View) *alert.Set { return tracker.Decide(view, judge(view)) }
+	}
+	o.AbandonedAfter = cmp.Or(o.AbandonedAfter, 24*time.Hour)
 	return &Watch{options: o, first: make(map[commitKey]observation), unreadable: make(map[string]bool)}
 }
 
@@ -67,6 +75,7 @@ func (w *Watch) See(view *lag.View) {
 		w.started = view.Ended
 	}
 	w.last, w.judged = view, w.options.Judge(view)
+	w.decided = w.options.Alerts(view)
 	w.sweeps++
 	w.reached = w.reached || view.Failure == ""
 	switch {

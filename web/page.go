@@ -36,12 +36,15 @@ type page struct {
 
 	// Kind and Subject name the group, topic or transaction that the page is about.
 	Kind, Subject string
-	Blockers      []blocker
-	Findings      []diagnose.Group
-	Conditions    []diagnose.Condition // those that no finding or table explains
-	Charts        []*chart
-	SeriesAdvice  string
-	Scope         *scopeSection
+	// Alerts need attention, most urgent first. MoreAlerts counts those that the page omits.
+	Alerts       []diagnose.Notification
+	MoreAlerts   int
+	Blockers     []blocker
+	Findings     []diagnose.Group
+	Conditions   []diagnose.Condition // of the subject, that no finding or table explains
+	Charts       []*chart
+	SeriesAdvice string
+	Scope        *scopeSection
 
 	Transactions *table[api.Transaction]
 	Groups       *table[api.Group]
@@ -78,6 +81,11 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 
 // load fills in the tables that the page shows.
 func (p *page) load(data api.Snapshot) error {
+	if p.View == "" {
+		all := diagnose.Notifications(data.SelectAlerts(p.Query))
+		p.Alerts = all[:min(len(all), previewRows)]
+		p.MoreAlerts = len(all) - len(p.Alerts)
+	}
 	err := loadTable(p, &p.Incidents, "incidents", true, data.Incidents)
 	if err != nil || data.View == nil {
 		return err
@@ -90,7 +98,7 @@ func (p *page) load(data api.Snapshot) error {
 		}
 	}
 	for _, c := range data.Report.Conditions {
-		concerned := p.Kind == "" || p.Kind == "topic" && c.Topic == p.Subject || p.Kind == "group" && c.Group == p.Subject
+		concerned := p.Kind == "topic" && c.Topic == p.Subject || p.Kind == "group" && c.Group == p.Subject
 		if concerned && !c.Explained && len(p.Conditions) < previewRows {
 			p.Conditions = append(p.Conditions, c)
 		}
@@ -167,6 +175,17 @@ func (l links) With(key, value string) string { return "?" + l.with(key, value).
 // To links to another page. Only the refresh interval is kept.
 func (l links) To(key, value string) string {
 	return links{url.Values{key: {value}}}.With("refresh", l.values.Get("refresh"))
+}
+
+// ToSubject links to the page of an alert's subject.
+func (l links) ToSubject(a diagnose.Alert) string {
+	switch {
+	case a.Group != "":
+		return l.To("group", a.Group)
+	case a.Topic != "":
+		return l.To("topic", a.Topic)
+	}
+	return l.To("q", a.Application)
 }
 
 // header is a sortable column header.

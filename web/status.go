@@ -100,6 +100,9 @@ func (s *Status) snapshot() api.Snapshot {
 	if s.Incidents != nil {
 		snapshot.History = s.Incidents()
 	}
+	if view != nil && report != nil && !view.Expired(now) {
+		snapshot.Alerts = report.Alerts
+	}
 	if view == nil || report == nil || view.Expired(now) || view.Failure != "" {
 		snapshot.NotReady = cmp.Or(snapshot.NotReady, NotReady(nil, now))
 	} else {

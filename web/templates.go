@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"html/template"
+	"path"
 	"strings"
 	"time"
 
@@ -41,6 +42,7 @@ var (
 		"span":    diagnose.Span,
 		"name":    diagnose.Name,
 		"clock":   func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") },
+		"runbook": func(link string) string { return strings.TrimSuffix(path.Base(link), ".md") },
 		"bar":     bar,
 		"lines":   func(step string) []string { return strings.Split(step, "\n") },
 		"clauses": func(headline string) []string { return strings.SplitN(headline, ": ", 2) },

@@ -39,6 +39,10 @@ type diagnoseFlags struct {
 	connection [][2]string
 }
 
+func (f *diagnoseFlags) selection() diagnose.Selection {
+	return diagnose.Selection{Groups: f.groups, Topics: f.topics, TransactionalIDs: f.ids, Applications: f.applications}
+}
+
 // diagnoseCommand adds the command that examines a cluster once.
 func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("diagnose", "Report blocked partitions and groups, the cause and the fix. Exits with 0 if healthy, 1 on findings, 2 if unknown.")
@@ -47,7 +51,7 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("group", "Report only this group. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
 	command.Flag("topic", "Report only this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.topics)
 	command.Flag("transactional-id", "Report only this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)
-	command.Flag("exporter", "Ask this running exporter instead of Kafka. Its report rests on what it has learned, like the alerts.").
+	command.Flag("exporter", "Ask this running exporter instead of Kafka. Its report rests on what it has learned, like the alerts. Default: one on this machine with the same settings, unless the command line names the brokers.").
 		PlaceHolder("HOST:PORT").StringVar(&flags.exporter)
 	flags.proof.add(command)
 	command.Flag("application", "Report only this application, with its timeouts, aborts and fencing. Needs --exporter. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.applications)
@@ -71,6 +75,12 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 		c, err := validConfig(p, settings)
 		if err != nil {
 			return err
+		}
+		if !flags.waitGiven && len(flags.proof.sources) == 0 && !namesBrokers(parsed) {
+			if report, address := localReport(p, c, flags); report != nil {
+				flags.proof.sources = []string{address}
+				return printReport(p, flags, report, nil)
+			}
 		}
 		if !flags.waitGiven {
 			flags.minSweeps = 3 // on a slow cluster, they can take longer than the default
@@ -147,9 +157,7 @@ func queryExporter(p *cli.Process, settings *config.Flags, flags *diagnoseFlags)
 	if err != nil {
 		return cli.Usage(fmt.Errorf("command line: --exporter.http-config: %w", err))
 	}
-	report, err := monitor.AskExporter(p.Stop, client, exporter, c.Cluster, diagnose.Selection{
-		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Applications: flags.applications,
-	}, warnTo(p))
+	report, err := monitor.AskExporter(p.Stop, client, exporter, c.Cluster, flags.selection(), warnTo(p))
 	flags.proof.sources = []string{flags.exporter} // the printed commands take the proof from there
 	return printReport(p, flags, report, err)
 }
@@ -168,8 +176,8 @@ func printReport(p *cli.Process, flags *diagnoseFlags, report *diagnose.Report, 
 	if flags.output == "json" {
 		err = report.JSON(p.Stdout)
 	} else {
-		if len(flags.groups) > 0 {
-			report.Audit.Checks = nil // the cluster's settings say nothing about one group
+		if len(flags.groups)+len(flags.topics)+len(flags.ids)+len(flags.applications) > 0 {
+			report.Audit = diagnose.Audit{} // the cluster's settings would scroll the answer away
 		}
 		err = report.Text(p.Stdout, colours(p))
 	}

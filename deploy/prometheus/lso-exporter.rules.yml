@@ -112,7 +112,7 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records.{{end}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/lso-stalled.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}{{$labels.topic}}-{{$labels.partition}} is stalled by an open transaction{{end}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{with $labels.summary}}{{.}}{{else}}{{$labels.topic}}-{{$labels.partition}} is stalled by an open transaction{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionNearTimeout
@@ -136,7 +136,7 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transaction-near-timeout.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionHanging
@@ -158,7 +158,7 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/hanging-transaction.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionOwnerless
@@ -180,7 +180,7 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/ownerless-transaction.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionOverdue
@@ -202,7 +202,25 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/overdue-transaction.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
+          transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
+          verdict: '{{$labels.verdict}}'
+      - alert: KafkaGroupBlockedByTransaction
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,namespace,summary,next_step,transactional_id,verdict,detail) (lso_exporter:alert{alertname="KafkaGroupBlockedByTransaction"}))
+        keep_firing_for: 3m
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+          transactional_id: ""
+          verdict: ""
+        annotations:
+          description: The group has read everything up to the last stable offset.
+          detail: '{{$labels.detail}}'
+          next_step: '{{with $labels.next_step}}{{.}}{{else}}Do not restart its consumers, which would not help.{{end}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-blocked.md
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is blocked by an open transaction{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaProducersNotCommitting
@@ -218,7 +236,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/producers-not-committing.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupStopped
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped"}))
         keep_firing_for: 5m
@@ -232,7 +250,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-stopped.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupCommitsLost
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsLost"}))
         keep_firing_for: 5m
@@ -246,7 +264,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-lost.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupSkippedRecords
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupSkippedRecords"}))
         keep_firing_for: 5m
@@ -260,7 +278,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/skipped-records.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupRetentionImminent
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionImminent"}))
         keep_firing_for: 5m
@@ -274,7 +292,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/retention-deadline.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupMassStop
         expr: |
           count by(cluster) (group by(cluster,group) (lso_exporter:routing{mass_stop="true"})) >= 10
@@ -308,25 +326,7 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/completing-too-long.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
-          transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
-          verdict: '{{$labels.verdict}}'
-      - alert: KafkaGroupBlockedByTransaction
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,namespace,summary,next_step,transactional_id,verdict,detail) (lso_exporter:alert{alertname="KafkaGroupBlockedByTransaction"}))
-        keep_firing_for: 3m
-        labels:
-          detail: ""
-          next_step: ""
-          severity: warning
-          summary: ""
-          transactional_id: ""
-          verdict: ""
-        annotations:
-          description: The group has read everything up to the last stable offset.
-          detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Do not restart its consumers, which would not help.{{end}}'
-          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-blocked.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is blocked by an open transaction{{end}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionTimedOut
@@ -342,7 +342,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transaction-timed-out.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionsAborting
         expr: topk by(cluster,application) (1, max by(cluster,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
         keep_firing_for: 5m
@@ -356,7 +356,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transactions-aborting.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaProducersFencing
         expr: topk by(cluster,application) (1, max by(cluster,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersFencing"}))
         keep_firing_for: 5m
@@ -370,7 +370,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/producers-fencing.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaCoordinatorCompleting
         expr: topk by(cluster,broker) (1, max by(cluster,broker,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaCoordinatorCompleting"}))
         keep_firing_for: 5m
@@ -384,7 +384,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/coordinator-completing.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupMayBeStopped
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupMayBeStopped"}))
         keep_firing_for: 3m
@@ -398,7 +398,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-may-be-stopped.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetCommitPending
         expr: topk by(cluster,group,topic,partition) (1, max by(cluster,group,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetCommitPending"}))
         keep_firing_for: 5m
@@ -412,7 +412,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Find that transaction.{{end}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/pending-offset-commits.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}} has a pending offset commit{{end}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}} has a pending offset commit{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupCommitsAhead
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsAhead"}))
         keep_firing_for: 5m
@@ -426,7 +426,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-ahead.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupLSOLagOffsets
         expr: topk by(cluster,group,topic,objective) (1, max by(cluster,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagOffsets"}))
         keep_firing_for: 3m
@@ -440,7 +440,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is more offsets behind than its objective allows{{end}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is more offsets behind than its objective allows{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupLSOLagSeconds
         expr: topk by(cluster,group,topic,objective) (1, max by(cluster,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagSeconds"}))
         keep_firing_for: 3m
@@ -454,7 +454,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} has an older unread record than its objective allows{{end}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} has an older unread record than its objective allows{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupPartitionsUnread
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupPartitionsUnread"}))
         keep_firing_for: 5m
@@ -468,7 +468,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/partitions-unread.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetsRemoved
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsRemoved"}))
         keep_firing_for: 5m
@@ -482,7 +482,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/offsets-removed.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupRetentionNear
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionNear"}))
         keep_firing_for: 5m
@@ -496,7 +496,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/retention-deadline.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupFallingBehind
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupFallingBehind"}))
         keep_firing_for: 3m
@@ -510,7 +510,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/falling-behind.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
   - name: lso-exporter-exporter
     rules:
       - record: lso_exporter:stale

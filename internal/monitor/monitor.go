@@ -86,12 +86,13 @@ func (m *Monitor) warn(message string) { m.logger.Warn().Msg(message) }
 // subscribe feeds the current runner's views to new reports and to the log.
 func (m *Monitor) subscribe() {
 	p, threshold := m.pipeline, m.config.GroupStates.StillAfter
-	m.reports = newReports(m.config, m.kafka, p.Judge)
+	m.reports = newReports(m.config, m.kafka, p)
 	if view := p.View(); view != nil {
 		m.reports.see(view)
 	}
 	p.subscribers = append(p.subscribers, m.reports.see, m.recent.Observe, m.sweepLog.observe, func(view *lag.View) {
 		logIncidents(m.logger, m.incidents.Observe(view, p.Judge(view), threshold))
+		m.incidents.NoteAlerts(p.Alerts(view))
 		m.cost.observe(m.logger, view, p.Exposition())
 	})
 	if m.onView != nil {

@@ -160,7 +160,7 @@ func diagnoseOptions(c config.Config, kafka *collector.Kafka) diagnose.Options {
 	o := collectorOptions(c)
 	return diagnose.Options{
 		Bootstrap: strings.Join(c.Kafka.Brokers, ","), Principal: kafka.Principal, CommandConfig: commandConfig(c.Kafka),
-		HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter, ReadUncommitted: o.ReadUncommitted,
+		HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter, AbandonedAfter: c.Alerts.GroupSeen, ReadUncommitted: o.ReadUncommitted,
 		ScopeIDs: c.Scope.TransactionalIDs, TopicsFiltered: o.Topics != nil, GroupsFiltered: o.Groups != nil,
 		LikelyFilters: map[lag.Selection]string{lag.SelectTopics: likelyFilter(c.Topics), lag.SelectGroups: likelyFilter(c.Groups)},
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
@@ -17,6 +18,7 @@ func TestInvalidViewFailsOnlyItsSweep(t *testing.T) {
 	var warning string
 	p := &Pipeline{exposition: metrics.NewExposition(metrics.Options{}), Activity: web.NewActivity(), warn: func(message string) { warning = message }}
 	p.conditions = condition.NewTracker(policyOf(collector.Options{}))
+	p.alerts = alert.NewTracker(alert.Options{})
 	var seen *lag.View
 	p.subscribers, p.result = append(p.subscribers, func(v *lag.View) { seen = v }), collector.Complete
 	p.publish(&lag.View{Ended: time.Now(), Period: time.Hour, Topics: []lag.TopicView{{Name: "twice"}, {Name: "twice"}}})

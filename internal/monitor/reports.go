@@ -9,7 +9,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -34,9 +33,9 @@ type snapshot struct {
 }
 
 // newReports returns a reports without a view.
-func newReports(c config.Config, kafka *collector.Kafka, judge func(*lag.View) *condition.Set) *reports {
+func newReports(c config.Config, kafka *collector.Kafka, p *Pipeline) *reports {
 	o := diagnoseOptions(c, kafka)
-	o.Unending, o.Judge = true, judge
+	o.Unending, o.Judge, o.Alerts = true, p.Judge, p.Alerts
 	return &reports{watch: diagnose.NewWatch(o), applications: make(map[string]time.Time)}
 }
 

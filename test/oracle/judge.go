@@ -239,6 +239,9 @@ var rules = map[string]func(*verdict, sample){
 	"kafka_transactions_max_completing_seconds": nil,
 	"kafka_group_partition_state":               (*verdict).one1,
 	// Conclusions over many sweeps: scenarios assert the values, and test/e2e/alertoracle their effect.
+	"kafka_alert_seconds":                                  nil,
+	"kafka_alert_due_after_seconds":                        nil,
+	"kafka_alert_limit_seconds":                            nil,
 	"kafka_condition_seconds":                              nil,
 	"kafka_condition_allowance_seconds":                    nil,
 	"kafka_group_skipped_offsets_total":                    nil,

@@ -42,7 +42,7 @@ const settle = 5 * time.Minute
 
 // supersede keeps alerts from beginning while a more specific one is due. One that is due already
 // continues, because its end would tell on-call that the problem is over.
-func (t *Tracker) supersede(alerts []Alert) {
+func supersede(alerts []Alert, wasDue func(Key) bool) {
 	due := make(map[Key]bool)
 	for i := range alerts {
 		if a := &alerts[i]; a.State == Due || a.State == incomplete {
@@ -52,7 +52,7 @@ func (t *Tracker) supersede(alerts []Alert) {
 	for i := range alerts {
 		a := &alerts[i]
 		isDue := func(k *condition.Kind) bool { return due[Key{k.Alert, a.Subject}] }
-		if a.State == Ended || t.wasDue(a.Key) || !slices.ContainsFunc(supersededBy[a.Kind], isDue) {
+		if a.State == Ended || wasDue(a.Key) || !slices.ContainsFunc(supersededBy[a.Kind], isDue) {
 			continue
 		}
 		a.State = Superseded

@@ -108,7 +108,7 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 		t.Step = "A partition has no committed offset, so a restart can skip its records. " + t.Step
 	}
 	wrong += w.addDeadline(t, g, c)
-	t.Title = title(c.Subject, wrong) + w.podAtFault(c.Rows)
+	t.Title = title(c.Subject, wrong, w.podAtFault(c.Rows)...)
 }
 
 // addDeadline adds the nearest deadline of a stopped group to a text, and returns its part of the title.
@@ -168,14 +168,14 @@ func (w *writer) holdsOffsets(g *lag.GroupView, stall *condition.Condition) bool
 }
 
 // podAtFault names this exporter's pod, if the member of every affected partition runs in it.
-func (w *writer) podAtFault(affected []*lag.GroupPartitionView) string {
+func (w *writer) podAtFault(affected []*lag.GroupPartitionView) []string {
 	if w.Pod == "" || w.InPod == nil {
-		return ""
+		return nil
 	}
 	if slices.ContainsFunc(affected, func(row *lag.GroupPartitionView) bool { return row.Owner == nil || !w.InPod(*row.Owner) }) {
-		return ""
+		return nil
 	}
-	return " (pod " + quote.Name(w.Pod) + ")"
+	return []string{"pod " + quote.Name(w.Pod)}
 }
 
 // position names the record that a group reads next on a partition.

@@ -8,33 +8,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Options are what the texts and the lifetime of alerts need beyond conditions.
-type Options struct {
-	// Address is where this exporter is reached, as --exporter and --proof take it. Without one,
-	// commands read Kafka.
-	Address string
-	// Connection holds the flags with which a command connects to Kafka.
-	Connection []string
-	// Cluster is the cluster's name, if it has one. An exporter can monitor several.
-	Cluster string
-	// Pod is the name of this exporter's pod, and InPod reports whether a member runs in it. Both are
-	// optional.
-	Pod   string
-	InPod func(lag.Member) bool
-	// ReadsOutcomes means that a hang gets its outcome soon after its verdict.
-	ReadsOutcomes bool
-	// KeepFiring is how long Prometheus keeps an alert firing after it has ended.
-	KeepFiring time.Duration
-}
-
 const (
 	// outcomeWait is how long the page on a hang waits for its outcome. Alertmanager sends no
 	// notification for a changed text, so the first one must have it. A read takes about a second.
 	outcomeWait = time.Minute
-
-	// sameStart is how far the start of a problem may move before the text follows it. An age comes
-	// from reads at different moments of a sweep.
-	sameStart = 2 * time.Minute
 
 	// warmUp is how long a new exporter may go without a complete sweep before it counts as current
 	// anyway. A missing ACL must not keep its predecessor's alerts firing for good.
@@ -79,7 +56,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 		alerts = append(alerts, t.alertOf(w, c))
 	}
 	alerts = append(alerts, t.without(alerts, view)...)
-	t.supersede(alerts)
+	supersede(alerts, t.wasDue)
 
 	t.hasReadAll = t.hasReadAll || view.Complete()
 	reads := view.Complete() || view.PartitionsRead() > 0
@@ -149,7 +126,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 		a.State = incomplete
 	case a.For >= a.DueAfter:
 		a.State = Due
-	case a.DueAfter == condition.Never, !c.Holds():
+	case a.DueAfter == condition.Never:
 		a.State = Undecided
 	default:
 		a.State = Pending

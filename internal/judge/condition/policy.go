@@ -57,12 +57,11 @@ var DefaultThresholds = map[string]time.Duration{
 }
 
 func (p Policy) withDefaults() Policy {
-	if p.Thresholds == nil {
-		p.Thresholds = DefaultThresholds
-	}
 	p.HeldAfter, p.StillAfter = cmp.Or(p.HeldAfter, 10*time.Second), cmp.Or(p.StillAfter, time.Minute)
 	if p.Thresholds == nil { // otherwise the operator may have chosen 0
 		p.StoppedAlertsAfter = cmp.Or(p.StoppedAlertsAfter, earliestAlert)
+		p.ActiveFor = cmp.Or(p.ActiveFor, 24*time.Hour)
+		p.Thresholds = DefaultThresholds
 	}
 	if p.TransactionDuration == nil {
 		p.TransactionDuration = func(string) time.Duration { return 0 }

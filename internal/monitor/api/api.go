@@ -17,6 +17,8 @@ type Snapshot struct {
 	Report   *diagnose.Report
 	NotReady string
 	History  []incident.Incident
+	// Alerts are known after a failed sweep too, because nothing shows that they have ended.
+	Alerts []diagnose.Alert
 }
 
 // Status is the overall result.

@@ -15,6 +15,7 @@ import (
 // parameters are those that each route applies.
 var parameters = map[string]string{
 	"status":       "",
+	"alerts":       "q topic group transaction sort page limit",
 	"transactions": "q topic group transaction sort page limit",
 	"groups":       "q topic group sort page limit",
 	"topics":       "q topic sort page limit",
@@ -43,13 +44,15 @@ func (s Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	allowed, found := parameters[list]
 	switch err := checkParameters(r.URL.RawQuery, strings.Fields(allowed)); {
 	case !found:
-		Fail(w, http.StatusNotFound, errors.New("unknown route: use /api/v1/ followed by status, conditions, transactions, groups, topics, partitions, incidents or proofs"))
+		Fail(w, http.StatusNotFound, errors.New("unknown route: use /api/v1/ followed by status, alerts, conditions, transactions, groups, topics, partitions, incidents or proofs"))
 	case err != nil:
 		Fail(w, http.StatusBadRequest, err)
 	case list == "status":
 		respond(w, http.StatusOK, s.Status())
 	case list == "incidents":
 		serveList(w, r, s.Incidents)
+	case list == "alerts" && (s.View != nil || len(s.Alerts) > 0):
+		serveList(w, r, s.pageOfAlerts)
 	case s.View == nil:
 		Fail(w, http.StatusServiceUnavailable, errors.New(s.NotReady))
 	case list == "conditions":

@@ -63,6 +63,9 @@ type Incident struct {
 	Skipped    []forecast.Skip    `json:"skipped,omitempty"`
 	Removed    *condition.Removal `json:"removed,omitempty"`
 	Records    []Records          `json:"records,omitempty"`
+	// Alert and Summary are the name and the title of the last alert that was due for it.
+	Alert   string `json:"alert,omitempty"`
+	Summary string `json:"summary,omitempty"`
 
 	application string
 	hangs       map[hangKey]bool

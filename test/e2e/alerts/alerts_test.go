@@ -250,6 +250,10 @@ func TestAlertsArrive(t *testing.T) {
 			t.Errorf("the link to the runbook leads nowhere: %v", err)
 		}
 	}
+	// The first notification of a hang has its outcome, and the command that repairs it.
+	if text := hanging.Annotations; !strings.Contains(text["description"], "Outcome: committed") || !strings.Contains(text["next_step"], "lso-exporter repair") {
+		t.Errorf("the page on the hang says %v", text)
+	}
 
 	if lint := run(t, bytes.NewReader(get(t, "http://"+s.exporter+"/metrics")), "promtool", "check", "metrics"); lint != "" {
 		t.Errorf("promtool check metrics says\n%s", lint)
@@ -257,7 +261,7 @@ func TestAlertsArrive(t *testing.T) {
 
 	// Alerts for consequences fire, but the alert for their cause inhibits
 	// them.
-	inhibited := []string{"KafkaLSOStalled ledger", "KafkaGroupBlockedByTransaction shipments", "KafkaGroupBlockedByTransaction ledger"}
+	inhibited := []string{"KafkaGroupBlockedByTransaction shipments", "KafkaGroupBlockedByTransaction ledger"}
 	kit.Await(t, patience, 200*time.Millisecond, func() string {
 		firing := strings.Join(s.rulesAreHealthy(t), "\n")
 		for _, name := range inhibited {
@@ -278,7 +282,7 @@ func TestAlertsArrive(t *testing.T) {
 				t.Errorf("%s arrived, although what causes it did", name)
 			}
 		}
-		if strings.HasPrefix(a.Labels["alertname"], "LSOExporter") {
+		if strings.HasPrefix(a.Labels["alertname"], "LSOExporter") || a.is("KafkaLSOStalled", "firing", "ledger") {
 			t.Errorf("%s arrived: %v", a.Labels["alertname"], a.Annotations)
 		}
 	}

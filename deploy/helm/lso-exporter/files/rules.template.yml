@@ -112,7 +112,7 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records.{{end}}'
           runbook_url: __runbooks__lso-stalled.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}{{$labels.topic}}-{{$labels.partition}} is stalled by an open transaction{{end}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{with $labels.summary}}{{.}}{{else}}{{$labels.topic}}-{{$labels.partition}} is stalled by an open transaction{{end}}{{with $labels.__cluster__}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionNearTimeout
@@ -136,7 +136,7 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__transaction-near-timeout.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionHanging
@@ -158,7 +158,7 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__hanging-transaction.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionOwnerless
@@ -180,7 +180,7 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__ownerless-transaction.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionOverdue
@@ -202,7 +202,25 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__overdue-transaction.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
+          transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
+          verdict: '{{$labels.verdict}}'
+      - alert: KafkaGroupBlockedByTransaction
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,namespace,summary,next_step,transactional_id,verdict,detail) (lso_exporter:alert{alertname="KafkaGroupBlockedByTransaction"}))
+        keep_firing_for: __duration/alerts.keep_firing/60/0/0__
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+          transactional_id: ""
+          verdict: ""
+        annotations:
+          description: The group has read everything up to the last stable offset.
+          detail: '{{$labels.detail}}'
+          next_step: '{{with $labels.next_step}}{{.}}{{else}}Do not restart its consumers, which would not help.{{end}}'
+          runbook_url: __runbooks__group-blocked.md
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is blocked by an open transaction{{end}}{{with $labels.__cluster__}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaProducersNotCommitting
@@ -218,7 +236,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__producers-not-committing.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupStopped
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -232,7 +250,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__group-stopped.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupCommitsLost
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsLost"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -246,7 +264,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__commits-lost.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupSkippedRecords
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupSkippedRecords"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -260,7 +278,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__skipped-records.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupRetentionImminent
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionImminent"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -274,7 +292,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__retention-deadline.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupMassStop
         expr: |
           count by(__cluster__) (group by(__cluster__,group) (lso_exporter:routing{mass_stop="true"})) >= 10
@@ -308,25 +326,7 @@ groups:
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__completing-too-long.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
-          transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
-          verdict: '{{$labels.verdict}}'
-      - alert: KafkaGroupBlockedByTransaction
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,namespace,summary,next_step,transactional_id,verdict,detail) (lso_exporter:alert{alertname="KafkaGroupBlockedByTransaction"}))
-        keep_firing_for: __duration/alerts.keep_firing/60/0/0__
-        labels:
-          detail: ""
-          next_step: ""
-          severity: warning
-          summary: ""
-          transactional_id: ""
-          verdict: ""
-        annotations:
-          description: The group has read everything up to the last stable offset.
-          detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Do not restart its consumers, which would not help.{{end}}'
-          runbook_url: __runbooks__group-blocked.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is blocked by an open transaction{{end}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionTimedOut
@@ -342,7 +342,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__transaction-timed-out.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionsAborting
         expr: topk by(__cluster__,application) (1, max by(__cluster__,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -356,7 +356,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__transactions-aborting.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaProducersFencing
         expr: topk by(__cluster__,application) (1, max by(__cluster__,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersFencing"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -370,7 +370,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__producers-fencing.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaCoordinatorCompleting
         expr: topk by(__cluster__,broker) (1, max by(__cluster__,broker,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaCoordinatorCompleting"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -384,7 +384,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__coordinator-completing.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupMayBeStopped
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupMayBeStopped"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
@@ -398,7 +398,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__group-may-be-stopped.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetCommitPending
         expr: topk by(__cluster__,group,topic,partition) (1, max by(__cluster__,group,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetCommitPending"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -412,7 +412,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Find that transaction.{{end}}'
           runbook_url: __runbooks__pending-offset-commits.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}} has a pending offset commit{{end}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}} has a pending offset commit{{end}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupCommitsAhead
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsAhead"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -426,7 +426,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__commits-ahead.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupLSOLagOffsets
         expr: topk by(__cluster__,group,topic,objective) (1, max by(__cluster__,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagOffsets"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
@@ -440,7 +440,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
           runbook_url: __runbooks__group-lag.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is more offsets behind than its objective allows{{end}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is more offsets behind than its objective allows{{end}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupLSOLagSeconds
         expr: topk by(__cluster__,group,topic,objective) (1, max by(__cluster__,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagSeconds"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
@@ -454,7 +454,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
           runbook_url: __runbooks__group-lag.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} has an older unread record than its objective allows{{end}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} has an older unread record than its objective allows{{end}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupPartitionsUnread
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupPartitionsUnread"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -468,7 +468,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__partitions-unread.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetsRemoved
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsRemoved"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -482,7 +482,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__offsets-removed.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupRetentionNear
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionNear"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -496,7 +496,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__retention-deadline.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupFallingBehind
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupFallingBehind"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
@@ -510,7 +510,7 @@ groups:
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__falling-behind.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} (cluster {{.}}){{end}}'
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
   - name: lso-exporter-exporter
     rules:
       - record: lso_exporter:stale

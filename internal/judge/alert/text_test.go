@@ -1,0 +1,181 @@
+package alert
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+var update = flag.Bool("update", false, "rewrite testdata/texts.txt")
+
+// hangsWith returns the steps of a hang that has some evidence.
+func hangsWith(verdict lag.Verdict, evidence lag.Evidence, continued bool) func(*scene) {
+	return func(s *scene) {
+		s.open("import", verdict, 0)
+		s.blocker.Evidence, s.blocker.Continued = &evidence, continued
+		s.run(time.Minute, s.catchUp)
+	}
+}
+
+// causes each begin with a group that has worked for 20 minutes.
+var causes = []struct {
+	name  string
+	steps func(*scene)
+}{
+	{"a consumer is gone, and the retention is a week", func(s *scene) {
+		s.members, s.retention = 0, 7*24*time.Hour
+		s.run(7 * time.Minute)
+	}},
+	{"a consumer is frozen, and the retention is 8 hours", func(s *scene) {
+		s.retention = 8 * time.Hour
+		s.run(7 * time.Minute)
+	}},
+	{"a consumer is stuck on a record", func(s *scene) {
+		s.run(7*time.Minute, func() { s.committed[0] = s.end[0] })
+	}},
+	{"a consumer is in a crash loop", func(s *scene) {
+		for range 4 {
+			s.run(3 * time.Minute)
+			s.committed[0], s.committed[1] = s.committed[0]+1, s.committed[1]+1
+		}
+	}},
+	{"a Flink job dies in a transaction", func(s *scene) {
+		s.members, s.protocol, s.retention = 0, "", 7*24*time.Hour
+		s.open("billing", lag.OngoingTransaction, 15*time.Minute)
+		s.run(7 * time.Minute)
+	}},
+	{"a consumer stops while another application's transaction is open", func(s *scene) {
+		s.open("invoices", lag.OngoingTransaction, time.Hour)
+		s.run(7 * time.Minute)
+	}},
+	{"a consumer stops while an application with a similar name works", func(s *scene) {
+		s.run(5 * time.Minute)
+		s.open("billing-archive", lag.OngoingTransaction, 15*time.Minute)
+		s.run(2 * time.Minute)
+	}},
+	{"retention nears a stopped consumer", func(s *scene) {
+		s.retention = 30 * time.Minute
+		s.run(22 * time.Minute)
+	}},
+	{"a consumer is slow", func(s *scene) {
+		s.run(20*time.Minute, func() { s.committed[0], s.committed[1] = s.committed[0]+2, s.committed[1]+2 })
+	}},
+	{"a transaction nears its timeout", func(s *scene) {
+		s.open("invoices", lag.OngoingTransaction, 15*time.Minute)
+		s.run(570*time.Second, s.catchUp)
+	}},
+	{"a transaction stays open for 10 of 30 minutes", func(s *scene) {
+		s.open("invoices", lag.OngoingTransaction, 30*time.Minute)
+		s.run(10*time.Minute, s.catchUp)
+	}},
+	{"a transaction with a long timeout stays open", func(s *scene) {
+		s.open("invoices", lag.OngoingTransaction, 4*time.Hour)
+		s.run(10*time.Minute, s.catchUp)
+	}},
+	{"a transaction is not identified", func(s *scene) {
+		s.open("", lag.Unknown, 0)
+		s.blocker.TransactionalID = ""
+		s.run(10*time.Minute, s.catchUp)
+	}},
+	{"a transaction is overdue", func(s *scene) {
+		s.open("invoices", lag.Overdue, time.Second)
+		s.run(2*time.Minute, s.catchUp)
+	}},
+	{"a live transaction continues a committed one", func(s *scene) {
+		s.open("invoices", lag.OngoingTransaction, 15*time.Minute)
+		s.blocker.Evidence = &lag.Evidence{Committed: true, Incomplete: true}
+		s.run(13*time.Minute, s.catchUp)
+	}},
+	{"a committed transaction hangs", hangsWith(lag.Hanging, lag.Evidence{Committed: true}, false)},
+	{"an aborted transaction is ownerless", hangsWith(lag.Ownerless, lag.Evidence{Aborted: true}, false)},
+	{"merged transactions hang", hangsWith(lag.Hanging, lag.Evidence{Committed: true, Aborted: true}, false)},
+	{"merged transactions hang, and their producer continues", hangsWith(lag.Hanging, lag.Evidence{Committed: true, Aborted: true}, true)},
+	{"the outcome of a hang needs an ACL", hangsWith(lag.Hanging, lag.Evidence{Incomplete: true, Reason: lag.OutcomeNotAuthorized}, false)},
+}
+
+// Each cause has its own text. Review a change of testdata/texts.txt as on-call would read it.
+func TestTexts(t *testing.T) {
+	var got strings.Builder
+	for _, c := range causes {
+		s := working()
+		c.steps(s)
+		fmt.Fprintf(&got, "== %s\n", c.name)
+		for _, a := range s.set.All {
+			if a.State == Due {
+				fmt.Fprintf(&got, "%s: %s\n  %s\n  %s\n", a.Name, a.Title, a.NextStep(), a.Detail)
+			}
+		}
+		got.WriteString("\n")
+	}
+	const file = "testdata/texts.txt"
+	if *update {
+		if err := os.WriteFile(file, []byte(got.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want, err := os.ReadFile(file); err != nil || got.String() != string(want) {
+		t.Errorf("%s differs (%v); run make generate, and review the change:\n%s", file, err, &got)
+	}
+}
+
+// Each text is a series.
+func TestALastingAlertKeepsItsText(t *testing.T) {
+	s := hanging()
+	s.retention = 7 * 24 * time.Hour
+	s.run(20 * time.Minute)
+	texts := make(map[string]bool)
+	s.run(6*time.Hour, func() {
+		for _, k := range []*condition.Kind{condition.Hanging, condition.Stalled, condition.Stopped, condition.LagSeconds} {
+			a := s.find(k)
+			texts[fmt.Sprint(a.Name, a.State, a.Episode, a.Unlearned, a.Title, a.NextStep(), a.Detail)] = true
+		}
+	})
+	if len(texts) != 4 {
+		t.Errorf("four alerts had %d texts: %v", len(texts), texts)
+	}
+}
+
+func TestCommands(t *testing.T) {
+	direct := Options{Connection: []string{"--bootstrap-server=kafka:9092"}}
+	for _, c := range []struct {
+		options Options
+		subject condition.Subject
+		want    string
+	}{
+		{options, condition.Subject{Group: "-it's $(x)", Topic: "t"}, `--exporter=10.0.0.9:10308 --group='-it'\''s $(x)'`},
+		{options, condition.Subject{Application: "a b"}, `--exporter=10.0.0.9:10308 --application='a b'`},
+		{options, condition.Subject{Broker: "2"}, `--exporter=10.0.0.9:10308`},
+		{Options{Address: "a:1", Cluster: "blue"}, condition.OfPartition("t", 0), `--exporter=a:1 --cluster=blue --topic=t`},
+		{direct, condition.Subject{Group: "g"}, `--bootstrap-server=kafka:9092 --group=g`},
+		{direct, condition.Subject{Application: "a"}, `--bootstrap-server=kafka:9092`},
+	} {
+		if got := (&writer{Options: &c.options}).diagnose(c.subject); got != "lso-exporter diagnose "+c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
+
+func TestALongNameDoesNotCutTheCommand(t *testing.T) {
+	w := newWriter(&lag.View{}, &condition.Set{}, &options)
+	c := &condition.Condition{Kind: condition.Ahead, Subject: condition.Subject{Group: strings.Repeat("g", MaxNextStep), Topic: "t"}}
+	if got := w.text(&Alert{Kind: c.Kind}, c); got.Command != "lso-exporter diagnose --exporter=10.0.0.9:10308" || got.Step != c.Kind.NextStep {
+		t.Errorf("the next step is %s", got.NextStep())
+	}
+}
+
+func TestTimesLeftAreRoundedUp(t *testing.T) {
+	for left, want := range map[time.Duration]string{
+		time.Second: "2 minutes", 4 * time.Minute: "4 minutes", 241 * time.Second: "6 minutes", time.Hour: "60 minutes",
+		61 * time.Minute: "2 hours", 24 * time.Hour: "24 hours", 25 * time.Hour: "2 days", 48 * time.Hour: "2 days",
+	} {
+		if got := within(left); got != "within "+want {
+			t.Errorf("%v is %s, want within %s", left, got, want)
+		}
+	}
+}

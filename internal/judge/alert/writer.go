@@ -1,0 +1,136 @@
+package alert
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Options are what the texts and the lifetime of alerts need beyond conditions.
+type Options struct {
+	// Address is where this exporter is reached, as --exporter and --proof take it. Without one,
+	// commands read Kafka.
+	Address string
+	// Connection holds the flags with which a command connects to Kafka.
+	Connection []string
+	// Cluster is the cluster's name, if it has one. An exporter can monitor several.
+	Cluster string
+	// Pod is the name of this exporter's pod, and InPod reports whether a member runs in it. Both are
+	// optional.
+	Pod   string
+	InPod func(lag.Member) bool
+	// ReadsOutcomes means that a hang gets its outcome soon after its verdict.
+	ReadsOutcomes bool
+	// KeepFiring is how long Prometheus keeps an alert firing after it has ended.
+	KeepFiring time.Duration
+}
+
+// A writer writes the texts of one view.
+type writer struct {
+	view       *lag.View
+	conditions *condition.Set
+	*Options
+
+	blocked map[string][]string    // the groups that wait, by topic
+	stalls  []*condition.Condition // those whose transaction has a deadline
+	written map[string]bool        // the topics that this sidecar's application writes to
+}
+
+func newWriter(view *lag.View, conditions *condition.Set, o *Options) *writer {
+	w := &writer{view: view, conditions: conditions, Options: o, blocked: make(map[string][]string), written: make(map[string]bool)}
+	for i := range conditions.All {
+		switch c := &conditions.All[i]; {
+		case c.Kind == condition.Blocked:
+			w.blocked[c.Topic] = append(w.blocked[c.Topic], c.Group)
+		case c.Kind == condition.Stalled && !c.Cause.Deadline.IsZero():
+			w.stalls = append(w.stalls, c)
+		}
+	}
+	watches, _ := view.Scope.Get()
+	for _, watch := range watches {
+		if watch.Reason == lag.WatchTopic || watch.Reason == lag.WatchTransactionalID {
+			w.written[watch.Topic] = true
+		}
+	}
+	return w
+}
+
+// title joins a subject and what is wrong with it. A group's topic comes last, because pagers cut a
+// long title, and generated topics have long names. more follows that topic.
+func title(s condition.Subject, wrong string, more ...string) string {
+	switch {
+	case s.Group != "":
+		return fmt.Sprintf("Group %q %s (%s)", s.Group, wrong, strings.Join(append([]string{"topic " + place(s)}, more...), ", "))
+	case s.Topic != "":
+		return place(s) + " " + wrong
+	case s.Broker != "":
+		return "Broker " + s.Broker + " " + wrong
+	}
+	return fmt.Sprintf("Application %q %s", s.Application, wrong)
+}
+
+// place names the topic or partition of a subject.
+func place(s condition.Subject) string {
+	if s.Partition == "" {
+		return quote.Name(s.Topic)
+	}
+	return quote.Name(s.Topic) + "-" + s.Partition
+}
+
+// sentences joins the texts that are not empty.
+func sentences(texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), " ")
+}
+
+// near is the time from which a title has the time left until a deadline.
+const near = time.Hour
+
+// within rounds the time until a deadline up to a few steps, because each text is a series.
+func within(left time.Duration) string {
+	for _, minutes := range []time.Duration{2, 4, 6, 8, 10, 15, 30, 60} {
+		if left <= minutes*time.Minute {
+			return fmt.Sprintf("within %d minutes", minutes)
+		}
+	}
+	for _, hours := range []time.Duration{2, 4, 8, 12, 24} {
+		if left <= hours*time.Hour {
+			return fmt.Sprintf("within %d hours", hours)
+		}
+	}
+	const day = 24 * time.Hour
+	return fmt.Sprintf("within %d days", (left+day-1)/day)
+}
+
+// diagnose returns the command for the report on a subject. It asks this exporter, because the alert
+// rests on what that has learned and on the proof that it keeps.
+func (w *writer) diagnose(s condition.Subject) string {
+	words := []string{"lso-exporter diagnose"}
+	if w.Address != "" {
+		words = append(words, w.exporter("--exporter")...)
+	} else {
+		words = append(words, w.Connection...)
+	}
+	switch {
+	case s.Group != "":
+		words = append(words, "--group="+quote.Shell(s.Group))
+	case s.Topic != "":
+		words = append(words, "--topic="+quote.Shell(s.Topic))
+	case s.Application != "" && w.Address != "":
+		words = append(words, "--application="+quote.Shell(s.Application))
+	}
+	return strings.Join(words, " ")
+}
+
+// exporter returns a flag with this exporter's address, and the one that selects its cluster.
+func (w *writer) exporter(flag string) []string {
+	words := []string{flag + "=" + quote.Shell(w.Address)}
+	if w.Cluster != "" {
+		words = append(words, "--cluster="+quote.Shell(w.Cluster))
+	}
+	return words
+}

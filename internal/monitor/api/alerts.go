@@ -1,0 +1,23 @@
+package api
+
+import "github.com/lso-exporter/lso-exporter/diagnose"
+
+var alertOrders = orders[diagnose.Alert]{
+	"alert": by(func(a diagnose.Alert) string { return a.Name }),
+	"since": by(func(a diagnose.Alert) int64 { return a.Since.UnixNano() }),
+}
+
+// SelectAlerts returns the alerts that a query selects, most urgent first.
+func (s Snapshot) SelectAlerts(q Query) (items []diagnose.Alert) {
+	for _, a := range s.Alerts {
+		selected := selects(q.Group, a.Group) && selects(q.Topic, a.Topic) && selects(q.Transaction, a.TransactionalID)
+		if selected && q.finds(a.Name, a.State, a.Group, a.Topic, a.Application, a.TransactionalID) {
+			items = append(items, a)
+		}
+	}
+	return items
+}
+
+func (s Snapshot) pageOfAlerts(q Query) (*Page[diagnose.Alert], error) {
+	return paged(s.SelectAlerts(q), q, alertOrders)
+}
