@@ -49,7 +49,7 @@ type layout struct {
 // layouts returns all dashboards, the overview first.
 func layouts() []layout {
 	return []layout{
-		{UID, "Kafka: last stable offsets and lag", "Blocking transactions, and consumer lag against the last stable offset and the high watermark.", []row{heldRow(), groupRow(), partitionRow()}},
+		{UID, "Kafka: last stable offsets and lag", "Due alerts, blocking transactions, and consumer lag against the last stable offset and the high watermark.", []row{heldRow(), groupRow(), partitionRow()}},
 		{groupsUID, "Kafka: consumer group", "Lag, throughput and state of the selected groups, down to partitions.", []row{groupRow(), groupDetailRow(), partitionRow()}},
 		{transactionsUID, "Kafka: transactions", "Transactional IDs, blocking transactions and transaction outcomes.", []row{partitionRow(), transactionRow(), shareRow(), logRow()}},
 		{healthUID, "Kafka: lso-exporter health", "Sweeps, requests and errors of the exporters, and the cluster audit.", []row{exporterRow()}},

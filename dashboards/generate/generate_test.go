@@ -115,7 +115,10 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 		"state":     textsOf(lag.GroupStates()),
 		"kind":      {string(lag.MissUnauthorized)},
 		"result":    {"committed", "timed_out"},
-		"condition": {condition.Stopped.Name, condition.Lost.Name, condition.Ahead.Name},
+		"condition": {condition.Stopped.Name, condition.Lost.Name, condition.Ahead.Name, condition.TimedOut.Name},
+		"alertname": {condition.NotCommitting.Alert},
+		"due":       {"true"},
+		"partial":   {""},
 	}
 	for _, q := range queries(t) {
 		has := map[string]bool{"cluster": true, "instance": true, "le": true}

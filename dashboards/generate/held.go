@@ -27,11 +27,12 @@ var stateColours = map[string]string{
 // stuckStates are the states of groups that make no progress without being blocked.
 var stuckStates = []lag.GroupState{lag.StateStopped, lag.StateLost, lag.StateAhead}
 
-// heldRow shows the blockers and stuck groups at the end of the time range.
+// heldRow shows the due alerts, the blockers and the stuck groups at the end of the time range.
 func heldRow() row {
 	held := fmt.Sprintf("(%s >= %v or %s and on (%s) %s)", most(byPartition, of(stalled)), heldAfter, most(byPartition, of(stalled)), byPartition, of(info))
 	endless := fmt.Sprintf("verdict=~%q", string(lag.Hanging)+"|"+string(lag.Ownerless))
-	return row{title: "Blocking transactions and stuck groups", panels: []cog.Builder[dashboard.Panel]{
+	return row{title: "What needs attention", panels: []cog.Builder[dashboard.Panel]{
+		dueAlerts(),
 		figure("Stalled partitions", "runbooks/lso-stalled.md",
 			fmt.Sprintf("Partitions whose last stable offset has not advanced for %vs, or that have a known blocking transaction.", heldAfter),
 			4, unitExact, steps(good, from(1, worrying)), number(held, anyStall())),
@@ -58,10 +59,11 @@ func heldRow() row {
 			fullWidth, tableHeight, "stalled for", blockerColumns()),
 		columns("Stuck groups", "runbooks/group-blocked.md",
 			"Blocked groups per partition, with the transaction. Stopped, lost and ahead groups per topic.",
-			14, graphHeight, "HWM lag", stuckColumns()),
+			15, tableHeight, "HWM lag", stuckColumns()),
+		timeouts(fullWidth - 15),
 		coloured(graph("Stall duration", "runbooks/lso-stalled.md",
 			"Time since each stalled last stable offset advanced. Stalls that always end at the same height are transactions that time out.",
-			fullWidth-14, unitSeconds,
+			fullWidth, unitSeconds,
 			over(ofBlocker(held, "transactional_id, verdict")+"\nor\n"+held+"\nunless on ("+byPartition+") "+of(info),
 				"{{topic}}-{{partition}} {{transactional_id}} {{verdict}} {{cluster}}")),
 			byVerdict()),
@@ -94,7 +96,7 @@ func blockerColumns() []column {
 		{value: age, title: "age", unit: unitSeconds, width: 90},
 		{value: "1000 * " + deadline, title: "deadline", unit: unitFromNow, width: 150},
 		{value: most(byPartition, of(stalled)) + heldOnly(info), title: "stalled for", unit: unitSeconds, width: 90},
-		{value: most(byPartition, of("kafka_partition_unstable_offsets")) + heldOnly(info), title: "unstable offsets", unit: unitExact, width: 120},
+		{value: most(byPartition, of("kafka_partition_unstable_offsets")) + heldOnly(info), title: "unstable offsets", unit: unitExact, width: 135},
 		{value: numberBy(byPartition, most(byGroupPartition, of("kafka_group_partition_blocked_seconds"))) + heldOnly(info), title: "groups", unit: unitExact, width: 75},
 		{label: "reason", title: "reason", width: 150, properties: slices.Concat(
 			instead(string(lag.ReasonNone), "–"), leadsTo("Reasons", docs+"concepts/blocking-transactions.md#reasons", true))},
@@ -110,7 +112,7 @@ func stuckColumns() []column {
 	held := ofBlocker(blocked, "transactional_id") + "\nor\n" + blocked + "\nunless on (" + byPartition + ") " + of(info)
 	others := withState(stuckStates...)
 	// Each of these states has a condition of the same name.
-	conditions := of("kafka_condition_seconds", fmt.Sprintf("condition=~%q", strings.Join(textsOf(stuckStates), "|")))
+	conditions := of(conditionSeconds, fmt.Sprintf("condition=~%q", strings.Join(textsOf(stuckStates), "|")))
 	stuckFor := most(byGroupTopic, conditions) + "\nand on (" + byGroupTopic + ") " + others
 	return []column{
 		{label: "cluster", title: "cluster", width: 65},

@@ -27,7 +27,7 @@ async function main(): Promise<void> {
   await page.goto(exporter);
   await page.screenshot({ path: "docs/images/status.png" });
   await page.setViewportSize({ width: 1480, height: 900 });
-  await drawRow(page, "lso-exporter", "Blocking transactions and stuck groups", {}, "dashboard-held");
+  await drawRow(page, "lso-exporter", "What needs attention", {}, "dashboard-held");
   await drawRow(page, "lso-exporter-transactions", "Partition history", { topic: "shipments", partition: "0" }, "dashboard-partition");
   await browser.close();
 }

@@ -4,7 +4,7 @@ import {
   applyFieldOverrides, createDataFrame, createTheme, dateTime, fieldMatchers, FieldType, standardTransformers, standardTransformersRegistry, ThemeContext, transformDataFrame,
   type DataFrame, type DataTransformerConfig, type FieldConfig, type FieldConfigSource,
 } from "@grafana/data";
-import { BigValue, BigValueColorMode, BigValueGraphMode, GlobalStyles, PanelChrome, Table, TimeSeries, type VizLegendOptions } from "@grafana/ui";
+import { BigValue, BigValueColorMode, BigValueGraphMode, GlobalStyles, PanelChrome, Table, TimeSeries, type TableSortByFieldState, type VizLegendOptions } from "@grafana/ui";
 import type { ReactNode } from "react";
 import { createRoot } from "react-dom/client";
 
@@ -15,7 +15,7 @@ export interface Panel {
   targets: { expr: string; refId: string; instant: boolean; legendFormat?: string }[];
   transformations?: DataTransformerConfig[];
   fieldConfig: FieldConfigSource;
-  options: { legend: VizLegendOptions };
+  options: { legend: VizLegendOptions; sortBy?: TableSortByFieldState[] };
 }
 type Variables = Record<string, string>;
 type Sample = [number, string];
@@ -78,7 +78,7 @@ function content(panel: Panel, frames: DataFrame[], width: number, height: numbe
     return <BigValue {...{ width, height, theme }} value={field.display!(field.values[0])} colorMode={BigValueColorMode.Background} graphMode={BigValueGraphMode.None} justifyMode="center" />;
   }
   if (panel.type === "table") {
-    return <Table {...{ width, height }} data={frames[0]} />;
+    return <Table {...{ width, height }} data={frames[0]} fieldConfig={panel.fieldConfig} initialSortBy={panel.options.sortBy} />;
   }
   return <TimeSeries {...{ width, height, frames }} legend={panel.options.legend} timeRange={{ ...range, raw: range }} timeZone="utc" structureRev={1} />;
 }

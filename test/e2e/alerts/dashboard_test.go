@@ -219,7 +219,8 @@ func (b board) checkPanels(t *testing.T, cluster string, query func(string, bool
 				excuse = "no time lag"
 			}
 			reply := query(target.Expr, target.Instant)
-			late := strings.Contains(target.Expr, "catch_up_seconds") // the demo's slow group recovers only after three minutes
+			// The demo takes minutes to show a recovering group, and a producer that commits nothing.
+			late := strings.Contains(target.Expr, "catch_up_seconds") || strings.Contains(target.Expr, "NotCommitting")
 			if len(reply) == 0 && !late && (excuse == "" || !strings.Contains(p.Description, excuse)) {
 				t.Errorf("%s, query %s: no data", p.Title, target.RefID)
 			}
@@ -238,6 +239,10 @@ func (b board) checkValues(t *testing.T, query func(string, bool) []series) {
 		if reply := query(b.query(title), true); len(reply) != 1 || reply[0].last(t) != want {
 			t.Errorf("%s is %v, want %v", title, reply, want)
 		}
+	}
+	hangs := slices.DeleteFunc(query(b.query("Due alerts"), true), func(s series) bool { return !strings.HasPrefix(s.Metric["id"], "KafkaTransactionHanging") })
+	if len(hangs) != 1 || hangs[0].Metric["severity"] != "critical" || hangs[0].Metric["summary"] == "" || hangs[0].Metric["next_step"] == "" {
+		t.Errorf("Due alerts has %v, want the hanging transaction once, with its text", hangs)
 	}
 	for title, want := range map[string]string{
 		"Blocking transactions": "ledger 0 ledger-import hanging, shipments 0 carrier-sync ongoing",
