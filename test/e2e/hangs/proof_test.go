@@ -102,21 +102,24 @@ scrape_configs: [{job_name: lso-exporter, honor_labels: true, static_configs: [{
 	return program.Serve(r.t, cmd)
 }
 
+// alert is an alert in Prometheus' API.
+type alert struct {
+	State               string
+	Labels, Annotations map[string]string
+}
+
+func firingAlerts(prometheus *program.Server) []alert {
+	var response struct{ Data struct{ Alerts []alert } }
+	if json.Unmarshal([]byte(prometheus.Get("/api/v1/alerts")), &response) != nil {
+		return nil // it is not ready
+	}
+	return slices.DeleteFunc(response.Data.Alerts, func(a alert) bool { return a.State != "firing" })
+}
+
 // pageOn returns the description and next step of a topic's firing alert, or "".
 func pageOn(prometheus *program.Server, topic string) string {
-	var response struct {
-		Data struct {
-			Alerts []struct {
-				State               string
-				Labels, Annotations map[string]string
-			}
-		}
-	}
-	if json.Unmarshal([]byte(prometheus.Get("/api/v1/alerts")), &response) != nil {
-		return "" // it is not ready
-	}
-	for _, a := range response.Data.Alerts {
-		if a.State == "firing" && a.Labels["alertname"] == "KafkaTransactionHanging" && a.Labels["topic"] == topic {
+	for _, a := range firingAlerts(prometheus) {
+		if a.Labels["alertname"] == "KafkaTransactionHanging" && a.Labels["topic"] == topic {
 			return a.Annotations["description"] + " " + a.Annotations["next_step"]
 		}
 	}
