@@ -358,7 +358,7 @@ func (r *reporter) forecasts() {
 // subject has an entry.
 func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 	switch {
-	case c.Kind == condition.Undelivered, c.Kind == condition.Exposed:
+	case c.Kind == condition.Undelivered, c.Kind == condition.Exposed, c.Kind == condition.Unchecked:
 		return len(r.endedBehind(c)) > 0
 	case c.Kind.Level == condition.Partition:
 		return listed

@@ -25,7 +25,7 @@ func (r *reporter) selectsEnded(e lag.EndedHang) bool {
 
 // endedBehind returns the selected ended hangs behind a condition.
 func (r *reporter) endedBehind(c *condition.Condition) []lag.EndedHang {
-	result := map[*condition.Kind]lag.HangResult{condition.Undelivered: lag.HangUndelivered, condition.Exposed: lag.HangExposed}[c.Kind]
+	result := map[*condition.Kind]lag.HangResult{condition.Undelivered: lag.HangUndelivered, condition.Exposed: lag.HangExposed, condition.Unchecked: lag.HangUnchecked}[c.Kind]
 	if result == "" {
 		return nil
 	}
@@ -35,24 +35,15 @@ func (r *reporter) endedBehind(c *condition.Condition) []lag.EndedHang {
 func (r *reporter) adviseOnUndelivered(out *Condition, c *condition.Condition) {
 	out.NextStep = "Deliver the records. The command saves them, and produces them again at new offsets. " +
 		"read_uncommitted consumers then have them twice. Without --execute, it prints the plan. To give the records up instead, add --accept-loss."
-	needsProof := false
-	for _, e := range r.endedBehind(c) {
-		out.Commands = append(out.Commands, fmt.Sprintf("lso-exporter repair %s %s", r.connection(), deliveryFlags(e)))
-		needsProof = needsProof || !e.Announced
+	ends := r.endedBehind(c)
+	command := "lso-exporter repair " + r.connection() + " --execute"
+	for _, flag := range condition.DeliveryFlags(ends) {
+		command += " " + option(flag[0], flag[1])
 	}
-	if r.Unending && needsProof {
+	out.Commands = []string{command}
+	if r.Unending && slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.Announced }) {
 		out.NextStep += " It needs --proof with this exporter's HOST:PORT."
 	}
-}
-
-// deliveryFlags select by transactional ID if they can. That covers the transaction's other
-// partitions, and its offset commits.
-func deliveryFlags(e lag.EndedHang) string {
-	selection := option("--transactional-id", e.TransactionalID)
-	if e.TransactionalID == "" {
-		selection = fmt.Sprintf("%s --partition %d --start-offset %d", option("--topic", e.Topic), e.Partition, e.Start)
-	}
-	return selection + " --execute " + option("--backup", fmt.Sprintf("undelivered-%s-%d-%d.jsonl", e.Topic, e.Partition, e.Start))
 }
 
 func (r *reporter) adviseOnExposed(out *Condition, c *condition.Condition) {

@@ -15,7 +15,7 @@ route:
       routes:
         # A deadline or a loss is a notification of its own. PagerDuty and Opsgenie would
         # otherwise add it to an acknowledged incident, and page nobody.
-        - matchers: [alertname =~ "KafkaTransactionNearTimeout|KafkaGroupRetentionImminent|KafkaGroupCommitsLost|KafkaGroupSkippedRecords"]
+        - matchers: [alertname =~ "KafkaTransactionNearTimeout|KafkaTransactionUndelivered|KafkaGroupRetentionImminent|KafkaGroupCommitsLost|KafkaGroupSkippedRecords"]
           group_by: [cluster, alertname, application, group]
           receiver: kafka-pager
           group_interval: 1m
@@ -58,7 +58,7 @@ inhibit_rules:
     equal: [cluster]
 
   # A blocked group is a consequence of the stall.
-  - source_matchers: [alertname =~ "KafkaTransaction.*|KafkaLSOStalled"]
+  - source_matchers: [alertname =~ "KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue|KafkaTransactionCompleting|KafkaLSOStalled"]
     target_matchers: [alertname = "KafkaGroupBlockedByTransaction"]
     equal: [cluster, topic]
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -57,6 +58,21 @@ func (s *site) awaitUndelivered(texts ...string) (found diagnose.Condition) {
 	return found
 }
 
+// dueAlert waits until an alert is due, and returns its next step.
+func (s *site) dueAlert(name, severity string) (step string) {
+	s.t.Helper()
+	s.await(func(p page) string {
+		for series := range p {
+			if strings.HasPrefix(series, "kafka_alert_seconds{") && strings.Contains(series, `alertname="`+name+`"`) && strings.Contains(series, `due="true"`) && strings.Contains(series, `severity="`+severity) {
+				step = regexp.MustCompile(`next_step="([^"]*)"`).FindStringSubmatch(series)[1]
+				return ""
+			}
+		}
+		return name
+	})
+	return step
+}
+
 // awaitEnding waits until the incident has an ending, and requires that nothing is undelivered.
 func (s *site) awaitEnding(ending string) {
 	s.t.Helper()
@@ -82,7 +98,7 @@ func TestThePrintedCommandDeliversAbortedRecords(t *testing.T) {
 	for _, version := range []int{1, 2} {
 		inDirectory(t, func(t *testing.T) {
 			s := newOrders(t)
-			e := s.loseAfterPage(version)
+			e := s.loseAfterPage(version, "--web.listen-address=127.0.0.1:10308") // on the in-memory network
 			found := e.awaitUndelivered("transactional ID app: 2, at offsets 0 to 1", "at least until 2000-01-08 00:00 UTC")
 			e.awaitText("/api/v1/incidents", `"ending":"records_undelivered"`)
 			s.compactStateLog()
@@ -90,7 +106,8 @@ func TestThePrintedCommandDeliversAbortedRecords(t *testing.T) {
 			s.command(0, "diagnose --topic __consumer_offsets --proof "+e.base)
 			s.command(0, "repair --all --proof "+e.base, "Deliver the records", "to produce again: 2")
 			s.mustShow("orders", 0)
-			s.command(0, found.Commands[0], "produced again: 2")
+			_, command, _ := strings.Cut(e.dueAlert("KafkaTransactionUndelivered", "critical"), " Run: ")
+			s.command(0, command, "produced again: 2")
 			s.command(0, found.Commands[0], "Nothing to repair")
 			s.mustShow("orders", 0, "1", "2")
 			e.awaitEnding("records_delivered")
@@ -186,7 +203,9 @@ func TestAnInterruptedRewriteIsReported(t *testing.T) {
 		sidecar := newSite(t, s.cluster, "--scope.kind=auto", "--scope.transactional-ids=app", "--topics.include=orders")
 		sidecar.awaitUndelivered()
 		e := newSite(t, s.cluster)
-		s.command(0, e.awaitUndelivered("app: 2, at offsets 0 to 1").Commands[0])
+		e.awaitUndelivered("app: 2, at offsets 0 to 1")
+		_, command, _ := strings.Cut(e.dueAlert("KafkaTransactionUndelivered", "critical"), " Run: ")
+		s.command(0, command)
 		s.mustShow("orders", 0, "1", "2")
 		e.awaitEnding("records_delivered")
 		s.command(0, "diagnose")
@@ -239,6 +258,8 @@ func TestExposedRecordsAreReportedOnce(t *testing.T) {
 		s.end(writer, kgo.TryCommit)
 		e.awaitText("/api/v1/conditions", "records of transactional ID app at offsets 0 to 1")
 		s.command(0, e.report().Conditions[0].Commands[0], "withdrawn")
+		_, command, _ := strings.Cut(e.dueAlert("KafkaTransactionExposed", "warning"), " Run: ")
+		s.command(0, command, "withdrawn")
 		time.Sleep(10 * time.Minute)
 		e.awaitEnding("aborted_records_exposed")
 		if n := e.logged("aborted records were committed"); n != 1 {
@@ -430,5 +451,29 @@ func TestLargeLossesAreAuditedInParts(t *testing.T) {
 		}
 		s.command(0, restoreAll, "Records restored: 500")
 		e.awaitEnding("records_delivered")
+	})
+}
+
+func TestUndeliveredRecordsWithFewerACLs(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newFragileWith(t, "", map[string]string{
+			"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found": "true",
+		})
+		s.create("orders", fragile)
+		e := s.loseAfterPage(2)
+		allow := func(operations ...kadm.ACLOperation) {
+			_, err := s.admin.CreateACLs(t.Context(), kadm.NewACLs().Topics("orders").Operations(operations...).Allow("User:ANONYMOUS").ResourcePatternType(kadm.ACLPatternLiteral))
+			s.must(err)
+		}
+		allow(kadm.OpDescribe)
+		time.Sleep(time.Minute)
+		if r := e.report(); r.Status != diagnose.Unknown || !strings.Contains(fmt.Sprint(r.Untold), "grant the Read ACL") {
+			t.Errorf("an unread marker gives %s and %v", r.Summary, r.Untold)
+		}
+		time.Sleep(10 * time.Minute)
+		e.dueAlert("KafkaTransactionUnchecked", "warning")
+		allow(kadm.OpRead)
+		time.Sleep(10 * time.Minute)
+		e.awaitUndelivered("app: 2", "unknown without the DescribeConfigs ACL")
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -25,7 +26,7 @@ type Server struct {
 
 var listening = regexp.MustCompile(`Listening on.*?(127\.0\.0\.1:\d+)|(127\.0\.0\.1:\d+).*Listening on`)
 
-// Serve starts a command on a free loopback port, and waits until it listens.
+// Serve starts a command on a free loopback port, unless it has an address, and waits until it listens.
 func Serve(t testing.TB, cmd *exec.Cmd) *Server {
 	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
@@ -33,7 +34,10 @@ func Serve(t testing.TB, cmd *exec.Cmd) *Server {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	cmd.Args, cmd.Stderr = append(cmd.Args, "--web.listen-address=127.0.0.1:0"), log
+	if !strings.Contains(cmd.String(), "--web.listen-address") {
+		cmd.Args = append(cmd.Args, "--web.listen-address=127.0.0.1:0")
+	}
+	cmd.Stderr = log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

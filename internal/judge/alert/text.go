@@ -24,6 +24,10 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		w.writeHang(&t, c)
 	case condition.Overdue, condition.Completing:
 		t.Title += ofApplication(c.Cause)
+	case condition.Undelivered:
+		w.writeUndelivered(&t, c)
+	case condition.Exposed:
+		w.writeExposed(&t, c)
 	case condition.Blocked:
 		w.writeBlocked(&t, c)
 	case condition.Stopped, condition.NotRecovered:

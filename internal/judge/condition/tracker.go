@@ -14,14 +14,12 @@ import (
 func Kinds() []*Kind {
 	return []*Kind{
 		Stalled, NearTimeout, Hanging, Ownerless, Overdue, Completing, Blocked,
+		Undelivered, Exposed, Unchecked,
 		NotCommitting, TimedOut, Aborting, Fencing, CoordinatorCompleting,
 		Stopped, NotRecovered, MayBeStopped, PendingCommit, Ahead, Lost, LagOffsets, LagSeconds,
 		PartitionsUnread, OffsetsRemoved, Skipped, RetentionNear, RetentionImminent, FallingBehind,
 	}
 }
-
-// evaluated adds the kinds that only reports present.
-func evaluated() []*Kind { return append(Kinds(), Undelivered, Exposed) }
 
 // Tracker judges the consecutive views of one cluster. It is not safe for concurrent use.
 type Tracker struct {
@@ -38,7 +36,7 @@ type Tracker struct {
 // NewTracker returns a tracker that has seen no view.
 func NewTracker(policy Policy) *Tracker {
 	t := &Tracker{policy: policy.withDefaults(), episodes: make(map[key]*episode)}
-	for _, kind := range evaluated() {
+	for _, kind := range Kinds() {
 		t.finders = append(t.finders, kind.finder())
 	}
 	return t
@@ -73,7 +71,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 			s.set.Retired[g.Name] = true
 		}
 	}
-	for i, kind := range evaluated() {
+	for i, kind := range Kinds() {
 		s.kind = kind
 		if view.Failure == "" { // a failed sweep knows nothing, and the state waits for the next
 			t.finders[i](s)

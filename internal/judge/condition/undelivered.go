@@ -15,7 +15,7 @@ const copyingFor = time.Minute
 
 // Undelivered holds while committed records of a partition are aborted and have no copies.
 var Undelivered = &Kind{
-	Name: "undelivered", Alert: "KafkaCommittedRecordsUndelivered", Level: Partition, Critical: true,
+	Name: "undelivered", Alert: "KafkaTransactionUndelivered", Level: Partition, Critical: true,
 	Summary:  "has committed records that were aborted",
 	Impact:   "Their producer was told that they are committed, but read_committed consumers have skipped them.",
 	NextStep: "Deliver them with lso-exporter repair before Kafka deletes them.",
@@ -40,10 +40,10 @@ var Undelivered = &Kind{
 
 // Exposed holds after aborted records of a hanging transaction got a COMMIT marker.
 var Exposed = &Kind{
-	Name: "exposed", Alert: "KafkaAbortedRecordsExposed", Level: Partition, Event: true,
+	Name: "exposed", Alert: "KafkaTransactionExposed", Level: Partition, Event: true,
 	Summary:  "has aborted records that were committed",
 	Impact:   "read_committed consumers receive records that their producer had withdrawn. Nothing can hide them again.",
-	NextStep: "List the records with lso-exporter inspect, and correct their effects in the consumers.",
+	NextStep: "List the records, and correct their effects in the consumers.",
 	Meaning:  "Aborted records of a hanging transaction got a COMMIT marker in the last 10 minutes.",
 	Runbook:  "exposed-records",
 	finder: stateless(func(s *evaluation) {
@@ -58,6 +58,42 @@ var Exposed = &Kind{
 			s.put(c)
 		}
 	}),
+}
+
+// uncheckedFor is how long the marker of a hang may stay unread. It spans several retries.
+const uncheckedFor = 10 * time.Minute
+
+// Unchecked holds while the exporter fails to compare the marker of a hang with its proof.
+var Unchecked = &Kind{
+	Name: "unchecked", Alert: "KafkaTransactionUnchecked", Level: Partition,
+	Summary:  "had a hang whose marker the exporter cannot check",
+	Impact:   "Committed records may have been aborted, and no page would say so.",
+	NextStep: "Fix the error in the detail, or check the hang with lso-exporter repair --proof.",
+	Meaning:  "A hanging transaction has ended, and for 10 minutes the exporter has failed to read what became of its records.",
+	Runbook:  "undelivered-records",
+	finder: stateless(func(s *evaluation) {
+		for subject, ends := range s.endedWith(lag.HangUnchecked) {
+			if e := ends[0]; s.Ended.Sub(e.Since) >= uncheckedFor {
+				detail := fmt.Sprintf("It began at offset %d.", e.Start)
+				if e.Failure != "" {
+					detail += " The last error: " + text(e.Failure) + "."
+				}
+				s.put(Condition{Subject: subject, For: s.Ended.Sub(e.Since), Detail: detail})
+			}
+		}
+	}),
+}
+
+// DeliveryFlags returns the flags of the repair command that selects the undelivered records of
+// a partition, and names its backup. A transactional ID also covers the transaction's other
+// partitions and its offset commits.
+func DeliveryFlags(ends []lag.EndedHang) [][2]string {
+	e := ends[0]
+	selection := [2]string{"--transactional-id", e.TransactionalID}
+	if e.TransactionalID == "" || len(ends) > 1 {
+		selection = [2]string{"--topic", e.Topic}
+	}
+	return [][2]string{selection, {"--backup", fmt.Sprintf("undelivered-%s-%d-%d.jsonl", e.Topic, e.Partition, e.Start)}}
 }
 
 // EndedIn returns the hangs of a partition that have a result, oldest first.

@@ -3,6 +3,7 @@ package hangs
 import (
 	"context"
 	"maps"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,7 +25,7 @@ import (
 
 // TestUndeliveredRecords lets a Java producer abort its own committed hang, and follows the page.
 func TestUndeliveredRecords(t *testing.T) {
-	const topic, id, hanging, undelivered = "orders", "billing-7", "KafkaTransactionHanging", "KafkaCommittedRecordsUndelivered"
+	const topic, id, hanging, undelivered = "orders", "billing-7", "KafkaTransactionHanging", "KafkaTransactionUndelivered"
 	r := &run{t: t, dir: t.TempDir(), kafka3: strings.HasPrefix(kafka.Version(t), "3.")}
 	if _, err := exec.LookPath("prometheus"); err != nil {
 		t.Skip("not run: Prometheus is missing")
@@ -45,7 +46,10 @@ func TestUndeliveredRecords(t *testing.T) {
 			r.must(producer(id, command))
 		}
 	}
-	exporter := program.Serve(t, r.program("serve"))
+	free, err := net.Listen("tcp", "127.0.0.1:0") // a page has the exporter's address only if its port is fixed
+	r.must(err)
+	r.must(free.Close())
+	exporter := program.Serve(t, r.program("serve --web.listen-address="+free.Addr().String()))
 	prometheus := r.startPrometheus(exporter)
 
 	do("init", "begin", "send orders 0 a", "send orders 0 b", "send orders 0 c", "flush")
@@ -61,7 +65,7 @@ func TestUndeliveredRecords(t *testing.T) {
 		return page != ""
 	})
 	t.Log(page)
-	command := regexp.MustCompile(`lso-exporter repair -.*--backup \S+\.jsonl(?: --proof \S+)?`).FindString(page)
+	command := regexp.MustCompile(`lso-exporter repair -.*`).FindString(page)
 	if !strings.Contains(page, id+": 3, at offsets 0 to 2") || command == "" {
 		t.Fatal("the page lacks the records or the command")
 	}

@@ -45,7 +45,7 @@ inhibitRules:
   - sourceMatch: [{matchType: =, name: alertname, value: KafkaGroupMassStop}]
     targetMatch: [{matchType: =, name: alertname, value: KafkaGroupStopped}, {matchType: =, name: mass_stop, value: "true"}]
     equal: [__cluster__]
-  - sourceMatch: [{matchType: =~, name: alertname, value: KafkaTransaction.*|KafkaLSOStalled}]
+  - sourceMatch: [{matchType: =~, name: alertname, value: KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue|KafkaTransactionCompleting|KafkaLSOStalled}]
     targetMatch: [{matchType: =, name: alertname, value: KafkaGroupBlockedByTransaction}]
     equal: [__cluster__, topic]
   - sourceMatch: [{matchType: =~, name: alertname, value: KafkaGroupStopped|KafkaGroupCommitsLost}]
@@ -65,7 +65,7 @@ route:
       matchers:
         - matchType: =~
           name: alertname
-          value: KafkaTransactionNearTimeout|KafkaGroupRetentionImminent|KafkaGroupCommitsLost|KafkaGroupSkippedRecords
+          value: KafkaTransactionNearTimeout|KafkaTransactionUndelivered|KafkaGroupRetentionImminent|KafkaGroupCommitsLost|KafkaGroupSkippedRecords
       groupBy: [__cluster__, alertname, application, group]
       groupInterval: 1m
       repeatInterval: 2h

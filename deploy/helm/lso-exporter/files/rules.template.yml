@@ -223,6 +223,20 @@ groups:
           summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is blocked by an open transaction{{end}}{{with $labels.__cluster__}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
+      - alert: KafkaTransactionUndelivered
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUndelivered"}))
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
+        labels:
+          detail: ""
+          next_step: ""
+          severity: critical
+          summary: ""
+        annotations:
+          description: Their producer was told that they are committed, but read_committed consumers have skipped them.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: __runbooks__undelivered-records.md
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaProducersNotCommitting
         expr: topk by(__cluster__,application) (1, max by(__cluster__,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersNotCommitting"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -329,6 +343,34 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
+      - alert: KafkaTransactionExposed
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionExposed"}))
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          description: read_committed consumers receive records that their producer had withdrawn. Nothing can hide them again.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: __runbooks__exposed-records.md
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
+      - alert: KafkaTransactionUnchecked
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUnchecked"}))
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          description: Committed records may have been aborted, and no page would say so.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: __runbooks__undelivered-records.md
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionTimedOut
         expr: topk by(__cluster__,application) (1, max by(__cluster__,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
