@@ -78,8 +78,9 @@ func (r *reporter) restoreCommands(removal history.Removal) (commands []string) 
 }
 
 func (r *reporter) resetCommand(group, topic string, partition int32, to lag.Offset) string {
+	kind := r.typeOf(group)
 	return fmt.Sprintf("%s --reset-offsets %s %s --to-offset %d --execute",
-		r.toolFor(r.typeOf(group)), option("--group", group), option("--topic", fmt.Sprint(topic, ":", partition)), to)
+		r.toolFor(kind), option("--group", group), topicOption(kind, fmt.Sprint(topic, ":", partition)), to)
 }
 
 // describeOffsets returns the command that prints a group's committed offsets.

@@ -86,3 +86,38 @@ func TestAdviceSuitsTheCause(t *testing.T) {
 		})
 	}
 }
+
+func TestEachTypeOfGroupHasItsOwnTool(t *testing.T) {
+	for kind, want := range map[lag.GroupType][2]string{
+		lag.Classic:      {"kafka-consumer-groups.sh", " --topic orders"},
+		lag.StreamsGroup: {"kafka-streams-groups.sh", " --input-topic orders"},
+		lag.ShareGroup:   {"kafka-share-groups.sh", " --topic orders"},
+	} {
+		commands := stood(func(v *lag.View) {
+			group(v, "billing", "orders", 3, 9000, lag.StateInactive)
+			v.Groups[0].Type, v.Groups[0].Topics[0].Left = kind, true
+		}).watch().Report().Groups[0].Commands
+		if len(commands) != 1 || !strings.HasPrefix(commands[0], want[0]) || !strings.HasSuffix(commands[0], want[1]) {
+			t.Errorf("%s: %q", kind, commands)
+		}
+	}
+}
+
+func TestALagOfAbortedRecordsNeedsNoMoreMembers(t *testing.T) {
+	for transactional, advised := range map[bool]bool{false: true, true: false} {
+		f := stood(func(v *lag.View) {
+			group(v, "billing", "orders", 3, 9000, lag.StateConsuming)
+			v.Groups[0].Topics[0].Partitions[0].LSOLagFor = lag.Known(2 * time.Minute)
+			for i := range v.Topics {
+				for k := range v.Topics[i].Partitions {
+					if transactional {
+						v.Topics[i].Partitions[k].BelowFor = time.Minute
+					}
+				}
+			}
+		}).watch().Report().Groups[0]
+		if f.Kind != KindSlow || strings.Contains(strings.Join(f.Remedy, " "), "Add members") != advised {
+			t.Errorf("transactional %t: %s, %q", transactional, f.Kind, f.Remedy)
+		}
+	}
+}

@@ -109,7 +109,15 @@ func (r *reporter) adviseAhead(f *Group) {
 
 // groupsTool returns the command of Kafka's tool for an entry.
 func (r *reporter) groupsTool(f *Group, action string) string {
-	return fmt.Sprintf("%s %s %s %s", r.toolFor(f.Type), action, option("--group", f.Group), option("--topic", f.Topic))
+	return fmt.Sprintf("%s %s %s %s", r.toolFor(f.Type), action, option("--group", f.Group), topicOption(f.Type, f.Topic))
+}
+
+// topicOption names a topic, or a partition as TOPIC:NUMBER, to the tool for a type of group.
+func topicOption(kind lag.GroupType, topic string) string {
+	if kind == lag.StreamsGroup {
+		return option("--input-topic", topic)
+	}
+	return option("--topic", topic)
 }
 
 // toolFor returns the start of a command for a type of group. Each tool rejects the other types.

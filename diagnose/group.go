@@ -230,8 +230,6 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 			return KindConsuming
 		}
 		return KindUndetermined
-	case state == lag.StateStopped && cause == nil: // its member works off a backlog elsewhere
-		return KindSlow
 	case state == lag.StateConsuming && late >= r.StillAfter+usualDelay(g, p):
 		return KindSlow
 	case state == lag.StateCaughtUp && behind > 0 && !p.Below && !g.CommitsLastRecord:

@@ -23,6 +23,7 @@ type classifier struct {
 	overall Expectation    // the most patient one
 
 	idle            bool          // no members, and no commit for overall.LateAfter
+	waits           bool          // some partition has waited for Settings.StillAfter
 	ephemeral       bool          // by configuration
 	readUncommitted bool          // by configuration
 	expectedFor     time.Duration // how long its records may wait before it counts as abandoned
@@ -67,6 +68,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		c.classifyTopic(&v.Topics[i])
 	}
 	c.classifyUncommitted(v)
+	c.excuseTurns(v)
 	v.setFormerFlags()
 }
 
@@ -203,7 +205,8 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	if age, known := row.LSOLagFor.Get(); known && c.group.Members == Known(0) {
 		m.backdate(age)
 	}
-	row.WaitingFor = m.waited
+	row.WaitingFor, row.UnchangedFor = m.waited, m.watched
+	c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter
 	if age, known := row.LSOLagFor.Get(); known && c.result.Rhythm.Declared {
 		s.works = s.works || age < c.overall.LateAfter // no commit was seen yet, but none is due
 		if c.declaredJob() && m.waited >= c.tracker.settings.StillAfter {

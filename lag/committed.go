@@ -74,6 +74,7 @@ type commitTracker struct {
 	read      *time.Time    // the end of the sweep that last read it; nil: never
 	watched   time.Duration // how long it was observed unchanged
 	waited    time.Duration // the last part of watched in which there was something to read
+	busy      time.Duration // the first part of waited, in which its member worked elsewhere
 	blocked   *time.Time    // since when the group is blocked here; nil if it is not
 	fetches   *fetched      // nil before the first Fetch
 	// end is the LSO of the previous sweep, and endAtCommit the LSO before the last commit.
@@ -81,6 +82,7 @@ type commitTracker struct {
 	partition        int32
 	unread           bool // the previous sweep saw something to commit
 	cycled           bool // the start of the current cycle was seen
+	advanced         bool // its last change was no rewind
 	works            bool // it was seen to move, or with nothing to read
 	oneLeft          bool // it is stopped with exactly one record to read
 	oneLeftAgain     bool // so it was before its last commit, and it has not caught up since
@@ -113,6 +115,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 		m.oneLeftAgain = m.oneLeft
 		m.oneLeft = false
 		m.works, m.cycled = true, true
+		m.advanced = committed > m.committed
 		m.watched, m.waited = 0, 0
 		m.endAtCommit = m.end
 		m.arrivals = m.arrivals.afterCommit()
@@ -126,6 +129,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 			m.waited += elapsed
 		}
 	}
+	m.busy = min(m.busy, m.waited)
 	m.committed, m.read = committed, at
 }
 

@@ -1,6 +1,9 @@
 package lag
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // GroupState is the state of a group on a partition or topic
 // (docs/concepts/group-states.md).
@@ -147,4 +150,66 @@ func firstState(rows []GroupPartitionView) GroupState {
 		return ""
 	}
 	return groupStateOrder[first]
+}
+
+// excuseTurns sets BusyFor. A partition that only waits for its turn is not stopped.
+func (c *classifier) excuseTurns(v *GroupView) {
+	if !c.waits {
+		return
+	}
+	work := make(map[*Member]*memberWork) // partitions without an owner are usually one job
+	for t := range v.AllTopics {
+		c.addWork(t, work)
+	}
+	for t := range v.AllTopics {
+		for row := range t.AllPartitions {
+			m := c.trackerOf(t.Topic, row)
+			if m == nil || row.WaitingFor < c.tracker.settings.StillAfter {
+				continue
+			}
+			if w := work[row.Owner]; w != nil && !row.Unassigned && w.explains(row.WaitingFor, t.Expectation.Usual <= c.tracker.settings.StillAfter) {
+				m.busy = max(m.busy, m.waited-w.ago)
+			}
+			row.BusyFor = m.busy
+			if row.State == StateStopped && row.IdleFor() < t.Expectation.LateAfter {
+				row.State = StateConsuming
+			}
+		}
+		if t.State == StateStopped {
+			t.State = firstState(slices.Concat(t.Partitions, t.Uncommitted))
+		}
+	}
+}
+
+// addWork adds what a group's members have done on one topic.
+func (c *classifier) addWork(t *GroupTopicView, work map[*Member]*memberWork) {
+	stillAfter, log := c.tracker.settings.StillAfter, c.tracker.topic(c.view, t.Topic)
+	for i := range t.Partitions {
+		row := &t.Partitions[i]
+		if !row.HasUnread {
+			continue
+		}
+		if work[row.Owner] == nil {
+			work[row.Owner] = &memberWork{}
+		}
+		age, dated := cmp.Or(row.LSOLagFor, row.HWMLagFor).Get()
+		if !dated {
+			age = c.sample.Ended.Sub(c.tracked.first) // sweeps date the records that they see arrive, so it may precede them all
+		}
+		age -= row.WaitingFor
+		old := stillAfter + log.partition(row.Partition).UsualTransaction.value // a record has aged by the time it is readable
+		if c.trackerOf(t.Topic, row).advanced && row.UnchangedFor < stillAfter && age >= old {
+			work[row.Owner].advance(age, row.UnchangedFor)
+		} else if row.WaitingFor >= stillAfter {
+			work[row.Owner].waiting++
+		}
+	}
+}
+
+// trackerOf returns the state behind a row, or nil.
+func (c *classifier) trackerOf(topic string, row *GroupPartitionView) *commitTracker {
+	if !row.Committed.known {
+		return c.tracked.uncommitted[topicPartition{topic, row.Partition}]
+	}
+	return c.tracked.commitsOn(topic).commit(row.Partition)
 }

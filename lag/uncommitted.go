@@ -104,6 +104,7 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 		m.end, m.arrivals.wasAtEnd = s.lastStable, false // a baseline is no commit
 		m.setUnread(!s.nothingReadable())
 		row.HasUnread, row.WaitingFor, row.RecordSeen = m.unread, m.waited, s.recordSeen() || implied && s.waited
+		c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter
 		switch commitsElsewhere := len(c.result.Topics) > 0; {
 		case commitsElsewhere && !m.unread:
 			row.State = StateCaughtUp // librdkafka commits only where it has consumed a record

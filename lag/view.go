@@ -348,6 +348,10 @@ type GroupPartitionView struct {
 
 	// WaitingFor is how long the group has had something to read without committing.
 	WaitingFor time.Duration
+	// BusyFor is the first part of that wait, in which its member worked off a backlog elsewhere.
+	BusyFor time.Duration
+	// UnchangedFor is how long the committed offset has been observed unchanged.
+	UnchangedFor time.Duration
 
 	// Owner is the assigned member, or nil if there is none or it is unknown. Unassigned
 	// means that the group has members but none is a current or target owner.
@@ -375,3 +379,6 @@ type GroupPartitionView struct {
 	// recordless means that only markers lie between the position and the HWM.
 	recordless bool
 }
+
+// IdleFor returns how long the partition has waited while its member did not work off a backlog.
+func (r *GroupPartitionView) IdleFor() time.Duration { return r.WaitingFor - r.BusyFor }

@@ -120,7 +120,7 @@ func passes(binary, test, mutant string, usual time.Duration) bool {
 }
 
 // learning lists the files of package lag that learn, and that decide whether a group should run.
-var learning = []string{"application.go", "arrivals.go", "committed.go", "ending.go", "rhythm.go", "standing.go", "successor.go"}
+var learning = []string{"application.go", "arrivals.go", "committed.go", "ending.go", "rhythm.go", "standing.go", "successor.go", "turn.go"}
 
 // kill returns how many mutants of a package its tests kill, and logs the others.
 func kill(t *testing.T, dir string) (killed, total int) {

@@ -43,6 +43,16 @@ func (s *evaluation) setDue(c *Condition) {
 	}
 }
 
+// The prefixes of a group's limits.
+const (
+	withoutMembers = "group/"
+	withMembers    = "members/"
+	ofOneRecord    = "one-record/" // Always if it commits its last record's offset
+	ofEmptyLoss    = "lost/"       // Always if deleted offsets held no record
+	ofDoubt        = "doubt/"      // the wait after which it gets a ticket
+	ofLoss         = "loss/"       // it has run, so a loss of its records pages
+)
+
 // The prefixes of an application's limits.
 const (
 	ofStall    = "stalled/"

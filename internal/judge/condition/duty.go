@@ -8,12 +8,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// The prefixes of a group's limits, besides withMembers and withoutMembers.
-const (
-	ofDoubt = "doubt/" // the wait after which it gets a ticket
-	ofLoss  = "loss/"  // it has run, so a loss of its records pages
-)
-
 const (
 	// longestPause is when a daily job is late, with some jitter of its scheduler.
 	longestPause = 38 * time.Hour
@@ -71,7 +65,7 @@ func (s *evaluation) limitGroups() {
 		limit := func(prefix string, dueAfter time.Duration) {
 			s.set.Limits[prefix+g.Name] = Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Familiarity == lag.Declared}
 		}
-		known, pause := g.Familiarity != lag.Learning, s.stopDueAfter(g, g.Rhythm.WithoutMembers)
+		known := g.Familiarity != lag.Learning
 		switch {
 		case g.CommitsLastRecord && !s.policy.CommitsLastRecord(g.Name):
 			limit(withMembers, Always)
@@ -81,14 +75,14 @@ func (s *evaluation) limitGroups() {
 		}
 		switch {
 		case g.Duty == lag.DutyExpected && known:
-			limit(withoutMembers, pause)
+			limit(withoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
 			limit(ofDoubt, Always)
 		case g.Duty == lag.DutyLapsed, g.Duty == lag.DutyReplaced:
 			limit(withoutMembers, Always)
 			limit(ofDoubt, Always)
-		case g.Duty == lag.DutyLikely && (g.Appeared || pause > cadence.LongRun):
+		case g.Duty == lag.DutyLikely && (g.Appeared || usualPause(g) > cadence.LongRun):
 			// One exporter rarely sees the second pause of a nightly job.
-			limit(ofDoubt, max(pause, doubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter))
+			limit(ofDoubt, max(s.stopDueAfter(g, lag.Known(usualPause(g))), doubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter))
 		case g.Appeared && g.Duty <= lag.DutyUnproven && g.EmptyFor <= recentStop:
 			limit(ofDoubt, Always)
 		case g.Appeared && g.Duty == lag.DutyTrying:
@@ -98,6 +92,14 @@ func (s *evaluation) limitGroups() {
 			limit(ofLoss, s.policy.Thresholds["alerts.commits"])
 		}
 	}
+}
+
+// usualPause returns a group's longest usual wait in its present state, even if that rests on one wait.
+func usualPause(g *lag.GroupView) (longest time.Duration) {
+	for t := range g.AllTopics {
+		longest = max(longest, t.Expectation.Usual)
+	}
+	return longest
 }
 
 // stopDueAfter returns the DueAfter of a known group's stop, for one of its usual waits.

@@ -33,7 +33,7 @@ func findMayBeStopped(s *evaluation) {
 		if len(waiting) == 0 {
 			continue
 		}
-		wait := longestIdle(h, waiting)
+		wait := longestIdle(waiting)
 		if g.Duty == lag.DutyUnknown && Dormant(g) && !s.mayBeExpected(h) {
 			continue
 		}
@@ -66,7 +66,7 @@ func (s *evaluation) pagesFirst(h *history.Subject) bool {
 
 // mayWait reports whether a partition's commit is late, and its lag may hold a record.
 func (s *evaluation) mayWait(h *history.Subject, row *lag.GroupPartitionView) bool {
-	if !row.HasUnread || h.IdleFor(row) < s.lateAfter(h) {
+	if !row.HasUnread || row.IdleFor() < s.lateAfter(h) {
 		return false
 	}
 	if !row.Committed.IsKnown() {

@@ -111,6 +111,7 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 		producer.DueAfter = Never
 		stop.DueAfter, stop.Unlearned = min(stop.DueAfter, s.policy.StoppedAlertsAfter), ""
 		stop.DueIn, stop.Excused = stop.DueAfter-stop.For, false
+		stop.Detail = strings.TrimPrefix(stop.Detail, stop.Hint+" ") // this cause replaces any guess
 		stop.hint(strings.TrimSpace("Its application " + text(application) + " commits none of its transactions. " + producer.Hint))
 		return
 	}

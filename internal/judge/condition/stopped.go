@@ -55,19 +55,19 @@ func (s *evaluation) overdue(h *history.Subject, row *lag.GroupPartitionView) bo
 	if neverCommitted(h.GroupView) {
 		stopped = row.RecordSeen && shouldRun(h.GroupView)
 	}
-	return stopped && h.IdleFor(row) >= s.lateAfter(h) && !h.TopicView.Left
+	return stopped && row.IdleFor() >= s.lateAfter(h) && !h.TopicView.Left
 }
 
 // mayBeLate reports whether a record waits on a partition where the group has not been seen working.
 // Cadence may excuse all that this process has observed. But the wait can have begun earlier, so the
 // rules need an excused condition to continue an earlier exporter's pages.
 func (s *evaluation) mayBeLate(h *history.Subject, row *lag.GroupPartitionView) bool {
-	return row.State == lag.StateUndetermined && row.RecordSeen && row.Committed.IsKnown() && h.IdleFor(row) >= s.policy.StillAfter
+	return row.State == lag.StateUndetermined && row.RecordSeen && row.Committed.IsKnown() && row.IdleFor() >= s.policy.StillAfter
 }
 
 // ofStop returns the condition of a subject's waiting partitions.
 func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionView, suspect *Condition) Condition {
-	c := s.ofWait(h, stopped, longestIdle(h, stopped))
+	c := s.ofWait(h, stopped, longestIdle(stopped))
 	c.Episode = waitOf(h, stopped)
 	c.Dormant = Dormant(h.GroupView) && !slices.ContainsFunc(stopped, inState(lag.StateStopped))
 	switch {
@@ -93,9 +93,9 @@ const neverCommittedHint = "It has never committed, and may be stuck on its firs
 func neverCommitted(g *lag.GroupView) bool { return len(g.Topics)+len(g.ShareTopics) == 0 }
 
 // longestIdle returns the longest wait of some partitions.
-func longestIdle(h *history.Subject, waiting []*lag.GroupPartitionView) (longest time.Duration) {
+func longestIdle(waiting []*lag.GroupPartitionView) (longest time.Duration) {
 	for _, row := range waiting {
-		longest = max(longest, h.IdleFor(row))
+		longest = max(longest, row.IdleFor())
 	}
 	return longest
 }
@@ -127,7 +127,7 @@ func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
 		oldest = max(oldest, value(row.LSOLagFor))
 	}
 	row := stopped[slices.IndexFunc(stopped, func(row *lag.GroupPartitionView) bool { return value(row.LSOLagFor) >= oldest-oldest/ageError })]
-	if h.IdleFor(row) < row.WaitingFor {
+	if row.IdleFor() < row.WaitingFor {
 		return "" // its member has worked since, so its offset does not identify this stop
 	}
 	episode := episodeOf(row)

@@ -16,10 +16,7 @@ const (
 )
 
 var (
-	origin     = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	thresholds = map[string]time.Duration{
-		Stopped.Setting: alertAfter, Lost.Setting: alertAfter, LagSeconds.Setting: alertAfter, NotCommitting.Setting: alertAfter,
-	}
+	origin = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	reader = Subject{Group: "g", Topic: "t"}
 )
 
@@ -34,7 +31,9 @@ type consumer struct {
 	topicID    byte
 	retention  lag.Retention
 	backdated  time.Duration // how much older the timestamps are than the records
-	deleted    bool          // the group no longer exists
+	deleted    bool          // the group does not exist
+	denied     bool          // the exporter lacks the Read ACL
+	view       *lag.View     // of the last sweep
 }
 
 // partition is a log in which every offset is a record, and the group's place in it.
@@ -99,9 +98,26 @@ func (c *consumer) sample(tracker *lag.Tracker) lag.Sample {
 	}
 	for _, f := range tracker.WantFetches(&s) {
 		end, sampled := c.partitions[f.Partition].end, &topic.Partitions[f.Partition]
-		sampled.Fetches = append(sampled.Fetches, lag.Fetch{From: f.From, Until: end, Committed: lag.Count(end - f.From), All: lag.Count(end - f.From)})
+		fetch := lag.Fetch{From: f.From, Until: end, Committed: lag.Count(end - f.From), All: lag.Count(end - f.From)}
+		if c.denied {
+			fetch = lag.Fetch{From: f.From, Until: f.From, Failed: lag.MissUnauthorized}
+		}
+		sampled.Fetches = append(sampled.Fetches, fetch)
+	}
+	for _, want := range tracker.SearchDates(&s)(&s) {
+		sampled := &topic.Partitions[want.Partition]
+		sampled.Datings = append(sampled.Datings, c.partitions[want.Partition].date(want.Timestamp))
 	}
 	return s
+}
+
+// date returns the first record that arrived at a time or later.
+func (p *partition) date(asked time.Time) lag.Dating {
+	i, _ := slices.BinarySearch(p.arrivals, asked.Sub(origin))
+	if i = max(i, int(p.start)); i < int(p.end) {
+		return lag.Dating{Asked: asked, Offset: lag.Known(lag.Offset(i)), Dated: origin.Add(p.arrivals[i])}
+	}
+	return lag.Dating{Asked: asked}
 }
 
 func (c *consumer) group() lag.Group {
@@ -123,7 +139,8 @@ func (c *consumer) group() lag.Group {
 	if c.kind == lag.ShareGroup {
 		g.Shares = lag.Known([]lag.TopicShares{shares})
 	} else {
-		g.CommitsRead, g.Commits = true, []lag.TopicCommits{commits}
+		g.CommitsRead = true
+		g.Commits = slices.DeleteFunc([]lag.TopicCommits{commits}, func(t lag.TopicCommits) bool { return t.Partitions == nil })
 	}
 	return g
 }
@@ -140,11 +157,12 @@ type run struct {
 func (r run) each(see func(now time.Duration, set *Set)) (set *Set) {
 	views := lag.Settings{Period: sweepInterval, Policy: r.settings}.NewTracker()
 	conditions := NewTracker(Policy{StoppedAlertsAfter: alertAfter, CommitsLastRecord: r.settings.CommitsLastRecord,
-		ActiveFor: 24 * hour, Thresholds: thresholds, Objective: func(string) Objective { return r.objective }})
+		ActiveFor: 24 * hour, Objective: func(string) Objective { return r.objective }})
 	c := &consumer{members: 1}
 	for c.partition = c.on(0); c.now <= r.length; c.now += sweepInterval {
 		r.behave(c)
-		set = conditions.Judge(views.Observe(c.sample(views)))
+		c.view = views.Observe(c.sample(views))
+		set = conditions.Judge(c.view)
 		see(c.now, set)
 	}
 	return set

@@ -110,7 +110,7 @@ func (l *limits) deadlines(row *lag.GroupPartitionView) (list []Deadline, why Re
 // classic consumer group became empty, and from the partition's last commit for all others. If
 // that was before the history began, the age of the next record is the best estimate.
 func (l *limits) unused(row *lag.GroupPartitionView) time.Duration {
-	g, used := l.subject.GroupView, l.subject.UnchangedFor(row.Partition)
+	g, used := l.subject.GroupView, row.UnchangedFor
 	if g.ProtocolType == "consumer" && (g.Type == lag.Classic || g.Type == lag.UnknownGroup) {
 		used = g.EmptyFor
 	}

@@ -18,6 +18,7 @@ func outlook(amend func(*lag.View, *lag.Retention, *lag.GroupView)) *Forecast {
 	for sweep := range 61 {
 		view := viewOf(sweep, "orders", 1, log{committed: 400, end: lag.Offset(1000 + 10*sweep)})
 		view.Groups[0].Members, view.Groups[0].Duty, view.Topics[0].Partitions[0].Replicas = lag.Known(1), lag.DutyExpected, 2
+		view.Groups[0].Topics[0].Partitions[0].UnchangedFor = time.Duration(sweep) * 10 * time.Second
 		retention := lag.Retention{Read: true}
 		amend(view, &retention, &view.Groups[0])
 		view.Retention = map[string]lag.Retention{"orders": retention}
@@ -72,7 +73,11 @@ func TestHeadroom(t *testing.T) {
 		"a share group does not expire":                 {amend: empty(lag.ShareGroup, "share", true), why: Unlimited},
 
 		"a member keeps the offsets": {amend: retention(lag.Retention{Read: true, Offsets: lag.Known(hour)}), why: Unlimited},
-		"half of the limit":          {amend: retention(lag.Retention{Read: true, Tombstones: lag.Known(40 * minute)}), want: Deadline{Tombstones, 20 * minute, 40 * minute, 0}},
+		"min.compaction.lag.ms":      {amend: retention(lag.Retention{Read: true, Tombstones: lag.Known(hour), CompactionLag: hour}), want: Deadline{Tombstones, 100 * minute, 2 * hour, 0}},
+		"tombstones at the LSO": {amend: both(compacted, func(_ *lag.View, _ *lag.Retention, g *lag.GroupView) {
+			g.Topics[0].Partitions[0].LSOLag = lag.Known[lag.Count](0)
+		}), why: Unlimited},
+		"half of the limit": {amend: retention(lag.Retention{Read: true, Tombstones: lag.Known(40 * minute)}), want: Deadline{Tombstones, 20 * minute, 40 * minute, 0}},
 
 		"denied":       {amend: retention(lag.Retention{Denied: true}), why: Denied},
 		"not read":     {amend: retention(lag.Retention{}), why: NotRead},

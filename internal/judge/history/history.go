@@ -56,7 +56,6 @@ type Subject struct {
 type Stops struct {
 	// From is when the first one began, and To when the last one was last seen. To is 0 for none.
 	From, To Seconds
-	turn     Seconds // when the member's other work last explained a wait; 0 for never
 }
 
 // Topic returns a topic of a view, or nil.

@@ -143,39 +143,6 @@ func TestStops(t *testing.T) {
 	}
 }
 
-// Partition 0 waits for ten minutes. Its member commits on another topic until 100 s before the end.
-func TestWorkOnABacklogRestartsAWait(t *testing.T) {
-	for reason, c := range map[string]struct {
-		behind      lag.Offset // in seconds too
-		transaction time.Duration
-		owner       *lag.Member
-		undated     bool
-		want        time.Duration
-	}{
-		"a backlog half as old":     {behind: 250, want: 100 * time.Second},
-		"a younger one":             {behind: 100, want: 400 * time.Second},
-		"a backlog of unknown age":  {behind: 100, undated: true, want: 100 * time.Second},
-		"another member's":          {behind: 300, owner: &lag.Member{}, want: 10 * time.Minute},
-		"a transaction explains it": {behind: 300, transaction: 241 * time.Second, want: 10 * time.Minute},
-	} {
-		s := observe(61, func(sweep int) *lag.View {
-			view := viewOf(sweep, "a", log{end: 1000, record: true, waited: time.Duration(sweep) * period})
-			other := viewOf(sweep, "b", log{committed: lag.Offset(10 * min(sweep, 50)), end: lag.Offset(10*sweep) + c.behind, waited: time.Duration(max(0, sweep-50)) * period})
-			other.Topics[0].Partitions[0].UsualTransaction = lag.Known(c.transaction)
-			firstTopic(other).Partitions[0].Owner = c.owner
-			if c.undated {
-				firstTopic(other).Partitions[0].LSOLagFor = lag.Optional[time.Duration]{}
-			}
-			view.Topics = append(view.Topics, other.Topics...)
-			view.Groups[0].Topics = append(view.Groups[0].Topics, *firstTopic(other))
-			return view
-		})
-		if got := s.IdleFor(&s.TopicView.Partitions[0]); got != c.want {
-			t.Errorf("%s: idle for %v, want %v", reason, got, c.want)
-		}
-	}
-}
-
 func TestPartitionsByMemberAndNumber(t *testing.T) {
 	a, b := &lag.Member{}, &lag.Member{}
 	s := Subject{

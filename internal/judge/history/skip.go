@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"regexp"
 	"strings"
 	"time"
@@ -55,25 +54,20 @@ const (
 // purgedTopic matches the topics whose records Kafka Streams deletes once it has committed them.
 var purgedTopic = regexp.MustCompile(`(?i)(-repartition|-subscription-(registration|response)(-\d+)?-topic)$`)
 
-// position is the last observation of one committed offset. There is one for each committed
+// position is what the previous view showed of one committed offset, which a skip or a removal is
+// measured against. Package lag tracks its waits. There is one for each committed
 // offset of the cluster, so its size matters.
 type position struct {
 	committed lag.Offset
 	lost      uint32  // offsets between committed and the log start
 	empty     uint32  // offsets after committed that are known to hold no record
 	read      Seconds // when it was observed; 0 for never
-	moved     Seconds // when it last changed, or was first observed
 	waiting   Seconds // when it last changed or had nothing to read
 	rate      float32 // the recent peak of its progress, in offsets per second
 	record    bool    // a record was seen after committed
 	pace      pace
-	step      step
+	rewound   bool // in the last view
 }
-
-// step is how a committed offset last changed. It is 0 before the first change.
-type step int8
-
-const rewound, advanced step = -1, +1
 
 // pace is how a group was doing before deletion reached its committed offset.
 type pace uint8
@@ -83,11 +77,6 @@ const (
 	trailing
 	stuck // it was stopped or blocked
 )
-
-// UnchangedFor returns how long a partition's committed offset has been observed unchanged.
-func (s *Subject) UnchangedFor(partition int32) time.Duration {
-	return (s.positions[partition].read - s.positions[partition].moved).Duration()
-}
 
 // RecordDeleted reports whether the offsets below the log start that a group has not committed
 // may hold a record. A single one is usually the last transaction marker of an idle topic.
@@ -137,9 +126,11 @@ func (s *Subject) recordPositions(view *lag.View) (skips []Skip) {
 func (p *position) observe(row *lag.GroupPartitionView, now Seconds, ordinary time.Duration) {
 	switch committed := value(row.Committed); {
 	case p.read == 0:
-		*p = position{committed: committed, moved: now, waiting: now}
+		*p = position{committed: committed, waiting: now}
 	case committed != p.committed:
-		*p = position{committed: committed, moved: now, waiting: now, rate: p.rate, step: step(cmp.Compare(committed, p.committed))}
+		*p = position{committed: committed, waiting: now, rate: p.rate, rewound: committed < p.committed}
+	default:
+		p.rewound = false
 	}
 	p.read, p.lost = now, saturated(value(row.Lost))
 	if !row.HasUnread && row.State != lag.StateBlocked && p.lost == 0 {

@@ -36,23 +36,18 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 	}
 	s.Subjects, s.Skips = s.Subjects[:0], nil
 	now := max(1, Seconds(view.Ended.Sub(s.first)/time.Second)+1)
-	busy := make(work)
 	for i := range view.Groups {
-		g, first := &view.Groups[i], len(s.Subjects)
-		clear(busy)
+		g := &view.Groups[i]
 		for t := range g.AllTopics {
 			subject := s.subject(view, g, t)
 			subject.now = now
 			skips := subject.recordPositions(view)
 			subject.recordReading(len(skips) > 0)
-			busy.add(subject, stillAfter)
+			for row := range t.AllPartitions {
+				subject.recordStop(row, stillAfter)
+			}
 			s.Subjects = append(s.Subjects, subject)
 			s.Skips = append(s.Skips, skips...)
-		}
-		for _, subject := range s.Subjects[first:] {
-			for row := range subject.TopicView.AllPartitions {
-				subject.recordStop(row, busy, stillAfter)
-			}
 		}
 	}
 	s.recordRemovals(view, now)

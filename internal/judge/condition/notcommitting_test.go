@@ -1,0 +1,65 @@
+package condition
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// ending returns the last judgement of an application whose transactions end as a text says, one
+// character per minute: t for a timeout, a for an abort and c for a commit. Group g is stopped.
+func ending(application, minutes string) *Set {
+	results := map[rune]lag.TransactionResult{'t': lag.TimedOut, 'a': lag.Aborted, 'c': lag.Committed}
+	tracker := NewTracker(Policy{})
+	var set *Set
+	for i, r := range minutes {
+		row := late(lag.StateStopped, 5, 0)
+		row.WaitingFor = time.Duration(1+i) * minute
+		view := readerView(row)
+		view.Groups[0].Members, view.Groups[0].Topics[0].Expectation.Provisional = lag.Known(1), true
+		view.Ended = origin.Add(time.Duration(i) * minute)
+		if result, ended := results[r]; ended {
+			e := lag.EndedTransaction{Application: application, Result: result, Timeout: minute}
+			view.Fetched = []lag.EndedTransaction{e, e} // on two partitions
+		}
+		set = tracker.Judge(view)
+	}
+	return set
+}
+
+func TestWhenAProducerCommitsNothing(t *testing.T) {
+	for minutes, want := range map[string]string{
+		"t": "excused", "tt": "holds", "ttttt": "holds", "tttttt": "due", "t....t": "holds", "t.t..t": "due", "ttt...": "holds",
+		"tttctt": "holds", "ttttttc": "", "tttttt........": "due", "tttttt.........": "",
+		"aaaaaaaaaa": "", "aaaaaaaaaaa": "due", "taaaaaaaaa": "excused", "ttaaaa": "due",
+	} {
+		set, subject, got := ending("app", minutes), Subject{Application: "app"}, ""
+		switch c := set.Find(NotCommitting, subject); {
+		case c == nil:
+		case c.Due():
+			got = "due"
+		case c.Holds():
+			got = "holds"
+		default:
+			got = "excused"
+		}
+		if got != want {
+			t.Errorf("%s: %q, want %q", minutes, got, want)
+		}
+		if repeated := strings.Count(minutes, "t") > 1; set.Holds(TimedOut, subject) != repeated {
+			t.Errorf("%s: the ticket on timeouts is not %t", minutes, repeated)
+		}
+	}
+}
+
+func TestAGroupPagesForItsOwnProducer(t *testing.T) {
+	for application, own := range map[string]bool{"g": true, "g-sink": true, "go": false, "h": false} {
+		set := ending(application, "tttttt")
+		stop, producer := set.Find(Stopped, reader), set.Find(NotCommitting, Subject{Application: application})
+		if stop.Due() != own || producer.Due() == own || strings.Contains(stop.Detail, "transaction.timeout.ms of 1m") != own {
+			t.Errorf("%s: %+v\n%+v", application, stop, producer)
+		}
+	}
+}

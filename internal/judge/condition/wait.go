@@ -1,0 +1,55 @@
+package condition
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// lateAfter returns how long a subject may have records to read without committing.
+func (s *evaluation) lateAfter(h *history.Subject) time.Duration {
+	return max(s.policy.StillAfter, h.TopicView.Expectation.LateAfter)
+}
+
+// pagesAfter returns the wait after which a subject pages, unless the rules know it better.
+func (s *evaluation) pagesAfter(h *history.Subject) time.Duration {
+	late := s.lateAfter(h)
+	if h.TopicView.Expectation.Provisional {
+		late = cadence.LateAfter(late, cadence.ProvisionalWait)
+	}
+	return late + s.policy.StoppedAlertsAfter
+}
+
+// ofWait returns the condition of partitions that have waited for too long.
+func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionView, wait time.Duration) Condition {
+	c, e := ofRows(h, affected), h.TopicView.Expectation
+	c.For, c.DueIn = wait-s.policy.StillAfter, s.pagesAfter(h)-wait
+	c.DueAfter = s.pagesAfter(h) - s.policy.StillAfter
+	if !shouldRun(h.GroupView) {
+		c.DueAfter, c.DueIn = Never, Never
+	}
+	if !Dormant(h.GroupView) && e.Basis != lag.BasisTopic || s.mayBeExpected(h) {
+		c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
+	}
+	s.allowWait(&c, h)
+	switch {
+	case e.Provisional:
+		c.Detail += " Its usual wait is not known yet."
+	case e.Usual >= time.Minute:
+		c.Detail += " Its usual wait is " + roughly(e.Usual) + "."
+	case e.Basis != lag.BasisConfigured:
+		c.Detail += " Its usual wait is under a minute."
+	}
+	return c
+}
+
+// doubtFactor is how many thresholds of a page a ticket waits. The default makes it as late as
+// the ticket on lag, and spares a job that runs every quarter of an hour.
+const doubtFactor = 3
+
+// doubtAfter returns the wait after which a subject gets a ticket.
+func (s *evaluation) doubtAfter(h *history.Subject) time.Duration {
+	return max(doubtFactor*s.policy.StoppedAlertsAfter, s.lateAfter(h)+s.policy.StoppedAlertsAfter)
+}

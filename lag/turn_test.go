@@ -1,0 +1,50 @@
+package lag
+
+import (
+	"testing"
+	"time"
+)
+
+// Partition 0 waits for almost ten minutes. Its member commits on other partitions until 100 s before the
+// end. Each gets one offset per second.
+func TestWorkOnABacklogRestartsAWait(t *testing.T) {
+	const warmUp, last = 60, 120 // sweeps; the first ones date the records
+	for reason, c := range map[string]struct {
+		behind        Offset
+		others        int
+		anotherMember bool
+		want          time.Duration
+	}{
+		"a backlog half as old": {behind: 260, others: 1, want: 100 * time.Second},
+		"a younger one":         {behind: 110, others: 1, want: 380 * time.Second},
+		"no backlog":            {behind: 50, others: 1, want: 10*minute - tick},
+		"another member's":      {behind: 300, others: 1, anotherMember: true, want: 10*minute - tick},
+		"it omits a single one": {behind: 300, others: 2, want: 10*minute - tick},
+	} {
+		tracker := NewTracker(tick)
+		var view *View
+		for sweep := range Offset(last + 1) {
+			now, end := float64(10*sweep), 1000+10*sweep
+			g := committed(1000 + 10*min(sweep, warmUp))
+			g.Members, g.MemberList, g.Assignment = Known(2), make([]Member, 2), assignedTo(0, "t")
+			partitions := []Partition{four(now, 0, 0, end, end, end)}
+			for p := range int32(c.others) {
+				owner := 0
+				if c.anotherMember {
+					owner = 1
+				}
+				partitions = append(partitions, four(now, p+1, 0, end, end, end))
+				g.Commits[0].Partitions = append(g.Commits[0].Partitions, Commit{p + 1, Known(1000 + 10*min(sweep, last-10) - c.behind)})
+				g.Assignment.value[0].Partitions = append(g.Assignment.value[0].Partitions, AssignedPartition{p + 1, owner})
+			}
+			view = tracker.Observe(sampled(now, topic(1, partitions...), g))
+			row := view.Groups[0].Topics[0].Partitions[0]
+			if stopped := row.State == StateStopped; stopped != (row.IdleFor() >= minute) || stopped && view.Groups[0].Topics[0].State != StateStopped {
+				t.Fatalf("%s: %s after %v idle", reason, row.State, row.IdleFor())
+			}
+		}
+		if got := view.Groups[0].Topics[0].Partitions[0].IdleFor(); got != c.want {
+			t.Errorf("%s: idle for %v, want %v", reason, got, c.want)
+		}
+	}
+}
