@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
-var longStories = flag.Bool("long-stories", false, "also run the stories of more than two hours")
+var longStories = flag.Bool("long-stories", false, "also run the stories of daily life, and those of more than two hours")
 
 // story is a workload, and the notifications that on-call wants for each subject in it.
 type story struct {
@@ -126,6 +126,11 @@ func (s *story) check(t *testing.T) {
 func TestStories(t *testing.T) {
 	for _, s := range stories {
 		if s.length <= 2*hour || *longStories {
+			t.Run(s.name, s.check)
+		}
+	}
+	for _, s := range dailyLife {
+		if *longStories {
 			t.Run(s.name, s.check)
 		}
 	}
