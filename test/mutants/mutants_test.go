@@ -112,9 +112,10 @@ func build(t *testing.T, dir, binary string, mutants []mutant) []mutant {
 }
 
 // passes runs a test with a mutant. usual is how long it takes without one.
-func passes(binary, test, mutant string, usual time.Duration) bool {
+func passes(dir, binary, test, mutant string, usual time.Duration) bool {
 	endless := 5*time.Second + 20*usual // generous, because a busy machine must not kill a mutant
 	command := exec.Command(binary, "-test.failfast", "-test.timeout="+endless.String(), "-test.run=^"+test+"$")
+	command.Dir = dir
 	command.Env = append(os.Environ(), "MUTANT="+mutant, "GOMAXPROCS=1", "GOGC=400")
 	return command.Run() == nil
 }
@@ -135,14 +136,14 @@ func kill(t *testing.T, dir string) (killed, total int) {
 	tests, took := strings.Fields(string(must(exec.Command(binary, "-test.list=^Test").Output()))), make(map[string]time.Duration)
 	for _, test := range tests {
 		began := time.Now()
-		if !passes(binary, test, "", time.Minute) {
+		if !passes(dir, binary, test, "", time.Minute) {
 			t.Fatalf("%s fails without a mutant", test)
 		}
 		took[test] = time.Since(began)
 	}
 	slices.SortFunc(tests, func(a, b string) int { return int(took[a] - took[b]) })
 	for _, m := range mutants {
-		if slices.ContainsFunc(tests, func(test string) bool { return !passes(binary, test, m.name, took[test]) }) {
+		if slices.ContainsFunc(tests, func(test string) bool { return !passes(dir, binary, test, m.name, took[test]) }) {
 			killed++
 		} else {
 			t.Log("survived:", m.name)
