@@ -31,7 +31,7 @@ func dueAlerts() *table.PanelBuilder {
 	// Like the rules, it prefers the report of an exporter that knows the whole text.
 	reports := fmt.Sprintf("(%s or %s) and on (%s) %s", of(alertSeconds, `partial=""`),
 		of(alertSeconds)+" unless on ("+byAlert+") "+of(alertSeconds, `partial=""`), byAlert, due)
-	rows := most(byAlert+", severity, summary, next_step", fmt.Sprintf("topk by (%s) (1, %s)", byAlert, reports))
+	rows := maxBy(byAlert+", severity, summary, next_step", fmt.Sprintf("topk by (%s) (1, %s)", byAlert, reports))
 	criticalFirst := common.NewTableSortByFieldStateBuilder().DisplayName("severity").Desc(false)
 	return columns("Due alerts", "guides/handling-a-page.md",
 		"The alerts on Kafka that are due, with the text of their notifications. An empty table means healthy only while Data age is green.",
@@ -40,7 +40,7 @@ func dueAlerts() *table.PanelBuilder {
 			{label: "id"},
 			{value: rows},
 			{label: "severity", title: "severity", width: 90, properties: inColours(map[string]string{"critical": bad, "warning": worrying})},
-			{value: most(byAlert, due), title: "for", unit: unitSeconds, width: 90},
+			{value: maxBy(byAlert, due), title: "for", unit: unitSeconds, width: 90},
 			{label: "summary", title: "alert", width: 480, properties: wrapped},
 			{label: "next_step", title: "next step", properties: wrapped},
 		}).SortBy([]cog.Builder[common.TableSortByFieldState]{criticalFirst})
@@ -48,9 +48,9 @@ func dueAlerts() *table.PanelBuilder {
 
 // timeouts shows the applications whose transactions time out.
 func timeouts(width uint32) *table.PanelBuilder {
-	counted := "round(" + most(byApplication, "increase("+of("kafka_transactions_completed_total", `result="timed_out"`)+"[$__range])") + ") > 0"
+	counted := "round(" + maxBy(byApplication, "increase("+of("kafka_transactions_completed_total", `result="timed_out"`)+"[$__range])") + ") > 0"
 	sinceLast := "min by (" + byApplication + ") (" + of(conditionSeconds, `condition="timed_out"`) + ")"
-	failingFor := most(byApplication, of(alertSeconds, `alertname="KafkaProducersNotCommitting"`))
+	failingFor := maxBy(byApplication, of(alertSeconds, `alertname="KafkaProducersNotCommitting"`))
 	return columns("Transaction timeouts", "runbooks/transaction-timed-out.md",
 		"Applications whose transactions the coordinator has aborted by timeout. Any exporter finds repeated timeouts. The count covers the time range."+needsLog,
 		width, tableHeight, "timeouts", []column{

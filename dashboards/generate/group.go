@@ -20,7 +20,7 @@ func groupRow() row {
 		return top(graphSeries, byGroupTopic, "("+groupLag(lag, "")+")", groupLag(lag, end))
 	}
 	least := func(name, at string) string { return "min by (" + byGroupTopic + ") (" + of(name) + at + ")" }
-	headroom, catchUp := least(retentionHeadroom, ""), most(byGroupTopic, of(catchUpSeconds))
+	headroom, catchUp := least(retentionHeadroom, ""), maxBy(byGroupTopic, of(catchUpSeconds))
 	// A row for each group and topic with a state or a lag.
 	rows := groupStates() + "\nor on (" + byGroupTopic + ") (" + groupLag(hwmLag, "") + ")"
 	return row{title: "Consumer groups", panels: []cog.Builder[dashboard.Panel]{
@@ -38,7 +38,7 @@ func groupRow() row {
 				{value: groupLag(hwmSeconds, ""), title: "HWM lag in time", unit: unitSeconds, width: 140},
 				{value: headroom, title: "retention left", unit: unitSeconds, width: 120},
 				{value: catchUp, title: "catches up in", unit: unitSeconds, width: 120},
-				{value: each(most(byGroupTopic, rows)) + "\n* on (" + byGroup + ") group_left () " + most(byGroup, of("kafka_group_members")),
+				{value: each(maxBy(byGroupTopic, rows)) + "\n* on (" + byGroup + ") group_left () " + maxBy(byGroup, of("kafka_group_members")),
 					title: "members", unit: unitExact, width: 90},
 			}),
 		graph("LSO lag", "runbooks/group-lag.md",
@@ -71,7 +71,7 @@ func groupRow() row {
 // groupDetailRow shows groups per partition.
 func groupDetailRow() row {
 	const legend = "{{group}} on {{topic}}-{{partition}} {{cluster}}"
-	value := func(name string) string { return most(byGroupPartition, of(name)) }
+	value := func(name string) string { return maxBy(byGroupPartition, of(name)) }
 	commits := func(name string) string { return number(value(name), anyGroup()) }
 	behind := func(name string) string { return top(graphSeries, byGroupPartition, value(name), atTheEnd(name)) }
 	worst := func(query string) string {

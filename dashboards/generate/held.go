@@ -29,7 +29,7 @@ var stuckStates = []lag.GroupState{lag.StateStopped, lag.StateLost, lag.StateAhe
 
 // heldRow shows the due alerts, the blockers and the stuck groups at the end of the time range.
 func heldRow() row {
-	held := fmt.Sprintf("(%s >= %v or %s and on (%s) %s)", most(byPartition, of(stalled)), heldAfter, most(byPartition, of(stalled)), byPartition, of(info))
+	held := fmt.Sprintf("(%s >= %v or %s and on (%s) %s)", maxBy(byPartition, of(stalled)), heldAfter, maxBy(byPartition, of(stalled)), byPartition, of(info))
 	endless := fmt.Sprintf("verdict=~%q", string(lag.Hanging)+"|"+string(lag.Ownerless))
 	return row{title: "What needs attention", panels: []cog.Builder[dashboard.Panel]{
 		dueAlerts(),
@@ -42,7 +42,7 @@ func heldRow() row {
 			"max("+anyStall()+")"),
 		figure("Hanging transactions", "runbooks/hanging-transaction.md",
 			"Partitions blocked by a hanging or ownerless transaction. These never time out and need a repair.",
-			4, unitExact, steps(good, from(1, bad)), number(most(byPartition, of(info, endless)), anyStall())),
+			4, unitExact, steps(good, from(1, bad)), number(maxBy(byPartition, of(info, endless)), anyStall())),
 		figure("Groups blocked", "runbooks/group-blocked.md",
 			"Groups that have read up to an open transaction and wait for it, counted once per topic. Their LSO lag is 0.",
 			4, unitExact, steps(good, from(1, worrying)), number(groupsIn(lag.StateBlocked), anyGroup())),
@@ -53,7 +53,7 @@ func heldRow() row {
 		figure("Data age", "runbooks/exporter-stale.md",
 			"Time since the last sweep, for the cluster with the oldest data. A cluster drops out after an hour.",
 			4, unitSeconds, steps(good, from(60, attention), from(defaults.Alerts.ExporterStale.Seconds(), bad)),
-			"max(time() - "+most(byCluster, "last_over_time("+of("lso_exporter_last_sweep_timestamp_seconds")+"[1h])")+")"),
+			"max(time() - "+maxBy(byCluster, "last_over_time("+of("lso_exporter_last_sweep_timestamp_seconds")+"[1h])")+")"),
 		columns("Blocking transactions", "concepts/blocking-transactions.md",
 			"One row per blocked partition. A red verdict never times out. Click a verdict for its meaning, or a topic for the partition's history.",
 			fullWidth, tableHeight, "stalled for", blockerColumns()),
@@ -83,8 +83,8 @@ func byVerdict() map[string]string {
 func blockerColumns() []column {
 	const labels = "transactional_id, verdict, reason, producer_id, coordinator"
 	heldOnly := func(name string) string { return "\nand on (" + byPartition + ") " + of(name) }
-	age := most(byPartition, of("kafka_partition_blocking_transaction_age_seconds"))
-	deadline := most(byPartition, of("kafka_partition_blocking_transaction_deadline_timestamp_seconds"))
+	age := maxBy(byPartition, of("kafka_partition_blocking_transaction_age_seconds"))
+	deadline := maxBy(byPartition, of("kafka_partition_blocking_transaction_deadline_timestamp_seconds"))
 	return []column{
 		{label: "cluster", title: "cluster", width: 80},
 		{label: "topic", title: "topic", properties: toPartition},
@@ -95,9 +95,9 @@ func blockerColumns() []column {
 		{label: "transactional_id", title: "transactional ID"},
 		{value: age, title: "age", unit: unitSeconds, width: 90},
 		{value: "1000 * " + deadline, title: "deadline", unit: unitFromNow, width: 150},
-		{value: most(byPartition, of(stalled)) + heldOnly(info), title: "stalled for", unit: unitSeconds, width: 90},
-		{value: most(byPartition, of("kafka_partition_unstable_offsets")) + heldOnly(info), title: "unstable offsets", unit: unitExact, width: 135},
-		{value: numberBy(byPartition, most(byGroupPartition, of("kafka_group_partition_blocked_seconds"))) + heldOnly(info), title: "groups", unit: unitExact, width: 75},
+		{value: maxBy(byPartition, of(stalled)) + heldOnly(info), title: "stalled for", unit: unitSeconds, width: 90},
+		{value: maxBy(byPartition, of("kafka_partition_unstable_offsets")) + heldOnly(info), title: "unstable offsets", unit: unitExact, width: 135},
+		{value: numberBy(byPartition, maxBy(byGroupPartition, of("kafka_group_partition_blocked_seconds"))) + heldOnly(info), title: "groups", unit: unitExact, width: 75},
 		{label: "reason", title: "reason", width: 150, properties: slices.Concat(
 			instead(string(lag.ReasonNone), "–"), leadsTo("Reasons", docs+"concepts/blocking-transactions.md#reasons", true))},
 		{label: "producer_id", title: "producer", width: 90},
@@ -108,20 +108,20 @@ func blockerColumns() []column {
 // stuckColumns returns the columns of the table of stuck groups.
 func stuckColumns() []column {
 	const waits = "kafka_group_partition_blocked_seconds"
-	blocked := each(most(byGroupPartition, of(waits)))
+	blocked := each(maxBy(byGroupPartition, of(waits)))
 	held := ofBlocker(blocked, "transactional_id") + "\nor\n" + blocked + "\nunless on (" + byPartition + ") " + of(info)
 	others := withState(stuckStates...)
 	// Each of these states has a condition of the same name.
 	conditions := of(conditionSeconds, fmt.Sprintf("condition=~%q", strings.Join(textsOf(stuckStates), "|")))
-	stuckFor := most(byGroupTopic, conditions) + "\nand on (" + byGroupTopic + ") " + others
+	stuckFor := maxBy(byGroupTopic, conditions) + "\nand on (" + byGroupTopic + ") " + others
 	return []column{
 		{label: "cluster", title: "cluster", width: 65},
 		{label: "group", title: "group", properties: toGroup},
 		{label: "topic", title: "topic"},
 		{label: "partition", title: "partition", width: 75},
-		{value: fmt.Sprintf("label_replace(%s, \"state\", %q, \"\", \"\")\nor %s", held, lag.StateBlocked, most(byGroupTopic+", state", others))},
+		{value: fmt.Sprintf("label_replace(%s, \"state\", %q, \"\", \"\")\nor %s", held, lag.StateBlocked, maxBy(byGroupTopic+", state", others))},
 		{label: "state", title: "state", width: 85, properties: inColours(stateColours)},
-		{value: most(byGroupPartition, of(waits)) + "\nor " + stuckFor, title: "stuck for", unit: unitSeconds, width: 90},
+		{value: maxBy(byGroupPartition, of(waits)) + "\nor " + stuckFor, title: "stuck for", unit: unitSeconds, width: 90},
 		{value: partitionHWMLag("") + "\nand on (" + byGroupPartition + ") " + of(waits) +
 			"\nor (" + groupLag(hwmLag, "") + ")\nand on (" + byGroupTopic + ") " + others,
 			title: "HWM lag", unit: unitExact, width: 85},

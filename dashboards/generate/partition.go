@@ -10,7 +10,7 @@ import (
 func partitionRow() row {
 	const which = " Shows the selected partition with the longest stall." + needsPartitions
 	one := func(query string) string { return top(1, byPartition, query, atTheEnd(stalled)) }
-	offset := func(name string) string { return one(most(byPartition, of(name))) }
+	offset := func(name string) string { return one(maxBy(byPartition, of(name))) }
 
 	offsets := lines("Partition offsets", "concepts/offsets-and-lag.md",
 		"A flat last stable offset under a rising high watermark is an open transaction. A flat committed offset under a rising last stable offset is a stopped consumer."+which,
@@ -18,7 +18,7 @@ func partitionRow() row {
 		over(offset("kafka_partition_log_end_offset"), "log end {{topic}}-{{partition}} {{cluster}}"),
 		over(offset("kafka_partition_high_watermark"), "high watermark {{topic}}-{{partition}} {{cluster}}"),
 		over(offset("kafka_partition_last_stable_offset"), "last stable offset {{topic}}-{{partition}} {{cluster}}"),
-		over(one(most(byGroupPartition, of("kafka_group_partition_committed_offset"))), "committed by {{group}} {{topic}}-{{partition}} {{cluster}}"),
+		over(one(maxBy(byGroupPartition, of("kafka_group_partition_committed_offset"))), "committed by {{group}} {{topic}}-{{partition}} {{cluster}}"),
 		over(offset("kafka_partition_log_start_offset"), "log start {{topic}}-{{partition}} {{cluster}}"),
 	)
 	offsets.FillOpacity(0).LineWidth(2).Legend(beside())

@@ -80,12 +80,12 @@ func suffixed(name, suffix string, matchers ...string) string {
 	return name + suffix + "{" + strings.Join(all, ", ") + "}"
 }
 
-// most aggregates by maximum, which removes duplicates from several exporters.
-func most(by, query string) string { return fmt.Sprintf("max by (%s) (%s)", by, query) }
+// maxBy aggregates by maximum, which removes duplicates from several exporters.
+func maxBy(by, query string) string { return fmt.Sprintf("max by (%s) (%s)", by, query) }
 
 // orNone selects a sparse metric, with 0 for subjects that have only the other metric.
 func orNone(by, name, another string) string {
-	return most(by, of(name)) + " or 0 * " + most(by, of(another))
+	return maxBy(by, of(name)) + " or 0 * " + maxBy(by, of(another))
 }
 
 // number counts the series of a query. It is 0 instead of absent as long as the query
@@ -133,7 +133,7 @@ func rate(series string) string { return "rate(" + series + "[$__rate_interval])
 // exporter before aggregating, because exporters start at different times. The ratio of
 // two rates over few samples can slightly exceed 1.
 func share(by, within string) string {
-	return "clamp_max(" + most(by, shareOf("["+within+"]")) + ", 1)"
+	return "clamp_max(" + maxBy(by, shareOf("["+within+"]")) + ", 1)"
 }
 
 // shareOf returns that fraction per exporter, over a range.

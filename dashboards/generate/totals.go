@@ -39,7 +39,7 @@ func withState(states ...lag.GroupState) string {
 }
 
 // groupsIn is withState, per group and topic.
-func groupsIn(states ...lag.GroupState) string { return most(byGroupTopic, withState(states...)) }
+func groupsIn(states ...lag.GroupState) string { return maxBy(byGroupTopic, withState(states...)) }
 
 // statePrecedence is the order in which kafka_group_topic_state picks a partition's state.
 var statePrecedence = []lag.GroupState{
@@ -52,7 +52,7 @@ func groupStates() string {
 	for _, state := range statePrecedence {
 		first = append(first, of(partitionState, inStates(state)))
 	}
-	return most(byGroupTopic+", state", of(topicState)+"\nor "+sidecarsOnly(strings.Join(first, "\nor on ("+byGroupTopic+") "), ""))
+	return maxBy(byGroupTopic+", state", of(topicState)+"\nor "+sidecarsOnly(strings.Join(first, "\nor on ("+byGroupTopic+") "), ""))
 }
 
 // groupLag returns a lag per group and topic, or per group at granularity "group".
@@ -64,16 +64,16 @@ func groupLag(name, at string) string {
 		aggregate = "max"
 	}
 	ofTopic := "kafka_group_topic" + name
-	return fmt.Sprintf("%s\nor %s unless on (%s) %s\nor %s", most(byGroupTopic, of(ofTopic)+at),
-		most(byGroup, of("kafka_group"+name)+at), byGroup, of(ofTopic, without("topic"))+at,
-		sidecarsOnly(fmt.Sprintf("%s by (%s) (%s)", aggregate, byGroupTopic, most(byGroupPartition, of("kafka_group_partition"+part)+at)), at))
+	return fmt.Sprintf("%s\nor %s unless on (%s) %s\nor %s", maxBy(byGroupTopic, of(ofTopic)+at),
+		maxBy(byGroup, of("kafka_group"+name)+at), byGroup, of(ofTopic, without("topic"))+at,
+		sidecarsOnly(fmt.Sprintf("%s by (%s) (%s)", aggregate, byGroupTopic, maxBy(byGroupPartition, of("kafka_group_partition"+part)+at)), at))
 }
 
 // partitionHWMLag returns the HWM lag per partition. Granularity compact lacks that metric, but
 // has both offsets while a transaction blocks the group. at is empty or [end].
 func partitionHWMLag(at string) string {
-	return fmt.Sprintf("(%s or clamp_min(%s - on (%s) group_right () %s, 0))", most(byGroupPartition, of("kafka_group_partition_hwm_lag")+at),
-		most(byPartition, of("kafka_partition_high_watermark")+at), byPartition, most(byGroupPartition, of(committed)+at))
+	return fmt.Sprintf("(%s or clamp_min(%s - on (%s) group_right () %s, 0))", maxBy(byGroupPartition, of("kafka_group_partition_hwm_lag")+at),
+		maxBy(byPartition, of("kafka_partition_high_watermark")+at), byPartition, maxBy(byGroupPartition, of(committed)+at))
 }
 
 // throughput returns the offsets per second of the ten busiest subjects. Offsets are
@@ -81,7 +81,7 @@ func partitionHWMLag(at string) string {
 func throughput(by, total, offset string) string {
 	speed := func(window string) string {
 		slope := func(name string) string { return "clamp_min(deriv(" + of(name) + window + "), 0)" }
-		return fmt.Sprintf("(%s or sum by (%s) (%s))", most(by, slope(total)), by, most(by+", partition", slope(offset)))
+		return fmt.Sprintf("(%s or sum by (%s) (%s))", maxBy(by, slope(total)), by, maxBy(by+", partition", slope(offset)))
 	}
 	return top(graphSeries, by, speed("[$__rate_interval]"), speed("[5m]"+end))
 }

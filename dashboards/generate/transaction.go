@@ -36,8 +36,8 @@ func transactionRow() row {
 		logEnd       = "kafka_partition_log_end_offset"
 		partition    = "{{topic}}-{{partition}} {{cluster}}"
 	)
-	age := most(byPartition, of("kafka_partition_blocking_transaction_age_seconds"))
-	ids := most("cluster, state, application", of("kafka_transactional_ids"))
+	age := maxBy(byPartition, of("kafka_partition_blocking_transaction_age_seconds"))
+	ids := maxBy("cluster, state, application", of("kafka_transactional_ids"))
 	longest := "max(" + of("kafka_transactions_max_completing_seconds") + ") or 0 * count(" + of("kafka_transactional_ids") + ")"
 	return row{title: "Transactions", panels: []cog.Builder[dashboard.Panel]{
 		stacked(coloured(counts("Transactional IDs by state", "concepts/offsets-and-lag.md",
@@ -46,7 +46,7 @@ func transactionRow() row {
 		stacked(counts("Transactional IDs by application", "concepts/offsets-and-lag.md",
 			"Top 10. Steady growth means that an application uses a new ID for each start or task."+needsStandalone,
 			over(top(graphSeries, "application", "sum by (application) ("+ids+")",
-				"sum by (application) ("+most("cluster, state, application", atTheEnd("kafka_transactional_ids"))+")"), "{{application}}"))),
+				"sum by (application) ("+maxBy("cluster, state, application", atTheEnd("kafka_transactional_ids"))+")"), "{{application}}"))),
 		stacked(coloured(counts("Blocked partitions by verdict", "concepts/blocking-transactions.md",
 			"The verdict ongoing, and briefly completing, is normal. The others need attention.",
 			over(numberBy("verdict", ofBlocker(each(age), "verdict")), "{{verdict}}")), exactly(verdictColours))),
@@ -56,13 +56,13 @@ func transactionRow() row {
 			over(ofBlocker(age, "transactional_id, verdict"), "{{topic}}-{{partition}} {{transactional_id}} {{verdict}} {{cluster}}")), byVerdict()),
 		graph("Unstable offsets", "concepts/offsets-and-lag.md",
 			"Offsets between the last stable offset and the high watermark, which read_committed consumers cannot read yet. Top 10."+needsPartitions,
-			halfWidth, unitOffsets, over(top(graphSeries, byPartition, most(byPartition, of(unstable)), atTheEnd(unstable)), partition)),
+			halfWidth, unitOffsets, over(top(graphSeries, byPartition, maxBy(byPartition, of(unstable)), atTheEnd(unstable)), partition)),
 		counts("Open transactions on blocked partitions", "concepts/offsets-and-lag.md",
 			"With more than one, ending the first advances the last stable offset only to the next.",
-			over(most(byPartition, of("kafka_partition_open_transactions")), partition)),
+			over(maxBy(byPartition, of("kafka_partition_open_transactions")), partition)),
 		counts("Hanging transactions by outcome", "concepts/transaction-outcome.md",
 			"Partitions that a hanging transaction holds. An abort loses records if the outcome is committed or merged.",
-			over(numberBy("outcome", most(byPartition+", outcome", of("kafka_partition_hanging_transaction_outcome"))), "{{outcome}}")).Span(24),
+			over(numberBy("outcome", maxBy(byPartition+", outcome", of("kafka_partition_hanging_transaction_outcome"))), "{{outcome}}")).Span(24),
 		graph("Time in PrepareCommit or PrepareAbort", "runbooks/coordinator-completing.md",
 			"The longest on any coordinator. A transaction can be stuck there without blocking a partition."+needsStandalone,
 			8, unitSeconds, over(longest, "the longest of all coordinators")),
@@ -71,9 +71,9 @@ func transactionRow() row {
 			8, unitOffsets, over(top(graphSeries, byPartition, "("+orNone(byPartition, unreplicated, logEnd)+")", atTheEnd(unreplicated)+" or 0 * "+atTheEnd(logEnd)), partition)),
 		coloured(counts("Replicas", "runbooks/completing-too-long.md",
 			"Under-replicated partitions, leaderless partitions, and offsets that decreased after a truncation or an unclean election."+needsPartitions,
-			over(number(most(byPartition, of("kafka_partition_in_sync_replicas"))+" < "+most(byPartition, of("kafka_partition_replicas")), of("kafka_partition_replicas")), "under-replicated"),
-			over(number(most(byPartition, of("kafka_partition_replicas"))+" unless on ("+byPartition+") "+of("kafka_partition_leader"), of("kafka_partition_replicas")), "without a leader"),
-			over("sum("+most(byPartition+", offset", "increase("+of("kafka_partition_offset_regressions_total")+"[$__rate_interval])")+") or 0 * count("+of("kafka_partition_replicas")+")", "offsets decreased"),
+			over(number(maxBy(byPartition, of("kafka_partition_in_sync_replicas"))+" < "+maxBy(byPartition, of("kafka_partition_replicas")), of("kafka_partition_replicas")), "under-replicated"),
+			over(number(maxBy(byPartition, of("kafka_partition_replicas"))+" unless on ("+byPartition+") "+of("kafka_partition_leader"), of("kafka_partition_replicas")), "without a leader"),
+			over("sum("+maxBy(byPartition+", offset", "increase("+of("kafka_partition_offset_regressions_total")+"[$__rate_interval])")+") or 0 * count("+of("kafka_partition_replicas")+")", "offsets decreased"),
 		), map[string]string{"/^under/": worrying, "/^without/": bad, "/^offsets/": unknown}).Span(8),
 	}}
 }

@@ -14,14 +14,14 @@ func logRow() row {
 		results   = "cluster, result, application"
 	)
 	perSecond := func(by, name, known string) string {
-		return "sum by (" + by + ") (" + most(known, rate(of(name))) + ")"
+		return "sum by (" + by + ") (" + maxBy(known, rate(of(name))) + ")"
 	}
 	// The ten applications with the most completions at the end of the time range.
 	busiest := func(query string) string {
-		return query + "\nand on (application) topk(10, sum by (application) (" + most(results, "rate("+of(completed)+"[5m] @ end())") + "))"
+		return query + "\nand on (application) topk(10, sum by (application) (" + maxBy(results, "rate("+of(completed)+"[5m] @ end())") + "))"
 	}
 	length := func(q, name string) string {
-		return busiest("histogram_quantile(" + q + ", sum by (application, le) (" + most(results+", le", rate(buckets(name, `result="committed"`))) + ")) >= 0")
+		return busiest("histogram_quantile(" + q + ", sum by (application, le) (" + maxBy(results+", le", rate(buckets(name, `result="committed"`))) + ")) >= 0")
 	}
 	off := func(b *timeseries.PanelBuilder) *timeseries.PanelBuilder {
 		return b.NoValue("No data: the txnlog collector is off, or no transaction has ended")
