@@ -160,7 +160,8 @@ func (s *story) deploy(tag string) {
 			helm dependency update writer
 			helm install writer writer --set lso-exporter-sidecar.image.repository=%[1]s,lso-exporter-sidecar.image.tag=%[2]s`, exporterImage, tag)
 	}
-	shell(t, s.dir, commands)
+	// Without values of its own, an upgrade would keep the previous release's image.
+	shell(t, s.dir, strings.Replace(commands, "--install writer writer", "--install writer writer --reset-values", 1))
 	s.awaitVersion(tag)
 }
 
@@ -174,6 +175,9 @@ func (s *story) loadRules() {
 
 // awaitVersion loads the rules, and waits until both exporters run a version.
 func (s *story) awaitVersion(tag string) {
+	// Prometheus restarts an alert whose rule has other labels. The pager must not notice.
+	stuck := len(s.stalled) > 0
+	clear(s.stalled)
 	s.loadRules()
 	s.await(func() string {
 		got := query(s.t, `count by (version) (lso_exporter_build_info and on (job, instance) lso_exporter_last_sweep_success == 1)`)
@@ -182,6 +186,9 @@ func (s *story) awaitVersion(tag string) {
 		}
 		return ""
 	})
+	if stuck {
+		s.awaitAlerts()
+	}
 	s.t.Logf("both exporters run %s", tag)
 }
 
