@@ -212,24 +212,24 @@ func (h *hang) addBehind(found evidence.Finding, now time.Time) {
 // the repair command fetches it, and releases the proof behind a final result.
 func (f *Finder) recordAudits(o Options, audits []*audit) {
 	for _, a := range audits {
-		c := a.of
+		c, key := a.of, a.copy.Key
 		var needed *kept
-		if proofs := f.kept(o.Directory, c.place, c.Key).Of(c.Key); a.end.Result == lag.HangUndelivered && len(proofs) > 0 {
+		if proofs := f.kept(o.Directory, c.place, key).Of(key); a.end.Result == lag.HangUndelivered && len(proofs) > 0 {
 			needed, _ = pack(proofs[0]) // it was encoded before
 		}
 		f.mu.Lock()
 		changed := a.apply(f.now)
 		end := c.end
-		switch inMemory := f.proofs.find(c.place, c.Key); {
+		switch inMemory := f.proofs.find(c.place, key); {
 		case end.Result.Final():
-			f.proofs.drop(c.place, c.Key)
+			f.proofs.drop(c.place, key)
 		case needed != nil:
 			needed.undelivered, needed.saved = true, inMemory == nil || inMemory.saved
 			f.proofs.put(c.place, []*kept{needed})
 		}
 		f.mu.Unlock()
 		if end.Result.Final() && o.Directory != "" {
-			_ = o.Directory.Settle(proof.FileName(c.place.cluster, c.place.topicID, c.Key)) // otherwise the next exporter checks it again
+			_ = o.Directory.Settle(proof.FileName(c.place.cluster, c.place.topicID, key)) // otherwise the next exporter checks it again
 		}
 		if changed && end.Result != "" && o.Ended != nil {
 			o.Ended(end)
