@@ -15,7 +15,7 @@ func All(cluster string, thresholds config.Alerts) []Group {
 	s.ClusterLabel = cmp.Or(s.ClusterLabel, config.DefaultClusterLabel)
 	groups := []Group{{
 		// The records are in this group, because a page cannot wait for the evaluation of another.
-		Name: "pages", Title: "Pages, and the groups that a transaction blocks",
+		Name: "pages", Interval: s.pageInterval(), Title: "Pages, and the groups that a transaction blocks",
 		Records: []Record{s.beganRecord(), s.overdueRecord(), s.routingRecord(), s.reportedRecord(), s.alertRecord()},
 		Alerts:  append(s.forwarded(isUrgent), s.massStopAlert()),
 	}, {

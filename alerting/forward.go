@@ -20,9 +20,18 @@ var subjects = map[condition.Level]string{
 // before that page, or they would be sent as it resolves.
 var inhibited = []*condition.Kind{condition.Blocked, condition.MayBeStopped, condition.LagSeconds, condition.LagOffsets, condition.FallingBehind}
 
+// pageInterval returns the evaluation interval of pages. One transaction can raise a thousand, and a
+// ruler expands the annotations of each one in every evaluation. An operator who has lowered a
+// threshold wants them sooner, and gets the ruler's own interval.
+func (s scope) pageInterval() time.Duration {
+	if len(s.Absolute()) > 0 {
+		return 0
+	}
+	return 30 * time.Second
+}
+
 // ticketInterval returns the evaluation interval of tickets: a fifth of their usual threshold, and at
-// most Prometheus' default. They can fire by the thousand, and a ruler expands the annotations of each
-// one in every evaluation.
+// most Prometheus' default.
 func ticketInterval(threshold time.Duration) time.Duration {
 	const evaluations, shortest, longest = 5, 5 * time.Second, time.Minute
 	return min(max(threshold/evaluations, shortest), longest)

@@ -81,6 +81,9 @@ time() * topk by($cluster,id) (1, group by($cluster,id,alertstate,group,applicat
   # A firing alert keeps its labels, or it would page again.
   ` + withID(`ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}`, false) + `
   or ` + withID(`ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""}`, true) + `
+  # An alert that fired just before these rules were loaded counts too, as in an upgrade.
+  or on($cluster,id) ` + withID(`last_over_time(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}[10m])`, false) + `
+    unless on() lso_exporter:reading{} offset 10m
   or on($cluster,id) label_replace(
     group by($cluster,id,group,application,job,mass_stop) (
 ` + indent(massStopMembers, 3) + `

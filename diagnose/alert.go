@@ -66,7 +66,7 @@ func (a Alert) When() string {
 	case alert.Due:
 		return "firing"
 	case alert.Pending:
-		return "fires in " + spanOfSeconds(*a.DueInSeconds)
+		return "fires in " + span(time.Duration(*a.DueInSeconds*float64(time.Second)))
 	case alert.Undecided:
 		return "not confirmed"
 	case alert.Ended:

@@ -114,7 +114,7 @@ func (s Status) ExitCode() int {
 // changes its meaning, but not when one is added.
 const Format = 1
 
-// Report is the result of a diagnosis. docs/guides/diagnose.md documents its JSON form.
+// Report is the result of a diagnosis. docs/reference/report.md documents its JSON form.
 type Report struct {
 	Format int    `json:"format"`
 	Status Status `json:"status"`

@@ -71,7 +71,7 @@ func TestExporterReportsWhatItHasLearned(t *testing.T) {
 			time.Sleep(8 * time.Second)
 		}
 		s.diagnoseExporter("--application=sink").mustSay(t, 1, `^HELD BACK: application sink keeps aborting transactions and commits none`)
-		if _, page := get(t, s.base+"/"); !strings.Contains(page, "<b>application sink keeps aborting") {
+		if _, page := get(t, s.base+"/"); !strings.Contains(page, "Application &#34;sink&#34; keeps aborting") {
 			t.Errorf("the status page does not show it:\n%s", page)
 		}
 	})

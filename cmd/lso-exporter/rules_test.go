@@ -31,7 +31,7 @@ func TestRulesOfAConfiguration(t *testing.T) {
 	}
 	for _, want := range []string{
 		"\napiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata:\n  name: alerts\n  namespace: monitoring\n  labels:\n    release: kps\nspec:\n  groups:\n",
-		`cluster="payments"`, ") > 42\n", "runbook_url: https://wiki.example/lso-stalled.md\n",
+		`cluster="payments"`, ") > 42 # alerts.stalled\n", "runbook_url: https://wiki.example/lso-stalled.md\n",
 	} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("no %q in\n%s", want, stdout)
@@ -47,7 +47,7 @@ func TestRulesDoNotIgnoreThresholdsOfACluster(t *testing.T) {
 	if status, _, stderr := execute(t, "rules", "--config.file", file); status != cli.ExitUsage || !strings.Contains(stderr, `cluster "prod" has its own alert thresholds`) {
 		t.Errorf("all clusters: status %d, %q", status, stderr)
 	}
-	if status, stdout, stderr := execute(t, "rules", "--config.file", file, "--cluster=prod"); status != cli.ExitOK || !strings.Contains(stdout, ") > 42\n") {
+	if status, stdout, stderr := execute(t, "rules", "--config.file", file, "--cluster=prod"); status != cli.ExitOK || !strings.Contains(stdout, ") > 42 # alerts.stalled\n") {
 		t.Errorf("one cluster: status %d, %q", status, stderr)
 	}
 }

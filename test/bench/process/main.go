@@ -22,7 +22,7 @@ import (
 
 var (
 	binary         = flag.String("exporter", "dist/lso-exporter", "path of lso-exporter")
-	baseline       = flag.String("baseline", "", "path of another build of lso-exporter, to compare with on cluster B")
+	baseline       = flag.String("baseline", "", "path of another build of lso-exporter, to compare with on the clusters B and D")
 	kminion        = flag.String("kminion", "", "path of kminion, to compare with")
 	kafkaExporter  = flag.String("kafka-exporter", "", "path of kafka_exporter, to compare with on cluster A")
 	onA            = flag.Duration("a", time.Minute, "time on cluster A (2,000 partitions); 0 skips it")
@@ -182,7 +182,7 @@ func compareSystems(ctx context.Context) error {
 			return fmt.Errorf("cluster B with Prometheus: %w", err)
 		}
 		printSystems("B", round)
-		targets.addCost("B", round, "no worse than 0.61, 0.71")
+		targets.addCost("B", round, "≤ 0.5, no worse than the baseline")
 	}
 	return nil
 }

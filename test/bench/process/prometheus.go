@@ -56,8 +56,8 @@ func (p *prometheus) prepare(ctx context.Context) (err error) {
 	return p.backfill(ctx, 1000)
 }
 
-// backfill writes the past of the series that the rules look far back at: every group ran
-// for a day, a tenth of them has a long commit interval, and a tenth has been stopped.
+// backfill writes the past of the series that the rules look far back at: an exporter, and the
+// three limits of every group. Rules record those once a minute.
 func (p *prometheus) backfill(ctx context.Context, groups int) error {
 	file, err := os.Create(filepath.Join(p.dir, "past.txt"))
 	if err != nil {
@@ -65,25 +65,15 @@ func (p *prometheus) backfill(ctx context.Context, groups int) error {
 	}
 	defer os.Remove(file.Name())
 	w, end := bufio.NewWriter(file), time.Now()
-	write := func(past time.Duration, format string, values ...any) {
+	write := func(interval time.Duration, format string, values ...any) {
 		series := fmt.Sprintf(format, values...)
-		for at := end.Add(-past); at.Before(end); at = at.Add(scrapeInterval) {
+		for at := end.Add(-24 * time.Hour); at.Before(end); at = at.Add(interval) {
 			fmt.Fprintln(w, series, 1, at.Unix())
 		}
 	}
-	const day, target = 24 * time.Hour, `job="exporter",instance="earlier"`
-	write(day, `lso_exporter_last_sweep_success{%s}`, target)
-	for g := range groups {
-		write(day, `kafka_group_running{%s,group="group-%04d"}`, target, g)
-	}
-	for n := range groups / 10 * 3 {
-		write(day, `kafka_condition_allowance_seconds{%s,allowance="past/%d"}`, target, n)
-	}
-	for n := range groups / 10 * groupTopics {
-		write(day, `kafka_group_usual_unread_seconds{%s,group="past",topic="%d"}`, target, n)
-	}
-	for n := range groups / 10 * groupTopics {
-		write(6*time.Hour, `lso_exporter:start{condition="stopped",group="past",topic="%d",episode="0"}`, n)
+	write(scrapeInterval, `lso_exporter_last_sweep_success{job="exporter",instance="earlier"}`)
+	for n := range 3 * groups {
+		write(time.Minute, `lso_exporter:limit{group="past",subject="past/%d"}`, n)
 	}
 	fmt.Fprintln(w, "# EOF")
 	if err := errors.Join(w.Flush(), file.Close()); err != nil {

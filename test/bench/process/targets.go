@@ -32,6 +32,11 @@ func compareOnTransactions(ctx context.Context) error {
 		if *kminion != "" {
 			round = append(round, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
 		}
+		if *baseline != "" {
+			earlier := build(*baseline, "baseline+rules", 0, "--granularity=compact").scrapedBy(prometheus{rules: *baseline})
+			earlier.health = &health{} // its reports cost the same
+			round = append(round, earlier)
+		}
 		for _, e := range round {
 			e.restarts = true // all, because a restart doubles the series that Prometheus holds
 		}
@@ -46,12 +51,13 @@ func compareOnTransactions(ctx context.Context) error {
 		targets.add(run.name+": complete sweeps after the first minute", "all", "%d of %d", h.complete, h.checks)
 		switch {
 		case run.stuck > 0:
+			targets.addCost(run.name, round, "≤ 0.7, no worse than the baseline")
 			targets.add(run.name+": pages with their transactional ID", fmt.Sprint(run.stuck), "%.0f", p.pages)
 		case run.checkpoints > time.Minute:
 			targets.add(run.name+": last report that was not HEALTHY, after the restart", "", "%v", h.unhealthyAt.Round(time.Second))
 			targets.add(run.name+": firing alerts", "0", "%.0f", p.firing)
 		default:
-			targets.addCost(run.name, round, "≤ 0.6, ≤ 0.75")
+			targets.addCost(run.name, round, "no worse than the baseline")
 			targets.add(run.name+": slowest rule group", "≤ 1 s", "%.2f s", p.slowestGroup)
 			targets.add(run.name+": HEALTHY after the first minute", "all", "%d of %d", h.healthy, h.checks)
 			targets.add(run.name+": series in Prometheus per exporter process, relative to one scrape", "≤ 1.3", "%.2f", p.held/float64(compact.processes*compact.series))
@@ -114,11 +120,18 @@ func (t *table) addCost(cluster string, round []*exporter, target string) {
 		return
 	}
 	x, y := round[i], round[j]
-	t.add(cluster+": CPU, memory, relative to kminion", target, "%.2f, %.2f",
-		(x.cpu+x.prometheus.cpu)/(y.cpu+y.prometheus.cpu), (x.rss+x.prometheus.rss)/(y.rss+y.prometheus.rss))
+	t.add(cluster+": CPU, memory, relative to kminion", target, "%s", relativeCost(x, y))
+	if k := slices.IndexFunc(round, func(e *exporter) bool { return e.name == "baseline+rules" }); k >= 0 {
+		t.add(cluster+": the same for the baseline", "", "%s", relativeCost(round[k], y))
+	}
 	if x.restarts {
 		t.add(cluster+": memory before the restart, relative to kminion", "", "%.2f (%.0f and %.0f MiB)", x.rssAtRestart/y.rssAtRestart, x.rssAtRestart, y.rssAtRestart)
 	}
+}
+
+// relativeCost returns the CPU time and the memory of one system, relative to another's.
+func relativeCost(x, y *exporter) string {
+	return fmt.Sprintf("%.2f, %.2f", (x.cpu+x.prometheus.cpu)/(y.cpu+y.prometheus.cpu), (x.rss+x.prometheus.rss)/(y.rss+y.prometheus.rss))
 }
 
 func (t table) print() {

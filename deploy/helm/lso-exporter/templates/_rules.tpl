@@ -17,6 +17,9 @@ names and numbers. The placeholders are described in test/deploy/rules_test.go.
       {{- $_ := set . "expr" (print (prepend $added (trim .expr) | join "\n") "\n") -}}
     {{- end -}}
   {{- end -}}
+  {{- if and (eq .name "lso-exporter-pages") $lines.add -}}
+    {{- $_ := unset . "interval" -}}
+  {{- end -}}
   {{- if eq .name "lso-exporter-tickets" -}}
     {{- $_ := set . "rules" (concat $objectives.records .rules) -}}
   {{- end -}}
