@@ -1,6 +1,7 @@
 # Printed by "lso-exporter rules". docs/reference/alerts.md lists the settings.
 groups:
   - name: lso-exporter-pages
+    interval: 30s
     rules:
       - record: lso_exporter:began
         expr: |
@@ -31,6 +32,9 @@ groups:
             # A firing alert keeps its labels, or it would page again.
             label_join(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")
             or label_join(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""}, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective", "application")
+            # An alert that fired just before these rules were loaded counts too, as in an upgrade.
+            or on(cluster,id) label_join(last_over_time(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}[10m]), "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")
+              unless on() lso_exporter:reading offset 10m
             or on(cluster,id) label_replace(
               group by(cluster,id,group,application,job,mass_stop) (
                 # A stop is part of a mass stop if 10 groups become due together, unless an older one still fires.
