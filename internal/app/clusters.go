@@ -79,6 +79,7 @@ func (e *Exporter) reconfigure(ctx context.Context, clusters []Cluster) error {
 		if slices.Contains(e.monitors, m) {
 			err = errors.Join(err, m.Reconfigure(ctx, clusters[i].Config))
 		} else {
+			m.ListensAt(e.address)
 			m.Start(ctx)
 		}
 	}

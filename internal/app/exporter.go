@@ -26,7 +26,9 @@ type Exporter struct {
 	monitors []*monitor.Monitor
 	// probes are the listeners that serve only the health routes.
 	probes []net.Listener
-	routes atomic.Pointer[http.Handler]
+	// address is that of the first listener of all routes, once Run has started.
+	address net.Addr
+	routes  atomic.Pointer[http.Handler]
 }
 
 // NewExporter returns an exporter without connecting. See monitor.New for onView.
@@ -50,7 +52,11 @@ func (e *Exporter) Run(ctx context.Context, listeners []net.Listener, reload fun
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	webConfigFile := e.config().Web.ConfigFile
+	if len(listeners) > 0 {
+		e.address = listeners[0].Addr()
+	}
 	for _, m := range e.monitors {
+		m.ListensAt(e.address)
 		m.Start(ctx)
 	}
 	var reloads sync.WaitGroup

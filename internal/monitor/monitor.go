@@ -6,6 +6,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -103,6 +104,12 @@ func (m *Monitor) subscribe() {
 
 // LogAs adds the field "cluster" to all further log lines.
 func (m *Monitor) LogAs(cluster string) { m.logName.Store(&cluster) }
+
+// ListensAt sets the address that commands in alerts name. It must be called before Start.
+func (m *Monitor) ListensAt(listener net.Addr) {
+	m.pipeline.listener = listener
+	m.pipeline.Configure(m.config)
+}
 
 // Config returns the configuration in effect.
 func (m *Monitor) Config() config.Config { return m.config }

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"fmt"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,7 +25,9 @@ type Pipeline struct {
 	Outcomes outcomes.Finder
 	// readsOutcomes means that Outcomes will be started.
 	readsOutcomes bool
-	warn          func(message string)
+	// listener is the address that the exporter has bound, if it serves HTTP.
+	listener net.Addr
+	warn     func(message string)
 
 	// subscribers get each view that the metrics have accepted.
 	subscribers []func(*lag.View)
@@ -86,6 +89,9 @@ func (p *Pipeline) judge(view *lag.View) {
 
 // Configure applies the settings of conditions and alerts from the next view on.
 func (p *Pipeline) Configure(c config.Config) {
+	if p.listener != nil { // the configured port may be 0
+		c.Web.ListenAddresses = []string{p.listener.String()}
+	}
 	options := alertOptions(c)
 	options.ReadsOutcomes = p.readsOutcomes && c.Transactions.Outcomes
 	p.judging.Lock()
