@@ -161,7 +161,7 @@ func (h *history) newExporter(pod string) *exporter {
 	e.Pipeline = monitor.NewPipeline(e, options, page)
 	e.SetPolicy(monitor.Policy(h.config))
 	if !sidecar {
-		e.reports = diagnose.NewWatch(diagnose.Options{Unending: true, Judge: e.Judge, HeldAfter: sweepInterval, StillAfter: time.Minute})
+		e.reports = diagnose.NewWatch(diagnose.Options{Unending: true, Judge: e.Judge, Alerts: e.Alerts, HeldAfter: sweepInterval, StillAfter: time.Minute})
 		e.Runner.Subscribe(e.reports.See)
 	}
 	return e

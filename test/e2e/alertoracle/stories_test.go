@@ -161,6 +161,19 @@ var stories = []story{{
 	},
 	wanted: map[string]wanted{".*": pages(1, 1)},
 }, {
+	name: "groups stop over three minutes, and a bystander later", length: 100 * minute, scrape: minute,
+	setup: func(w *world) {
+		t := w.busy("events", 1)
+		for i := range 15 {
+			t.consumer(fmt.Sprint("app", i), w.unless(at(plenty), at(frozen), fault+time.Duration(i)*12*time.Second, 75*minute))
+		}
+		t.consumer("bystander", w.lives(0, 50*minute))
+	},
+	wanted: map[string]wanted{
+		"bystander":     stays(50 * minute),
+		"app.*|cluster": {"a resolution for every page", func(s seen) bool { return len(s.pages) > 0 && len(s.resolutions) == len(s.pages) }},
+	},
+}, {
 	name: "rhythms", length: 5 * hour, scrape: minute,
 	setup: func(w *world) {
 		w.busy("hourly", 1).group().serves(plenty, w.runs(hour, never))

@@ -19,6 +19,7 @@ type story struct {
 	name           string
 	length, scrape time.Duration
 	settings       []string
+	rules          []byte // instead of those for the settings
 	setup          func(*world)
 	wanted         map[string]wanted // by a pattern for the subject
 }

@@ -73,7 +73,11 @@ func (w *world) Request(ctx context.Context, _ int32, req kmsg.Request) (kmsg.Re
 // play runs a story and returns its scrapes.
 func play(t *testing.T, s *story) *database {
 	c := settings(t, s.settings...)
-	db := databaseOf(t, alerting.PrometheusRules(alerting.All(c.Cluster, c.Alerts)), s.scrape, s.length)
+	rules := s.rules
+	if rules == nil {
+		rules = alerting.PrometheusRules(alerting.All(c.Cluster, c.Alerts))
+	}
+	db := databaseOf(t, rules, s.scrape, s.length)
 	w := &world{client: startCluster(t), tick: max(10*time.Second, c.Sweep.Interval)}
 	s.setup(w)
 	start, instance := w.sim.Now(), 0
