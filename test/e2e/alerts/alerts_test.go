@@ -272,6 +272,8 @@ func TestAlertsArrive(t *testing.T) {
 		return ""
 	})
 
+	t.Run("autoscalers", func(t *testing.T) { s.autoscalersSeeTheBacklog(t, held) })
+
 	s.abort(t, "ledger", 0)
 	s.webhook.await(t, "KafkaTransactionHanging", "resolved", "ledger")
 	s.webhook.await(t, "KafkaLSOStalled", "resolved", "shipments") // its timeout is over
@@ -288,5 +290,4 @@ func TestAlertsArrive(t *testing.T) {
 	}
 	t.Logf("from start to resolution in %v", time.Since(begun).Round(time.Second))
 	t.Run("dashboard", func(t *testing.T) { s.dashboardHasData(t, begun, held) })
-	t.Run("autoscalers", func(t *testing.T) { s.autoscalersSeeTheBacklog(t, held) })
 }
