@@ -76,10 +76,10 @@ func conflicting() []*exporter {
 
 // blindFrom returns a sidecar of stalledFor(30), and its successor that reaches no broker.
 func blindFrom(minute, until float64, successor string) []*exporter {
-	sighted := func(m float64) bool { return m < minute || m >= until }
+	reading := func(m float64) bool { return m < minute || m >= until }
 	return []*exporter{
 		healthySidecar(),
-		sidecarOf("billing", "billing-a", stalledFor(30)).with(func(e *exporter) { e.up, e.removed, e.starts = sighted, true, []float64{until} }),
+		sidecarOf("billing", "billing-a", stalledFor(30)).with(func(e *exporter) { e.up, e.removed, e.starts = reading, true, []float64{until} }),
 		sidecarOf("billing", successor, empty(blue)).with(func(e *exporter) {
 			e.up, e.removed, e.incomplete = between(minute+1, until), true, always
 		}),
