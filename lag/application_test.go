@@ -115,3 +115,35 @@ func TestAnAbortedTransactionIsNotLearned(t *testing.T) {
 		}
 	}
 }
+
+func TestNearTimeout(t *testing.T) {
+	for age, want := range map[time.Duration]bool{9 * minute: false, 9*minute + 1: true} {
+		if p := (PartitionView{Blocker: &Blocker{Age: age, Timeout: Known(15 * minute)}}); p.NearTimeout() != want {
+			t.Errorf("after %v of 15m: %t", age, !want)
+		}
+	}
+	for _, b := range []*Blocker{nil, {Age: hour}} {
+		if p := (PartitionView{Blocker: b}); p.NearTimeout() {
+			t.Errorf("%+v has no timeout", b)
+		}
+	}
+}
+
+func TestWhichAgeCounts(t *testing.T) {
+	for _, c := range []struct {
+		Blocker
+		age  time.Duration
+		held bool
+	}{
+		{Blocker{Verdict: OngoingTransaction, AgeSource: AgeByCoordinator}, 2 * minute, false},
+		{Blocker{Verdict: Completing, AgeSource: AgeByCoordinator}, tick, false},
+		{Blocker{Verdict: Unknown, AgeSource: AgeByProducer}, tick, false},
+		{Blocker{Verdict: Hanging, AgeSource: AgeByProducer}, 2 * minute, true},
+		{Blocker{Verdict: Overdue, AgeSource: AgeByCoordinator}, 2 * minute, true},
+	} {
+		c.Age = 2 * minute
+		if p := (PartitionView{Below: true, StalledFor: tick, Blocker: &c.Blocker}); p.OpenFor() != c.age || p.Held(hour) != c.held {
+			t.Errorf("%s by %s: open for %v, held %t", c.Verdict, c.AgeSource, p.OpenFor(), p.Held(hour))
+		}
+	}
+}

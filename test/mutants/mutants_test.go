@@ -142,6 +142,14 @@ func kill(t *testing.T, dir string) (killed, total int) {
 		took[test] = time.Since(began)
 	}
 	slices.SortFunc(tests, func(a, b string) int { return int(took[a] - took[b]) })
+	// Starting a process takes longer than most tests, so the quick ones share one.
+	if quick := slices.IndexFunc(tests, func(test string) bool { return took[test] > 10*took[tests[len(tests)/2]] }); quick > 1 {
+		together := "(" + strings.Join(tests[:quick], "|") + ")"
+		for _, test := range tests[:quick] {
+			took[together] += took[test]
+		}
+		tests = slices.Replace(tests, 0, quick, together)
+	}
 	for _, m := range mutants {
 		if slices.ContainsFunc(tests, func(test string) bool { return !passes(dir, binary, test, m.name, took[test]) }) {
 			killed++
