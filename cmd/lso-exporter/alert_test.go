@@ -1,0 +1,105 @@
+package main
+
+import (
+	"encoding/json"
+	"html"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+	"github.com/lso-exporter/lso-exporter/test/memnet"
+)
+
+// stopBilling lets the group billing work for twelve minutes, and then leaves it a record to read.
+func (s *site) stopBilling() {
+	s.create("orders", everywhere(1))
+	for i := range int64(24) {
+		s.produce("orders", 0, 1)
+		s.commit("billing", "orders", 0, i+1)
+		time.Sleep(30 * time.Second)
+	}
+	s.produce("orders", 0, 1)
+}
+
+// alerts returns what the API lists for a query.
+func (s *site) alerts(query string) []diagnose.Alert {
+	s.t.Helper()
+	_, body := get(s.t, s.base+"/api/v1/alerts"+query)
+	var response struct{ Items []diagnose.Alert }
+	s.must(json.Unmarshal([]byte(body), &response))
+	return response.Items
+}
+
+// diagnoseBeside runs diagnose with the settings of the site's exporter, as kubectl exec does.
+func (s *site) diagnoseBeside(arguments ...string) diagnosis {
+	return s.diagnoseInPod([]string{"LSO_EXPORTER_WEB_LISTEN_ADDRESS=" + strings.TrimPrefix(s.base, "http://")}, arguments...)
+}
+
+// The metrics, the API, the status page and diagnose have the same text, and its command works.
+func TestEveryPresenterShowsTheSameAlert(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s := newSite(t, newCluster(t))
+		s.stopBilling()
+		time.Sleep(4 * time.Minute)
+		if pending := s.alerts("?group=billing"); len(pending) == 0 || pending[0].State != "pending" || pending[0].DueInSeconds == nil {
+			t.Fatalf("after four minutes the API lists %+v", pending)
+		}
+
+		time.Sleep(3 * time.Minute)
+		alerts := s.alerts("?group=billing")
+		if len(alerts) == 0 || alerts[0].Name != "KafkaGroupStopped" || !alerts[0].Due() {
+			t.Fatalf("after seven minutes the API lists %+v", alerts)
+		}
+		stopped := alerts[0]
+		s.mustServe("/metrics", strconv.Quote(stopped.Summary))
+		s.mustServe("/", html.EscapeString(stopped.Summary))
+		s.diagnoseBeside("--group=billing").mustSay(t, 1, regexp.QuoteMeta(stopped.Summary))
+
+		address := strings.TrimPrefix(s.base, "http://")
+		if !strings.Contains(stopped.Command, "--exporter="+address) {
+			t.Errorf("the command does not name %s: %s", address, stopped.Command)
+		}
+		diagnoseAt("127.0.0.1:1", strings.Fields(stopped.Command)[2:]...).mustSay(t, 1, `^HELD BACK: 1 group is stopped$`)
+	})
+}
+
+// A page continues through a restart, so the new exporter must not call its group healthy.
+func TestADeadConsumerIsNotHealthyAfterARestart(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		old := newSite(t, newCluster(t))
+		old.stopBilling()
+		time.Sleep(7 * time.Minute)
+		s := newSite(t, old.cluster)
+		for _, pause := range []time.Duration{15 * time.Second, 15 * time.Minute} {
+			time.Sleep(pause)
+			s.diagnoseBeside("--group=billing").mustSay(t, 2, `^UNKNOWN`)
+			s.diagnoseBeside().mustSay(t, 2, `^UNKNOWN`)
+		}
+		s.diagnose("--group=billing").mustSay(t, 2, `^UNKNOWN`)
+	})
+}
+
+func TestAReportOnASelectionHasNoAudit(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newOrders(t)
+		const advice = "min.compaction.lag.ms"
+		s.command(0, "diagnose", advice)
+		if output := s.command(0, "diagnose --topic=orders"); strings.Contains(output, advice) {
+			t.Errorf("the report has the audit:\n%s", output)
+		}
+	})
+}
+
+// Only the annotations that released rule files filled from queries need one, and only on request.
+func TestAnnotationsQueryOnlyOnRequest(t *testing.T) {
+	query := regexp.MustCompile(`[{(|] *query\b`)
+	for arguments, want := range map[string]bool{"rules": false, "rules --query-annotations": true} {
+		if status, stdout, _ := execute(t, strings.Fields(arguments)...); status != cli.ExitOK || query.MatchString(stdout) != want {
+			t.Errorf("%s: status %d, want queries: %v", arguments, status, want)
+		}
+	}
+}
