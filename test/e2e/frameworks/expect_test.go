@@ -10,14 +10,15 @@ import (
 )
 
 const (
-	blocked     = "KafkaGroupBlockedByTransaction"
-	stopped     = "KafkaGroupStopped"
-	lagging     = "KafkaGroupLSOLagSeconds"
-	stalled     = "KafkaLSOStalled"
-	nearTimeout = "KafkaTransactionNearTimeout"
-	timedOut    = "KafkaTransactionTimedOut"
-	aborting    = "KafkaTransactionsAborting"
-	fencing     = "KafkaProducersFencing"
+	blocked       = "KafkaGroupBlockedByTransaction"
+	stopped       = "KafkaGroupStopped"
+	lagging       = "KafkaGroupLSOLagSeconds"
+	stalled       = "KafkaLSOStalled"
+	nearTimeout   = "KafkaTransactionNearTimeout"
+	timedOut      = "KafkaTransactionTimedOut"
+	aborting      = "KafkaTransactionsAborting"
+	notCommitting = "KafkaProducersNotCommitting"
+	fencing       = "KafkaProducersFencing"
 
 	keepFiring = 5 * time.Minute
 )
@@ -38,7 +39,7 @@ const optional = 0
 
 var expectations = []expectation{
 	{"flink-restored", nearTimeout, 10 * time.Minute, false},
-	{"flink-restored", stalled, 12 * time.Minute, false},
+	{"flink-restored", stalled, optional, false}, // the deadline supersedes it
 	{"flink-restored", stopped, 8 * time.Minute, false},
 	{"flink-restored-reader", blocked, 7 * time.Minute, false},
 	{"flink-downstream", blocked, 7 * time.Minute, false},
@@ -46,19 +47,22 @@ var expectations = []expectation{
 	{"flink-expired", timedOut, 4 * time.Minute, false},
 	{"flink-expired", stopped, 8 * time.Minute, false},
 	{"flink-abandoned", nearTimeout, 10 * time.Minute, false},
-	{"flink-abandoned", stalled, 12 * time.Minute, false},
+	{"flink-abandoned", stalled, optional, false}, // the deadline supersedes it
 	{"flink-abandoned", timedOut, 17 * time.Minute, false},
 	{"flink-abandoned", stopped, 8 * time.Minute, true},
 	{"flink-abandoned-reader", blocked, 7 * time.Minute, false},
 	{"flink-looping", stopped, 8 * time.Minute, true},
-	{"flink-looping", aborting, 11 * time.Minute, true},
+	{"flink-looping", aborting, optional, false},
+	{"flink-looping", notCommitting, 14 * time.Minute, true},
 	{"flink-looping", fencing, optional, false}, // each restart replaces its producer
 	{"streams-frozen", stopped, 8 * time.Minute, true},
 	{"streams-frozen", timedOut, optional, false},
 	{"streams-poisoned", stopped, 8 * time.Minute, true},
 	{"listener-poisoned", stopped, 8 * time.Minute, true},
-	{"listener-poisoned", aborting, 11 * time.Minute, true},
-	{"sender-poisoned", aborting, 11 * time.Minute, true},
+	{"listener-poisoned", aborting, optional, false},
+	{"listener-poisoned", notCommitting, 14 * time.Minute, true},
+	{"sender-poisoned", aborting, optional, false},
+	{"sender-poisoned", notCommitting, 14 * time.Minute, true},
 	{"sender-twins", fencing, 11 * time.Minute, true},
 	{"connect-cluster-files-source", timedOut, 3 * time.Minute, false},
 	{"connect-files-sink", stopped, 8 * time.Minute, true},

@@ -79,6 +79,7 @@ func TestFrameworks(t *testing.T) {
 	s.awaitYoungTransaction("files")
 	s.must(connect.Kill())
 	l.deadline = s.checkAdvice("flink-restored")
+	s.checkCommands(prometheus)
 
 	at(restoreAt, "restore Flink")
 	s.flink("flink-restored", restoredFlink...)
