@@ -7,10 +7,10 @@ import (
 	"maps"
 	"net/http"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
+	"text/template"
 	"time"
 	"unicode/utf8"
 
@@ -31,25 +31,52 @@ type posted struct {
 	EndsAt      time.Time         `json:"endsAt,omitzero"`
 }
 
-// examples returns one alert of each name, as Prometheus expanded it from the shipped rules.
+// examples returns one alert of each name, with the labels and annotations of its shipped rule.
 func examples(t *testing.T) map[string]posted {
-	label, annotation := regexp.MustCompile(`(\w+)="([^"]*)"`), regexp.MustCompile(`(?m)^  (\w+): (.*)$`)
+	var file struct {
+		Groups []struct {
+			Rules []struct {
+				Alert               string
+				Labels, Annotations map[string]string
+			}
+		}
+	}
+	if err := yaml.Unmarshal([]byte(read(t, "deploy/prometheus/lso-exporter.rules.yml")), &file); err != nil {
+		t.Fatal(err)
+	}
 	found := make(map[string]posted)
-	for block := range strings.SplitSeq(read(t, "alerting/testdata/annotations.txt"), "\n\n") {
-		labels, annotations, _ := strings.Cut(block, "\n")
-		a := posted{Labels: make(map[string]string), Annotations: make(map[string]string)}
-		for _, m := range label.FindAllStringSubmatch(labels, -1) {
-			a.Labels[m[1]] = m[2]
-		}
-		for _, m := range annotation.FindAllStringSubmatch(annotations, -1) {
-			a.Annotations[m[1]] = m[2]
-		}
-		name := a.Labels["alertname"]
-		if _, seen := found[name]; name != "" && !seen {
-			found[name] = a
+	for _, group := range file.Groups {
+		for _, rule := range group.Rules {
+			if rule.Alert == "" {
+				continue
+			}
+			a := posted{Labels: map[string]string{"alertname": rule.Alert, "severity": rule.Labels["severity"]}, Annotations: make(map[string]string)}
+			for key, text := range rule.Annotations {
+				a.Annotations[key] = expand(t, text, rule.Alert)
+			}
+			found[rule.Alert] = a
 		}
 	}
 	return found
+}
+
+// expand fills an annotation as Prometheus does, from the labels of an exporter's report.
+func expand(t *testing.T, annotation, alert string) string {
+	labels := map[string]string{
+		"topic": "orders", "partition": "0", "group": "billing", "transactional_id": "billing-0", "deadline": "2026-01-01 10:35:00 +0000 UTC",
+		"summary":   `orders-0 is blocked by "billing"`,
+		"next_step": fmt.Sprintf("Do what %s needs. Run: lso-exporter diagnose --topic=orders --group=billing", alert),
+		"detail":    "Transactional ID: billing-0, verdict ongoing.",
+	}
+	parsed, err := template.New(alert).Option("missingkey=zero").Parse("{{$labels := .}}{{$value := 1}}" + annotation)
+	var text strings.Builder
+	if err == nil {
+		err = parsed.Execute(&text, labels)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text.String()
 }
 
 // onPartitions returns copies of an alert for count partitions of the application billing.
@@ -139,14 +166,11 @@ func TestNotificationOfOneAlert(t *testing.T) {
 	for name, a := range all {
 		for _, service := range serviceNames {
 			m := n.await(t, service, "[FIRING:1] ", name+": ")
-			if !strings.HasPrefix("[FIRING:1] "+a.Annotations["summary"], strings.TrimSuffix(m.title, "…")) {
+			if !strings.HasPrefix("[FIRING:1] "+name+": "+a.Annotations["summary"], strings.TrimSuffix(m.title, "…")) {
 				t.Errorf("%s: %s has the title %q", service, name, m.title)
 			}
 			for _, key := range []string{"summary", "next_step", "deadline", "description", "impact", "detail", "transactional_id", "blocked_groups", "runbook_url"} {
 				m.check(t, a.Annotations[key])
-			}
-			if strings.Contains(a.Annotations["next_step"], "the alert's detail") {
-				m.check(t, "\nDetail: "+a.Annotations["detail"])
 			}
 		}
 	}
@@ -159,7 +183,7 @@ func TestNotificationOf600Alerts(t *testing.T) {
 	alerts := append(stalled.onPartitions(599), hanging.onPartitions(1)...)
 	n.post(t, alerts...)
 	for _, service := range serviceNames {
-		m := n.await(t, service, "[FIRING:600] orders-0", "")
+		m := n.await(t, service, "[FIRING:600] Kafka", "")
 		m.check(t, stalled.Annotations["next_step"], hanging.Annotations["next_step"], "Firing (5 of 600):\n")
 		if !strings.Contains(m.title, " + Kafka") {
 			t.Errorf("%s: the title %q omits the second alert", service, m.title)
@@ -192,13 +216,13 @@ func TestNotificationLeadsWithTheApplicationsTopic(t *testing.T) {
 
 	n.post(t, offsets)
 	for _, service := range serviceNames {
-		n.await(t, service, "[FIRING:1] __consumer_offsets-0", "").check(t, offsets.Annotations["next_step"])
+		n.await(t, service, "[FIRING:1] KafkaLSOStalled: __consumer_offsets-0", "").check(t, offsets.Annotations["next_step"])
 	}
 
 	n.post(t, orders)
 	for _, service := range serviceNames {
 		m := n.await(t, service, "[FIRING:2] ", "")
-		if !strings.HasPrefix(m.title, "[FIRING:2] orders-1") {
+		if !strings.HasPrefix(m.title, "[FIRING:2] KafkaLSOStalled: orders-1") {
 			t.Errorf("%s: the title %q does not begin with orders-1", service, m.title)
 		}
 		m.check(t, "KafkaLSOStalled: orders-1", orders.Annotations["next_step"], "- __consumer_offsets-0")
