@@ -2,6 +2,7 @@ package alert
 
 import (
 	"encoding/base64"
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
@@ -51,24 +52,23 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 		return t.set
 	}
 	w := newWriter(view, conditions, &t.options)
-	var alerts []Alert
-	for _, c := range candidates(conditions) {
+	chosen := candidates(conditions)
+	alerts := make([]Alert, 0, len(chosen))
+	for _, c := range chosen {
 		alerts = append(alerts, t.alertOf(w, c))
 	}
 	alerts = append(alerts, t.without(alerts, view)...)
 	supersede(alerts, t.wasDue)
+	alerts = slices.DeleteFunc(alerts, func(a Alert) bool { return a.State == incomplete })
+	sortByUrgency(alerts)
 
 	t.hasReadAll = t.hasReadAll || view.Complete()
 	reads := view.Complete() || view.PartitionsRead() > 0
-	t.set = &Set{Current: reads && (t.hasReadAll || conditions.Observed >= warmUp)}
+	t.set = &Set{All: alerts, Current: reads && (t.hasReadAll || conditions.Observed >= warmUp)}
 	t.previous = make(map[Key]*Alert, len(alerts))
 	for i := range alerts {
 		t.previous[alerts[i].Key] = &alerts[i]
-		if alerts[i].State != incomplete {
-			t.set.All = append(t.set.All, alerts[i])
-		}
 	}
-	sortByUrgency(t.set.All)
 	t.view = view
 	t.reconfigured = false
 	return t.set
