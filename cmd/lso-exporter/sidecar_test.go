@@ -83,7 +83,9 @@ func TestAutoExportsWhatAssignedDoes(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		auto.await(scopeCounts(2, 0, 0, 0))
 		ofKafka := func(p page) page {
-			maps.DeleteFunc(p, func(name string, _ float64) bool { return !strings.HasPrefix(name, "kafka_") })
+			maps.DeleteFunc(p, func(name string, _ float64) bool {
+				return !strings.HasPrefix(name, "kafka_") || strings.Contains(name, "--exporter=") // each has its own address
+			})
 			for name := range p {
 				if strings.Contains(name, "_seconds") {
 					p[name] = 0 // the sweeps have jitter

@@ -496,8 +496,7 @@ alerts:
   commits: 5m
 
   # How long records may wait for a group without members before it counts as abandoned.
-  # Alerts on deadlines and losses continue for eight times as long. Group states use this
-  # too.
+  # Group states use this too.
   # --alerts.group-seen, LSO_EXPORTER_ALERTS_GROUP_SEEN; source: default
   group_seen: 24h
 
