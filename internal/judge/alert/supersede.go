@@ -41,18 +41,25 @@ func SupersededBy(k *condition.Kind) (names []string) {
 const settle = 5 * time.Minute
 
 // supersede keeps alerts from beginning while a more specific one is due. One that is due already
-// continues, because its end would tell on-call that the problem is over.
+// continues, because its end would tell on-call that the problem is over. Either takes the advice of
+// the more specific one, because the advice for a stall can lose the records of a hang.
 func supersede(alerts []Alert, wasDue func(Key) bool) {
-	due := make(map[Key]bool)
+	due := make(map[Key]*Alert)
 	for i := range alerts {
 		if a := &alerts[i]; a.State == Due || a.State == incomplete {
-			due[a.Key] = true
+			due[a.Key] = a
 		}
 	}
 	for i := range alerts {
 		a := &alerts[i]
-		isDue := func(k *condition.Kind) bool { return due[Key{k.Alert, a.Subject}] }
-		if a.State == Ended || wasDue(a.Key) || !slices.ContainsFunc(supersededBy[a.Kind], isDue) {
+		others := supersededBy[a.Kind]
+		at := slices.IndexFunc(others, func(k *condition.Kind) bool { return due[Key{k.Alert, a.Subject}] != nil })
+		if a.State == Ended || at < 0 {
+			continue
+		}
+		specific := due[Key{others[at].Alert, a.Subject}]
+		a.Step, a.Command = specific.Step, specific.Command
+		if wasDue(a.Key) {
 			continue
 		}
 		a.State = Superseded

@@ -92,13 +92,13 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 		wrong, t.Step = c.Kind.Summary, c.Hint+" Check the application's log."
 		t.Detail = strings.TrimSpace(strings.TrimPrefix(t.Detail, c.Hint))
 	case gone:
-		wrong, t.Step = "has stopped: no consumer is running", "Find out why the application has exited, and start it. If it is retired, delete the group."
+		wrong, t.Step = "has stopped: no consumer is running", "Find out why the application has exited or hangs, and start it again. If it is retired, delete the group."
 	case silent:
 		wrong, t.Step = "has stopped committing", "Check whether the job runs and completes its checkpoints. If it is retired, delete the group."
 	case unassigned:
 		wrong, t.Step = "has stopped: no member is assigned its partitions", "Check the subscription of its consumers, and look for a rebalance that does not end."
 	case frozen:
-		wrong, t.Step = "has stopped: its consumer is frozen", "Look in the consumer's log for an error that repeats at "+at+". If there is none, take a thread dump and restart it."
+		wrong, t.Step = "has stopped: its consumer is frozen or keeps failing", "Look in the consumer's log for an error that repeats at "+at+". If there is none, take a thread dump and restart it."
 	case stuckOnRecord:
 		wrong, t.Step = "is stuck on a record", "Find the error for "+at+" in the consumer's log. A restart will not help. Skipping the record loses it; the runbook shows how."
 	case crashLooping:

@@ -175,6 +175,18 @@ func TestAStallPagesOnlyIfNothingMoreSpecificHas(t *testing.T) {
 	s.expect(t, "LSOStalled due, TransactionNearTimeout due")
 }
 
+func TestAStallThatTurnsOutToHangTakesItsAdvice(t *testing.T) {
+	s := working()
+	s.open("import", lag.OngoingTransaction, time.Hour)
+	s.run(12*time.Minute, s.catchUp)
+	s.blocker.Verdict, s.blocker.Evidence = lag.Hanging, &lag.Evidence{Committed: true}
+	s.run(sweepInterval, s.catchUp)
+	stall, hang := s.find(condition.Stalled), s.find(condition.Hanging)
+	if stall.State != Due || stall.NextStep() != hang.NextStep() || !strings.HasPrefix(stall.Step, "Do not abort") {
+		t.Errorf("the stall is %s, and advises: %s", stall.State, stall.NextStep())
+	}
+}
+
 func TestARecoveredGroupGetsTimeToCatchUp(t *testing.T) {
 	s := paged()
 	s.run(30 * time.Minute)
