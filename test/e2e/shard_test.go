@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -33,6 +34,9 @@ func (w *world) shards(whole *exporter, options collector.Options, page metrics.
 	return all
 }
 
+// ofShard matches the labels of an alert that depend on the shard. It names only its own groups.
+var ofShard = regexp.MustCompile(`(shard|blocked_groups)="[^"]*",`)
+
 // compareShards sweeps with each shard, and expects each sample of whole exactly once.
 func compareShards(t *testing.T, whole string, shards []*exporter) {
 	t.Helper()
@@ -40,7 +44,7 @@ func compareShards(t *testing.T, whole string, shards []*exporter) {
 	count := func(text string, n int) {
 		for line := range strings.Lines(text) {
 			if strings.HasPrefix(line, "kafka_") || strings.HasPrefix(line, "lso_exporter_selection_empty") {
-				surplus[line] += n
+				surplus[ofShard.ReplaceAllString(line, "")] += n
 			}
 		}
 	}
