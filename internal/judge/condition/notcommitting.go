@@ -52,7 +52,8 @@ func (m abortSeries) find(s *evaluation) {
 		if a.aborts < repeatedAborts || a.last.Sub(a.first) < c.DueAfter {
 			c.DueAfter = Never
 		}
-		if a.timeouts == 0 && !c.Due() {
+		// A pattern is listed before it is due, because it continues the page of an earlier exporter.
+		if a.timeouts == 0 && a.aborts < repeatedAborts {
 			continue
 		}
 		c.Excused = a.timeouts < repeatedAborts-1 && !c.Due()

@@ -33,7 +33,7 @@ func TestWhenAProducerCommitsNothing(t *testing.T) {
 	for minutes, want := range map[string]string{
 		"t": "excused", "tt": "holds", "ttttt": "holds", "tttttt": "due", "t....t": "holds", "t.t..t": "due", "ttt...": "holds",
 		"tttctt": "holds", "ttttttc": "", "tttttt........": "due", "tttttt.........": "",
-		"aaaaaaaaaa": "", "aaaaaaaaaaa": "due", "taaaaaaaaa": "excused", "ttaaaa": "due",
+		"aa": "", "aaaaaaaaaa": "excused", "aaaaaaaaaaa": "due", "taaaaaaaaa": "excused", "ttaaaa": "due",
 	} {
 		set, subject, got := ending("app", minutes), Subject{Application: "app"}, ""
 		switch c := set.Find(NotCommitting, subject); {
