@@ -61,7 +61,7 @@ var memoryStories = []story{
 		name: "a slow group's usual wait does not continue its alert", minutes: 33,
 		exporters: replacedAt(22, knowing(20, false).with(stop(0, forever).with(func(r *report) { r.dueAfter = 20 })),
 			having(unlearnedStop(24, 94).with(func(r *report) { r.episode = "0@11" }))),
-		firing: []firing{{"KafkaGroupStopped", billing(), 20, 29}}, // the limit is back one evaluation after the wait
+		firing: []firing{{"KafkaGroupStopped", billing(), 20, 27}},
 	},
 	{
 		name: "the alert of an application continues through a restart", minutes: 20,

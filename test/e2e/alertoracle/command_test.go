@@ -12,7 +12,7 @@ import (
 )
 
 // report stores what diagnose --exporter would report now: the series
-// reported exists if the report has the alert's condition. In an incomplete sweep, or
+// reported exists if the report shows the alert, or is UNKNOWN. In an incomplete sweep, or
 // until a new exporter can have seen a late commit, any result but healthy will do.
 func (e *exporter) report(db *database, now time.Duration) {
 	if e.reports == nil {
@@ -45,7 +45,8 @@ func (e *exporter) report(db *database, now time.Duration) {
 				reports[key] = e.reports.ReportOn(selection)
 			}
 			r := reports[key]
-			if slices.ContainsFunc(r.Conditions, func(c diagnose.Condition) bool { return c.Alert == k.Alert }) || r.Status != diagnose.Healthy && unsure {
+			shown := slices.ContainsFunc(r.Alerts, func(a diagnose.Alert) bool { return a.Name == k.Alert })
+			if r.Status == diagnose.Unknown || r.Status == diagnose.HeldBack && (shown || unsure) {
 				db.add(e.reported(k.Alert, name), now, 1)
 			}
 		}

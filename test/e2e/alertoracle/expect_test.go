@@ -44,6 +44,7 @@ func (h *history) expectations(p *pipeline) []expectation {
 		return []expectation{
 			{alert: "KafkaGroupStopped", due: due, end: p.to, over: recovered},
 			{alert: "KafkaGroupLSOLagSeconds", over: recovered},
+			{alert: "KafkaGroupMayBeStopped", over: recovered}, // by an exporter that started since
 		}
 	case consumerSlow: // it consumes at most a sixth of the records
 		due := h.after(p.from+allowed(10*time.Minute, commit+time.Minute)*6/5, pending)
@@ -66,6 +67,7 @@ func (h *history) expectations(p *pipeline) []expectation {
 	case abortLoop:
 		return []expectation{
 			{alert: "KafkaTransactionsAborting", due: h.after(p.from, 150*time.Second) + pending, end: p.to, over: p.to, needsLog: true},
+			{alert: "KafkaProducersNotCommitting", due: h.after(p.from, 10*time.Minute), end: p.to, over: p.to, needsLog: true},
 			h.abortedLag(p),
 		}
 	case twinProducers:
@@ -131,7 +133,7 @@ func (h *history) expectOfReader(db *database, r *reader) (required int) {
 		}
 	}
 	// The other histories check the times of these.
-	others := []string{"KafkaGroupStopped", "KafkaGroupLSOLagSeconds"}
+	others := []string{"KafkaGroupStopped", "KafkaGroupMayBeStopped", "KafkaGroupLSOLagSeconds"}
 	if r.conduct == isBlocked {
 		others = append(others, "KafkaLSOStalled", "KafkaTransactionOwnerless", "KafkaTransactionHanging", "KafkaGroupBlockedByTransaction")
 	}

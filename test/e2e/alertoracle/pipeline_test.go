@@ -101,6 +101,10 @@ func newPipeline(c client, name string, what incident, random *rand.Rand) *pipel
 	c.createTopic(name)
 	if random.IntN(3) > 0 {
 		p.member = c.join(name, name)
+	} else { // a group that appears after the exporter's start must work for two hours before it pages
+		for partition := range int32(partitions) {
+			c.commit(name, noMember, name, partition, 0)
+		}
 	}
 	return p
 }

@@ -52,15 +52,13 @@ var expectations = []expectation{
 	{"flink-abandoned", stopped, 8 * time.Minute, true},
 	{"flink-abandoned-reader", blocked, 7 * time.Minute, false},
 	{"flink-looping", stopped, 8 * time.Minute, true},
-	{"flink-looping", aborting, optional, false},
-	{"flink-looping", notCommitting, 14 * time.Minute, true},
-	{"flink-looping", fencing, optional, false}, // each restart replaces its producer
+	{"flink-looping", aborting, 11 * time.Minute, true}, // its group's page names the producer
+	{"flink-looping", fencing, optional, false},         // each restart replaces its producer
 	{"streams-frozen", stopped, 8 * time.Minute, true},
 	{"streams-frozen", timedOut, optional, false},
 	{"streams-poisoned", stopped, 8 * time.Minute, true},
 	{"listener-poisoned", stopped, 8 * time.Minute, true},
-	{"listener-poisoned", aborting, optional, false},
-	{"listener-poisoned", notCommitting, 14 * time.Minute, true},
+	{"listener-poisoned", aborting, 11 * time.Minute, true}, // its group's page names the producer
 	{"sender-poisoned", aborting, optional, false},
 	{"sender-poisoned", notCommitting, 14 * time.Minute, true},
 	{"sender-twins", fencing, 11 * time.Minute, true},
