@@ -27,7 +27,7 @@ func (s scope) pageInterval() time.Duration {
 	if len(s.Absolute()) > 0 {
 		return 0
 	}
-	return 30 * time.Second
+	return time.Minute
 }
 
 // ticketInterval returns the evaluation interval of tickets: a fifth of their usual threshold, and at

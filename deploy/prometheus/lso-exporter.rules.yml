@@ -1,7 +1,7 @@
 # Printed by "lso-exporter rules". docs/reference/alerts.md lists the settings.
 groups:
   - name: lso-exporter-pages
-    interval: 30s
+    interval: 1m
     rules:
       - record: lso_exporter:began
         expr: |
@@ -881,7 +881,7 @@ groups:
             kafka_alert_limit_seconds
             # A learned limit is renewed while its group or application exists, and expires a day later.
             or on(cluster,subject) last_over_time(lso_exporter:limit{declared=""}[1d])
-              and on(cluster,group,application) (kafka_group_running or kafka_group_dormant or kafka_transactional_ids or kafka_alert_seconds)
+              and on(cluster,group,application) (kafka_group_running or kafka_group_dormant or kafka_transactional_ids or kafka_alert_seconds or ALERTS)
             # An application's limit has no gap, because a new exporter can find its transaction due at once.
             or on(cluster,subject) last_over_time(kafka_alert_limit_seconds{application!=""}[1d])
           )

@@ -89,8 +89,8 @@ func (l timeline) checkRaised(t *testing.T, fired []firing) {
 		case e.subject == "flink-restored" && e.name == nearTimeout:
 			notice := l.deadline.Sub(fired[i].from).Round(time.Second)
 			t.Logf("the deadline alert gave %s of notice", notice)
-			if notice < 5*time.Minute {
-				t.Error("want at least 5m of notice")
+			if least := 5*time.Minute + 30*time.Second - fired[i].interval; notice < least {
+				t.Errorf("want at least %v of notice", least)
 			}
 		}
 	}
