@@ -94,7 +94,7 @@ time() * topk by($cluster,id) (1, group by($cluster,id,alertstate,group,applicat
       or on($cluster,id) kafka_alert_seconds{}
       or on($cluster,id) lso_exporter:reported{}
     ),
-    "$namespace", "$1", "job", $sidecar
+    "$namespace", "$1", "job", ` + namespaceOfJob + `
   )
 ))`)}
 }

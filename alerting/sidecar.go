@@ -13,6 +13,9 @@ const (
 	// sidecarJob is NAMESPACE/WORKLOAD-lso-exporter.
 	sidecarJob  = `"(.+)/.+-lso-exporter"`
 	sidecarJobs = "job=~" + sidecarJob
+	// namespaceOfJob captures the namespace of a sidecar's job, and nothing of any other. It must match
+	// those too: VictoriaMetrics 1.79 otherwise fills the new label with another label's value.
+	namespaceOfJob = `"(.+)/.+-lso-exporter|.*"`
 )
 
 const namespaceLabel = "namespace"
@@ -35,7 +38,7 @@ func (s scope) locateExporter(a *Alert) {
 		a.Summary += "{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}"
 	}
 	if slices.Contains(a.Subject, "job") && s.ClusterLabel != namespaceLabel {
-		a.Expr = "label_replace" + block(fmt.Sprintf(`%s, %q, "$1", "job", %s`, a.Expr, namespaceLabel, sidecarJob))
+		a.Expr = "label_replace" + block(fmt.Sprintf(`%s, %q, "$1", "job", %s`, a.Expr, namespaceLabel, namespaceOfJob))
 		a.Routing = append(a.Routing, namespaceLabel)
 	}
 }

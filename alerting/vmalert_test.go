@@ -120,6 +120,9 @@ func runVmalert(t *testing.T, server string, length time.Duration) {
 	alertmanager := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer alertmanager.Close()
 	groups := All("", (&story{settings: []string{"ALERTS_KEEP_FIRING=0s"}}).config(t).Alerts)
+	for i := range groups {
+		groups[i].Interval = 0
+	}
 	rules := writeTemporary(t, PrometheusRules(groups))
 	ctx, stop := context.WithTimeout(t.Context(), length)
 	defer stop()

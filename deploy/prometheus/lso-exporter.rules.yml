@@ -57,7 +57,7 @@ groups:
                 or on(cluster,id) kafka_alert_seconds
                 or on(cluster,id) lso_exporter:reported
               ),
-              "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+              "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
             )
           ))
       - record: lso_exporter:reported
@@ -624,7 +624,7 @@ groups:
                   )
                 )
               )
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         labels:
           pod: ""
@@ -677,7 +677,7 @@ groups:
                 max by(cluster) (lso_exporter:reading)
                 and on(cluster) lso_exporter:reading offset 1m30s
               )
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         labels:
           pod: ""
@@ -695,7 +695,7 @@ groups:
             unless on(cluster,job) (
               lso_exporter_partitions_read > 0
               unless on(cluster,job,instance) lso_exporter_selection_empty
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: 5m
         labels:
@@ -746,7 +746,7 @@ groups:
               max by(cluster,job,instance,pod) (lso_exporter:stale)
               or max by(cluster,job,instance,pod) (lso_exporter_last_sweep_success)
               unless on(cluster,job,instance) lso_exporter_last_sweep_timestamp_seconds
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: 1m
         keep_firing_for: 1m
@@ -764,7 +764,7 @@ groups:
             topk by(cluster,job,instance) (
               1,
               max by(cluster,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: 15m
         labels:
@@ -785,7 +785,7 @@ groups:
                   or lso_exporter_errors_total{kind=~"authentication|tls"} > lso_exporter_errors_total{kind=~"authentication|tls"} offset 4m30s
               )
               and max by(cluster,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: 5m
         labels:
@@ -806,7 +806,7 @@ groups:
                   or lso_exporter_errors_total{kind="unauthorized"} > lso_exporter_errors_total{kind="unauthorized"} offset 4m30s
               )
               or max by(cluster,job,instance,pod) ((kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"} or last_over_time(kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"}[2m30s])))
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: 5m
         labels:
@@ -824,7 +824,7 @@ groups:
               1,
               max by(cluster,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s])))
               and on(job,instance) (lso_exporter_config_last_reload_successful or last_over_time(lso_exporter_config_last_reload_successful[2m30s])) == 0
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: 10m
         labels:
@@ -842,7 +842,7 @@ groups:
               1,
               max by(cluster,job,instance,pod) ((lso_exporter_config_last_reload_successful or last_over_time(lso_exporter_config_last_reload_successful[2m30s]))) == 0
               unless on(job,instance) (lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: 5m
         labels:
@@ -860,7 +860,7 @@ groups:
               1,
               max by(cluster,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s])))
               unless max by(cluster,job,instance,pod) ((lso_exporter_alerts_current or last_over_time(lso_exporter_alerts_current[2m30s])))
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: 5m
         labels:

@@ -57,7 +57,7 @@ groups:
                 or on(__cluster__,id) kafka_alert_seconds
                 or on(__cluster__,id) lso_exporter:reported
               ),
-              "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+              "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
             )
           ))
       - record: lso_exporter:reported
@@ -624,7 +624,7 @@ groups:
                   )
                 )
               )
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         labels:
           pod: ""
@@ -677,7 +677,7 @@ groups:
                 max by(__cluster__) (lso_exporter:reading)
                 and on(__cluster__) lso_exporter:reading offset 1m30s
               )
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         labels:
           pod: ""
@@ -695,7 +695,7 @@ groups:
             unless on(__cluster__,job) (
               lso_exporter_partitions_read > 0
               unless on(__cluster__,job,instance) lso_exporter_selection_empty
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
@@ -746,7 +746,7 @@ groups:
               max by(__cluster__,job,instance,pod) (lso_exporter:stale)
               or max by(__cluster__,job,instance,pod) (lso_exporter_last_sweep_success)
               unless on(__cluster__,job,instance) lso_exporter_last_sweep_timestamp_seconds
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: 1m
         keep_firing_for: __duration/alerts.keep_firing/20/0/60000__
@@ -764,7 +764,7 @@ groups:
             topk by(__cluster__,job,instance) (
               1,
               max by(__cluster__,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: __duration/alerts.exporter_incomplete/100/0/0__
         labels:
@@ -785,7 +785,7 @@ groups:
                   or lso_exporter_errors_total{kind=~"authentication|tls"} > lso_exporter_errors_total{kind=~"authentication|tls"} offset 4m30s
               )
               and max by(__cluster__,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
@@ -806,7 +806,7 @@ groups:
                   or lso_exporter_errors_total{kind="unauthorized"} > lso_exporter_errors_total{kind="unauthorized"} offset 4m30s
               )
               or max by(__cluster__,job,instance,pod) ((kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"} or last_over_time(kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"}[2m30s])))
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
@@ -824,7 +824,7 @@ groups:
               1,
               max by(__cluster__,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s])))
               and on(job,instance) (lso_exporter_config_last_reload_successful or last_over_time(lso_exporter_config_last_reload_successful[2m30s])) == 0
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: __duration/alerts.exporter_reload/100/0/0__
         labels:
@@ -842,7 +842,7 @@ groups:
               1,
               max by(__cluster__,job,instance,pod) ((lso_exporter_config_last_reload_successful or last_over_time(lso_exporter_config_last_reload_successful[2m30s]))) == 0
               unless on(job,instance) (lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
@@ -860,7 +860,7 @@ groups:
               1,
               max by(__cluster__,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s])))
               unless max by(__cluster__,job,instance,pod) ((lso_exporter_alerts_current or last_over_time(lso_exporter_alerts_current[2m30s])))
-            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter"
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
