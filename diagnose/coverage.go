@@ -81,7 +81,13 @@ func (r *reporter) coverage() {
 // blockedUpstream returns a blocked group whose output a selected group may lack, or "". A running
 // exporter reads no records to find out.
 func (r *reporter) blockedUpstream() string {
-	idle := func(g lag.GroupView) bool { return slices.Contains(r.Groups, g.Name) && g.QuietFor >= r.StillAfter }
+	idle := func(g lag.GroupView) bool {
+		if !slices.Contains(r.Groups, g.Name) || g.QuietFor < r.StillAfter {
+			return false
+		}
+		// An alert of its own already says why it does not commit.
+		return !slices.ContainsFunc(r.decided.All, func(a alert.Alert) bool { return a.Group == g.Name })
+	}
 	if !r.Unending || len(r.Groups) == 0 || !slices.ContainsFunc(r.view.Groups, idle) {
 		return ""
 	}

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -121,7 +122,11 @@ func (r *reporter) explainOngoing(t *Transaction) {
 		t.remedy(twoPhaseTooLate)
 		return
 	}
-	t.remedy("Check %s. If it is meant to take this long, do nothing.", t.owner())
+	if failing := r.judged.Find(condition.NotCommitting, condition.Subject{Application: t.Application}); failing != nil && failing.Holds() {
+		t.remedy("Check the log of %s. It commits none of its transactions. %s", t.owner(), cmp.Or(failing.Hint, "Look for an exception that repeats."))
+	} else {
+		t.remedy("Check %s. If it is meant to take this long, do nothing.", t.owner())
+	}
 	t.remedy(twoPhaseWarning)
 	if t.endangered {
 		return

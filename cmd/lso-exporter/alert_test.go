@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
@@ -80,6 +82,41 @@ func TestADeadConsumerIsNotHealthyAfterARestart(t *testing.T) {
 			s.diagnoseBeside().mustSay(t, 2, `^UNKNOWN`)
 		}
 		s.diagnose("--group=billing").mustSay(t, 2, `^UNKNOWN`)
+	})
+}
+
+// Only a group with nothing to read can lack the output of a blocked one.
+func TestAStoppedGroupIsNotCalledDownstream(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s := newSite(t, newCluster(t))
+		s.create("ledger", everywhere(1))
+		s.create("totals", everywhere(1))
+		s.commit("bookkeeping", "ledger", 0, 0)
+		s.commit("summing", "totals", 0, 0)
+		s.stopBilling()
+		s.begin(s.writer("import"), "ledger", 0, 1)
+		time.Sleep(7 * time.Minute)
+		s.diagnoseExporter("--group=summing").mustSay(t, 2, `downstream`)
+		if d := s.diagnoseExporter("--group=billing"); d.status != 1 || strings.Contains(d.stdout, "downstream") {
+			t.Errorf("%+v", d)
+		}
+	})
+}
+
+// The open transaction of a failing producer is not one to wait for.
+func TestTheReportOnAFailingProducerSaysSoFirst(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s := newSite(t, newCluster(t), "--collector.txnlog")
+		s.create("orders", everywhere(1))
+		sink := s.writer("sink-0-1")
+		for range 25 {
+			s.begin(sink, "orders", 0, 1)
+			time.Sleep(30 * time.Second)
+			s.end(sink, kgo.TryAbort)
+		}
+		s.begin(sink, "orders", 0, 1)
+		time.Sleep(2 * time.Minute)
+		s.diagnoseExporter("--application=sink").mustSay(t, 1, `1\. Check the log of`)
 	})
 }
 
