@@ -98,6 +98,7 @@ func TestThePrintedCommandDeliversAbortedRecords(t *testing.T) {
 	for _, version := range []int{1, 2} {
 		inDirectory(t, func(t *testing.T) {
 			s := newOrders(t)
+			tap := s.tap()
 			e := s.loseAfterPage(version, "--web.listen-address=127.0.0.1:10308") // on the in-memory network
 			found := e.awaitUndelivered("transactional ID app: 2, at offsets 0 to 1", "at least until 2000-01-08 00:00 UTC")
 			e.awaitText("/api/v1/incidents", `"ending":"records_undelivered"`)
@@ -111,7 +112,7 @@ func TestThePrintedCommandDeliversAbortedRecords(t *testing.T) {
 			s.command(0, found.Commands[0], "Nothing to repair")
 			s.mustShow("orders", 0, "1", "2")
 			e.awaitEnding("records_delivered")
-			tap := s.tap()
+			tap.after(0)
 			if n := tap.after(15 * time.Minute)["Fetch"]; n > 0 || e.logged("committed records were aborted") != 1 {
 				t.Errorf("%d Fetch requests after the delivery, and %d log lines", n, e.logged("committed records were aborted"))
 			}
