@@ -1,6 +1,7 @@
 package alertoracle
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"time"
@@ -234,7 +235,7 @@ func (h *history) expect(db *database, sidecars bool) (required int) {
 				continue
 			}
 			mark("may", e.alert, p.name, p.from, h.after(e.over, 0)+keepFiring+latency)
-			if e.due+latency < e.end {
+			if e.due+latency < e.end && bytes.Contains(db.rules, []byte(e.alert)) { // released rules lack the newer alerts
 				mark("must", e.alert, p.name, e.due+latency, e.end)
 				required++
 			}
