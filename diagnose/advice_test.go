@@ -51,6 +51,29 @@ func TestAdviceSuitsTheCause(t *testing.T) {
 			says:   []string{"group shipping on orders-3 is stopped"},
 			avoids: []string{"probable cause"},
 		},
+		"a streams group's offsets are restored with its own tool": {
+			scene: scene{sweeps: []time.Duration{10 * time.Second, 0}, change: func(v *lag.View, n int) {
+				group(v, "billing", "orders", 3, 9123, lag.StateConsuming)
+				v.Groups[0].Type, v.Groups[0].Duty = lag.StreamsGroup, lag.DutyExpected
+				if n > 0 {
+					v.Groups[0].Topics = nil
+				}
+			}},
+			says:   []string{"kafka-streams-groups.sh", "--reset-offsets --group billing --input-topic orders:3 --to-offset 9123"},
+			avoids: []string{"kafka-consumer-groups.sh"},
+		},
+		"a streams group's expiring offsets are saved with its own tool": {
+			scene: stood(func(v *lag.View) {
+				group(v, "billing", "orders", 3, 9123, lag.StateStopped)
+				g := &v.Groups[0]
+				g.Type, g.ProtocolType, g.Duty = lag.StreamsGroup, "streams", lag.DutyExpected
+				g.Members, g.EmptyFor = lag.Known(0), 55*time.Minute
+				g.Topics[0].Partitions[0].UnchangedFor = g.EmptyFor
+				v.Retention = map[string]lag.Retention{"orders": {Read: true, Offsets: lag.Known(time.Hour)}}
+			}),
+			says:   []string{"kafka-streams-groups.sh", "--describe --group billing --offsets"},
+			avoids: []string{"kafka-consumer-groups.sh"},
+		},
 		"removed offsets can be restored": {
 			scene: scene{sweeps: []time.Duration{10 * time.Second, 0}, change: func(v *lag.View, n int) {
 				if n == 0 {

@@ -833,3 +833,11 @@ func TestAnUnconfirmedOldTransactionHasOneStep(t *testing.T) {
 		t.Errorf("got the steps %q", got)
 	}
 }
+
+// Without Describe on transactional IDs, a hidden ID is likelier than a coordinator that was not queried.
+func TestAHiddenIDNeedsNoACLOnTheStateTopic(t *testing.T) {
+	missing := once(unknownFor(lag.ReasonNoTransactionState)).audited(probes(true, true, false)).watch().Report().Missing
+	if len(missing) != 1 || missing[0].Right != "DESCRIBE on transactional ids *" || missing[0].Harmless {
+		t.Errorf("missing ACLs: %+v, want only Describe on transactional IDs, as a needed one", missing)
+	}
+}

@@ -140,3 +140,41 @@ func TestAnnotationsQueryOnlyOnRequest(t *testing.T) {
 		}
 	}
 }
+
+// The group archive comes first by name, but its alert is still pending.
+func TestTheStatusPageStartsWithTheDueAlerts(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s := newSite(t, newCluster(t), "--groups.commit-intervals=archive 4m")
+		s.stopBilling()
+		s.commit("archive", "orders", 0, 23)
+		time.Sleep(30 * time.Second)
+		s.commit("archive", "orders", 0, 24)
+		time.Sleep(8 * time.Minute)
+
+		_, page := get(t, s.base+"/")
+		rest := page[max(0, strings.Index(page, "<h2")):]
+		if !strings.HasPrefix(rest, "<h2>Alerts</h2>") {
+			t.Fatalf("the first section is not that of the alerts:\n%s", rest)
+		}
+		alerts, _, _ := strings.Cut(strings.TrimPrefix(rest, "<h2>"), "<h2")
+		if !regexp.MustCompile(`(?s)<article class="critical">.*billing.*</article>.*KafkaGroupStopped, fires in .*archive`).MatchString(alerts) {
+			t.Errorf("want the page on billing, and then when that on archive is due:\n%s", alerts)
+		}
+	})
+}
+
+func TestADeclaredGroupIsKnownAtOnce(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s := newSite(t, newCluster(t), "--groups.commit-intervals=declared 1h")
+		s.create("orders", everywhere(1))
+		s.commit("declared", "orders", 0, 0)
+		s.commit("undeclared", "orders", 0, 0)
+		time.Sleep(time.Minute)
+
+		_, metrics := get(t, s.base+"/metrics")
+		known := regexp.MustCompile(`(?m)^kafka_group_cadence_known.*`).FindAllString(metrics, -1)
+		if len(known) != 1 || !strings.Contains(known[0], `group="declared"`) {
+			t.Errorf("got %q, want only the declared group", known)
+		}
+	})
+}

@@ -99,6 +99,7 @@ func TestSkips(t *testing.T) {
 		"another application's topic": {topic: "x-repartition", logs: jump, want: "deleted 10-400 reset 400-1000"},
 		"a re-created topic":          {logs: jump, amend: func(sweep int, v *lag.View) { v.Topics[0].ID[1] = byte(sweep / 2) }},
 		"compaction":                  {logs: jump, amend: func(_ int, v *lag.View) { v.Retention = map[string]lag.Retention{"": {Read: true}} }},
+		"a share group has no reset":  {logs: jump, want: "deleted 10-400", amend: func(_ int, v *lag.View) { v.Groups[0].Type = lag.ShareGroup }},
 		"a partition that returns to a sidecar": {logs: slow(log{}, log{}, log{}, jump[2]), amend: func(sweep int, v *lag.View) {
 			v.Coverage.Scoped = true
 			if sweep >= 2 && sweep <= 4 {
