@@ -2,6 +2,7 @@ package alertoracle
 
 import (
 	"fmt"
+	"maps"
 	"testing"
 	"time"
 
@@ -25,16 +26,21 @@ type client struct {
 	id  string
 }
 
-func startCluster(t *testing.T) client {
+func startCluster(t *testing.T) client { return startClusterWith(t, nil) }
+
+// startClusterWith is startCluster with further broker properties.
+func startClusterWith(t *testing.T, further map[string]string) client {
 	const never = "2000000000"
-	sim, err := simbroker.Start(simbroker.Config{Brokers: 1, Clock: simbroker.Simulated(epoch), Seed: 1, Properties: map[string]string{
+	properties := map[string]string{
 		"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1",
 		"transaction.state.log.num.partitions": "1", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
 		"group.consumer.session.timeout.ms": never, "group.consumer.max.session.timeout.ms": never,
 		"group.max.session.timeout.ms": never, "group.initial.rebalance.delay.ms": "0",
 		"transaction.max.timeout.ms": "3600000", "offsets.retention.minutes": "43200",
 		"transaction.partition.verification.enable": "false", // lets a transaction hang
-	}})
+	}
+	maps.Copy(properties, further)
+	sim, err := simbroker.Start(simbroker.Config{Brokers: 1, Clock: simbroker.Simulated(epoch), Seed: 1, Properties: properties})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,6 +49,24 @@ func startCluster(t *testing.T) client {
 		send(c, &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorKey: "any", CoordinatorType: kind},
 			func(r *kmsg.FindCoordinatorResponse) int16 { return r.ErrorCode })
 	}
+	return c
+}
+
+// startClusterWithACLs starts a cluster in which a user has the usual ACLs of a lag exporter:
+// Describe on the cluster, topics and groups. The applications may do everything.
+func startClusterWithACLs(t *testing.T, user string) client {
+	c := startClusterWith(t, map[string]string{
+		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
+	})
+	allow := func(resource kmsg.ACLResourceType, name string) {
+		send(c, &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
+			ResourceType: resource, ResourceName: name, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
+			Principal: "User:" + user, Host: "*", Operation: kmsg.ACLOperationDescribe, PermissionType: kmsg.ACLPermissionTypeAllow,
+		}}}, func(r *kmsg.CreateACLsResponse) int16 { return r.Results[0].ErrorCode })
+	}
+	allow(kmsg.ACLResourceTypeCluster, "kafka-cluster")
+	allow(kmsg.ACLResourceTypeTopic, "*")
+	allow(kmsg.ACLResourceTypeGroup, "*")
 	return c
 }
 

@@ -51,12 +51,20 @@ type reporter struct {
 	silent map[string][]time.Duration
 }
 
-func (r *reporter) see(p *monitor.Pipeline, now time.Duration) {
+// follow passes an exporter's newest view to its watch.
+func (r *reporter) follow(p *monitor.Pipeline) {
 	if p != r.pipeline {
 		r.pipeline = p
-		r.watch = diagnose.NewWatch(diagnose.Options{Unending: true, Judge: p.Judge, Alerts: p.Alerts, HeldAfter: sweepInterval, StillAfter: minute})
+		r.watch = diagnose.NewWatch(diagnose.Options{
+			Unending: true, Judge: p.Judge, Alerts: p.Alerts, HeldAfter: sweepInterval, StillAfter: minute,
+			Principal: func() string { return "User:exporter" },
+		})
 	}
 	r.watch.See(p.View())
+}
+
+func (r *reporter) see(p *monitor.Pipeline, now time.Duration) {
+	r.follow(p)
 	if now%minute != 0 {
 		return
 	}

@@ -224,6 +224,67 @@ var dailyLife = []story{{
 		"skips-ahead": allOf(promptly(clock(6, 50)), resolvedBy(clock(7, 27))),
 	},
 }, {
+	name: "rare transactions", length: 8 * hour, scrape: minute,
+	setup: func(w *world) {
+		refunds := w.transactional("refunds", w.only(50*minute, clock(2, 55), clock(4, 40), clock(7, 5)))
+		refunds.consumer("quiet", at(plenty))
+		refunds.consumer("quiet-dies", w.lives(0, clock(5, 30)))
+	},
+	wanted: map[string]wanted{"quiet|refunds": nothing, "quiet-dies": stays(clock(7, 5))},
+}, {
+	name: "only Describe ACLs", length: hour, scrape: minute, describeOnly: true,
+	setup: func(w *world) {
+		orders := w.busy("orders", 2)
+		orders.consumer("healthy", at(plenty))
+		orders.consumer("frozen", w.unless(at(plenty), at(frozen), fault, never))
+		orders.consumer("gone", w.lives(0, fault))
+		poisoned := orders.consumer("poisoned", at(plenty))
+		w.once(fault, func() { poisoned.stuck = 1 })
+		w.transactional("refunds", w.only(5*minute, fault)).consumer("before-a-marker", at(plenty))
+	},
+	wanted: map[string]wanted{"healthy|before-a-marker": nothing, "frozen": pagedAtFault, "gone": pagedAtFault, "poisoned": pagedAtFault},
+}, {
+	name: "shared dependencies fail", length: clock(3, 45), scrape: minute,
+	setup: func(w *world) {
+		orders := w.busy("orders", 1)
+		for i := range 5 {
+			orders.consumer(fmt.Sprint("five-", i), w.unless(at(60), at(frozen), 30*minute, hour))
+		}
+		for i := range 15 {
+			stops := clock(1, 40) + time.Duration(i)*12*time.Second
+			orders.consumer(fmt.Sprint("fifteen-", i), w.unless(at(60), at(frozen), stops, clock(2, 10)))
+		}
+		orders.consumer("bystander", w.lives(0, clock(1, 55)))
+
+		w.blind = func() bool { return w.within(3*hour, clock(3, 15)) }
+		payments := w.topic("payments", 1).fed(func() int { return int(w.unless(at(10), at(0), 3*hour, clock(3, 15))()) })
+		payments.consumer("back-with-the-broker", at(plenty))
+		payments.consumer("not-back", w.lives(0, 3*hour))
+	},
+	wanted: map[string]wanted{
+		"five-.*":    allOf(notifiedBy("Stopped", 45*minute), pages(1, 5), quietFrom(clock(1, 30)), tickets(0)),
+		"fifteen-.*": allOf(pages(0, 2), quietFrom(clock(2, 40)), tickets(0)),
+		"cluster":    allOf(notifiedBy("MassStop", clock(1, 55)), notifiedBy("Blind", clock(3, 15)), pages(2, 2)),
+		"bystander":  stays(clock(1, 55)), "back-with-the-broker": nothing, "not-back": stays(clock(3, 15)),
+	},
+}, {
+	name: "ten services are retired", length: 70 * minute, scrape: minute,
+	setup: func(w *world) {
+		orders := w.busy("orders", 1)
+		for i := range 10 {
+			orders.consumer(fmt.Sprint("retired-", i), w.lives(0, fault))
+		}
+		orders.consumer("payments", w.lives(0, 50*minute))
+	},
+	wanted: map[string]wanted{"retired-.*|cluster": pages(1, 1), "payments": stays(50 * minute)},
+}, {
+	name: "an outage in the first hour, and then a restart", length: clock(4, 30), scrape: minute,
+	setup: func(w *world) {
+		w.restarts = func() bool { return w.now == clock(1, 5) }
+		w.busy("orders", 1).consumer("billing", w.unless(at(plenty), at(frozen), 15*minute, 55*minute, 4*hour, never))
+	},
+	wanted: map[string]wanted{"billing": promptly(15*minute, 4*hour)},
+}, {
 	name: "a retry topic", length: 4 * hour, scrape: minute,
 	setup: func(w *world) {
 		retries := w.topic("retries", 1).fed(w.oneEvery(12 * minute))

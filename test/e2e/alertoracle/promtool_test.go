@@ -48,6 +48,14 @@ type database struct {
 	series  map[string][]float64 // one value per scrape interval; NaN for none
 }
 
+// ruleFile is a Prometheus rule file without the intervals of its groups.
+type ruleFile struct {
+	Groups []struct {
+		Name  string
+		Rules []map[string]yaml.Node
+	}
+}
+
 // newDatabase loads a rule file without its annotations, which are slow to expand.
 func newDatabase(t *testing.T, path string) *database {
 	content, err := os.ReadFile(path)
@@ -58,12 +66,7 @@ func newDatabase(t *testing.T, path string) *database {
 }
 
 func databaseOf(t *testing.T, content []byte, step, length time.Duration) *database {
-	var file struct {
-		Groups []struct {
-			Name  string
-			Rules []map[string]yaml.Node
-		}
-	}
+	var file ruleFile
 	if err := yaml.Unmarshal(content, &file); err != nil {
 		t.Fatal(err)
 	}

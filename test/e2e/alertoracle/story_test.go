@@ -20,6 +20,7 @@ type story struct {
 	length, scrape time.Duration
 	settings       []string
 	rules          []byte // instead of those for the settings
+	describeOnly   bool   // the exporter has only Describe ACLs
 	setup          func(*world)
 	wanted         map[string]wanted // by a pattern for the subject
 }
@@ -115,13 +116,27 @@ func notifiedBy(name string, at time.Duration) wanted {
 func (s *story) check(t *testing.T) {
 	promtool.Require(t)
 	t.Parallel()
-	alerts := play(t, s).alerts(t)
+	s.compare(t, play(t, s).alerts(t))
+}
+
+// compare checks the notifications that some alerts cause.
+func (s *story) compare(t *testing.T, alerts []*alert) {
 	sent := notify(t, alerts, s.length)
 	for pattern, want := range s.wanted {
 		if got := seenOf(pattern, alerts, sent); !want.holds(got) {
 			t.Errorf("%s: want %s, got %v", pattern, want.text, got)
 		}
 	}
+}
+
+// longStory skips a test unless the long stories are wanted, and runs it in parallel.
+func longStory(t *testing.T) {
+	t.Helper()
+	if !*longStories {
+		t.Skip("not run: use make stories")
+	}
+	promtool.Require(t)
+	t.Parallel()
 }
 
 func TestStories(t *testing.T) {

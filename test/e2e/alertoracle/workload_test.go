@@ -126,6 +126,21 @@ func (w *world) sink(name string, cycle, timeout time.Duration, records func() i
 	})
 }
 
+// transactional returns a topic that gets a committed transaction in each tick that has records.
+// Its readers do not commit the offset after the marker.
+func (w *world) transactional(name string, records func() int) *topic {
+	t, p := w.topic(name, partitions), w.initProducerFor(name+"-0", minute)
+	w.each(func() {
+		if records() > 0 {
+			p.begin(name)
+			t.end = slices.Repeat([]int64{p.write(name)}, partitions)
+			p.end(true)
+			w.sim.Advance(time.Second) // the marker is written
+		}
+	})
+	return t
+}
+
 // bulk returns a busy topic whose six partitions get 5,000 more records at the time fault.
 func (w *world) bulk(name string) *topic {
 	t := w.busy(name, 6)

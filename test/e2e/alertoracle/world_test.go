@@ -13,6 +13,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 )
 
@@ -28,6 +29,8 @@ type world struct {
 	client
 	now, tick time.Duration
 	steps     []func()
+	// user is the exporter's user. It is empty in a cluster without ACLs.
+	user string
 	// restarts and blind report whether the exporter is replaced, or reaches no broker, now.
 	restarts, blind func() bool
 	// absent reports whether no exporter runs now. A new one starts afterwards.
@@ -67,7 +70,7 @@ func (w *world) Request(ctx context.Context, _ int32, req kmsg.Request) (kmsg.Re
 	if w.requested != nil {
 		w.requested(req.Key())
 	}
-	return w.sim.Request(context.WithoutCancel(ctx), 1, req)
+	return w.sim.RequestBy(context.WithoutCancel(ctx), simbroker.Client{User: w.user}, 1, req)
 }
 
 // play runs a story and returns its scrapes.
@@ -78,7 +81,13 @@ func play(t *testing.T, s *story) *database {
 		rules = alerting.PrometheusRules(alerting.All(c.Cluster, c.Alerts))
 	}
 	db := databaseOf(t, rules, s.scrape, s.length)
-	w := &world{client: startCluster(t), tick: max(10*time.Second, c.Sweep.Interval)}
+	w := &world{tick: max(10*time.Second, c.Sweep.Interval)}
+	if s.describeOnly {
+		w.user = "exporter"
+		w.client = startClusterWithACLs(t, w.user)
+	} else {
+		w.client = startCluster(t)
+	}
 	s.setup(w)
 	start, instance := w.sim.Now(), 0
 	pipeline := monitor.NewSerialPipeline(w, c, w.sim.Now)
