@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 )
@@ -112,6 +113,25 @@ func TestAProducerThatOnlyTimesOutPages(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The output topic has no open transaction for a part of each cycle, and its reader lags by aborted records.
+func TestTheTopicOfAProducerThatTimesOutIsNotHealthy(t *testing.T) {
+	t.Parallel()
+	const paged, length = 8 * minute, 12 * minute
+	var reports reporter
+	play(t, &story{length: length, scrape: length, setup: func(w *world) {
+		w.tick = time.Second
+		worker{timeout: minute, work: takes(80 * time.Second)}.start(w, "invoices")
+		w.commit("mailing", noMember, "invoices", 0, 0)
+		w.swept = func(p *monitor.Pipeline) {
+			reports.follow(p)
+			report := reports.watch.ReportOn(diagnose.Selection{Topics: []string{"invoices"}})
+			if w.now >= paged && (report.Status == diagnose.Healthy || !strings.Contains(fmt.Sprint(report.Alerts, report.Conditions), "transaction.timeout.ms")) {
+				t.Errorf("at %v the report does not name the timeouts: %s: %s", w.now, report.Status, report.Summary)
+			}
+		}
+	}})
 }
 
 func TestProducersThatCommitStayQuiet(t *testing.T) {
