@@ -117,6 +117,16 @@ var dailyLife = []story{{
 	},
 	wanted: map[string]wanted{"cache-.*": allOf(noPage, tickets(1)), "feed-.*": nothing, "payments": stays(45 * minute)},
 }, {
+	name: "a service dies long after a deployment of similar groups", length: 2 * hour, scrape: minute,
+	setup: func(w *world) {
+		orders := w.busy("orders", 1)
+		orders.consumer("tenant-1", w.lives(0, fault))
+		orders.consumer("tenant-2", w.lives(fault-minute, never))
+		orders.consumer("tenant-3", w.lives(0, 80*minute))
+		orders.consumer("tenant-4", w.lives(78*minute, 83*minute)) // a test run
+	},
+	wanted: map[string]wanted{"tenant-1": ticketBy(40 * minute), "tenant-3": notifiedBy("Stopped", 110*minute)},
+}, {
 	name: "ten nightly jobs end", length: 2 * hour, scrape: minute,
 	setup: func(w *world) {
 		orders := w.busy("orders", 1)
