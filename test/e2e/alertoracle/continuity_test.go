@@ -119,6 +119,51 @@ func TestRestartsChangeNoPage(t *testing.T) {
 	}
 }
 
+// Each incident runs alone, because any other one would keep the cluster's report from being HEALTHY.
+func TestStoriesOfReportsAfterARestart(t *testing.T) {
+	const restart, length = 36*minute + 10*time.Second, 45 * minute
+	incidents := map[string]func(*topic){
+		"gone":       func(orders *topic) { orders.consumer("billing", orders.lives(0, fault)) },
+		"frozen":     func(orders *topic) { orders.groupNamed("billing").until(fault, func(*group) {}) },
+		"crash loop": func(orders *topic) { orders.groupNamed("billing").until(fault, crashLoop(110*time.Second)) },
+		"deleted offsets": func(orders *topic) {
+			orders.once(34*minute, orders.consumer("billing", orders.lives(0, 33*minute)).delete)
+		},
+	}
+	selections := map[string]diagnose.Selection{"cluster": {}, "topic": {Topics: []string{"orders"}}, "group": {Groups: []string{"billing"}}}
+	for name, incident := range incidents {
+		t.Run(name, func(t *testing.T) {
+			longStory(t)
+			var reports reporter
+			healthy := make(map[string][]time.Duration) // by selection
+			alerts := play(t, &story{length: length, scrape: minute, setup: func(w *world) {
+				incident(w.busy("orders", 1))
+				w.restarts = func() bool { return w.now == restart }
+				w.swept = func(p *monitor.Pipeline) {
+					reports.follow(p)
+					for subject, selection := range selections {
+						if reports.watch.ReportOn(selection).Status == diagnose.Healthy {
+							healthy[subject] = append(healthy[subject], w.now)
+						}
+					}
+				}
+			}}).alerts(t)
+
+			quiet := func(at time.Duration) bool {
+				return !slices.ContainsFunc(alerts, func(a *alert) bool { return a.firesAt(at) })
+			}
+			if quiet(restart) {
+				t.Fatal("no alert fires at the restart")
+			}
+			for subject, times := range healthy {
+				if wrong := slices.DeleteFunc(times, quiet); len(wrong) > 0 {
+					t.Errorf("the %s is HEALTHY in %d sweeps from %v to %v, while an alert fires", subject, len(wrong), wrong[0], wrong[len(wrong)-1])
+				}
+			}
+		})
+	}
+}
+
 // An upgrade replaces the exporters and then the rules, or both at once. Each page that fires
 // continues with the same labels before Alertmanager would resolve it.
 func TestAnUpgradeResolvesNoPage(t *testing.T) {
