@@ -2,18 +2,12 @@ package collector
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
-	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // fake is a Client that returns configured responses. It follows Kafka's rules
@@ -53,30 +47,6 @@ type fake struct {
 	dead       map[int32]bool // brokers that refuse connections
 
 	calls []call
-}
-
-// step is one of the four offsets of a partition.
-type step int
-
-const (
-	logStart step = iota
-	highWatermark
-	lastStable
-	logEnd
-)
-
-func (s step) String() string {
-	return [...]string{"log start offset", "high watermark", "last stable offset", "log end offset"}[s]
-}
-
-func (s step) reading(p *lag.Partition) lag.Reading {
-	return [...]lag.Reading{p.LogStart, p.HighWatermark, p.LastStable, p.LogEnd}[s]
-}
-
-// call is a request that was sent.
-type call struct {
-	broker int32
-	name   string // with the step, for ListOffsets
 }
 
 type fakeTopic struct {
@@ -136,8 +106,6 @@ type fakeGroup struct {
 	errorCode int16 // of OffsetFetch
 	hidden    bool  // not listed
 }
-
-var errRefused = errors.New("connection refused")
 
 // newFake returns a cluster of brokers 1 to n without topics.
 func newFake(n int) *fake {
@@ -236,38 +204,6 @@ func (f *fake) Request(ctx context.Context, broker int32, req kmsg.Request) (kms
 	resp := f.respond(requested, req)
 	resp.SetVersion(req.GetVersion())
 	return resp, nil
-}
-
-// callName names a request, and the step of a ListOffsets.
-func callName(req kmsg.Request) string {
-	switch r := req.(type) {
-	case *kmsg.ListOffsetsRequest:
-		if s := stepOf(r); s != timeIndex {
-			return s.String()
-		}
-		return string(lag.APITimestamps)
-	case *kmsg.OffsetFetchRequest:
-		if r.RequireStable {
-			return string(lag.APIPendingOffsets)
-		}
-	}
-	return kmsg.NameForKey(req.Key())
-}
-
-// stepOf returns what a ListOffsets request asks for, by Kafka's rules.
-func stepOf(r *kmsg.ListOffsetsRequest) step {
-	switch {
-	case r.Topics[0].Partitions[0].Timestamp == kafka.TimestampEarliest:
-		return logStart
-	case r.Topics[0].Partitions[0].Timestamp != kafka.TimestampLatest:
-		return timeIndex
-	case r.ReplicaID != kafka.ReplicaConsumer:
-		return logEnd
-	case r.IsolationLevel == 1:
-		return lastStable
-	default:
-		return highWatermark
-	}
 }
 
 // respond handles a request as a broker.
@@ -596,49 +532,4 @@ func (f *fake) set(change func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	change()
-}
-
-// partition returns a sample's partition, failing the test if there is none.
-func partition(t *testing.T, s lag.Sample, topic string, number int) *lag.Partition {
-	t.Helper()
-	i := slices.IndexFunc(s.Topics, func(t lag.Topic) bool { return t.Name == topic })
-	if i < 0 || number >= len(s.Topics[i].Partitions) {
-		t.Fatalf("the sample has no partition %s-%d", topic, number)
-	}
-	return &s.Topics[i].Partitions[number]
-}
-
-// showOffsets renders a partition's readings: log start, last stable, high
-// watermark, log end; - for those that were not read.
-func showOffsets(p *lag.Partition) string {
-	text := ""
-	for _, r := range []lag.Reading{p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd} {
-		if text != "" {
-			text += " "
-		}
-		if r.OK() {
-			text += fmt.Sprint(r.Offset)
-		} else {
-			text += "-"
-		}
-	}
-	return text
-}
-
-// groupNamed returns a sample's group; nil if there is none.
-func groupNamed(s lag.Sample, name string) *lag.Group {
-	i := slices.IndexFunc(s.Groups, func(g lag.Group) bool { return g.Name == name })
-	if i < 0 {
-		return nil
-	}
-	return &s.Groups[i]
-}
-
-// missed renders a sample's collection errors, without details.
-func missed(s lag.Sample) string {
-	var list []string
-	for _, m := range s.Missed {
-		list = append(list, fmt.Sprintf("%s: %s %d", m.Subject, m.Kind, m.Count))
-	}
-	return fmt.Sprint(list)
 }

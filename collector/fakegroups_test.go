@@ -10,9 +10,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// timeIndex is the step of a ListOffsets request by timestamp.
-const timeIndex step = -1
-
 // fakeGroupMore holds the optional state of a fake group.
 type fakeGroupMore struct {
 	identities    []lag.Member     // instance ID and host of the first members of a classic group

@@ -6,16 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
-
-// noLookUps disables the transactions collector, for tests of other collectors'
-// requests. The fake's partitions start with LSO < HWM.
-var noLookUps = []Collector{Transactions}
 
 // transaction adds an Ongoing transaction with a one-minute timeout and the
 // given start time. Its producer has it open on one partition.

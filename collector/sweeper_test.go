@@ -9,30 +9,15 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// count returns how many of the requests have each name.
-func count(calls []call) map[string]int {
-	n := make(map[string]int)
-	for _, c := range calls {
-		n[c.name]++
-	}
-	return n
-}
-
-// names renders requests in order.
-func names(calls []call) string {
-	var list []string
-	for _, c := range calls {
-		list = append(list, fmt.Sprintf("%d %s", c.broker, c.name))
-	}
-	return strings.Join(list, "\n")
-}
+// noLookUps disables the transactions collector, for tests of other collectors'
+// requests.
+var noLookUps = []Collector{Transactions}
 
 func TestSweepReadsInCausalOrder(t *testing.T) {
 	f := newFake(2)
