@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,10 +20,12 @@ type batchOf struct {
 	control  string  // "commit" or "abort": an end marker
 	codec    *kgo.CompressionCodec
 	value    []byte
+	epoch    int16     // of the producer
+	time     time.Time // of every record
 }
 
 // append appends the batch in format v2.
-func (b batchOf) append(t *testing.T, dst []byte) []byte {
+func (b batchOf) append(t testing.TB, dst []byte) []byte {
 	t.Helper()
 	offsets := b.offsets
 	if offsets == nil {
@@ -46,8 +49,11 @@ func (b batchOf) append(t *testing.T, dst []byte) []byte {
 		FirstOffset: b.base, Magic: 2, LastOffsetDelta: int32(b.last - b.base), ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1,
 		NumRecords: int32(len(offsets)),
 	}
+	if !b.time.IsZero() {
+		batch.FirstTimestamp, batch.MaxTimestamp = b.time.UnixMilli(), b.time.UnixMilli()
+	}
 	if b.producer != 0 {
-		batch.ProducerID, batch.ProducerEpoch, batch.Attributes = b.producer, 0, 0x10
+		batch.ProducerID, batch.ProducerEpoch, batch.FirstSequence, batch.Attributes = b.producer, b.epoch, 0, 0x10
 	}
 	if b.control != "" {
 		batch.Attributes |= 0x20
