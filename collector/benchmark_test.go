@@ -13,9 +13,9 @@ import (
 )
 
 // replay is a Client that decodes responses from bytes, like a connection. It
-// replays the fake's first response to each request.
+// replays the cluster's first response to each request.
 type replay struct {
-	*fake
+	*cluster
 	mu        sync.Mutex
 	responses map[string][]byte
 }
@@ -27,7 +27,7 @@ func (r *replay) Request(ctx context.Context, broker int32, req kmsg.Request) (k
 	body, ok := r.responses[key]
 	r.mu.Unlock()
 	if !ok {
-		resp, err := r.fake.Request(ctx, broker, req)
+		resp, err := r.cluster.Request(ctx, broker, req)
 		if err != nil {
 			return nil, err
 		}
@@ -42,24 +42,24 @@ func (r *replay) Request(ctx context.Context, broker int32, req kmsg.Request) (k
 
 // large returns a cluster of 3 brokers, 20,000 partitions and 5,000 groups of 4
 // commits each.
-func large() *replay {
-	f := newFake(3)
+func large(t testing.TB) *replay {
+	sim := newCluster(t, 3)
 	for i := range 2000 {
-		f.topic(fmt.Sprintf("topic-%04d", i), 10)
+		sim.calm(fmt.Sprintf("topic-%04d", i), 10)
 	}
 	for i := range 5000 {
-		g := f.group(fmt.Sprintf("group-%04d", i), int32(i%3+1))
+		g := sim.group(fmt.Sprintf("g%04d", i), int32(i%10%3+1))
 		for n := range int32(4) {
 			g.commit(fmt.Sprintf("topic-%04d", i%2000), n, 3)
 		}
 	}
-	return &replay{fake: f, responses: make(map[string][]byte)}
+	return &replay{cluster: sim, responses: make(map[string][]byte)}
 }
 
 // BenchmarkSweep measures a sweep of a large cluster without the network:
 // building requests, decoding responses and building the view.
 func BenchmarkSweep(b *testing.B) {
-	s := NewSweeper(large(), Options{})
+	s := NewSweeper(large(b), Options{})
 	tracker := lag.NewTracker(10 * time.Second)
 	tracker.Observe(s.Sweep(b.Context()))
 	for b.Loop() {

@@ -13,15 +13,14 @@ import (
 // Filtered resources are not requested and do not appear in a sample.
 func TestFilters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.topic("orders", 2)
-		f.topic("secret", 2)
-		f.group("billing", 1).commit("orders", 0, 3).commit("secret", 0, 4).assigned = []string{"orders", "secret"}
-		f.group("modern", 1).commit("secret", 1, 4).assigned = []string{"secret"}
-		f.groups[1].groupType = "consumer"
-		f.group("shadow", 2).commit("orders", 1, 3)
+		sim := newCluster(t, 2)
+		sim.topic("orders", 2)
+		sim.topic("secret", 2)
+		sim.group("billing", 1, "orders", "secret").commit("orders", 0, 3).commit("secret", 0, 4)
+		sim.emptyGroup("modern", 1).commit("secret", 1, 4).joinConsumer("m0", "secret")
+		sim.group("shadow", 2).commit("orders", 1, 3)
 		var requested []string
-		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+		sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 			switch r := req.(type) {
 			case *kmsg.ListOffsetsRequest:
 				for _, topic := range r.Topics {
@@ -36,7 +35,7 @@ func TestFilters(t *testing.T) {
 			}
 			return nil, nil
 		}
-		sample := NewSweeper(f, Options{
+		sample := NewSweeper(sim, Options{
 			Serial: true,
 			Topics: func(name string) bool { return name != "secret" },
 			Groups: func(name string) bool { return name != "shadow" },

@@ -8,28 +8,28 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/lag"
+	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
 // hanging returns a cluster of three brokers with 1 ms latency, each with 3
 // partitions and a group. It also returns a sweeper that has swept it once.
-func hanging(t *testing.T) (*fake, *Sweeper) {
-	f := newFake(3)
-	f.latency = time.Millisecond
-	f.topic("orders", 3)
+func hanging(t *testing.T) (*cluster, *Sweeper) {
+	sim := newCluster(t, 3)
+	sim.latency = time.Millisecond
+	sim.topic("orders", 3)
 	for id := range int32(3) {
-		f.group(fmt.Sprint("g", id+1), id+1).commit("orders", id, 3)
+		sim.group(fmt.Sprint("g", id+1), id+1).commit("orders", id, 3)
 	}
-	s := NewSweeper(f, Options{})
+	s := NewSweeper(sim, Options{})
 	if sample := s.Sweep(t.Context()); len(sample.Missed) > 0 {
 		t.Fatalf("missed %s before anything hangs", missed(sample))
 	}
-	f.take()
-	return f, s
+	sim.take()
+	return sim, s
 }
 
 // The sweep that detects a hanging broker is delayed by the broker timeout, and
@@ -39,8 +39,8 @@ func TestHangingBrokerDelaysOneSweepOnce(t *testing.T) {
 	for broker := int32(1); broker <= 3; broker++ {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
-			f, s := hanging(t)
-			f.set(func() { f.hung[broker] = true })
+			sim, s := hanging(t)
+			sim.set(func() { sim.hung[broker] = true })
 			for i, c := range []struct {
 				longest time.Duration
 				kind    string
@@ -60,7 +60,7 @@ func TestHangingBrokerDelaysOneSweepOnce(t *testing.T) {
 						if p != "- - - -" || g != nil {
 							t.Errorf("broker %d, sweep %d: got %s and %s of the broker that hangs", broker, i, p, showGroup(g))
 						}
-					} else if p != "0 5 7 9" || g == nil || !g.CommitsRead {
+					} else if p != "0 5 7 7" || g == nil || !g.CommitsRead {
 						t.Errorf("broker %d, sweep %d: got %s and %s of broker %d", broker, i, p, showGroup(g), id+1)
 					}
 				}
@@ -76,13 +76,13 @@ func TestHangingBrokerDelaysOneSweepOnce(t *testing.T) {
 func TestHangingBrokerIsProbedOncePerSweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		f, s := hanging(t)
-		f.set(func() { f.hung[2] = true })
+		sim, s := hanging(t)
+		sim.set(func() { sim.hung[2] = true })
 		for i := range 4 {
-			f.take()
+			sim.take()
 			s.Sweep(ctx)
 			n := 0
-			for _, c := range f.take() {
+			for _, c := range sim.take() {
 				if c.broker == 2 {
 					n++
 				}
@@ -105,17 +105,17 @@ func TestHangingBrokerIsProbedOncePerSweep(t *testing.T) {
 func TestProbesDoNotPileUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		f, s := hanging(t)
-		f.set(func() { f.hung[2] = true })
+		sim, s := hanging(t)
+		sim.set(func() { sim.hung[2] = true })
 		s.Sweep(ctx)
-		f.take()
+		sim.take()
 		for range 3 { // all within the broker's timeout
 			if got, want := missed(s.Sweep(ctx)), "[broker 2: suspended 1]"; got != want {
 				t.Errorf("missed %s, want %s", got, want)
 			}
 		}
 		n := 0
-		for _, c := range f.take() {
+		for _, c := range sim.take() {
 			if c.broker == 2 {
 				n++
 			}
@@ -142,13 +142,13 @@ func TestRecoveredBrokerRejoins(t *testing.T) {
 		t.Run(c.reason, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ctx, cancel := context.WithCancel(t.Context())
-				f, s := hanging(t)
-				f.set(func() { f.hung[2] = true })
+				sim, s := hanging(t)
+				sim.set(func() { sim.hung[2] = true })
 				s.Sweep(ctx)
 				time.Sleep(9 * time.Second)
-				f.set(func() {
-					f.hung[2] = false
-					f.before = func(broker int32, _ kmsg.Request) (kmsg.Response, error) {
+				sim.set(func() {
+					sim.hung[2] = false
+					sim.before = func(broker int32, _ kmsg.Request) (kmsg.Response, error) {
 						if broker == 2 {
 							time.Sleep(c.slow)
 						}
@@ -172,10 +172,12 @@ func TestRecoveredBrokerRejoins(t *testing.T) {
 // A refused connection does not delay the sweep.
 func TestDeadBrokerLosesOnlyItsOwnSamples(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, s := hanging(t)
+		sim, s := hanging(t)
+		// Without a producer to look up, the transactions collector needs no coordinator.
+		edit(sim, func(r *kmsg.DescribeProducersResponse) { r.Topics[0].Partitions[0].ActiveProducers = nil })
 		o := &recorder{}
 		s.options.Observer = o
-		f.set(func() { f.dead[1] = true }) // the one that answers Metadata, too
+		sim.set(func() { sim.dead[1] = true }) // the one that answers Metadata, too
 		for i := range 3 {
 			begun := time.Now()
 			sample := s.Sweep(t.Context())
@@ -185,7 +187,7 @@ func TestDeadBrokerLosesOnlyItsOwnSamples(t *testing.T) {
 			if got, want := missed(sample), "[broker 1: unreachable 1]"; got != want {
 				t.Errorf("sweep %d: missed %s, want %s", i, got, want)
 			}
-			if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 9" {
+			if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 7" {
 				t.Errorf("sweep %d: offsets %s of a broker beside it", i, got)
 			}
 			for j, want := range []string{"replicas true ", "offsets false ", "transactions true ", "groups false "} {
@@ -194,7 +196,7 @@ func TestDeadBrokerLosesOnlyItsOwnSamples(t *testing.T) {
 				}
 			}
 		}
-		f.set(func() { f.dead[1] = false })
+		sim.set(func() { sim.dead[1] = false })
 		if sample := s.Sweep(t.Context()); len(sample.Missed) > 0 {
 			t.Errorf("missed %s after it came back", missed(sample))
 		}
@@ -206,21 +208,21 @@ func TestDeadBrokerLosesOnlyItsOwnSamples(t *testing.T) {
 // new leaders.
 func TestBrokerDiesInTheSweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, s := hanging(t)
-		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+		sim, s := hanging(t)
+		sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 			r, ok := req.(*kmsg.ListOffsetsRequest)
 			if !ok || broker != 2 || stepOf(r) != lastStable {
 				return nil, nil
 			}
-			f.set(func() {
-				f.dead[2] = true
-				p := f.topics[0].partitions[1]
-				p.leader, p.epoch, p.hwm, p.leo = 3, 1, 8, 10
+			sim.set(func() {
+				sim.dead[2] = true
+				sim.topics["orders"].move(1, 3)
+				sim.topics["orders"].write(batchOf{}, 1)
 			})
 			return nil, errRefused
 		}
 		sample := s.Sweep(t.Context())
-		if got, want := showOffsets(partition(t, sample, "orders", 1)), "0 5 8 10"; got != want {
+		if got, want := showOffsets(partition(t, sample, "orders", 1)), "0 5 8 8"; got != want {
 			t.Errorf("offsets %s, want %s", got, want)
 		}
 		if got, want := missed(sample), "[broker 2: unreachable 1]"; got != want {
@@ -234,11 +236,11 @@ func TestBrokerDiesInTheSweep(t *testing.T) {
 // half the deadline, and its partitions are still read.
 func TestSlowBrokerIsCutAtHalfTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, _ := hanging(t)
-		s := NewSweeper(f, Options{Deadline: 7500 * time.Millisecond, BrokerTimeout: time.Second, Disabled: noLookUps})
-		f.set(func() {
-			f.group("n1", 2).groupType = "consumer"
-			f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+		sim, _ := hanging(t)
+		s := NewSweeper(sim, Options{Deadline: 7500 * time.Millisecond, BrokerTimeout: time.Second, Disabled: noLookUps})
+		sim.set(func() {
+			sim.emptyGroup("n2", 2).joinConsumer("m0")
+			sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 				if broker == 2 && req.Key() != kmsg.Metadata.Int16() {
 					time.Sleep(950 * time.Millisecond)
 				}
@@ -252,10 +254,10 @@ func TestSlowBrokerIsCutAtHalfTheDeadline(t *testing.T) {
 		if g := groupNamed(sample, "g2"); g != nil && g.CommitsRead {
 			t.Errorf("group %s of the slow broker was not left out", showGroup(g))
 		}
-		if got, want := showOffsets(partition(t, sample, "orders", 1)), "0 5 7 9"; got != want {
+		if got, want := showOffsets(partition(t, sample, "orders", 1)), "0 5 7 7"; got != want {
 			t.Errorf("offsets %s of the slow broker, want %s", got, want)
 		}
-		if got := showOffsets(partition(t, sample, "orders", 0)); got != "0 5 7 9" {
+		if got := showOffsets(partition(t, sample, "orders", 0)); got != "0 5 7 7" {
 			t.Errorf("offsets %s of a broker beside it", got)
 		}
 		if took := partition(t, sample, "orders", 0).HighWatermark.Within.Sent.Sub(partition(t, sample, "orders", 1).LogStart.Within.Answered); took > 3280*time.Millisecond {
@@ -270,11 +272,11 @@ func TestSlowBrokerIsCutAtHalfTheDeadline(t *testing.T) {
 func TestDeadlineEndsASweep(t *testing.T) {
 	for _, serial := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			f := newFake(3)
-			f.topic("orders", 3)
-			f.group("g", 1)
-			f.latency = 900 * time.Millisecond
-			s := NewSweeper(f, Options{Period: 4 * time.Second, Deadline: 3 * time.Second, BrokerTimeout: time.Second, Serial: serial})
+			sim := newCluster(t, 3)
+			sim.topic("orders", 3)
+			sim.group("g", 1)
+			sim.latency = 900 * time.Millisecond
+			s := NewSweeper(sim, Options{Period: 4 * time.Second, Deadline: 3 * time.Second, BrokerTimeout: time.Second, Serial: serial})
 			begun := time.Now()
 			sample := s.Sweep(t.Context())
 			if took := time.Since(begun); took > 3*time.Second {
@@ -285,7 +287,7 @@ func TestDeadlineEndsASweep(t *testing.T) {
 			}
 			s.brokers.Wait()
 			synctest.Wait()
-			for _, id := range f.brokers {
+			for _, id := range sim.brokers {
 				if s.brokers.Suspended(id) {
 					t.Errorf("serial %v: broker %d is suspended, though it was only cut short", serial, id)
 				}
@@ -298,15 +300,15 @@ func TestDeadlineEndsASweep(t *testing.T) {
 func TestHangingSeed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		f := newFake(2)
-		f.topic("orders", 2)
-		f.hung[1] = true
-		s := NewSweeper(f, Options{})
+		sim := newCluster(t, 2)
+		sim.topic("orders", 2)
+		sim.hung[1] = true
+		s := NewSweeper(sim, Options{})
 		sample := s.Sweep(ctx)
 		if got, want := missed(sample), "[bootstrap broker: timeout 1 broker 1: timeout 1]"; got != want {
 			t.Errorf("missed %s, want %s", got, want)
 		}
-		if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 9" {
+		if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 7" {
 			t.Errorf("offsets %s of the broker that answers", got)
 		}
 		cancel()
@@ -324,21 +326,20 @@ func TestSilentBrokerAtAShortPeriod(t *testing.T) {
 			t.Run(fmt.Sprintf("%v, broker %d", timeout, silent), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					ctx, cancel := context.WithCancel(t.Context())
-					f := newFake(3)
-					f.stateTopic()
-					f.latency = time.Millisecond
-					orders := f.calm("orders", 3)
+					sim := newCluster(t, 3)
+					sim.latency = time.Millisecond
+					orders := sim.calm("orders", 3)
 					for i := range int32(3) {
-						orders.partitions[i].lso = 5
-						f.transaction(fmt.Sprint("x", i), i+1, int64(i), orders, i, time.Now().UnixMilli())
-						f.group(fmt.Sprint("g", i), i+1).commit("orders", i, 3)
+						sim.stateTopic().move(i, i+1) // the leader is also the coordinator
+						sim.transaction(fmt.Sprint("x", i), orders, i)
+						sim.group(fmt.Sprint("g", i), i+1).commit("orders", i, 3)
 					}
 					const period = 500 * time.Millisecond
-					s := NewSweeper(f, Options{Period: period, BrokerTimeout: timeout})
+					s := NewSweeper(sim, Options{Period: period, BrokerTimeout: timeout})
 					tracker := lag.NewTracker(period)
 					for n := range 6 {
 						if n == 1 {
-							f.set(func() { f.hung[silent] = true })
+							sim.set(func() { sim.hung[silent] = true })
 						}
 						begun := time.Now()
 						v := tracker.Observe(s.Sweep(ctx))
@@ -378,15 +379,15 @@ func TestSilentBrokerAtAShortPeriod(t *testing.T) {
 func TestSkippedBrokerIsNotSuspended(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		f := newFake(3)
-		f.latency = time.Millisecond
-		f.topic("orders", 3)
-		s := NewSweeper(f, Options{Period: 500 * time.Millisecond, BrokerTimeout: 250 * time.Millisecond, Serial: true})
+		sim := newCluster(t, 3)
+		sim.latency = time.Millisecond
+		sim.topic("orders", 3)
+		s := NewSweeper(sim, Options{Period: 500 * time.Millisecond, BrokerTimeout: 250 * time.Millisecond, Serial: true})
 		s.Sweep(ctx)
-		f.set(func() {
-			f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+		sim.set(func() {
+			sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 				if req.Key() == kmsg.Metadata.Int16() {
-					f.set(func() { f.hung[1] = true }) // from the next request on
+					sim.set(func() { sim.hung[1] = true }) // from the next request on
 				}
 				return nil, nil
 			}
@@ -394,7 +395,7 @@ func TestSkippedBrokerIsNotSuspended(t *testing.T) {
 		if got, want := missed(s.Sweep(ctx)), "[broker 2: deadline 1 broker 3: deadline 1 broker 1: timeout 1]"; got != want {
 			t.Errorf("missed %s, want %s", got, want)
 		}
-		for _, id := range f.brokers {
+		for _, id := range sim.brokers {
 			if got := s.brokers.Suspended(id); got != (id == 1) {
 				t.Errorf("broker %d: suspended is %v", id, got)
 			}
@@ -407,25 +408,18 @@ func TestSkippedBrokerIsNotSuspended(t *testing.T) {
 // A broker that returns an error for Metadata or ListOffsets is not treated as
 // unreachable.
 func TestErrorResponsesDoNotMeanUnreachable(t *testing.T) {
-	f := newFake(2)
-	f.topic("orders", 2)
-	s := NewSweeper(f, Options{})
+	sim := newCluster(t, 2)
+	sim.topic("orders", 2)
+	s := NewSweeper(sim, Options{})
 	if sample := s.Sweep(t.Context()); sample.Offsetless != "" {
 		t.Errorf("offsetless: %s", sample.Offsetless)
 	}
-	for _, p := range f.topics[0].partitions {
-		p.errors[highWatermark], p.errors[lastStable], p.errors[logStart] = -1, -1, -1
-	}
+	sim.fail(0, simkafka.ErrUnknownServerError, kmsg.ListOffsets)
 	text := kafka.CodeName(-1)
 	if got, want := s.Sweep(t.Context()).Offsetless, "broker 1: ListOffsets: "+text+"\nbroker 2: ListOffsets: "+text; got != want {
 		t.Errorf("offsetless %q, want %q", got, want)
 	}
-	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-		resp := kmsg.NewPtrMetadataResponse()
-		resp.ErrorCode = -1
-		resp.SetVersion(req.GetVersion())
-		return resp, nil
-	}
+	sim.fail(0, simkafka.ErrUnknownServerError, kmsg.Metadata)
 	v := lag.NewTracker(s.options.Period).Observe(s.Sweep(t.Context()))
 	if got, want := v.Failure, "broker 1: Metadata: "+text+"\nbroker 2: Metadata: "+text+"\nbootstrap broker: Metadata: "+text; got != want {
 		t.Errorf("failure %q, want %q", got, want)

@@ -9,11 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/records"
-
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/records"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -74,10 +73,13 @@ func TestRecordsOfAFetchResponse(t *testing.T) {
 		{reason: "nothing", from: 0, lso: 4, log: nil, want: "0/0 0 large"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			f := newFake(1)
-			p := f.topic("orders", 1).partitions[0]
-			p.lso, p.hwm, p.leo, p.records, p.aborted = int64(c.lso), int64(c.lso), int64(c.lso), c.log, c.aborted
-			s := NewSweeper(f, Options{Serial: true})
+			sim := newCluster(t, 1)
+			sim.emptyTopic("orders", 1).write(batchOf{last: int64(c.lso) - 1})
+			edit(sim, func(r *kmsg.FetchResponse) {
+				p := &r.Topics[0].Partitions[0]
+				p.RecordBatches, p.AbortedTransactions = c.log, c.aborted
+			})
+			s := NewSweeper(sim, Options{Serial: true})
 			s.advisor = fixed{fetches: []lag.WantedFetch{{Topic: "orders", From: c.from}}}
 			got := partition(t, s.Sweep(t.Context()), "orders", 0).Fetches
 			if len(got) != 1 || got[0].From != c.from {
@@ -126,21 +128,21 @@ func (f fixed) WantDates(s *lag.Sample) []lag.WantedDate {
 // Fetches are limited to one request per leader, each partition once and a
 // total size. Partitions with large batches come first.
 func TestFetchesAreBounded(t *testing.T) {
-	f := newFake(2)
-	f.topic("orders", 400)
+	sim := newCluster(t, 2)
+	sim.topic("orders", 400)
 	var wants []lag.WantedFetch
 	for i := range int32(400) {
 		wants = append(wants, lag.WantedFetch{Topic: "orders", Partition: i, From: 1}, lag.WantedFetch{Topic: "orders", Partition: i, From: 2})
 	}
 	wants = slices.Insert(wants, 10, lag.WantedFetch{Topic: "orders", Partition: 397, From: 3, Large: true})
 	var requests []*kmsg.FetchRequest
-	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+	sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 		if r, ok := req.(*kmsg.FetchRequest); ok {
 			requests = append(requests, r)
 		}
 		return nil, nil
 	}
-	s := NewSweeper(f, Options{Serial: true})
+	s := NewSweeper(sim, Options{Serial: true})
 	s.advisor = fixed{fetches: wants}
 	s.Sweep(t.Context())
 	if len(requests) != 2 {
@@ -169,10 +171,11 @@ func TestFetchesAreBounded(t *testing.T) {
 // Without the Read ACL on a topic, its records are unknown and the error is
 // counted. The Fetch is not retried every sweep.
 func TestReadIsMissing(t *testing.T) {
-	f := newFake(1)
-	f.topic("orders", 1).partitions[0].fetchError = 29
-	f.group("g", 1).commit("orders", 0, 3)
-	runner := NewRunner(f, Options{Serial: true, Period: 30 * time.Second, Now: stepping(), NoTimeIndex: true, Disabled: noLookUps})
+	sim := newCluster(t, 1)
+	sim.topic("orders", 1)
+	sim.deny(kmsg.ACLOperationRead, onTopics, "orders")
+	sim.group("g", 1).commit("orders", 0, 3)
+	runner := NewRunner(sim, Options{Serial: true, Period: 30 * time.Second, Now: stepping(), NoTimeIndex: true, Disabled: noLookUps})
 	for range 6 {
 		runner.Sweep(t.Context())
 	}
@@ -180,7 +183,7 @@ func TestReadIsMissing(t *testing.T) {
 	if row.State != lag.StateUndetermined || row.Readable.IsKnown() {
 		t.Errorf("state %s, readable %v", row.State, row.Readable)
 	}
-	if n := count(f.take())["Fetch"]; n != 1 {
+	if n := count(sim.take())["Fetch"]; n != 1 {
 		t.Errorf("%d Fetch requests in 6 sweeps, want 1", n)
 	}
 }
@@ -199,25 +202,25 @@ func stepping() func() time.Time {
 // have nothing left below the HWM, and 60 wait at an LSO. No Fetch is sent for them, no
 // sweep waits, and no age is 0.
 func TestIdleGroupsAtStartup(t *testing.T) {
-	f := newFake(3)
-	topic := f.topic("orders", 360)
-	g := f.group("g", 1)
-	for i, p := range topic.partitions {
-		p.start, p.lso, p.hwm, p.leo = 9, 9, 9, 9
+	sim := newCluster(t, 3)
+	topic := sim.calm("orders", 360)
+	g := sim.group("g", 1)
+	for i := range int32(360) {
 		if i >= 300 {
-			p.start, p.hwm, p.leo = 0, 20, 20
-			g.commit("orders", int32(i), 9)
+			topic.block(i)
+			g.commit("orders", i, 5)
 		} else {
-			g.commit("orders", int32(i), 5)
+			topic.deleteRecords(i, 5)
+			g.commit("orders", i, 1)
 		}
 	}
-	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+	sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 		if req.Key() == kmsg.Fetch.Int16() {
 			t.Error("a Fetch")
 		}
 		return nil, nil
 	}
-	runner := NewRunner(f, Options{Serial: true, Now: stepping(), Disabled: noLookUps})
+	runner := NewRunner(sim, Options{Serial: true, Now: stepping(), Disabled: noLookUps})
 	for sweep := range 12 {
 		runner.Sweep(context.Background())
 		view := runner.View()
@@ -239,24 +242,24 @@ func TestIdleGroupsAtStartup(t *testing.T) {
 // A broker that does not respond to an optional request enters backoff for that
 // request only.
 func TestOptionalRequestFailuresAreIsolated(t *testing.T) {
-	f := newFake(2)
-	f.topic("orders", 2)
+	sim := newCluster(t, 2)
+	sim.topic("orders", 2)
 	requested := 0
-	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+	sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 		if broker == 1 && req.Key() == kmsg.Fetch.Int16() {
 			requested++
 			return nil, context.DeadlineExceeded
 		}
 		return nil, nil
 	}
-	s := NewSweeper(f, Options{Serial: true})
+	s := NewSweeper(sim, Options{Serial: true})
 	s.advisor = fixed{fetches: []lag.WantedFetch{{Topic: "orders", Partition: 0, From: 1}, {Topic: "orders", Partition: 1, From: 1}}}
 	sweeps := map[string]int{}
 	for range 20 {
 		sample := s.Sweep(t.Context())
 		sweeps[missed(sample)]++
 		for i := range 2 {
-			if got := showOffsets(partition(t, sample, "orders", i)); got != "0 5 7 9" {
+			if got := showOffsets(partition(t, sample, "orders", i)); got != "0 5 7 7" {
 				t.Fatalf("partition %d: offsets %s", i, got)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/collector/security"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -69,9 +70,9 @@ func (r *recorder) Skew(n int) {
 
 // run runs a runner for the given time and returns the start time of each
 // published view, relative to the start.
-func run(t *testing.T, f *fake, options Options, d time.Duration) (began []time.Duration) {
+func run(t *testing.T, sim *cluster, options Options, d time.Duration) (began []time.Duration) {
 	ctx, cancel := context.WithCancel(t.Context())
-	r := NewRunner(f, options)
+	r := NewRunner(sim, options)
 	start := time.Now()
 	r.Subscribe(func(v *lag.View) {
 		if r.View() != v {
@@ -89,9 +90,9 @@ func run(t *testing.T, f *fake, options Options, d time.Duration) (began []time.
 
 func TestRunnerSweepsAtOnceAndThenOnceAPeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		got := run(t, f, Options{Jitter: -1}, 35*time.Second)
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		got := run(t, sim, Options{Jitter: -1}, 35*time.Second)
 		want := []time.Duration{0, 10 * time.Second, 20 * time.Second, 30 * time.Second}
 		if !slices.Equal(got, want) {
 			t.Errorf("sweeps began at %v, want %v", got, want)
@@ -101,9 +102,9 @@ func TestRunnerSweepsAtOnceAndThenOnceAPeriod(t *testing.T) {
 
 func TestJitterDoesNotMoveLaterSweeps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
+		sim := newCluster(t, 1)
 		next := []float64{0, 0.5, 0.75, 0.999, 0.25}
-		got := run(t, f, Options{Random: func() float64 {
+		got := run(t, sim, Options{Random: func() float64 {
 			v := next[0]
 			next = append(next[1:], v)
 			return v
@@ -131,9 +132,9 @@ func (o *slowObserver) Sweep(result Result, took time.Duration) {
 
 func TestSlowSweepsAreSkippedNeverQueued(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
+		sim := newCluster(t, 1)
 		o := &slowObserver{delays: []time.Duration{25 * time.Second, 0}}
-		got := run(t, f, Options{Jitter: -1, Observer: o}, 45*time.Second)
+		got := run(t, sim, Options{Jitter: -1, Observer: o}, 45*time.Second)
 		want := []time.Duration{0, 30 * time.Second, 40 * time.Second}
 		if !slices.Equal(got, want) {
 			t.Errorf("sweeps began at %v, want %v", got, want)
@@ -146,13 +147,13 @@ func TestSlowSweepsAreSkippedNeverQueued(t *testing.T) {
 
 func TestObserver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.latency = time.Millisecond
-		f.topic("orders", 3).partitions[2].leader = -1
-		f.group("g", 1).commit("orders", 0, 3)
-		f.dead[2] = true
+		sim := newCluster(t, 2)
+		sim.latency = time.Millisecond
+		sim.topic("orders", 3).reportLeader(2, -1)
+		sim.group("g", 1).commit("orders", 0, 3)
+		sim.dead[2] = true
 		o := &recorder{}
-		run(t, f, Options{NoPendingCommits: true, Observer: o, Disabled: noLookUps, NoTimeIndex: true}, time.Second)
+		run(t, sim, Options{NoPendingCommits: true, Observer: o, Disabled: noLookUps, NoTimeIndex: true}, time.Second)
 		for request, n := range map[string]int{
 			"Metadata -100 1ms ":           1,
 			"Metadata -99 0s unreachable":  0,
@@ -185,10 +186,10 @@ func TestObserver(t *testing.T) {
 // A request skipped because of backoff counts as an error, not as a request.
 func TestObserverOfHeldRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.topic("orders", 2)
+		sim := newCluster(t, 2)
+		sim.topic("orders", 2)
 		var err error
-		f.before = func(broker int32, _ kmsg.Request) (kmsg.Response, error) {
+		sim.before = func(broker int32, _ kmsg.Request) (kmsg.Response, error) {
 			if broker == 2 {
 				return nil, err
 			}
@@ -200,7 +201,7 @@ func TestObserverOfHeldRequests(t *testing.T) {
 		}{{nil, 1}, {security.ErrHeld, 0}} {
 			err = &security.Error{Kind: security.KindAuthentication, Text: "refused", Cause: test.cause}
 			o := &recorder{}
-			run(t, f, Options{Observer: o, Disabled: noLookUps, NoTimeIndex: true}, time.Second)
+			run(t, sim, Options{Observer: o, Disabled: noLookUps, NoTimeIndex: true}, time.Second)
 			if got := o.requests["ListOffsets 2 0s authentication"]; got != test.want {
 				t.Errorf("%d requests that failed with the cause %v, want %d: %v", got, test.cause, test.want, o.requests)
 			}
@@ -213,11 +214,11 @@ func TestObserverOfHeldRequests(t *testing.T) {
 
 func TestFailedSweepPublishesAnEmptyView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
 		o := &recorder{}
 		ctx, cancel := context.WithCancel(t.Context())
-		r := NewRunner(f, Options{Observer: o, Jitter: -1})
+		r := NewRunner(sim, Options{Observer: o, Jitter: -1})
 		if r.View() != nil {
 			t.Error("there is a view before the first sweep")
 		}
@@ -227,12 +228,12 @@ func TestFailedSweepPublishesAnEmptyView(t *testing.T) {
 		if v := r.View(); v == nil || len(v.Topics) != 1 || v.Failure != "" {
 			t.Errorf("view %+v", v)
 		}
-		f.set(func() { f.dead[1] = true })
+		sim.set(func() { sim.dead[1] = true })
 		time.Sleep(10 * time.Second)
 		if v := r.View(); len(v.Topics) != 0 || v.Failure != "connection refused" || v.Expired(time.Now()) {
 			t.Errorf("view %+v", v)
 		}
-		f.set(func() { f.dead[1] = false })
+		sim.set(func() { sim.dead[1] = false })
 		time.Sleep(10 * time.Second)
 		v := r.View()
 		if len(v.Topics) != 1 || v.Failure != "" {
@@ -253,16 +254,16 @@ func TestFailedSweepPublishesAnEmptyView(t *testing.T) {
 // its errors.
 func TestStoppingInASweepPublishesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 			if req.Key() == kmsg.ListGroups.Int16() {
-				f.set(func() { f.hung[1] = true })
+				sim.set(func() { sim.hung[1] = true })
 			}
 			return nil, nil
 		}
 		o := &recorder{}
-		if got := run(t, f, Options{Observer: o}, 500*time.Millisecond); len(got) > 0 || len(o.sweeps) > 0 {
+		if got := run(t, sim, Options{Observer: o}, 500*time.Millisecond); len(got) > 0 || len(o.sweeps) > 0 {
 			t.Errorf("published sweeps that began at %v, observed %v", got, o.sweeps)
 		}
 	})
@@ -271,9 +272,9 @@ func TestStoppingInASweepPublishesNothing(t *testing.T) {
 // A reconfigured runner continues from the previous runner's state.
 func TestReconfigure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		f.topic("internal", 1)
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		sim.topic("internal", 1)
 		runFor := func(r *Runner, d time.Duration) {
 			ctx, cancel := context.WithCancel(t.Context())
 			done := make(chan struct{})
@@ -282,9 +283,9 @@ func TestReconfigure(t *testing.T) {
 			cancel()
 			<-done
 		}
-		before := NewRunner(f, Options{Jitter: -1})
+		before := NewRunner(sim, Options{Jitter: -1})
 		runFor(before, 25*time.Second)
-		after := before.Succeed(f, Options{Jitter: -1, Period: time.Second, Topics: func(name string) bool { return name == "orders" }})
+		after := before.Succeed(sim, Options{Jitter: -1, Period: time.Second, Topics: func(name string) bool { return name == "orders" }})
 		if v := after.View(); v == nil || v != before.View() {
 			t.Errorf("the view before the first sweep is %+v", v)
 		}
@@ -307,35 +308,30 @@ func TestAuditOfATopicListedLate(t *testing.T) {
 	}{{0, 2, 1}, {1, 3, 1}, {3, 5, 1}, {100, 1 + maxEarlyAudits, 0}} {
 		t.Run(fmt.Sprint(c.late, " answers too late"), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newFake(2)
-				f.calm("orders", 2)
-				r := NewRunner(f, Options{AuditPeriod: time.Hour})
+				sim := newCluster(t, 2)
+				sim.calm("orders", 2)
+				r := NewRunner(sim, Options{AuditPeriod: time.Hour})
 				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 				defer cancel()
 				audits, late := 0, c.late
-				f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
-					f.mu.Lock()
-					defer f.mu.Unlock()
+				sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 					switch kmsg.Key(req.Key()) {
 					case kmsg.ApiVersions, kmsg.DescribeConfigs, kmsg.DescribeTransactions:
 						return nil, ErrAPIMissing
 					}
-					if m, ok := req.(*kmsg.MetadataRequest); !ok || broker != -100 || m.Topics != nil || m.IncludeClusterAuthorizedOperations {
-						return nil, nil // not an audit's
+					return nil, nil
+				}
+				override(sim, func(broker int32, req kmsg.Request, resp *kmsg.MetadataResponse) {
+					if m := req.(*kmsg.MetadataRequest); broker != firstSeed || m.Topics != nil || m.IncludeClusterAuthorizedOperations {
+						return // not an audit's
 					}
 					audits++
-					if len(f.topics) == 1 || late <= 0 {
-						return nil, nil
+					if len(resp.Topics) > 1 && late > 0 {
+						late--
+						omitTopic(resp, kafka.TransactionStateTopic)
 					}
-					late--
-					all := f.topics
-					f.topics = all[:1]
-					resp := f.respond(1, req)
-					f.topics = all
-					resp.SetVersion(req.GetVersion())
-					return resp, nil
-				}
-				time.AfterFunc(time.Minute, func() { f.set(f.stateTopic) })
+				})
+				time.AfterFunc(time.Minute, func() { sim.stateTopic() })
 				r.Run(ctx)
 				if got := r.View().Audit.Coordinating(); audits != c.audits || got != c.coordinating {
 					t.Errorf("%d audits, the last of %d topics of coordinators; want %d of %d", audits, got, c.audits, c.coordinating)

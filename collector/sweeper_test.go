@@ -9,22 +9,32 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
 // noLookUps disables the transactions collector, for tests of other collectors'
 // requests.
 var noLookUps = []Collector{Transactions}
 
+// unreplicated creates the topic orders on brokers 1 and 2, which lead its four partitions
+// in turn. The followers do not fetch, so each has log start 0, LSO 5, HWM 7 and LEO 9.
+func unreplicated(sim *cluster) *testTopic {
+	orders := sim.placed("orders", []int32{1, 2}, []int32{2, 1}, []int32{1, 2}, []int32{2, 1})
+	orders.write(batchOf{last: 4}).block()
+	sim.simulator.Install(simbroker.HoldFetches{Topic: "orders"})
+	return orders.write(batchOf{last: 1})
+}
+
 func TestSweepReadsInCausalOrder(t *testing.T) {
-	f := newFake(2)
-	f.topic("orders", 2)
-	f.group("a", 1).commit("orders", 0, 3)
-	f.group("b", 2).groupType = "consumer"
-	s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
+	sim := newCluster(t, 2)
+	unreplicated(sim)
+	sim.group("a", 1).commit("orders", 0, 3)
+	sim.emptyGroup("b", 2).joinConsumer("m0")
+	s := NewSweeper(sim, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
 	sample := s.Sweep(t.Context())
 	want := strings.Join([]string{
 		"-100 Metadata", "1 log start offset", "2 log start offset",
@@ -33,7 +43,7 @@ func TestSweepReadsInCausalOrder(t *testing.T) {
 		"1 high watermark", "1 last stable offset", "1 log end offset",
 		"2 high watermark", "2 last stable offset", "2 log end offset",
 	}, "\n")
-	if got := names(f.take()); got != want {
+	if got := names(sim.take()); got != want {
 		t.Errorf("requests\n%s\nwant\n%s", got, want)
 	}
 	if got, want := showOffsets(partition(t, sample, "orders", 1)), "0 5 7 9"; got != want {
@@ -48,21 +58,21 @@ func TestSweepReadsInCausalOrder(t *testing.T) {
 // previous response. All committed offsets are read before any HWM.
 func TestStepsNeverOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(3)
-		f.latency = time.Millisecond
-		f.topic("orders", 6)
+		sim := newCluster(t, 3)
+		sim.latency = time.Millisecond
+		sim.topic("orders", 6)
 		for i := range 9 {
-			f.group(fmt.Sprint("g", i), int32(i%3+1)).commit("orders", int32(i%6), 3)
+			sim.group(fmt.Sprint("g", i), int32(i%3+1)).commit("orders", int32(i%6), 3)
 		}
 		commits := make(chan time.Time, 100)
-		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+		sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 			if _, ok := req.(*kmsg.OffsetFetchRequest); ok {
 				time.Sleep(time.Duration(broker) * 5 * time.Millisecond)
 				commits <- time.Now()
 			}
 			return nil, nil
 		}
-		sample := NewSweeper(f, Options{NoPendingCommits: true}).Sweep(t.Context())
+		sample := NewSweeper(sim, Options{NoPendingCommits: true}).Sweep(t.Context())
 		close(commits)
 		var last time.Time
 		for at := range commits {
@@ -95,20 +105,22 @@ func TestRequestsDoNotGrowWithPartitionsAndGroups(t *testing.T) {
 	for _, c := range []struct{ topics, partitions, groups int }{{2, 10, 6}, {200, 10, 6}, {2, 10, 120}, {1000, 20, 6000}} {
 		t.Run(fmt.Sprintf("%d partitions, %d groups", c.topics*c.partitions, c.groups), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newFake(3)
+				sim := newCluster(t, 3)
 				for i := range c.topics {
-					f.topic(fmt.Sprint("t", i), c.partitions)
+					sim.emptyTopic(fmt.Sprint("t", i), c.partitions)
 				}
 				for i := range c.groups {
-					g := f.group(fmt.Sprint("g", i), int32(i%3+1)).commit("t0", 0, 3)
+					g := sim.emptyGroup(fmt.Sprint("g", i), int32(i%10%3+1)).commit("t0", 0, 3)
 					if i%6 < 3 {
-						g.groupType = "consumer"
+						g.joinConsumer("m0")
+					} else {
+						g.join().assign()
 					}
 				}
-				s := NewSweeper(f, Options{NoPendingCommits: true, Disabled: noLookUps})
+				s := NewSweeper(sim, Options{NoPendingCommits: true, Disabled: noLookUps})
 				for range 3 {
 					s.Sweep(t.Context())
-					calls := f.take()
+					calls := sim.take()
 					if got := count(calls); !maps.Equal(got, want) {
 						t.Errorf("requests %v, want %v", got, want)
 					}
@@ -123,18 +135,24 @@ func TestRequestsDoNotGrowWithPartitionsAndGroups(t *testing.T) {
 
 func TestRequestsAreSplitBySize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		topic := f.topic("big", kafka.MaxPartitions+1)
-		sample := NewSweeper(f, Options{Serial: true, Disabled: noLookUps}).Sweep(t.Context())
-		calls := f.take()
+		sim := newCluster(t, 1)
+		topic := sim.emptyTopic("big", kafka.MaxPartitions+1)
+		written := []int32{0, kafka.MaxPartitions - 1, kafka.MaxPartitions} // at the edges of the requests
+		topic.write(batchOf{last: 4}, written...).block(written...)
+		sample := NewSweeper(sim, Options{Serial: true, Disabled: noLookUps}).Sweep(t.Context())
+		calls := sim.take()
 		if got := count(calls)["high watermark"]; got != 2 {
 			t.Errorf("%d requests for the high watermark, want 2", got)
 		}
 		if len(sample.Missed) > 0 {
 			t.Errorf("missed %s", missed(sample))
 		}
-		for i := range topic.partitions {
-			if got := showOffsets(partition(t, sample, "big", i)); got != "0 5 7 9" {
+		for i := range topic.leaders {
+			want := "0 0 0 0"
+			if slices.Contains(written, int32(i)) {
+				want = "0 5 7 7"
+			}
+			if got := showOffsets(partition(t, sample, "big", i)); got != want {
 				t.Fatalf("partition %d: offsets %s", i, got)
 			}
 		}
@@ -148,11 +166,11 @@ func TestRequestsAreSplitBySize(t *testing.T) {
 }
 
 func TestPreparedRequestsFollowMetadata(t *testing.T) {
-	f := newFake(2)
-	topic := f.topic("orders", 2)
-	s := NewSweeper(f, Options{Serial: true})
+	sim := newCluster(t, 2)
+	topic := sim.topic("orders", 2)
+	s := NewSweeper(sim, Options{Serial: true})
 	var prepared []*kmsg.ListOffsetsRequestTopic
-	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+	sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 		if r, ok := req.(*kmsg.ListOffsetsRequest); ok && broker == 1 && stepOf(r) == highWatermark {
 			prepared = append(prepared, &r.Topics[0])
 		}
@@ -163,17 +181,17 @@ func TestPreparedRequestsFollowMetadata(t *testing.T) {
 	if prepared[0] != prepared[1] {
 		t.Error("requests were prepared again though nothing had changed")
 	}
-	topic.partitions[0].leader, topic.partitions[0].epoch = 2, 1
+	topic.move(0, 2)
 	sample := s.Sweep(t.Context())
-	if p := partition(t, sample, "orders", 0); p.Leader != 2 || showOffsets(p) != "0 5 7 9" {
+	if p := partition(t, sample, "orders", 0); p.Leader != 2 || showOffsets(p) != "0 5 7 7" {
 		t.Errorf("leader %d, offsets %s after the leader changed", p.Leader, showOffsets(p))
 	}
-	f.topic("added", 1)
+	added := sim.topic("added", 1)
 	sample = s.Sweep(t.Context())
-	if got := showOffsets(partition(t, sample, "added", 0)); got != "0 5 7 9" {
+	if got := showOffsets(partition(t, sample, "added", 0)); got != "0 5 7 7" {
 		t.Errorf("offsets %s of an added topic", got)
 	}
-	f.topics = f.topics[:1]
+	added.delete()
 	sample = s.Sweep(t.Context())
 	if len(sample.Topics) != 1 || len(sample.Missed) > 0 {
 		t.Errorf("topics %v, missed %s after a topic was deleted", sample.Topics, missed(sample))
@@ -183,33 +201,31 @@ func TestPreparedRequestsFollowMetadata(t *testing.T) {
 func TestPartitionErrorsAreLocal(t *testing.T) {
 	for _, c := range []struct {
 		reason string
-		change func(*fakeTopic)
+		change func(*testTopic)
 		want   string // offsets of partition 1
 		missed string
 	}{
-		{"no leader", func(t *fakeTopic) { t.partitions[1].leader = -1 }, "- - - -", "[topic orders: no_leader 1]"},
-		{"not authorized", func(t *fakeTopic) {
-			for _, s := range []step{logStart, highWatermark, lastStable, logEnd} {
-				t.partitions[1].errors[s] = 29
-			}
+		{"no leader", func(t *testTopic) { t.reportLeader(1, -1) }, "- - - -", "[topic orders: no_leader 1]"},
+		{"not authorized", func(t *testTopic) {
+			t.failOffsets(1, kerr.TopicAuthorizationFailed, logStart, highWatermark, lastStable, logEnd)
 		}, "- - - -", "[topic orders: unauthorized 1]"},
-		{"a new leader without high watermark", func(t *fakeTopic) {
-			t.partitions[1].errors[highWatermark], t.partitions[1].errors[lastStable] = 78, 78
-		}, "0 - - 9", "[topic orders: offset_not_available 1]"},
-		{"the last stable offset alone fails: the pair is not known", func(t *fakeTopic) {
-			t.partitions[1].errors[lastStable] = 78
-		}, "0 - - 9", "[topic orders: offset_not_available 1]"},
-		{"the broker knows no log end", func(t *fakeTopic) {
-			t.partitions[1].errors[logEnd] = 35
+		{"a new leader without high watermark", func(t *testTopic) {
+			t.failOffsets(1, kerr.OffsetNotAvailable, highWatermark, lastStable)
+		}, "0 - - 7", "[topic orders: offset_not_available 1]"},
+		{"the last stable offset alone fails: the pair is not known", func(t *testTopic) {
+			t.failOffsets(1, kerr.OffsetNotAvailable, lastStable)
+		}, "0 - - 7", "[topic orders: offset_not_available 1]"},
+		{"the broker knows no log end", func(t *testTopic) {
+			t.failOffsets(1, kerr.UnsupportedVersion, logEnd)
 		}, "0 5 7 -", "[broker 2: api_missing 1]"},
-		{"an unexpected error", func(t *fakeTopic) {
-			t.partitions[1].errors[lastStable] = -1
+		{"an unexpected error", func(t *testTopic) {
+			t.failOffsets(1, kerr.UnknownServerError, lastStable)
 		}, "- - - -", "[topic orders: other 1]"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			f := newFake(2)
-			c.change(f.topic("orders", 3))
-			sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+			sim := newCluster(t, 2)
+			c.change(sim.topic("orders", 3))
+			sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 			if got := showOffsets(partition(t, sample, "orders", 1)); got != c.want {
 				t.Errorf("offsets %s, want %s", got, c.want)
 			}
@@ -217,7 +233,7 @@ func TestPartitionErrorsAreLocal(t *testing.T) {
 				t.Errorf("missed %s, want %s", got, c.missed)
 			}
 			for _, i := range []int{0, 2} {
-				if got := showOffsets(partition(t, sample, "orders", i)); got != "0 5 7 9" {
+				if got := showOffsets(partition(t, sample, "orders", i)); got != "0 5 7 7" {
 					t.Errorf("partition %d beside it: offsets %s", i, got)
 				}
 			}
@@ -226,10 +242,12 @@ func TestPartitionErrorsAreLocal(t *testing.T) {
 }
 
 func TestTopicErrorInMetadata(t *testing.T) {
-	f := newFake(1)
-	f.topic("orders", 1)
-	f.topic("hidden", 0).errorCode = 29
-	sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+	sim := newCluster(t, 1)
+	sim.topic("orders", 1)
+	sim.topic("hidden", 1).editMetadata(func(topic *kmsg.MetadataResponseTopic) {
+		topic.ErrorCode, topic.Partitions = kerr.TopicAuthorizationFailed.Code, nil
+	})
+	sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 	if got, want := missed(sample), "[topic hidden: unauthorized 1]"; got != want {
 		t.Errorf("missed %s, want %s", got, want)
 	}
@@ -240,11 +258,9 @@ func TestTopicErrorInMetadata(t *testing.T) {
 
 // changeLeader changes the leader when the first request of the given step
 // reaches its broker.
-func changeLeader(f *fake, when step, change func()) {
+func changeLeader(sim *cluster, when step, change func()) {
 	done := false
-	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-		f.mu.Lock()
-		defer f.mu.Unlock()
+	sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 		if r, ok := req.(*kmsg.ListOffsetsRequest); ok && !done && stepOf(r) == when {
 			done = true
 			change()
@@ -256,21 +272,20 @@ func changeLeader(f *fake, when step, change func()) {
 func TestLeaderChangeStartsAgainAtTheHighWatermark(t *testing.T) {
 	for _, when := range []step{logStart, highWatermark, lastStable, logEnd} {
 		t.Run(when.String(), func(t *testing.T) {
-			f := newFake(3)
-			topic := f.topic("orders", 3)
-			f.group("g", 1).commit("orders", 0, 3)
-			s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
+			sim := newCluster(t, 3)
+			topic := sim.calm("orders", 3)
+			sim.group("g", 1).commit("orders", 0, 3)
+			s := NewSweeper(sim, Options{Serial: true, Disabled: noLookUps})
 			s.Sweep(t.Context())
-			f.take()
-			changeLeader(f, when, func() {
-				p := topic.partitions[0]
-				p.leader, p.epoch = 2, 4
-				p.lso, p.hwm, p.leo = 15, 17, 19
+			sim.take()
+			changeLeader(sim, when, func() {
+				topic.move(0, 2)
+				topic.write(batchOf{last: 9}, 0).block(0)
 			})
 			sample := s.Sweep(t.Context())
 			p := partition(t, sample, "orders", 0)
-			if got, want := showOffsets(p), "0 15 17 19"; got != want || p.Leader != 2 || p.LeaderEpoch != 4 {
-				t.Errorf("offsets %s of leader %d in epoch %d; want %s of leader 2 in epoch 4", got, p.Leader, p.LeaderEpoch, want)
+			if got, want := showOffsets(p), "0 15 17 17"; got != want || p.Leader != 2 || p.LeaderEpoch != 1 {
+				t.Errorf("offsets %s of leader %d in epoch %d; want %s of leader 2 in epoch 1", got, p.Leader, p.LeaderEpoch, want)
 			}
 			if len(sample.Missed) > 0 {
 				t.Errorf("missed %s", missed(sample))
@@ -278,7 +293,7 @@ func TestLeaderChangeStartsAgainAtTheHighWatermark(t *testing.T) {
 			if p.LastStable.Within.Sent.Before(p.HighWatermark.Within.Answered) {
 				t.Error("the last stable offset was asked for before the high watermark was known")
 			}
-			calls := f.take()
+			calls := sim.take()
 			if len(calls) > 2+8*3 {
 				t.Errorf("%d requests, above the budget", len(calls))
 			}
@@ -292,7 +307,7 @@ func TestLeaderChangeStartsAgainAtTheHighWatermark(t *testing.T) {
 				t.Errorf("Metadata was asked of brokers %v, want two of them: the first was wrong", metadata)
 			}
 			sample = s.Sweep(t.Context())
-			if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 15 17 19"; got != want || len(sample.Missed) > 0 {
+			if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 15 17 17"; got != want || len(sample.Missed) > 0 {
 				t.Errorf("the sweep after it: offsets %s, missed %s; want %s", got, missed(sample), want)
 			}
 		})
@@ -301,13 +316,13 @@ func TestLeaderChangeStartsAgainAtTheHighWatermark(t *testing.T) {
 
 // If the new leader fails, the old leader's offsets are not attributed to it.
 func TestSuccessorThatFails(t *testing.T) {
-	f := newFake(3)
-	topic := f.topic("orders", 1)
-	changeLeader(f, lastStable, func() {
-		topic.partitions[0].leader, topic.partitions[0].epoch = 3, 1
-		f.dead[3] = true
+	sim := newCluster(t, 3)
+	topic := sim.topic("orders", 1)
+	changeLeader(sim, lastStable, func() {
+		topic.move(0, 3)
+		sim.dead[3] = true
 	})
-	sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+	sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 	if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 - - -"; got != want {
 		t.Errorf("offsets %s, want %s", got, want)
 	}
@@ -319,49 +334,49 @@ func TestSuccessorThatFails(t *testing.T) {
 // A topic recreated during a sweep is a different topic, and is read in the
 // next sweep.
 func TestTopicRecreatedInTheSweep(t *testing.T) {
-	f := newFake(2)
-	topic := f.topic("orders", 1)
-	changeLeader(f, lastStable, func() { topic.id, topic.partitions[0].leader, topic.partitions[0].epoch = 99, 2, 1 })
-	s := NewSweeper(f, Options{Serial: true})
+	sim := newCluster(t, 2)
+	topic := sim.topic("orders", 1)
+	changeLeader(sim, lastStable, func() {
+		topic.delete()
+		topic = sim.topic("orders", 1)
+		topic.move(0, 2)
+	})
+	s := NewSweeper(sim, Options{Serial: true})
 	sample := s.Sweep(t.Context())
 	if got, want := showOffsets(partition(t, sample, "orders", 0)), "- - - -"; got != want {
 		t.Errorf("offsets %s, want %s", got, want)
 	}
 	sample = s.Sweep(t.Context())
-	if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 5 7 9"; got != want || sample.Topics[0].ID != (lag.TopicID{15: 99}) {
+	if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 5 7 7"; got != want || sample.Topics[0].ID != topic.id {
 		t.Errorf("offsets %s of topic %v, want %s of the new one", got, sample.Topics[0].ID, want)
 	}
 }
 
 // Offsets from a broker that does not lead the partition are ignored.
 func TestOffsetsFromNonLeadersAreIgnored(t *testing.T) {
-	f := newFake(2)
-	topic := f.topic("orders", 2)
-	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
-		r, ok := req.(*kmsg.ListOffsetsRequest)
-		if !ok || broker != 2 {
-			return nil, nil
+	sim := newCluster(t, 2)
+	topic := sim.topic("orders", 2)
+	override(sim, func(broker int32, _ kmsg.Request, r *kmsg.ListOffsetsResponse) {
+		if broker == 2 {
+			r.Topics[0].Partitions = append(r.Topics[0].Partitions, kmsg.ListOffsetsResponseTopicPartition{Partition: 0, Offset: 1000})
 		}
-		resp := f.listOffsets(broker, r).(*kmsg.ListOffsetsResponse)
-		resp.Version = r.Version
-		p := kmsg.NewListOffsetsResponseTopicPartition()
-		p.Offset = 1000
-		resp.Topics[0].Partitions = append(resp.Topics[0].Partitions, p)
-		return resp, nil
-	}
-	sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
-	for i := range topic.partitions {
-		if got, want := showOffsets(partition(t, sample, "orders", i)), "0 5 7 9"; got != want {
+	})
+	sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
+	for i := range topic.leaders {
+		if got, want := showOffsets(partition(t, sample, "orders", i)), "0 5 7 7"; got != want {
 			t.Errorf("partition %d: offsets %s, want %s", i, got, want)
 		}
 	}
 }
 
 func TestLeaderChangeWithoutASuccessorIsLeftOut(t *testing.T) {
-	f := newFake(2)
-	topic := f.topic("orders", 2)
-	changeLeader(f, lastStable, func() { topic.partitions[0].leader, topic.partitions[0].epoch = -1, 1 })
-	sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+	sim := newCluster(t, 2)
+	topic := sim.topic("orders", 2)
+	changeLeader(sim, lastStable, func() {
+		topic.move(0, 2)
+		topic.reportLeader(0, -1)
+	})
+	sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 	if got, want := showOffsets(partition(t, sample, "orders", 0)), "- - - -"; got != want {
 		t.Errorf("offsets %s, want %s", got, want)
 	}
@@ -371,15 +386,15 @@ func TestLeaderChangeWithoutASuccessorIsLeftOut(t *testing.T) {
 }
 
 func TestTopicDeletedInTheSweep(t *testing.T) {
-	f := newFake(2)
-	f.topic("orders", 2)
-	f.topic("payments", 2)
-	changeLeader(f, highWatermark, func() { f.topics = f.topics[1:] })
-	sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+	sim := newCluster(t, 2)
+	sim.topic("orders", 2)
+	sim.topic("payments", 2)
+	changeLeader(sim, highWatermark, sim.topics["orders"].delete)
+	sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 	if got, want := missed(sample), "[topic orders: topic_gone 2]"; got != want {
 		t.Errorf("missed %s, want %s", got, want)
 	}
-	if got := showOffsets(partition(t, sample, "payments", 0)); got != "0 5 7 9" {
+	if got := showOffsets(partition(t, sample, "payments", 0)); got != "0 5 7 7" {
 		t.Errorf("offsets %s of the other topic", got)
 	}
 }
@@ -396,27 +411,27 @@ func TestBudgetHoldsWhenEveryLeaderChanges(t *testing.T) {
 		{"with only classic groups, one new leader can be queried", false, 34, 10},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			f := newFake(4)
-			topic := f.topic("orders", 40)
+			sim := newCluster(t, 4)
+			topic := sim.topic("orders", 40)
 			for i := range 8 {
-				f.group(fmt.Sprint("c", i), int32(i%4+1))
+				sim.group(fmt.Sprint("c", i), int32(i%4+1))
 				if c.modern {
-					f.group(fmt.Sprint("n", i), int32(i%4+1)).groupType = "consumer"
+					sim.emptyGroup(fmt.Sprint("n", i), int32(i%4+1)).joinConsumer("m0")
 				}
 			}
-			changeLeader(f, highWatermark, func() {
-				for _, p := range topic.partitions {
-					p.leader, p.epoch = p.leader%4+1, p.epoch+1
+			changeLeader(sim, highWatermark, func() {
+				for p, leader := range topic.leaders {
+					topic.move(int32(p), leader%4+1)
 				}
 			})
-			sample := NewSweeper(f, Options{Serial: true, Disabled: noLookUps}).Sweep(t.Context())
-			if n := len(f.take()); n != c.requests || n > 2+8*4 {
+			sample := NewSweeper(sim, Options{Serial: true, Disabled: noLookUps}).Sweep(t.Context())
+			if n := len(sim.take()); n != c.requests || n > 2+8*4 {
 				t.Errorf("%d requests, want %d of at most %d", n, c.requests, 2+8*4)
 			}
 			read := 0
-			for i := range topic.partitions {
+			for i := range topic.leaders {
 				switch got := showOffsets(partition(t, sample, "orders", i)); got {
-				case "0 5 7 9":
+				case "0 5 7 7":
 					read++
 				case "- - - -":
 				default:
@@ -434,15 +449,15 @@ func TestBudgetHoldsWhenEveryLeaderChanges(t *testing.T) {
 }
 
 func TestBrokerThatIgnoresTheReplicaIDHasNoLogEnd(t *testing.T) {
-	f := newFake(2)
-	topic := f.topic("orders", 4)
-	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+	sim := newCluster(t, 2)
+	topic := unreplicated(sim)
+	sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 		if r, ok := req.(*kmsg.ListOffsetsRequest); ok && broker == 2 {
 			r.ReplicaID = kafka.ReplicaConsumer
 		}
 		return nil, nil
 	}
-	s := NewSweeper(f, Options{Serial: true})
+	s := NewSweeper(sim, Options{Serial: true})
 	for i, want := range []string{"0 5 7 -", "0 7 7 -"} {
 		sample := s.Sweep(t.Context())
 		for _, n := range []int{1, 3} {
@@ -456,13 +471,13 @@ func TestBrokerThatIgnoresTheReplicaIDHasNoLogEnd(t *testing.T) {
 		if got, want := missed(sample), "[broker 2: api_missing 1]"; got != want {
 			t.Errorf("sweep %d: missed %s, want %s", i, got, want)
 		}
-		for _, p := range topic.partitions {
-			p.lso = p.hwm // nothing gives the broker away any more
+		for p := range int32(4) {
+			topic.reportOffset(p, 7, lastStable) // nothing gives the broker away any more
 		}
 	}
-	f.dead[2] = true
+	sim.dead[2] = true
 	s.Sweep(t.Context())
-	f.dead[2], f.before = false, nil // it was replaced by one that knows better
+	sim.dead[2], sim.before = false, nil // it was replaced by one that knows better
 	if got, want := showOffsets(partition(t, s.Sweep(t.Context()), "orders", 1)), "0 7 7 9"; got != want {
 		t.Errorf("after it was away: offsets %s, want %s", got, want)
 	}
@@ -478,17 +493,17 @@ func TestMissingAPICostsItsOwnMetric(t *testing.T) {
 		{kmsg.OffsetFetch, "[broker 1: api_missing 1]", false},
 	} {
 		t.Run(c.api.Name(), func(t *testing.T) {
-			f := newFake(1)
-			f.topic("orders", 1)
-			f.group("g", 1).commit("orders", 0, 3)
-			f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+			sim := newCluster(t, 1)
+			sim.topic("orders", 1)
+			sim.group("g", 1).commit("orders", 0, 3)
+			sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 				if req.Key() == c.api.Int16() {
 					return nil, fmt.Errorf("ask: %w", ErrAPIMissing)
 				}
 				return nil, nil
 			}
 			o := &recorder{}
-			sample := NewSweeper(f, Options{Serial: true, Observer: o, Now: func() time.Time { return time.Time{} }}).Sweep(t.Context())
+			sample := NewSweeper(sim, Options{Serial: true, Observer: o, Now: func() time.Time { return time.Time{} }}).Sweep(t.Context())
 			if got := missed(sample); got != c.missed {
 				t.Errorf("missed %s, want %s", got, c.missed)
 			}
@@ -499,7 +514,7 @@ func TestMissingAPICostsItsOwnMetric(t *testing.T) {
 			if g == nil || g.CommitsRead != c.commits || g.Members.IsKnown() == (c.api == kmsg.DescribeGroups) {
 				t.Errorf("group %+v", g)
 			}
-			if got := showOffsets(partition(t, sample, "orders", 0)); got != "0 5 7 9" {
+			if got := showOffsets(partition(t, sample, "orders", 0)); got != "0 5 7 7" {
 				t.Errorf("offsets %s", got)
 			}
 		})
@@ -507,16 +522,16 @@ func TestMissingAPICostsItsOwnMetric(t *testing.T) {
 }
 
 func TestOutdatedResponseVersionsCountAsMissing(t *testing.T) {
-	f := newFake(1)
-	f.topic("orders", 1)
-	f.group("g", 1).commit("orders", 0, 3)
-	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+	sim := newCluster(t, 1)
+	sim.topic("orders", 1)
+	sim.group("g", 1).commit("orders", 0, 3)
+	sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 		if req.Key() == kmsg.OffsetFetch.Int16() {
 			req.SetVersion(1) // cannot be asked for all commits of a group
 		}
 		return nil, nil
 	}
-	sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+	sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 	if got, want := missed(sample), "[broker 1: api_missing 1]"; got != want {
 		t.Errorf("missed %s, want %s", got, want)
 	}
@@ -526,9 +541,9 @@ func TestOutdatedResponseVersionsCountAsMissing(t *testing.T) {
 }
 
 func TestNoBrokerResponds(t *testing.T) {
-	f := newFake(2)
-	f.dead[1], f.dead[2] = true, true
-	s := NewSweeper(f, Options{Serial: true})
+	sim := newCluster(t, 2)
+	sim.dead[1], sim.dead[2] = true, true
+	s := NewSweeper(sim, Options{Serial: true})
 	sample := s.Sweep(t.Context())
 	if sample.Cluster.IsKnown() || sample.Failure != errRefused.Error() || len(sample.Topics) > 0 {
 		t.Errorf("got %+v", sample)
@@ -536,7 +551,7 @@ func TestNoBrokerResponds(t *testing.T) {
 	if got, want := missed(sample), "[bootstrap broker: unreachable 2]"; got != want {
 		t.Errorf("missed %s, want %s", got, want)
 	}
-	f.dead[2] = false
+	sim.dead[2] = false
 	sample = s.Sweep(t.Context())
 	if !sample.Cluster.IsKnown() {
 		t.Errorf("failed with %q though a broker answers again", sample.Failure)
@@ -546,19 +561,19 @@ func TestNoBrokerResponds(t *testing.T) {
 // Metadata is requested from the broker after the last source, then from the other
 // healthy ones, the seeds and the suspended ones.
 func TestMetadataSourceRotates(t *testing.T) {
-	f := newFake(5)
-	f.dead[2] = true
-	s := NewSweeper(f, Options{Serial: true})
+	sim := newCluster(t, 5)
+	sim.dead[2] = true
+	s := NewSweeper(sim, Options{Serial: true})
 	for range 3 { // from brokers 1, 3 and 4
 		s.Sweep(t.Context())
 	}
-	f.take()
-	for _, id := range f.brokers {
-		f.dead[id] = true
+	sim.take()
+	for _, id := range sim.brokers {
+		sim.dead[id] = true
 	}
 	s.Sweep(t.Context())
 	var got []int32
-	for _, c := range f.take() {
+	for _, c := range sim.take() {
 		if c.name == "Metadata" {
 			got = append(got, c.broker)
 		}
@@ -577,14 +592,14 @@ func TestCollectorsCanBeSwitchedOff(t *testing.T) {
 		{[]Collector{Offsets, Transactions}, "-100 Metadata 1 ListGroups 1 DescribeGroups 1 OffsetFetch 1 log start offset 1 high watermark 1 last stable offset"},
 		{[]Collector{Offsets, Groups, Transactions}, "-100 Metadata"},
 		{[]Collector{Replicas, Transactions}, "-100 Metadata 1 log start offset 1 ListGroups 1 DescribeGroups 1 OffsetFetch 1 high watermark 1 last stable offset 1 log end offset"},
-		{[]Collector{Offsets, Groups}, "-100 Metadata 1 log start offset 1 high watermark 1 last stable offset 1 DescribeProducers 1 last stable offset"},
+		{[]Collector{Offsets, Groups}, "-100 Metadata 1 log start offset 1 high watermark 1 last stable offset 1 DescribeProducers 1 ListTransactions 1 last stable offset"},
 	} {
-		f := newFake(1)
-		f.topic("orders", 1)
-		f.group("g", 1).commit("orders", 0, 3)
-		f.topic("unread", 1)
-		NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: c.off}).Sweep(t.Context())
-		if got := strings.ReplaceAll(names(f.take()), "\n", " "); got != c.want {
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		sim.group("g", 1).commit("orders", 0, 3)
+		sim.topic("unread", 1)
+		NewSweeper(sim, Options{NoPendingCommits: true, Serial: true, Disabled: c.off}).Sweep(t.Context())
+		if got := strings.ReplaceAll(names(sim.take()), "\n", " "); got != c.want {
 			t.Errorf("without %v: %s, want %s", c.off, got, c.want)
 		}
 	}
@@ -614,18 +629,20 @@ func TestOptionsAreChecked(t *testing.T) {
 }
 
 func TestSampleDescribesTheCluster(t *testing.T) {
-	f := newFake(2)
-	f.topic("orders", 3)
-	sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+	sim := newCluster(t, 2)
+	orders := unreplicated(sim)
+	sim.simulator.Advance(time.Minute)                               // the followers leave the ISR
+	edit(sim, func(r *kmsg.MetadataResponse) { r.ControllerID = 1 }) // brokers name a random one
+	sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 	cluster, ok := sample.Cluster.Get()
-	if !ok || cluster.ID != "fake" || cluster.Controller != 1 || len(cluster.Brokers) != 2 || cluster.Brokers[1].Port != 9002 {
+	if !ok || cluster.ID != *sim.metadata().ClusterID || cluster.Controller != 1 || len(cluster.Brokers) != 2 || cluster.Brokers[1].Host != "broker-2" || cluster.Brokers[1].Port != 9092 {
 		t.Errorf("cluster %+v", cluster)
 	}
 	p := partition(t, sample, "orders", 1)
 	if p.Number != 1 || p.Leader != 2 || p.Replicas != 2 || p.InSync != 1 {
 		t.Errorf("partition %+v", p)
 	}
-	if sample.Topics[0].ID != (lag.TopicID{15: 1}) {
+	if sample.Topics[0].ID != orders.id {
 		t.Errorf("topic id %v", sample.Topics[0].ID)
 	}
 }
