@@ -12,62 +12,68 @@ func TestACLProbe(t *testing.T) {
 		noTopics = "topics: unauthorized 1"
 		noGroups = "groups: unauthorized 1"
 	)
+	onlyApp := func(sim *cluster) {
+		sim.hide(onCluster, "*")
+		sim.allowOnly(onTopics, "app-*")
+		sim.allowOnly(onGroups, "app-*")
+	}
 	for _, c := range []struct {
 		reason    string
-		build     func(*fake)
+		build     func(*cluster)
 		options   Options
 		missed    string
 		requested map[string]int // beyond Metadata and ListGroups, which are always asked
 	}{
-		{"an empty cluster", func(*fake) {}, Options{}, "[]", map[string]int{"Metadata": 1}},
-		{"no ACLs at all", func(f *fake) {
-			f.refusesTopics, f.refusesGroups = true, true
-			f.topic("orders", 1)
-			f.group("g", 1)
+		{"an empty cluster", func(*cluster) {}, Options{}, "[]", map[string]int{"Metadata": 1}},
+		{"no ACLs at all", func(sim *cluster) {
+			sim.hide(onTopics, "*")
+			hideGroups(sim)
+			sim.topic("orders", 1)
+			sim.group("g", 1)
 		}, Options{}, "[" + noGroups + " " + noTopics + "]", map[string]int{"Metadata": 1, "DescribeGroups": 1}},
-		{"no group may be described", func(f *fake) {
-			f.refusesGroups = true
-			f.topic("orders", 1)
-			f.group("g", 1)
+		{"no group may be described", func(sim *cluster) {
+			hideGroups(sim)
+			sim.topic("orders", 1)
+			sim.group("g", 1)
 		}, Options{}, "[" + noGroups + "]", map[string]int{"DescribeGroups": 1}},
-		{"groups are not read", func(f *fake) {
-			f.refusesGroups = true
-			f.topic("orders", 1)
+		{"groups are not read", func(sim *cluster) {
+			hideGroups(sim)
+			sim.topic("orders", 1)
 		}, Options{Disabled: []Collector{Groups}}, "[]", nil},
-		{"a part of the cluster may be seen", func(f *fake) {
-			f.refusesTopics, f.refusesGroups, f.mayDescribe = true, true, "app-"
-			f.topic("app-orders", 1)
-			f.topic("orders", 1)
-			f.group("app-g", 1)
-			f.group("g", 1)
+		{"a part of the cluster may be seen", func(sim *cluster) {
+			onlyApp(sim)
+			sim.topic("app-orders", 1)
+			sim.topic("orders", 1)
+			sim.group("app-g", 1)
+			sim.group("g", 1)
 		}, Options{}, "[]", map[string]int{"DescribeGroups": 1, "OffsetFetch": 1}},
-		{"a part is watched that may be seen, and is empty", func(f *fake) {
-			f.refusesTopics, f.refusesGroups, f.mayDescribe = true, true, "app-"
-			f.topic("orders", 1)
-			f.group("g", 1)
+		{"a part is watched that may be seen, and is empty", func(sim *cluster) {
+			onlyApp(sim)
+			sim.topic("orders", 1)
+			sim.group("g", 1)
 		}, Options{SightTopic: "app-x", SightGroup: "app-x"}, "[]", map[string]int{"Metadata": 1, "DescribeGroups": 1}},
-		{"a part is watched that may not be seen", func(f *fake) {
-			f.refusesTopics, f.refusesGroups, f.mayDescribe = true, true, "app-"
-			f.topic("app-orders", 1)
-			f.group("app-g", 1)
+		{"a part is watched that may not be seen", func(sim *cluster) {
+			onlyApp(sim)
+			sim.topic("app-orders", 1)
+			sim.group("app-g", 1)
 		}, Options{ACLProbeTopic: "web-x", ACLProbeGroup: "web-x", Topics: func(name string) bool { return name[:4] == "web-" }, Groups: func(name string) bool { return name[:4] == "web-" }},
 			"[" + noGroups + " " + noTopics + "]", map[string]int{"Metadata": 1, "DescribeGroups": 1}},
-		{"a broker that does not list its groups is one miss", func(f *fake) {
-			f.refusesGroups = true
-			f.dead[2] = true
+		{"a broker that does not list its groups is one miss", func(sim *cluster) {
+			hideGroups(sim)
+			sim.dead[2] = true
 		}, Options{}, "[broker 2: unreachable 1]", map[string]int{"Metadata": 1}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newFake(2)
-				c.build(f)
+				sim := newCluster(t, 2)
+				c.build(sim)
 				c.options.Serial = true
 				c.options.Disabled = append(c.options.Disabled, noLookUps...)
-				sample := NewSweeper(f, c.options).Sweep(t.Context())
+				sample := NewSweeper(sim, c.options).Sweep(t.Context())
 				if got := missed(sample); got != c.missed {
 					t.Errorf("missed %s, want %s", got, c.missed)
 				}
-				got := count(f.take())
+				got := count(sim.take())
 				for _, name := range []string{"log start offset", "high watermark", "last stable offset", "log end offset"} {
 					delete(got, name)
 				}
@@ -84,4 +90,10 @@ func TestACLProbe(t *testing.T) {
 			})
 		})
 	}
+}
+
+// hideGroups also denies Describe on the cluster, which would allow listing all groups.
+func hideGroups(sim *cluster) {
+	sim.hide(onCluster, "*")
+	sim.hide(onGroups, "*")
 }

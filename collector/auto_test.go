@@ -67,17 +67,16 @@ func watched(s lag.Sample) string {
 
 func TestAutoFollowsANamedGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.topic("orders", 2)
-		f.topic("out", 1)
-		g := f.group("billing", 1).commit("orders", 0, 3).commit("orders", 1, 4)
-		g.assigned = []string{"orders"} // partition 0
+		sim := newCluster(t, 2)
+		sim.topic("orders", 2)
+		sim.topic("out", 1)
+		g := sim.group("billing", 1, "orders").commit("orders", 0, 3).commit("orders", 1, 4)
 		const (
-			own, ownShown = `orders 0: assigned to a member of group "billing", recognized by its address; out 0: the topic is named`, "orders-0 0 5 7 9, out-0 0 5 7 9, billing orders-0@3; "
-			topics, all   = `; orders 0-1: the topic is named; out 0: the topic is named`, "orders-0 0 5 7 9, orders-1 0 5 7 9, out-0 0 5 7 9, billing orders-0@3 orders-1@4; "
+			own, ownShown = `orders 0: assigned to a member of group "billing", recognized by its address; out 0: the topic is named`, "orders-0 0 5 7 7, out-0 0 5 7 7, billing orders-0@3; "
+			topics, all   = `; orders 0-1: the topic is named; out 0: the topic is named`, "orders-0 0 5 7 7, orders-1 0 5 7 7, out-0 0 5 7 7, billing orders-0@3 orders-1@4; "
 		)
 		start := func(host string) *Sweeper {
-			return NewSweeper(f, autoOptions(host, []string{"billing"}, []string{"orders", "out"}))
+			return NewSweeper(sim, autoOptions(host, []string{"billing"}, []string{"orders", "out"}))
 		}
 		s := start("127.0.0.1")
 		for _, step := range []struct {
@@ -85,12 +84,12 @@ func TestAutoFollowsANamedGroup(t *testing.T) {
 			want, shown string
 		}{
 			{func() {}, own, ownShown},
-			{func() { g.state = "PreparingRebalance" }, own, ownShown},
+			{func() { g.join() }, own, ownShown},
 			{func() { s = start("127.0.0.1") }, `orders 0-1: group "billing" is named and is rebalancing` + topics, all},
-			{func() { g.state = "Stable" }, own, ownShown},
-			{func() { g.state, g.members = "Empty", 0 }, `orders 0-1: group "billing" is named and has no members` + topics, all},
+			{func() { g.assign("orders") }, own, ownShown},
+			{func() { g.leave() }, `orders 0-1: group "billing" is named and has no members` + topics, all},
 			{func() { s = start("10.0.0.1") }, `orders 0-1: group "billing" is named and has no members` + topics, all},
-			{func() { g.state, g.members = "Stable", 1 }, `orders 0-1: group "billing" is named and none of its members is recognized` + topics, all},
+			{func() { g.join().assign("orders") }, `orders 0-1: group "billing" is named and none of its members is recognized` + topics, all},
 		} {
 			step.change()
 			sample := s.Sweep(t.Context())
@@ -104,19 +103,19 @@ func TestAutoFollowsANamedGroup(t *testing.T) {
 // A pod that brokers see by its address can tell that a named group is another pod's.
 func TestAutoSkipsTheGroupsOfOtherPods(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		f.topic("refunds", 1)
-		ours, theirs := f.group("a", 1).commit("orders", 0, 3), f.group("b", 1).commit("refunds", 0, 4)
-		ours.members, ours.assigned, theirs.members, theirs.assigned = 2, []string{"orders"}, 1, []string{"refunds"}
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		sim.topic("refunds", 1)
+		ours := sim.group("a", 1).commit("orders", 0, 3).join().assign("orders")
+		theirs := sim.group("b", 1, "refunds").commit("refunds", 0, 4)
 		options := autoOptions("", []string{"a", "b"}, []string{"orders", "refunds"})
-		options.Auto.AtAddress = func(m lag.Member) bool { return m.ID == fakeMember(1) } // it is idle
-		s := NewSweeper(f, options)
+		options.Auto.AtAddress = func(m lag.Member) bool { return m.ID == ours.members[1] } // it is idle
+		s := NewSweeper(sim, options)
 		if got := shownBy(s.Sweep(t.Context())); got != "" {
 			t.Errorf("beside other pods: %s", got)
 		}
-		theirs.state, theirs.members = "Empty", 0
-		if got, want := shownBy(s.Sweep(t.Context())), "refunds-0 0 5 7 9, b refunds-0@4; "; got != want {
+		theirs.leave()
+		if got, want := shownBy(s.Sweep(t.Context())), "refunds-0 0 5 7 7, b refunds-0@4; "; got != want {
 			t.Errorf("without members: %s, want %s", got, want)
 		}
 	})
@@ -138,14 +137,17 @@ func TestAutoDistrustsTheAddressOfAStaticMember(t *testing.T) {
 		"a dynamic member of the pod":   {[]lag.Member{static("books-1", "10.0.0.41"), dynamic("10.0.0.41")}, []bool{false, true}},
 	} {
 		inBubble(t, name, func(t *testing.T) {
-			f := newFake(1)
-			f.topic("calm", 1)
-			g := f.group("books", 1).commit("calm", 0, 3)
-			g.members, g.assigned, g.identities = len(c.members), []string{"calm"}, c.members
+			sim := newCluster(t, 1)
+			sim.topic("calm", 1)
+			g := sim.group("books", 1).commit("calm", 0, 3)
+			for range c.members[1:] {
+				g.join()
+			}
+			g.assign("calm").reportMembers(c.members...)
 			options := autoOptions("10.0.0.41", []string{"books"}, nil)
 			options.Auto.Pod = "books-0"
-			sample := NewSweeper(f, options).Sweep(t.Context())
-			// The fake assigns the partition to the first member.
+			sample := NewSweeper(sim, options).Sweep(t.Context())
+			// The first member has the partition.
 			if watches := shownBy(sample) != ""; watches != c.want[0] {
 				t.Fatalf("watches %s", watched(sample))
 			}
@@ -163,13 +165,12 @@ func TestAutoDistrustsTheAddressOfAStaticMember(t *testing.T) {
 // A pod that is recognized by address in one group may be any static member of another.
 func TestAutoKeepsAGroupOfStaticMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		f.topic("refunds", 1)
-		dynamic, static := f.group("a", 1).commit("orders", 0, 3), f.group("b", 1).commit("refunds", 0, 4)
-		dynamic.members, dynamic.assigned, static.members, static.assigned = 1, []string{"orders"}, 1, []string{"refunds"}
-		static.identities = []lag.Member{{InstanceID: "first", Host: "/10.0.0.9"}}
-		sample := NewSweeper(f, autoOptions("127.0.0.1", []string{"a", "b"}, nil)).Sweep(t.Context())
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		sim.topic("refunds", 1)
+		sim.group("a", 1, "orders").commit("orders", 0, 3)
+		sim.group("b", 1, "refunds").commit("refunds", 0, 4).reportMembers(lag.Member{InstanceID: "first", Host: "/10.0.0.9"})
+		sample := NewSweeper(sim, autoOptions("127.0.0.1", []string{"a", "b"}, nil)).Sweep(t.Context())
 		if got := watched(sample); !strings.Contains(got, `refunds 0: group "b" is named and none of its members is recognized`) {
 			t.Errorf("watches %s", got)
 		}
@@ -179,11 +180,11 @@ func TestAutoKeepsAGroupOfStaticMembers(t *testing.T) {
 // A producer's principal may lack every ACL on groups.
 func TestAutoNeedsNoGroupACLUnlessOneIsNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		f.refusesGroups = true
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		hideGroups(sim)
 		for _, groups := range [][]string{nil, {"billing"}} {
-			if sample := NewSweeper(f, autoOptions("", groups, []string{"orders"})).Sweep(t.Context()); len(sample.Missed) != len(groups) || len(sample.Topics) != 1 {
+			if sample := NewSweeper(sim, autoOptions("", groups, []string{"orders"})).Sweep(t.Context()); len(sample.Missed) != len(groups) || len(sample.Topics) != 1 {
 				t.Errorf("groups %v: missed %s", groups, missed(sample))
 			}
 		}
@@ -192,10 +193,10 @@ func TestAutoNeedsNoGroupACLUnlessOneIsNamed(t *testing.T) {
 
 func TestAutoReportsWrongNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		f.group("billing", 1).commit("orders", 0, 3)
-		sample := NewSweeper(f, autoOptions("10.0.0.1", []string{"biling"}, []string{"order"})).Sweep(t.Context())
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		sim.group("billing", 1).commit("orders", 0, 3)
+		sample := NewSweeper(sim, autoOptions("10.0.0.1", []string{"biling"}, []string{"order"})).Sweep(t.Context())
 		want := `no partition: group "biling" is named, but does not exist or is hidden by ACLs; no partition: topic "order" is named, but does not exist or is hidden by ACLs`
 		if got := watched(sample); got != want || len(sample.Unmatched) != 1 || sample.Unmatched[0].Selection != lag.SelectScope {
 			t.Errorf("%s\nunmatched %v", got, sample.Unmatched)
@@ -206,11 +207,11 @@ func TestAutoReportsWrongNames(t *testing.T) {
 // Naming only an application's output hides its input, and the reason says so.
 func TestAutoExplainsAMemberWithoutPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		f.topic("out", 1)
-		f.group("billing", 1).commit("orders", 0, 3).assigned = []string{"orders"}
-		sample := NewSweeper(f, autoOptions("127.0.0.1", []string{"billing"}, []string{"out"})).Sweep(t.Context())
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		sim.topic("out", 1)
+		sim.group("billing", 1, "orders").commit("orders", 0, 3)
+		sample := NewSweeper(sim, autoOptions("127.0.0.1", []string{"billing"}, []string{"out"})).Sweep(t.Context())
 		want := `no partition: a member of group "billing" is recognized by its address, but it is idle or the topic filters hide its topics; out 0: the topic is named`
 		if got := watched(sample); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
@@ -233,15 +234,15 @@ func TestAutoRarelyListsALargeCluster(t *testing.T) {
 		"a topic pattern": {pattern, 2, 9},
 	} {
 		inBubble(t, name, func(t *testing.T) {
-			f := newFake(1)
-			f.topic("orders", 1)
-			f.group("billing", 1).commit("orders", 0, 3)
+			sim := newCluster(t, 1)
+			sim.topic("orders", 1)
+			sim.group("billing", 1).commit("orders", 0, 3)
 			for i := range 60 {
-				f.topic(fmt.Sprint("t", i), 1)
-				f.group(fmt.Sprint("g", i), 1)
+				sim.topic(fmt.Sprint("t", i), 1)
+				sim.group(fmt.Sprint("g", i), 1)
 			}
 			groups, topics := 0, 0
-			f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+			sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 				if _, ok := req.(*kmsg.ListGroupsRequest); ok {
 					groups++
 				} else if r, ok := req.(*kmsg.MetadataRequest); ok && r.Topics == nil {
@@ -249,7 +250,7 @@ func TestAutoRarelyListsALargeCluster(t *testing.T) {
 				}
 				return nil, nil
 			}
-			s := NewSweeper(f, c.options)
+			s := NewSweeper(sim, c.options)
 			for i := range 300 {
 				if sample := s.Sweep(t.Context()); len(sample.Missed) > 0 || c.options.Topics("orders") && len(sample.Topics) != 1 {
 					t.Fatalf("sweep %d: %s, missed %s", i, watched(sample), missed(sample))
@@ -265,11 +266,11 @@ func TestAutoRarelyListsALargeCluster(t *testing.T) {
 // The same holds for a group without a recognized member.
 func TestAutoExplainsAGroupWithoutPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		f.topic("out", 1)
-		f.group("billing", 1).commit("orders", 0, 3).assigned = []string{"orders"}
-		sample := NewSweeper(f, autoOptions("10.0.0.1", []string{"billing"}, []string{"out"})).Sweep(t.Context())
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		sim.topic("out", 1)
+		sim.group("billing", 1, "orders").commit("orders", 0, 3)
+		sample := NewSweeper(sim, autoOptions("10.0.0.1", []string{"billing"}, []string{"out"})).Sweep(t.Context())
 		want := `no partition: group "billing" is named, but the topic filters hide its topics or it has none yet; out 0: the topic is named`
 		if got := watched(sample); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)

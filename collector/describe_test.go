@@ -3,14 +3,15 @@ package collector
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -18,49 +19,57 @@ import (
 func TestGroupKinds(t *testing.T) {
 	for _, c := range []struct {
 		reason string
-		build  func(*fake)
+		build  func(*cluster)
 		want   string
 		missed string
 	}{
-		{"members and their assignments", func(f *fake) {
-			g := f.group("g", 1)
-			g.members, g.assigned = 2, []string{"orders"}
+		{"members and their assignments", func(sim *cluster) {
+			sim.group("g", 1).join().assign("orders")
 		}, "classic/consumer Stable at 1, 2 members, assigned [orders], commits", "[]"},
-		{"a KIP-848 member's target assignment is not reconciled yet", func(f *fake) {
-			g := f.group("g", 1)
-			g.groupType, g.assigned, g.target = "consumer", []string{"orders"}, []string{"orders", "payments"}
-		}, "consumer/consumer Stable at 1, 1 members, assigned [orders payments 0 on its way], commits", "[]"},
-		{"ConsumerGroupDescribe refuses a whole group for one hidden topic", func(f *fake) {
-			g := f.group("g", 1).commit("orders", 0, 3)
-			g.groupType, g.describeError = "consumer", 29
+		{"a KIP-848 member's target assignment is not reconciled yet", func(sim *cluster) {
+			sim.emptyGroup("g", 1).joinConsumer("m0", "orders", "payments")
+			edit(sim, func(r *kmsg.ConsumerGroupDescribeResponse) {
+				a := &r.Groups[0].Members[0].Assignment
+				a.TopicPartitions = slices.DeleteFunc(a.TopicPartitions, func(p kmsg.AssignmentTopicPartition) bool { return p.Topic == "payments" })
+			})
+		}, "consumer/consumer Stable at 1, 1 members, assigned [orders 1 at m0 payments 0 on its way], commits", "[]"},
+		{"ConsumerGroupDescribe refuses a whole group for one hidden topic", func(sim *cluster) {
+			sim.emptyGroup("g", 1).commit("orders", 0, 3).joinConsumer("m0", "payments")
+			sim.hide(onTopics, "payments")
 		}, "consumer/consumer Stable at 1, commits orders-0@3", "[group g: unauthorized 1]"},
-		{"a share group", func(f *fake) {
-			g := f.group("g", 1)
-			g.groupType, g.protocol, g.assigned = "share", "share", []string{"orders"}
-			g.shares = map[string][]fakeShare{"orders": {{5, 6}, {-1, -1}}}
-		}, "share/share Stable at 1, 1 members, assigned [orders], shares orders-0@5+6 orders-1@-", "[]"},
-		{"a streams group is assigned tasks: partitions of all source topics of a subtopology", func(f *fake) {
-			g := f.group("g", 1).commit("orders", 1, 4)
-			g.groupType, g.protocol = "streams", "streams"
-			g.sources, g.repartition, g.tasks = []string{"orders", "payments"}, []string{"orders-repartition"}, map[string]int32{"0": 1}
+		{"a share group", func(sim *cluster) {
+			sim.emptyGroup("g", 1).joinShare("orders")
+			edit(sim, func(r *kmsg.DescribeShareGroupOffsetsResponse) {
+				partitions := r.Groups[0].Topics[0].Partitions
+				partitions[0].StartOffset, partitions[0].Lag = 5, 6
+				slices.Reverse(partitions)
+			})
+		}, "share/share Stable at 1, 1 members, assigned [orders 1 at m0], shares orders-0@5+6 orders-1@-", "[]"},
+		{"a streams group is assigned tasks: partitions of all source topics of a subtopology", func(sim *cluster) {
+			sim.emptyGroup("g", 1).commit("orders", 1, 4).joinStreams("orders", "payments")
+			edit(sim, func(r *kmsg.StreamsGroupDescribeResponse) {
+				r.Groups[0].Topology.Subtopologies[0].RepartitionSourceTopics = []kmsg.TopicInfo{{Topic: "orders-repartition"}}
+				r.Groups[0].Members[0].Assignment.ActiveTasks[0].Partitions = []int32{1}
+				r.Groups[0].Members[0].TargetAssignment.ActiveTasks = nil
+			})
 		}, "streams/streams Stable at 1, 1 members, assigned [orders 1 at m0 orders-repartition 1 at m0], commits orders-1@4", "[]"},
-		{"a subtopology that the topology does not have", func(f *fake) {
-			g := f.group("g", 1)
-			g.groupType, g.protocol, g.sources, g.tasks = "streams", "streams", []string{"orders"}, map[string]int32{"7": 0}
+		{"a subtopology that the topology does not have", func(sim *cluster) {
+			sim.emptyGroup("g", 1).joinStreams("orders")
+			edit(sim, func(r *kmsg.StreamsGroupDescribeResponse) { r.Groups[0].Topology.Subtopologies[0].SubtopologyID = "7" })
 		}, "streams/streams Stable at 1, 1 members, assigned [], commits", "[]"},
-		{"StreamsGroupDescribe is refused", func(f *fake) {
-			g := f.group("g", 1).commit("orders", 1, 4)
-			g.groupType, g.protocol, g.describeError = "streams", "streams", 29
+		{"StreamsGroupDescribe is refused", func(sim *cluster) {
+			sim.emptyGroup("g", 1).commit("orders", 1, 4).joinStreams("payments")
+			sim.hide(onTopics, "payments")
 		}, "streams/streams Stable at 1, commits orders-1@4", "[group g: unauthorized 1]"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newFake(2)
-				f.topic("orders", 2)
-				f.topic("payments", 1)
-				f.topic("orders-repartition", 2)
-				c.build(f)
-				sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+				sim := newCluster(t, 2)
+				sim.topic("orders", 2)
+				sim.topic("payments", 1)
+				sim.topic("orders-repartition", 2)
+				c.build(sim)
+				sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 				g := groupNamed(sample, "g")
 				got := showGroup(g)
 				if shares, ok := g.Shares.Get(); ok {
@@ -102,11 +111,12 @@ func showShares(topics []lag.TopicShares) (text string) {
 // like a consumer assignment.
 func TestAssignmentsAreNotGuessed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		g := f.group("g", 1)
-		g.protocol, g.assigned = "connect", []string{"orders"}
-		sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		g := sim.emptyGroup("g", 1)
+		g.protocol = "connect"
+		g.join().assign("orders")
+		sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 		if a, known := groupNamed(sample, "g").Assignment.Get(); !known || len(a) > 0 {
 			t.Errorf("assignment %v, known %v", a, known)
 		}
@@ -116,15 +126,16 @@ func TestAssignmentsAreNotGuessed(t *testing.T) {
 // A broker gets no describe request for a group type that it does not host.
 func TestRequestsForKindsOfGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(3)
-		f.topic("orders", 1)
-		for i, kind := range []string{"classic", "consumer", "share", "streams", "share"} {
-			g := f.group(fmt.Sprint("g", i), int32(i%3+1))
-			g.groupType = kind
-		}
-		s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
+		sim := newCluster(t, 3)
+		sim.topic("orders", 1)
+		sim.group("g0", 1)
+		sim.emptyGroup("g1", 2).joinConsumer("m0")
+		sim.emptyGroup("g2", 3).joinShare("orders")
+		sim.emptyGroup("g3", 1).joinStreams("orders")
+		sim.emptyGroup("g4", 2).joinShare("orders")
+		s := NewSweeper(sim, Options{Serial: true, NoPendingCommits: true, Disabled: noLookUps})
 		s.Sweep(t.Context())
-		got := count(f.take())
+		got := count(sim.take())
 		for _, offsets := range []string{"log start offset", "high watermark", "last stable offset", "log end offset", "Metadata"} {
 			delete(got, offsets)
 		}
@@ -143,22 +154,23 @@ func TestRequestsForKindsOfGroups(t *testing.T) {
 // deleted topic is not. Neither is requested twice.
 func TestHiddenTopics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		f.topic("secret", 1).partitions[0].hidden = true
-		f.group("g", 1).commit("orders", 0, 3).commit("secret", 0, 3).assigned = []string{"secret", "gone", "left-out"}
-		f.group("h", 1).assigned = []string{"orders"}
-		s := NewSweeper(f, Options{Serial: true, Topics: func(name string) bool { return name != "left-out" }})
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		sim.topic("secret", 1)
+		sim.hide(onTopics, "secret")
+		sim.group("g", 1, "secret", "gone", "left-out").commit("orders", 0, 3).commit("secret", 0, 3)
+		sim.group("h", 1, "orders")
+		s := NewSweeper(sim, Options{Serial: true, Topics: func(name string) bool { return name != "left-out" }})
 		for i, metadata := range []int{2, 1, 1} {
 			sample := s.Sweep(t.Context())
 			if got, want := missed(sample), "[group g: unauthorized 1]"; got != want {
 				t.Errorf("sweep %d: missed %s, want %s", i, got, want)
 			}
-			if got := count(f.take())["Metadata"]; got != metadata {
+			if got := count(sim.take())["Metadata"]; got != metadata {
 				t.Errorf("sweep %d: %d Metadata requests, want %d", i, got, metadata)
 			}
 		}
-		f.topics[1].partitions[0].hidden = false // the right is granted
+		sim.reveal(onTopics, "secret")
 		if sample := s.Sweep(t.Context()); len(sample.Missed) > 0 {
 			t.Errorf("missed %s", missed(sample))
 		}
@@ -167,21 +179,18 @@ func TestHiddenTopics(t *testing.T) {
 
 // TestPendingCommits checks which requests are sent, and for which groups.
 func TestPendingCommits(t *testing.T) {
-	build := func() *fake {
-		f := newFake(2)
-		f.topic("orders", 3)
-		f.topic("payments", 2)
-		f.topic("refunds", 1)
-		offsets := f.topic(kafka.ConsumerOffsetsTopic, 2)
-		for _, p := range offsets.partitions {
-			p.lso, p.hwm, p.leo = 7, 7, 7
-		}
-		return f
+	build := func(t *testing.T) *cluster {
+		sim := newCluster(t, 2)
+		sim.topic("orders", 3)
+		sim.topic("payments", 2)
+		sim.topic("refunds", 1)
+		sim.reveal(onTopics, kafka.ConsumerOffsetsTopic)
+		return sim
 	}
-	// By String.hashCode, "g" (103) maps to partition 1 of two, and "h" to 0.
+	// The groups g and gg share a partition of __consumer_offsets.
 	for _, c := range []struct {
 		reason   string
-		change   func(f *fake, g *fakeGroup)
+		change   func(sim *cluster, g *testGroup)
 		options  Options
 		want     string
 		requests int
@@ -189,43 +198,40 @@ func TestPendingCommits(t *testing.T) {
 	}{
 		{reason: "no transaction is open on its partition", want: "[]", missed: "[]"},
 		{reason: "one is, and nothing is pending", requests: 1, want: "[]", missed: "[]",
-			change: func(f *fake, g *fakeGroup) { f.below(1) }},
+			change: func(sim *cluster, g *testGroup) { sim.group("gg", 2).commitPending("orders", 0) }},
 		{reason: "one is, on the partition of another group", want: "[]", missed: "[]",
-			change: func(f *fake, g *fakeGroup) {
-				f.below(0)
-				g.pending = map[string][]int32{"orders": {0}}
+			change: func(sim *cluster, g *testGroup) {
+				sim.group("h", 2).commitPending("orders", 0)
 			}},
 		{reason: "pending, with a commit and without one, on a topic with a commit and on one that is assigned", requests: 1,
 			want: "[{orders [0 2]} {payments [1]}]", missed: "[]",
-			change: func(f *fake, g *fakeGroup) {
-				f.below(1)
-				g.pending = map[string][]int32{"orders": {2, 0}, "payments": {1}, "refunds": {0}}
+			change: func(sim *cluster, g *testGroup) {
+				g.commitPending("orders", 2).commitPending("orders", 0).commitPending("payments", 1).commitPending("refunds", 0)
 			}},
 		{reason: "switched off", want: "unknown", missed: "[]", options: Options{NoPendingCommits: true},
-			change: func(f *fake, g *fakeGroup) { f.below(1) }},
+			change: func(sim *cluster, g *testGroup) { g.commitPending("orders", 0) }},
 		{reason: "its partition has no leader", want: "unknown", missed: "[topic __consumer_offsets: no_leader 1]",
-			change: func(f *fake, g *fakeGroup) { f.topics[3].partitions[1].leader = -1 }},
+			change: func(sim *cluster, g *testGroup) { sim.topics[kafka.ConsumerOffsetsTopic].reportLeader(g.partition, -1) }},
 		{reason: "__consumer_offsets is left out", want: "unknown", missed: "[]",
 			options: Options{Topics: func(name string) bool { return name != kafka.ConsumerOffsetsTopic }},
-			change:  func(f *fake, g *fakeGroup) { f.below(1) }},
+			change:  func(sim *cluster, g *testGroup) { g.commitPending("orders", 0) }},
 	} {
 		for _, versions := range []map[kmsg.Key]int16{nil, before30} {
 			t.Run(fmt.Sprint(c.reason, versions), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					f := build()
-					f.highest = versions
-					g := f.group("g", 2).commit("orders", 0, 3)
-					g.assigned = []string{"payments"}
+					sim := build(t)
+					sim.highest = versions
+					g := sim.group("g", 2, "payments").commit("orders", 0, 3)
 					if c.change != nil {
-						c.change(f, g)
+						c.change(sim, g)
 					}
 					options := c.options
 					options.Serial, options.Disabled = true, noLookUps
-					sample := NewSweeper(f, options).Sweep(t.Context())
+					sample := NewSweeper(sim, options).Sweep(t.Context())
 					if got := pendingOf(sample, "g"); got != c.want {
 						t.Errorf("pending %s, want %s", got, c.want)
 					}
-					if n := count(f.take())[string(lag.APIPendingOffsets)]; n != c.requests {
+					if n := count(sim.take())[string(lag.APIPendingOffsets)]; n != c.requests {
 						t.Errorf("%d requests, want %d", n, c.requests)
 					}
 					if got := missed(sample); got != c.missed {
@@ -246,25 +252,16 @@ func pendingOf(s lag.Sample, group string) string {
 	return fmt.Sprint(pending)
 }
 
-// below opens a transaction on a partition of __consumer_offsets.
-func (f *fake) below(partition int) {
-	p := f.topics[3].partitions[partition]
-	p.hwm, p.leo = 9, 9
-}
-
 // Timestamp lookups run in rounds, batched per leader. Each round uses the
 // results of the previous one.
 func TestTimestampLookupsRunInRounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		topic := f.topic("orders", 4)
-		for _, p := range topic.partitions {
-			p.hwm = 100
-			for o := range int64(100) {
-				p.dated = append(p.dated, 1000*o)
-			}
+		sim := newCluster(t, 2)
+		topic := sim.emptyTopic("orders", 4)
+		for offset := range 100 {
+			topic.write(batchOf{time: milli(1000 * offset)})
 		}
-		topic.partitions[3].errors[timeIndex] = 6
+		topic.failOffsets(3, kerr.NotLeaderForPartition, timeIndex)
 		seen := map[int]int{}
 		advisor := fixed{dates: func(s *lag.Sample) []lag.WantedDate {
 			var wants []lag.WantedDate
@@ -278,10 +275,10 @@ func TestTimestampLookupsRunInRounds(t *testing.T) {
 			}
 			return wants
 		}}
-		s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
+		s := NewSweeper(sim, Options{Serial: true, Disabled: noLookUps})
 		s.advisor = advisor
 		sample := s.Sweep(t.Context())
-		if n := count(f.take())[string(lag.APITimestamps)]; n != 2*4 {
+		if n := count(sim.take())[string(lag.APITimestamps)]; n != 2*4 {
 			t.Errorf("%d requests, want %d", n, 2*4)
 		}
 		for i, want := range []int{2, 4, 4, 0} {
@@ -296,11 +293,11 @@ func TestTimestampLookupsRunInRounds(t *testing.T) {
 			}
 		}
 
-		s = NewSweeper(f, Options{Serial: true, Disabled: noLookUps, NoTimeIndex: true})
+		s = NewSweeper(sim, Options{Serial: true, Disabled: noLookUps, NoTimeIndex: true})
 		s.advisor = advisor
-		f.take()
+		sim.take()
 		s.Sweep(t.Context())
-		if n := count(f.take())[string(lag.APITimestamps)]; n != 0 {
+		if n := count(sim.take())[string(lag.APITimestamps)]; n != 0 {
 			t.Errorf("%d requests although switched off", n)
 		}
 	})
@@ -310,13 +307,12 @@ func TestTimestampLookupsRunInRounds(t *testing.T) {
 // mistaken for the base cost of a sweep.
 func TestOptionalRequestsAreCountedApart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		p := f.topic("orders", 1).partitions[0]
-		p.dated = []int64{0, 1, 2, 3, 4, 5, 6}
-		f.topic(kafka.ConsumerOffsetsTopic, 1)
-		f.group("g", 1).commit("orders", 0, 3)
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		sim.reveal(onTopics, kafka.ConsumerOffsetsTopic)
+		sim.group("g", 1).commit("orders", 0, 3).commitPending("orders", 0)
 		o := &recorder{}
-		s := NewSweeper(f, Options{Serial: true, Observer: o, Disabled: noLookUps})
+		s := NewSweeper(sim, Options{Serial: true, Observer: o, Disabled: noLookUps})
 		s.advisor = fixed{
 			fetches: []lag.WantedFetch{{Topic: "orders", From: 3}},
 			dates: func(s *lag.Sample) []lag.WantedDate {

@@ -6,10 +6,13 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
 // showGroup renders a group of a sample.
@@ -62,69 +65,79 @@ func showAssignment(g *lag.Group, topics []lag.TopicAssignment) []string {
 func TestGroups(t *testing.T) {
 	for _, c := range []struct {
 		reason string
-		build  func(*fake)
+		build  func(*cluster)
 		want   string
 		missed string
 	}{
-		{"a classic group", func(f *fake) {
-			g := f.group("g", 1).commit("orders", 0, 3)
-			g.assigned = []string{"orders"}
+		{"a classic group", func(sim *cluster) {
+			sim.group("g", 1, "orders").commit("orders", 0, 3)
 		}, "classic/consumer Stable at 1, 1 members, assigned [orders], commits orders-0@3", "[]"},
-		{"a KIP-848 group", func(f *fake) {
-			g := f.group("g", 2).commit("orders", 0, 3)
-			g.groupType, g.members, g.assigned = "consumer", 7, []string{"payments", "orders"}
-		}, "consumer/consumer Stable at 2, 7 members, assigned [orders payments], commits orders-0@3", "[]"},
-		{"a broker before ListGroups v5 reports no type", func(f *fake) {
-			f.group("g", 1).groupType = ""
+		{"a KIP-848 group", func(sim *cluster) {
+			sim.topic("payments", 1)
+			g := sim.emptyGroup("g", 2).commit("orders", 0, 3)
+			g.joinConsumer("m0", "payments", "orders")
+			for i := 1; i < 7; i++ {
+				g.joinConsumer(fmt.Sprint("m", i))
+			}
+		}, "consumer/consumer Stable at 2, 7 members, assigned [orders 1 at m0 payments], commits orders-0@3", "[]"},
+		{"a broker before ListGroups v5 reports no type", func(sim *cluster) {
+			sim.group("g", 1)
+			edit(sim, func(r *kmsg.ListGroupsResponse) {
+				for i := range r.Groups {
+					r.Groups[i].GroupType = ""
+				}
+			})
 		}, "/consumer Stable at 1, 1 members, assigned [], commits", "[]"},
-		{"a share group has no commits", func(f *fake) {
-			g := f.group("g", 1)
-			g.groupType, g.protocol = "share", "share"
+		{"a share group has no commits", func(sim *cluster) {
+			sim.emptyGroup("g", 1).joinShare("absent")
 		}, "share/share Stable at 1, 1 members, assigned []", "[]"},
-		{"a streams group has commits", func(f *fake) {
-			g := f.group("g", 1).commit("orders", 1, 4)
-			g.groupType, g.protocol = "streams", "streams"
-		}, "streams/streams Stable at 1, 1 members, assigned [], commits orders-1@4", "[]"},
-		{"a group that only commits", func(f *fake) {
-			g := f.group("g", 1).commit("orders", 1, 4)
-			g.protocol, g.state, g.members = "", "Empty", 0
+		{"a streams group has commits", func(sim *cluster) {
+			sim.emptyGroup("g", 1).commit("orders", 1, 4).joinStreams("orders")
+		}, "streams/streams Stable at 1, 1 members, assigned [orders 1 at m0], commits orders-1@4", "[]"},
+		{"a group that only commits", func(sim *cluster) {
+			sim.emptyGroup("g", 1).commit("orders", 1, 4)
 		}, "classic/ Empty at 1, 0 members, assigned [], commits orders-1@4", "[]"},
-		{"Connect assigns connectors, not partitions", func(f *fake) {
-			g := f.group("g", 1)
-			g.protocol, g.assigned = "connect", []string{"orders"}
+		{"Connect assigns connectors, not partitions", func(sim *cluster) {
+			g := sim.emptyGroup("g", 1)
+			g.protocol = "connect"
+			g.join().assign("orders")
 		}, "classic/connect Stable at 1, 1 members, assigned [], commits", "[]"},
-		{"no assignment is known in a rebalance", func(f *fake) {
-			f.group("g", 1).state = "PreparingRebalance"
-		}, "classic/consumer PreparingRebalance at 1, 1 members, commits", "[]"},
-		{"a committed offset for a nonexistent partition is included", func(f *fake) {
-			f.group("g", 1).commit("orders", 72, 500).commit("orders", 1, 4)
-		}, "classic/consumer Stable at 1, 1 members, assigned [], commits orders-1@4 orders-72@500", "[]"},
-		{"a negative offset means no committed offset", func(f *fake) {
-			f.group("g", 1).commit("orders", 0, -1).commit("orders", 1, 4)
+		{"no assignment is known in a rebalance", func(sim *cluster) {
+			sim.group("g", 1).join()
+		}, "classic/consumer PreparingRebalance at 1, 2 members, commits", "[]"},
+		{"a committed offset for a nonexistent partition is included", func(sim *cluster) {
+			sim.topic("wide", 73).editMetadata(keepPartitionZero)
+			sim.group("g", 1).commit("wide", 72, 500).commit("wide", 0, 4)
+		}, "classic/consumer Stable at 1, 1 members, assigned [], commits wide-0@4 wide-72@500", "[]"},
+		{"a negative offset means no committed offset", func(sim *cluster) {
+			sim.group("g", 1).commit("orders", 0, -1).commit("orders", 1, 4)
 		}, "classic/consumer Stable at 1, 1 members, assigned [], commits orders-1@4", "[]"},
-		{"unusual group names", func(f *fake) {
-			f.group("a:\"\\\n", 1)
-			f.group("g", 2)
-			f.group("", 1)
+		{"unusual group names", func(sim *cluster) {
+			sim.group("a:\"\\\n", 2)
+			sim.group("g", 2)
+			sim.emptyGroup("", 1).commit("orders", 0, 1)
 		}, "classic/consumer Stable at 2, 1 members, assigned [], commits", "[]"},
-		{"not authorized", func(f *fake) {
-			f.group("g", 1).errorCode = 30
+		{"not authorized", func(sim *cluster) {
+			sim.group("g", 1)
+			sim.fail(1, simkafka.ErrGroupAuthorizationFailed, kmsg.OffsetFetch)
 		}, "classic/consumer Stable at 1, 1 members, assigned []", "[group g: unauthorized 1]"},
-		{"its coordinator is loading", func(f *fake) {
-			f.group("g", 1).errorCode = 14
+		{"its coordinator is loading", func(sim *cluster) {
+			sim.group("g", 1)
+			sim.fail(1, simkafka.ErrCoordinatorLoadInProgress, kmsg.OffsetFetch)
 		}, "classic/consumer Stable at 1, 1 members, assigned []", "[group g: no_coordinator 1]"},
-		{"deleted since it was listed", func(f *fake) {
-			f.group("g", 1).errorCode = 69
+		{"deleted since it was listed", func(sim *cluster) {
+			sim.group("g", 1)
+			sim.fail(1, simkafka.ErrGroupIDNotFound, kmsg.OffsetFetch)
 		}, "none", "[]"},
 	} {
 		for _, versions := range []map[kmsg.Key]int16{nil, before30} {
 			t.Run(fmt.Sprint(c.reason, versions), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					f := newFake(2)
-					f.highest = versions
-					f.topic("orders", 2)
-					c.build(f)
-					sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+					sim := newCluster(t, 2)
+					sim.highest = versions
+					sim.topic("orders", 2)
+					c.build(sim)
+					sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 					if got := showGroup(groupNamed(sample, "g")); got != c.want {
 						t.Errorf("got  %s\nwant %s", got, c.want)
 					}
@@ -142,21 +155,15 @@ func TestGroups(t *testing.T) {
 
 func TestOffsetFetchPartitionErrorGivesNoOffset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 2)
-		f.group("g", 1)
-		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-			if req.Key() != kmsg.OffsetFetch.Int16() {
-				return nil, nil
-			}
-			resp := kmsg.NewPtrOffsetFetchResponse()
-			resp.Version = req.GetVersion()
+		sim := newCluster(t, 1)
+		sim.topic("orders", 2)
+		sim.group("g", 1)
+		edit(sim, func(resp *kmsg.OffsetFetchResponse) {
 			resp.Groups = []kmsg.OffsetFetchResponseGroup{{Group: "g", Topics: []kmsg.OffsetFetchResponseGroupTopic{{
 				Topic: "orders", Partitions: []kmsg.OffsetFetchResponseGroupTopicPartition{{Partition: 1, Offset: -1, ErrorCode: 29}, {Partition: 0, Offset: 3}},
 			}}}}
-			return resp, nil
-		}
-		sample := NewSweeper(f, Options{NoPendingCommits: true, Serial: true}).Sweep(t.Context())
+		})
+		sample := NewSweeper(sim, Options{NoPendingCommits: true, Serial: true}).Sweep(t.Context())
 		if got, want := showGroup(groupNamed(sample, "g")), "classic/consumer Stable at 1, 1 members, assigned [], commits orders-0@3 orders-1@0?"; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
@@ -170,30 +177,24 @@ func TestOffsetFetchPartitionErrorGivesNoOffset(t *testing.T) {
 // with a commit. A duplicate series would fail the scrape.
 func TestDuplicateCommittedOffsets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 2)
-		f.topic("parcels", 1)
-		f.group("g", 1)
-		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-			if req.Key() != kmsg.OffsetFetch.Int16() {
-				return nil, nil
-			}
+		sim := newCluster(t, 1)
+		sim.topic("orders", 2)
+		sim.topic("parcels", 1)
+		sim.group("g", 1)
+		edit(sim, func(resp *kmsg.OffsetFetchResponse) {
 			topic := func(name string, partitions ...kmsg.OffsetFetchResponseGroupTopicPartition) kmsg.OffsetFetchResponseGroupTopic {
 				return kmsg.OffsetFetchResponseGroupTopic{Topic: name, Partitions: partitions}
 			}
 			at := func(partition int32, offset int64) kmsg.OffsetFetchResponseGroupTopicPartition {
 				return kmsg.OffsetFetchResponseGroupTopicPartition{Partition: partition, Offset: offset}
 			}
-			resp := kmsg.NewPtrOffsetFetchResponse()
-			resp.Version = req.GetVersion()
 			resp.Groups = []kmsg.OffsetFetchResponseGroup{{Group: "g", Topics: []kmsg.OffsetFetchResponseGroupTopic{
 				topic("parcels", at(0, 7)),
 				topic("orders", at(1, 4), at(0, 3), at(1, 6), at(1, 5)),
 				topic("parcels", at(0, 7)),
 			}}}
-			return resp, nil
-		}
-		sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+		})
+		sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 		if got, want := showGroup(groupNamed(sample, "g")), "classic/consumer Stable at 1, 1 members, assigned [], commits orders-0@3 orders-1@6 parcels-0@7"; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
@@ -202,23 +203,23 @@ func TestDuplicateCommittedOffsets(t *testing.T) {
 
 func TestGroupMovesInTheSweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.topic("orders", 1)
-		g := f.group("g", 1).commit("orders", 0, 3)
-		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+		sim := newCluster(t, 2)
+		sim.topic("orders", 1)
+		g := sim.group("g", 1).commit("orders", 0, 3)
+		sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 			if req.Key() == kmsg.OffsetFetch.Int16() {
-				g.coordinator, g.hidden = 2, true // after it was listed and described at 1
+				g.move(2).unlist() // after it was listed and described at 1
 			}
 			return nil, nil
 		}
-		sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+		sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 		if got, want := showGroup(groupNamed(sample, "g")), "classic/consumer Stable at 2, 1 members, assigned [], commits orders-0@3"; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 		if len(sample.Missed) > 0 {
 			t.Errorf("missed %s", missed(sample))
 		}
-		calls := f.take()
+		calls := sim.take()
 		if n := count(calls)["FindCoordinator"]; n != 1 {
 			t.Errorf("%d FindCoordinator requests, want 1", n)
 		}
@@ -234,23 +235,25 @@ func TestGroupMovesInTheSweep(t *testing.T) {
 // and none lists the group.
 func TestUnlistedGroupDuringFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.topic("orders", 1)
-		g := f.group("g", 1).commit("orders", 0, 3)
-		s := NewSweeper(f, Options{Serial: true})
+		sim := newCluster(t, 2)
+		sim.topic("orders", 1)
+		g := sim.group("g", 1).commit("orders", 0, 3)
+		s := NewSweeper(sim, Options{Serial: true})
 		s.Sweep(t.Context())
 
-		g.hidden, g.coordinator = true, 2
+		sim.simulator.Install(simbroker.DelayLoading{Loading: time.Second})
+		relist := edit(sim, func(r *kmsg.ListGroupsResponse) { r.ErrorCode, r.Groups = 0, nil })
+		g.move(2)
 		for _, c := range []struct {
-			reason    string
-			errorCode int16
-			want      string
-			missed    string
+			reason string
+			after  time.Duration
+			want   string
+			missed string
 		}{
-			{"the new coordinator loads", 14, "none", "[group g: no_coordinator 1]"},
-			{"the new coordinator knows it", 0, "classic/consumer  at 2, commits orders-0@3", "[]"},
+			{"the new coordinator loads", 0, "none", "[group g: no_coordinator 1]"},
+			{"the new coordinator knows it", time.Second, "classic/consumer  at 2, commits orders-0@3", "[]"},
 		} {
-			g.errorCode = c.errorCode
+			sim.simulator.Advance(c.after)
 			sample := s.Sweep(t.Context())
 			if got := showGroup(groupNamed(sample, "g")); got != c.want {
 				t.Errorf("%s: got %s, want %s", c.reason, got, c.want)
@@ -260,7 +263,7 @@ func TestUnlistedGroupDuringFailover(t *testing.T) {
 			}
 		}
 
-		g.hidden = false
+		relist()
 		if got, want := showGroup(groupNamed(s.Sweep(t.Context()), "g")), "classic/consumer Stable at 2, 1 members, assigned [], commits orders-0@3"; got != want {
 			t.Errorf("listed again: got %s, want %s", got, want)
 		}
@@ -271,36 +274,27 @@ func TestUnlistedGroupDuringFailover(t *testing.T) {
 // previous sweep's groups are then requested by name.
 func TestBrokerThatLoads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.topic("orders", 2)
-		f.group("elsewhere", 2).commit("orders", 0, 1)
-		f.group("loaded", 1).commit("orders", 0, 3)
-		f.group("empty", 1)
-		f.group("modern", 1).commit("orders", 1, 4).groupType = "consumer"
-		f.group("sharing", 1).groupType = "share"
-		loads := f.group("loads", 1).commit("orders", 0, 5)
-		f.group("deleted", 1).commit("orders", 1, 6)
-		f.group("moves", 1).commit("orders", 1, 7)
-		s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
+		sim := newCluster(t, 2)
+		sim.topic("orders", 2)
+		sim.group("elsewhere", 2).commit("orders", 0, 1)
+		sim.group("loaded", 1).commit("orders", 0, 3)
+		sim.group("empty", 1)
+		sim.emptyGroup("modern", 1).commit("orders", 1, 4).joinConsumer("m0")
+		sim.emptyGroup("sharing", 1).joinShare("absent")
+		loads := sim.group("loads", 1).commit("orders", 0, 5)
+		deleted := sim.group("deleted", 1).commit("orders", 1, 6)
+		moving := sim.group("mover", 1).commit("orders", 1, 7)
+		s := NewSweeper(sim, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
 		if sample := s.Sweep(t.Context()); len(sample.Groups) != 8 || len(sample.Missed) > 0 {
 			t.Fatalf("%d groups, missed %s", len(sample.Groups), missed(sample))
 		}
-		f.take()
+		sim.take()
 
-		loading := true
-		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
-			if loading && broker == 1 && req.Key() == kmsg.ListGroups.Int16() {
-				resp := kmsg.NewPtrListGroupsResponse()
-				resp.Version, resp.ErrorCode = req.GetVersion(), 14
-				return resp, nil
-			}
-			return nil, nil
-		}
-		loads.errorCode, loads.describeError = 14, 14
-		f.groups = slices.DeleteFunc(f.groups, func(g *fakeGroup) bool { return g.name == "deleted" })
-		moves := f.byName()["moves"]
-		moves.coordinator, moves.hidden = 2, true
-		f.group("unheard of", 1)
+		deleted.delete()
+		relist := moving.move(2).unlist()
+		sim.group("unheard of", 1)
+		sim.simulator.Install(simbroker.DelayLoading{Broker: 1, Loading: time.Second})
+		loads.move(2).move(1)
 		for i := range 2 {
 			sample := s.Sweep(t.Context())
 			for name, want := range map[string]string{
@@ -308,8 +302,8 @@ func TestBrokerThatLoads(t *testing.T) {
 				"loaded":     "classic/consumer Stable at 1, 1 members, assigned [], commits orders-0@3",
 				"empty":      "classic/consumer Stable at 1, 1 members, assigned [], commits",
 				"modern":     "consumer/consumer Stable at 1, 1 members, assigned [], commits orders-1@4",
-				"sharing":    "share/consumer Stable at 1, 1 members, assigned []",
-				"moves":      "classic/consumer  at 2, commits orders-1@7",
+				"sharing":    "share/share Stable at 1, 1 members, assigned []",
+				"mover":      "classic/consumer  at 2, commits orders-1@7",
 				"loads":      "none",
 				"deleted":    "none",
 				"unheard of": "none",
@@ -318,19 +312,19 @@ func TestBrokerThatLoads(t *testing.T) {
 					t.Errorf("sweep %d: %s is %s, want %s", i, name, got, want)
 				}
 			}
-			wantMissed := "[broker 1: no_coordinator 1 group loads: no_coordinator 1 group moves: no_coordinator 1]"
+			wantMissed := "[broker 1: no_coordinator 1 group loads: no_coordinator 1 group mover: no_coordinator 1]"
 			if i > 0 {
 				wantMissed = "[broker 1: no_coordinator 1 group loads: no_coordinator 1]"
 			}
 			if got := missed(sample); got != wantMissed {
 				t.Errorf("sweep %d: missed %s, want %s", i, got, wantMissed)
 			}
-			if n := len(f.take()); n > 2+8*2+2 { // and the share group's description and offsets
+			if n := len(sim.take()); n > 2+8*2+2 { // and the share group's description and offsets
 				t.Errorf("sweep %d: %d requests", i, n)
 			}
 		}
-		loading, moves.hidden = false, false
-		loads.errorCode, loads.describeError = 0, 0
+		relist()
+		sim.simulator.Advance(time.Second)
 		if sample := s.Sweep(t.Context()); len(sample.Groups) != 8 || len(sample.Missed) > 0 {
 			t.Errorf("loaded: %d groups, missed %s", len(sample.Groups), missed(sample))
 		}
@@ -341,23 +335,23 @@ func TestBrokerThatLoads(t *testing.T) {
 // read, a deleted one is forgotten, and no broker's offsets are lost.
 func TestDisputedGroupsAreSettledBeyondTheBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		topic := f.topic("orders", 4)
-		for i, broker := range f.brokers {
-			f.group(fmt.Sprint("classic", i), broker).commit("orders", 0, 3)
-			f.group(fmt.Sprint("modern", i), broker).groupType = "consumer"
+		sim := newCluster(t, 2)
+		topic := sim.topic("orders", 4)
+		for i, broker := range sim.brokers {
+			sim.group(fmt.Sprint("c", i), broker).commit("orders", 0, 3)
+			sim.emptyGroup(fmt.Sprint("m", i), broker).joinConsumer("m0")
 		}
-		moved := f.group("moved", 1).commit("orders", 1, 3)
-		f.group("deleted", 1).commit("orders", 1, 3)
-		s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
+		moved := sim.group("moved", 1).commit("orders", 1, 3)
+		deleted := sim.group("deleted", 1).commit("orders", 1, 3)
+		s := NewSweeper(sim, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
 		s.Sweep(t.Context())
 
-		moved.hidden, moved.coordinator = true, 2
-		f.groups = f.groups[:len(f.groups)-1]
+		moved.move(2).unlist()
+		deleted.delete()
 		for sweep := range 3 {
 			sample := s.Sweep(t.Context())
-			for i := range topic.partitions {
-				if got := showOffsets(partition(t, sample, "orders", i)); got != "0 5 7 9" {
+			for i := range topic.leaders {
+				if got := showOffsets(partition(t, sample, "orders", i)); got != "0 5 7 7" {
 					t.Errorf("sweep %d: partition %d has offsets %s", sweep, i, got)
 				}
 			}
@@ -372,20 +366,20 @@ func TestDisputedGroupsAreSettledBeyondTheBudget(t *testing.T) {
 // requested only once.
 func TestDeletedGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.topic("orders", 1)
-		f.group("g", 2).commit("orders", 0, 3)
-		f.group("other", 1)
-		s := NewSweeper(f, Options{Serial: true})
+		sim := newCluster(t, 2)
+		sim.topic("orders", 1)
+		sim.group("g", 2).commit("orders", 0, 3)
+		sim.group("other", 1)
+		s := NewSweeper(sim, Options{Serial: true})
 		s.Sweep(t.Context())
-		f.groups = f.groups[1:]
-		f.take()
+		sim.groups[0].delete()
+		sim.take()
 		for i, want := range []int{1, 0} {
 			sample := s.Sweep(t.Context())
 			if got := showGroup(groupNamed(sample, "g")); got != "none" || len(sample.Missed) > 0 {
 				t.Errorf("sweep %d: got %s, missed %s", i, got, missed(sample))
 			}
-			if got := count(f.take())["FindCoordinator"]; got != want {
+			if got := count(sim.take())["FindCoordinator"]; got != want {
 				t.Errorf("sweep %d: %d FindCoordinator requests, want %d", i, got, want)
 			}
 		}
@@ -397,19 +391,13 @@ func TestDeletedGroup(t *testing.T) {
 func TestGroupListedTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, stale := range []int32{1, 2} {
-			f := newFake(2)
-			f.topic("orders", 1)
-			f.group("g", 3-stale).commit("orders", 0, 3)
-			f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
-				if broker != stale || req.Key() != kmsg.ListGroups.Int16() {
-					return nil, nil
-				}
-				resp := kmsg.NewPtrListGroupsResponse()
-				resp.Version = req.GetVersion()
-				resp.Groups = []kmsg.ListGroupsResponseGroup{{Group: "g", ProtocolType: "consumer", GroupState: "Stable", GroupType: "classic"}}
-				return resp, nil
-			}
-			sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+			sim := newCluster(t, 2)
+			sim.topic("orders", 1)
+			sim.group("g", 3-stale).commit("orders", 0, 3)
+			edit(sim, func(r *kmsg.ListGroupsResponse) {
+				r.Groups = []kmsg.ListGroupsResponseGroup{{Group: "g", ProtocolType: "consumer", GroupState: "Stable", GroupType: "classic"}}
+			})
+			sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 			if len(sample.Groups) != 1 || sample.Groups[0].Coordinator != lag.BrokerID(3-stale) || !sample.Groups[0].CommitsRead {
 				t.Errorf("broker %d is stale: groups %+v", stale, sample.Groups)
 			}
@@ -421,20 +409,24 @@ func TestGroupListedTwice(t *testing.T) {
 // into one request.
 func TestGroupBatchSizeFollowsThePreviousSweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		topic := f.topic("orders", 30_000)
+		sim := newCluster(t, 1)
+		topic := sim.emptyTopic("orders", 30_000)
 		for i := range 4 {
-			g := f.group(fmt.Sprint("g", i), 1)
-			g.members = 15_000
-			for n := range topic.partitions {
-				g.commit("orders", int32(n), 3)
+			g := sim.group(fmt.Sprint("g", i), 1)
+			for partitions := range slices.Chunk(topic.orAll(nil), 10_000) {
+				g.commitEach("orders", partitions, 3)
 			}
 		}
-		s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
+		edit(sim, func(r *kmsg.DescribeGroupsResponse) {
+			for i := range r.Groups {
+				r.Groups[i].Members = slices.Repeat(r.Groups[i].Members, 15_000)
+			}
+		})
+		s := NewSweeper(sim, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
 		s.Sweep(t.Context())
-		f.take()
+		sim.take()
 		sample := s.Sweep(t.Context())
-		got := count(f.take())
+		got := count(sim.take())
 		want := map[string]int{
 			"Metadata": 1, "ListGroups": 1, "DescribeGroups": 4, "OffsetFetch": 2,
 			"log start offset": 1, "high watermark": 1, "last stable offset": 1, "log end offset": 1,

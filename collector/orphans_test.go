@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 
@@ -9,15 +10,22 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
+// keepPartitionZero turns committed offsets on a topic's other partitions into orphans.
+func keepPartitionZero(topic *kmsg.MetadataResponseTopic) {
+	topic.Partitions = slices.DeleteFunc(topic.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Partition > 0 })
+}
+
 func TestOrphansAreRequestedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 1)
-		f.group("g", 1).commit("orders", 0, 3).commit("orders", 72, 500).commit("gone", 0, 1)
-		s := NewSweeper(f, Options{Serial: true})
+		sim := newCluster(t, 1)
+		sim.topic("orders", 73).editMetadata(keepPartitionZero)
+		sim.topic("gone", 1)
+		edit(sim, func(r *kmsg.MetadataResponse) { omitTopic(r, "gone") })
+		sim.group("g", 1).commit("orders", 0, 3).commit("orders", 72, 500).commit("gone", 0, 1)
+		s := NewSweeper(sim, Options{Serial: true})
 		for i, want := range []int{2, 1, 1} {
 			sample := s.Sweep(t.Context())
-			if got := count(f.take())["Metadata"]; got != want {
+			if got := count(sim.take())["Metadata"]; got != want {
 				t.Errorf("sweep %d: %d Metadata requests, want %d", i, got, want)
 			}
 			view := lag.NewTracker(s.options.Period).Observe(sample)
@@ -30,16 +38,16 @@ func TestOrphansAreRequestedOnce(t *testing.T) {
 
 func TestOffsetOnATopicCreatedMidSweepIsNotAnOrphan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		orders := f.topic("orders", 1)
-		g := f.group("g", 1).commit("orders", 0, 3)
-		s := NewSweeper(f, Options{Serial: true})
+		sim := newCluster(t, 1)
+		sim.topic("orders", 1)
+		g := sim.group("g", 1).commit("orders", 0, 3)
+		s := NewSweeper(sim, Options{Serial: true})
 		s.Sweep(t.Context())
-		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-			if req.Key() == kmsg.ListGroups.Int16() && len(f.topics) == 1 {
-				f.topic("created", 1)
-				p := *orders.partitions[0]
-				orders.partitions = append(orders.partitions, &p)
+		sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+			if req.Key() == kmsg.ListGroups.Int16() && sim.topics["created"] == nil {
+				sim.topic("created", 1)
+				grow := &kmsg.CreatePartitionsRequest{TimeoutMillis: 1000, Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "orders", Count: 2}}}
+				admin(sim, grow, func(r *kmsg.CreatePartitionsResponse) int16 { return r.Topics[0].ErrorCode })
 				g.commit("created", 0, 1).commit("orders", 1, 1)
 			}
 			return nil, nil

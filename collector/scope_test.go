@@ -7,10 +7,9 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -46,8 +45,8 @@ func noteOffsets(requested map[string]bool, r *kmsg.ListOffsetsRequest) {
 }
 
 // inScope returns a sweeper scoped to one member's assignment.
-func inScope(f *fake, member string) *Sweeper {
-	return NewSweeper(f, Options{
+func inScope(sim *cluster, member string) *Sweeper {
+	return NewSweeper(sim, Options{
 		Serial: true, Disabled: noLookUps, NoPendingCommits: true,
 		Assigned: func(m lag.Member) bool { return m.ID == member },
 	})
@@ -58,33 +57,36 @@ func inScope(f *fake, member string) *Sweeper {
 // target member.
 func TestScope(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.topic("orders", 2)
-		f.topic("payments", 1)
-		g := f.group("billing", 1).commit("orders", 0, 3).commit("orders", 1, 4).commit("payments", 0, 6)
-		g.assigned = []string{"orders"} // partition 0, each member; the first is shown to have it
-		f.group("other", 2).commit("orders", 1, 5).members = 0
+		sim := newCluster(t, 2)
+		sim.topic("orders", 2)
+		sim.topic("payments", 1)
+		g := sim.group("billing", 1, "orders").commit("orders", 0, 3).commit("orders", 1, 4).commit("payments", 0, 6)
+		sim.group("other", 2).commit("orders", 1, 5).leave()
 
-		s := inScope(f, fakeMember(0))
-		want := "orders-0 0 5 7 9, billing orders-0@3; "
+		member := g.members[0]
+		s := inScope(sim, member)
+		want := "orders-0 0 5 7 7, billing orders-0@3; "
 		for _, step := range []struct {
 			reason string
 			change func()
 			want   string
 		}{
 			{"assigned", func() {}, want},
-			{"a rebalance", func() { g.state = "PreparingRebalance" }, want},
-			{"another assignment", func() { g.state, g.assigned = "Stable", []string{"payments"} }, "payments-0 0 5 7 9, billing payments-0@6; "},
-			{"none", func() { g.assigned = nil }, ""},
-			{"a rebalance after none", func() { g.state = "PreparingRebalance" }, ""},
+			{"a rebalance", func() { g.join() }, want},
+			{"another assignment", func() { g.assign("payments") }, "payments-0 0 5 7 7, billing payments-0@6; "},
+			{"none", func() { g.assign() }, ""},
+			{"a rebalance after none", func() { g.join() }, ""},
 			{"the consumer protocol, on its way", func() {
-				g.state, g.groupType, g.target = "Reconciling", "consumer", []string{"orders"}
-			}, want},
+				g.assign().leave().joinConsumer(member, "payments")
+				edit(sim, func(r *kmsg.ConsumerGroupDescribeResponse) {
+					r.Groups[0].State, r.Groups[0].Members[0].Assignment.TopicPartitions = "Reconciling", nil
+				})
+			}, "payments-0 0 5 7 7, billing payments-0@6; "},
 		} {
 			step.change()
-			f.take()
+			sim.take()
 			requested := make(map[string]bool)
-			f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+			sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 				switch r := req.(type) {
 				case *kmsg.ListOffsetsRequest:
 					noteOffsets(requested, r)
@@ -107,11 +109,11 @@ func TestScope(t *testing.T) {
 			if !maps.Equal(requested, may) {
 				t.Errorf("%s: asked for %v, want %v", step.reason, requested, may)
 			}
-			if n := len(f.take()); n > 2+8*2 {
+			if n := len(sim.take()); n > 2+8*2 {
 				t.Errorf("%s: %d requests", step.reason, n)
 			}
 		}
-		if got := shownBy(inScope(f, fakeMember(1)).Sweep(t.Context())); got != "" {
+		if got := shownBy(inScope(sim, "another").Sweep(t.Context())); got != "" {
 			t.Errorf("another member shows %s", got)
 		}
 	})
@@ -121,17 +123,17 @@ func TestScope(t *testing.T) {
 // with a committed offset.
 func TestOnlyNeededOffsetsAreRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.topic("orders", 2)
-		f.group("g", 1).commit("orders", 1, 3)
+		sim := newCluster(t, 1)
+		sim.topic("orders", 2)
+		sim.group("g", 1).commit("orders", 1, 3)
 		requested := 0
-		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+		sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 			if r, ok := req.(*kmsg.ListOffsetsRequest); ok {
 				requested += len(r.Topics[0].Partitions)
 			}
 			return nil, nil
 		}
-		sample := NewSweeper(f, Options{Serial: true, Disabled: []Collector{Offsets, Transactions}}).Sweep(t.Context())
+		sample := NewSweeper(sim, Options{Serial: true, Disabled: []Collector{Offsets, Transactions}}).Sweep(t.Context())
 		if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 -" || requested != 3 {
 			t.Errorf("offsets %s, asked for %d of partitions", got, requested)
 		}
@@ -145,15 +147,15 @@ func TestOnlyNeededOffsetsAreRead(t *testing.T) {
 // are not exported.
 func TestScopeLooksUpItsOwnBlockers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		topic := f.topic("orders", 2)
-		f.topic(kafka.ConsumerOffsetsTopic, 2)
-		for i, p := range topic.partitions {
-			p.producers = []fakeProducer{{id: int64(100 + i), start: 5, timestamp: 1}}
+		sim := newCluster(t, 2)
+		topic := sim.calm("orders", 2)
+		for i := range int32(2) {
+			topic.write(batchOf{last: 1, producer: int64(100 + i)}, i)
 		}
-		f.group("billing", 1).commit("orders", 0, 3).assigned = []string{"orders"}
+		sim.reveal(onTopics, kafka.ConsumerOffsetsTopic)
+		g := sim.group("billing", 1, "orders").commit("orders", 0, 3).commitPending("orders", 0)
 		var requested []string
-		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+		sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 			if r, ok := req.(*kmsg.DescribeProducersRequest); ok {
 				for _, topic := range r.Topics {
 					requested = append(requested, fmt.Sprint(topic.Topic, topic.Partitions))
@@ -161,7 +163,7 @@ func TestScopeLooksUpItsOwnBlockers(t *testing.T) {
 			}
 			return nil, nil
 		}
-		runner := NewRunner(f, Options{Serial: true, Assigned: func(m lag.Member) bool { return m.ID == fakeMember(0) }})
+		runner := NewRunner(sim, Options{Serial: true, Assigned: func(m lag.Member) bool { return m.ID == g.members[0] }})
 		runner.Sweep(t.Context())
 		view := runner.View()
 		if len(view.Topics) != 1 || len(view.Topics[0].Partitions) != 1 {

@@ -8,12 +8,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/groups"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -25,20 +24,20 @@ var before30 = map[kmsg.Key]int16{kmsg.OffsetFetch: 7, kmsg.FindCoordinator: 3}
 // wasted. The number of other requests is unchanged.
 func TestGroupsOfBrokersBefore30(t *testing.T) {
 	for _, serial := range []bool{true, false} {
-		f := newFake(3)
-		f.highest = before30
-		f.topic("orders", 3)
+		sim := newCluster(t, 3)
+		sim.highest = before30
+		sim.topic("orders", 3)
 		for i := range 200 {
-			f.group(fmt.Sprintf("g%03d", i), int32(i%2+1)).commit("orders", int32(i%3), int64(i%5))
+			sim.group(fmt.Sprintf("g%03d", i), int32(i%2+1)).commit("orders", int32(i%3), int64(i%5))
 		}
-		s := NewSweeper(f, Options{NoPendingCommits: true, Serial: serial, Disabled: noLookUps})
+		s := NewSweeper(sim, Options{NoPendingCommits: true, Serial: serial, Disabled: noLookUps})
 		for n := range 2 {
 			sample := s.Sweep(t.Context())
 			want := map[string]int{
 				"Metadata": 1, "ListGroups": 3, "DescribeGroups": 2, "OffsetFetch": 200,
 				"log start offset": 3, "high watermark": 3, "last stable offset": 3, "log end offset": 3,
 			}
-			if got := count(f.take()); !maps.Equal(got, want) {
+			if got := count(sim.take()); !maps.Equal(got, want) {
 				t.Errorf("sweep %d: requests %v, want %v", n, got, want)
 			}
 			if len(sample.Groups) != 200 || len(sample.Missed) > 0 {
@@ -58,16 +57,16 @@ func TestGroupsOfBrokersBefore30(t *testing.T) {
 // groups are reported as collection errors.
 func TestGroupsBeyondTheUnbatchedLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.highest = before30
-		f.topic("orders", 1)
+		sim := newCluster(t, 1)
+		sim.highest = before30
+		sim.topic("orders", 1)
 		for i := range groups.MaxUnbatched + 100 {
-			f.group(fmt.Sprintf("g%04d", i), 1).commit("orders", 0, 3)
+			sim.group(fmt.Sprintf("g%04d", i), 1).commit("orders", 0, 3)
 		}
-		s := NewSweeper(f, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
+		s := NewSweeper(sim, Options{NoPendingCommits: true, Serial: true, Disabled: noLookUps})
 		for n := range 2 {
 			sample := s.Sweep(t.Context())
-			if got := count(f.take())["OffsetFetch"]; got != groups.MaxUnbatched {
+			if got := count(sim.take())["OffsetFetch"]; got != groups.MaxUnbatched {
 				t.Errorf("sweep %d: %d requests, want %d", n, got, groups.MaxUnbatched)
 			}
 			if got, want := missed(sample), "[broker 1: deadline 100]"; got != want {
@@ -85,21 +84,23 @@ func TestGroupsBeyondTheUnbatchedLimit(t *testing.T) {
 // Coordinator failovers and deleted groups are detected as with batched
 // requests.
 func TestGroupsOfBrokersBefore30Move(t *testing.T) {
-	f := newFake(3)
-	f.highest = before30
-	f.topic("orders", 1)
+	sim := newCluster(t, 3)
+	sim.highest = before30
+	sim.topic("orders", 1)
 	for i := range 50 {
-		f.group(fmt.Sprintf("g%02d", i), 1).commit("orders", 0, 3)
+		sim.group(fmt.Sprintf("g%02d", i), 1).commit("orders", 0, 3)
 	}
-	s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
+	s := NewSweeper(sim, Options{Serial: true, Disabled: noLookUps})
 	s.Sweep(t.Context())
-	for _, g := range f.groups {
-		g.hidden, g.coordinator = true, 2
+	for _, g := range sim.groups {
+		g.move(2).unlist()
 	}
-	f.groups = f.groups[10:]
-	f.take()
+	for _, g := range sim.groups[:10] {
+		g.delete()
+	}
+	sim.take()
 	sample := s.Sweep(t.Context())
-	calls := count(f.take())
+	calls := count(sim.take())
 	if calls["FindCoordinator"] != 50 || calls["OffsetFetch"] != 50 {
 		t.Errorf("%d FindCoordinator and %d OffsetFetch requests, want one a group", calls["FindCoordinator"], calls["OffsetFetch"])
 	}
@@ -117,20 +118,21 @@ func TestGroupsOfBrokersBefore30Move(t *testing.T) {
 // reported with that reason. They are found after the first ones.
 func TestMovedGroupsBeyondTheUnbatchedLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.highest = map[kmsg.Key]int16{kmsg.FindCoordinator: 3}
-		f.topic("orders", 1)
+		sim := newCluster(t, 2)
+		sim.highest = map[kmsg.Key]int16{kmsg.FindCoordinator: 3}
+		sim.topic("orders", 1)
 		for i := range groups.MaxUnbatched + 100 {
-			f.group(fmt.Sprintf("g%04d", i), 1).commit("orders", 0, 3)
+			sim.group(fmt.Sprintf("g%04d", i), 1).commit("orders", 0, 3)
 		}
-		s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
+		s := NewSweeper(sim, Options{Serial: true, Disabled: noLookUps})
 		s.Sweep(t.Context())
-		for _, g := range f.groups {
-			g.hidden, g.coordinator = true, 2
+		var relists []func()
+		for _, g := range sim.groups {
+			relists = append(relists, g.move(2).unlist())
 		}
-		f.take()
+		sim.take()
 		sample := s.Sweep(t.Context())
-		if got := count(f.take())["FindCoordinator"]; got != groups.MaxUnbatched {
+		if got := count(sim.take())["FindCoordinator"]; got != groups.MaxUnbatched {
 			t.Errorf("%d requests, want %d", got, groups.MaxUnbatched)
 		}
 		if got, want := missed(sample), "[broker 2: deadline 100]"; got != want || sample.Missed[0].API != lag.APIFindCoordinator || !strings.Contains(sample.Missed[0].Detail, "groups.include") {
@@ -139,8 +141,8 @@ func TestMovedGroupsBeyondTheUnbatchedLimit(t *testing.T) {
 		if len(sample.Groups) != groups.MaxUnbatched {
 			t.Errorf("%d groups, want %d", len(sample.Groups), groups.MaxUnbatched)
 		}
-		for _, g := range f.groups[:groups.MaxUnbatched] {
-			g.hidden = false
+		for _, relist := range relists[:groups.MaxUnbatched] {
+			relist()
 		}
 		sample = s.Sweep(t.Context())
 		if len(sample.Groups) != groups.MaxUnbatched+100 || len(sample.Missed) > 0 {
@@ -153,25 +155,25 @@ func TestMovedGroupsBeyondTheUnbatchedLimit(t *testing.T) {
 // offsets.
 func TestBrokerBefore30Hangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.highest = before30
-		f.topic("orders", 2)
+		sim := newCluster(t, 2)
+		sim.highest = before30
+		sim.topic("orders", 2)
 		for i := range 100 {
-			f.group(fmt.Sprintf("g%02d", i), int32(i%2+1)).commit("orders", 0, 3)
+			sim.group(fmt.Sprintf("g%02d", i), int32(i%2+1)).commit("orders", 0, 3)
 		}
 		fetched := 0
-		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
-			f.set(func() {
+		sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+			sim.set(func() {
 				if broker == 1 && req.Key() == kmsg.OffsetFetch.Int16() {
 					fetched++
 					if fetched > 20 {
-						f.hung[1] = true
+						sim.hung[1] = true
 					}
 				}
 			})
 			return nil, nil
 		}
-		s := NewSweeper(f, Options{Disabled: noLookUps})
+		s := NewSweeper(sim, Options{Disabled: noLookUps})
 		begun := time.Now()
 		sample := s.Sweep(t.Context())
 		if took := time.Since(begun); took > 1100*time.Millisecond {
@@ -193,19 +195,19 @@ func TestBrokerBefore30Hangs(t *testing.T) {
 // kept and the next sweep queries other groups. Its other data is still read.
 func TestSlowBrokerBefore30(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.highest = before30
-		f.topic("orders", 2)
+		sim := newCluster(t, 2)
+		sim.highest = before30
+		sim.topic("orders", 2)
 		for i := range 1000 {
-			f.group(fmt.Sprintf("g%03d", i), int32(i%2+1)).commit("orders", 0, 3)
+			sim.group(fmt.Sprintf("g%03d", i), int32(i%2+1)).commit("orders", 0, 3)
 		}
-		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+		sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 			if broker == 1 && req.Key() == kmsg.OffsetFetch.Int16() {
 				time.Sleep(800 * time.Millisecond)
 			}
 			return nil, nil
 		}
-		s := NewSweeper(f, Options{NoPendingCommits: true, Disabled: noLookUps, BrokerTimeout: time.Second, Deadline: 9 * time.Second})
+		s := NewSweeper(sim, Options{NoPendingCommits: true, Disabled: noLookUps, BrokerTimeout: time.Second, Deadline: 9 * time.Second})
 		const fetched = 1 + 4*broker.PipelineDepth // until three quarters of 4.5 s are over
 		for n := range 2 {
 			sample := s.Sweep(t.Context())
@@ -220,7 +222,7 @@ func TestSlowBrokerBefore30(t *testing.T) {
 					t.Errorf("sweep %d: the commits of %s were read: %v", n, g.Name, g.CommitsRead)
 				}
 			}
-			if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 5 7 9"; got != want {
+			if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 5 7 7"; got != want {
 				t.Errorf("sweep %d: offsets %s, want %s", n, got, want)
 			}
 		}
@@ -243,18 +245,15 @@ func TestPendingCommitsOfOldBrokers(t *testing.T) {
 		{6, 0, "unknown", "[broker 2: api_missing 1]"},
 	} {
 		t.Run(fmt.Sprint("v", c.version), func(t *testing.T) {
-			f := newFake(2)
-			f.highest = map[kmsg.Key]int16{kmsg.OffsetFetch: c.version}
-			for _, name := range []string{"orders", "payments", "refunds", kafka.ConsumerOffsetsTopic} {
-				f.calm(name, 2)
-			}
-			f.below(0)
-			f.below(1)
+			sim := newCluster(t, 2)
+			sim.highest = map[kmsg.Key]int16{kmsg.OffsetFetch: c.version}
+			sim.calm("orders", 2)
+			sim.reveal(onTopics, kafka.ConsumerOffsetsTopic)
 			for i := range 3 {
-				f.group(fmt.Sprint("g", i), 2).commit("orders", 0, 3).pending = map[string][]int32{"orders": {1}}
+				sim.group(fmt.Sprint("g", i), 2).commit("orders", 0, 3).commitPending("orders", 1)
 			}
-			sample := NewSweeper(f, Options{Serial: true, Disabled: noLookUps}).Sweep(t.Context())
-			if n := count(f.take())[string(lag.APIPendingOffsets)]; n != c.requests {
+			sample := NewSweeper(sim, Options{Serial: true, Disabled: noLookUps}).Sweep(t.Context())
+			if n := count(sim.take())[string(lag.APIPendingOffsets)]; n != c.requests {
 				t.Errorf("%d requests, want %d", n, c.requests)
 			}
 			for i := range 3 {
